@@ -12,9 +12,10 @@
 #include "base/cleanup.h"
 #include "base/macro.h"
 
-#define BUILDINFO_SECTION        ".go.buildinfo"
-#define ELF_SECTIONS_MAX         256
-#define BUILDINFO_READ_BYTES_MAX 65536 /* Only this much of the section is read. */
+#define BUILDINFO_SECTION ".go.buildinfo"
+#define ELF_SECTIONS_MAX  256
+/* Only this much of the Go build information in the ELF file is read. */
+#define BUILDINFO_READ_BYTES_MAX 65536
 
 static bool read_at_offset(int fd, void *bytes, size_t length_bytes, uint64_t offset)
 {
@@ -91,8 +92,8 @@ bool registry_binary_has_storage_driver(const char *path, const char *driver)
     if (bytes == MAP_FAILED)
         return true;
     /*
-     * The driver's function names start with its package path. The package s3-aws provides both s3
-     * and s3aws.
+     * If the binary includes the storage driver, its symbol names contain the driver's Go package
+     * path. The package s3-aws provides both s3 and s3aws.
      */
     const int length = snprintf(package, sizeof(package), "registry/storage/driver/%s",
                                 strncmp(driver, "s3", 2) == 0 ? "s3-aws" : driver);

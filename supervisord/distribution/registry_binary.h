@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * registry_release - determines the version of a registry binary without running it.
+ * registry_binary - determines the version of a registry binary without running it.
  *
  * Go programs store the path of their main package in a dedicated ELF section. Source: Go,
  * debug/buildinfo.

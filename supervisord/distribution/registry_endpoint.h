@@ -14,8 +14,9 @@
 
 enum registry_endpoint_kind {
     REGISTRY_ENDPOINT_NONE,
-    REGISTRY_ENDPOINT_LISTEN,            /* http.addr: the listen address. */
-    REGISTRY_ENDPOINT_EXTERNAL_URL,      /* http.host: where clients send their uploads. */
+    REGISTRY_ENDPOINT_LISTEN, /* http.addr: the listen address. */
+    /* http.host: the registry's external URL, to which clients send their uploads. */
+    REGISTRY_ENDPOINT_EXTERNAL_URL,
     REGISTRY_ENDPOINT_STORAGE,           /* The storage endpoint. */
     REGISTRY_ENDPOINT_DOWNLOAD_REDIRECT, /* Where a middleware redirects clients to download images. */
     /* The Redis server of the blob descriptor cache, which every read consults first. */

@@ -18,12 +18,15 @@
 struct env_override {
     struct arena *arena;
     unsigned versions;
-    const char *name_and_value; /* NAME=value */
+    const char *name_and_value; /* The environment entry, in the form NAME=value. */
     const char *name;
     /* The variable's name after ENV_VARIABLE_PREFIX, split at '_'. */
     char *name_segments[VARIABLE_NAME_SEGMENTS_MAX];
     size_t segment_count;
-    int error; /* Negative errno after a failure. Later steps remain safe to call. */
+    /*
+     * Negative errno of a failure, or 0. It is checked once, after the variable has been applied.
+     */
+    int error;
 };
 
 static void *allocate_from_arena(struct env_override *env_override, size_t size_bytes)
@@ -65,10 +68,11 @@ static bool is_null(const struct yaml_tree_node *node)
 }
 
 /*
- * Returns a new YAML mapping that has the entries of `map` (which may be NULL) and `key` set to
- * `value`. `map` is included by a merge key and not modified, because YAML aliases may refer to it.
- * An overridden value is thus still validated, as in the registry, which parses the file before it
- * applies variables.
+ * Returns a new YAML mapping with all entries of `map` (which may be NULL), followed by `key` set
+ * to `value`. `map` is not modified, because YAML aliases may refer to it.
+ *
+ * The overridden entry stays in the result and is still validated. The registry does the same,
+ * because it parses the file before it applies variables.
  */
 static const struct yaml_tree_node *copy_map_with_key_set(struct env_override *env_override,
                                                           const struct yaml_tree_node *map,
@@ -192,9 +196,10 @@ static const struct yaml_tree_node *apply_variable_to_storage(struct env_overrid
 }
 
 /*
- * Applies the variable to a section with fixed keys by appending the key a second time. This works
- * because validation merges repeated sections, and a null value clears a section. Unknown keys and
- * list indexes have no effect.
+ * Applies the variable to a section with fixed keys by appending the key a second time. The
+ * validator merges repeated sections, so the appended value overrides the original. To replace a
+ * whole section, a null value is appended first, which clears it. Unknown keys and list indexes
+ * have no effect.
  */
 static const struct yaml_tree_node *apply_variable_to_section(struct env_override *env_override,
                                                               const struct yaml_tree_node *map,
@@ -236,8 +241,8 @@ static int split_variable_name(struct env_override *env_override)
     env_override->name = memcpy(name, env_override->name_and_value, length);
     memcpy(rest, name + strlen(ENV_VARIABLE_PREFIX), length - strlen(ENV_VARIABLE_PREFIX));
     /*
-     * Name parts beyond NAME_SEGMENTS_MAX are dropped; no storage driver reads options nested so
-     * deeply.
+     * Name parts beyond VARIABLE_NAME_SEGMENTS_MAX are dropped; no storage driver reads options
+     * nested so deeply.
      */
     while (rest && env_override->segment_count < VARIABLE_NAME_SEGMENTS_MAX)
         env_override->name_segments[env_override->segment_count++] = strsep(&rest, "_");

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * registry_overlay - applies REGISTRY_* environment variables to a registry's configuration.
+ * registry_env_override - applies REGISTRY_* environment variables to a registry's configuration.
  *
  * Only the sections that define the storage are covered: storage, redis and proxy. The rules are
  * those of Distribution's configuration/parser.go in v2.8.2 and v3.1.1.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * registry_key - the schema of a registry's own configuration, and which of its values regha
+ * registry_schema - the schema of a registry's own configuration, and which of its values regha
  * extracts.
  *
  * Pure: no I/O, clock or global state. One table covers docker-registry 2.8 and Distribution 3.
@@ -24,8 +24,8 @@ enum registry_value_type {
     REGISTRY_TYPE_BOOL,
     REGISTRY_TYPE_NUMBER,
     REGISTRY_TYPE_DURATION, /* A duration such as "30s". A bare number means nanoseconds. */
-    REGISTRY_TYPE_ENUM,     /* One of `choices`, case-insensitive. */
-    REGISTRY_TYPE_CASE_SENSITIVE_ENUM, /* One of `choices`, case-sensitive. */
+    REGISTRY_TYPE_ENUM,     /* One of `allowed_values`, case-insensitive. */
+    REGISTRY_TYPE_CASE_SENSITIVE_ENUM, /* One of `allowed_values`, case-sensitive. */
     REGISTRY_TYPE_STRING_LIST,         /* A list of strings. */
     REGISTRY_TYPE_HTTP_HEADERS,        /* A mapping from names to lists of strings. */
     REGISTRY_TYPE_FREE_FORM_MAP,       /* A free-form mapping that is validated elsewhere. */
@@ -61,8 +61,8 @@ enum registry_setting_id {
     REGISTRY_SETTING_LETSENCRYPT_HOST, /* A host name for which Let's Encrypt issues a certificate. */
     REGISTRY_SETTING_DEBUG_ADDR,
     REGISTRY_SETTING_NOTIFICATION_URL,
-    REGISTRY_SETTING_REDIS_ADDR,  /* redis.addr in version 2. */
-    REGISTRY_SETTING_REDIS_ADDRS, /* redis.addrs in version 3. */
+    REGISTRY_SETTING_REDIS_ADDR,  /* The setting redis.addr of registry version 2. */
+    REGISTRY_SETTING_REDIS_ADDRS, /* The setting redis.addrs of registry version 3. */
     REGISTRY_SETTING_REDIS_USER,
     REGISTRY_SETTING_REDIS_PASSWORD,
     REGISTRY_SETTING_REDIS_DATABASE,

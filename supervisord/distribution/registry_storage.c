@@ -117,7 +117,9 @@ static const char *format_scalar(const struct yaml_tree_node *node, const char *
     return node->text;
 }
 
-/* Copies a storage driver option to `field`, or `fallback` if the option is missing or null. */
+/*
+ * Copies a storage driver option to `field`, or `default_value` if the option is missing or null.
+ */
 static void copy_option(const struct extraction_context *context, const char *name,
                         const char *default_value, char *field, size_t size_bytes)
 {
@@ -144,7 +146,7 @@ static const char *get_env_variable(const struct extraction_context *context, co
 
 /*
  * Copies the environment variable `name` to `field`. If it is unset or empty, copies the variable
- * `alias`, which may be NULL.
+ * `fallback_name`, which may be NULL.
  */
 static void copy_env_variable(const struct extraction_context *context, const char *name,
                               const char *fallback_name, char *field, size_t size_bytes)

@@ -533,10 +533,11 @@ static int finish_extraction(struct extractor *extractor, struct err *err)
 }
 
 /*
- * Recomputes the list of referenced files and the redirect target from config.yml alone, without
- * the environment. Both go into the digest of the replicated configuration, which all regha
- * releases must compute identically. Also, regha itself sets one of the environment variables
- * depending on the redirect target.
+ * Recomputes the list of referenced files and the download redirect target from config.yml alone,
+ * ignoring environment variables. There are two reasons:
+ * - both values go into the configuration digest, which all regha releases must compute
+ *   identically;
+ * - regha itself sets one of the variables, depending on the redirect target.
  */
 static void extract_settings_without_environment(struct extractor *extractor,
                                                  struct extractor *file_only_extractor,

@@ -7,7 +7,7 @@
  * reject. The input is untrusted, so the parser limits its size. The environment variables are
  * applied first, and then the registry's own rules are checked.
  *
- * struct registry_info contains no secrets, but struct registry_storage does.
+ * struct registry_config_info contains no secrets, but struct registry_storage does.
  */
 #ifndef SUPERVISORD_DISTRIBUTION_REGISTRY_YAML_H
 #define SUPERVISORD_DISTRIBUTION_REGISTRY_YAML_H
@@ -85,10 +85,14 @@ struct registry_config_info {
      * unknown plugin, which a custom build may include.
      */
     uint8_t rejecting_version_mask;
-    char reject_reason[192]; /* Why the versions in `rejecting_versions` fail to start. */
+    /* Why the registry versions in `rejecting_version_mask` fail to start. */
+    char reject_reason[192];
 };
 
-/* Everything that determines a registry's settings. */
+/*
+ * The inputs from which a registry computes its settings: config.yml, the environment and its
+ * version.
+ */
 struct registry_config_source {
     const char *yaml; /* Content of config.yml; need not be NUL-terminated. */
     size_t yaml_bytes;
@@ -109,7 +113,10 @@ int registry_yaml_parse_with_environment(const struct registry_config_source *so
                                          struct registry_config_info *ret_info,
                                          struct registry_storage *ret_storage, struct err *err);
 
-/* Like registry_yaml_resolve(), but for config.yml alone, without environment variables. */
+/*
+ * Like registry_yaml_parse_with_environment(), but for config.yml alone, without environment
+ * variables.
+ */
 int registry_yaml_parse(const char *bytes, size_t length_bytes,
                         struct registry_config_info *ret_info, struct err *err);
 

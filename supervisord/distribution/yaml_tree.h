@@ -54,7 +54,7 @@ int yaml_tree_parse(const char *bytes, size_t length_bytes, struct arena *arena,
                     const struct yaml_tree_node **ret_root, struct err *err);
 
 /*
- * Like yaml_tree_read(), but parses `value`, the content of the environment variable `name`. The
+ * Like yaml_tree_parse(), but parses `value`, the content of the environment variable `name`. The
  * nodes keep a pointer to `name`.
  */
 int yaml_tree_parse_env_variable(const char *name, const char *value, struct arena *arena,

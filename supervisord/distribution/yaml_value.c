@@ -8,7 +8,7 @@
 
 #define DIGITS "0123456789"
 
-#define NUMBER_TEXT_BYTES_MAX 48 /* A longer scalar is not a plausible number. */
+#define NUMBER_TEXT_BYTES_MAX 48 /* A longer YAML scalar is treated as a string, not as a number. */
 
 static bool is_one_of(const char *text, const char *const *names)
 {
