@@ -332,11 +332,11 @@ struct own_objects_listing {
     struct bucket *bucket;
     const char *prefix;
     enum gc_http_listing_kind kind;
-    /* Called for each entry; may be NULL. */
+    /* Called for each entry of the listing; may be NULL. */
     int (*on_entry)(struct own_objects_listing *listing,
                     const struct gc_store_listing_entry *entry);
     const char *expected_key;
-    unsigned match_count; /* Number of entries that visit() has found or deleted. */
+    unsigned match_count; /* Number of entries that on_entry() has found or deleted. */
 };
 
 static int handle_own_object_entry(void *owner, struct gc_store_listing_entry *entry)
@@ -399,8 +399,9 @@ static int delete_if_old_version(struct own_objects_listing *listing,
 }
 
 /*
- * Repeats the listing until its callback has deleted all that it can. It is not an error if the
- * credentials may not list or delete versions; those versions stay in the bucket.
+ * Deletes objects page by page: `listing.on_entry` deletes the entries of the first page, and the
+ * listing is repeated while more pages follow and something was deleted. If the credentials may not
+ * list or delete object versions, those versions stay in the bucket, which is not an error.
  */
 static int delete_listed_objects(struct own_objects_listing listing)
 {
@@ -459,8 +460,8 @@ static int read_versioning_state(struct bucket *bucket)
 }
 
 /*
- * Identifies the S3 product by the Server header. A reverse proxy may replace that header, so MinIO
- * is also recognized by the x-minio-error-code header of a failed HEAD request.
+ * Identifies the S3 server software by the Server header. A reverse proxy may replace that header,
+ * so MinIO is also recognized by the x-minio-error-code header of a failed HEAD request.
  */
 static int identify_s3_product(struct bucket *bucket)
 {
@@ -488,8 +489,8 @@ static int identify_s3_product(struct bucket *bucket)
 
 /*
  * Switches to listing object versions if S3 delete markers could hide directories from a plain
- * listing. MinIO allows version listings to every user who may list objects, so a refusal is
- * tolerated only from an unknown S3 product.
+ * listing. If the server refuses a version listing, that is an error for MinIO, which allows it to
+ * every user who may list objects. An unknown S3 server may refuse.
  */
 static int enable_version_listings_if_needed(struct bucket *bucket)
 {

@@ -55,7 +55,7 @@ struct gc_http_request {
     const struct gc_page_cursor *cursor; /* Where a listing continues; NULL for the first page. */
     const char *extra_header;
     const char *body; /* Must stay valid until the response has arrived. */
-    /* The storage must reject this request if it arrives after `store->time_limit_ns`. */
+    /* The storage must reject this request if it arrives after `store->storage_deadline_ns`. */
     bool expires_at_storage_deadline;
 };
 

@@ -139,8 +139,8 @@ static enum gc_key_kind parse_repository_subpath(const char *key, struct gc_pars
 }
 
 /*
- * Returns true for a valid component of a repository name: groups of `letters`, separated by one
- * dot, by hyphens, or by up to `underscores_max` underscores.
+ * Returns true for a valid component of a repository name: groups of `allowed_chars`, separated by
+ * one dot, by hyphens, or by up to `underscores_max` underscores.
  */
 static bool is_valid_name_component(const char *name, const char *allowed_chars,
                                     size_t underscores_max)

@@ -60,8 +60,8 @@ bool gc_key_is_supported_digest(const char *digest);
 const char *gc_key_signature_suffix(size_t i);
 
 /*
- * Returns true if the tag is "sha256-HEX" plus a signature suffix such as ".sig". `ret_subject`
- * receives the digest of the signed manifest.
+ * Returns true if the tag is "sha256-HEX" plus a signature suffix such as ".sig".
+ * `ret_signed_digest` receives the digest of the signed manifest.
  */
 bool gc_key_parse_signature_tag(const char *tag, size_t length,
                                 char ret_signed_digest[GC_KEY_DIGEST_BYTES]);

@@ -58,7 +58,7 @@ static bool is_manifest_media_type(const char *media_type)
     return false;
 }
 
-/* Returns true if the next input character is one of those in `set`. */
+/* Returns true if the next input character is one of those in `char_set`. */
 
 static bool next_char_is_in(const struct json_scanner *json_scanner, const char *char_set)
 {

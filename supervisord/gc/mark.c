@@ -13,8 +13,8 @@
 #include "base/macro.h"
 
 /*
- * Limit on the graph's size, reached at several gigabytes. An endless listing must not exhaust the
- * node's memory.
+ * Maximum number of blobs, links and unsafe objects in the in-memory graph. A graph of this size
+ * takes several gigabytes. The limit keeps an endless listing from exhausting the machine's memory.
  */
 #define GRAPH_NODES_MAX 20000000
 
@@ -25,8 +25,9 @@
 #define WHOLE_BLOB_READ_BYTES_MAX (16 * 1024)
 
 /* Cost estimates for choosing how to list: one request costs about as much as 16 listed keys. */
-#define REQUEST_COST_IN_LISTED_KEYS  16
-#define LIST_REQUESTS_PER_REPOSITORY 3 /* Requests to walk one repository. */
+#define REQUEST_COST_IN_LISTED_KEYS 16
+/* Number of list requests needed to scan one repository directory by directory. */
+#define LIST_REQUESTS_PER_REPOSITORY 3
 
 static int compare_strings(const void *a, const void *b)
 {
@@ -75,8 +76,8 @@ static void *find_by_key(void *const *tree, const char *key)
 }
 
 /*
- * The ensure_ functions find an object in the graph or create it. They return NULL if memory runs
- * out.
+ * The find_or_add_ functions find an object in the graph or create it. They return NULL if memory
+ * runs out.
  */
 static struct gc_blob *find_or_add_blob(struct gc_mark_state *mark, const char *digest)
 {
@@ -401,8 +402,8 @@ static int queue_parent_listing(struct gc_mark_state *mark, const char *key)
 
 /*
  * Handles one entry of a listing. A request with a non-NULL context is only a spot check:
- * - GC_STORE_LIST of a directory that may be empty;
- * - GC_STORE_LIST_LEVEL that looks for an object that hides a directory.
+ * - GC_STORE_LIST_RECURSIVE of a directory that may be empty;
+ * - GC_STORE_LIST_ONE_LEVEL that looks for an object that hides a directory.
  */
 static int handle_listing_entry(void *owner, const struct gc_store_request *request,
                                 const struct gc_store_listing_entry *entry)
@@ -413,7 +414,11 @@ static int handle_listing_entry(void *owner, const struct gc_store_request *requ
         return add_unsafe_object(mark, GC_UNSAFE_OBJECT_SPECIAL_FILE, entry->key, "");
     if (request->verb == GC_STORE_LIST_ONE_LEVEL && is_subdirectory(request->key, entry->key))
         return request->context ? 0 : visit_directory(mark, request->key, entry->key);
-    if (request->verb == GC_STORE_LOOKUP_EXACT_KEY) { /* List the parent to find old versions. */
+    /*
+     * The object hides a directory. List the parent directory to find old versions of the object
+     * too.
+     */
+    if (request->verb == GC_STORE_LOOKUP_EXACT_KEY) {
         const int r = queue_parent_listing(mark, request->key);
 
         return r < 0 ? r
@@ -700,9 +705,10 @@ static int read_manifests(struct gc_mark_state *mark)
 }
 
 /*
- * Queues a check for an object whose key equals `directory`. In MinIO, such an object hides the
- * directory's keys in its own erasure set. With several sets the listing is then incomplete but not
- * empty, so handle_empty_listing() would not notice.
+ * Queues a check for an object whose key equals the path `directory`. MinIO spreads keys over
+ * erasure sets (groups of drives), and such an object hides those keys below `directory` that are
+ * in the same set. With several sets the listing is incomplete but not empty, so
+ * handle_empty_listing() would not notice.
  */
 static int queue_hidden_directory_check(struct gc_store *store, const char *directory)
 {
@@ -718,7 +724,11 @@ static int check_root_directory_not_hidden(struct gc_mark_state *mark)
                : 0;
 }
 
-/* A versioned bucket keeps listing emptied repositories, and walking each costs requests. */
+/*
+ * Returns true if one recursive listing is cheaper than a scan directory by directory. A versioned
+ * bucket still lists the directories of emptied repositories, and scanning each of those costs
+ * several requests.
+ */
 static bool is_recursive_list_cheaper(const struct gc_mark_state *mark)
 {
     const uint64_t empty_repository_count =
@@ -876,7 +886,10 @@ static int rescan_repositories(struct gc_mark_state *mark)
         r = list_tags_affected_by_deletion(mark);
     if (r == 0)
         r = check_root_directory_not_hidden(mark);
-    /* Skip this check if an invalid object was found, which would explain missing links. */
+    /*
+     * Skip this check if an unsafe object was found: such an object can hide links from listings,
+     * and it is reported as a problem itself.
+     */
     if (r == 0 && !mark->unsafe_objects)
         r = check_links_missing_from_listing(mark);
     return r < 0 ? r : read_manifests(mark);

@@ -3,10 +3,10 @@
  * mark - the mark phase of garbage collection: builds an in-memory graph of the blobs, manifests
  * and tags in the storage.
  *
- * gc_mark_all() lists everything once. Each later rescan, gc_mark_update(), finds only what has
+ * gc_mark_scan_all() lists everything once. Each later rescan, gc_mark_rescan(), finds only what has
  * changed. The graph only grows: a manifest or tag that was seen once counts until the gc run ends,
  * even if a client deletes it or a later listing lacks it. Manifests are content-addressed, so each
- * is read once. Objects that make deletion unsafe are only recorded here; gc_offender_check()
+ * is read once. Objects that make deletion unsafe are only recorded here; gc_problem_report_all()
  * reports them. Functions return 0, or a negative errno with a message in `store->err`.
  */
 #ifndef SUPERVISORD_GC_MARK_H
@@ -46,11 +46,13 @@ struct gc_mark_state {
     uint64_t repository_count, nonempty_repository_count;
     /* Number of S3 object versions and delete markers listed below repositories/. */
     uint64_t object_version_count;
-    uint32_t scan_number; /* Number of gc_mark_update() calls so far; 0 during gc_mark_all(). */
+    uint32_t
+        scan_number; /* Number of gc_mark_rescan() calls so far; 0 during gc_mark_scan_all(). */
     bool is_registry_paused;
     /*
-     * This is the first gc_mark_update() call of the current registry pause. Deletion relies on
-     * this call; a second call only detects unexpected writers.
+     * This is the first gc_mark_rescan() call since the registries were paused. The deletions are
+     * based on this scan. A second scan in the same pause only checks that nothing writes to the
+     * storage.
      */
     bool is_first_scan_of_pause;
     /* Rescan with one recursive listing of repositories/, instead of directory by directory. */

@@ -2,7 +2,7 @@
 /*
  * message - the messages between regha-gc, reghad and the other nodes.
  *
- * reghad sends one gc_job to regha-gc. regha-gc may send gc_report and gc_offender at any time. To
+ * reghad sends one gc_job to regha-gc. regha-gc may send gc_report and gc_storage_problem at any time. To
  * pause and resume the registries it sends a gc_request, which reghad forwards to every node and
  * answers with one gc_reply. A pause is a period in which no registry can write to the storage.
  * Requests are sent between nodes, so their layout must stay compatible across versions.
@@ -22,7 +22,7 @@
 #define GC_MESSAGE_NODE_NAME_BYTES 32
 #define GC_MESSAGE_DURATION_MAX_NS (2 * NS_PER_HOUR)
 /*
- * How long reghad waits for the nodes' replies. GC_REQUEST_PAUSE uses its own `duration_ns`
+ * How long reghad waits for the nodes' replies. GC_REQUEST_PAUSE_REGISTRY uses its own `duration_ns`
  * instead.
  */
 #define GC_MESSAGE_REPLY_TIMEOUT_NS (3 * NS_PER_S)
@@ -33,7 +33,7 @@ struct gc_job {
     bool has_other_nodes;       /* Other nodes may run this registry too. */
     int64_t restart_timeout_ns; /* Maximum duration of a registry restart. */
     char node_name[GC_MESSAGE_NODE_NAME_BYTES];
-    char node_list_digest[DIGEST_TEXT_BYTES]; /* Digest of the list of nodes. */
+    char node_list_digest[DIGEST_TEXT_BYTES];
     bool remove_dangling_tags;
 };
 
@@ -57,7 +57,7 @@ struct gc_request {
     /* reghad fills in the remaining members before it forwards the request. */
     char registry[REGISTRY_NAME_BYTES];
     char bundle_digest[DIGEST_TEXT_BYTES];
-    char node_list_digest[DIGEST_TEXT_BYTES]; /* Digest of the list of nodes. */
+    char node_list_digest[DIGEST_TEXT_BYTES];
 };
 
 struct gc_reply {

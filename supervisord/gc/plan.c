@@ -71,7 +71,7 @@ static bool is_signature(const struct gc_tag *tag)
 }
 
 /*
- * Marks the blob as needed. Returns true if the mark is new and must be propagated to related
+ * Marks the blob as one to keep. Returns true if the mark is new and must be propagated to related
  * blobs.
  */
 static bool mark_blob_to_keep(struct gc_blob *blob)
@@ -84,7 +84,7 @@ static bool mark_blob_to_keep(struct gc_blob *blob)
 
 /*
  * Keeps an OCI referrer (such as a signature) and its subject (the signed image) together: if one
- * is needed, marks the other as needed too. A subject that a client has deleted is not marked.
+ * must be kept, marks the other to be kept too. A subject that a client has deleted is not marked.
  */
 static bool keep_referrer_with_subject(struct gc_blob *referrer, struct gc_blob *subject)
 {

@@ -16,16 +16,22 @@
 struct gc_repository {
     const char *prefix; /* "repositories/NAME/" */
     uint32_t revision_count;
-    /* Number of revision directories that were listed one by one during scan `lookup_scan`. */
+    /*
+     * Number of revision directories that were listed one at a time during the scan
+     * `last_single_listing_scan`.
+     */
     uint32_t single_listing_count;
     /*
-     * The last scan that listed single revision directories. Scans are numbered by
-     * gc_mark_update().
+     * Number of the last storage scan that listed this repository's revision directories one at a
+     * time. gc_mark_rescan() numbers the scans.
      */
     uint32_t last_single_listing_scan;
-    /* The last scan that listed all revision links of the repository at once. */
+    /* Number of the last storage scan that listed all revision links of the repository at once. */
     uint32_t last_full_listing_scan;
-    /* The last scan that found a new or rewritten revision link in the repository. */
+    /*
+     * Number of the last storage scan that found a new or rewritten revision link in the
+     * repository.
+     */
     uint32_t last_change_scan_number;
 };
 
@@ -38,7 +44,7 @@ struct gc_link_file {
     /* Hash of the link's write time and ETag in the last listing; 0 if the link was deleted. */
     uint64_t fingerprint;
     uint32_t
-        last_seen_scan_number; /* The last scan (gc_mark_update() call) that listed this link. */
+        last_seen_scan_number; /* The last scan (gc_mark_rescan() call) that listed this link. */
     uint8_t kind;              /* An enum gc_key_kind. */
     bool is_content_read; /* The link's content has been read since its fingerprint last changed. */
 };
@@ -63,8 +69,8 @@ struct gc_tag {
     int64_t written_ns;
     bool is_written_during_gc; /* The tag was written during this gc run. */
     /*
-     * The tag points to a signature of `subject`. Unlike a normal tag, it keeps its manifest alive
-     * only as long as `subject` is kept. Set by gc_plan_make().
+     * The tag points to a signature of `signed_blob`. Unlike a normal tag, it protects its manifest
+     * from deletion only as long as `signed_blob` is kept. Set by gc_plan_find_garbage().
      */
     bool is_signature;
     /* The tag's manifest is missing, and the tag will be removed during the next registry pause. */
@@ -96,7 +102,7 @@ struct gc_blob {
     struct gc_blob *next, *next_reachable;
     struct gc_reference *references;
     struct gc_link_file *links;
-    struct gc_tag *signature_tags; /* Signature tags whose `subject` is this blob. */
+    struct gc_tag *signature_tags; /* The signature tags whose `signed_blob` is this blob. */
     /*
      * If this digest is an alias (such as a sha512 digest), the blob under which the data is
      * stored; otherwise NULL.
@@ -126,9 +132,9 @@ struct gc_blob {
     bool is_written_during_gc; /* A link to this blob was written during this gc run. */
     bool is_deleted;           /* This gc run has deleted the blob. */
     bool is_defect_reported;   /* A defect of this blob has already been reported. */
-    bool is_visited;           /* Visited flag; used only inside gc_plan_list_reachable(). */
+    bool is_visited;           /* Visited flag; used only inside gc_plan_list_reachable_blobs(). */
 
-    /* The following flags are set by gc_plan_make() and gc_plan_select_deletions(). */
+    /* The following flags are set by gc_plan_find_garbage() and gc_plan_select_deletions(). */
     bool is_untagged; /* The blob is a manifest that is not reachable from any tag. */
     bool must_keep;
     bool is_garbage;
@@ -169,10 +175,10 @@ struct gc_blob *gc_plan_list_reachable_blobs(struct gc_blob *root, bool follow_s
 bool gc_plan_is_dangling_tag(const struct gc_tag *tag);
 
 /*
- * Selects what to delete during the next registry pause: up to `count` garbage manifests, plus the
- * garbage manifests that they are linked with, and up to `count` dangling tags. The limit keeps the
- * pause short, because each selected manifest costs one request to check that it was not tagged
- * again.
+ * Selects what to delete while the registries are next paused: up to `count` garbage manifests and
+ * up to `count` dangling tags. Garbage manifests that reference or sign each other are selected
+ * together. The limit keeps the pause short, because each selected manifest costs one request to
+ * check that it was not tagged again.
  */
 void gc_plan_select_deletions(const struct gc_blob_graph *graph, uint64_t count);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * offender - finds and describes "offenders": objects in the storage that make deleting unsafe,
- * such as a damaged manifest.
+ * problem - finds and describes problems in the storage that make deleting blobs unsafe, such as a
+ * damaged manifest.
  *
  * Descriptions are reduced to printable ASCII, because object keys are untrusted.
  */
@@ -11,12 +11,13 @@
 #include "supervisord/gc/mark.h"
 
 /*
- * Called for each offending object. Returns 0, or a negative errno with a message in `store->err`.
+ * Called for each problem that is found. Returns 0, or a negative errno with a message in
+ * `store->err`.
  */
 typedef int gc_problem_callback(void *owner, const struct gc_storage_problem *problem);
 
 /*
- * Reports every object that blocks garbage collection to `callback`. Call it after gc_plan_make().
+ * Reports every object that blocks garbage collection to `callback`. Call it after gc_plan_find_garbage().
  * Returns 0 if there is none. Otherwise returns a negative errno, with their number and the first
  * problem in `store->err`.
  */

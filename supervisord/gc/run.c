@@ -40,8 +40,8 @@
 /* Maximum number of links deleted between two checks of the deadline. */
 #define LINKS_PER_BATCH_MAX 64
 /*
- * Number of manifests to select for deletion in the first registry pause. Each later pause adds
- * twice the number that the previous pause deleted.
+ * Number of manifests to select for deletion the first time that the registries are paused. In each
+ * later pause the limit is this number plus twice the number deleted in the previous pause.
  */
 #define MANIFESTS_PER_PAUSE_MIN 32
 
@@ -70,7 +70,7 @@ struct gc_run {
 };
 
 /*
- * Blobs and tags that are deleted together: first their links, in the order of enum delete_stage,
+ * Blobs and tags that are deleted together: first their links, in the order of enum link_deletion_stage,
  * then the blobs' data.
  */
 struct batch {
@@ -319,8 +319,9 @@ static int report_dangling_tag(struct gc_run *gc_run, const struct gc_tag *tag, 
 
 /*
  * Checks that the registries on all nodes are still paused. If this machine was suspended, its
- * clock and the kill timer stopped too, so only the other nodes can detect that the pause has
- * expired. The request keeps the same end time, so the nodes need not write to disk.
+ * clock and the self-kill timer stopped too, so only the other nodes can detect that the pause has
+ * expired. The check is an extension request with an unchanged end time, which the nodes need not
+ * save to disk.
  */
 static int confirm_registries_are_paused(struct gc_run *gc_run)
 {
@@ -350,7 +351,7 @@ static void queue_link_deletion(struct gc_store *store, struct gc_link_file *lin
 }
 
 /*
- * Queues the deletion of up to BATCH_LINKS_MAX links of this stage. Returns their number, or a negative
+ * Queues the deletion of up to LINKS_PER_BATCH_MAX links of this stage. Returns their number, or a negative
  * errno.
  */
 static int queue_link_deletions(struct gc_store *store, const struct batch *batch,
@@ -435,8 +436,8 @@ static void add_tag_to_batch(struct batch *batch, struct gc_tag *tag)
 }
 
 /*
- * Fills the batch with deletable blobs and tags from `remaining`, and advances its lists. Returns
- * false if the batch is empty.
+ * Fills the batch with deletable blobs and tags from `remaining_graph`, and advances that graph's
+ * list pointers. Returns false if the batch is empty.
  */
 static bool fill_deletion_batch(struct gc_blob_graph *remaining_graph, struct batch *batch)
 {

@@ -19,9 +19,9 @@
  *
  * A pause ends in these steps:
  *
- * - After `pause_end`, no deletion starts.
- * - RESPONSE_GRACE_NS later, requests without a response are abandoned.
- * - KILL_DELAY_NS later, a timer kills regha-gc if it has not finished the pause.
+ * - After `pause_end_at`, no deletion starts.
+ * - STORAGE_RESPONSE_GRACE_NS later, requests without a response are abandoned.
+ * - SELF_KILL_DELAY_NS later, a timer kills regha-gc if it has not finished the pause.
  * - gc.settle later, the nodes resume their registries by themselves.
  *
  * regha-gc resumes the registries earlier only if the storage has answered every DELETE.

@@ -2,7 +2,7 @@
 /*
  * store - regha-gc's interface to a registry's storage, which is an S3 bucket or a directory.
  *
- * Object keys are relative to docker/registry/v2/. Requests are queued, and gc_store_run() executes
+ * Object keys are relative to docker/registry/v2/. Requests are queued, and gc_store_run_requests() executes
  * them in any order. Its handlers may queue more. The first error ends the call, so a result of 0
  * means that every listing was read to its end. Functions block, and return 0 or a negative errno
  * with a message in `err`.
@@ -22,7 +22,7 @@
 enum gc_store_operation {
     GC_STORE_LIST_RECURSIVE, /* List all current objects below a directory, recursively. */
     /*
-     * Like GC_STORE_LIST, but includes old versions and delete markers. Only used if
+     * Like GC_STORE_LIST_RECURSIVE, but includes old versions and delete markers. Only used if
      * `must_list_versions` is set.
      */
     GC_STORE_LIST_VERSIONS,
@@ -30,10 +30,10 @@ enum gc_store_operation {
      * List one directory level, with versions if `must_list_versions`. Subdirectories end in "/".
      */
     GC_STORE_LIST_ONE_LEVEL,
-    /* List the object or delete marker that has exactly this key. Only supported by MinIO. */
+    /* Look up the object or delete marker that has exactly this key. Only supported by MinIO. */
     GC_STORE_LOOKUP_EXACT_KEY,
     GC_STORE_READ,
-    GC_STORE_READ_FIRST_BYTES, /* Read at least the first GC_STORE_READ_PREFIX_BYTES of an object. */
+    GC_STORE_READ_FIRST_BYTES, /* Read at least the first GC_STORE_PARTIAL_READ_BYTES of an object. */
     GC_STORE_DELETE,
 };
 
@@ -82,10 +82,11 @@ struct gc_store_driver {
      * regha-gc.
      */
     int (*acquire_lock)(struct gc_store *store, const char *holder, int64_t lifetime_ns);
-    int (*renew_lock)(struct gc_store *store); /* Renews the gc lock and updates `time_ns`. */
+    /* Renews the gc lock and updates `storage_time_ns`. */
+    int (*renew_lock)(struct gc_store *store);
     /* Fails unless listings immediately show an object that was just written. */
     int (*check_listing_consistency)(struct gc_store *store);
-    /* Reads the storage's clock, rounded down, and updates `time_ns`. */
+    /* Reads the storage's clock, rounded down, and updates `storage_time_ns`. */
     int (*read_clock)(struct gc_store *store, int64_t *ret_ns);
     void (*close)(struct gc_store *store); /* Releases the gc lock and frees the driver. */
 };
@@ -97,8 +98,8 @@ struct gc_store {
     struct monotime deadline; /* Requests fail with -ETIME after this time. */
     int64_t storage_time_ns;  /* The storage's clock: the latest timestamp seen in a response. */
     /*
-     * Deadline on the storage's clock: requests fail with -ESTALE once `time_ns` is past it. 0
-     * means no deadline.
+     * Deadline on the storage's clock: requests fail with -ESTALE once `storage_time_ns` is past
+     * it. 0 means no deadline.
      */
     int64_t storage_deadline_ns;
     uint32_t max_requests_per_s; /* Maximum requests per second; 0 means no limit. */
@@ -142,10 +143,10 @@ int gc_store_run_requests(struct gc_store *store, const struct gc_store_handlers
 
 void gc_store_close(struct gc_store *store); /* Closes the storage driver. `store` may be NULL. */
 
-/* Fails if the storage's clock has passed `time_limit_ns`. */
+/* Fails if the storage's clock has passed `storage_deadline_ns`. */
 int gc_store_check_storage_deadline(const struct gc_store *store);
 
-/* For drivers: advances `time_ns` to the timestamp of a response. */
+/* For drivers: advances `storage_time_ns` to the timestamp of a response. */
 void gc_store_record_storage_time(struct gc_store *store, int64_t time_ns);
 
 /* For drivers: dequeues a request, which the caller frees. Returns NULL if the queue is empty. */

@@ -6,7 +6,7 @@
  * Each line is "HEX WRITTEN SINCE", with both times as 19 digits of nanoseconds by the storage's
  * clock. Tagging a manifest rewrites its revision link, so WRITTEN no longer matches and the line
  * is ignored. A lost line only delays a deletion. Loading sets `untagged_since_ns` of the blobs;
- * saving needs the result of gc_plan_make().
+ * saving needs the result of gc_plan_find_garbage().
  */
 #ifndef SUPERVISORD_GC_UNTAGGED_H
 #define SUPERVISORD_GC_UNTAGGED_H
