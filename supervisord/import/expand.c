@@ -178,8 +178,8 @@ static bool expand_numeric_sequence(const char *text, bool is_hexadecimal,
 }
 
 /*
- * Calls on_step() for each iteration of the ~SEQ() or ~LST() at the start of `text`. Returns false
- * on a syntax error.
+ * Calls on_iteration() for each iteration of the ~SEQ() or ~LST() at the start of `text`. Returns
+ * false on a syntax error.
  */
 static bool iterate_sequence(const char *text, const struct sequence_callback *callback)
 {

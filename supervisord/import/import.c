@@ -20,8 +20,8 @@ struct writer {
 };
 
 /*
- * The regha.conf name of each virtual router setting. The two "announce" settings are printed by
- * write_announce_settings() instead.
+ * The regha.conf name of each virtual router setting. The two gratuitous ARP settings are missing
+ * here, because write_garp_settings() prints them in an "announce" block.
  */
 static const char *const router_setting_names[IMPORT_SETTING_COUNT] = {
     [IMPORT_SETTING_INTERFACE] = "interface",

@@ -21,7 +21,7 @@
 #define IMPORT_EXIT_FAILED     78 /* Nothing was printed because a file cannot be read. */
 
 /*
- * `requests` has one FILE, NAME=FILE or NAME@ADDRESS=FILE per node. The configuration goes to
+ * `file_args` has one FILE, NAME=FILE or NAME@ADDRESS=FILE per node. The configuration goes to
  * streams[0], and the diagnostics also go to streams[1]. Returns the exit status.
  */
 int import_run(const struct import_host_ops *host, const char *const *file_args, size_t count,

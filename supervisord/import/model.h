@@ -2,7 +2,7 @@
 /*
  * model - the content of keepalived.conf in regha's terms, with the source line of each value.
  *
- * There is one import_source per node, and import_merge_all() combines them into one import_config.
+ * There is one import_source_file per node, and import_merge_node_configs() combines them into one import_merged_config.
  * Values are stored as they will be printed, including any quotes.
  */
 #ifndef SUPERVISORD_IMPORT_MODEL_H
@@ -52,7 +52,7 @@ struct import_list {
 };
 
 /*
- * VRRP states that can have their own notify script. IMPORT_STATE_ANY, for the generic "notify",
+ * VRRP states that can have their own notify script. IMPORT_NOTIFY_STATE_ANY, for the generic "notify",
  * comes last.
  */
 enum import_notify_state {

@@ -28,8 +28,8 @@ struct import_vrid_list {
 
 struct import_other_vrrp_daemon {
     /*
-     * Whether `vrrp_uid` has been looked up. It is the uid of the regha-vrrp user, or -1 if that
-     * user does not exist.
+     * Whether `regha_vrrp_uid` has been looked up. It is the uid of the regha-vrrp user, or -1 if
+     * that user does not exist.
      */
     bool has_looked_up_uid;
     unsigned regha_vrrp_uid;

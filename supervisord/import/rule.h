@@ -24,7 +24,10 @@ struct import_keyword_rule {
     /* Space-separated keywords; "x*" matches a prefix. NULL terminates the table. */
     const char *keyword;
     import_rule_handler *handler; /* Handler for the statement; may be NULL. */
-    /* Optional parser that stores the keyword's argument in the target router's setting `key`. */
+    /*
+     * Optional parser for the keyword's argument. The result is stored in the virtual router
+     * setting that `setting` names.
+     */
     import_rule_value_parser *parse_value;
     enum import_router_setting setting;
     enum import_diag_kind diag_kind;
@@ -45,7 +48,7 @@ void import_rule_apply_to_block(const struct import_keyword_rule *rules,
 void import_rule_add_diag(struct import_source_file *source, enum import_diag_kind kind,
                           const struct import_statement *statement, const char *reason);
 
-/* Like import_rule_report(), but quotes only the keyword because the statement contains a secret. */
+/* Like import_rule_add_diag(), but quotes only the keyword because the statement contains a secret. */
 void import_rule_add_redacted_diag(struct import_source_file *source, enum import_diag_kind kind,
                                    const struct import_statement *statement, const char *reason);
 

@@ -20,7 +20,8 @@ struct config_reader {
     unsigned file_count;
     struct import_source_location include_loc; /* Location of the current include statement. */
     const char *dir;                           /* Directory of the current file. */
-    char *definition_text;                     /* The continuation lines collected so far. */
+    /* The lines of the current multi-line definition that were collected so far. */
+    char *definition_text;
     size_t definition_bytes;
     struct import_source_location definition_loc;
 };

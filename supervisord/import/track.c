@@ -23,7 +23,7 @@ static void add_probe_argument(struct import_source_file *source, struct import_
 
     if (item == NULL)
         return;
-    /* import_model_append() is not used because arguments may repeat. */
+    /* import_model_list_append() is not used because arguments may repeat. */
     *item = (struct import_list_item){.text = import_model_quote_string(source->arena, argument),
                                       .loc = statement->loc};
     if (probe->arguments.count++ == PROBE_ARGUMENTS_MAX)

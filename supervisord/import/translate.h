@@ -4,7 +4,7 @@
  *
  * Statements may refer to later ones, so the tree is read in three passes: globals, scripts and
  * processes; then the instances; then the sync groups. Each kind of block has a table of
- * import_rule rows next to its handler.
+ * import_keyword_rule rows next to its handler.
  */
 #ifndef SUPERVISORD_IMPORT_TRANSLATE_H
 #define SUPERVISORD_IMPORT_TRANSLATE_H
