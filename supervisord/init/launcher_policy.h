@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * policy - generates regha-launcher's policy file, which lists what the launcher may run.
+ * launcher_policy - generates regha-launcher's policy file, which lists what the launcher may run.
  *
  * Runs `reghad --policy` as root without blocking, and replaces the file atomically with its
  * output.

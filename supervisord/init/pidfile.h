@@ -18,9 +18,9 @@
 
 /*
  * Locks the PID file, kills the programs left by a previous regha-init and waits for them to exit.
- * It uses SIGKILL, because on SIGTERM regha-vrrp would release its virtual IP addresses. After
- * SIGKILL, the restarted programs continue where the old ones stopped. Returns the descriptor that
- * holds the lock, or a negative errno.
+ * It uses SIGKILL, because on SIGTERM regha-vrrp would release its virtual IP addresses, whereas
+ * after SIGKILL the restarted programs continue where the old ones stopped. Returns the descriptor
+ * that holds the lock, or a negative errno.
  */
 int init_pidfile_lock_and_kill_leftovers(const char *path, struct err *err);
 

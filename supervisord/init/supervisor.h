@@ -25,7 +25,7 @@ struct init_supervisor_params {
     char *log_level;
     /* Which programs to run, indexed in start order. */
     bool is_program_selected[INIT_PROGRAM_COUNT];
-    int pidfile_fd; /* Returned by init_pidfile_open(). */
+    int pidfile_fd; /* Returned by init_pidfile_lock_and_kill_leftovers(). */
 };
 
 struct init_supervisor {
