@@ -62,9 +62,9 @@ static int64_t get_reply_timeout_ns(const struct breaker_inputs *inputs)
 #define EVALUATION_INTERVAL_NS      (250 * NS_PER_MS)
 #define FAST_EVALUATION_INTERVAL_NS (25 * NS_PER_MS)
 /*
- * Before a silent host is cut off, it is probed twice more within this time. The first probe
- * succeeds if the link has just recovered. The second starts after half of this time, to allow for
- * clock differences.
+ * Before a peer whose heartbeats are missing is cut off, two confirmation probes are sent within
+ * this time. The first succeeds if the link has just recovered. The second starts after half of
+ * this time, to allow for clock differences.
  */
 #define CONFIRMATION_PROBES_DURATION_NS (10 * NS_PER_MS)
 #define FAST_EVALUATION_DURATION_NS     (5 * NS_PER_S)
@@ -199,13 +199,14 @@ static bool is_other_peer_responding(const struct breaker_inputs *inputs, size_t
 }
 
 /*
- * Returns when the silence timeout of the peer's host expires, or MONOTIME_NEVER if the host is not
- * silent. The timeout starts when the first missing heartbeat or advert was due. If regha stopped
- * on that host long ago, it starts with the first unanswered probe instead.
+ * Returns the time at which the peer's host counts as failed because its heartbeats and VRRP
+ * adverts are missing, or MONOTIME_NEVER if they still arrive. The timeout starts when the first
+ * missing message was due. If regha stopped on that host long ago, it starts with the first
+ * unanswered probe instead.
  *
  * A link outage that is no longer than the timeout must not open the breaker. Such an outage began
- * no later than the first missing message was due, so it is over when the timeout expires. The peer
- * is then probed twice more, and is cut off only if both probes fail. An Active node sends a
+ * no later than the first missing message was due, so it is over when the timeout expires. After
+ * that, two more probes are sent, and the peer is cut off only if both fail. An Active node sends a
  * heartbeat or an advert every half advert interval.
  */
 static struct monotime get_heartbeat_timeout_deadline(const struct breaker_params *params,
@@ -233,8 +234,9 @@ static int64_t cap_duration_at_time_since(int64_t duration_ns, struct monotime s
 }
 
 /*
- * Returns how long the peer has not answered, counting only the time since all peers were last
- * unreachable at once. Until then, this node's own network may have been at fault.
+ * Returns how long the peer has not answered, counting only the time since this node was last
+ * isolated (all peers were unreachable at once). Before that time, this node's own network may have
+ * been at fault.
  */
 static int64_t get_unanswered_since_isolation_ns(const struct breaker *breaker,
                                                  const struct breaker_inputs *inputs, size_t i,
@@ -245,8 +247,8 @@ static int64_t get_unanswered_since_isolation_ns(const struct breaker *breaker,
 }
 
 /*
- * Whether the last two probes before cutting off a silent host have had time to complete. They
- * start at `silence_end_at` and FINAL_PROBES_DURATION_NS / 2 later.
+ * Whether the two confirmation probes that precede cutting off a peer have had time to complete.
+ * They start at `heartbeat_deadline` and CONFIRMATION_PROBES_DURATION_NS / 2 later.
  */
 static bool are_confirmation_probes_done(const struct breaker *breaker,
                                          const struct breaker_peer_probe_status *peer,
@@ -262,8 +264,9 @@ static bool are_confirmation_probes_done(const struct breaker *breaker,
 }
 
 /*
- * Like get_peer_silence_ns(), but also counts only the time since reghad last stalled. Used for a
- * host whose heartbeats are missing, because regha-vrrp may have stalled too and not read them.
+ * Returns how long the peer has not answered, counting only the time since reghad last stalled and
+ * since all peers were last unreachable at once. Used for a host whose heartbeats are missing:
+ * during a stall, regha-vrrp may have stalled too and not read the heartbeats.
  */
 static int64_t get_unanswered_since_local_stall_ns(const struct breaker *breaker,
                                                    const struct breaker_inputs *inputs, size_t i,
@@ -300,7 +303,7 @@ static bool is_host_dead(const struct breaker *breaker, const struct breaker_inp
 
 /*
  * Returns how the peer has failed: host silent, host frozen or no answer. Returns
- * BREAKER_REASON_TIMEOUT_PENDING if that is not certain yet, or BREAKER_REASON_NONE if the peer answers.
+ * BREAKER_REASON_TIMEOUT_NOT_EXPIRED if that is not certain yet, or BREAKER_REASON_NONE if the peer answers.
  */
 static enum breaker_reason classify_peer_failure(const struct breaker *breaker,
                                                  const struct breaker_inputs *inputs, size_t i,
@@ -538,8 +541,8 @@ static struct monotime pick_earlier_future_time(struct monotime next_check_at,
 }
 
 /*
- * Returns when to evaluate this peer next. The periodic evaluation is too coarse for the final
- * probes and timeouts.
+ * Returns the time at which this peer must be evaluated next. The periodic evaluation is too
+ * infrequent to start the confirmation probes and detect timeouts on time.
  */
 static struct monotime get_next_evaluation_time(const struct breaker *breaker,
                                                 const struct breaker_inputs *inputs, size_t i,
@@ -621,7 +624,7 @@ struct breaker_decision breaker_evaluate(struct breaker *breaker,
     for (size_t i = 0; i < count; i++)
         if (breaker->peers[i].state == BREAKER_OPEN)
             evaluate_peer(breaker, inputs, i, &decision, now);
-        /* This invalid state marks the peer for the loop below. */
+        /* BREAKER_STATE_COUNT means "not evaluated yet"; the next loop evaluates these peers. */
         else
             decision.peers[i].state = BREAKER_STATE_COUNT;
     for (size_t i = 0; i < count; i++)

@@ -41,7 +41,7 @@
 
 /* Reachability of the host that runs a storage peer, based on its heartbeats and VRRP adverts. */
 enum breaker_host_reachability {
-    /* The host is not a regha node, or is not being monitored at the moment. */
+    /* The host is not a regha node, or its heartbeats are not being monitored at the moment. */
     BREAKER_HOST_UNKNOWN,
     /*
      * Heartbeats or adverts arrive from the host. A host that announced a clean shutdown also
@@ -143,7 +143,10 @@ enum breaker_reason {
     BREAKER_REASON_PEER_IS_LOCAL_HOST, /* The peer is this host. */
     /* No other peer answers either, so the fault is on this node or affects all peers. */
     BREAKER_REASON_NO_PEER_ANSWERS,
-    /* Cutting off another peer would cost the storage its read quorum or exceed max_open. */
+    /*
+     * Cutting off one more peer would cost the storage its read quorum, or exceed the configured
+     * maximum number of open breakers.
+     */
     BREAKER_REASON_TOO_MANY_PEERS_UNAVAILABLE,
     BREAKER_REASON_BACKOFF,  /* The peer was cut off recently, and its backoff has not expired. */
     BREAKER_REASON_DISABLED, /* Disabled because the nodes cannot exchange heartbeats. */
@@ -160,7 +163,7 @@ struct breaker_peer_state {
         ignore_failures_before; /* Probe failures that began before this time no longer count. */
     /* Start of the first unanswered probe, as of the last evaluation. */
     struct monotime unanswered_since;
-    /* Total time for which reghad itself has stalled since `unanswered_since`. */
+    /* Total time for which the event loop of reghad itself was blocked since `unanswered_since`. */
     int64_t local_stall_ns;
     uint64_t open_counts_by_reason[BREAKER_REASON_COUNT];
 };
@@ -171,7 +174,7 @@ struct breaker {
     /* Time of the last evaluation, and the time scheduled for the next; 0 means never. */
     struct monotime evaluated_at, next_evaluation_at;
     struct monotime last_local_stall_at; /* When reghad last stalled; 0 means never. */
-    /* When all peers were last unreachable at once; 0 means never. */
+    /* The last time at which all peers were unreachable at once; 0 means never. */
     struct monotime all_peers_unreachable_at;
 };
 
@@ -211,8 +214,8 @@ struct breaker_decision breaker_evaluate(struct breaker *breaker,
                                          const struct breaker_inputs *inputs, struct monotime now);
 
 /*
- * Adapts the breaker states to a new peer list. `old_index[i]` is the previous index of peer `i`,
- * or BREAKER_PEERS_MAX for a new peer. The state of removed peers is dropped.
+ * Adapts the breaker states to a new peer list. `old_peer_indexes[i]` is the previous index of peer
+ * `i`, or BREAKER_PEERS_MAX for a new peer. The state of removed peers is dropped.
  */
 void breaker_remap_peers(struct breaker *breaker, const size_t *old_peer_indexes, size_t count);
 

@@ -37,12 +37,13 @@ struct bundle_consensus_version {
 };
 
 /*
- * Verification state of a newly published bundle. Until a registry has answered requests with the
- * new bundle, the bundle is "on trial" and is rolled back if it fails. If nodes report different
- * states, the higher value wins. The rules are in bundle_trial.h.
+ * State of the trial period of a newly published configuration bundle. The trial lasts until a
+ * registry has answered requests with the new configuration; if the registry fails before that, the
+ * bundle is rolled back. If nodes report different states, the higher value wins. The rules are in
+ * bundle_trial.h.
  */
 enum bundle_config_trial_state {
-    /* No verification state is known, so the bundle is never rolled back. */
+    /* No trial is known for the bundle, so it is never rolled back. */
     BUNDLE_CONFIG_TRIAL_NONE,
     /*
      * A new bundle with which no registry has worked yet. If it fails, `other_version` is restored.
@@ -68,7 +69,10 @@ enum bundle_config_trial_state {
 #define BUNDLE_CONSENSUS_FAILURE_REASON_BYTES 192
 
 struct bundle_config_trial {
-    /* The generation being verified. This struct is ignored unless that generation is current. */
+    /*
+     * Generation of the configuration bundle that is on trial. This struct is ignored unless that
+     * generation is current.
+     */
     uint64_t generation;
     uint8_t state;
     struct bundle_consensus_version other_version;
@@ -84,7 +88,7 @@ struct bundle_consensus_node_report {
     /* A report arrived recently. If false, the other fields are stale and do not count. */
     bool is_reachable;
     bool lacks_vote_record; /* The node has no record of its votes: it is new or lost its disk. */
-    /* The node has received the current ID of this node's vote record. */
+    /* The reporting node has received the current ID of the local node's on-disk vote record. */
     bool has_received_our_vote_record_id;
     /*
      * The node has registry configuration files, which must match the other nodes' files for
@@ -114,7 +118,11 @@ struct bundle_consensus_node_report {
      * superseded files are not published automatically. Only set in the local node's report.
      */
     char superseded_config_files_digest[DIGEST_TEXT_BYTES];
-    struct bundle_config_trial config_trial; /* Verification state of the `current` version. */
+    /*
+     * State of the trial period of `current_version`, during which a failing configuration is
+     * rolled back.
+     */
+    struct bundle_config_trial config_trial;
 };
 
 struct bundle_consensus {
@@ -148,7 +156,7 @@ enum bundle_consensus_vote {
     /* The node lost its saved votes and must first reach all other nodes. */
     BUNDLE_CONSENSUS_VOTE_HISTORY_LOST,
     BUNDLE_CONSENSUS_VOTE_NODE_LIST_DIFFERS, /* The sender has a different node list. */
-    /* The offer appears to have been sent before its sender lost its vote record. */
+    /* The proposal appears to be outdated: its sender has lost its saved votes since sending it. */
     BUNDLE_CONSENSUS_VOTE_STALE_PROPOSAL,
     BUNDLE_CONSENSUS_VOTE_COUNT,
 };
@@ -218,8 +226,8 @@ enum bundle_consensus_start_decision {
 };
 
 /*
- * Decides which bundle the registry starts with. `majority_wait_expired` is true once the "bundle_wait"
- * timeout has elapsed.
+ * Decides which bundle the registry starts with. `has_majority_wait_expired` is true once the
+ * "bundle_wait" timeout has elapsed.
  */
 enum bundle_consensus_start_decision
 bundle_consensus_start_decision(const struct bundle_consensus *consensus,

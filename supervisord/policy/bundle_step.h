@@ -4,7 +4,7 @@
  *
  * Pure: no I/O, clock or global state. No other module makes this decision. It combines the rules
  * in bundle_consensus.h with the state of the disk, the pending requests, the running registry and
- * the settings. Each step changes the state, so the caller repeats bundle_step_next() until nothing
+ * the settings. Each step changes the state, so the caller repeats bundle_step_choose_next() until nothing
  * is left to do. A "proposal" is this node's own attempt to make a version current.
  */
 #ifndef SUPERVISORD_BUNDLE_STEP_H
@@ -30,15 +30,17 @@ struct bundle_step_state {
     struct bundle_consensus_version pending_offer;
 
     /*
-     * This node is trying to make a version current. The members up to `proposed_trial` describe
-     * that proposal.
+     * This node is trying to make a bundle version the cluster's current one. The members up to
+     * `proposed_trial` describe that proposal.
      */
     bool is_proposing_version;
     bool is_offer_sent; /* Our vote is on disk, and the offer was sent to the other nodes. */
     struct bundle_consensus_ballot proposal_ballot;
     struct monotime proposal_deadline; /* Deadline of the proposal. */
     struct monotime next_retry_at;     /* No new proposal starts before this time. */
-    /* Verification state that the proposed version gets if it becomes current. */
+    /*
+     * Trial state (see bundle_trial.h) that the proposed bundle version gets if it becomes current.
+     */
     struct bundle_config_trial proposed_trial;
     bool is_fetching_bundle;
 
@@ -74,7 +76,10 @@ struct bundle_step_state {
 
 /* The inputs for choosing the next consensus step. */
 struct bundle_step_inputs {
-    /* The registry's start has waited for a majority for longer than the "bundle_wait" timeout. */
+    /*
+     * The registry's start has been delayed for the whole "bundle_wait" timeout, because no
+     * majority of the nodes confirmed the current bundle.
+     */
     bool majority_wait_expired;
     bool is_standalone; /* There is no cluster key, or this host is not in the node list. */
     /* The files of the bundle that this node last voted for are stored locally. */
@@ -106,7 +111,10 @@ enum bundle_step {
     BUNDLE_STEP_COMMIT_PROPOSAL, /* Make our proposal current, because a majority has acknowledged it. */
     BUNDLE_STEP_ABORT_PROPOSAL,        /* Give up our proposal, which has failed. */
     BUNDLE_STEP_ADOPT_CLUSTER_VERSION, /* Adopt the version that the nodes report as current. */
-    /* Resume voting, which was suspended because this node lost its vote record. */
+    /*
+     * Resume voting on bundle versions. Voting was suspended because this node lost the saved
+     * record of its earlier votes.
+     */
     BUNDLE_STEP_RESUME_VOTING,
     BUNDLE_STEP_PROPOSE_VERSION,  /* Propose the version from bundle_step_version_to_propose(). */
     BUNDLE_STEP_RESTART_REGISTRY, /* Restart the registry with the active bundle. */
@@ -147,7 +155,7 @@ bool bundle_step_needs_rollback(const struct bundle_step_state *state);
 bool bundle_step_is_idle(const struct bundle_step_state *state);
 
 /*
- * Like bundle_consensus_check_offer() and bundle_consensus_highest_generation(), but these include
+ * Like bundle_consensus_decide_vote() and bundle_consensus_highest_generation(), but these include
  * this node's unsaved changes.
  */
 enum bundle_consensus_vote

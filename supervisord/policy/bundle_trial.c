@@ -77,8 +77,9 @@ bundle_trial_guess_state(const struct bundle_consensus_node_report *report,
         bundle_trial_begin(report, next_version, BUNDLE_PUBLISH_CAUSE_AUTOMATIC);
 
     /*
-     * Leave the state unknown if the bundle was involved in the previous verification. An operator
-     * may have chosen it deliberately, and then it must not be rolled back.
+     * Leave the trial state unknown if this bundle already took part in the previous trial. An
+     * operator may have chosen such a bundle deliberately, and in that case it must not be rolled
+     * back.
      */
     if (trial.state != BUNDLE_CONFIG_TRIAL_IN_PROGRESS ||
         is_same_digest(report->config_trial.other_version.digest, next_version->digest))
@@ -87,8 +88,8 @@ bundle_trial_guess_state(const struct bundle_consensus_node_report *report,
 }
 
 /*
- * Whether the peer has newer information on the bundle's verification than this node. A node that
- * was down may have an outdated rollback target.
+ * Whether the peer has newer information on the bundle's trial than this node. A node that was down
+ * may have an outdated rollback target.
  */
 static bool has_newer_trial_state(const struct bundle_consensus_node_report *peer_report,
                                   const struct bundle_consensus_node_report *own_report)

@@ -25,7 +25,7 @@
 /* A new bundle has failed if the registry's readiness probe returns only errors for this long. */
 #define BUNDLE_TRIAL_MAX_ERROR_DURATION_NS (5 * NS_PER_S)
 
-/* What caused a bundle to be published. */
+/* What caused a configuration bundle to be published. */
 enum bundle_publish_cause {
     BUNDLE_PUBLISH_CAUSE_AUTOMATIC,
     BUNDLE_PUBLISH_CAUSE_MANUAL, /* An operator ran "bundle publish". */
@@ -33,7 +33,7 @@ enum bundle_publish_cause {
 };
 
 /*
- * Returns the initial verification state for the bundle `next_version`, which is about to replace
+ * Returns the initial trial state for the bundle `next_version`, which is about to replace
  * `report->current`.
  */
 struct bundle_config_trial bundle_trial_begin(const struct bundle_consensus_node_report *report,
@@ -41,21 +41,24 @@ struct bundle_config_trial bundle_trial_begin(const struct bundle_consensus_node
                                               enum bundle_publish_cause cause);
 
 /*
- * Guesses the verification state of the bundle `next_version`, which another node has published.
- * The publisher's status report later replaces the guess, unless the publisher is down or its regha
- * is too old to report that state.
+ * Guesses the trial state of the bundle `next_version`, which another node has published. The
+ * publisher's status report later replaces the guess, unless the publisher is down or its regha is
+ * too old to report that state.
  */
 struct bundle_config_trial
 bundle_trial_guess_state(const struct bundle_consensus_node_report *report,
                          const struct bundle_consensus_version *next_version);
 
-/* Returns the verification state of the current configuration bundle, as far as it is known. */
+/*
+ * Returns the trial state of the current configuration bundle (new, accepted, rolled back, ...), as
+ * far as it is known.
+ */
 enum bundle_config_trial_state
 bundle_trial_state(const struct bundle_consensus_node_report *report);
 
 /*
- * Whether the current configuration bundle is still being verified: no registry has become ready
- * with it yet, and it may be rolled back.
+ * Whether the current configuration bundle is still on trial: no registry has become ready with it
+ * yet, and it may be rolled back.
  */
 bool bundle_trial_is_in_progress(const struct bundle_consensus_node_report *report);
 
@@ -63,7 +66,7 @@ bool bundle_trial_is_in_progress(const struct bundle_consensus_node_report *repo
 bool bundle_trial_has_failed(const struct bundle_consensus_node_report *report, const char *digest);
 
 /*
- * Copies the bundle's verification state into `own_report` from any reachable node that has newer
+ * Copies the bundle's trial state into `own_report` from any reachable node that has newer
  * information on the same bundle version.
  */
 void bundle_trial_merge_peer_reports(const struct bundle_consensus *consensus,
@@ -88,11 +91,13 @@ struct bundle_trial_inputs {
     int64_t start_timeout_ns;
 };
 
-/* Progress of verifying a new configuration bundle on this node. Initially all zero. */
+/* Tracks whether the local registry works with a new configuration bundle. Initially all zero. */
 struct bundle_trial_monitor {
-    struct bundle_consensus_version version; /* The bundle being verified; generation 0 if none. */
+    /* The configuration bundle being tried; generation 0 if none. */
+    struct bundle_consensus_version version;
     struct monotime started_at;
-    uint32_t initial_start_count; /* Number of registry starts before the verification began. */
+    /* Number of registry starts before the new bundle's trial period began. */
+    uint32_t initial_start_count;
     /*
      * Since when the readiness probe has returned only errors; 0 if its last result was no error.
      */
@@ -100,8 +105,8 @@ struct bundle_trial_monitor {
 };
 
 /*
- * Monitors the local registry while the current configuration bundle is being verified. Returns
- * true if the bundle has failed. Accepts the bundle once the registry is ready.
+ * Monitors the local registry during the trial period of a new configuration bundle. Returns true
+ * if the bundle has failed. Accepts the bundle once the registry is ready.
  */
 bool bundle_trial_monitor(struct bundle_trial_monitor *monitor,
                           struct bundle_consensus_node_report *own_report,

@@ -61,9 +61,7 @@ static bool is_other_registry_working(const struct failover_inputs *inputs, size
     return false;
 }
 
-/*
- * Whether this node keeps the addresses although the registry fails. Stores the result in `memory`.
- */
+/* Whether this node keeps the VIPs although the registry fails. Stores the result in `history`. */
 static bool decide_whether_to_stay_active(const struct failover_inputs *inputs,
                                           struct failover_history *history, size_t registry)
 {
@@ -108,7 +106,7 @@ static enum active_registry_health get_health_on_active_node(const struct failov
 }
 
 /*
- * Returns the index of the registry whose failure `memory` records, or registry_count if that
+ * Returns the index of the registry whose failure `history` records, or registry_count if that
  * registry no longer belongs to this virtual router.
  */
 static size_t find_failed_registry(const struct failover_inputs *inputs,
@@ -466,7 +464,7 @@ static void apply_recorded_failure(const struct failover_inputs *inputs,
 
 /*
  * Lowers this node's priority if the storage fails here but works on other nodes. An Active node
- * does so at most once within the time in policy.forget, because if the VIPs come back sooner, the
+ * does so at most once per policy.forget period: if the VIPs return to it sooner, the previous
  * failover did not help.
  */
 static void evaluate_local_storage_failure(const struct failover_inputs *inputs,
@@ -641,7 +639,7 @@ static void apply_overrides(const struct failover_inputs *inputs, struct failove
                                             : FAILOVER_REASON_MAINTENANCE);
 }
 
-/* Returns when the next start timeout of a running registry expires. */
+/* Returns the earliest future time at which the start timeout of a running registry expires. */
 static struct monotime next_registry_start_deadline(const struct failover_inputs *inputs,
                                                     struct monotime now)
 {

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * role - decides whether this node may be Active, with which VRRP priority, and whether it should
- * run the registries.
+ * failover - decides whether this node may be Active, with which VRRP priority, and whether it
+ * should run the registries.
  *
- * Pure: no I/O, clock or global state. Each virtual router gets one decision (struct role_verdict).
- * It is based on the router's required probes and registries, the status of the other nodes, and
- * operator overrides. Overrides take precedence over health. A probe that is UNKNOWN neither
- * promotes nor demotes a node.
+ * Pure: no I/O, clock or global state. Each virtual router gets one decision (struct
+ * failover_decision). It is based on the router's required probes and registries, the status of the
+ * other nodes, and operator overrides. Overrides take precedence over health. A probe that is
+ * UNKNOWN neither promotes nor demotes a node.
  *
  * An unhealthy node does not leave the VRRP election, because it may be the last node left. Instead
  * it advertises one of the low priorities reserved for unhealthy nodes (vrrp/params.h). As an
@@ -17,9 +17,10 @@
  * - It has just started or is isolated.
  * - It is handing over, drained or in maintenance.
  *
- * A failure of the storage that all nodes use causes no failover; see role_storage.h.
+ * A failure of the storage that all nodes use causes no failover; see storage_policy.h.
  *
- * role_test has a case for each rule, and policy_property_test runs three nodes with random inputs.
+ * The unit test has a case for each rule, and policy_property_test runs three nodes with random
+ * inputs.
  */
 #ifndef SUPERVISORD_POLICY_FAILOVER_H
 #define SUPERVISORD_POLICY_FAILOVER_H

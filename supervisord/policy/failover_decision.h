@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * role_verdict - the result of role_evaluate() for one virtual router: whether this node may be
- * Active, and with which priority. Also defines the state kept between evaluations.
+ * failover_decision - the result of failover_evaluate() for one virtual router: whether this node
+ * may be Active, and with which priority. Also defines the state kept between evaluations.
  */
 #ifndef SUPERVISORD_POLICY_FAILOVER_DECISION_H
 #define SUPERVISORD_POLICY_FAILOVER_DECISION_H
@@ -62,7 +62,7 @@ struct failover_decision {
     struct monotime next_check_at; /* Evaluate again at this time even if no event occurs. */
 };
 
-/* State that role_evaluate() keeps between calls. Initially all zero. */
+/* State that failover_evaluate() keeps between calls. Initially all zero. */
 struct failover_history {
     /* The first probe results after startup have arrived, or the wait for them has timed out. */
     bool is_startup_wait_over;
@@ -72,7 +72,7 @@ struct failover_history {
      */
     struct monotime registry_failure_expires_at;
     const struct registry_recovery_attempts *failed_registry; /* Identifies the failed registry. */
-    /* The recorded registry failure (failed_until) expired in the current evaluation. */
+    /* The recorded registry failure (registry_failure_expires_at) expired in the current evaluation. */
     bool has_failure_expired;
     /* The registry failed because of its storage or upstream, which all nodes use. */
     bool is_dependency_failure;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * role_inputs - the inputs from which role_evaluate() decides, for one virtual router, whether this
- * node may be Active and with which priority.
+ * failover_inputs - the inputs from which failover_evaluate() decides, for one virtual router,
+ * whether this node may be Active and with which priority.
  */
 #ifndef SUPERVISORD_POLICY_FAILOVER_INPUTS_H
 #define SUPERVISORD_POLICY_FAILOVER_INPUTS_H
@@ -49,7 +49,7 @@ struct required_probe_status {
     bool reads_storage;
     /* The storage may have caused this probe's failure, so it is not counted against this node. */
     bool may_be_storage_failure;
-    int registry_index; /* Index of the probed registry, or ROLE_NO_REGISTRY. */
+    int registry_index; /* Index of the probed registry, or FAILOVER_NO_REGISTRY. */
     struct cluster_wide_probe_state cluster_wide_state;
     enum probe_failure_origin failure_origin; /* Kind of the last failure. */
 };
@@ -99,7 +99,7 @@ enum storage_operation {
 
 /* A probe of the object storage, whether or not a virtual router requires it. */
 struct storage_probe_status {
-    unsigned operation_mask; /* What the probe tests; a mask of enum role_storage_operation. */
+    unsigned operation_mask; /* What the probe tests; a mask of enum storage_operation. */
     struct cluster_wide_probe_state cluster_wide_state;
 };
 

@@ -182,7 +182,7 @@ static void handle_preparing_phase(struct handover *handover, const struct hando
     }
 }
 
-/* Returns when the handover proceeds even if requests are still in flight. */
+/* Returns the time at which the handover proceeds even if requests are still in flight. */
 static struct monotime in_flight_requests_deadline(const struct handover *handover)
 {
     return handover->syn_drop_since.ns == 0

@@ -84,7 +84,7 @@ struct handover {
     enum handover_phase phase;
     int target_node;    /* The requested target node, or HANDOVER_ANY_NODE. */
     int successor_node; /* The node chosen to take over; -1 if none. */
-    bool is_forced;     /* Hand over to `target` even if it is not healthy and ready. */
+    bool is_forced;     /* Hand over to `target_node` even if it is not healthy and ready. */
     /* Maximum time for which SYNs are dropped to delay new connections; 0 disables this. */
     int64_t max_syn_drop_ns;
     /* When the kernel began to drop new SYNs; 0 if it has not begun. */
@@ -174,12 +174,12 @@ bool handover_advance(struct handover *handover, const struct handover_inputs *i
                       struct monotime now);
 
 /*
- * Returns when to call handover_step() again if no event occurs. The result is always after `now`,
- * to avoid a busy loop.
+ * Returns the time at which to call handover_advance() again if no event occurs. The result is
+ * always after `now`, to avoid a busy loop.
  */
 struct monotime handover_next_check_time(const struct handover *handover, struct monotime now);
 
-/* Returns when a failed handover may be retried automatically. */
+/* Returns the earliest time at which a failed handover may be retried automatically. */
 struct monotime handover_retry_time(const struct handover *handover);
 
 /* Returns the last announced successor, or else the requested target; -1 if there is neither. */

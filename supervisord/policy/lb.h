@@ -48,8 +48,8 @@ struct lb_node_inputs {
     /* The node's last status reports that it accepts connections on the port. */
     bool is_reported_ready;
     /*
-     * The node gets no new connections, because its VIPs differ, or because it is only a fallback
-     * and a preferred node is available.
+     * The node gets no new connections, either because it is configured with different VIPs, or
+     * because it is only a fallback and a preferred node is available.
      */
     bool is_excluded_from_new_connections;
     bool is_reachable;      /* The node's heartbeats arrive. */
@@ -95,8 +95,8 @@ struct lb_drain_state {
 #define LB_DRAIN_IDLE_TIMEOUT_NS (2500 * NS_PER_MS)
 
 /*
- * Returns until when the registry keeps running for its existing connections; 0 if the node is not
- * draining.
+ * Returns the time until which the registry keeps running for its existing connections; 0 if the
+ * node is not draining.
  */
 struct monotime lb_drain_deadline(const struct lb_drain_state *drain);
 
@@ -111,7 +111,10 @@ struct lb_syn_backoff {
     int64_t backoff_ns;
 };
 
-/* Unanswered SYNs that start a backoff. A single client sends this many in three seconds. */
+/*
+ * Number of unanswered SYNs that starts a backoff. A single client sends this many in three
+ * seconds, counting its retransmissions.
+ */
 #define LB_SYN_BACKOFF_THRESHOLD  3
 #define LB_SYN_BACKOFF_INITIAL_NS (60 * NS_PER_S)
 #define LB_SYN_BACKOFF_MAX_NS     (64 * LB_SYN_BACKOFF_INITIAL_NS)

@@ -21,7 +21,10 @@ enum operator_mode {
      * The node hands over its virtual routers and does not become Active until it is set to ready.
      */
     OPERATOR_MODE_DRAINED,
-    /* Like OPERATOR_MODE_DRAINED, but MinIO has first confirmed that this node may be shut down. */
+    /*
+     * Like OPERATOR_MODE_DRAINED, but MinIO has first confirmed that the storage keeps its quorum
+     * without this node.
+     */
     OPERATOR_MODE_MAINTENANCE,
     OPERATOR_MODE_COUNT,
 };

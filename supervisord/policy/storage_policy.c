@@ -83,8 +83,8 @@ bool storage_policy_fails_only_locally(const struct cluster_wide_probe_state *pr
         probe_state->peer_success_seen_at.ns == 0)
         return false;
     /*
-     * While one storage server is unresponsive, the others wait for it. A request can then time out
-     * on any node, so a timeout does not indicate a local fault.
+     * While one storage server is unresponsive, the other servers wait for it. That can make a
+     * request time out on any node, so a timeout does not indicate a local fault.
      */
     if (is_storage_unstable && probe_state->has_timed_out)
         return false;
@@ -110,8 +110,8 @@ int storage_policy_find_local_failure(const struct failover_inputs *inputs, stru
 }
 
 /*
- * If all read (or all write) probes of the storage are disabled, returns when the last of them was
- * disabled. Otherwise returns 0.
+ * If all read (or all write) probes of the storage are disabled, returns the time at which the last
+ * of them was disabled. Otherwise returns 0.
  */
 static struct monotime get_time_all_probes_disabled(const struct failover_inputs *inputs,
                                                     enum storage_operation operation)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * role_storage - the reaction to a failure of the object storage, which all nodes use.
+ * storage_policy - the reaction to a failure of the object storage, which all nodes use.
  *
- * Pure: no I/O, clock or global state. Used by role_evaluate(). A storage failure on all nodes
+ * Pure: no I/O, clock or global state. Used by failover_evaluate(). A storage failure on all nodes
  * never causes a failover; registries become read-only or stop, as configured. A node gives up the
  * VIPs only if it cannot reach the storage while another node can, and only once.
  *
@@ -44,7 +44,7 @@ bool storage_policy_is_local_fault(const struct required_probe_status *required,
 
 /*
  * Whether a storage server is unresponsive or being blocked by the circuit breaker, or was so
- * within the last ROLE_STORAGE_RECOVERY_NS. Updates the timestamp in `memory`.
+ * within the last STORAGE_RECOVERY_GRACE_NS. Updates the timestamp in `history`.
  */
 bool storage_policy_is_storage_unstable(const struct failover_inputs *inputs,
                                         struct failover_history *history, struct monotime now,
@@ -73,8 +73,8 @@ bool storage_policy_may_be_storage_fault(const struct storage_read_probe_state *
                                          struct monotime now);
 
 /*
- * Returns when the probe's current state began. For DOWN this is the start of the first failed
- * attempt, if known. Otherwise it is the time of the last health change.
+ * Returns the time at which the probe's current state began. For DOWN this is the start of the
+ * first failed attempt, if known. Otherwise it is the time of the last health change.
  */
 struct monotime
 storage_policy_get_state_start_time(const struct cluster_wide_probe_state *probe_state);
@@ -84,7 +84,7 @@ storage_policy_get_state_start_time(const struct cluster_wide_probe_state *probe
  *
  * After a storage outage, the nodes' probes do not all recover at once. So the local probe must
  * still be DOWN one probe interval plus timeout after another node reported a success. If
- * connections are refused, this wait is at most ROLE_STORAGE_REFUSAL_GRACE_NS.
+ * connections are refused, this wait is at most STORAGE_CONNECTION_REFUSED_GRACE_NS.
  *
  * While a storage server is unresponsive (`is_storage_unstable`), attempts may hang on any node. A
  * timeout then does not count, and an attempt started after the wait must have failed too.
@@ -101,7 +101,7 @@ int storage_policy_find_local_failure(const struct failover_inputs *inputs, stru
                                       struct monotime *ret_next_check);
 
 /*
- * Decides whether registries are read-only or stopped, and stores the result in `memory`. Lowers
+ * Decides whether registries are read-only or stopped, and stores the result in `history`. Lowers
  * `ret_next_check` if a waiting period ends earlier.
  */
 void storage_policy_evaluate(const struct failover_inputs *inputs, struct failover_history *history,
