@@ -16,8 +16,8 @@
 
 /*
  * Returns false if the allowlist file `path` forbids a configured program, and writes to `out` how
- * to allow it. Returns true if the file is unreadable: the launcher then refuses every program
- * anyway, so rejecting the reload would not help.
+ * to allow it. Returns true if the file is unreadable: in that case the launcher refuses every
+ * program with either configuration, so rejecting the reload would not help.
  */
 bool allowlist_check(const struct settings *settings, const char *path, FILE *out);
 

@@ -325,8 +325,9 @@ static bool has_permission(const struct stat *status, const struct passwd *user,
 
     if (status->st_uid == user->pw_uid)
         return status->st_mode & permission << 6;
+    /* The user is in more than 64 groups: ignore the groups and use the "other" permission bits. */
     if (getgrouplist(user->pw_name, user->pw_gid, groups, &count) < 0)
-        count = 0; /* More than 64 groups: fall back to the permissions for others. */
+        count = 0;
     for (int i = 0; i < count; i++)
         if (groups[i] == status->st_gid)
             return status->st_mode & permission << 3;

@@ -635,8 +635,8 @@ static const struct config_key breaker_config_keys[] = {
      CONFIG_KEY_HELP("how many peers may be cut off or lost at a time; 0: none is ever cut off")},
     /*
      * The drive counts are needed because MinIO's read quorum counts drives, not nodes. For
-     * example, four nodes with 16 drives need 12 drives, so every GET fails with 503 if two nodes
-     * are cut off.
+     * example, four nodes with 16 drives in total need 12 drives for a read, so every GET fails
+     * with 503 if two nodes are cut off.
      */
     {"drives_per_node", CONFIG_KEY_INT(settings_circuit_breaker, drives_per_node),
      CONFIG_KEY_RANGE(1, ERASURE_SET_DRIVES_MAX), CONFIG_KEY_DEFAULT_DESCRIPTION("not known"),

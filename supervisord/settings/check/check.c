@@ -231,7 +231,7 @@ static size_t count_new_required_probes(const struct settings *settings, size_t 
 }
 
 /*
- * Checks that a router group does not require too many probes in total. `first` is the group's
+ * Checks that a sync group does not require too many probes in total. `first_router` is the group's
  * first virtual router.
  */
 static void check_group_required_probes(struct settings_checker *checker,
@@ -666,8 +666,8 @@ static void check_registry_router(struct settings_checker *checker,
 }
 
 /*
- * Rejects the placeholder "{bundle}", which is allowed only in commands, in any of the consecutive
- * NUL-terminated strings.
+ * Rejects any of the consecutive NUL-terminated strings that contains the placeholder "{bundle}".
+ * That placeholder is allowed only in a registry's command.
  */
 static void check_no_bundle_placeholder(struct settings_checker *checker,
                                         const char *packed_strings, size_t packed_bytes)

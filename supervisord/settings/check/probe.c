@@ -61,8 +61,8 @@ enum settings_fault settings_check_probe_key_applies(const struct probe_params *
 }
 
 /*
- * Returns the address of the probe's field at `offset`. For status_count it returns the `status`
- * list instead, because error messages look up the line in regha.conf by that address.
+ * Returns the address of the probe's field at `offset`. For status_range_count it returns
+ * status_ranges instead, because error messages look up the line in regha.conf by that address.
  */
 static const void *get_field_at_offset(const struct probe_params *probe, size_t offset)
 {

@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * derive/derive - computes defaults for the values that regha.conf omits, from list positions, the
- * host and each registry's config.yml.
+ * derive/defaults - computes defaults for the values that regha.conf omits, from list positions,
+ * the host and each registry's config.yml.
  *
- * settings_read() creates one struct derive_context per load and calls derive_all_defaults() after
- * parsing. That function runs the steps declared below in a fixed order, because each step needs
- * the results of earlier ones. Each step is implemented in the file of its name.
+ * settings_read() creates one struct defaults_context per load and calls
+ * settings_all_fill_defaults() after parsing. That function runs the steps declared below in a
+ * fixed order, because each step needs the results of earlier ones. A step named settings_X_... is
+ * implemented in X.c.
  *
  * The steps also run on a configuration that has errors, so that all errors are reported at once.
  * They never change a value that is set in the file. The source of each computed default is
- * recorded with derive_record_origin(), and the configuration dump shows it.
+ * recorded with defaults_record_origin(), and the configuration dump shows it.
  */
 #ifndef SUPERVISORD_SETTINGS_DERIVE_DEFAULTS_H
 #define SUPERVISORD_SETTINGS_DERIVE_DEFAULTS_H
@@ -29,7 +30,7 @@ struct defaults_context {
     bool has_cluster_key;
     /* The current user may not read the cluster key file, so it is unknown whether a key exists. */
     bool is_cluster_key_unreadable;
-    /* The cluster key. Wiped before derive_all_defaults() returns. */
+    /* The cluster key. Wiped before settings_all_fill_defaults() returns. */
     uint8_t cluster_key[CLUSTER_SECRET_KEY_BYTES];
 };
 
@@ -43,9 +44,9 @@ void settings_router_fill_defaults(struct defaults_context *defaults,
                                    struct settings_router *router);
 
 /*
- * Marks each virtual router whose guessed interface already has a router with the same VRID. This
- * is not an error: the guess is replaced once the network of the router's VIPs is configured on
- * this host.
+ * Marks each virtual router whose interface regha had to guess, if another router on that interface
+ * has the same VRID. This is not an error: the guess is replaced once the network of the router's
+ * VIPs is configured on this host.
  */
 void settings_router_mark_vrid_clashes(struct settings *settings);
 
@@ -82,7 +83,7 @@ void settings_probes_add_minio_and_redis(struct defaults_context *defaults,
 /*
  * Adds the registry's default readiness probe and makes its virtual router require that probe. The
  * probe reads a manifest, because /v2/ returns 200 even while the storage hangs. Call this after
- * derive_storage_probes_add(), and pass that function's result as `storage_probe`.
+ * settings_storage_probes_generate(), and pass that function's result as `storage_probe`.
  */
 void settings_probes_add_readiness_probe(struct defaults_context *defaults,
                                          struct settings_registry *registry,
@@ -158,7 +159,7 @@ void settings_host_resources_check_exist(struct defaults_context *defaults);
 
 /*
  * Appends a copy of `probe` to the settings and returns the copy. Messages about it will cite the
- * file and line in `origin`. derive_probe_keys_set_defaults() fills in the defaults later.
+ * file and line in `origin`. settings_probe_keys_fill_defaults() fills in the defaults later.
  */
 struct probe_params *defaults_append_probe(struct defaults_context *defaults,
                                            const struct probe_params *probe,
@@ -189,9 +190,9 @@ struct settings_router *defaults_find_router_by_vip(const struct defaults_contex
                                   __VA_ARGS__)
 
 /*
- * Records where the value of the configuration key `name` comes from. `base` is the node, router,
- * probe or registry that contains the key. `derived_from` describes what a default was computed
- * from; NULL means a fixed default.
+ * Records where the value of the configuration key `name` comes from. `parent_struct` is the node,
+ * router, probe or registry that contains the key. `computed_from` describes what a default was
+ * computed from; NULL means a fixed default.
  */
 void defaults_record_origin(struct defaults_context *defaults, const void *parent_struct,
                             const char *name, const char *computed_from);

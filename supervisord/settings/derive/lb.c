@@ -74,8 +74,8 @@ static const char *add_registry_port(struct settings *settings,
 
 /*
  * Disables the registry's in-memory blob descriptor cache, which would offer blobs that were
- * deleted through another node. Only a flag is set, which regha-launcher applies at start. The
- * replicated configuration thus stays the same as on nodes with an older regha.
+ * deleted through another node. This only sets a flag that regha-launcher applies at start. The
+ * replicated configuration is not changed, because it must match that of nodes with an older regha.
  */
 static void disable_blob_descriptor_cache(struct defaults_context *defaults,
                                           struct settings_registry *registry)

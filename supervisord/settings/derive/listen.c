@@ -28,8 +28,8 @@ static void check_port_not_used_by_regha(struct defaults_context *defaults,
 }
 
 /*
- * Returns true if the two listen addresses use the same port, and `listen` is a wildcard address or
- * equals `other`.
+ * Returns true if the two listen addresses use the same port, and `listen_address` is a wildcard
+ * address or equals `other`.
  */
 static bool may_listeners_collide(const char *listen_address, const char *other)
 {

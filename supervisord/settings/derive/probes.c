@@ -151,7 +151,7 @@ static enum server_location classify_server_location(const struct defaults_conte
 
 #define NUMERIC_SUFFIX_BYTES 11 /* A decimal number, including the NUL. */
 
-/* Uses `base` as the name, with a number appended if that name is taken. */
+/* Uses `base_name` as the name, with a number appended if that name is taken. */
 static void make_unique_name(const struct defaults_context *defaults, const char *base_name,
                              char name[PROBE_NAME_BYTES])
 {
@@ -318,8 +318,8 @@ static void add_redis_probe(const struct registry_probe_context *context,
                                                       ? PROBE_FAILURE_SCOPE_SHARED
                                                       : PROBE_FAILURE_SCOPE_LOCAL,
                                  /*
-                                  * With TLS, the certificate is not verified. Without TLS,
-                                  * tls_verify keeps its default, true.
+                                  * Skip certificate verification if Redis uses TLS. Without TLS the
+                                  * flag has no effect and keeps its default, true.
                                   */
                                  .tls_verify = !context->info->redis_uses_tls};
     const bool is_ipv6 = strchr(redis->host, ':');
@@ -473,7 +473,9 @@ static void configure_read_probe(const struct registry_probe_context *context,
         memcpy(probe->server_name, info->tls_server_name, sizeof(probe->server_name));
     if (tls_problem) {
         probe->type = PROBE_TYPE_TCP;
-        /* A tcp probe has no TLS, so validation rejects any value but the default. */
+        /*
+         * A tcp probe has no TLS, so validation accepts only the default value of tls_verify, true.
+         */
         probe->tls_verify = true;
         scheme = "tcp";
         warn_about_config(context, tls_problem);

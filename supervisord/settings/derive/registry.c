@@ -63,7 +63,7 @@ static void set_default_router(struct defaults_context *defaults,
 
 /*
  * Selects the first candidate that exists on this host. If none exists, selects candidates[0], the
- * name that Debian's package uses. Returns the result of `find`.
+ * name that Debian's package uses. Returns the last result of `check_exists`.
  */
 static int find_first_existing(void *owner, int (*check_exists)(void *owner, const char *name),
                                const char *const candidates[], const char **ret_name)

@@ -18,8 +18,6 @@
 #include "supervisord/settings/model/gc.h"
 #include "vrrp/params.h"
 
-/* Limits for the settings of a node. */
-
 #define SETTINGS_NAME_BYTES         32
 #define SETTINGS_NODE_ADDRESSES_MAX 8
 
@@ -85,8 +83,6 @@ struct settings_lb_port {
     char probe[PROBE_NAME_BYTES];
 };
 
-/* Limits for the storage peers that the circuit breaker monitors. */
-
 #define SETTINGS_BREAKER_PEERS_MAX  64
 #define SETTINGS_BREAKER_PEER_BYTES 64
 /*
@@ -118,8 +114,6 @@ struct settings_circuit_breaker {
     struct settings_breaker_peer monitored_peers[SETTINGS_BREAKER_PEERS_MAX];
 };
 
-/* Limits for the on_transition hook programs. */
-
 #define SETTINGS_HOOK_PATHS_BYTES 1024 /* Capacity for consecutive NUL-terminated paths. */
 #define SETTINGS_HOOKS_MAX        4    /* Maximum number of hooks in one on_transition list. */
 
@@ -144,17 +138,15 @@ struct settings_policy {
     int64_t startup_wait_ns;
     int64_t failure_expiry_ns;
     int64_t supervisor_loss_grace_ns;
-    unsigned on_storage_readonly; /* An enum role_storage_failure_action. */
+    unsigned on_storage_readonly; /* An enum storage_failure_action. */
     unsigned on_storage_down;     /* An enum settings_storage_down_action. */
     int64_t readonly_delay_ns;
-    unsigned on_isolated; /* An enum role_isolation_action. */
+    unsigned on_isolated; /* An enum isolation_action. */
     int64_t handover_max_syn_drop_ns;
     int64_t lb_drain_timeout_ns;
     /* Router that is pinged to detect isolation; family 0 if none is configured. */
     struct address gateway;
 };
-
-/* Limits for regha.conf as a whole. */
 
 #define SETTINGS_PATH_BYTES          256
 #define SETTINGS_NODES_MAX           32
@@ -181,7 +173,7 @@ struct settings_cluster {
 };
 
 /*
- * A virtual router as configured, with addresses of both families. router_family_extract() splits
+ * A virtual router as configured, with addresses of both families. router_family_build_vrrp_instance() splits
  * it into one VRRP instance per family.
  */
 struct settings_router {
@@ -193,8 +185,9 @@ struct settings_router {
     /* regha guessed the router's interface, because no network of this host contains the VIPs. */
     bool is_interface_guessed;
     /*
-     * The router has no usable interface, because the guessed one already has a router with this
-     * VRID. It cannot run until the network of its VIPs is configured.
+     * The router has no usable interface: no local network contains its VIPs, and the interface
+     * that regha guessed instead already has a router with this VRID. The router cannot run until
+     * the network of its VIPs is configured.
      */
     bool interface_missing;
     size_t priority_count;
@@ -270,8 +263,8 @@ struct settings_registry {
 };
 
 /*
- * Minimum self-fencing timeout. Kernel timers tick every 4 ms, so a shorter timeout could expire
- * between two adverts.
+ * Minimum self-fencing timeout, after which a node that has stopped advertising stops using its
+ * VIPs. Kernel timers tick every 4 ms, so a shorter timeout could expire between two adverts.
  */
 #define SETTINGS_FENCING_TIMEOUT_MIN_NS (50 * NS_PER_MS)
 /* The self-fencing timeout is at least 3 advert intervals, so that two adverts may be lost. */
@@ -371,14 +364,14 @@ struct settings_host_ops {
     int (*check_file_readable)(void *owner, const char *path, struct err *err);
     /*
      * Checks that `user` can read a file of the registry. Returns 0, -ENOENT, -EACCES, -EISDIR, or
-     * -ENOSYS if the check is not possible. `ret_remaining_s` is a certificate's remaining
+     * -ENOSYS if the check is not possible. `ret_cert_validity_s` is a certificate's remaining
      * validity, or INT64_MAX. Optional.
      */
     int (*check_file_as_user)(void *owner, const char *user, const char *path,
                               int64_t *ret_cert_validity_s);
     /*
-     * check_user checks that the user exists, and returns -EPERM for root. check_executable checks
-     * that the path is an executable file.
+     * check_non_root_user checks that the user exists, and returns -EPERM for root.
+     * check_executable checks that the path is an executable file.
      */
     int (*check_non_root_user)(void *owner, const char *name);
     int (*check_executable)(void *owner, const char *path);

@@ -60,7 +60,7 @@ static void write_range_value(const struct config_key *key, const void *field, F
 
 #define DOTTED_KEY_PATH_BYTES 128
 /*
- * A key name is suggested as a correction only if it differs in at most one of this many letters.
+ * A key name is suggested as a correction only if there is at most one typo per this many letters.
  */
 #define MIN_LETTERS_PER_TYPO 4
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * syntax/key - table-driven handling of configuration keys. A table row is the single definition of
- * a key.
+ * syntax/config_key - table-driven handling of configuration keys. A table row is the single
+ * definition of a key.
  *
  * The parser, the checks, the defaults, the dump and the manual all use the same rows. These
  * functions convert between the text in a configuration file and a typed field of the struct that
@@ -63,13 +63,13 @@ struct config_key {
     size_t min_elements, max_elements;
     bool
         allows_value_without_brackets; /* String lists: a single value may be written without brackets. */
-    /* For KEY_KIND_GROUP_LIST: extra list capacity for elements that regha generates. */
+    /* For CONFIG_KEY_KIND_GROUP_LIST: extra list capacity for elements that regha generates. */
     size_t extra_list_capacity;
     const char *default_text;        /* Default value in configuration syntax, or NULL. */
     const char *default_description; /* Description of the default, if it is not a fixed value. */
     /*
      * If set, a list element may also be written as a group with these keys; see struct
-     * key_path_entry.
+     * config_path_list_entry.
      */
     const struct config_key *element_group_keys;
     /*
@@ -93,8 +93,8 @@ struct config_path_list_entry {
 };
 
 /*
- * Macros that initialize the members of a struct key. The compiler checks that the field's type
- * matches the key's kind; an enum without negative values counts as unsigned. `field` may be
+ * Macros that initialize the members of a struct config_key. The compiler checks that the field's
+ * type matches the key's kind; an enum without negative values counts as unsigned. `field` may be
  * nested, as in params.vrid.
  */
 #define CONFIG_KEY_STRUCT_MEMBER(struct_tag, field) ((struct struct_tag *)0)->field
@@ -192,15 +192,15 @@ void config_key_suggest_similar_name(const struct config_key *keys, const struct
                                      const char *name, FILE *out);
 
 /*
- * Parses `text` into the key's field of `base`. Returns false, and stores nothing, if the value is
- * invalid.
+ * Parses `text` into the key's field of `parent_struct`. Returns false, and stores nothing, if the
+ * value is invalid.
  */
 bool config_key_parse_and_store(const struct config_key *key, const char *text,
                                 void *parent_struct);
 
 /*
- * Appends a value to a list. Returns false if the value is invalid. The caller must check count_max
- * first and, for a list of packed strings, key_list_has_space().
+ * Appends a value to a list. Returns false if the value is invalid. The caller must check
+ * max_elements first and, for a list of packed strings, config_key_list_has_space().
  */
 bool config_key_list_append(const struct config_key *key, const char *text, void *parent_struct);
 

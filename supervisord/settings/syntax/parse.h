@@ -19,9 +19,9 @@ struct settings_parser {
 };
 
 /*
- * Fills the zeroed struct at `base` according to `keys`. Returns 0 even if values are invalid, so
- * that the checks across keys can still report their errors. Returns -EINVAL on a syntax error, or
- * -ENOMEM.
+ * Fills the zeroed struct at `target_struct` according to `keys`. Returns 0 even if values are
+ * invalid, so that the checks across keys can still report their errors. Returns -EINVAL on a
+ * syntax error, or -ENOMEM.
  */
 int settings_parse_text(const struct settings_parser *parser, const struct settings_text *text,
                         const struct config_key *keys, void *target_struct);

@@ -76,7 +76,7 @@ struct settings_scanner {
 };
 
 /*
- * Feeds the next byte, found at `location`. The text for the parser is written to `out`. `scan`
+ * Feeds the next byte, found at `location`. The text for the parser is written to `out`. `scanner`
  * must start zeroed.
  */
 enum settings_scan_result settings_scan_feed(struct settings_scanner *scanner, char byte,

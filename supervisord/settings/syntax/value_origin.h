@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * syntax/origin - records where each value in the settings comes from: a line in a file, a fixed
- * default, or a default computed from other values.
+ * syntax/value_origin - records where each value in the settings comes from: a line in a file, a
+ * fixed default, or a default computed from other values.
  *
  * An origin is looked up by the address of the value, which works because settings never move in
  * memory. Origins give errors their location and appear in the configuration dump. All memory
