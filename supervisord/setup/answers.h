@@ -55,8 +55,9 @@ const char *setup_answers_validate_bucket(const char *name);
 const char *setup_answers_validate_s3_key(const char *key);
 
 /*
- * Expands up to `max_count` hosts from MinIO's MINIO_VOLUMES;
- * "http://10.0.0.{11...14}:9000/srv/d{1...4}" yields four. Returns their number, which may be 0.
+ * Extracts up to `max_count` hosts from the value of MINIO_VOLUMES, expanding ranges. For example,
+ * "http://10.0.0.{11...14}:9000/srv/d{1...4}" yields four hosts. Returns the number of hosts, which
+ * may be 0.
  */
 size_t setup_answers_expand_minio_hosts(const char *minio_volumes, char hosts[][64],
                                         size_t max_count);

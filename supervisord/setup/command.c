@@ -14,8 +14,8 @@
 #define ARGS_MAX 8
 
 /*
- * Runs `line`, split at spaces without quoting, and discards the output on `silenced_fd`. Returns
- * the exit status, or a negative errno.
+ * Runs `command_line`, split at spaces without quoting, and discards the output on `silenced_fd`.
+ * Returns the exit status, or a negative errno.
  */
 static int run_command(const char *command_line, int silenced_fd)
 {

@@ -7,7 +7,7 @@
 
 #include "base/err.h"
 
-/* Runs "systemctl VERB UNIT". `verb` may include an option, as in "disable --now". */
+/* Runs "systemctl VERB UNIT". `systemctl_verb` may include an option, as in "disable --now". */
 int setup_command_run_systemctl(const char *systemctl_verb, const char *unit, struct err *err);
 
 /*

@@ -43,7 +43,8 @@ void setup_config_add_client_instructions(const struct setup_answers *answers, b
 
 /*
  * Appends the instructions for setting up the other nodes, which copy the file `join_path` from
- * node `self_index`. `sudo_prefix` is "sudo " or "". Appends nothing if there is only one node.
+ * node `local_node_index`. `sudo_prefix` is "sudo " or "". Appends nothing if there is only one
+ * node.
  */
 void setup_config_add_join_instructions(const struct setup_answers *answers,
                                         size_t local_node_index, const char *join_path,

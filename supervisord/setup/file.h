@@ -16,8 +16,8 @@ struct setup_file {
 };
 
 /*
- * `ret_backup` receives the path of the backup, or "" if there was no previous file. Returns 0, or
- * a negative errno with the file unchanged.
+ * Writes the file. `ret_backup_path` receives the path of the backup, or "" if there was no
+ * previous file. Returns 0, or a negative errno with the file unchanged.
  */
 int setup_file_write(const struct setup_file *file, char ret_backup_path[PATH_MAX],
                      struct err *err);

@@ -15,8 +15,8 @@
 #define TEST_OBJECT_KEY   "regha/setup"
 
 /*
- * The image for probes to pull is as small as possible: it has no layers, and its only blob is this
- * empty configuration.
+ * regha-setup pushes a minimal image for the health probes to pull. The image has no layers, and
+ * its only blob is this empty configuration.
  */
 #define PROBE_IMAGE_CONFIG "{}"
 #define PROBE_CONFIG_DIGEST                                                                        \

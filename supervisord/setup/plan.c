@@ -92,7 +92,10 @@ static void add_files_to_plan(const struct setup_machine *machine,
 
     setup_config_format_registry_yaml(answers, &registry_text);
     setup_config_format_regha_conf(answers, &regha_text);
-    /* An existing file with equivalent or additional settings is left alone. */
+    /*
+     * An existing file is not rewritten if it already has the values that setup would write, even
+     * if it contains other settings too.
+     */
     add_file_to_plan(plan, SETUP_FILE_REGISTRY_CONFIG, plan->registry_config,
                      setup_answers_have_same_registry_config(answers, &machine->configured_values));
     add_file_to_plan(plan, SETUP_FILE_REGHA_CONFIG, plan->regha_config,
