@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * saved_rules - detects regha's tables in the nftables ruleset that the host loads at boot.
+ * boot_ruleset - detects regha's tables in the nftables ruleset that the host loads at boot.
  *
  * The tables end up in that file if an administrator runs `nft list ruleset > /etc/nftables.conf`.
  * Before Linux 6.16, nft rejects the whole file if a chain refers to an interface that does not

@@ -4,8 +4,8 @@
 #include "supervisord/world/sync_group.h"
 
 /*
- * Returns the status that `node` reports for registry `i`. Returns NULL if there is none or the
- * registry is not in the sync group of `group_leader`.
+ * Returns the status that `node` reports for registry `i`. Returns NULL if there is none, or if the
+ * registry does not fail over together with the virtual router `group_leader`.
  */
 static const struct peer_status_registry *
 find_registry_status(const struct world *world, const struct world_router *group_leader, size_t i,
@@ -18,7 +18,10 @@ find_registry_status(const struct world *world, const struct world_router *group
                : NULL;
 }
 
-/* Whether a registry in the sync group of `group_leader` has failed on `node`. */
+/*
+ * Whether a registry that fails over together with the virtual router `group_leader` has failed on
+ * `node`.
+ */
 static bool has_registry_failed(const struct world *world, const struct world_router *group_leader,
                                 const struct world_node *node)
 {

@@ -12,8 +12,8 @@
 #include "supervisord/world/world.h"
 
 /*
- * Returns why the node cannot take over, or NULL if it can. With `is_forced`, the node need not be
- * healthy.
+ * Returns why the node cannot take over, or NULL if it can. With `is_forced_takeover`, the node
+ * need not be healthy.
  */
 const char *world_candidate_takeover_blocker(const struct world *world,
                                              const struct world_router *group_leader,

@@ -48,7 +48,10 @@ const char *world_event_kind_name(enum world_event_kind kind);
 /* Stores a copy of the event with the next sequence number, and returns the copy. */
 struct world_event *world_event_add(struct world *world, const struct world_event *event);
 
-/* Returns the newest retained event whose sequence number is at most `max_number`, or NULL. */
+/*
+ * Returns the newest retained event whose sequence number is at most `max_sequence_number`, or
+ * NULL.
+ */
 const struct world_event *world_event_find(const struct world *world, uint64_t max_sequence_number);
 
 #endif

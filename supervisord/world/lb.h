@@ -23,7 +23,7 @@ struct world_lb_node {
      * others.
      */
     struct peer_status_lb_port port_status;
-    struct monotime status_received_at; /* When `report` arrived; 0 means never. */
+    struct monotime status_received_at; /* When `port_status` arrived; 0 means never. */
     enum vrrp_lb_path_state path_state;
     enum lb_node_state state;
     struct monotime state_entered_at; /* When `state` was entered. */
@@ -31,7 +31,10 @@ struct world_lb_node {
     struct monotime rejoined_at;
     /* When the node last dropped out of the load balancing; 0 means never. */
     struct monotime dropped_out_at;
-    /* Connections that all nodes reset in the minute after this node dropped out. */
+    /*
+     * Number of client connections that the cluster reset in the minute after this node dropped out
+     * of the load balancing.
+     */
     uint32_t lost_connection_count;
 };
 

@@ -82,7 +82,7 @@ static size_t measure_url_userinfo(const char *authority)
 }
 
 /*
- * Returns the length of the next token in `text`. `ret_shown_bytes` receives how many of its
+ * Returns the length of the next token in `text`. `ret_visible_bytes` receives how many of its
  * leading bytes may be shown; the rest is secret.
  */
 static size_t scan_token(const char *text, size_t *ret_visible_bytes)

@@ -80,10 +80,11 @@ struct world_router {
     /* Failover durations, from the previous Active node's last advert until this node was ready. */
     struct histogram failover_durations;
 
-    /* State that role_evaluate() keeps between its decisions whether this node may be Active. */
+    /* State that failover_evaluate() keeps between its decisions whether this node may be Active. */
     struct failover_history eligibility_history;
     struct failover_decision eligibility_verdict;
-    struct monotime verdict_changed_at; /* When `role_verdict` last changed; 0 means never. */
+    /* When `eligibility_verdict` last changed; 0 means never. */
+    struct monotime verdict_changed_at;
     /*
      * After an operator forced the virtual router onto this node, it stays here until this time,
      * even if probes fail or another node is preferred.
@@ -105,7 +106,9 @@ struct world_router {
     struct monotime left_active_at;
     /* Time of the newest state transition that is included in `transition_counts`. */
     int64_t last_transition_ns;
-    /* Last advert from the previous Active node; 0 if no failover is in progress. */
+    /*
+     * When the last advert from the previous Active node arrived; 0 if no failover is in progress.
+     */
     int64_t previous_active_seen_ns;
     uint8_t last_transition_reason; /* The enum vrrp_transition_reason of the newest transition. */
 

@@ -28,8 +28,8 @@
 void world_sync_group_assign_leaders(struct world *world);
 
 /*
- * Whether the registry's virtual router is in the sync group that `group_leader` represents. Always
- * false if `group_leader` represents no group.
+ * Whether the registry's virtual router fails over together with `group_leader`, the virtual router
+ * that represents a sync group. Always false if `group_leader` represents no group.
  */
 bool world_sync_group_has_registry(const struct world_router *group_leader,
                                    const struct world_registry *registry);

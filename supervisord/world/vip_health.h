@@ -20,8 +20,8 @@ enum world_vip_health {
 };
 
 /*
- * Combines the results of all nodes' probes of the registry's VIP. `ret_names`, which may be NULL,
- * receives the nodes that get no reply, such as "n2, n3".
+ * Combines the results of all nodes' probes of the registry's VIP. `ret_node_names`, which may be
+ * NULL, receives the nodes that get no reply, such as "n2, n3".
  */
 enum world_vip_health world_vip_health_evaluate(const struct world *world,
                                                 const struct world_registry *registry,
@@ -40,7 +40,7 @@ const struct world_node *world_vip_health_find_pull_failure(const struct world *
 const struct world_registry *world_vip_health_find_probed_registry(const struct world *world,
                                                                    const char *probe_name);
 
-/* For example "served" or "not served". */
+/* Returns the name that is shown to users, for example "served" for WORLD_VIP_REACHABLE. */
 const char *world_vip_health_name(enum world_vip_health health);
 
 #endif

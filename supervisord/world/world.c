@@ -130,7 +130,10 @@ static uint64_t count_advert_mismatches(const struct vrrp_counters *counters)
 void world_update_router_counters(struct world_router *router, const struct vrrp_counters *counters,
                                   struct monotime now)
 {
-    /* Ignore the first report after reghad starts, because its counts may be old. */
+    /*
+     * Ignore regha-vrrp's first report after reghad starts, because it may count mismatches from
+     * long ago.
+     */
     if (router->counters.name[0] != '\0' &&
         count_advert_mismatches(counters) > count_advert_mismatches(&router->counters))
         router->last_advert_mismatch_at = now;

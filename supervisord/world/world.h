@@ -43,8 +43,8 @@ struct breaker_view_peer {
     struct breaker_peer_decision verdict;
     enum breaker_host_reachability host_reachability;
     /*
-     * The last connection was refused, so the storage process is down. MinIO detects this without
-     * the breaker.
+     * The storage peer refused the last connection, so its process is down. MinIO detects this by
+     * itself and needs no circuit breaker for it.
      */
     bool is_refusing_connections;
     struct monotime
@@ -127,7 +127,7 @@ struct world_bundle_publish_attempt {
 #define WORLD_BUNDLE_OFFER_FAILED       BUNDLE_CONSENSUS_VOTE_COUNT
 #define WORLD_BUNDLE_OFFER_RESULT_COUNT (BUNDLE_CONSENSUS_VOTE_COUNT + 1)
 
-/* Source of a damaged bundle, whose content did not match its digest. */
+/* Where a corrupt configuration bundle, whose content did not match its digest, came from. */
 enum world_bundle_corruption_source {
     WORLD_BUNDLE_CORRUPT_IN_OFFER, /* Offered by another node. */
     WORLD_BUNDLE_CORRUPT_IN_FETCH, /* Fetched from another node. */
@@ -159,7 +159,10 @@ struct world_bundle {
     char binary_digest[DIGEST_TEXT_BYTES];
     size_t binary_mismatch_count;  /* Number of reachable nodes with a different registry binary. */
     char binary_mismatch_node[32]; /* Name of one node with a different registry binary. */
-    /* A proposed bundle generation whose vote has an unknown outcome; 0 if none. */
+    /*
+     * Generation of a proposed configuration bundle for which the outcome of the nodes' vote is
+     * unknown; 0 if none.
+     */
     uint64_t unresolved_vote_generation;
     size_t reachable_count, node_count;
     size_t
@@ -187,16 +190,16 @@ enum world_process_kind {
 
 struct world_process {
     bool is_connected; /* The channel to the process is ready; always true for reghad itself. */
-    struct process_stats stats; /* The last state received from the process. */
+    struct process_stats stats; /* The last statistics received from the process. */
     uint64_t restart_count;     /* Number of times the process has restarted and reconnected. */
-    struct monotime connection_changed_at; /* When `connected` last changed. */
+    struct monotime connection_changed_at; /* When `is_connected` last changed. */
 };
 
 struct world_registry {
     struct settings_registry settings;
     /*
-     * The virtual router whose state determines where the registry runs; the first of the two
-     * objects if it is dual-stack.
+     * The virtual router whose state determines where the registry runs. For a dual-stack virtual
+     * router, this is the entry of its first address family.
      */
     struct world_router *tracked_router;
     bool has_launcher_status; /* regha-launcher has sent a status for this registry. */
@@ -239,7 +242,10 @@ struct world_registry {
     struct monotime failed_at; /* When the registry last failed on this node; 0 means never. */
     /* PID of the registry that is being stopped to switch read-only mode; 0 if none. */
     int64_t readonly_switch_pid;
-    /* After its own start, reghad has taken over the read-only mode of the running registry. */
+    /*
+     * Since it started, reghad has adopted the read-only setting of the registry that was already
+     * running.
+     */
     bool is_readonly_mode_adopted;
     int64_t ready_pid; /* PID of the registry that was seen to be ready; 0 if none. */
 
@@ -287,7 +293,7 @@ struct world {
     struct settings *settings;
     const char *settings_path;
     struct monotime started_at;
-    /* CLOCK_REALTIME at startup and at the last tick, for computing ages. */
+    /* CLOCK_REALTIME at startup and at the last periodic update, for computing ages. */
     int64_t started_wall_ns, wall_ns;
     struct world_process processes[WORLD_PROCESS_COUNT];
     size_t router_count;
@@ -311,7 +317,8 @@ struct world {
     uint64_t command_counts[2];
     uint64_t command_result_counts[WORLD_COMMANDS_MAX][WORLD_COMMAND_RESULT_COUNT];
     /*
-     * Name of the command for each row of command_results, for example "show info"; NULL if unused.
+     * Name of the command for each row of command_result_counts, for example "show info"; NULL if
+     * unused.
      */
     const char *command_names[WORLD_COMMANDS_MAX];
     /* Overrides that an operator set on this node, such as drain. */
@@ -329,7 +336,7 @@ struct world {
     struct import_other_vrrp_daemon other_vrrp_daemon; /* Another VRRP daemon on this host. */
     /* Detects regha's tables in the nftables ruleset that is loaded at boot. */
     struct boot_ruleset boot_ruleset;
-    /* lacks_cluster_key: other nodes are configured, but there is no cluster key. */
+    /* `lacks_cluster_key` is set if other nodes are configured, but there is no cluster key. */
     bool is_stopping, lacks_cluster_key;
 };
 
