@@ -224,7 +224,8 @@ enum vrrp_drop_reason vrrp_dispatch_packet(struct vrrp_dispatcher *dispatch,
 
 /*
  * Converts a packet's kernel timestamp to monotonic time. The timestamp uses the wall clock, which
- * may jump. The result is therefore never earlier than the last time the socket was empty.
+ * may jump. To limit the error, the result is clamped between the last time the socket was empty
+ * and `now`.
  */
 static struct monotime compute_arrival_time(const struct vrrp_advert_receiver *rx,
                                             int64_t timestamp_ns, int64_t wall_ns,

@@ -23,7 +23,7 @@
  *
  * When packets arrive less than a millisecond apart, the socket is polled once per millisecond
  * instead of waking the process for each packet. A group drains the socket before it acts on an
- * expired deadline (vrrp_dispatch_drain).
+ * expired deadline (vrrp_dispatch_drain_sockets).
  *
  * Packets that are dropped before a virtual router is found are counted here, per interface.
  */
@@ -50,7 +50,7 @@ struct vrrp_discard_log {
 };
 
 #define VRRP_DISPATCH_VRID_COUNT   256
-#define VRRP_DISPATCH_FAMILY_COUNT 2 /* IPv4, IPv6 */
+#define VRRP_DISPATCH_FAMILY_COUNT 2 /* Number of address families: IPv4 and IPv6. */
 
 /* The advert receive socket for one address family. */
 struct vrrp_advert_receiver {

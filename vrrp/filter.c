@@ -43,7 +43,7 @@ struct search_branch {
 
 /*
  * Emits BPF instructions that accept the packet if register A is in `range`, and otherwise jump to
- * instruction `miss_index`.
+ * instruction `no_match_index`.
  */
 static void emit_range_test(struct bpf_writer *bpf_writer, const struct vrrp_filter_range *range,
                             size_t no_match_index)

@@ -115,7 +115,7 @@ static void handle_connected(void *owner, struct channel_peer *peer)
 }
 
 /*
- * Applies the heartbeat configuration from reghad. A complete update without one (`cluster` is
+ * Applies the heartbeat configuration from reghad. A complete update without one (`cluster_goal` is
  * NULL) stops the heartbeats.
  */
 static void apply_heartbeat_config(struct vrrp_goal_server *server,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * goals - the IPC server for reghad: receives the desired state (goals) and reports the actual
- * state.
+ * goal_server - the IPC server for reghad: receives the desired state (goals) and reports the
+ * actual state.
  */
 #ifndef VRRP_GOAL_SERVER_H
 #define VRRP_GOAL_SERVER_H
@@ -32,8 +32,8 @@ struct vrrp_goal_socket_params {
 };
 
 /*
- * Opens the IPC socket for reghad. The caller must first set `routers`, `peers`, `on_applied` and
- * `owner`. Returns 0, or a negative errno with the reason in `err`.
+ * Opens the IPC socket for reghad. The caller must first set `routers`, `peers`, `on_goals_applied`
+ * and `owner`. Returns 0, or a negative errno with the reason in `err`.
  */
 int vrrp_goal_server_open(struct vrrp_goal_server *server,
                           const struct vrrp_goal_socket_params *socket_params, struct err *err);

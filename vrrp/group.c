@@ -484,8 +484,9 @@ static bool prepare_router_sockets(struct vrrp_group *group, struct monotime now
 }
 
 /*
- * Starts the group without the routers that have been unable to run for PARTIAL_START_DELAY_NS,
- * because partial service is better than none. Ends this mode once all routers are ready.
+ * Starts the group without the routers that have been unable to run for
+ * INCOMPLETE_GROUP_START_DELAY_NS, because partial service is better than none. Ends this mode once
+ * all routers are ready.
  */
 static void update_incomplete_group_mode(struct vrrp_group *group, struct monotime now)
 {
@@ -575,7 +576,7 @@ bool vrrp_group_reconcile(struct vrrp_group *group, struct monotime now)
     /*
      * Returning false makes the caller retry. That is needed if a socket is missing. It is also
      * needed for a stopped group with several routers, because no event signals that
-     * PARTIAL_START_DELAY_NS has passed.
+     * INCOMPLETE_GROUP_START_DELAY_NS has passed.
      */
     return find_lowest_readiness(group, true) != VRRP_ROUTER_NO_SOCKET &&
            (group->election.fsm.state != VRRP_INITIALIZE || !group->election.first_member->next);

@@ -36,8 +36,8 @@ struct vrrp_group {
     struct vrrp_election election;
     struct loop_timer timer;
     /*
-     * It is known whether to keep or remove the addresses after startup, so their desired state may
-     * be sent to regha-net.
+     * The desired address state may be sent to regha-net. This is false after startup, until it is
+     * decided whether to keep the addresses that a previous regha-vrrp left.
      */
     bool may_send_address_goals;
     /*

@@ -2,9 +2,9 @@
 /*
  * regha-vrrp - elects, for each virtual router, the node that gets its addresses.
  *
- * It reads no configuration file; reghad sends it the desired state (goals.h). Because it parses
- * packets from the network, it has no privilege to change the network: regha-net adds and removes
- * the addresses (net_client.h). It never blocks, because adverts must be sent on time.
+ * It reads no configuration file; reghad sends it the desired state (goal_server.h). Because it
+ * parses packets from the network, it has no privilege to change the network: regha-net adds and
+ * removes the addresses (net_client.h). It never blocks, because adverts must be sent on time.
  *
  * Self-fencing: the kernel blocks the virtual addresses' traffic if no advert is sent within a
  * timeout (the setting `guard`). If one of these processes is killed, the others keep running:

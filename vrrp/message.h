@@ -40,7 +40,7 @@ struct vrrp_lb_node_path {
 };
 
 struct vrrp_lb_state {
-    uint32_t id; /* ID of the load-balanced port, as in kernel_share_goal. */
+    uint32_t id; /* ID of the load-balanced port, as in struct kernel_lb_goal. */
     /*
      * Connections that regha-vrrp has reset since it started, because no node had a socket for
      * them.
@@ -281,8 +281,8 @@ extern const struct wire_layout vrrp_message_address_conflict, vrrp_message_lb_s
 const char *vrrp_message_state_name(enum vrrp_state state);
 const char *
 vrrp_message_reason_name(enum vrrp_transition_reason reason); /* For example "peer-resigned". */
-const char *
-vrrp_message_drop_name(enum vrrp_drop_reason drop_reason); /* For example "foreign-source". */
+/* Returns the metric label for a drop reason, for example "foreign-source". */
+const char *vrrp_message_drop_name(enum vrrp_drop_reason drop_reason);
 const char *
 vrrp_message_heartbeat_drop_name(enum vrrp_heartbeat_drop drop_reason); /* For example "replay". */
 

@@ -176,7 +176,10 @@ struct vrrp_peer_router {
     uint8_t vrid;
     uint8_t family;
     uint8_t state;
-    uint8_t priority; /* 0 means that the router was Active and lost its link. */
+    /*
+     * Priority of the router. 0 signals a resignation: the router was Active and has lost its link.
+     */
+    uint8_t priority;
 };
 
 /*

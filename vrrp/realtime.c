@@ -26,8 +26,8 @@ static_assert(CAP_TO_INDEX(CAP_SYS_NICE) == 0 && CAP_TO_INDEX(CAP_IPC_LOCK) == 0
               "both are in the first word");
 
 /*
- * Adds CAP_SYS_NICE and CAP_IPC_LOCK to the effective set if `is_needed` and they are permitted;
- * otherwise removes them. Returns the effective set.
+ * Adds CAP_SYS_NICE and CAP_IPC_LOCK to the effective set if `should_enable` and they are
+ * permitted; otherwise removes them. Returns the effective set.
  *
  * CAP_IPC_LOCK must stay effective while memory is locked, because later allocations would fail
  * without it.

@@ -17,7 +17,7 @@
 
 /*
  * Configures the process for the advert interval `interval_ns`.
- * - Below VRRP_REALTIME_BELOW_INTERVAL_NS it enables SCHED_FIFO and locks memory, or logs a warning if
+ * - Below VRRP_REALTIME_INTERVAL_THRESHOLD_NS it enables SCHED_FIFO and locks memory, or logs a warning if
  *   that is not permitted.
  * - At longer intervals it disables both, and drops the required capabilities from the effective
  *   set.

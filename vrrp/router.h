@@ -6,13 +6,13 @@
  * contain several virtual routers. The router has read-only access to the state machine, `fsm`, and
  * executes its actions. Calls come only from higher modules:
  *
- * - dispatch.c calls vrrp_router_receive() to validate a datagram, and passes the resulting advert
+ * - dispatch.c calls vrrp_router_receive_packet() to validate a datagram, and passes the resulting advert
  *   to the group.
  * - group.c calls vrrp_router_execute_actions() to send adverts and request address changes.
  * - group.c calls vrrp_router_prepare_sockets() after a link change.
  *
  * Updates are sent at the end of the event loop iteration, so that many changes become one message.
- * `is_kernel_goal_dirty` triggers a message to regha-net, and `is_status_dirty` a report to reghad.
+ * `is_address_goal_dirty` triggers a message to regha-net, and `is_status_dirty` a report to reghad.
  */
 #ifndef VRRP_ROUTER_H
 #define VRRP_ROUTER_H
@@ -37,8 +37,9 @@ struct vrrp_process_context {
     /* Reghad has been disconnected for longer than its grace period (orphan_grace). */
     bool is_reghad_lost;
     /*
-     * reghad is disconnected, or has only just returned from a long absence. This node does not
-     * preempt a degraded Active router during that time.
+     * reghad is disconnected, or has only just returned from a long absence. During that time this
+     * node does not preempt an Active router that advertises a degraded priority (1 to 8), because
+     * that node may have lost its reghad too.
      */
     bool was_reghad_recently_absent;
     /* An Active router has lost its link, so a heartbeat must announce its resignation. */
@@ -97,13 +98,13 @@ struct vrrp_router {
     struct kernel_goal address_goal;
     /* Other hosts that use this router's virtual addresses. */
     struct vrrp_conflict_detector conflict_detector;
-    /* Ring buffer of recent state changes: transition n is at index n % VRRP_ROUTER_TRANSITION_HISTORY. */
+    /* Ring buffer of recent state changes: transition n is at index n % VRRP_ROUTER_TRANSITIONS_MAX. */
     struct vrrp_transition transitions[VRRP_ROUTER_TRANSITIONS_MAX];
     uint64_t transition_count;
     uint64_t reported_transition_count;
     /*
-     * It is known whether to keep the addresses after startup, so `kernel_goal` may be sent to
-     * regha-net.
+     * `address_goal` may be sent to regha-net. This is false after startup, until it is decided
+     * whether to keep the addresses that a previous regha-vrrp left.
      */
     bool may_send_address_goal;
     /*
@@ -171,7 +172,7 @@ struct vrrp_election_conditions vrrp_router_get_election_inputs(const struct vrr
  */
 void vrrp_router_execute_actions(struct vrrp_router *router, unsigned actions, struct monotime now);
 
-/* Records, logs and reports a transition from state `from` to the current state. */
+/* Records, logs and reports a transition from `from_state` to the current state. */
 void vrrp_router_record_transition(struct vrrp_router *router, enum vrrp_state from_state,
                                    enum vrrp_transition_reason reason, struct monotime now);
 void vrrp_router_mark_status_dirty(struct vrrp_router *router);

@@ -25,8 +25,8 @@ struct vrrp_routers {
      */
     struct loop_timer reghad_lost_timer;
     /*
-     * Allows preempting a degraded Active router again, one grace period after reghad has
-     * reconnected.
+     * Expires one grace period after reghad has reconnected. From then on, this node may again
+     * preempt an Active router that advertises a degraded priority (1 to 8).
      */
     struct loop_timer reghad_recovery_timer;
     /* Reghad has sent the desired state at least once since this process started. */

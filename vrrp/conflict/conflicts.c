@@ -45,7 +45,10 @@ static void read_address_claims(const struct vrrp_conflict_monitor *monitor,
           compare_claimed_addresses);
 }
 
-/* Returns the index of the first claim whose address is not less than `address`. */
+/*
+ * Returns the index of the first received ARP packet or Neighbor Advertisement whose address is not
+ * less than `address`.
+ */
 static size_t find_first_address_claim(const struct address_claims *address_claims,
                                        const struct address *address)
 {

@@ -14,8 +14,8 @@
 #define UNANSWERED_TESTS_UNTIL_PATH_OVERDUE 5
 #define UNANSWERED_TESTS_UNTIL_PATH_BROKEN  50
 /*
- * A node that has stopped replying is tested only every this many ticks, because packets to a dead
- * host wait for ARP and fill the socket buffer.
+ * A node that has stopped replying gets a test packet only in one of this many test rounds, because
+ * packets to a dead host wait for ARP and fill the socket buffer.
  */
 #define BROKEN_PATH_RETEST_EVERY_N_ROUNDS 5
 /* Maximum packets per read, so that a flood cannot starve the timers. */

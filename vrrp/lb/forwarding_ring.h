@@ -37,7 +37,10 @@ struct vrrp_forwarding_ring_port {
 };
 
 struct vrrp_forwarding_ring {
-    /* The caller sets `loop`, `peers`, `on_report` and `owner` before vrrp_forwarding_ring_init(). */
+    /*
+     * The caller sets `loop`, `peers`, `on_port_state_report` and `owner` before
+     * vrrp_forwarding_ring_init().
+     */
     struct loop *loop;
     const struct vrrp_peers *peers;
     void (*on_port_state_report)(void *owner, const struct vrrp_lb_state *state);

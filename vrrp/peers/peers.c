@@ -137,8 +137,8 @@ static void notify_router_of_resignation(const struct vrrp_routers *routers,
 }
 
 /*
- * Returns when this node last received an advert for any router on which it is now Active; 0 if
- * never.
+ * Returns the time of the last advert that this node received for any router on which it is now
+ * Active; 0 if there was none.
  */
 static struct monotime find_last_advert_before_takeover(const struct vrrp_routers *routers)
 {
@@ -181,7 +181,7 @@ static void notify_routers_of_peer_takeover(const struct vrrp_routers *routers,
 
 /*
  * Logs and reports that this machine was paused: its clock fell behind the clock of `node` by
- * `stopped_ns`.
+ * `clock_paused_ns`.
  */
 static void report_machine_pause(struct vrrp_routers *routers, const char *node,
                                  int64_t clock_paused_ns, struct monotime now)
@@ -380,8 +380,8 @@ static bool has_heartbeat_changed(const struct vrrp_heartbeat *heartbeat,
 }
 
 /*
- * Whether a peer other than `excluded_node` is also Active for the router. A resignation is ignored
- * in that case, because it may not come from the Active router that this node tracks.
+ * Whether a peer other than `excluded_node_index` is also Active for the router. A resignation is
+ * ignored in that case, because it may not come from the Active router that this node tracks.
  */
 static bool is_active_on_another_peer(const struct vrrp_peers *peers, size_t excluded_node_index,
                                       const struct vrrp_peer_router *router)

@@ -36,8 +36,8 @@ enum vrrp_address_presence {
 };
 
 /*
- * Records whether the virtual addresses are present, and updates `has_failed`. Call once a second.
- * `active_priority` is the priority of the other Active router, if any.
+ * Records whether the virtual addresses are present, and updates `has_failed_to_add_addresses`.
+ * Call once a second. `active_router_priority` is the priority of the other Active router, if any.
  */
 void vrrp_address_failure_update(struct vrrp_address_failure_state *state,
                                  enum vrrp_address_presence presence, bool is_regha_net_ready,

@@ -38,8 +38,12 @@ struct vrrp_conflict_address_ownership {
      */
     bool is_detection_enabled;
     bool is_owned_by_this_node; /* This node has the addresses. */
-    struct monotime changed_at; /* When `is_detection_enabled` or `is_on_this_node` last changed. */
-    /* The self-fencing timeout; an election needs this long to detect a silent Active router. */
+    struct monotime
+        changed_at; /* When `is_detection_enabled` or `is_owned_by_this_node` last changed. */
+    /*
+     * The self-fencing timeout, which is about as long as a Backup needs to notice that the Active
+     * router has stopped advertising.
+     */
     int64_t fencing_timeout_ns;
 };
 
@@ -85,7 +89,7 @@ bool vrrp_conflict_evaluate_claim(struct vrrp_conflict *conflict,
                                   const struct vrrp_conflict_address_ownership *ownership,
                                   struct monotime now);
 
-/* Returns when the router's addresses should next be probed for conflicts. */
+/* Returns the time at which the router's addresses should next be probed for conflicts. */
 struct monotime vrrp_conflict_next_probe_time(const struct vrrp_conflict_detector *detector);
 
 #endif

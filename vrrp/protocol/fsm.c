@@ -17,7 +17,10 @@
  */
 
 #define REPLY_PERIOD_MIN_NS (10 * NS_PER_MS)
-/* Allows a reply to both adverts that a regha node sends when it loses an election. */
+/*
+ * Burst size for reply adverts. A regha node that loses an election sends two adverts, and each
+ * must get a reply.
+ */
 #define ADVERT_REPLY_BURST 2
 /* Burst size for replies to resignations, because several routers may resign at once. */
 #define RESIGNATION_REPLY_BURST 8
@@ -36,7 +39,7 @@
 #define FINAL_ANNOUNCE_DELAY_MIN_NS (10 * NS_PER_MS)
 #define FINAL_ANNOUNCE_DELAY_MAX_NS (100 * NS_PER_MS)
 
-/* Rate limiter: allows one packet per `period_ns` on average, with bursts of up to `burst`. */
+/* Rate limiter: allows one packet per `period_ns` on average, with bursts of up to `burst_size`. */
 static bool rate_limit_allows(struct monotime *next_allowed_at, int64_t period_ns, int burst_size,
                               struct monotime now)
 {
@@ -73,8 +76,9 @@ static bool may_announce_addresses(struct vrrp_reply_rate_limits *reply_limits, 
 }
 
 /*
- * Returns when to announce the addresses for the last time after a split brain. The delay is needed
- * because the other router may answer ARP until its kernel has removed the addresses.
+ * Returns the time at which to announce the addresses for the last time after a split brain. The
+ * delay is needed because the other router may answer ARP until its kernel has removed the
+ * addresses.
  *
  * If that router has long ignored our adverts, the announcement waits until its own adverts stop.
  */
@@ -414,7 +418,7 @@ static bool may_have_missed_adverts(const struct vrrp_fsm *fsm, struct monotime 
 
 /*
  * Handles the expiry of the Active_Down_Timer. A node that may not take over stays Backup without a
- * deadline. handle_conditions_in_backup() starts the takeover as soon as it is allowed.
+ * deadline. handle_new_conditions_in_backup() starts the takeover as soon as it is allowed.
  */
 static unsigned handle_timer_in_backup(struct vrrp_fsm *fsm, struct monotime now)
 {
@@ -642,7 +646,10 @@ static unsigned recover_from_stall(struct vrrp_fsm *fsm, const struct vrrp_event
 {
     become_backup(fsm, VRRP_REASON_PROCESS_STALLED, now);
     set_backup_timeout(fsm, VRRP_WAIT_ONE_INTERVAL_PLUS_SKEW, VRRP_REASON_ACTIVE_TIMED_OUT, now);
-    /* The result can be ignored, because a Backup that only listens has no further actions. */
+    /*
+     * The result can be ignored, because a router that has just become Backup returns no further
+     * actions.
+     */
     if (event->kind != VRRP_EVENT_TIMER)
         (void)handle_event_in_backup_state(fsm, event, now);
     return VRRP_REMOVE_ADDRESSES;

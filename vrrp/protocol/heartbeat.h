@@ -2,9 +2,9 @@
 /*
  * protocol/heartbeat - the heartbeat that nodes exchange, and the rules for accepting one.
  *
- * Pure; crypto.h encrypts and authenticates heartbeats. At startup a process picks a random ID, its
- * incarnation, and it numbers its heartbeats. A heartbeat is accepted only if:
- * - it names the receiver's incarnation;
+ * Pure; crypto.h encrypts and authenticates heartbeats. At startup a process picks a random
+ * instance ID, and it numbers its heartbeats. A heartbeat is accepted only if:
+ * - it names the receiver's instance ID;
  * - its sender has echoed a random nonce from the receiver (challenge-response);
  * - it is newer than the last accepted heartbeat.
  *
@@ -26,7 +26,7 @@
 #define VRRP_HEARTBEAT_RECEIVE_BYTES_MAX 2048
 
 struct vrrp_heartbeat {
-    uint64_t sender_instance_id; /* Random ID of the sending process (its incarnation). */
+    uint64_t sender_instance_id; /* Random ID that the sending process picked at startup. */
     uint64_t
         receiver_instance_id; /* Random ID of the receiving process, as last learned; 0 if unknown. */
     uint64_t sequence;        /* The sender's frame sequence number. */
@@ -35,7 +35,7 @@ struct vrrp_heartbeat {
      * none.
      */
     uint64_t nonce_to_echo;
-    /* Echo of the `challenge_nonce` that the receiver sent earlier; 0 means none. */
+    /* Echo of the `nonce_to_echo` that the receiver sent earlier; 0 means none. */
     uint64_t echoed_nonce;
     bool is_shutting_down; /* The sender is shutting down and sends no further heartbeats. */
     bool
@@ -86,7 +86,7 @@ struct vrrp_heartbeat_local_state {
  * Checks an authenticated heartbeat against replay, and updates `peer` if it is accepted. A
  * rejected heartbeat changes only the counters and the nonce that the peer must echo. If
  * `*ret_needs_reply` is set, the caller must reply immediately, using
- * vrrp_heartbeat_prepare_reply().
+ * vrrp_heartbeat_fill_reply_header().
  */
 enum vrrp_heartbeat_drop
 vrrp_heartbeat_validate(struct vrrp_peer *peer, const struct vrrp_heartbeat *heartbeat,
@@ -101,7 +101,7 @@ void vrrp_heartbeat_fill_header(struct vrrp_peer *peer,
                                 const struct vrrp_heartbeat_local_state *local_state,
                                 struct vrrp_heartbeat *heartbeat);
 
-/* Like vrrp_heartbeat_prepare(), for a reply to `request`. */
+/* Like vrrp_heartbeat_fill_header(), for a reply to `request`. */
 void vrrp_heartbeat_fill_reply_header(struct vrrp_peer *peer,
                                       const struct vrrp_heartbeat_local_state *local_state,
                                       const struct vrrp_heartbeat *request,

@@ -61,8 +61,8 @@ struct vrrp_liveness_result vrrp_liveness_evaluate(const struct vrrp_liveness *l
                                                    struct monotime now);
 
 /*
- * Returns when the result of vrrp_liveness_evaluate() will change if no packet arrives, or
- * MONOTIME_NEVER.
+ * Returns the time at which the result of vrrp_liveness_evaluate() will change if no packet
+ * arrives, or MONOTIME_NEVER.
  */
 struct monotime vrrp_liveness_next_change_time(const struct vrrp_liveness *liveness,
                                                struct monotime now);

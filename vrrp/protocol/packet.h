@@ -35,7 +35,7 @@ struct vrrp_datagram {
 
 /*
  * A received ADVERTISEMENT that passed all checks, or an ADVERTISEMENT to be sent. Sending uses
- * only `priority`, `checksum` and `omits_link_local_address`.
+ * only `priority`, `checksum_form` and `omits_link_local_address`.
  */
 struct vrrp_advert {
     struct address sender;

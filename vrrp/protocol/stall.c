@@ -2,8 +2,8 @@
 #include "vrrp/protocol/stall.h"
 
 /*
- * A quarter of the measured time is tolerated, because adjtimex(2) can make each of the two clocks
- * up to 10% faster or slower.
+ * The two nodes' clocks may disagree by a quarter of the measured time without counting as a pause,
+ * because adjtimex(2) can make each clock up to 10% faster or slower.
  */
 #define CLOCK_DRIFT_TOLERANCE_DIVISOR 4
 #define REPORTED_CLOCK_PAUSE_MIN_NS   (50 * NS_PER_MS)
@@ -31,9 +31,9 @@ int64_t vrrp_stall_measure_clock_pause_ns(const struct vrrp_stall_timestamps *ti
 }
 
 /*
- * Each heartbeat echoes the peer's timestamp as it was one heartbeat ago, not the latest one. A
- * peer that sends a heartbeat right after being paused thus still gets back a timestamp from before
- * the pause, which it needs to detect the pause.
+ * Each heartbeat echoes the peer's timestamp as it was one heartbeat ago, not the latest one. To
+ * detect that it was paused, a peer needs the echo of a timestamp from before the pause, even if it
+ * has sent a newer one since.
  */
 struct vrrp_stall_timestamps vrrp_stall_build_timestamps(struct vrrp_stall_detector *detector,
                                                          uint64_t receiver_instance_id,

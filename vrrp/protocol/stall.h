@@ -17,8 +17,9 @@
 /* The timestamps in a heartbeat that reveal a stopped clock; all zero if not provided. */
 struct vrrp_stall_timestamps {
     int64_t sender_clock_ns; /* The sender's clock. */
-    int64_t echoed_clock_ns; /* Echo of an earlier `clock_ns` that the receiver sent. */
-    int64_t echo_delay_ns;   /* Time since the sender received the echoed timestamp. */
+    /* Echo of a `sender_clock_ns` that this heartbeat's receiver sent earlier. */
+    int64_t echoed_clock_ns;
+    int64_t echo_delay_ns; /* Time since the sender received the echoed timestamp. */
     /*
      * When the sender last received an advert before it took over as Active, converted to the clock
      * of this heartbeat's receiver.
@@ -40,7 +41,7 @@ struct vrrp_stall_detector {
 
 /*
  * Records the sender's timestamp from an accepted heartbeat. `received_at`, here and in
- * vrrp_stall_clock_stopped_ns(), must be sampled after the heartbeat was read.
+ * vrrp_stall_measure_clock_pause_ns(), must be sampled after the heartbeat was read.
  */
 void vrrp_stall_record_peer_clock(struct vrrp_stall_detector *detector, uint64_t sender_instance_id,
                                   int64_t clock_ns, struct monotime received_at);
@@ -53,7 +54,7 @@ int64_t vrrp_stall_measure_clock_pause_ns(const struct vrrp_stall_timestamps *ti
                                           struct monotime received_at);
 
 /*
- * Returns the timestamps for a heartbeat to the process with the ID `receiver_incarnation`.
+ * Returns the timestamps for a heartbeat to the process with the ID `receiver_instance_id`.
  * `last_advert_at` is when this node last received an advert before it became Active, or 0.
  */
 struct vrrp_stall_timestamps vrrp_stall_build_timestamps(struct vrrp_stall_detector *detector,

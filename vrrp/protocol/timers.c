@@ -38,7 +38,7 @@ struct monotime vrrp_timers_next_advert_time(int64_t interval_ns, struct monotim
     return (struct monotime){due_ns - due_ns % slot_ns};
 }
 
-/* Returns the latest time midway between two adverts that is not after `limit`. */
+/* Returns the latest time midway between two adverts that is not after `latest_at`. */
 static struct monotime
 last_advert_midpoint_before(const struct vrrp_advert_schedule *advert_schedule,
                             struct monotime latest_at)

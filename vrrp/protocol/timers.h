@@ -13,20 +13,21 @@
 #include "vrrp/params.h"
 
 /*
- * Returns the Active_Adver_Interval to use for an Active router that advertises `advertised_ns`.
- * Version 2 always uses our own interval, and version 3 the advertised one.
+ * Returns the Active_Adver_Interval to use for an Active router that advertises
+ * `advertised_interval_ns`. VRRP version 2 always uses our own interval, and version 3 the
+ * advertised one.
  *
- * For a sender that is not in the configuration, the result is at most ten times our own interval.
- * An unknown sender thus cannot delay a failover for minutes.
+ * For a sender that is not in the configuration, the result is at most ten times our own interval,
+ * so that an unknown sender cannot delay a failover for minutes.
  */
 int64_t vrrp_timers_active_advert_interval_ns(uint8_t version, int64_t own_interval_ns,
                                               int64_t advertised_interval_ns,
                                               bool is_sender_configured);
 
 /*
- * Returns when the next advert is due after an unscheduled advert sent `now`. The time is rounded
- * down to one of four slots per interval, so that hundreds of routers need few wake-ups. Later
- * adverts are exactly one interval apart.
+ * Returns the time at which the next advert is due after an unscheduled advert sent `now`. The time
+ * is rounded down to one of four slots per interval, so that hundreds of routers need few wake-ups.
+ * Later adverts are exactly one interval apart.
  */
 struct monotime vrrp_timers_next_advert_time(int64_t interval_ns, struct monotime now);
 
@@ -37,11 +38,11 @@ struct vrrp_advert_schedule {
 };
 
 /*
- * Returns when the next heartbeat is due if one is sent `now`.
+ * Returns the time at which the next heartbeat is due if one is sent `now`.
  *
  * An Active node whose advert interval is shorter than the heartbeat interval sends a heartbeat
- * midway between every two adverts. Peers then expect a packet twice per advert interval and detect
- * a dead host sooner.
+ * midway between consecutive adverts. Its peers receive a packet twice per advert interval, so they
+ * detect a dead host sooner.
  */
 struct monotime vrrp_timers_next_heartbeat_time(int64_t heartbeat_interval_ns,
                                                 const struct vrrp_advert_schedule *advert_schedule,
