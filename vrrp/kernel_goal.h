@@ -12,9 +12,9 @@
 #include "vrrp/params.h"
 
 /*
- * Copies the router's parameters into the message for regha-net. `guard_ns` is the self-fencing
- * timeout from `params`, or 0 if adverts cannot carry a packet mark. Returns whether the addresses
- * changed.
+ * Copies the router's parameters into the message for regha-net. `fencing_timeout_ns` is the
+ * self-fencing timeout from `params`, or 0 if adverts cannot carry the packet mark that the
+ * self-fencing rules need. Returns whether the addresses changed.
  */
 bool vrrp_kernel_goal_fill(struct kernel_goal *goal, const struct vrrp_params *params,
                            int64_t fencing_timeout_ns);

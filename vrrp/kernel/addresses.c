@@ -152,7 +152,7 @@ static void send_changed_statuses(struct kernel_status_reporter *reporter,
         send_status(reporter, state, &state->desired.routers[i], include_counters, now);
 }
 
-/* Sends the most recent status of every interface and virtual router to `listener`. */
+/* Sends the most recent status of every interface and virtual router to `status_sink`. */
 static void send_status_snapshot(const struct kernel_status_reporter *reporter,
                                  const struct kernel_state *state,
                                  const struct kernel_status_sink *status_sink)
@@ -264,7 +264,7 @@ struct kernel_address_manager {
     struct loop_timer reconcile_timer;
     struct loop_timer announce_timer;
     uint32_t dump_generation;     /* Generation number of the last full netlink dump. */
-    bool is_reading_netlink_dump; /* A dump is being read. */
+    bool is_reading_netlink_dump; /* A netlink dump of all links and addresses is being read. */
     bool links_changed;
     bool has_change_backlog; /* More address changes are pending than fit in one callback. */
     bool is_shut_down;       /* Shutting down; events are ignored. */
@@ -303,8 +303,8 @@ static void handle_address_event(void *owner, const struct kernel_observed_addre
     uint64_t suppressed_count;
 
     /*
-     * regha has so far only a local route for this address. Ignore another program's copy of the
-     * address, because regha is about to replace it.
+     * regha has installed a local route as a placeholder, but has not added the address itself yet.
+     * Ignore another program's copy of the address, because regha is about to replace it.
      */
     if (known_entry != NULL && known_entry->is_placeholder_route && !event->is_added_by_regha)
         return;
@@ -515,8 +515,8 @@ static bool check_netlink_replies(struct kernel_address_manager *addresses)
 }
 
 /*
- * Applies the address changes that are needed to reach the desired state. Returns when to run
- * again.
+ * Applies the address changes that are needed to reach the desired state. Returns the time of the
+ * next run.
  */
 static struct monotime converge_addresses(struct kernel_address_manager *addresses)
 {
@@ -539,8 +539,8 @@ static struct monotime converge_addresses(struct kernel_address_manager *address
 }
 
 /*
- * Updates the self-fencing rules. Returns true if self-fencing started or stopped covering any
- * address, because covered addresses get a longer lifetime.
+ * Updates the self-fencing rules. Returns true if they started or stopped covering any address.
+ * That requires another pass, because an address gets a longer lifetime while the rules cover it.
  */
 static bool update_self_fencing(struct kernel_address_manager *addresses)
 {

@@ -85,7 +85,7 @@ void kernel_addresses_handle_disconnect(struct kernel_address_manager *addresses
                                         struct monotime now);
 
 /*
- * Sends the most recent status of every interface and virtual router to `listener`, for a newly
+ * Sends the most recent status of every interface and virtual router to `status_sink`, for a newly
  * connected client.
  */
 void kernel_addresses_send_snapshot(struct kernel_address_manager *addresses,

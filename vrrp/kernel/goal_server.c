@@ -46,7 +46,8 @@ struct kernel_goal_server {
      * not connected.
      */
     struct channel_peer *reghad_connection;
-    bool is_keepalive_overdue; /* `address_client` is connected but sends no keepalives. */
+    /* `address_requesting_client` is connected but sends no keepalives. */
+    bool is_keepalive_overdue;
     struct loop_timer report_timer;
     struct loop_timer stale_rules_timer;
     struct log_limit rejection_log_limit;
@@ -56,7 +57,7 @@ static void broadcast_status(void *owner, const struct wire_layout *layout, cons
 {
     const struct kernel_goal_server *server = owner;
 
-    /* `server` is NULL during the initial netlink dump, which runs before the socket is opened. */
+    /* `channel` is NULL during the initial netlink dump, which runs before the socket is opened. */
     if (server->channel != NULL)
         channel_broadcast(server->channel, layout, state);
 }
@@ -390,8 +391,8 @@ void kernel_goal_server_close(struct kernel_goal_server *server)
     loop_timer_cancel(server->loop, &server->report_timer);
     loop_timer_cancel(server->loop, &server->stale_rules_timer);
     /*
-     * Clear `address_client` first, so that closing the server does not log that regha-vrrp is
-     * gone.
+     * Clear `address_requesting_client` first, so that closing the server does not log that
+     * regha-vrrp is gone.
      */
     server->address_requesting_client = NULL;
     channel_server_close(server->channel);

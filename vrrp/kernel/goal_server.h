@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * goals - regha-net's IPC server: receives desired state and sends status messages.
+ * goal_server - regha-net's IPC server: receives desired state (goals) and sends status messages.
  *
  * regha-vrrp, root and regha-net's own user may request addresses. reghad receives all status
  * messages, and may control the circuit breaker, the load-balanced ports and the delaying of new

@@ -111,7 +111,10 @@ struct kernel_lb_counters {
     uint64_t sent_bytes, received_bytes; /* Including IP and TCP headers. */
 };
 
-/* Status of one load-balanced port; sent in reply to each kernel_share_goal, and once a second. */
+/*
+ * Status of one load-balanced port. regha-net sends it in reply to each struct kernel_lb_goal, and
+ * once a second.
+ */
 struct kernel_lb_status {
     uint32_t id;
     uint8_t state;          /* An enum kernel_lb_state. */
@@ -200,8 +203,8 @@ struct kernel_status {
     char interface[IFNAMSIZ];
     uint8_t vrid;
     uint8_t family;
-    bool
-        should_own_addresses; /* Whether this host should have the addresses; copied from the kernel_goal. */
+    /* Whether this host should have the addresses; copied from the desired state. */
+    bool should_own_addresses;
     uint8_t address_count;
     struct address addresses[KERNEL_ADDRESSES_MAX];
     bool is_address_present
@@ -293,7 +296,10 @@ struct kernel_breaker_status {
 };
 
 #define KERNEL_SYN_HOLD_ENDPOINTS_MAX 64
-/* New connections are delayed for this long after the last kernel_syn_hold_goal. */
+/*
+ * New connections are delayed, by dropping their SYNs, for this long after reghad's last request to
+ * do so.
+ */
 #define KERNEL_SYN_HOLD_LIFETIME_NS INT64_C(1000000000)
 
 struct kernel_syn_hold_endpoint {
@@ -312,9 +318,9 @@ struct kernel_syn_hold_goal {
     struct kernel_syn_hold_endpoint endpoints[KERNEL_SYN_HOLD_ENDPOINTS_MAX];
 };
 
-/* The reply to each kernel_syn_hold_goal. */
+/* regha-net's reply to each request to delay new connections (struct kernel_syn_hold_goal). */
 struct kernel_syn_hold_status {
-    uint32_t serial;   /* Copied from the kernel_syn_hold_goal. */
+    uint32_t serial;   /* Serial number of the request that this message replies to. */
     bool is_installed; /* The rules that drop the SYNs are installed. */
     int32_t error;     /* An errno, or 0. */
     /* Connections to the endpoints that have data the client has not acknowledged. */
@@ -352,7 +358,8 @@ void kernel_message_get_virtual_mac(uint8_t family, uint8_t vrid,
                                     uint8_t ret_mac[KERNEL_MAC_BYTES]);
 
 /*
- * Returns true if `set` contains kernel_lb_goal messages, and stores the valid ones in `ret_goals`.
+ * Returns true if `received_goals` contains the desired state of load-balanced ports, and stores
+ * the valid messages in `ret_goals`.
  */
 struct channel_desired_state;
 bool kernel_message_extract_lb_goals(const struct channel_desired_state *received_goals,

@@ -102,8 +102,8 @@ void kernel_announce_restart_requested_schedules(struct kernel_state *state, str
 }
 
 /*
- * Sends the queued Ethernet frames. A frame that cannot be sent is skipped, because announcements
- * are repeated anyway.
+ * Sends the queued Ethernet frames. A frame that cannot be sent is not retried, because each
+ * address is announced several times.
  */
 static void send_batch(struct batch *batch)
 {

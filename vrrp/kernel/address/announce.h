@@ -52,14 +52,14 @@ void kernel_announce_restart_on_interface(struct kernel_state *state, const char
 void kernel_announce_restart_requested_schedules(struct kernel_state *state, struct monotime now);
 
 /*
- * Sends the initial announcement of each address that is due for one, but no repeats. Returns when
- * to call again.
+ * Sends the initial announcement of each address that is due for one, but no repeats. Returns the
+ * time at which it must be called again.
  */
 struct monotime kernel_announce_send_initial(struct kernel_announcer *announcer,
                                              struct kernel_state *state, struct monotime now);
 /*
- * Sends all announcements that are due, initial announcements before repeats. Returns when to call
- * again.
+ * Sends all announcements that are due, initial announcements before repeats. Returns the time at
+ * which it must be called again.
  */
 struct monotime kernel_announce_send_all_due(struct kernel_announcer *announcer,
                                              struct kernel_state *state, struct monotime now);

@@ -50,8 +50,8 @@ bool kernel_announce_rate_is_first_frame_pending(const struct kernel_announce_sc
 }
 
 /*
- * Returns when the next announcement is due. An announcement that was sent late delays the rest of
- * its burst.
+ * Returns the time at which the next announcement is due. An announcement that was sent late delays
+ * the rest of its burst.
  */
 static struct monotime compute_next_due_time(const struct kernel_announce_schedule *schedule,
                                              struct monotime now)

@@ -25,8 +25,8 @@
 #define KERNEL_ANNOUNCE_THIRD_BURST_DELAY_NS  (5 * NS_PER_S)
 
 /*
- * Rate limits per interface, in Ethernet frames per second, and burst sizes. 20,000 frames per
- * second are 13 Mbit/s.
+ * Rate limits per interface, in Ethernet frames per second, and the capacities of their token
+ * buckets. 20,000 frames per second are 13 Mbit/s.
  */
 #define KERNEL_ANNOUNCE_INITIAL_FRAMES_PER_S  20000
 #define KERNEL_ANNOUNCE_INITIAL_BUCKET_FRAMES 1024
@@ -83,7 +83,9 @@ bool kernel_announce_rate_is_first_frame_pending(const struct kernel_announce_sc
 bool kernel_announce_rate_try_send(struct kernel_announce_schedule *schedule,
                                    struct kernel_announce_rate_limits *limits, struct monotime now);
 
-/* Returns when the next announcement is allowed, given the current state. */
+/*
+ * Returns the earliest time at which the schedule and the rate limits allow the next announcement.
+ */
 struct monotime
 kernel_announce_rate_next_send_time(const struct kernel_announce_schedule *schedule,
                                     const struct kernel_announce_rate_limits *limits);

@@ -194,8 +194,8 @@ static void add_router(struct kernel_desired_state *desired,
 }
 
 /*
- * Whether the update is partial and changes only `should_own` and counters of existing virtual
- * routers. The tables then need not be rebuilt.
+ * Whether the update is partial and changes only `should_own_addresses` and counters of existing
+ * virtual routers. In that case the tables need not be rebuilt.
  */
 static bool can_update_in_place(const struct kernel_desired_state *desired,
                                 const struct kernel_desired_update *update)

@@ -45,13 +45,13 @@ struct kernel_desired_state {
     struct kernel_desired_address *addresses;
     struct kernel_announce_schedule
         *announce_schedules;  /* Announcement schedules, parallel to `addresses`. */
-    uint32_t *router_indexes; /* For each address, the index of its virtual router in `goals`. */
+    uint32_t *router_indexes; /* For each address, the index of its virtual router in `routers`. */
     size_t address_count;
     struct kernel_desired_interface *interfaces; /* The interfaces that the virtual routers use. */
     size_t interface_count;
     /*
-     * Incremented when addresses, interfaces or devices change, but not when only `should_own`
-     * changes.
+     * Incremented when addresses, interfaces or devices change, but not when only
+     * `should_own_addresses` changes.
      */
     uint32_t generation;
 };

@@ -32,7 +32,7 @@ struct kernel_links {
      * starts or stops using ARP. The self-fencing rules must then be regenerated.
      */
     uint32_t ipv4_link_change_count;
-    uint32_t ipv4_link_count; /* Number of links for which `had_ipv4` was ever set. */
+    uint32_t ipv4_link_count; /* Number of links for which `has_ever_had_ipv4` was ever set. */
 };
 
 void kernel_link_free_table(struct kernel_links *links);
@@ -50,7 +50,10 @@ void kernel_link_remove(struct kernel_links *links, uint32_t ifindex);
 /* Removes all links that were missing from the netlink dump with this generation. */
 void kernel_link_remove_missing(struct kernel_links *links, uint32_t dump_generation);
 
-/* Both return NULL if there is no such link. The result is valid until the next change. */
+/*
+ * Look up a link by name or by interface index; NULL if there is none. The result is valid until
+ * the link table changes.
+ */
 struct kernel_link_entry *kernel_link_find(const struct kernel_links *links, const char *name);
 struct kernel_link_entry *kernel_link_find_by_index(const struct kernel_links *links,
                                                     uint32_t ifindex);

@@ -154,7 +154,7 @@ static bool should_remove_entry(const struct kernel_observed_address *entry,
 }
 
 /*
- * Removes the entries selected by should_remove(). Each slot is checked repeatedly, because a
+ * Removes the entries selected by should_remove_entry(). Each slot is checked repeatedly, because a
  * removal may move another entry into it.
  */
 static void remove_matching_entries(struct kernel_observed_addresses *observed,

@@ -4,7 +4,7 @@
  *
  * Pure: no I/O, clock or global state. It is a hash table in caller-provided memory, so lookups
  * stay cheap with thousands of addresses. Like the kernel, it treats the same host address with a
- * different prefix length as a different entry; kernel_observed_next() iterates over all of them.
+ * different prefix length as a different entry; kernel_observed_find_next_address() iterates over all of them.
  */
 #ifndef VRRP_KERNEL_ADDRESS_OBSERVED_H
 #define VRRP_KERNEL_ADDRESS_OBSERVED_H
@@ -38,7 +38,7 @@ struct kernel_observed_address {
     uint32_t insertion_order;         /* Insertion order in the kernel; lower is older. */
     uint32_t dump_generation; /* Generation of the last netlink dump that contained this address. */
     /*
-     * Set by kernel_reconcile_diff() if the address belongs to a virtual router; encodes whether
+     * Set by kernel_reconcile_compute_changes() if the address belongs to a virtual router; encodes whether
      * this host should have it.
      */
     uint32_t desired_presence_stamp;
@@ -52,7 +52,10 @@ struct kernel_observed_addresses {
     uint32_t next_insertion_order;
 };
 
-/* Rehashes into `entries`, an array of `size` zeroed entries; `size` must be a power of two. */
+/*
+ * Rehashes into `entries`, an array of `slot_count` zeroed entries; `slot_count` must be a power of
+ * two.
+ */
 void kernel_observed_rehash_table(struct kernel_observed_addresses *observed,
                                   struct kernel_observed_address *entries, size_t slot_count);
 
@@ -69,7 +72,7 @@ kernel_observed_find_address(struct kernel_observed_addresses *observed, uint32_
 
 /*
  * Iterates over the entries for `address` on this interface, with any prefix length. Pass NULL as
- * `previous` to get the first. Returns NULL after the last.
+ * `previous_entry` to get the first. Returns NULL after the last.
  */
 struct kernel_observed_address *
 kernel_observed_find_next_address(struct kernel_observed_addresses *observed, uint32_t ifindex,

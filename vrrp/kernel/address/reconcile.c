@@ -14,10 +14,7 @@
 /* Maximum number of temporary local routes that one call replaces with real addresses. */
 #define ROUTE_REPLACEMENTS_PER_CALL_MAX 32
 
-/*
- * Marks for observed addresses that belong to a virtual router: whether this host should have them
- * or not.
- */
+/* Whether this host should have an address that belongs to a virtual router. */
 enum desired_presence {
     ADDRESS_SHOULD_BE_PRESENT,
     ADDRESS_SHOULD_BE_ABSENT,
@@ -80,8 +77,9 @@ static void append_change(struct change_list *change_list, enum kernel_address_c
 }
 
 /*
- * Returns the value with which this comparison marks observed addresses. Each comparison uses new
- * values, so that old marks need not be cleared.
+ * Returns the value to store in an address's `desired_presence_stamp`. It encodes the desired
+ * presence and the number of the current comparison, so stamps from earlier comparisons never match
+ * and need no clearing.
  */
 static uint32_t current_presence_stamp(const struct kernel_reconciler *reconciler,
                                        enum desired_presence desired_presence)
@@ -209,8 +207,8 @@ static void convert_adds_to_placeholder_routes(struct kernel_reconciler *reconci
         struct kernel_address_change *change = &change_list->changes[i];
 
         /*
-         * Use no route if another program has already added the address; that address is replaced
-         * directly.
+         * If another program has already added the address, no temporary route is needed: the
+         * address is replaced directly.
          */
         if (reconciler->desired_addresses[change->desired_index].allows_placeholder_route &&
             kernel_observed_find_address(reconciler->observed, change->ifindex, &change->address) ==
@@ -264,8 +262,8 @@ static int64_t renewal_jitter_slot_ns(const struct kernel_reconciler *reconciler
 }
 
 /*
- * Returns when to renew the address's lifetime. The renewal is due soon if the lifetime must
- * change, for example because self-fencing was enabled or disabled.
+ * Returns the time at which to renew the address's lifetime. The renewal is due soon if the
+ * lifetime must change, for example because self-fencing was enabled or disabled.
  */
 static struct monotime next_renewal_time(const struct kernel_reconciler *reconciler,
                                          const struct kernel_observed_address *entry,
@@ -381,7 +379,7 @@ size_t kernel_reconcile_compute_changes(struct kernel_reconciler *reconciler, st
         monotime_is_deadline_reached(reconciler->keepalive_deadline, now);
     /*
      * Without keepalives from regha-vrrp no changes are allowed. The comparison still runs, because
-     * it marks the addresses for kernel_reconcile_is_virtual_address().
+     * kernel_reconcile_is_virtual_address() needs its result.
      */
     struct change_list change_list = {.reconciler = reconciler,
                                       .changes = changes,

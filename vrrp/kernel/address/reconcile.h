@@ -14,7 +14,7 @@
  * shorter.
  *
  * - A desired address is added if it is absent, or replaced if another program added it. If another
- *   program removed it, it is restored immediately, at most KERNEL_ADDRESS_ADDS_PER_S_MAX times a
+ *   program removed it, it is restored immediately, at most KERNEL_ADDRESS_ADDS_PER_SECOND_MAX times a
  *   second.
  * - If more addresses are absent than fit in one call, local routes are added as placeholders,
  *   because they are faster to add (address/route.h). Each address then replaces its route.
@@ -32,9 +32,8 @@
 #include "vrrp/kernel/address/observed.h"
 
 /*
- * Lifetimes of virtual addresses and their renewal intervals. The GUARDED values apply if
- * self-fencing is on. The kernel expires an address up to an eighth of its lifetime late, but never
- * early.
+ * Lifetimes of virtual addresses and their renewal intervals, without and with self-fencing. The
+ * kernel expires an address up to an eighth of its lifetime late, but never early.
  */
 #define KERNEL_ADDRESS_LIFETIME_S              3
 #define KERNEL_ADDRESS_RENEW_INTERVAL_NS       (1 * NS_PER_S)
@@ -90,7 +89,10 @@ struct kernel_address_change {
     struct address address;
     uint32_t desired_index;    /* Index into `desired_addresses`, or KERNEL_RECONCILE_NO_INDEX. */
     uint32_t valid_lifetime_s; /* The new lifetime; 0 for a removal. */
-    /* A temporary local route stands in for the address, and this change removes that route. */
+    /*
+     * This change also removes the temporary local route that accepted the address's traffic until
+     * now.
+     */
     bool has_placeholder_route;
 };
 
@@ -138,8 +140,8 @@ enum kernel_address_change_result {
 
 /*
  * Computes up to `max_changes` address changes that bring the kernel to the desired state, most
- * urgent first. Returns their count. `*ret_next_call_at` is when to call again if no event occurs
- * earlier.
+ * urgent first. Returns their count. `*ret_next_reconcile_at` is the time to call again if no event
+ * occurs earlier.
  */
 size_t kernel_reconcile_compute_changes(struct kernel_reconciler *reconciler, struct monotime now,
                                         struct kernel_address_change *changes, size_t max_changes,

@@ -51,8 +51,9 @@ int kernel_address_requester_send(struct kernel_address_requester *requester,
                                   struct monotime now);
 
 /*
- * The first function counts the requests that have no reply yet. The second discards them, for use
- * when the replies were lost.
+ * kernel_address_requester_pending_count() returns the number of requests that have no reply yet.
+ * kernel_address_requester_discard_pending() forgets those requests; call it if their replies were
+ * lost.
  */
 size_t kernel_address_requester_pending_count(const struct kernel_address_requester *requester);
 void kernel_address_requester_discard_pending(struct kernel_address_requester *requester);

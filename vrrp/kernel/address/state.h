@@ -13,7 +13,7 @@ struct kernel_state {
     struct kernel_links links;
     struct kernel_observed_addresses observed_addresses;
     struct kernel_desired_state desired;
-    struct kernel_reconciler reconciler; /* Compares `observed` with `desired`. */
+    struct kernel_reconciler reconciler; /* Compares `observed_addresses` with `desired`. */
     /* Load-balanced ports whose rules are installed; written by lb/lb.c. */
     struct kernel_lb_goals lb_ports;
 };

@@ -45,8 +45,8 @@ int kernel_breaker_open(struct loop *loop, const struct kernel_breaker_params *p
 void kernel_breaker_close(struct kernel_breaker *breaker);
 
 /*
- * Applies a new desired state from reghad. A peer whose breaker is not open in `goal` becomes
- * reachable again immediately.
+ * Applies a new desired state from reghad. A peer whose circuit breaker is closed in the new state
+ * is unblocked immediately.
  */
 void kernel_breaker_set_goal(struct kernel_breaker *breaker, const struct kernel_breaker_goal *goal,
                              struct monotime now);
@@ -58,8 +58,8 @@ const struct kernel_breaker_status *kernel_breaker_status(const struct kernel_br
 void kernel_breaker_remove_table(struct kernel_breaker *breaker, struct monotime now);
 
 /*
- * Removes the inactive nftables table of a killed regha-net. Does nothing if peers are being
- * watched. `query_socket` comes from kernel_nft_query_open().
+ * Removes the inactive nftables table of a killed regha-net. Does nothing if the circuit breaker is
+ * in use. `query_socket` comes from kernel_nft_query_open_socket().
  */
 void kernel_breaker_remove_stale_table(struct kernel_breaker *breaker, struct nl_sock *query_socket,
                                        struct monotime now);

@@ -71,7 +71,7 @@ bool kernel_breaker_rules_is_peer_listed(const char *set_listing,
                                          const struct kernel_breaker_peer *peer);
 
 /*
- * Extracts the peer's connections from the output of the kernel_breaker_rules_list_forwarded_command()
+ * Extracts the peer's connections from the output of the kernel_breaker_rules_list_connections_command()
  * command. These are connections to the peer's port, and from the peer to that port number on
  * another host. Returns their count, at most `size`.
  */

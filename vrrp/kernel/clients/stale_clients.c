@@ -43,7 +43,10 @@
 struct address_move {
     struct address address;
     bool was_added;
-    /* If an address moved twice, the entry with the higher number is the current one. */
+    /*
+     * Sequence number of this move. If an address moved twice, the entry with the higher number is
+     * the current one.
+     */
     uint32_t sequence;
 };
 
@@ -134,8 +137,9 @@ static void collect_stale_connection(void *owner, const struct kernel_socket *so
 }
 
 /*
- * Sends a spoofed SYN-ACK on each connection of an address that moved, so that the client's reply
- * draws a reset. Returns whether there was any such connection.
+ * Sends a spoofed SYN-ACK on each connection of an address that moved. The client replies with an
+ * ACK, which the address's new node answers with a reset. Returns whether there was any such
+ * connection.
  */
 static bool trigger_connection_resets(struct kernel_stale_clients *clients)
 {

@@ -75,7 +75,10 @@ static void remove_table(struct kernel_syn_hold *syn_hold, struct monotime now)
 {
     if (syn_hold->nft == NULL)
         return;
-    /* kernel_nft_run() logs a failure; the elements expire anyway. */
+    /*
+     * kernel_nft_run() logs a failure. A table that remains is harmless, because its set elements
+     * expire.
+     */
     (void)kernel_nft_run(syn_hold->nft, REMOVE_TABLE_COMMANDS, now);
     kernel_nft_close(syn_hold->nft);
     syn_hold->nft = NULL;

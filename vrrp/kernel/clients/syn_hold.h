@@ -39,7 +39,7 @@ void kernel_syn_hold_remove_table(struct kernel_syn_hold *syn_hold, struct monot
 
 /*
  * Removes the empty nftables table of a killed regha-net. Does nothing during a handover.
- * `query_socket` comes from kernel_nft_query_open().
+ * `query_socket` comes from kernel_nft_query_open_socket().
  */
 void kernel_syn_hold_remove_stale_table(struct kernel_syn_hold *syn_hold,
                                         struct nl_sock *query_socket, struct monotime now);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * guard/rules - generates the nft rules for self-fencing.
+ * fencing/fencing_rules - generates the nft rules for self-fencing.
  *
  * Each interface has an egress chain, and each VRID has a set of the interfaces on which it
  * recently sent an advert. Adverts with regha-vrrp's firewall mark update the set. Unless the
@@ -25,10 +25,10 @@
 #define KERNEL_FENCING_NFT_TABLE "regha"
 
 /*
- * The self-fencing rules stay in effect this long after their last renewal. If regha dies, they
- * must outlast its virtual addresses, or the host would answer for those again. An address lasts
- * for its lifetime, plus an eighth, plus one renewal period. With many addresses, both lifetimes
- * are multiplied by the same factor.
+ * The self-fencing rules stay in effect this long after their last renewal. If regha dies, the
+ * rules must outlast the virtual addresses, or the host would answer for those addresses again. An
+ * address can last for 9/8 of its lifetime plus one renewal period. On a host with over a thousand
+ * addresses, the lifetimes of rules and addresses are multiplied by the same factor.
  */
 #define KERNEL_FENCING_RULES_LIFETIME_S        14
 #define KERNEL_FENCING_RULES_RENEW_INTERVAL_NS (3 * NS_PER_S)
@@ -41,7 +41,7 @@ char *kernel_fencing_rules_format_table(const struct kernel_desired_state *desir
                                         const struct kernel_links *links);
 
 /*
- * kernel_guard_rules_advert_set_name() returns the name of the nftables set of interfaces on which this
+ * kernel_fencing_rules_advert_set_name() returns the name of the nftables set of interfaces on which this
  * VRID recently sent an advert.
  */
 #define KERNEL_FENCING_NFT_SET_NAME_BYTES 16
@@ -74,7 +74,7 @@ char *kernel_fencing_rules_format_grace_periods(
     const struct kernel_desired_state *desired, const struct kernel_links *links,
     const struct kernel_fencing_grace_period_callback *grace_period);
 
-/* Returns commands that extend the validity of the rules. */
+/* Returns nft commands that postpone the expiry of the self-fencing rules. */
 char *kernel_fencing_rules_format_renewal(const struct kernel_desired_state *desired,
                                           const struct kernel_links *links);
 

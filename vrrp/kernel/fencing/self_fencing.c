@@ -69,7 +69,8 @@ struct grace_period_context {
 
 /*
  * Returns how many more milliseconds the virtual router's last advert keeps its addresses
- * unblocked; errors as for kernel_nft_query_element_remaining_ms(). `ret_age_ms` receives the advert's age.
+ * unblocked; errors as for kernel_nft_query_element_remaining_ms(). `ret_advert_age_ms` receives
+ * the advert's age.
  */
 static int64_t query_ms_until_fenced(const struct kernel_self_fencing *fencing,
                                      const struct kernel_goal *goal, uint32_t ifindex,
@@ -136,8 +137,8 @@ static int64_t longest_fencing_timeout_ns(const struct kernel_self_fencing *fenc
 
 /*
  * Resets the count of grace periods (times that addresses were unblocked without an advert) once
- * regha-vrrp is known to send adverts. A virtual router that is still unblocked after the last
- * grace period proves that.
+ * regha-vrrp is known to send adverts. If a router is still unblocked after the last grace period
+ * has expired, only a real advert can have unblocked it.
  */
 static void reset_grace_periods_if_advertising(struct kernel_self_fencing *fencing,
                                                struct monotime now)
@@ -385,9 +386,9 @@ static void restore_removed_table(struct kernel_self_fencing *fencing, struct mo
 }
 
 /*
- * Whether the kernel still has the complete table. A needless reinstall must be avoided, because it
- * can delay self-fencing: it copies each router's remaining time from the old table, and that value
- * is too large if the transaction blocks.
+ * Whether the kernel still has the complete table. This check avoids needless reinstalls, which can
+ * delay self-fencing. A reinstall reads the time left until each router is fenced and writes it
+ * into the new table, so any delay between the two steps extends that time.
  */
 static bool is_table_intact(const struct kernel_self_fencing *fencing)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * guard/guard - self-fencing: the kernel blocks a node's virtual addresses when the node stops
+ * fencing/self_fencing - the kernel blocks a node's virtual addresses when the node stops
  * advertising.
  *
  * A host whose regha was killed, stopped or starved of memory still answers ARP and TCP for its
@@ -8,10 +8,10 @@
  * Packets with a virtual source address may therefore leave an interface only while adverts are
  * being sent on it.
  *
- * The rules (guard/rules.h) form a netdev table. Their egress hook sees regha-vrrp's marked
- * adverts, and each advert adds the interface to its VRID's nftables set for `guard_ns`. This needs
- * no refresh from user space, so neither high load nor a blocked netlink socket can fence a healthy
- * Active node.
+ * The rules (guard/fencing_rules.h) form a netdev table. Their egress hook recognizes regha-vrrp's
+ * adverts by a firewall mark, and each advert adds the interface to its VRID's nftables set for the
+ * self-fencing timeout. This needs no refresh from user space, so neither high load nor a blocked
+ * netlink socket can fence a healthy Active node.
  *
  * This module keeps the table installed. addresses.c calls it after each change, and it has its own
  * timer:
@@ -21,10 +21,10 @@
  * - If another program removes the table (Debian's nftables.conf begins with "nft flush ruleset"),
  *   it is restored immediately and the event is counted. The times of the last adverts are lost, so
  *   Active routers get a grace period. At most three are granted without an advert in between.
- * - Every 3 s the nftables set `guarding` is renewed; without it the rules do not apply. The rules
- *   thus expire if regha never returns, and an operator can add the address by hand.
+ * - Every 3 s the nftables set `guarding` is renewed; without it the rules do not apply. If regha
+ *   never returns, the rules expire, and an operator can add the address by hand.
  * - If the kernel rejects the table (there is no egress hook before Linux 5.16), this is logged
- *   once. The addresses then get a shorter lifetime instead; see address/reconcile.h.
+ *   once, and the addresses get a shorter lifetime instead; see address/reconcile.h.
  */
 #ifndef VRRP_KERNEL_FENCING_SELF_FENCING_H
 #define VRRP_KERNEL_FENCING_SELF_FENCING_H

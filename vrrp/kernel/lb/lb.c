@@ -23,7 +23,7 @@
 /*
  * Routes that let a node accept and reply to packets for a virtual address that another node has.
  *
- * A policy rule sends packets with the firewall mark KERNEL_LB_MARK_DELIVER_LOCALLY to a private
+ * A policy rule sends packets with the firewall mark KERNEL_LB_FWMARK_DELIVER_LOCALLY to a private
  * routing table, in which the address is local. For all other traffic the address stays remote: the
  * node does not use it in ARP or Neighbor Discovery, and reaches its other ports on the Active
  * node. No sysctl needs changing. Unless the nftables rules set that mark, the policy rule and the
@@ -332,7 +332,7 @@ struct kernel_load_balancer {
     struct raw_sockets raw_sockets;
     size_t port_count;
     struct kernel_lb_port_binding port_bindings[KERNEL_LB_PORTS_MAX];
-    struct port ports[KERNEL_LB_PORTS_MAX]; /* Parallel to `bindings`. */
+    struct port ports[KERNEL_LB_PORTS_MAX]; /* Has the same indices as `port_bindings`. */
     struct kernel_lb_table tables[ADDRESS_FAMILY_COUNT][KERNEL_LB_TABLE_KIND_COUNT];
     struct monotime renew_rules_at;
     /*
@@ -444,8 +444,9 @@ static void install_tables(struct kernel_load_balancer *lb, bool is_node_list_in
         if (!is_node_list_incomplete) {
             kernel_lb_table_update(process_owned_table, now);
             /*
-             * Install the ingress table only if the main table is installed. The ingress table only
-             * distributes packets, and depends on the main table for everything else.
+             * Install the ingress table only if the process-owned table is installed. The ingress
+             * table only distributes packets to the nodes; all other load-balancing rules are in
+             * the process-owned table.
              */
             tables[KERNEL_LB_TABLE_INGRESS].rules.port_count =
                 process_owned_table->installed_rules ? lb->port_count : 0;
@@ -462,7 +463,7 @@ static void install_tables(struct kernel_load_balancer *lb, bool is_node_list_in
 /* Counters and status reports. */
 
 /*
- * Adds a counter's increase to `sum`. If the value decreased, the table was recreated and the
+ * Adds a counter's increase to `total`. If the value decreased, the table was recreated and the
  * counter restarted at 0.
  */
 static void add_counter_increase(uint64_t value, uint64_t *last_value, uint64_t *total)
@@ -596,7 +597,7 @@ static void handle_table_lost(void *owner, struct monotime now)
     (void)loop_timer_set(lb->loop, &lb->reconcile_timer, now);
 }
 
-/* Making the clients of a node that has left notice their dead connections. */
+/* Functions that make clients reconnect after the node that served them has left. */
 
 static bool has_node_accepting_connections(const struct kernel_lb_goal *goal)
 {
@@ -607,9 +608,9 @@ static bool has_node_accepting_connections(const struct kernel_lb_goal *goal)
 }
 
 /*
- * Provokes an ACK from each recorded client, so that dead connections are terminated. It waits
- * until some node accepts connections: containerd reconnects only once and immediately, so an
- * earlier reset would fail its request.
+ * Sends a spoofed SYN-ACK to each recorded client, whose reply gets a dead connection terminated.
+ * Nothing is sent until some node accepts connections: containerd reconnects only once and
+ * immediately, so an earlier reset would fail its request.
  */
 static void prompt_clients_to_reconnect(struct kernel_load_balancer *lb,
                                         const struct kernel_lb_port_binding *binding,
@@ -671,10 +672,10 @@ static bool has_preceding_node_left(const struct kernel_lb_goal *previous_goal,
 /* Applying a new desired state from reghad. */
 
 /*
- * Carries a port's state over to the new desired state, and schedules the SYN-ACKs that provoke
- * ACKs from clients. They are needed if a node has left, and once after a failover: the clients'
- * last ACKs were lost at the previous Active node, so the other nodes would wait for a long
- * retransmission timeout.
+ * Carries a port's state over to the new desired state, and schedules spoofed SYN-ACKs that make
+ * clients send an ACK. If a node has left, this reveals its dead connections. After a failover one
+ * attempt replaces the ACKs that were lost at the previous Active node, so that the other nodes
+ * need not wait for a retransmission timeout.
  */
 static struct port carry_over_port_state(struct kernel_load_balancer *lb,
                                          const struct kernel_lb_goal *goal, struct monotime now)

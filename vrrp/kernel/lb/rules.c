@@ -166,9 +166,9 @@ static void write_node_hash_rule(FILE *file, const struct kernel_lb_port_binding
  */
 /*
  * Each node has a hash range as wide as its weight. If the hash picks a node that accepts no
- * connections, it is retried with another seed. Traffic is thus split exactly by weight, and a node
- * that joins or leaves remaps only its own clients. If no node accepts connections, the Active node
- * takes them all.
+ * connections, the client is hashed again with another seed. This splits traffic exactly by weight,
+ * and a node that joins or leaves remaps only its own clients. If no node accepts connections, the
+ * Active node takes them all.
  */
 static void write_node_selection_chains(FILE *file, const struct kernel_lb_port_binding *binding,
                                         bool is_netdev_table)
@@ -200,7 +200,7 @@ static void write_node_selection_chains(FILE *file, const struct kernel_lb_port_
     template_printf(file, binding, "}\n");
 }
 
-/* Generating the remaining chains of the table. */
+/* Definitions for writing the load-balancing chains other than those that pick a node. */
 
 /* A packet at least this long is considered part of an upload. */
 #define UPLOAD_PACKET_BYTES_MIN 1000
@@ -452,7 +452,9 @@ static void write_port_chains(const struct writer *writer)
     write_connection_lookup_chains(writer);
 }
 
-/* The rules that one load-balanced port adds to each base chain. */
+/*
+ * The functions below write the rules that one load-balanced port adds to each nftables base chain.
+ */
 
 /*
  * Writes a rule that skips Ethernet frames addressed to other hosts. With br_netfilter, the IP
@@ -682,7 +684,8 @@ static void write_table_header(const struct writer *writer)
     emit_rules(writer,
                "set offered { type $type; size 16384; flags dynamic,timeout; timeout 2s; }\n");
     /*
-     * Remembers new connections, because one that was answered with a SYN cookie has no socket yet.
+     * The set "begun" records new connections, because a connection that was answered with a SYN
+     * cookie has no socket yet.
      */
     write_connection_set(writer, "begun", 5);
     write_connection_set(writer, "copied", 1);

@@ -74,8 +74,8 @@ static bool table_exists(const struct kernel_lb_table *table)
 }
 
 /*
- * Replaces the table's rules with `text`. A table that this process installed is only flushed. Any
- * other table is deleted first, because it may have different hooks and sets.
+ * Replaces the table's rules with `rules_text`. A table that this process installed is only
+ * flushed. Any other table is deleted first, because it may have different hooks and sets.
  */
 static int replace_table(struct kernel_lb_table *table, const char *rules_text, struct monotime now)
 {
@@ -97,7 +97,7 @@ static int replace_table(struct kernel_lb_table *table, const char *rules_text, 
     return r;
 }
 
-/* Takes ownership of `text`. */
+/* Takes ownership of `rules_text`. */
 static void install_table(struct kernel_lb_table *table, char *rules_text, struct monotime now)
 {
     const int r = replace_table(table, rules_text, now);
@@ -142,7 +142,10 @@ void kernel_lb_table_update(struct kernel_lb_table *table, struct monotime now)
         return; /* Out of memory; the rules stay unchanged until the next call. */
     check_for_table_loss(table);
     if (rules_text[0] == '\0') {
-        /* A failure is already logged, and the rules expire anyway. */
+        /*
+         * A failure is already logged. Rules that remain in the kernel are harmless, because they
+         * expire.
+         */
         if (table_exists(table))
             (void)replace_table(table, rules_text, now);
         kernel_lb_table_close(table);

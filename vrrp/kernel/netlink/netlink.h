@@ -28,9 +28,9 @@ void kernel_netlink_close(struct nl_sock *socket); /* Accepts NULL. */
 int kernel_netlink_fd(const struct nl_sock *socket);
 
 /*
- * Receives one datagram and passes each of its messages to `handle`. Returns their count (0 if the
- * sender is not the kernel), -EAGAIN if nothing is queued, -ENOBUFS if messages were lost, or
- * another negative errno.
+ * Receives one datagram and passes each of its messages to `handle_message`. Returns their count (0
+ * if the sender is not the kernel), -EAGAIN if nothing is queued, -ENOBUFS if messages were lost,
+ * or another negative errno.
  */
 int kernel_netlink_receive(struct nl_sock *socket,
                            void (*handle_message)(void *owner, struct nlmsghdr *message),
@@ -42,8 +42,8 @@ struct nl_msg *kernel_netlink_new_request(int type, int flags, const void *heade
 
 /*
  * Sends a request, frees it and waits for the kernel's acknowledgement. Returns 0 or a negative
- * errno. If building the request failed (`message` is NULL or `is_complete` is false), it returns
- * -ENOMEM.
+ * errno. If building the request failed (`message` is NULL or `is_message_complete` is false), it
+ * returns -ENOMEM.
  */
 int kernel_netlink_send_and_wait(struct nl_sock *socket, struct nl_msg *message,
                                  bool is_message_complete);

@@ -42,7 +42,7 @@ void kernel_nft_elements_set_key(struct kernel_nft_element *element, const struc
 
 /*
  * Applies the change atomically. Returns 0, or a negative errno with nothing changed. `socket`
- * comes from kernel_nft_query_open().
+ * comes from kernel_nft_query_open_socket().
  */
 int kernel_nft_elements_replace(struct nl_sock *socket,
                                 const struct kernel_nft_set_update *set_update);

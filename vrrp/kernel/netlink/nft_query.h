@@ -57,7 +57,7 @@ struct kernel_nft_object_id {
 typedef void kernel_nft_query_key_handler(void *owner, const uint8_t *key, size_t key_bytes);
 
 /*
- * Passes the key of each element of an nftables set to `handle`. Only elements with a timeout are
+ * Passes the key of each element of an nftables set to `on_key`. Only elements with a timeout are
  * reported. Returns 0 or a negative errno; some keys may have been passed before a failure.
  */
 int kernel_nft_query_for_each_set_key(struct nl_sock *socket,

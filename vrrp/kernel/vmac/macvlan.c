@@ -215,7 +215,7 @@ static int add_link_local_route(struct link_request_socket *requester, uint32_t 
     return r == -EEXIST ? 0 : r;
 }
 
-/* State of the macvlan manager. */
+/* State of the module that manages regha's macvlan devices. */
 
 #define RETRY_DELAY_NS       NS_PER_S
 #define RECONCILE_ROUNDS_MAX 8 /* Limit on reconciliation rounds per call. */
@@ -315,7 +315,7 @@ void kernel_macvlan_close(struct kernel_macvlan_manager *manager)
     free(manager);
 }
 
-/* Sysctls of the parent interface. */
+/* Setting and restoring the ARP sysctls of a macvlan's parent interface. */
 
 static int set_parent_arp_sysctls(struct kernel_macvlan_manager *manager,
                                   const struct kernel_link_info *link, struct err *err)

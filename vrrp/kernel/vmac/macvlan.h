@@ -10,7 +10,7 @@
  * receives.
  *
  * addresses.c calls kernel_macvlan_reconcile() on every event. If virtual routers or links have
- * changed (kernel_macvlan_mark_outdated()), the function:
+ * changed (kernel_macvlan_request_reconcile()), the function:
  * - sets the parent interface's ARP sysctls, so that the parent does not use the device's addresses
  *   in ARP. The original values are first saved in /run/regha/net/sysctls (vmac/saved_sysctls), and
  *   are restored when no device is left;
