@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * grown - checks the re-encoding of an extensible (WIRE_END_EXTENSIBLE) message.
+ * grown - checks the re-encoding of an extensible (WIRE_END_OF_EXTENSIBLE_FIELDS) message.
  *
  * The bytes that both versions have must be equal, and the fields that an older sender omitted must
  * be zero.

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests which privileges remain after confine_self(), in a child process. Needs root. */
+/* Tests which privileges remain after privileges_drop(), in a child process. Needs root. */
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
@@ -78,7 +78,7 @@ static void read_child_state(struct child_state *child_state)
 }
 
 struct scenario {
-    void (*prepare)(void); /* Runs in the child before confine_self(); may be NULL. */
+    void (*prepare)(void); /* Runs in the child before privileges_drop(); may be NULL. */
     struct privileges_params params;
 };
 

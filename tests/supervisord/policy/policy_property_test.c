@@ -33,7 +33,7 @@
 #define START_TIMEOUT_NS (10 * NS_PER_S)
 #define TICK_NS          (1 * NS_PER_S)
 /*
- * All nodes recover within this time, which is shorter than role_storage_probe waits before it blames a
+ * All nodes recover within this time, which is shorter than storage_probe_status waits before it blames a
  * single node.
  */
 #define RECOVERY_TICKS 4
