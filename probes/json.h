@@ -39,10 +39,10 @@ enum probe_json_result probe_json_check_value(const char *body, size_t bytes,
 /*
  * Evaluates Harbor's health response. Returns:
  * - PROBE_JSON_MATCH if all components selected by the probe's parameters are healthy.
- * - PROBE_JSON_MISMATCH if some are not; `ret_unhealthy` names them, with the error of the first
- *   one.
- * - PROBE_JSON_VALUE_MISSING if a component is not listed; `ret_unhealthy` names it, or is "" if there is
- *   no list.
+ * - PROBE_JSON_MISMATCH if some are not; `ret_unhealthy_names` names them, with the error of the
+ *   first one.
+ * - PROBE_JSON_VALUE_MISSING if a component is not listed; `ret_unhealthy_names` names it, or is ""
+ *   if there is no list.
  */
 enum probe_json_result
 probe_json_check_harbor_health(const char *body, size_t bytes, const struct probe_params *params,

@@ -165,7 +165,10 @@ struct probe_state {
     struct monotime read_access_changed_at;
     /* The last failure was caused by a lack of space in the registry's bucket or directory. */
     bool is_storage_full;
-    /* Ring buffer of recent outcomes. The latest is at history_next_index - 1 (modulo PROBE_HISTORY_LENGTH). */
+    /*
+     * Ring buffer of recent outcomes. The latest is at history_next_index - 1 (modulo
+     * PROBE_HISTORY_LENGTH).
+     */
     uint8_t outcome_history[PROBE_HISTORY_LENGTH];
     unsigned history_next_index, history_count;
 };

@@ -3,8 +3,8 @@
  * request - builds the URLs that a probe requests: one, or a sequence for a registry or object
  * storage.
  *
- * Pure: no I/O, clock or global state. probe_request_validate_params() is declared in params.h so that the
- * configuration check can use it. Sources: MinIO's health endpoints; the distribution
+ * Pure: no I/O, clock or global state. probe_request_validate_params() is declared in params.h so
+ * that the configuration check can use it. Sources: MinIO's health endpoints; the distribution
  * specification, "Determining Support" and "Pulling manifests".
  */
 #ifndef PROBES_REQUEST_H

@@ -99,8 +99,8 @@ enum registry_fsm_action {
     REGISTRY_FSM_ACTION_READ_CONFIG = 1 << 0, /* Read the registry's configuration files again. */
     REGISTRY_FSM_ACTION_KILL_DRAINING_PROCESS = 1 << 1,
     /*
-     * Send SIGTERM. The caller must report REGISTRY_FSM_EVENT_EXITED afterward, even if there was no
-     * process yet.
+     * Send SIGTERM. The caller must report REGISTRY_FSM_EVENT_EXITED afterward, even if there was
+     * no process yet.
      */
     REGISTRY_FSM_ACTION_SEND_SIGTERM = 1 << 2,
     REGISTRY_FSM_ACTION_DRAIN_IN_BACKGROUND =

@@ -27,8 +27,8 @@ void registry_instance_init(struct registry_instance *instance,
                             const struct registry_goal *goal);
 
 /*
- * Applies a new desired state. `is_first_since_connect` marks the first one since reghad connected, whose
- * restart_serial does not trigger a restart.
+ * Applies a new desired state. `is_first_since_connect` marks the first one since reghad connected,
+ * whose restart_serial does not trigger a restart.
  */
 void registry_instance_set_desired_state(struct registry_instance *instance,
                                          const struct registry_goal *goal,

@@ -19,8 +19,8 @@ void registry_supervisor_free(struct registry_supervisor *supervisor);
 
 /*
  * The desired state of several registries. If `is_partial` is set, registries that are not listed
- * stay unchanged. `is_first_since_connect` marks the first such list since reghad connected. An invalid
- * entry is logged and ignored.
+ * stay unchanged. `is_first_since_connect` marks the first such list since reghad connected. An
+ * invalid entry is logged and ignored.
  */
 struct registry_supervisor_goal_list {
     const struct registry_goal *const *goals;

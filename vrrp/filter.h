@@ -57,8 +57,8 @@ vrrp_filter_build_for_vrids(const struct vrrp_filter_vrid_set *vrids, uint8_t fa
                             struct sock_filter program[VRRP_FILTER_INSTRUCTIONS_MAX]);
 
 /*
- * Merges the ascending `numbers` into at most VRRP_FILTER_RANGES_MAX ascending ranges and returns their
- * count. `ranges` must have space for `count` entries.
+ * Merges the ascending `numbers` into at most VRRP_FILTER_RANGES_MAX ascending ranges and returns
+ * their count. `ranges` must have space for `count` entries.
  */
 size_t vrrp_filter_merge_ranges(const uint32_t *numbers, size_t count,
                                 struct vrrp_filter_range *ranges);

@@ -17,8 +17,8 @@
 
 /*
  * Configures the process for the advert interval `interval_ns`.
- * - Below VRRP_REALTIME_INTERVAL_THRESHOLD_NS it enables SCHED_FIFO and locks memory, or logs a warning if
- *   that is not permitted.
+ * - Below VRRP_REALTIME_INTERVAL_THRESHOLD_NS it enables SCHED_FIFO and locks memory, or logs a
+ *   warning if that is not permitted.
  * - At longer intervals it disables both, and drops the required capabilities from the effective
  *   set.
  */

@@ -6,13 +6,14 @@
  * contain several virtual routers. The router has read-only access to the state machine, `fsm`, and
  * executes its actions. Calls come only from higher modules:
  *
- * - dispatch.c calls vrrp_router_receive_packet() to validate a datagram, and passes the resulting advert
- *   to the group.
+ * - dispatch.c calls vrrp_router_receive_packet() to validate a datagram, and passes the resulting
+ *   advert to the group.
  * - group.c calls vrrp_router_execute_actions() to send adverts and request address changes.
  * - group.c calls vrrp_router_prepare_sockets() after a link change.
  *
  * Updates are sent at the end of the event loop iteration, so that many changes become one message.
- * `is_address_goal_dirty` triggers a message to regha-net, and `is_status_dirty` a report to reghad.
+ * `is_address_goal_dirty` triggers a message to regha-net, and `is_status_dirty` a report to
+ * reghad.
  */
 #ifndef VRRP_ROUTER_H
 #define VRRP_ROUTER_H
@@ -98,7 +99,10 @@ struct vrrp_router {
     struct kernel_goal address_goal;
     /* Other hosts that use this router's virtual addresses. */
     struct vrrp_conflict_detector conflict_detector;
-    /* Ring buffer of recent state changes: transition n is at index n % VRRP_ROUTER_TRANSITIONS_MAX. */
+    /*
+     * Ring buffer of recent state changes: transition n is at index n %
+     * VRRP_ROUTER_TRANSITIONS_MAX.
+     */
     struct vrrp_transition transitions[VRRP_ROUTER_TRANSITIONS_MAX];
     uint64_t transition_count;
     uint64_t reported_transition_count;
@@ -143,7 +147,8 @@ void vrrp_router_set_goal(struct vrrp_router *router, const struct vrrp_goal *go
 
 /*
  * Validates and counts a received packet that has the router's VRID and has passed
- * vrrp_packet_check_header(). Returns VRRP_ACCEPTED and fills in `ret_advert`, or returns the drop reason.
+ * vrrp_packet_check_header(). Returns VRRP_ACCEPTED and fills in `ret_advert`, or returns the drop
+ * reason.
  */
 enum vrrp_drop_reason vrrp_router_receive_packet(struct vrrp_router *router,
                                                  const struct vrrp_datagram *datagram,

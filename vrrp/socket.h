@@ -33,8 +33,8 @@
 #define VRRP_SOCKET_CMSG_BYTES   128
 
 /*
- * Receive buffer size. The kernel doubles SO_RCVBUF and accounts at least VRRP_SOCKET_MIN_TRUESIZE_BYTES
- * per packet, which limits the number of queued packets.
+ * Receive buffer size. The kernel doubles SO_RCVBUF and accounts at least
+ * VRRP_SOCKET_MIN_TRUESIZE_BYTES per packet, which limits the number of queued packets.
  */
 #define VRRP_SOCKET_RCVBUF_BYTES       (256 * 1024)
 #define VRRP_SOCKET_MIN_TRUESIZE_BYTES 512

@@ -67,7 +67,8 @@ int probe_http_start_request(struct probe_http_client *http,
                              const struct probe_http_request *request, struct monotime now);
 
 /*
- * Cancels the request if it is still running. If you need probe_http_get_transfer_stage(), call it before this.
+ * Cancels the request if it is still running. If you need probe_http_get_transfer_stage(), call it
+ * before this.
  */
 void probe_http_stop_request(struct probe_http_client *http, struct monotime now);
 

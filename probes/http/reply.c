@@ -176,7 +176,9 @@ static void store_header(struct probe_reply *reply, struct slice line, struct sl
             HEADER_KIND_VERSION_ID
         } kind;
         size_t offset;
-        /* For HEADER_KIND_FLAG: the flag is set only if the header's value starts with this prefix. */
+        /*
+         * For HEADER_KIND_FLAG: the flag is set only if the header's value starts with this prefix.
+         */
         const char *prefix;
     } known_headers[] = {
         {"docker-distribution-api-version:", HEADER_KIND_FLAG,

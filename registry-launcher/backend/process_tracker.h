@@ -23,7 +23,9 @@ struct registry_process_tracker {
     const struct registry_backend_callbacks *draining_callbacks;
 };
 
-/* In `draining_callbacks`, only on_exited() is used; it is called when the draining process exits. */
+/*
+ * In `draining_callbacks`, only on_exited() is used; it is called when the draining process exits.
+ */
 void registry_process_tracker_init(struct registry_process_tracker *tracker, struct loop *loop,
                                    const struct registry_backend_callbacks *callbacks,
                                    const struct registry_backend_callbacks *draining_callbacks,
@@ -60,8 +62,8 @@ int registry_process_tracker_adopt_draining(struct registry_process_tracker *tra
                                             const struct registry_draining_process *draining);
 
 /*
- * Samples OOM kills and removes unused cgroups; call this once per second. If `is_stopped` is set,
- * the empty cgroup of the last process is removed too.
+ * Samples OOM kills and removes unused cgroups; call this once per second. If `is_registry_stopped`
+ * is set, the empty cgroup of the last process is removed too.
  */
 void registry_process_tracker_maintain_cgroups(struct registry_process_tracker *tracker,
                                                bool is_registry_stopped);

@@ -133,7 +133,8 @@ static bool build_argv_and_environment(const struct registry_backend_start_param
                    &program->environment, err) == 0;
     return registry_bundle_dir_build_path(start_params->bundle_dir, start_params->params->name,
                                           start_params->bundle_digest, path) == 0 &&
-           registry_bundle_dir_command_line(path, start_params->bundle_digest, program, err) == 0;
+           registry_bundle_dir_load_command_line(path, start_params->bundle_digest, program, err) ==
+               0;
 }
 
 /*

@@ -19,8 +19,8 @@ struct registry_program_exec_failure {
 };
 
 /*
- * Executes the registry if the allowlist permits it. `keep_output` means that the unit has already
- * set up stdout and stderr. Returns only on failure.
+ * Executes the registry if the allowlist permits it. `keep_standard_streams` means that the unit
+ * has already set up stdout and stderr. Returns only on failure.
  */
 void registry_program_exec(const struct registry_backend_start_params *start_params,
                            bool keep_standard_streams,

@@ -52,8 +52,8 @@ int registry_state_file_write(const char *dir, struct registry_state_file *state
 
 /*
  * Reads the state file of registry `name`; returns -ENOENT if there is none. If the file has no
- * valid desired state, `has_goal` is false and `ret_goal` is a default that keeps the registry
- * running.
+ * valid desired state, `has_desired_state` is false and `ret_goal` is a default that keeps the
+ * registry running.
  */
 int registry_state_file_read(const char *dir, const char *name,
                              struct registry_state_file *ret_state, struct registry_goal *ret_goal,

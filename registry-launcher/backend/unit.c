@@ -18,7 +18,8 @@
 #define START_REQUEST_RETRY_NS (50 * NS_PER_MS)
 /*
  * After the main process has exited, the launcher polls systemd for the exit status. It kills the
- * unit's remaining processes after EXIT_POLLS_BEFORE_SIGKILL polls and gives up after EXIT_POLLS_MAX.
+ * unit's remaining processes after EXIT_POLLS_BEFORE_SIGKILL polls and gives up after
+ * EXIT_POLLS_MAX.
  */
 #define EXIT_POLLS_BEFORE_SIGKILL 2
 #define EXIT_POLLS_MAX            10

@@ -174,7 +174,7 @@ static bool is_bundle_installed(const char *path, const char *digest)
 
     if (lstat(path, &stat) < 0 || !S_ISDIR(stat.st_mode) || stat.st_uid != geteuid() ||
         (stat.st_mode & (S_IRWXG | S_IRWXO)) != 0 ||
-        registry_bundle_dir_command_line(path, digest, &command_line, &err) < 0)
+        registry_bundle_dir_load_command_line(path, digest, &command_line, &err) < 0)
         return false;
     registry_bundle_dir_free_command_line(&command_line);
     return true;
@@ -355,9 +355,9 @@ static int build_command_from_bundle(const struct file *file, const char *path, 
     return 0;
 }
 
-int registry_bundle_dir_command_line(const char *path, const char *digest,
-                                     struct registry_bundle_dir_command_line *ret_command_line,
-                                     struct err *err)
+int registry_bundle_dir_load_command_line(const char *path, const char *digest,
+                                          struct registry_bundle_dir_command_line *ret_command_line,
+                                          struct err *err)
 {
     char bundle_path[REGISTRY_BUNDLE_DIR_PATH_BYTES + sizeof(ENCODED_BUNDLE_FILE)];
     struct file file;

@@ -64,9 +64,9 @@ struct registry_bundle_dir_command_line {
  * Loads the command line and environment from the bundle in `path`, which must match `digest`. Call
  * this as the registry's user. Returns 0, or a negative errno with a message in `err`.
  */
-int registry_bundle_dir_command_line(const char *path, const char *digest,
-                                     struct registry_bundle_dir_command_line *ret_command_line,
-                                     struct err *err);
+int registry_bundle_dir_load_command_line(const char *path, const char *digest,
+                                          struct registry_bundle_dir_command_line *ret_command_line,
+                                          struct err *err);
 void registry_bundle_dir_free_command_line(struct registry_bundle_dir_command_line *command_line);
 
 #endif

@@ -28,8 +28,8 @@ struct registry_bundle_rewrite_params {
 };
 
 /*
- * Writes the name that a BUNDLE_ITEM_FILE or BUNDLE_ITEM_MISSING_FILE item has in the bundle directory, such as
- * "3-htpasswd".
+ * Writes the name that a BUNDLE_ITEM_FILE or BUNDLE_ITEM_MISSING_FILE item has in the bundle
+ * directory, such as "3-htpasswd".
  */
 void registry_bundle_paths_format_file_name(const struct bundle *bundle, size_t item_index,
                                             char ret_name[REGISTRY_BUNDLE_FILE_NAME_BYTES]);

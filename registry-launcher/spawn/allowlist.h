@@ -13,8 +13,8 @@
 
 /*
  * Looks up the allowlist entry of the registry `name`; `program` is then NULL. For a hook or probe
- * command, pass REGISTRY_ALLOWLIST_HOOK_KEYWORD or REGISTRY_ALLOWLIST_EXEC_KEYWORD as `name` and its path as
- * `program`. Returns 0, or a negative errno with a message in `err`.
+ * command, pass REGISTRY_ALLOWLIST_HOOK_KEYWORD or REGISTRY_ALLOWLIST_EXEC_KEYWORD as `name` and
+ * its path as `program`. Returns 0, or a negative errno with a message in `err`.
  */
 int registry_allowlist_lookup(const char *path, const char *name, const char *program,
                               struct registry_allowlist_entry *ret_entry, struct err *err);

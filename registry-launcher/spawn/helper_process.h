@@ -47,7 +47,9 @@ struct registry_helper_process {
     struct loop_timer timeout_timer;
 };
 
-/* A job for the helper process. run() sends its result with registry_helper_process_send_reply(). */
+/*
+ * A job for the helper process. run() sends its result with registry_helper_process_send_reply().
+ */
 struct registry_helper_process_job {
     const char *user;
     void (*run)(const void *argument, int socket);

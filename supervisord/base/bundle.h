@@ -26,8 +26,8 @@
 enum bundle_item_kind {
     BUNDLE_ITEM_CONFIG_FILE = 1, /* The configuration file; exactly one, unnamed. */
     /*
-     * A file that the configuration refers to. BUNDLE_ITEM_FILE, BUNDLE_ITEM_MISSING_FILE and BUNDLE_ITEM_DIRECTORY items are
-     * sorted together by path, and each path occurs once.
+     * A file that the configuration refers to. BUNDLE_ITEM_FILE, BUNDLE_ITEM_MISSING_FILE and
+     * BUNDLE_ITEM_DIRECTORY items are sorted together by path, and each path occurs once.
      */
     BUNDLE_ITEM_FILE,
     /*

@@ -33,8 +33,8 @@ enum file_replace_flag {
     FILE_REPLACE_FSYNC_DIRECTORY = 1 << 1,
     FILE_REPLACE_IGNORE_UMASK = 1 << 2,
     /*
-     * Set the file's owner and group. Unless FILE_REPLACE_IGNORE_UMASK is also set, the file gets only the
-     * owner's permission bits of `mode`.
+     * Set the file's owner and group. Unless FILE_REPLACE_IGNORE_UMASK is also set, the file gets
+     * only the owner's permission bits of `mode`.
      */
     FILE_REPLACE_SET_OWNER = 1 << 3,
 };

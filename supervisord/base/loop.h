@@ -57,8 +57,8 @@ struct loop_stalls {
         const char *name;
         uint64_t count;
         /*
-         * Stall counts for the first LOOP_STALLED_HANDLERS_MAX handlers that stalled. Further handlers are
-         * counted only in the total.
+         * Stall counts for the first LOOP_STALLED_HANDLERS_MAX handlers that stalled. Further
+         * handlers are counted only in the total.
          */
     } per_handler_counts[LOOP_STALLED_HANDLERS_MAX];
 };

@@ -132,9 +132,9 @@ struct blob *bundle_agreement_find_by_digest(const struct agreement *agreement, 
 void bundle_agreement_set_local_files(struct agreement *agreement, struct blob *local_bundle);
 
 /*
- * bundle_agreement_vote_for_version() records this node's vote for a bundle version; check the version with
- * bundle_step_check_offer() first. bundle_agreement_commit_version() makes a version the current one after
- * a majority has voted for it.
+ * bundle_agreement_vote_for_version() records this node's vote for a bundle version; check the
+ * version with bundle_step_check_offer() first. bundle_agreement_commit_version() makes a version
+ * the current one after a majority has voted for it.
  */
 void bundle_agreement_vote_for_version(struct agreement *agreement,
                                        const struct bundle_consensus_version *version,

@@ -115,7 +115,10 @@ struct peer_status {
     bool lb_ports_not_ready;
     uint32_t settings_hash; /* Hash of the node's configuration text; 0 if unknown. */
     uint32_t wall_clock_s;  /* The node's clock in seconds since 1970; 0 if not reported. */
-    /* Number of entries in `advert_source_addresses`; 0 if they were not reported or do not all fit. */
+    /*
+     * Number of entries in `advert_source_addresses`; 0 if they were not reported or do not all
+     * fit.
+     */
     size_t advert_source_count;
     struct address advert_source_addresses
         [PEER_STATUS_ADVERT_SOURCES_MAX]; /* All source addresses of the node's adverts. */

@@ -8,8 +8,8 @@
  * header, followed by as many records as the body needs.
  *
  * Later releases may append fields to the header, as described in base/ipc/wire. A change that
- * older nodes would misinterpret needs a new REQUEST_FRAME_MAJOR_VERSION, which they reject with the reason
- * `version`.
+ * older nodes would misinterpret needs a new REQUEST_FRAME_MAJOR_VERSION, which they reject with
+ * the reason `version`.
  */
 #ifndef SUPERVISORD_REQUEST_FRAME_H
 #define SUPERVISORD_REQUEST_FRAME_H

@@ -9,8 +9,8 @@
 #include "base/macro.h"
 
 /*
- * Maximum number of records per request_link_process_io(), so that a long body does not starve other
- * events.
+ * Maximum number of records per request_link_process_io(), so that a long body does not starve
+ * other events.
  */
 #define MAX_RECORDS_PER_IO_PASS 64
 

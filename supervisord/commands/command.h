@@ -4,9 +4,9 @@
  *
  * Commands come from the control socket (session.c) or from other nodes (remote_executor.c). The
  * caller keeps a command_call (see call.h) and calls command_run() once per command. While the
- * result is COMMAND_RESULT_PENDING, it calls command_poll(). The output is then in call->output_text.
- * Every result is counted for the metrics, and commands that change state are logged with the user
- * ID.
+ * result is COMMAND_RESULT_PENDING, it calls command_poll(). The output is then in
+ * call->output_text. Every result is counted for the metrics, and commands that change state are
+ * logged with the user ID.
  */
 #ifndef SUPERVISORD_COMMAND_H
 #define SUPERVISORD_COMMAND_H
@@ -14,8 +14,8 @@
 #include "supervisord/commands/call.h"
 
 /*
- * Runs one command; `command` must stay valid until it finishes. Returns an enum world_command_result,
- * COMMAND_RESULT_PENDING or COMMAND_RESULT_NO_REPLY.
+ * Runs one command; `command` must stay valid until it finishes. Returns an enum
+ * world_command_result, COMMAND_RESULT_PENDING or COMMAND_RESULT_NO_REPLY.
  */
 int command_run(struct command_call *call, const struct parsed_command *command,
                 struct monotime now);

@@ -131,7 +131,9 @@ static void queue_error_reply(struct session *session, const char *message)
     queue_reply(session, text, (size_t)bytes, WORLD_COMMAND_USAGE_ERROR);
 }
 
-/* Queues the command's reply. Does nothing for COMMAND_RESULT_PENDING and COMMAND_RESULT_NO_REPLY. */
+/*
+ * Queues the command's reply. Does nothing for COMMAND_RESULT_PENDING and COMMAND_RESULT_NO_REPLY.
+ */
 static void queue_reply_if_command_done(struct session *session, int result)
 {
     if (result >= 0)

@@ -99,8 +99,8 @@ static int run_set_exit_status_option(struct command_call *call)
 }
 
 /*
- * Callback that stores the first health issue above HEALTH_NOTICE. Issues are listed by severity, so
- * this is the worst issue.
+ * Callback that stores the first health issue above HEALTH_NOTICE. Issues are listed by severity,
+ * so this is the worst issue.
  */
 static void store_worst_issue(void *owner, const struct health_issue *issue)
 {

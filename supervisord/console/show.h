@@ -2,10 +2,10 @@
 /*
  * show - output of the `show ...` commands, as text and JSON.
  *
- * Commands on the control socket call show_write_topic(). The HTTP server uses the other two functions
- * for the status page and /api/v1/status. Each topic has a field table (fields/fields.h), which
- * field_table_write() renders. Only the configuration and the text of `show health` are written
- * here directly. reghad's state is never modified.
+ * Commands on the control socket call show_write_topic(). The HTTP server uses the other two
+ * functions for the status page and /api/v1/status. Each topic has a field table (fields/fields.h),
+ * which field_table_write() renders. Only the configuration and the text of `show health` are
+ * written here directly. reghad's state is never modified.
  */
 #ifndef SUPERVISORD_SHOW_H
 #define SUPERVISORD_SHOW_H

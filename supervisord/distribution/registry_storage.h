@@ -3,8 +3,9 @@
  * registry_storage - where a registry stores its images, and how it accesses them.
  *
  * The health probes, `reghad -t`, regha-setup and regha-gc all use struct registry_storage, which
- * registry_yaml_parse_with_environment() fills in. It contains secrets. Source: Distribution's s3-aws and
- * filesystem drivers in v2.8.2 and v3.1.1, and the environment variables of the AWS SDK for Go.
+ * registry_yaml_parse_with_environment() fills in. It contains secrets. Source: Distribution's
+ * s3-aws and filesystem drivers in v2.8.2 and v3.1.1, and the environment variables of the AWS SDK
+ * for Go.
  */
 #ifndef SUPERVISORD_DISTRIBUTION_REGISTRY_STORAGE_H
 #define SUPERVISORD_DISTRIBUTION_REGISTRY_STORAGE_H

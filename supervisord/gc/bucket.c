@@ -19,7 +19,7 @@
 #define LISTING_TEST_KEY_PREFIX   GC_OWN_OBJECTS_KEY_PREFIX "markers/"
 #define FIRST_BYTES_RANGE_HEADER  "Range: bytes=0-63"
 
-_Static_assert(GC_STORE_PARTIAL_READ_BYTES == 64, "PEEK_RANGE must match");
+_Static_assert(GC_STORE_PARTIAL_READ_BYTES == 64, "FIRST_BYTES_RANGE_HEADER must match");
 
 struct s3_product {
     const char

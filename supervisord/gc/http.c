@@ -15,8 +15,8 @@
 #define PRESIGNED_EXPIRY_MAX_S 604800
 
 /*
- * Makes the request a presigned one that expires at `store->storage_deadline_ns`. A proxy may deliver a
- * DELETE minutes after we closed the connection, and the storage must then reject it.
+ * Makes the request a presigned one that expires at `store->storage_deadline_ns`. A proxy may
+ * deliver a DELETE minutes after we closed the connection, and the storage must then reject it.
  */
 static void set_presigned_expiry(struct s3_request *request, const struct gc_store *store)
 {

@@ -2,8 +2,8 @@
 /*
  * regha-gc - deletes the blobs that no manifest references from a registry's storage.
  *
- * regha-launcher starts it with the registry's user, environment and arguments, and with a socket to
- * reghad as standard input. It has no event loop and blocks in each step.
+ * regha-launcher starts it with the registry's user, environment and arguments, and with a socket
+ * to reghad as standard input. It has no event loop and blocks in each step.
  */
 #include <errno.h>
 #include <stdio.h>

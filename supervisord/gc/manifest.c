@@ -110,7 +110,10 @@ static int read_escape(struct json_scanner *json_scanner)
     return code;
 }
 
-/* Reads one character of a string. Returns it as ASCII, NON_ASCII_PLACEHOLDER, or -1 for a syntax error. */
+/*
+ * Reads one character of a string. Returns it as ASCII, NON_ASCII_PLACEHOLDER, or -1 for a syntax
+ * error.
+ */
 static int read_character(struct json_scanner *json_scanner, bool fold_case)
 {
     /* The non-ASCII letters that Unicode case mapping treats as equal to ASCII letters. */
@@ -137,8 +140,8 @@ static int read_character(struct json_scanner *json_scanner, bool fold_case)
 }
 
 /*
- * Reads a JSON string. An overlong string is truncated and ends with NON_ASCII_PLACEHOLDER, so that it matches
- * no known name or digest.
+ * Reads a JSON string. An overlong string is truncated and ends with NON_ASCII_PLACEHOLDER, so that
+ * it matches no known name or digest.
  */
 static bool read_json_string(struct json_scanner *json_scanner, bool fold_case,
                              char ret_string[JSON_STRING_BYTES])

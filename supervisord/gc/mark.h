@@ -3,11 +3,12 @@
  * mark - the mark phase of garbage collection: builds an in-memory graph of the blobs, manifests
  * and tags in the storage.
  *
- * gc_mark_scan_all() lists everything once. Each later rescan, gc_mark_rescan(), finds only what has
- * changed. The graph only grows: a manifest or tag that was seen once counts until the gc run ends,
- * even if a client deletes it or a later listing lacks it. Manifests are content-addressed, so each
- * is read once. Objects that make deletion unsafe are only recorded here; gc_problem_report_all()
- * reports them. Functions return 0, or a negative errno with a message in `store->err`.
+ * gc_mark_scan_all() lists everything once. Each later rescan, gc_mark_rescan(), finds only what
+ * has changed. The graph only grows: a manifest or tag that was seen once counts until the gc run
+ * ends, even if a client deletes it or a later listing lacks it. Manifests are content-addressed,
+ * so each is read once. Objects that make deletion unsafe are only recorded here;
+ * gc_problem_report_all() reports them. Functions return 0, or a negative errno with a message in
+ * `store->err`.
  */
 #ifndef SUPERVISORD_GC_MARK_H
 #define SUPERVISORD_GC_MARK_H

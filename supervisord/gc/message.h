@@ -2,10 +2,10 @@
 /*
  * message - the messages between regha-gc, reghad and the other nodes.
  *
- * reghad sends one gc_job to regha-gc. regha-gc may send gc_report and gc_storage_problem at any time. To
- * pause and resume the registries it sends a gc_request, which reghad forwards to every node and
- * answers with one gc_reply. A pause is a period in which no registry can write to the storage.
- * Requests are sent between nodes, so their layout must stay compatible across versions.
+ * reghad sends one gc_job to regha-gc. regha-gc may send gc_report and gc_storage_problem at any
+ * time. To pause and resume the registries it sends a gc_request, which reghad forwards to every
+ * node and answers with one gc_reply. A pause is a period in which no registry can write to the
+ * storage. Requests are sent between nodes, so their layout must stay compatible across versions.
  */
 #ifndef SUPERVISORD_GC_MESSAGE_H
 #define SUPERVISORD_GC_MESSAGE_H
@@ -22,8 +22,8 @@
 #define GC_MESSAGE_NODE_NAME_BYTES 32
 #define GC_MESSAGE_DURATION_MAX_NS (2 * NS_PER_HOUR)
 /*
- * How long reghad waits for the nodes' replies. GC_REQUEST_PAUSE_REGISTRY uses its own `duration_ns`
- * instead.
+ * How long reghad waits for the nodes' replies. GC_REQUEST_PAUSE_REGISTRY uses its own
+ * `duration_ns` instead.
  */
 #define GC_MESSAGE_REPLY_TIMEOUT_NS (3 * NS_PER_S)
 

@@ -163,8 +163,8 @@ void gc_plan_find_garbage(const struct gc_blob_graph *graph, const struct settin
 struct gc_blob *gc_plan_resolve_digest_alias(struct gc_blob *blob);
 
 /*
- * Returns a list, linked by `next_reachable`, of `root` and all blobs that it references directly or
- * indirectly. OCI `subject` references are not followed. The list is valid until the next call.
+ * Returns a list, linked by `next_reachable`, of `root` and all blobs that it references directly
+ * or indirectly. OCI `subject` references are not followed. The list is valid until the next call.
  */
 struct gc_blob *gc_plan_list_reachable_blobs(struct gc_blob *root, bool follow_signatures);
 

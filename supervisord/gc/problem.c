@@ -247,8 +247,8 @@ static int check_tagged_manifests(struct problem_check_context *context, const s
 }
 
 /*
- * Reports a defective manifest, unless check_tagged_manifests() has already reported it. An old, untagged
- * revision link whose data is missing does not count as a defect.
+ * Reports a defective manifest, unless check_tagged_manifests() has already reported it. An old,
+ * untagged revision link whose data is missing does not count as a defect.
  */
 static int check_untagged_manifest(struct problem_check_context *context,
                                    const struct gc_blob *blob)

@@ -17,9 +17,9 @@
 typedef int gc_problem_callback(void *owner, const struct gc_storage_problem *problem);
 
 /*
- * Reports every object that blocks garbage collection to `callback`. Call it after gc_plan_find_garbage().
- * Returns 0 if there is none. Otherwise returns a negative errno, with their number and the first
- * problem in `store->err`.
+ * Reports every object that blocks garbage collection to `callback`. Call it after
+ * gc_plan_find_garbage(). Returns 0 if there is none. Otherwise returns a negative errno, with
+ * their number and the first problem in `store->err`.
  */
 int gc_problem_report_all(const struct gc_mark_state *mark, bool allow_dangling_tags,
                           gc_problem_callback *callback, void *owner);

@@ -70,8 +70,8 @@ struct gc_run {
 };
 
 /*
- * Blobs and tags that are deleted together: first their links, in the order of enum link_deletion_stage,
- * then the blobs' data.
+ * Blobs and tags that are deleted together: first their links, in the order of enum
+ * link_deletion_stage, then the blobs' data.
  */
 struct batch {
     struct gc_blob *blobs[BLOBS_PER_BATCH_MAX];
@@ -351,8 +351,8 @@ static void queue_link_deletion(struct gc_store *store, struct gc_link_file *lin
 }
 
 /*
- * Queues the deletion of up to LINKS_PER_BATCH_MAX links of this stage. Returns their number, or a negative
- * errno.
+ * Queues the deletion of up to LINKS_PER_BATCH_MAX links of this stage. Returns their number, or a
+ * negative errno.
  */
 static int queue_link_deletions(struct gc_store *store, const struct batch *batch,
                                 enum link_deletion_stage stage)

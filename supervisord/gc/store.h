@@ -2,10 +2,10 @@
 /*
  * store - regha-gc's interface to a registry's storage, which is an S3 bucket or a directory.
  *
- * Object keys are relative to docker/registry/v2/. Requests are queued, and gc_store_run_requests() executes
- * them in any order. Its handlers may queue more. The first error ends the call, so a result of 0
- * means that every listing was read to its end. Functions block, and return 0 or a negative errno
- * with a message in `err`.
+ * Object keys are relative to docker/registry/v2/. Requests are queued, and gc_store_run_requests()
+ * executes them in any order. Its handlers may queue more. The first error ends the call, so a
+ * result of 0 means that every listing was read to its end. Functions block, and return 0 or a
+ * negative errno with a message in `err`.
  */
 #ifndef SUPERVISORD_GC_STORE_H
 #define SUPERVISORD_GC_STORE_H
@@ -44,7 +44,10 @@ struct gc_store_request {
     char key[];
 };
 
-/* One entry of a listing. Version listings fill in only `key`, `version_id` and `is_latest_version`. */
+/*
+ * One entry of a listing. Version listings fill in only `key`, `version_id` and
+ * `is_latest_version`.
+ */
 struct gc_store_listing_entry {
     const char *key;
     uint64_t size_bytes;

@@ -54,8 +54,8 @@ struct import_diag_list {
 };
 
 /*
- * Adds a diagnostic and copies its strings. If memory runs out or IMPORT_DIAG_COUNT_MAX is reached, the
- * diagnostic is only counted.
+ * Adds a diagnostic and copies its strings. If memory runs out or IMPORT_DIAG_COUNT_MAX is reached,
+ * the diagnostic is only counted.
  */
 void import_diag_add(struct import_diag_list *diags, enum import_diag_kind kind,
                      struct import_source_location loc, const char *subject, const char *reason);

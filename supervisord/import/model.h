@@ -2,8 +2,8 @@
 /*
  * model - the content of keepalived.conf in regha's terms, with the source line of each value.
  *
- * There is one import_source_file per node, and import_merge_node_configs() combines them into one import_merged_config.
- * Values are stored as they will be printed, including any quotes.
+ * There is one import_source_file per node, and import_merge_node_configs() combines them into one
+ * import_merged_config. Values are stored as they will be printed, including any quotes.
  */
 #ifndef SUPERVISORD_IMPORT_MODEL_H
 #define SUPERVISORD_IMPORT_MODEL_H
@@ -52,8 +52,8 @@ struct import_list {
 };
 
 /*
- * VRRP states that can have their own notify script. IMPORT_NOTIFY_STATE_ANY, for the generic "notify",
- * comes last.
+ * VRRP states that can have their own notify script. IMPORT_NOTIFY_STATE_ANY, for the generic
+ * "notify", comes last.
  */
 enum import_notify_state {
     IMPORT_NOTIFY_STATE_MASTER,
@@ -172,7 +172,10 @@ const char *import_model_format_duration(struct arena *arena, int64_t duration_u
 /* Converts `text` to a valid name: at most 31 letters, digits, '.', '_' and '-'. */
 const char *import_model_sanitize_name(struct arena *arena, const char *text);
 
-/* Returns true if import_model_sanitize_name() would keep any character of `text`, which may be NULL. */
+/*
+ * Returns true if import_model_sanitize_name() would keep any character of `text`, which may be
+ * NULL.
+ */
 bool import_model_is_usable_name(const char *text);
 
 /* Sets `value`, unless `text` is NULL because of a missing token or a failed allocation. */

@@ -48,7 +48,9 @@ void import_rule_apply_to_block(const struct import_keyword_rule *rules,
 void import_rule_add_diag(struct import_source_file *source, enum import_diag_kind kind,
                           const struct import_statement *statement, const char *reason);
 
-/* Like import_rule_add_diag(), but quotes only the keyword because the statement contains a secret. */
+/*
+ * Like import_rule_add_diag(), but quotes only the keyword because the statement contains a secret.
+ */
 void import_rule_add_redacted_diag(struct import_source_file *source, enum import_diag_kind kind,
                                    const struct import_statement *statement, const char *reason);
 

@@ -197,7 +197,7 @@ enum import_token_kind import_token_next_keepalived_style(const char **rest, cha
     return has_closing_quote ? IMPORT_TOKEN_QUOTED : IMPORT_TOKEN_UNCLOSED_QUOTE;
 }
 
-/* Parses digits. Returns NULL if there are none or the value exceeds SECONDS_MAX. */
+/* Parses digits. Returns NULL if there are none or the value exceeds PARSED_NUMBER_MAX. */
 static const char *read_digits(const char *text, int64_t *ret_number)
 {
     int64_t number = 0;

@@ -39,9 +39,9 @@ enum import_token_kind import_token_next_shell_style(const char **rest, char *to
                                                      size_t size_bytes);
 
 /*
- * Like import_token_next_shell_style(), but for text other than script commands. In such text keepalived 2.2.7
- * recognizes only double quotes, ends a token at a quote, and treats a backslash as an ordinary
- * character. This was verified by capturing the passwords that keepalived sends.
+ * Like import_token_next_shell_style(), but for text other than script commands. In such text
+ * keepalived 2.2.7 recognizes only double quotes, ends a token at a quote, and treats a backslash
+ * as an ordinary character. This was verified by capturing the passwords that keepalived sends.
  */
 enum import_token_kind import_token_next_keepalived_style(const char **rest, char *token,
                                                           size_t size_bytes);

@@ -20,7 +20,8 @@
 /* Restart backoff state of one program; all zero until the program first exits. */
 struct init_restart_backoff {
     /*
-     * Number of consecutive exits that came less than INIT_RESTART_BACKOFF_RESET_NS after the start.
+     * Number of consecutive exits that came less than INIT_RESTART_BACKOFF_RESET_NS after the
+     * start.
      */
     uint32_t early_exit_count;
 };

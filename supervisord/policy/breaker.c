@@ -303,7 +303,8 @@ static bool is_host_dead(const struct breaker *breaker, const struct breaker_inp
 
 /*
  * Returns how the peer has failed: host silent, host frozen or no answer. Returns
- * BREAKER_REASON_TIMEOUT_NOT_EXPIRED if that is not certain yet, or BREAKER_REASON_NONE if the peer answers.
+ * BREAKER_REASON_TIMEOUT_NOT_EXPIRED if that is not certain yet, or BREAKER_REASON_NONE if the peer
+ * answers.
  */
 static enum breaker_reason classify_peer_failure(const struct breaker *breaker,
                                                  const struct breaker_inputs *inputs, size_t i,

@@ -4,8 +4,8 @@
  *
  * Pure: no I/O, clock or global state. No other module makes this decision. It combines the rules
  * in bundle_consensus.h with the state of the disk, the pending requests, the running registry and
- * the settings. Each step changes the state, so the caller repeats bundle_step_choose_next() until nothing
- * is left to do. A "proposal" is this node's own attempt to make a version current.
+ * the settings. Each step changes the state, so the caller repeats bundle_step_choose_next() until
+ * nothing is left to do. A "proposal" is this node's own attempt to make a version current.
  */
 #ifndef SUPERVISORD_BUNDLE_STEP_H
 #define SUPERVISORD_BUNDLE_STEP_H

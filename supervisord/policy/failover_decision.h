@@ -72,7 +72,10 @@ struct failover_history {
      */
     struct monotime registry_failure_expires_at;
     const struct registry_recovery_attempts *failed_registry; /* Identifies the failed registry. */
-    /* The recorded registry failure (registry_failure_expires_at) expired in the current evaluation. */
+    /*
+     * The recorded registry failure (registry_failure_expires_at) expired in the current
+     * evaluation.
+     */
     bool has_failure_expired;
     /* The registry failed because of its storage or upstream, which all nodes use. */
     bool is_dependency_failure;

@@ -3,10 +3,11 @@
  * run_policy - decides whether a registry runs on this node, and which node purges stale uploads.
  *
  * Pure: no I/O, clock or global state. No other module makes this decision. The main input is the
- * result of failover_evaluate(), which determines whether this node may be Active for the registry's
- * virtual router. The others are the registry's mode, operator overrides, and pending startup work.
- * Until the first result exists, a registry that is already running keeps running. A registry whose
- * configuration regha cannot parse runs anyway, because a degraded registry is better than none.
+ * result of failover_evaluate(), which determines whether this node may be Active for the
+ * registry's virtual router. The others are the registry's mode, operator overrides, and pending
+ * startup work. Until the first result exists, a registry that is already running keeps running. A
+ * registry whose configuration regha cannot parse runs anyway, because a degraded registry is
+ * better than none.
  */
 #ifndef SUPERVISORD_RUN_POLICY_H
 #define SUPERVISORD_RUN_POLICY_H

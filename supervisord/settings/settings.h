@@ -6,7 +6,7 @@
  *
  * 1. Join the file and its includes (syntax/text.h).
  * 2. Parse the text into structs, driven by the key tables (syntax/parse.h).
- * 3. Compute defaults for omitted values (derive/derive.h).
+ * 3. Compute defaults for omitted values (derive/defaults.h).
  * 4. Find and report errors (check/check.h).
  *
  * A struct settings is always valid and never changes; a reload creates a new one. All of its

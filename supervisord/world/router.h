@@ -80,7 +80,9 @@ struct world_router {
     /* Failover durations, from the previous Active node's last advert until this node was ready. */
     struct histogram failover_durations;
 
-    /* State that failover_evaluate() keeps between its decisions whether this node may be Active. */
+    /*
+     * State that failover_evaluate() keeps between its decisions whether this node may be Active.
+     */
     struct failover_history eligibility_history;
     struct failover_decision eligibility_verdict;
     /* When `eligibility_verdict` last changed; 0 means never. */

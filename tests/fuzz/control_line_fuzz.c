@@ -32,8 +32,8 @@ static void check_result(const struct command_call *call, int result)
 }
 
 /*
- * Simulates cluster/request_transport, which completes each request with exactly one reply: in time, or
- * after the client has disconnected.
+ * Simulates cluster/request_transport, which completes each request with exactly one reply: in
+ * time, or after the client has disconnected.
  */
 static void complete_remote_command(struct command_call *call, bool is_in_time)
 {

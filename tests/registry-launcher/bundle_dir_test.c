@@ -160,7 +160,7 @@ static void bundle_is_private_to_its_user(void **state)
     assert_true(file_exists(fixture, sample.digest, "registry.yml", &st));
     assert_true((st.st_mode & 07777) == 0400 && st.st_uid != 0);
     assert_int_equal(registry_bundle_dir_build_path(fixture->dir, NAME, sample.digest, path), 0);
-    assert_int_equal(registry_bundle_dir_command_line(path, sample.digest, &program, &err), 0);
+    assert_int_equal(registry_bundle_dir_load_command_line(path, sample.digest, &program, &err), 0);
     snprintf(config, sizeof(config), "%s/registry.yml", path);
     assert_int_equal(program.argc, 2);
     assert_string_equal(program.argv[1], config);

@@ -15,8 +15,8 @@
  * another network path, so they carry that resignation too, and one is sent immediately. A Backup
  * then waits only for its Skew_Time instead of the Active_Down_Interval.
  *
- * This works for the first VRRP_PEER_ROUTERS_MAX virtual routers of a node, and only for a VRID that
- * the node uses on a single interface.
+ * This works for the first VRRP_PEER_ROUTERS_MAX virtual routers of a node, and only for a VRID
+ * that the node uses on a single interface.
  */
 
 /*

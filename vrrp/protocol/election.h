@@ -55,8 +55,8 @@ void vrrp_election_remove_member(struct vrrp_election *election,
                                  struct vrrp_election_member *member);
 
 /*
- * Handles any event except VRRP_EVENT_ADVERT. Returns actions like vrrp_fsm_handle_event(); they apply to
- * every member.
+ * Handles any event except VRRP_EVENT_ADVERT. Returns actions like vrrp_fsm_handle_event(); they
+ * apply to every member.
  */
 unsigned vrrp_election_handle_event(struct vrrp_election *election, const struct vrrp_event *event,
                                     struct monotime now);

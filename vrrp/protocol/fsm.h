@@ -84,8 +84,8 @@ struct vrrp_event {
     struct vrrp_advert advert;                  /* Valid for VRRP_EVENT_ADVERT. */
     struct vrrp_election_conditions conditions; /* Valid for VRRP_EVENT_CONDITIONS_CHANGED. */
     /*
-     * For VRRP_EVENT_PEER_TOOK_OVER_DURING_PAUSE: when that peer last received an advert from this node,
-     * converted to our clock.
+     * For VRRP_EVENT_PEER_TOOK_OVER_DURING_PAUSE: when that peer last received an advert from this
+     * node, converted to our clock.
      */
     struct monotime last_advert_delivered_at;
 };

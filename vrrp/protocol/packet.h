@@ -4,10 +4,10 @@
  * IPv4 and IPv6.
  *
  * Pure: no I/O, clock or global state. Decoding trusts no input. Each check has its own enum
- * vrrp_drop_reason, which is also its label in regha_vrrp_packets_discarded_total. Cheap checks run first
- * and address checks last. Both forms of the version 3 checksum over IPv4 are accepted. A packet
- * satisfies both if its pseudo-header sums to zero, as it does for one source address in 65,535;
- * such a peer is sent the RFC 5798 form.
+ * vrrp_drop_reason, which is also its label in regha_vrrp_packets_discarded_total. Cheap checks run
+ * first and address checks last. Both forms of the version 3 checksum over IPv4 are accepted. A
+ * packet satisfies both if its pseudo-header sums to zero, as it does for one source address in
+ * 65,535; such a peer is sent the RFC 5798 form.
  *
  * Source: RFC 9568 sections 5.2 (format) and 7.1 (receive checks), errata 8298 to 8301; RFC 5798
  * section 5.2.8 (checksum with a pseudo-header, as most routers send it over IPv4); RFC 3768
@@ -80,7 +80,8 @@ enum vrrp_drop_reason vrrp_packet_check_header(const struct vrrp_datagram *datag
 
 /*
  * Runs the receive checks that depend on the virtual router's configuration; call
- * vrrp_packet_check_header() first. Returns VRRP_ACCEPTED, or the drop reason with `ret_advert` unchanged.
+ * vrrp_packet_check_header() first. Returns VRRP_ACCEPTED, or the drop reason with `ret_advert`
+ * unchanged.
  *
  * If no peers or non-regha routers are configured, a multicast advert is accepted from any source.
  */

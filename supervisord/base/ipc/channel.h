@@ -13,8 +13,9 @@
  *
  * A channel_client connects and reconnects automatically. Once the snapshot has arrived, on_ready()
  * is called. The client then sends one message per object with channel_client_send_goal(), followed
- * by channel_client_commit_goals(). The server passes the messages to on_desired_state_received() as one set.
- * That set replaces the previous one or, if `is_partial` is set, only the objects that it names.
+ * by channel_client_commit_goals(). The server passes the messages to on_desired_state_received()
+ * as one set. That set replaces the previous one or, if `is_partial` is set, only the objects that
+ * it names.
  *
  * Neither side blocks. A client that reads too slowly is disconnected and gets a new snapshot when
  * it reconnects. Each side verifies the other's user, and a user's new connection replaces its old
@@ -47,8 +48,8 @@ struct channel_message {
 int channel_take_fd(struct channel_message *message);
 
 /*
- * The desired-state messages that a client sent before one call of channel_client_commit_goals(); valid
- * only during the callback.
+ * The desired-state messages that a client sent before one call of channel_client_commit_goals();
+ * valid only during the callback.
  */
 struct channel_desired_state {
     struct channel_message *messages;
@@ -131,8 +132,8 @@ bool channel_client_is_ready(const struct channel_client *client);
 
 /*
  * Sends the desired state of one object, with `fd` (or -1; the caller keeps ownership). Call
- * channel_client_commit_goals() after the last object. Returns -ENOTCONN if the client is not ready; in
- * that case send all objects again after the on_ready() callback.
+ * channel_client_commit_goals() after the last object. Returns -ENOTCONN if the client is not
+ * ready; in that case send all objects again after the on_ready() callback.
  */
 int channel_client_send_goal_with_fd(struct channel_client *client,
                                      const struct wire_layout *layout, const void *goal, int fd);

@@ -9,7 +9,8 @@
  *
  * The processes of one host have the same version, so their layouts must match exactly. Nodes are
  * upgraded one at a time, so a layout that is sent between nodes or stored on disk must be
- * extensible: its field list ends with WIRE_END_OF_EXTENSIBLE_FIELDS. These rules apply to such a layout:
+ * extensible: its field list ends with WIRE_END_OF_EXTENSIBLE_FIELDS. These rules apply to such a
+ * layout:
  * - A new field is appended after all others. An older reader skips it, and it is zero in a message
  *   from an older writer.
  * - To add a member to an array's elements, list the array again at the end, with the new member.

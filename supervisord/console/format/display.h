@@ -2,8 +2,8 @@
 /*
  * format/display - formats durations and timestamps for human readers and sanitizes untrusted text.
  *
- * Text from a peer or a probe may contain any byte and must pass through display_sanitize_text() before
- * it reaches a terminal.
+ * Text from a peer or a probe may contain any byte and must pass through display_sanitize_text()
+ * before it reaches a terminal.
  */
 #ifndef SUPERVISORD_CONSOLE_FORMAT_DISPLAY_H
 #define SUPERVISORD_CONSOLE_FORMAT_DISPLAY_H

@@ -8,9 +8,9 @@
  * help sentence. Three renderers read the rows: field_table_write() produces text, JSON and HTML,
  * metrics.c produces Prometheus samples, and manual/main.c produces the lists in regha-metrics(7).
  *
- * A renderer starts an iterator and calls the table's for_each_object(), which calls field_visit_object()
- * for every object. That calls back into the renderer, which gets the values with field_read_value(). The
- * objects are never modified, and nothing is kept between iterations.
+ * A renderer starts an iterator and calls the table's for_each_object(), which calls
+ * field_visit_object() for every object. That calls back into the renderer, which gets the values
+ * with field_read_value(). The objects are never modified, and nothing is kept between iterations.
  */
 #ifndef SUPERVISORD_CONSOLE_FORMAT_FIELD_H
 #define SUPERVISORD_CONSOLE_FORMAT_FIELD_H
@@ -235,9 +235,9 @@ int64_t field_get_percentile_ns(const struct histogram *histogram, int percent);
  *      FIELD_GAUGE_METRIC("regha_vrrp_priority"),
  *      .help = "Priority that the virtual router advertises."},
  *
- * This row describes a number in each virtual router that is valid once `has_vrrp_status` is true. It
- * yields a column, a JSON key and a metric. A value that is not a plain struct member comes from a
- * function in the table's file.
+ * This row describes a number in each virtual router that is valid once `has_vrrp_status` is true.
+ * It yields a column, a JSON key and a metric. A value that is not a plain struct member comes from
+ * a function in the table's file.
  */
 
 /*

@@ -3,8 +3,8 @@
  * health/report - collects the health issues of one severity level.
  *
  * health_for_each_issue() makes one pass over all objects for each level, most severe first. The
- * checks call health_report_set_current_object() for each object and health_report_add_issue() for each problem.
- * Issues of other levels are ignored in that pass.
+ * checks call health_report_set_current_object() for each object and health_report_add_issue() for
+ * each problem. Issues of other levels are ignored in that pass.
  */
 #ifndef SUPERVISORD_CONSOLE_HEALTH_REPORT_H
 #define SUPERVISORD_CONSOLE_HEALTH_REPORT_H

@@ -179,8 +179,8 @@ static void enter_pause_once_writes_have_stopped(struct gc_pause_fsm *fsm,
 }
 
 /*
- * Replies to a request to extend the pause (GC_REQUEST_EXTEND_PAUSE) once the marker file is on disk or
- * writing it has failed.
+ * Replies to a request to extend the pause (GC_REQUEST_EXTEND_PAUSE) once the marker file is on
+ * disk or writing it has failed.
  */
 static void reply_once_pause_is_persisted(struct gc_pause_fsm *fsm)
 {

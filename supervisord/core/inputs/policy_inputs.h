@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * inputs/policy_inputs - collects the inputs of the failover policy (policy/failover.h) for one virtual
- * router, and describes them as text.
+ * inputs/policy_inputs - collects the inputs of the failover policy (policy/failover.h) for one
+ * virtual router, and describes them as text.
  *
  * It does not modify struct core. The nodes' clocks are unrelated, so another node reports how long
  * ago a probe succeeded. That age is counted from the time when the node's status first arrived

@@ -173,8 +173,8 @@ struct settings_cluster {
 };
 
 /*
- * A virtual router as configured, with addresses of both families. router_family_build_vrrp_instance() splits
- * it into one VRRP instance per family.
+ * A virtual router as configured, with addresses of both families.
+ * router_family_build_vrrp_instance() splits it into one VRRP instance per family.
  */
 struct settings_router {
     /* VRRP parameters for this node. */

@@ -33,8 +33,8 @@
 #define START_TIMEOUT_NS (10 * NS_PER_S)
 #define TICK_NS          (1 * NS_PER_S)
 /*
- * All nodes recover within this time, which is shorter than storage_probe_status waits before it blames a
- * single node.
+ * All nodes recover within this time, which is shorter than storage_probe_status waits before it
+ * blames a single node.
  */
 #define RECOVERY_TICKS 4
 #define START_NS       (1000 * NS_PER_S)
@@ -1057,7 +1057,8 @@ static void coverage_case_name(size_t coverage_case, char text[64])
 
 /*
  * Causes for witnesses, other VRRP daemons and nodes outside the addresses' network are covered by
- * role_test. The simulated registries do not report why they fail; role_dependency_test covers that.
+ * role_test. The simulated registries do not report why they fail; role_dependency_test covers
+ * that.
  */
 static int check_coverage(const uint64_t *coverage)
 {

@@ -4,7 +4,8 @@
  *
  * Pure: no I/O, clock or global state. It is a hash table in caller-provided memory, so lookups
  * stay cheap with thousands of addresses. Like the kernel, it treats the same host address with a
- * different prefix length as a different entry; kernel_observed_find_next_address() iterates over all of them.
+ * different prefix length as a different entry; kernel_observed_find_next_address() iterates over
+ * all of them.
  */
 #ifndef VRRP_KERNEL_ADDRESS_OBSERVED_H
 #define VRRP_KERNEL_ADDRESS_OBSERVED_H
@@ -38,8 +39,8 @@ struct kernel_observed_address {
     uint32_t insertion_order;         /* Insertion order in the kernel; lower is older. */
     uint32_t dump_generation; /* Generation of the last netlink dump that contained this address. */
     /*
-     * Set by kernel_reconcile_compute_changes() if the address belongs to a virtual router; encodes whether
-     * this host should have it.
+     * Set by kernel_reconcile_compute_changes() if the address belongs to a virtual router; encodes
+     * whether this host should have it.
      */
     uint32_t desired_presence_stamp;
     uint32_t desired_address_index; /* Index of the matching desired address. */

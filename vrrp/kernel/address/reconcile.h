@@ -14,8 +14,8 @@
  * shorter.
  *
  * - A desired address is added if it is absent, or replaced if another program added it. If another
- *   program removed it, it is restored immediately, at most KERNEL_ADDRESS_ADDS_PER_SECOND_MAX times a
- *   second.
+ *   program removed it, it is restored immediately, at most KERNEL_ADDRESS_ADDS_PER_SECOND_MAX
+ *   times a second.
  * - If more addresses are absent than fit in one call, local routes are added as placeholders,
  *   because they are faster to add (address/route.h). Each address then replaces its route.
  * - An address of regha's that this host should not have is removed. Another program's address is

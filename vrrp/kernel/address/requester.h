@@ -42,8 +42,8 @@ int kernel_address_requester_open(struct loop *loop,
 void kernel_address_requester_close(struct kernel_address_requester *requester); /* Accepts NULL. */
 
 /*
- * Sends up to KERNEL_ADDRESS_REQUEST_BATCH_SIZE changes; the replies usually arrive before it returns.
- * Returns the number sent, or a negative errno if none was sent (-EBUSY while replies are
+ * Sends up to KERNEL_ADDRESS_REQUEST_BATCH_SIZE changes; the replies usually arrive before it
+ * returns. Returns the number sent, or a negative errno if none was sent (-EBUSY while replies are
  * outstanding).
  */
 int kernel_address_requester_send(struct kernel_address_requester *requester,

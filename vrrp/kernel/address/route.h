@@ -25,9 +25,9 @@ struct nl_msg;
 struct nlmsghdr;
 
 /*
- * Builds the netlink request for the local route of `change->address`. KERNEL_CHANGE_ADD_PLACEHOLDER_ROUTE adds the
- * route, and any other kind removes it. With `sequence` 0 the kernel replies only on failure.
- * Returns 0 or -EMSGSIZE.
+ * Builds the netlink request for the local route of `change->address`.
+ * KERNEL_CHANGE_ADD_PLACEHOLDER_ROUTE adds the route, and any other kind removes it. With
+ * `sequence` 0 the kernel replies only on failure. Returns 0 or -EMSGSIZE.
  */
 int kernel_route_build_request(struct nl_msg *message, const struct kernel_address_change *change,
                                uint32_t sequence, uint32_t netlink_port_id);

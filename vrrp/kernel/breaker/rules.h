@@ -49,8 +49,8 @@ char *kernel_breaker_rules_format_blocked_peers(const struct kernel_breaker_goal
                                                 struct monotime now);
 
 /*
- * Like kernel_breaker_rules_format_blocked_peers(), but fills in `elements`, which needs space for all peers.
- * Returns their count.
+ * Like kernel_breaker_rules_format_blocked_peers(), but fills in `elements`, which needs space for
+ * all peers. Returns their count.
  */
 size_t kernel_breaker_rules_build_blocked_elements(const struct kernel_breaker_goal *goal,
                                                    const struct monotime *blocked_until,
@@ -66,14 +66,16 @@ extern const char *const kernel_breaker_rules_blocked_set_names[2];
 const char *kernel_breaker_rules_list_peers_command(uint8_t family);
 const char *kernel_breaker_rules_list_connections_command(uint8_t family);
 
-/* Whether the peer appears in the output of the kernel_breaker_rules_list_peers_command() command. */
+/*
+ * Whether the peer appears in the output of the kernel_breaker_rules_list_peers_command() command.
+ */
 bool kernel_breaker_rules_is_peer_listed(const char *set_listing,
                                          const struct kernel_breaker_peer *peer);
 
 /*
- * Extracts the peer's connections from the output of the kernel_breaker_rules_list_connections_command()
- * command. These are connections to the peer's port, and from the peer to that port number on
- * another host. Returns their count, at most `size`.
+ * Extracts the peer's connections from the output of the
+ * kernel_breaker_rules_list_connections_command() command. These are connections to the peer's
+ * port, and from the peer to that port number on another host. Returns their count, at most `size`.
  */
 size_t kernel_breaker_rules_parse_connections(
     const char *set_listing, const struct kernel_breaker_peer *peer,

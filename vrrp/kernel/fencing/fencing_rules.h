@@ -41,8 +41,8 @@ char *kernel_fencing_rules_format_table(const struct kernel_desired_state *desir
                                         const struct kernel_links *links);
 
 /*
- * kernel_fencing_rules_advert_set_name() returns the name of the nftables set of interfaces on which this
- * VRID recently sent an advert.
+ * kernel_fencing_rules_advert_set_name() returns the name of the nftables set of interfaces on
+ * which this VRID recently sent an advert.
  */
 #define KERNEL_FENCING_NFT_SET_NAME_BYTES 16
 const char *kernel_fencing_rules_advert_set_name(const struct kernel_goal *goal,

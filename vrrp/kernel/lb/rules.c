@@ -161,10 +161,9 @@ static void write_node_hash_rule(FILE *file, const struct kernel_lb_port_binding
 }
 
 /*
- * Writes the chains that pick a node; their entry point is spread_$id. Set `is_netdev` for a table
- * of the netdev family.
- */
-/*
+ * Writes the chains that pick a node; their entry point is spread_$id. Set `is_netdev_table` for a
+ * table of the netdev family.
+ *
  * Each node has a hash range as wide as its weight. If the hash picks a node that accepts no
  * connections, the client is hashed again with another seed. This splits traffic exactly by weight,
  * and a node that joins or leaves remaps only its own clients. If no node accepts connections, the

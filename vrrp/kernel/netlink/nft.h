@@ -37,8 +37,8 @@ void kernel_nft_close(struct kernel_nft *nft); /* Accepts NULL. Leaves the table
 
 /*
  * Runs nft commands as one transaction. Returns 0, or a negative errno with nothing changed. A
- * rejection is logged once; the next one is logged only after kernel_nft_rearm_rejection_logging(), and at
- * most once an hour.
+ * rejection is logged once; the next one is logged only after kernel_nft_rearm_rejection_logging(),
+ * and at most once an hour.
  */
 int kernel_nft_run(struct kernel_nft *nft, const char *commands, struct monotime now);
 

@@ -29,8 +29,8 @@ struct kernel_nft_set_id {
 };
 
 /*
- * Returns the milliseconds until element `key` of the set expires; KERNEL_NFT_QUERY_ANY_KEY matches any
- * element. Returns 0 if there is no such element, -ENOENT if there is no such set, or another
+ * Returns the milliseconds until element `key` of the set expires; KERNEL_NFT_QUERY_ANY_KEY matches
+ * any element. Returns 0 if there is no such element, -ENOENT if there is no such set, or another
  * negative errno. If not NULL, `ret_age_ms` receives the time since the element was added or
  * updated.
  */
