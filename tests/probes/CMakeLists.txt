@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # regha_test(PATH LIBRARY...) for each file of probes
-foreach(file challenge echo health locator params redis_reply reply request schedule verdict verdict_plain verdict_web outcome)
+foreach(file challenge echo health target_url params redis_reply reply request schedule verdict verdict_plain verdict_web outcome)
   regha_test(probes/${file} probes_pure)
 endforeach()
 regha_test(probes/credential probe_credential base)

@@ -32,9 +32,9 @@ foreach(floor policy distribution settings import cluster world bundle console c
     endif()
   endforeach()
 endforeach()
-regha_level(slow supervisord/bundle/bundles supervisord/policy/bundle_order)
+regha_level(slow supervisord/bundle/replication supervisord/policy/bundle_consensus)
 regha_level(root supervisord/commands/control)
-target_sources(supervisord_core_maint_query_test PRIVATE ${CMAKE_SOURCE_DIR}/tests/probes/server.c)
+target_sources(supervisord_core_maintenance_query_test PRIVATE ${CMAKE_SOURCE_DIR}/tests/probes/server.c)
 add_test(NAME supervisord/console/page COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/console/page_test.py ${CMAKE_SOURCE_DIR}/tests/golden/page.html)
 set_tests_properties(supervisord/console/page PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS "slow;plain")

@@ -398,7 +398,7 @@ static void execute_step(struct model *model, size_t node_index, enum bundle_ste
         memcpy(node->running, node->state.active_version.digest, sizeof(node->running));
         break;
     case BUNDLE_STEP_REPLY_TO_OFFER: /* Votes are cast and saved synchronously in this model. */
-    case BUNDLE_STEP_RESUME_VOTING:  /* This model loses no disks; see bundle_order_test. */
+    case BUNDLE_STEP_RESUME_VOTING:  /* This model loses no disks; see bundle_consensus_test. */
     case BUNDLE_STEP_NONE:
         break;
     }

@@ -1057,7 +1057,7 @@ static void coverage_case_name(size_t coverage_case, char text[64])
 
 /*
  * Causes for witnesses, other VRRP daemons and nodes outside the addresses' network are covered by
- * role_test. The simulated registries do not report why they fail; role_dependency_test covers
+ * failover_test. The simulated registries do not report why they fail; failover_dependency_test covers
  * that.
  */
 static int check_coverage(const uint64_t *coverage)

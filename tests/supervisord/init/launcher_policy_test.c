@@ -71,6 +71,6 @@ int main(void)
         cmocka_unit_test(double_start_reports_one_failure),
     };
 
-    log_open("policy_test", LOG_LEVEL_ERR);
+    log_open("launcher_policy_test", LOG_LEVEL_ERR);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
