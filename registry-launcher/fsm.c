@@ -114,9 +114,10 @@ static unsigned handle_desired_state_while_down(struct registry_fsm *fsm, bool r
 }
 
 /* Applies a new desired state while the registry is STARTING or RUNNING. */
-static unsigned handle_desired_state_while_up(struct registry_fsm *fsm,
-                                              const struct registry_fsm_desired_state *goal,
-                                              bool restart_requested, struct monotime now)
+static unsigned
+handle_desired_state_while_up(struct registry_fsm *fsm,
+                              const struct registry_fsm_desired_state *desired_state,
+                              bool restart_requested, struct monotime now)
 {
     /* Changed parameters alone do not restart the registry. Only a new restart_serial does. */
     if (fsm->should_run && !restart_requested)
@@ -126,7 +127,7 @@ static unsigned handle_desired_state_while_up(struct registry_fsm *fsm,
             enter_stopped(fsm); /* There is no process yet. */
         return 0;
     }
-    if (fsm->should_run && goal->can_start_while_draining && !fsm->has_draining_process &&
+    if (fsm->should_run && desired_state->can_start_while_draining && !fsm->has_draining_process &&
         !fsm->is_spawning)
         return REGISTRY_FSM_ACTION_SEND_SIGTERM |
                start_overlapping_restart(fsm, monotime_add(now, fsm->drain_timeout_ns), now);
@@ -134,12 +135,13 @@ static unsigned handle_desired_state_while_up(struct registry_fsm *fsm,
 }
 
 /* Handles a request to run the registry while its previous process is still stopping. */
-static unsigned handle_run_request_while_stopping(struct registry_fsm *fsm,
-                                                  const struct registry_fsm_desired_state *goal,
-                                                  struct monotime now)
+static unsigned
+handle_run_request_while_stopping(struct registry_fsm *fsm,
+                                  const struct registry_fsm_desired_state *desired_state,
+                                  struct monotime now)
 {
-    if (goal->can_start_while_draining && !fsm->has_draining_process && !fsm->is_spawning &&
-        !fsm->sigkill_sent)
+    if (desired_state->can_start_while_draining && !fsm->has_draining_process &&
+        !fsm->is_spawning && !fsm->sigkill_sent)
         return start_overlapping_restart(fsm, fsm->deadline, now);
     shorten_drain_timeout(fsm,
                           now); /* The registry starts again when the old process has exited. */
@@ -147,19 +149,19 @@ static unsigned handle_run_request_while_stopping(struct registry_fsm *fsm,
 }
 
 static unsigned handle_desired_state(struct registry_fsm *fsm,
-                                     const struct registry_fsm_desired_state *goal,
+                                     const struct registry_fsm_desired_state *desired_state,
                                      struct monotime now)
 {
-    const bool restart_requested =
-        !goal->is_first_since_connect && goal->restart_generation != fsm->restart_generation;
-    const bool is_start_requested = goal->should_run && !fsm->should_run;
-    const unsigned actions = goal->config_changed ? REGISTRY_FSM_ACTION_READ_CONFIG : 0;
+    const bool restart_requested = !desired_state->is_first_since_connect &&
+                                   desired_state->restart_generation != fsm->restart_generation;
+    const bool is_start_requested = desired_state->should_run && !fsm->should_run;
+    const unsigned actions = desired_state->config_changed ? REGISTRY_FSM_ACTION_READ_CONFIG : 0;
 
-    fsm->should_run = goal->should_run;
-    fsm->restart_generation = goal->restart_generation;
-    fsm->drain_timeout_ns = goal->drain_timeout_ns;
-    fsm->restart_policy = goal->restart_policy;
-    if (restart_requested || goal->config_changed)
+    fsm->should_run = desired_state->should_run;
+    fsm->restart_generation = desired_state->restart_generation;
+    fsm->drain_timeout_ns = desired_state->drain_timeout_ns;
+    fsm->restart_policy = desired_state->restart_policy;
+    if (restart_requested || desired_state->config_changed)
         registry_restart_reset_history(&fsm->restart_history);
 
     switch (fsm->state) {
@@ -168,14 +170,15 @@ static unsigned handle_desired_state(struct registry_fsm *fsm,
         return actions | (fsm->should_run ? enter_starting(fsm, now) : 0);
     case REGISTRY_STARTING:
     case REGISTRY_RUNNING:
-        return actions | handle_desired_state_while_up(fsm, goal, restart_requested, now);
+        return actions | handle_desired_state_while_up(fsm, desired_state, restart_requested, now);
     case REGISTRY_BACKOFF:
     case REGISTRY_FAILED:
-        return actions |
-               handle_desired_state_while_down(fsm, restart_requested || goal->config_changed, now);
+        return actions | handle_desired_state_while_down(
+                             fsm, restart_requested || desired_state->config_changed, now);
     case REGISTRY_STOPPING:
         return actions |
-               (is_start_requested ? handle_run_request_while_stopping(fsm, goal, now) : 0);
+               (is_start_requested ? handle_run_request_while_stopping(fsm, desired_state, now)
+                                   : 0);
     case REGISTRY_STATE_COUNT:
         return actions;
     }
@@ -318,7 +321,7 @@ unsigned registry_fsm_handle_event(struct registry_fsm *fsm, const struct regist
 {
     switch (event->kind) {
     case REGISTRY_FSM_EVENT_DESIRED_STATE:
-        return handle_desired_state(fsm, &event->goal, now);
+        return handle_desired_state(fsm, &event->desired_state, now);
     case REGISTRY_FSM_EVENT_PROCESS_ADOPTED:
         if (fsm->state == REGISTRY_STOPPED) {
             fsm->should_run = true;

@@ -87,7 +87,7 @@ struct registry_fsm_desired_state {
 struct registry_fsm_event {
     enum registry_fsm_event_kind kind;
     struct registry_fsm_desired_state
-        goal; /* Desired state; valid only for REGISTRY_FSM_EVENT_DESIRED_STATE. */
+        desired_state; /* Desired state; valid only for REGISTRY_FSM_EVENT_DESIRED_STATE. */
     /* Valid only for REGISTRY_FSM_EVENT_CANNOT_START and REGISTRY_FSM_EVENT_EXITED. */
     enum registry_exit_cause cause;
     struct monotime

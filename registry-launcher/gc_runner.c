@@ -53,7 +53,7 @@ static int start_gc_process(struct registry_gc_runner *gc_runner,
     const struct registry_launcher_context *context = instance->context;
     char digest[REGISTRY_DIGEST_BYTES];
     struct registry_allowlist_entry allowlist_entry;
-    struct gc_exec_args gc_exec_args = {.start_params = {.params = &instance->goal.params,
+    struct gc_exec_args gc_exec_args = {.start_params = {.params = &instance->desired_state.params,
                                                          .allowlist_entry = &allowlist_entry,
                                                          .bundle_dir = context->bundle_dir,
                                                          .bundle_digest = digest},

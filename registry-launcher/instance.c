@@ -19,9 +19,9 @@ static void dispatch_event(struct registry_instance *instance,
 
 static enum registry_backend get_effective_backend(const struct registry_instance *instance)
 {
-    return instance->goal.params.backend == REGISTRY_BACKEND_AUTO
+    return instance->desired_state.params.backend == REGISTRY_BACKEND_AUTO
                ? instance->context->default_backend
-               : (enum registry_backend)instance->goal.params.backend;
+               : (enum registry_backend)instance->desired_state.params.backend;
 }
 
 /* Writes the state file for the next launcher. Returns 0 or a negative errno. */
@@ -31,7 +31,7 @@ static int save_state(struct registry_instance *instance, struct err *err)
            sizeof(instance->saved_state.cgroup));
     instance->saved_state.uses_alternate_unit = instance->unit.uses_alternate_unit;
     return registry_state_file_write(instance->context->state_dir, &instance->saved_state,
-                                     &instance->goal, err);
+                                     &instance->desired_state, err);
 }
 
 /*
@@ -130,9 +130,10 @@ static int start_backend(struct registry_instance *instance,
 
     instance->saved_state.backend = (uint8_t)get_effective_backend(instance);
     instance->saved_state.started_ns = now.ns;
-    instance->saved_state.readonly = instance->goal.readonly;
-    instance->saved_state.disable_upload_purging = instance->goal.disable_upload_purging;
-    instance->saved_state.disable_descriptor_cache = instance->goal.disable_descriptor_cache;
+    instance->saved_state.readonly = instance->desired_state.readonly;
+    instance->saved_state.disable_upload_purging = instance->desired_state.disable_upload_purging;
+    instance->saved_state.disable_descriptor_cache =
+        instance->desired_state.disable_descriptor_cache;
     if (instance->saved_state.backend != REGISTRY_BACKEND_SYSTEMD)
         return registry_process_tracker_start(&instance->processes, &context->cgroups, start_params,
                                               err);
@@ -146,13 +147,13 @@ static void spawn_registry(struct registry_instance *instance, struct monotime n
 {
     struct registry_allowlist_entry allowlist_entry;
     const struct registry_backend_start_params start_params = {
-        .params = &instance->goal.params,
+        .params = &instance->desired_state.params,
         .allowlist_entry = &allowlist_entry,
         .bundle_dir = instance->context->bundle_dir,
         .bundle_digest = instance->saved_state.bundle_dir_digest,
-        .readonly = instance->goal.readonly,
-        .disable_upload_purging = instance->goal.disable_upload_purging,
-        .disable_descriptor_cache = instance->goal.disable_descriptor_cache};
+        .readonly = instance->desired_state.readonly,
+        .disable_upload_purging = instance->desired_state.disable_upload_purging,
+        .disable_descriptor_cache = instance->desired_state.disable_descriptor_cache};
     struct registry_program_exec_failure failure;
     struct err err;
 
@@ -377,20 +378,20 @@ static void handle_config_captured(void *owner, bool is_up_to_date, struct monot
 
 void registry_instance_init(struct registry_instance *instance,
                             const struct registry_launcher_context *context,
-                            const struct registry_goal *goal)
+                            const struct registry_desired_state *desired_state)
 {
-    *instance = (struct registry_instance){.context = context, .goal = *goal};
-    memcpy(instance->status.name, goal->params.name, sizeof(instance->status.name));
+    *instance = (struct registry_instance){.context = context, .desired_state = *desired_state};
+    memcpy(instance->status.name, desired_state->params.name, sizeof(instance->status.name));
     instance->saved_state.backend = (uint8_t)get_effective_backend(instance);
     registry_fsm_init(&instance->fsm);
     registry_process_tracker_init(&instance->processes, context->loop, &backend_callbacks,
                                   &draining_callbacks, instance);
     registry_unit_init(&instance->unit, context->loop, context->state_dir, &backend_callbacks,
                        instance);
-    registry_config_capture_init(&instance->config_capture, context, &instance->goal.params,
-                                 instance);
+    registry_config_capture_init(&instance->config_capture, context,
+                                 &instance->desired_state.params, instance);
     instance->config_capture.on_captured = handle_config_captured;
-    registry_bundle_selector_init(&instance->bundle_selector, context, &instance->goal,
+    registry_bundle_selector_init(&instance->bundle_selector, context, &instance->desired_state,
                                   &instance->config_capture, instance);
     instance->bundle_selector.on_write_done = resume_start_or_prepare_bundle;
     registry_port_checker_init(&instance->port_checker, context, instance->status.name, instance);
@@ -399,20 +400,23 @@ void registry_instance_init(struct registry_instance *instance,
 }
 
 /*
- * Serializes only the parameters and the bundle digest of the desired state `goal`, so that two
- * configurations can be compared with memcmp(). Serializing drops the unused bytes of lists and
- * strings.
+ * Serializes only the parameters and the bundle digest of the desired state `desired_state`, so
+ * that two configurations can be compared with memcmp(). Serializing drops the unused bytes of
+ * lists and strings.
  */
-static int encode_config_for_comparison(const struct registry_goal *goal,
+static int encode_config_for_comparison(const struct registry_desired_state *desired_state,
                                         uint8_t bytes[WIRE_MESSAGE_BYTES_MAX])
 {
-    struct registry_goal config_only = {.params = goal->params};
+    struct registry_desired_state config_only = {.params = desired_state->params};
 
-    memcpy(config_only.bundle_digest, goal->bundle_digest, sizeof(config_only.bundle_digest));
-    return wire_encode(&registry_message_goal_layout, &config_only, bytes, WIRE_MESSAGE_BYTES_MAX);
+    memcpy(config_only.bundle_digest, desired_state->bundle_digest,
+           sizeof(config_only.bundle_digest));
+    return wire_encode(&registry_message_desired_state_layout, &config_only, bytes,
+                       WIRE_MESSAGE_BYTES_MAX);
 }
 
-static bool is_same_config(const struct registry_goal *a, const struct registry_goal *b)
+static bool is_same_config(const struct registry_desired_state *a,
+                           const struct registry_desired_state *b)
 {
     uint8_t left[WIRE_MESSAGE_BYTES_MAX], right[WIRE_MESSAGE_BYTES_MAX];
     const int length = encode_config_for_comparison(a, left);
@@ -422,26 +426,28 @@ static bool is_same_config(const struct registry_goal *a, const struct registry_
 }
 
 static void apply_desired_state(struct registry_instance *instance,
-                                const struct registry_goal *goal, bool is_first_since_connect,
-                                struct monotime now)
+                                const struct registry_desired_state *desired_state,
+                                bool is_first_since_connect, struct monotime now)
 {
-    registry_port_checker_set_addresses(&instance->port_checker, &goal->params);
+    registry_port_checker_set_addresses(&instance->port_checker, &desired_state->params);
     const struct registry_fsm_event event = {
         .kind = REGISTRY_FSM_EVENT_DESIRED_STATE,
-        .goal = {.should_run = goal->should_run,
-                 .config_changed =
-                     !instance->has_desired_state || !is_same_config(&instance->goal, goal),
-                 .is_first_since_connect = is_first_since_connect,
-                 .can_start_while_draining = goal->params.supports_overlapping_restart &&
-                                             instance->saved_state.pid != 0 &&
-                                             instance->port_checker.listen_addresses[0].port != 0,
-                 .restart_generation = goal->restart_generation,
-                 .drain_timeout_ns = goal->params.drain_timeout_ns,
-                 .restart_policy = goal->params.restart_policy},
+        .desired_state = {.should_run = desired_state->should_run,
+                          .config_changed =
+                              !instance->has_desired_state ||
+                              !is_same_config(&instance->desired_state, desired_state),
+                          .is_first_since_connect = is_first_since_connect,
+                          .can_start_while_draining =
+                              desired_state->params.supports_overlapping_restart &&
+                              instance->saved_state.pid != 0 &&
+                              instance->port_checker.listen_addresses[0].port != 0,
+                          .restart_generation = desired_state->restart_generation,
+                          .drain_timeout_ns = desired_state->params.drain_timeout_ns,
+                          .restart_policy = desired_state->params.restart_policy},
     };
 
     instance->has_desired_state = true;
-    instance->goal = *goal;
+    instance->desired_state = *desired_state;
     registry_bundle_selector_clear_write_failure(&instance->bundle_selector);
     dispatch_event(instance, &event, NULL, now);
     resume_start_or_prepare_bundle(instance, now);
@@ -449,20 +455,20 @@ static void apply_desired_state(struct registry_instance *instance,
 }
 
 void registry_instance_set_desired_state(struct registry_instance *instance,
-                                         const struct registry_goal *goal,
+                                         const struct registry_desired_state *desired_state,
                                          bool is_first_since_connect, struct monotime now)
 {
     instance->is_configured = true;
-    apply_desired_state(instance, goal, is_first_since_connect, now);
+    apply_desired_state(instance, desired_state, is_first_since_connect, now);
 }
 
 void registry_instance_stop_for_removal(struct registry_instance *instance, struct monotime now)
 {
-    struct registry_goal goal = instance->goal;
+    struct registry_desired_state desired_state = instance->desired_state;
 
-    goal.should_run = false;
+    desired_state.should_run = false;
     instance->is_configured = false;
-    apply_desired_state(instance, &goal, false, now);
+    apply_desired_state(instance, &desired_state, false, now);
     registry_config_capture_stop(&instance->config_capture);
     /*
      * Forget the desired state, so that the configuration files are read again if the registry is
@@ -509,11 +515,11 @@ void registry_instance_adopt(struct registry_instance *instance,
 {
     static const struct registry_fsm_event adopted_event = {.kind =
                                                                 REGISTRY_FSM_EVENT_PROCESS_ADOPTED};
-    const struct registry_goal goal = instance->goal;
+    const struct registry_desired_state desired_state = instance->desired_state;
 
     instance->is_configured = true;
     instance->has_desired_state = saved_state->has_desired_state;
-    instance->unit_start_interrupted = goal.should_run && saved_state->pid == 0 &&
+    instance->unit_start_interrupted = desired_state.should_run && saved_state->pid == 0 &&
                                        saved_state->backend == REGISTRY_BACKEND_SYSTEMD;
     instance->saved_state = *saved_state;
     instance->unit.uses_alternate_unit = saved_state->uses_alternate_unit;
@@ -528,7 +534,7 @@ void registry_instance_adopt(struct registry_instance *instance,
     } else if (saved_state->pid != 0) {
         forget_current_process(instance);
         /* The registry exited while no launcher was running. It is restarted below. */
-        if (goal.should_run) {
+        if (desired_state.should_run) {
             instance->fsm.exit_cause = unknown_exit_info.cause;
             registry_report_exit(instance, &unknown_exit_info);
         }
@@ -538,7 +544,7 @@ void registry_instance_adopt(struct registry_instance *instance,
         /* The state file has no usable parameters; wait for reghad to send the desired state. */
         return;
     }
-    apply_desired_state(instance, &goal, true, now);
+    apply_desired_state(instance, &desired_state, true, now);
     registry_config_capture_refresh(&instance->config_capture, now);
 }
 

@@ -21,17 +21,20 @@
 
 #include "registry-launcher/instance_state.h"
 
-/* Initializes `instance` without starting the registry. The caller must have validated `goal`. */
+/*
+ * Initializes `instance` without starting the registry. The caller must have validated
+ * `desired_state`.
+ */
 void registry_instance_init(struct registry_instance *instance,
                             const struct registry_launcher_context *context,
-                            const struct registry_goal *goal);
+                            const struct registry_desired_state *desired_state);
 
 /*
  * Applies a new desired state. `is_first_since_connect` marks the first one since reghad connected,
  * whose restart_serial does not trigger a restart.
  */
 void registry_instance_set_desired_state(struct registry_instance *instance,
-                                         const struct registry_goal *goal,
+                                         const struct registry_desired_state *desired_state,
                                          bool is_first_since_connect, struct monotime now);
 
 /*

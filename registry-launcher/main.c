@@ -24,7 +24,7 @@
 #include "base/os/privileges.h"
 #include "base/os/process.h"
 #include "base/os/systemd_notify.h"
-#include "registry-launcher/goal_server.h"
+#include "registry-launcher/ipc_server.h"
 #include "registry-launcher/spawn/allowlist.h"
 #include "registry-launcher/supervisor.h"
 #include "registry-launcher/validation.h"
@@ -42,7 +42,7 @@ struct launcher {
     struct registry_hooks *hooks;
     struct registry_exec_probes *exec_probes;
     /* The socket server for reghad; NULL during startup. */
-    struct registry_goal_server *goal_server;
+    struct registry_ipc_server *ipc_server;
     /* Limits the wait for systemd to report whether it is restarting the launcher's unit. */
     struct loop_timer restart_query_timer;
     bool is_stopping;
@@ -84,8 +84,8 @@ static void send_to_reghad(void *owner, const struct wire_layout *layout, const 
     struct launcher *launcher = owner;
 
     /* During startup there are no clients; they get the full state on connect. */
-    if (launcher->goal_server != NULL) {
-        registry_goal_server_broadcast(launcher->goal_server, layout, value, fd);
+    if (launcher->ipc_server != NULL) {
+        registry_ipc_server_broadcast(launcher->ipc_server, layout, value, fd);
         if (layout == &registry_message_status_layout)
             update_systemd_status(launcher);
     }
@@ -158,19 +158,19 @@ static int drop_privileges(struct err *err)
     return privileges_drop(&params, err);
 }
 
-static int open_goal_server(struct launcher *launcher, struct err *err)
+static int open_ipc_server(struct launcher *launcher, struct err *err)
 {
-    struct registry_goal_server_params params = {.socket_path = PROCESS_LAUNCHER_SOCKET,
-                                                 .supervisor = launcher->supervisor,
-                                                 .hooks = launcher->hooks,
-                                                 .exec_probes = launcher->exec_probes};
+    struct registry_ipc_server_params params = {.socket_path = PROCESS_LAUNCHER_SOCKET,
+                                                .supervisor = launcher->supervisor,
+                                                .hooks = launcher->hooks,
+                                                .exec_probes = launcher->exec_probes};
     gid_t gid;
     int r = privileges_lookup_user(PROCESS_REGHAD_USER, &params.allowed_uid, &gid, err);
     const struct group *group = r < 0 ? NULL : getgrnam(PROCESS_SOCKET_GROUP);
 
     params.socket_gid = group != NULL ? group->gr_gid : gid;
     if (r == 0)
-        r = registry_goal_server_open(launcher->context.loop, &params, &launcher->goal_server, err);
+        r = registry_ipc_server_open(launcher->context.loop, &params, &launcher->ipc_server, err);
     return r;
 }
 
@@ -206,12 +206,12 @@ static int start_launcher(struct launcher *launcher, struct err *err)
         r = registry_exec_probes_new(context, &launcher->exec_probes, err);
     if (r == 0)
         r = registry_supervisor_new(context, &launcher->supervisor, err);
-    return r < 0 ? r : open_goal_server(launcher, err);
+    return r < 0 ? r : open_ipc_server(launcher, err);
 }
 
 static void stop_launcher(struct launcher *launcher)
 {
-    registry_goal_server_close(launcher->goal_server);
+    registry_ipc_server_close(launcher->ipc_server);
     registry_exec_probes_free(launcher->exec_probes);
     registry_hooks_free(launcher->hooks);
     registry_supervisor_free(launcher->supervisor);
@@ -221,7 +221,7 @@ static void stop_launcher(struct launcher *launcher)
 
 static int run(void)
 {
-    struct launcher launcher = {.goal_server = NULL};
+    struct launcher launcher = {.ipc_server = NULL};
     struct err err;
     int status = EXIT_FAILURE;
 
@@ -251,7 +251,7 @@ static int exec_registry(const char *instance)
     char name[REGISTRY_NAME_BYTES];
     bool is_alternate_unit;
     struct registry_state_file state;
-    struct registry_goal goal;
+    struct registry_desired_state desired_state;
     struct registry_allowlist_entry allowlist_entry;
     struct registry_program_exec_failure failure = {.cause = REGISTRY_EXIT_START_REFUSED};
     struct err err;
@@ -261,8 +261,8 @@ static int exec_registry(const char *instance)
         return REGISTRY_UNIT_EXIT_STATUS_EXEC_FAILED;
     }
     CLEANUP(cleanup_close)
-    int report_fd = registry_unit_open_failure_report(STATE_DIR, name);
-    if (registry_state_file_read(STATE_DIR, name, &state, &goal, &err) < 0 ||
+    int report_fd = registry_unit_open_exec_failure_file(STATE_DIR, name);
+    if (registry_state_file_read(STATE_DIR, name, &state, &desired_state, &err) < 0 ||
         registry_allowlist_lookup(REGISTRY_ALLOWLIST_PATH, name, NULL, &allowlist_entry, &err) <
             0) {
         snprintf(failure.detail, sizeof(failure.detail), "%.180s", err.text);
@@ -272,13 +272,13 @@ static int exec_registry(const char *instance)
                  PROGRAM_NAME);
     } else {
         const struct registry_backend_start_params start = {
-            .params = &goal.params,
+            .params = &desired_state.params,
             .allowlist_entry = &allowlist_entry,
             .bundle_dir = PROCESS_CONFIG_BUNDLE_DIR,
             .bundle_digest = state.bundle_dir_digest,
-            .readonly = goal.readonly,
-            .disable_upload_purging = goal.disable_upload_purging,
-            .disable_descriptor_cache = goal.disable_descriptor_cache};
+            .readonly = desired_state.readonly,
+            .disable_upload_purging = desired_state.disable_upload_purging,
+            .disable_descriptor_cache = desired_state.disable_descriptor_cache};
 
         /*
          * A registry runs in one of two systemd units, NAME or NAME:2. In NAME:2, systemd would

@@ -10,42 +10,44 @@
         type, version, sizeof(struct owner), fields, name                                          \
     }
 
-/* Shorthands that describe how members of registry_goal.params are serialized. */
-#define PARAMS_INT_FIELD(name) WIRE_INT_FIELD(registry_goal, params.name)
+/* Shorthands that describe how members of registry_desired_state.params are serialized. */
+#define PARAMS_INT_FIELD(name) WIRE_INT_FIELD(registry_desired_state, params.name)
 #define PARAMS_LIST_FIELD(name)                                                                    \
-    WIRE_VARIABLE_BYTES_FIELD(registry_goal, params.name, params.name##_bytes)
+    WIRE_VARIABLE_BYTES_FIELD(registry_desired_state, params.name, params.name##_bytes)
 
-static const struct wire_field registry_goal_fields[] = {
-    WIRE_TEXT_FIELD(registry_goal, params.name),
-    WIRE_TEXT_FIELD(registry_goal, params.config_path),
+static const struct wire_field registry_desired_state_fields[] = {
+    WIRE_TEXT_FIELD(registry_desired_state, params.name),
+    WIRE_TEXT_FIELD(registry_desired_state, params.config_path),
     PARAMS_LIST_FIELD(files),
     PARAMS_LIST_FIELD(argv),
     PARAMS_LIST_FIELD(environment),
-    WIRE_TEXT_FIELD(registry_goal, params.environment_file),
-    WIRE_BOUNDED_INT_FIELD(registry_goal, params.backend, REGISTRY_BACKEND_SYSTEMD),
-    WIRE_BOUNDED_INT_FIELD(registry_goal, params.drain_timeout_ns, INT64_MAX),
-    WIRE_BOOL_FIELD(registry_goal, params.supports_overlapping_restart),
+    WIRE_TEXT_FIELD(registry_desired_state, params.environment_file),
+    WIRE_BOUNDED_INT_FIELD(registry_desired_state, params.backend, REGISTRY_BACKEND_SYSTEMD),
+    WIRE_BOUNDED_INT_FIELD(registry_desired_state, params.drain_timeout_ns, INT64_MAX),
+    WIRE_BOOL_FIELD(registry_desired_state, params.supports_overlapping_restart),
     PARAMS_INT_FIELD(restart_policy.max_restarts),
-    WIRE_BOUNDED_INT_FIELD(registry_goal, params.restart_policy.window_ns, INT64_MAX),
-    WIRE_BOUNDED_INT_FIELD(registry_goal, params.restart_policy.initial_delay_ns, INT64_MAX),
-    WIRE_BOUNDED_INT_FIELD(registry_goal, params.restart_policy.max_delay_ns, INT64_MAX),
-    WIRE_TEXT_FIELD(registry_goal, params.listen_address),
-    WIRE_BOOL_FIELD(registry_goal, should_run),
-    WIRE_INT_FIELD(registry_goal, restart_generation),
-    WIRE_BOOL_FIELD(registry_goal, readonly),
-    WIRE_BOOL_FIELD(registry_goal, disable_upload_purging),
-    WIRE_TEXT_FIELD(registry_goal, bundle_digest),
+    WIRE_BOUNDED_INT_FIELD(registry_desired_state, params.restart_policy.window_ns, INT64_MAX),
+    WIRE_BOUNDED_INT_FIELD(registry_desired_state, params.restart_policy.initial_delay_ns,
+                           INT64_MAX),
+    WIRE_BOUNDED_INT_FIELD(registry_desired_state, params.restart_policy.max_delay_ns, INT64_MAX),
+    WIRE_TEXT_FIELD(registry_desired_state, params.listen_address),
+    WIRE_BOOL_FIELD(registry_desired_state, should_run),
+    WIRE_INT_FIELD(registry_desired_state, restart_generation),
+    WIRE_BOOL_FIELD(registry_desired_state, readonly),
+    WIRE_BOOL_FIELD(registry_desired_state, disable_upload_purging),
+    WIRE_TEXT_FIELD(registry_desired_state, bundle_digest),
     /*
      * The remaining fields were added later, so state files written by older launchers lack them.
      */
-    WIRE_TEXT_FIELD(registry_goal, params.debug_address),
-    WIRE_TEXT_FIELD(registry_goal, params.certificate_path),
-    WIRE_BOOL_FIELD(registry_goal, disable_descriptor_cache),
+    WIRE_TEXT_FIELD(registry_desired_state, params.debug_address),
+    WIRE_TEXT_FIELD(registry_desired_state, params.certificate_path),
+    WIRE_BOOL_FIELD(registry_desired_state, disable_descriptor_cache),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
-const struct wire_layout registry_message_goal_layout = MESSAGE_LAYOUT(
-    registry_goal, REGISTRY_MESSAGE_DESIRED_STATE, 3, registry_goal_fields, "registry goal");
+const struct wire_layout registry_message_desired_state_layout =
+    MESSAGE_LAYOUT(registry_desired_state, REGISTRY_MESSAGE_DESIRED_STATE, 3,
+                   registry_desired_state_fields, "registry goal");
 
 /*
  * Each exit counter is serialized as a field of its own, because the serializer supports arrays of
@@ -120,25 +122,27 @@ const struct wire_layout registry_message_run_gc_layout =
     MESSAGE_LAYOUT(registry_run_gc_request, REGISTRY_MESSAGE_RUN_GC, 1, run_gc_request_fields,
                    "registry collect goal");
 
-static const struct wire_field hook_goal_fields[] = {
-    WIRE_TEXT_FIELD(registry_hook_goal, name),
-    WIRE_INT_FIELD(registry_hook_goal, vrid),
-    WIRE_BOOL_FIELD(registry_hook_goal, is_registry_hook),
-    WIRE_BOUNDED_INT_FIELD(registry_hook_goal, state, REGISTRY_HOOK_STATE_COUNT - 1),
-    WIRE_BOUNDED_INT_FIELD(registry_hook_goal, previous_state, REGISTRY_HOOK_STATE_COUNT - 1),
-    WIRE_INT_FIELD(registry_hook_goal, priority),
-    WIRE_BOUNDED_INT_FIELD(registry_hook_goal, state_changed_ns, INT64_MAX),
-    WIRE_BOUNDED_INT_FIELD(registry_hook_goal, timeout_ns, INT64_MAX),
-    WIRE_TEXT_FIELD(registry_hook_goal, node_name),
-    WIRE_TEXT_FIELD(registry_hook_goal, interface),
-    WIRE_TEXT_FIELD(registry_hook_goal, reason),
-    WIRE_TEXT_FIELD(registry_hook_goal, addresses),
-    WIRE_VARIABLE_BYTES_FIELD(registry_hook_goal, programs, programs_bytes),
+static const struct wire_field hook_desired_state_fields[] = {
+    WIRE_TEXT_FIELD(registry_hook_desired_state, name),
+    WIRE_INT_FIELD(registry_hook_desired_state, vrid),
+    WIRE_BOOL_FIELD(registry_hook_desired_state, is_registry_hook),
+    WIRE_BOUNDED_INT_FIELD(registry_hook_desired_state, state, REGISTRY_HOOK_STATE_COUNT - 1),
+    WIRE_BOUNDED_INT_FIELD(registry_hook_desired_state, previous_state,
+                           REGISTRY_HOOK_STATE_COUNT - 1),
+    WIRE_INT_FIELD(registry_hook_desired_state, priority),
+    WIRE_BOUNDED_INT_FIELD(registry_hook_desired_state, state_changed_ns, INT64_MAX),
+    WIRE_BOUNDED_INT_FIELD(registry_hook_desired_state, timeout_ns, INT64_MAX),
+    WIRE_TEXT_FIELD(registry_hook_desired_state, node_name),
+    WIRE_TEXT_FIELD(registry_hook_desired_state, interface),
+    WIRE_TEXT_FIELD(registry_hook_desired_state, reason),
+    WIRE_TEXT_FIELD(registry_hook_desired_state, addresses),
+    WIRE_VARIABLE_BYTES_FIELD(registry_hook_desired_state, programs, programs_bytes),
     WIRE_END_OF_FIELDS,
 };
 
-const struct wire_layout registry_message_hook_goal_layout = MESSAGE_LAYOUT(
-    registry_hook_goal, REGISTRY_MESSAGE_HOOK_DESIRED_STATE, 2, hook_goal_fields, "hook goal");
+const struct wire_layout registry_message_hook_desired_state_layout =
+    MESSAGE_LAYOUT(registry_hook_desired_state, REGISTRY_MESSAGE_HOOK_DESIRED_STATE, 2,
+                   hook_desired_state_fields, "hook goal");
 
 static const struct wire_field hook_status_fields[] = {
     WIRE_TEXT_FIELD(registry_hook_status, name),
@@ -156,17 +160,17 @@ static const struct wire_field hook_status_fields[] = {
 const struct wire_layout registry_message_hook_status_layout = MESSAGE_LAYOUT(
     registry_hook_status, REGISTRY_MESSAGE_HOOK_STATUS, 2, hook_status_fields, "hook status");
 
-static const struct wire_field exec_probe_goal_fields[] = {
-    WIRE_TEXT_FIELD(registry_exec_probe_goal, name),
-    WIRE_INT_FIELD(registry_exec_probe_goal, attempt_id),
-    WIRE_BOUNDED_INT_FIELD(registry_exec_probe_goal, timeout_ns, INT64_MAX),
-    WIRE_VARIABLE_BYTES_FIELD(registry_exec_probe_goal, argv, argv_bytes),
+static const struct wire_field exec_probe_desired_state_fields[] = {
+    WIRE_TEXT_FIELD(registry_exec_probe_desired_state, name),
+    WIRE_INT_FIELD(registry_exec_probe_desired_state, attempt_id),
+    WIRE_BOUNDED_INT_FIELD(registry_exec_probe_desired_state, timeout_ns, INT64_MAX),
+    WIRE_VARIABLE_BYTES_FIELD(registry_exec_probe_desired_state, argv, argv_bytes),
     WIRE_END_OF_FIELDS,
 };
 
-const struct wire_layout registry_message_exec_probe_goal_layout =
-    MESSAGE_LAYOUT(registry_exec_probe_goal, REGISTRY_MESSAGE_EXEC_PROBE_DESIRED_STATE, 1,
-                   exec_probe_goal_fields, "exec goal");
+const struct wire_layout registry_message_exec_probe_desired_state_layout =
+    MESSAGE_LAYOUT(registry_exec_probe_desired_state, REGISTRY_MESSAGE_EXEC_PROBE_DESIRED_STATE, 1,
+                   exec_probe_desired_state_fields, "exec goal");
 
 static const struct wire_field exec_probe_status_fields[] = {
     WIRE_TEXT_FIELD(registry_exec_probe_status, name),

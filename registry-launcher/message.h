@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * message - the desired-state messages (goals) that regha-launcher receives and the reports that it
+ * message - the desired-state messages that regha-launcher receives and the reports that it
  * sends.
  *
- * reghad sends one registry_goal per registry. The users and permitted programs do not come from
- * reghad but from a root-owned allowlist, so that a compromised reghad cannot run arbitrary
- * programs. Log messages and the manual call this allowlist the "local policy".
+ * reghad sends one registry_desired_state per registry. The users and permitted programs do not
+ * come from reghad but from a root-owned allowlist, so that a compromised reghad cannot run
+ * arbitrary programs. Log messages and the manual call this allowlist the "local policy".
  */
 #ifndef REGISTRY_LAUNCHER_MESSAGE_H
 #define REGISTRY_LAUNCHER_MESSAGE_H
@@ -54,7 +54,7 @@ enum registry_exit_cause {
     REGISTRY_EXIT_CAUSE_COUNT,
 };
 
-struct registry_goal {
+struct registry_desired_state {
     struct registry_params params;
     bool should_run;
     /* Changing this number restarts the registry and resets its crash history. */
@@ -162,7 +162,7 @@ enum registry_hook_state {
     REGISTRY_HOOK_STATE_COUNT = REGISTRY_HOOK_REGISTRY_STATE_OFFSET + REGISTRY_STATE_COUNT,
 };
 
-struct registry_hook_goal {
+struct registry_hook_desired_state {
     char name[REGISTRY_HOOK_NAME_BYTES]; /* Name of the virtual router or registry. */
     /*
      * VRID of the virtual router. For a registry's hook: VRID of the virtual router whose state the
@@ -201,7 +201,7 @@ struct registry_hook_status {
     char last_error[REGISTRY_HOOK_ERROR_BYTES]; /* Describes the last failure; "" if none. */
 };
 
-struct registry_exec_probe_goal {
+struct registry_exec_probe_desired_state {
     char name[REGISTRY_HOOK_NAME_BYTES]; /* Name of the probe. */
     uint32_t attempt_id; /* A changed value makes the launcher run the probe command again. */
     int64_t timeout_ns;
@@ -237,12 +237,12 @@ enum registry_message_type {
     REGISTRY_MESSAGE_RUN_GC,
 };
 
-extern const struct wire_layout registry_message_goal_layout;
+extern const struct wire_layout registry_message_desired_state_layout;
 extern const struct wire_layout registry_message_status_layout;
 extern const struct wire_layout registry_message_bundle_layout;
-extern const struct wire_layout registry_message_hook_goal_layout;
+extern const struct wire_layout registry_message_hook_desired_state_layout;
 extern const struct wire_layout registry_message_hook_status_layout;
-extern const struct wire_layout registry_message_exec_probe_goal_layout;
+extern const struct wire_layout registry_message_exec_probe_desired_state_layout;
 extern const struct wire_layout registry_message_exec_probe_status_layout;
 extern const struct wire_layout registry_message_read_config_layout, registry_message_run_gc_layout;
 

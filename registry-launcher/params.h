@@ -14,7 +14,10 @@
 #define REGISTRY_STRING_LIST_BYTES    1024
 #define REGISTRY_DIGEST_BYTES         65 /* 64 hexadecimal digits and a NUL. */
 #define REGISTRY_LISTEN_ADDRESS_BYTES 64
-/* Maximum size of the certificate path, limited by the space left in a registry_goal message. */
+/*
+ * Maximum size of the certificate path, limited by the space left in a registry_desired_state
+ * message.
+ */
 #define REGISTRY_CERTIFICATE_PATH_BYTES 200
 
 /*

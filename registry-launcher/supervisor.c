@@ -25,23 +25,23 @@ struct registry_instance *
 registry_supervisor_find_instance(const struct registry_supervisor *supervisor, const char *name)
 {
     for (size_t i = 0; i < supervisor->count; i++)
-        if (strcmp(supervisor->instances[i]->goal.params.name, name) == 0)
+        if (strcmp(supervisor->instances[i]->desired_state.params.name, name) == 0)
             return supervisor->instances[i];
     return NULL;
 }
 
 static struct registry_instance *add_instance(struct registry_supervisor *supervisor,
-                                              const struct registry_goal *goal)
+                                              const struct registry_desired_state *desired_state)
 {
     struct registry_instance *instance = NULL;
 
     if (supervisor->count < REGISTRY_INSTANCES_MAX)
         instance = malloc(sizeof(*instance));
     if (instance == NULL) {
-        log_err("there is no room for another registry", "registry=%s", goal->params.name);
+        log_err("there is no room for another registry", "registry=%s", desired_state->params.name);
         return NULL;
     }
-    registry_instance_init(instance, supervisor->context, goal);
+    registry_instance_init(instance, supervisor->context, desired_state);
     supervisor->instances[supervisor->count++] = instance;
     return instance;
 }
@@ -95,9 +95,9 @@ static void adopt_instance(struct registry_supervisor *supervisor, const char *n
 {
     const char *dir = supervisor->context->state_dir;
     struct registry_state_file state;
-    struct registry_goal goal;
+    struct registry_desired_state desired_state;
     struct err err;
-    const int r = registry_state_file_read(dir, name, &state, &goal, &err);
+    const int r = registry_state_file_read(dir, name, &state, &desired_state, &err);
 
     if (r < 0)
         log_warning("the state file of a registry cannot be used" LOG_ID(
@@ -108,7 +108,7 @@ static void adopt_instance(struct registry_supervisor *supervisor, const char *n
         registry_state_file_remove(dir, name);
         return;
     }
-    struct registry_instance *instance = add_instance(supervisor, &goal);
+    struct registry_instance *instance = add_instance(supervisor, &desired_state);
     if (instance != NULL)
         registry_instance_adopt(instance, &state, now);
 }
@@ -150,50 +150,52 @@ void registry_supervisor_free(struct registry_supervisor *supervisor)
     free(supervisor);
 }
 
-static bool is_registry_listed(const struct registry_supervisor_goal_list *goal_list,
-                               const char *name)
+static bool
+is_registry_listed(const struct registry_supervisor_desired_state_list *desired_state_list,
+                   const char *name)
 {
-    for (size_t i = 0; i < goal_list->count; i++)
-        if (strcmp(goal_list->goals[i]->params.name, name) == 0)
+    for (size_t i = 0; i < desired_state_list->count; i++)
+        if (strcmp(desired_state_list->desired_states[i]->params.name, name) == 0)
             return true;
     return false;
 }
 
 static void apply_desired_state(struct registry_supervisor *supervisor,
-                                const struct registry_goal *goal, bool is_first_since_connect,
-                                struct monotime now)
+                                const struct registry_desired_state *desired_state,
+                                bool is_first_since_connect, struct monotime now)
 {
-    const char *problem = registry_validation_check_registry_goal(goal);
+    const char *problem = registry_validation_check_registry_desired_state(desired_state);
     char quoted_name[4 * REGISTRY_NAME_BYTES];
 
     if (problem != NULL) {
         log_err("the goal of a registry is refused" LOG_ID("a goal for a registry makes no sense"),
                 "registry=\"%s\" reason=\"%s\"",
-                log_quote(goal->params.name, quoted_name, sizeof(quoted_name)), problem);
+                log_quote(desired_state->params.name, quoted_name, sizeof(quoted_name)), problem);
         return;
     }
     struct registry_instance *instance =
-        registry_supervisor_find_instance(supervisor, goal->params.name);
+        registry_supervisor_find_instance(supervisor, desired_state->params.name);
     if (instance == NULL)
-        instance = add_instance(supervisor, goal);
+        instance = add_instance(supervisor, desired_state);
     if (instance != NULL)
-        registry_instance_set_desired_state(instance, goal, is_first_since_connect, now);
+        registry_instance_set_desired_state(instance, desired_state, is_first_since_connect, now);
 }
 
-void registry_supervisor_set_goals(struct registry_supervisor *supervisor,
-                                   const struct registry_supervisor_goal_list *goal_list,
-                                   struct monotime now)
+void registry_supervisor_set_desired_states(
+    struct registry_supervisor *supervisor,
+    const struct registry_supervisor_desired_state_list *desired_state_list, struct monotime now)
 {
     if (supervisor->on_stopped != NULL)
         return;
     /* Stop removed registries first, because a new one may need their port. */
-    for (size_t i = 0; i < supervisor->count && !goal_list->is_partial; i++)
+    for (size_t i = 0; i < supervisor->count && !desired_state_list->is_partial; i++)
         if (supervisor->instances[i]->is_configured &&
-            !is_registry_listed(goal_list, supervisor->instances[i]->goal.params.name))
+            !is_registry_listed(desired_state_list,
+                                supervisor->instances[i]->desired_state.params.name))
             registry_instance_stop_for_removal(supervisor->instances[i], now);
-    for (size_t i = 0; i < goal_list->count; i++)
-        apply_desired_state(supervisor, goal_list->goals[i], goal_list->is_first_since_connect,
-                            now);
+    for (size_t i = 0; i < desired_state_list->count; i++)
+        apply_desired_state(supervisor, desired_state_list->desired_states[i],
+                            desired_state_list->is_first_since_connect, now);
 }
 
 void registry_supervisor_stop(struct registry_supervisor *supervisor, void *owner,

@@ -22,16 +22,16 @@ void registry_supervisor_free(struct registry_supervisor *supervisor);
  * stay unchanged. `is_first_since_connect` marks the first such list since reghad connected. An
  * invalid entry is logged and ignored.
  */
-struct registry_supervisor_goal_list {
-    const struct registry_goal *const *goals;
+struct registry_supervisor_desired_state_list {
+    const struct registry_desired_state *const *desired_states;
     size_t count;
     bool is_partial;
     bool is_first_since_connect;
 };
 
-void registry_supervisor_set_goals(struct registry_supervisor *supervisor,
-                                   const struct registry_supervisor_goal_list *goal_list,
-                                   struct monotime now);
+void registry_supervisor_set_desired_states(
+    struct registry_supervisor *supervisor,
+    const struct registry_supervisor_desired_state_list *desired_state_list, struct monotime now);
 
 /* Returns NULL if there is no such registry. */
 struct registry_instance *

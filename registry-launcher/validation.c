@@ -109,9 +109,10 @@ static bool is_valid_restart_policy(const struct registry_restart_policy *restar
            restart_policy->max_delay_ns >= restart_policy->initial_delay_ns;
 }
 
-const char *registry_validation_check_registry_goal(const struct registry_goal *goal)
+const char *
+registry_validation_check_registry_desired_state(const struct registry_desired_state *desired_state)
 {
-    const struct registry_params *params = &goal->params;
+    const struct registry_params *params = &desired_state->params;
 
     if (!registry_validation_is_valid_name(params->name))
         return "its name must have letters, digits, '.', '_' and '-' only";
@@ -130,7 +131,7 @@ const char *registry_validation_check_registry_goal(const struct registry_goal *
     if (!registry_validation_is_path_list(params->files, params->files_bytes,
                                           REGISTRY_STRING_LIST_ITEMS_MAX))
         return "its files are no list of absolute paths";
-    if (goal->bundle_digest[0] != '\0' && !is_digest(goal->bundle_digest))
+    if (desired_state->bundle_digest[0] != '\0' && !is_digest(desired_state->bundle_digest))
         return "its bundle is no digest";
     if (params->drain_timeout_ns < 0 || params->drain_timeout_ns > DRAIN_TIMEOUT_MAX_NS)
         return "its drain time is not within an hour";
@@ -154,13 +155,14 @@ static bool is_printable(const char *text)
  * NONE and STOP are valid for both kinds of hook; every other state belongs to either virtual
  * routers or registries.
  */
-static bool is_valid_hook_state(const struct registry_hook_goal *goal, unsigned state)
+static bool is_valid_hook_state(const struct registry_hook_desired_state *desired_state,
+                                unsigned state)
 {
     const bool is_valid_for_any_hook =
         state == REGISTRY_HOOK_STATE_NONE || state == REGISTRY_HOOK_STATE_STOP;
 
     return is_valid_for_any_hook ||
-           goal->is_registry_hook == (state >= REGISTRY_HOOK_REGISTRY_STATE_OFFSET);
+           desired_state->is_registry_hook == (state >= REGISTRY_HOOK_REGISTRY_STATE_OFFSET);
 }
 
 static bool is_valid_timeout(int64_t timeout_ns)
@@ -168,31 +170,35 @@ static bool is_valid_timeout(int64_t timeout_ns)
     return timeout_ns > 0 && timeout_ns <= COMMAND_TIMEOUT_MAX_NS;
 }
 
-const char *registry_validation_check_hook_goal(const struct registry_hook_goal *goal)
+const char *registry_validation_check_hook_desired_state(
+    const struct registry_hook_desired_state *desired_state)
 {
-    if (!registry_validation_is_valid_name(goal->name))
+    if (!registry_validation_is_valid_name(desired_state->name))
         return "its name must have letters, digits, '.', '_' and '-' only";
-    if (!is_valid_hook_state(goal, goal->state) || !is_valid_hook_state(goal, goal->previous_state))
+    if (!is_valid_hook_state(desired_state, desired_state->state) ||
+        !is_valid_hook_state(desired_state, desired_state->previous_state))
         return "its states are of something else";
-    if (!is_printable(goal->node_name) || !is_printable(goal->interface) ||
-        !is_printable(goal->reason) || !is_printable(goal->addresses))
+    if (!is_printable(desired_state->node_name) || !is_printable(desired_state->interface) ||
+        !is_printable(desired_state->reason) || !is_printable(desired_state->addresses))
         return "its texts hold control bytes";
-    if (!registry_validation_is_path_list(goal->programs, goal->programs_bytes,
+    if (!registry_validation_is_path_list(desired_state->programs, desired_state->programs_bytes,
                                           REGISTRY_HOOK_PROGRAMS_MAX))
         return "its programs are no list of absolute paths";
-    if (!is_valid_timeout(goal->timeout_ns))
+    if (!is_valid_timeout(desired_state->timeout_ns))
         return "its time limit is not within an hour";
     return NULL;
 }
 
-const char *registry_validation_check_exec_probe_goal(const struct registry_exec_probe_goal *goal)
+const char *registry_validation_check_exec_probe_desired_state(
+    const struct registry_exec_probe_desired_state *desired_state)
 {
-    if (!registry_validation_is_valid_name(goal->name))
+    if (!registry_validation_is_valid_name(desired_state->name))
         return "its name must have letters, digits, '.', '_' and '-' only";
-    if (goal->argv[0] != '/' || !registry_validation_is_string_list(goal->argv, goal->argv_bytes,
-                                                                    REGISTRY_STRING_LIST_ITEMS_MAX))
+    if (desired_state->argv[0] != '/' ||
+        !registry_validation_is_string_list(desired_state->argv, desired_state->argv_bytes,
+                                            REGISTRY_STRING_LIST_ITEMS_MAX))
         return "its command is no list that begins with an absolute path";
-    if (!is_valid_timeout(goal->timeout_ns))
+    if (!is_valid_timeout(desired_state->timeout_ns))
         return "its time limit is not within an hour";
     return NULL;
 }

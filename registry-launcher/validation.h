@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * validation - validates the desired-state messages (goals) from reghad and splits their string
+ * validation - validates the desired-state messages from reghad and splits their string
  * lists.
  *
  * Pure: no I/O, clock or global state. The messages come from another process and are untrusted.
@@ -20,9 +20,12 @@
  * Each function validates one kind of desired-state message. It returns NULL if the message is
  * valid, otherwise an error text.
  */
-const char *registry_validation_check_registry_goal(const struct registry_goal *goal);
-const char *registry_validation_check_hook_goal(const struct registry_hook_goal *goal);
-const char *registry_validation_check_exec_probe_goal(const struct registry_exec_probe_goal *goal);
+const char *registry_validation_check_registry_desired_state(
+    const struct registry_desired_state *desired_state);
+const char *registry_validation_check_hook_desired_state(
+    const struct registry_hook_desired_state *desired_state);
+const char *registry_validation_check_exec_probe_desired_state(
+    const struct registry_exec_probe_desired_state *desired_state);
 
 /*
  * Returns true if `name` is safe as a file and unit name: letters, digits, '.', '_' and '-',

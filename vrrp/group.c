@@ -331,7 +331,7 @@ static void copy_election_state(struct vrrp_group *target_group,
                                 const struct vrrp_group *source_group)
 {
     target_group->election.fsm = source_group->election.fsm;
-    target_group->may_send_address_goals = source_group->may_send_address_goals;
+    target_group->may_send_address_desired_states = source_group->may_send_address_desired_states;
     target_group->should_resume_active = source_group->should_resume_active;
     target_group->address_failure = source_group->address_failure;
 }
@@ -390,14 +390,14 @@ static bool may_group_resume_as_active(const struct vrrp_group *group, struct mo
  * that state only after it has received this first message. The message therefore requests to keep
  * the addresses as long as resuming is possible.
  */
-static void start_sending_address_goals(struct vrrp_group *group, struct monotime now)
+static void start_sending_address_desired_states(struct vrrp_group *group, struct monotime now)
 {
-    if (!group->may_send_address_goals)
+    if (!group->may_send_address_desired_states)
         group->should_resume_active = may_group_resume_as_active(group, now);
-    group->may_send_address_goals = true;
+    group->may_send_address_desired_states = true;
     for (struct vrrp_router *router = first_router(group); router; router = next_router(router))
-        vrrp_router_start_sending_address_goal(router, group->should_resume_active &&
-                                                           !router->is_waiting_to_join);
+        vrrp_router_start_sending_address_desired_state(router, group->should_resume_active &&
+                                                                    !router->is_waiting_to_join);
 }
 
 static void release_addresses_unless_resumed(struct vrrp_group *group)
@@ -551,14 +551,14 @@ bool vrrp_group_reconcile(struct vrrp_group *group, struct monotime now)
      * After a later disconnect, the last reported link states are used.
      */
     if (group->context->is_stopping ||
-        (!group->may_send_address_goals && !group->context->is_regha_net_ready))
+        (!group->may_send_address_desired_states && !group->context->is_regha_net_ready))
         return true;
     /* Reset the retry delay, because a restarted regha-net may succeed in adding the addresses. */
     if (!group->context->is_regha_net_ready)
         group->address_failure.retry_delay_ns = 0;
     update_election_inputs(group, now);
     check_addresses_released(group, now);
-    start_sending_address_goals(group, now);
+    start_sending_address_desired_states(group, now);
 
     const bool are_all_waiting = prepare_router_sockets(group, now);
     update_incomplete_group_mode(group, now);

@@ -39,7 +39,7 @@ struct vrrp_group {
      * The desired address state may be sent to regha-net. This is false after startup, until it is
      * decided whether to keep the addresses that a previous regha-vrrp left.
      */
-    bool may_send_address_goals;
+    bool may_send_address_desired_states;
     /*
      * After a restart: resume as Active once the link states are known, unless it is too late by
      * then.

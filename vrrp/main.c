@@ -2,7 +2,7 @@
 /*
  * regha-vrrp - elects, for each virtual router, the node that gets its addresses.
  *
- * It reads no configuration file; reghad sends it the desired state (goal_server.h). Because it
+ * It reads no configuration file; reghad sends it the desired state (ipc_server.h). Because it
  * parses packets from the network, it has no privilege to change the network: regha-net adds and
  * removes the addresses (net_client.h). It never blocks, because adverts must be sent on time.
  *
@@ -33,7 +33,7 @@
 #include "base/os/privileges.h"
 #include "base/os/process.h"
 #include "base/os/systemd_notify.h"
-#include "vrrp/goal_server.h"
+#include "vrrp/ipc_server.h"
 #include "vrrp/net_client.h"
 #include "vrrp/realtime.h"
 
@@ -53,7 +53,7 @@ struct program {
     struct systemd_notifier systemd_notifier;
     struct vrrp_routers routers;
     struct vrrp_peers peers;
-    struct vrrp_goal_server goal_server;
+    struct vrrp_ipc_server ipc_server;
     struct vrrp_net_client net_client;
     /* At shutdown, limits the wait for regha-net to remove the addresses. */
     struct loop_timer shutdown_timer;
@@ -96,14 +96,14 @@ static void handle_loop_iteration_end(void *owner, struct monotime now)
         return;
     program->routers.context.has_pending_messages = false;
     vrrp_net_client_flush(&program->net_client);
-    vrrp_goal_server_report_changes(&program->goal_server);
+    vrrp_ipc_server_report_changes(&program->ipc_server);
     notify_systemd_status(program);
     if (program->is_stopping && (!program->routers.context.is_regha_net_ready ||
                                  vrrp_routers_are_addresses_released(&program->routers)))
         loop_stop(program->loop, EXIT_SUCCESS);
 }
 
-static void handle_goals_applied(void *owner, struct monotime now)
+static void handle_desired_states_applied(void *owner, struct monotime now)
 {
     struct program *program = owner;
     const int64_t interval_ns = vrrp_routers_min_interval_ns(&program->routers);
@@ -132,7 +132,7 @@ static void handle_signal(void *owner, int signal, struct monotime now)
     (void)signal;
     if (program->is_stopping)
         return;
-    program->is_stopping = program->goal_server.is_stopping = true;
+    program->is_stopping = program->ipc_server.is_stopping = true;
     systemd_notify_stopping(&program->systemd_notifier);
     log_info("stopping: resigns everywhere", "");
     vrrp_routers_stop(&program->routers, now);
@@ -175,12 +175,12 @@ static int drop_privileges(struct err *err)
 static int open_ipc_channels(struct program *program, const struct ipc_users *ipc_users,
                              struct err *err)
 {
-    const struct vrrp_goal_socket_params socket_params = {
+    const struct vrrp_ipc_socket_params socket_params = {
         .path = PROCESS_VRRP_DAEMON_SOCKET,
         .allowed_uid = ipc_users->reghad_uid,
         .group = ipc_users->group,
     };
-    const int r = vrrp_goal_server_open(&program->goal_server, &socket_params, err);
+    const int r = vrrp_ipc_server_open(&program->ipc_server, &socket_params, err);
 
     return r < 0 ? r
                  : vrrp_net_client_open(&program->net_client, &program->routers,
@@ -213,10 +213,10 @@ static int start_program(struct program *program, struct err *err)
     r = vrrp_peers_init(&program->peers, &program->routers, err);
     if (r < 0)
         return r;
-    program->goal_server = (struct vrrp_goal_server){
+    program->ipc_server = (struct vrrp_ipc_server){
         .routers = &program->routers,
         .peers = &program->peers,
-        .on_goals_applied = handle_goals_applied,
+        .on_desired_states_applied = handle_desired_states_applied,
         .owner = program,
     };
     return open_ipc_channels(program, &ipc_users, err);
@@ -225,7 +225,7 @@ static int start_program(struct program *program, struct err *err)
 static void clean_up_program(struct program *program)
 {
     vrrp_net_client_close(&program->net_client);
-    vrrp_goal_server_close(&program->goal_server);
+    vrrp_ipc_server_close(&program->ipc_server);
     vrrp_peers_fini(&program->peers);
     vrrp_routers_fini(&program->routers);
     loop_free(program->loop);

@@ -38,40 +38,41 @@
 static_assert(VRRP_DROP_REASON_COUNT == 21, "DISCARDED() lists each reason");
 
 static const struct wire_field desired_state_fields[] = {
-    WIRE_TEXT_FIELD(vrrp_goal, params.name),
-    WIRE_TEXT_FIELD(vrrp_goal, params.group),
-    WIRE_TEXT_FIELD(vrrp_goal, params.interface),
-    WIRE_INT_FIELD(vrrp_goal, params.vrid),
-    WIRE_BOUNDED_INT_FIELD(vrrp_goal, params.family, AF_INET6),
-    WIRE_BOUNDED_INT_FIELD(vrrp_goal, params.version, 3),
-    WIRE_INT_FIELD(vrrp_goal, params.priority),
-    WIRE_BOUNDED_INT_FIELD(vrrp_goal, params.transport, VRRP_TRANSPORT_UNICAST),
-    WIRE_BOUNDED_INT_FIELD(vrrp_goal, params.checksum_mode, VRRP_CHECKSUM_RFC9568),
-    WIRE_BOOL_FIELD(vrrp_goal, params.preempt),
-    WIRE_BOOL_FIELD(vrrp_goal, params.virtual_mac),
-    WIRE_ARRAY_FIELD(vrrp_goal, params.addresses, params.address_count, wire_address_fields),
-    ADDRESS_FIELDS(vrrp_goal, params.source),
-    WIRE_BOOL_FIELD(vrrp_goal, params.accept_any_source),
-    WIRE_ARRAY_FIELD(vrrp_goal, params.peers, params.peer_count, wire_address_fields),
-    WIRE_ARRAY_FIELD(vrrp_goal, params.foreign_routers, params.foreign_router_count,
+    WIRE_TEXT_FIELD(vrrp_desired_state, params.name),
+    WIRE_TEXT_FIELD(vrrp_desired_state, params.group),
+    WIRE_TEXT_FIELD(vrrp_desired_state, params.interface),
+    WIRE_INT_FIELD(vrrp_desired_state, params.vrid),
+    WIRE_BOUNDED_INT_FIELD(vrrp_desired_state, params.family, AF_INET6),
+    WIRE_BOUNDED_INT_FIELD(vrrp_desired_state, params.version, 3),
+    WIRE_INT_FIELD(vrrp_desired_state, params.priority),
+    WIRE_BOUNDED_INT_FIELD(vrrp_desired_state, params.transport, VRRP_TRANSPORT_UNICAST),
+    WIRE_BOUNDED_INT_FIELD(vrrp_desired_state, params.checksum_mode, VRRP_CHECKSUM_RFC9568),
+    WIRE_BOOL_FIELD(vrrp_desired_state, params.preempt),
+    WIRE_BOOL_FIELD(vrrp_desired_state, params.virtual_mac),
+    WIRE_ARRAY_FIELD(vrrp_desired_state, params.addresses, params.address_count,
                      wire_address_fields),
-    WIRE_BOUNDED_INT_FIELD(vrrp_goal, params.password_bytes, VRRP_PARAMS_PASSWORD_BYTES),
-    WIRE_BYTES_FIELD(vrrp_goal, params.password),
-    WIRE_BOUNDED_INT_FIELD(vrrp_goal, params.advert_interval_ns,
+    ADDRESS_FIELDS(vrrp_desired_state, params.source),
+    WIRE_BOOL_FIELD(vrrp_desired_state, params.accept_any_source),
+    WIRE_ARRAY_FIELD(vrrp_desired_state, params.peers, params.peer_count, wire_address_fields),
+    WIRE_ARRAY_FIELD(vrrp_desired_state, params.foreign_routers, params.foreign_router_count,
+                     wire_address_fields),
+    WIRE_BOUNDED_INT_FIELD(vrrp_desired_state, params.password_bytes, VRRP_PARAMS_PASSWORD_BYTES),
+    WIRE_BYTES_FIELD(vrrp_desired_state, params.password),
+    WIRE_BOUNDED_INT_FIELD(vrrp_desired_state, params.advert_interval_ns,
                            VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS),
-    WIRE_BOUNDED_INT_FIELD(vrrp_goal, params.preempt_delay_ns, INT64_MAX),
-    WIRE_BOUNDED_INT_FIELD(vrrp_goal, params.link_up_delay_ns, INT64_MAX),
-    WIRE_BOUNDED_INT_FIELD(vrrp_goal, params.fencing_timeout_ns, INT64_MAX),
-    WIRE_INT_FIELD(vrrp_goal, params.announce_repeat_count),
-    WIRE_BOUNDED_INT_FIELD(vrrp_goal, params.announce_interval_ns, INT64_MAX),
-    WIRE_INT_FIELD(vrrp_goal, priority),
-    WIRE_BOOL_FIELD(vrrp_goal, may_be_active),
-    WIRE_BOOL_FIELD(vrrp_goal, is_handing_over),
-    WIRE_BOOL_FIELD(vrrp_goal, is_handover_target),
-    WIRE_BOUNDED_INT_FIELD(vrrp_goal, reghad_loss_grace_ns, INT64_MAX),
+    WIRE_BOUNDED_INT_FIELD(vrrp_desired_state, params.preempt_delay_ns, INT64_MAX),
+    WIRE_BOUNDED_INT_FIELD(vrrp_desired_state, params.link_up_delay_ns, INT64_MAX),
+    WIRE_BOUNDED_INT_FIELD(vrrp_desired_state, params.fencing_timeout_ns, INT64_MAX),
+    WIRE_INT_FIELD(vrrp_desired_state, params.announce_repeat_count),
+    WIRE_BOUNDED_INT_FIELD(vrrp_desired_state, params.announce_interval_ns, INT64_MAX),
+    WIRE_INT_FIELD(vrrp_desired_state, priority),
+    WIRE_BOOL_FIELD(vrrp_desired_state, may_be_active),
+    WIRE_BOOL_FIELD(vrrp_desired_state, is_handing_over),
+    WIRE_BOOL_FIELD(vrrp_desired_state, is_handover_target),
+    WIRE_BOUNDED_INT_FIELD(vrrp_desired_state, reghad_loss_grace_ns, INT64_MAX),
     WIRE_END_OF_FIELDS,
 };
-DEFINE_LAYOUT(goal, VRRP_MESSAGE_DESIRED_STATE, 5, desired_state_fields);
+DEFINE_LAYOUT(desired_state, VRRP_MESSAGE_DESIRED_STATE, 5, desired_state_fields);
 
 static const struct wire_field status_fields[] = {
     WIRE_TEXT_FIELD(vrrp_status, name),
@@ -148,15 +149,15 @@ static const struct wire_field cluster_node_fields[] = {
 };
 
 static const struct wire_field cluster_fields[] = {
-    WIRE_BOUNDED_INT_FIELD(vrrp_cluster_goal, self_index, VRRP_CLUSTER_NODES_MAX - 1),
-    WIRE_INT_FIELD(vrrp_cluster_goal, port),
-    WIRE_BOUNDED_INT_FIELD(vrrp_cluster_goal, heartbeat_interval_ns, INT64_MAX),
-    WIRE_ARRAY_FIELD(vrrp_cluster_goal, keys, key_count, cluster_key_fields),
-    WIRE_ARRAY_FIELD(vrrp_cluster_goal, nodes, node_count, cluster_node_fields),
-    WIRE_VARIABLE_BYTES_FIELD(vrrp_cluster_goal, status_blob, status_blob_bytes),
+    WIRE_BOUNDED_INT_FIELD(vrrp_cluster_desired_state, self_index, VRRP_CLUSTER_NODES_MAX - 1),
+    WIRE_INT_FIELD(vrrp_cluster_desired_state, port),
+    WIRE_BOUNDED_INT_FIELD(vrrp_cluster_desired_state, heartbeat_interval_ns, INT64_MAX),
+    WIRE_ARRAY_FIELD(vrrp_cluster_desired_state, keys, key_count, cluster_key_fields),
+    WIRE_ARRAY_FIELD(vrrp_cluster_desired_state, nodes, node_count, cluster_node_fields),
+    WIRE_VARIABLE_BYTES_FIELD(vrrp_cluster_desired_state, status_blob, status_blob_bytes),
     WIRE_END_OF_FIELDS,
 };
-DEFINE_LAYOUT_FOR_STRUCT(cluster, vrrp_cluster_goal, VRRP_MESSAGE_CLUSTER_CONFIG, 2,
+DEFINE_LAYOUT_FOR_STRUCT(cluster, vrrp_cluster_desired_state, VRRP_MESSAGE_CLUSTER_CONFIG, 2,
                          cluster_fields);
 
 static const struct wire_field peer_router_fields[] = {
@@ -206,7 +207,7 @@ DEFINE_LAYOUT(address_conflict, VRRP_MESSAGE_ADDRESS_CONFLICT, 1, conflict_field
 
 static const struct wire_field lb_node_path_fields[] = {
     WIRE_INT_FIELD(vrrp_lb_node_path, id),
-    WIRE_BOUNDED_INT_FIELD(vrrp_lb_node_path, path_state, VRRP_LB_PATH_BROKEN),
+    WIRE_BOUNDED_INT_FIELD(vrrp_lb_node_path, ring_path_state, VRRP_LB_PATH_BROKEN),
     WIRE_END_OF_FIELDS,
 };
 

@@ -2,8 +2,8 @@
 /*
  * message - the messages between reghad and regha-vrrp.
  *
- * reghad sends the desired state: one vrrp_goal per virtual router and address family, and a
- * vrrp_cluster_goal that configures the heartbeats. regha-vrrp reports:
+ * reghad sends the desired state: one vrrp_desired_state per virtual router and address family, and
+ * a vrrp_cluster_desired_state that configures the heartbeats. regha-vrrp reports:
  * - vrrp_status on connect and after each change;
  * - vrrp_transition for each state change, and the most recent ones on connect;
  * - vrrp_counters every second;
@@ -36,11 +36,11 @@ enum vrrp_lb_path_state {
 
 struct vrrp_lb_node_path {
     uint32_t id;
-    uint8_t path_state; /* An enum vrrp_lb_path_state. */
+    uint8_t ring_path_state; /* An enum vrrp_lb_path_state. */
 };
 
 struct vrrp_lb_state {
-    uint32_t id; /* ID of the load-balanced port, as in struct kernel_lb_goal. */
+    uint32_t id; /* ID of the load-balanced port, as in struct kernel_lb_desired_state. */
     /*
      * Connections that regha-vrrp has reset since it started, because no node had a socket for
      * them.
@@ -224,8 +224,8 @@ enum vrrp_heartbeat_drop {
 struct vrrp_peer_state {
     char name[VRRP_PARAMS_NAME_BYTES];
     /*
-     * Index of the node in vrrp_cluster_goal.nodes. The local node's entry has no liveness data;
-     * its `rejected_heartbeats` counts those from unknown senders.
+     * Index of the node in vrrp_cluster_desired_state.nodes. The local node's entry has no liveness
+     * data; its `rejected_heartbeats` counts those from unknown senders.
      */
     uint8_t node_index;
     bool is_reachable;     /* Fewer than three consecutive heartbeats were missed. */
@@ -268,7 +268,7 @@ enum vrrp_message_type {
     VRRP_MESSAGE_LB_STATE,
 };
 
-extern const struct wire_layout vrrp_message_goal;
+extern const struct wire_layout vrrp_message_desired_state;
 extern const struct wire_layout vrrp_message_status;
 extern const struct wire_layout vrrp_message_transition;
 extern const struct wire_layout vrrp_message_counters;

@@ -75,9 +75,9 @@ static void handle_keepalive_timer(struct loop_timer *timer, struct monotime now
     /*
      * A send error is ignored, because the complete desired state is sent again after reconnecting.
      */
-    if (!has_stalled && client->routers->has_received_goals &&
+    if (!has_stalled && client->routers->has_received_desired_states &&
         channel_client_is_ready(client->channel))
-        (void)channel_client_commit_goals(client->channel, true);
+        (void)channel_client_commit_desired_states(client->channel, true);
     vrrp_conflicts_check(&client->conflicts, now);
     /*
      * A failure to set the timer (-ENOMEM) is ignored, because regha-net also counts each address
@@ -132,20 +132,22 @@ void vrrp_net_client_flush(struct vrrp_net_client *client)
      * Send nothing until reghad has configured the routers. An empty update would remove the
      * addresses that a restarted regha-vrrp needs to resume as Active.
      */
-    if (!routers->has_received_goals || !channel_client_is_ready(client->channel))
+    if (!routers->has_received_desired_states || !channel_client_is_ready(client->channel))
         return;
     for (struct vrrp_router *router = routers->first_router; router; router = router->next) {
-        if (!router->may_send_address_goal || !(is_full_update || router->is_address_goal_dirty))
+        if (!router->may_send_address_desired_state ||
+            !(is_full_update || router->is_address_desired_state_dirty))
             continue;
         /* The connection failed; the complete desired state is sent again after reconnecting. */
-        if (channel_client_send_goal(client->channel, &kernel_message_address_goal,
-                                     &router->address_goal) < 0)
+        if (channel_client_send_desired_state(client->channel,
+                                              &kernel_message_address_desired_state,
+                                              &router->address_desired_state) < 0)
             return;
-        router->is_address_goal_dirty = false;
+        router->is_address_desired_state_dirty = false;
         count++;
     }
     if (count == 0 && !is_full_update)
         return;
-    if (channel_client_commit_goals(client->channel, !is_full_update) == 0)
+    if (channel_client_commit_desired_states(client->channel, !is_full_update) == 0)
         routers->needs_full_address_update = false;
 }

@@ -137,7 +137,7 @@ static inline int64_t vrrp_params_min_active_down_ns(int64_t interval_ns)
     return 3 * interval_ns;
 }
 
-struct vrrp_goal {
+struct vrrp_desired_state {
     struct vrrp_params params; /* The configured parameters, including the configured priority. */
     /* Priority to advertise: params.priority, or 1 to 8 while the node is unhealthy. */
     uint8_t priority;
@@ -186,7 +186,7 @@ struct vrrp_peer_router {
  * The heartbeat configuration from reghad; an update contains at most one. `keys` authenticate only
  * the heartbeats and are computed from the cluster keys. The first key is used for sending.
  */
-struct vrrp_cluster_goal {
+struct vrrp_cluster_desired_state {
     uint8_t self_index; /* Index of this node in `nodes`. */
     uint16_t port;
     int64_t heartbeat_interval_ns;

@@ -5,11 +5,11 @@
 #include <stdlib.h>
 
 #include "base/macro.h"
-#include "vrrp/kernel_goal.h"
+#include "vrrp/kernel_desired_state.h"
 
-static void mark_address_goal_dirty(struct vrrp_router *router)
+static void mark_address_desired_state_dirty(struct vrrp_router *router)
 {
-    router->is_address_goal_dirty = router->context->has_pending_messages = true;
+    router->is_address_desired_state_dirty = router->context->has_pending_messages = true;
 }
 
 bool vrrp_router_is_backup_without_active(const struct vrrp_router *router)
@@ -31,19 +31,20 @@ struct vrrp_election_conditions vrrp_router_get_election_inputs(const struct vrr
         .advert_interval_ns = params->advert_interval_ns,
         .preempt_delay_ns = params->preempt_delay_ns,
         .link_up_delay_ns = params->link_up_delay_ns,
-        .priority =
-            router->context->is_reghad_lost ? VRRP_PRIORITY_WITHOUT_REGHAD : router->goal.priority,
+        .priority = router->context->is_reghad_lost ? VRRP_PRIORITY_WITHOUT_REGHAD
+                                                    : router->desired_state.priority,
         .version = params->version,
         .preempt_mode = params->preempt,
-        .is_allowed_to_be_active = router->goal.may_be_active,
-        .should_hand_over_gracefully = router->goal.is_handing_over,
-        .is_handover_target = router->goal.is_handover_target,
+        .is_allowed_to_be_active = router->desired_state.may_be_active,
+        .should_hand_over_gracefully = router->desired_state.is_handing_over,
+        .is_handover_target = router->desired_state.is_handover_target,
         .is_regha_net_ready = router->context->is_regha_net_ready,
         .is_reghad_unavailable = router->context->was_reghad_recently_absent,
     };
 }
 
-bool vrrp_router_has_same_identity(const struct vrrp_goal *a, const struct vrrp_goal *b)
+bool vrrp_router_has_same_identity(const struct vrrp_desired_state *a,
+                                   const struct vrrp_desired_state *b)
 {
     return a->params.vrid == b->params.vrid && a->params.family == b->params.family &&
            strcmp(a->params.interface, b->params.interface) == 0;
@@ -65,7 +66,8 @@ static bool is_self_fencing_active(const struct vrrp_router *router)
     const struct kernel_status *status =
         vrrp_net_cache_find_address_status(&router->context->net_cache, &router->params);
 
-    return router->address_goal.fencing_timeout_ns > 0 && (!status || status->has_self_fencing);
+    return router->address_desired_state.fencing_timeout_ns > 0 &&
+           (!status || status->has_self_fencing);
 }
 
 static void handle_send_error(void *owner, int error)
@@ -127,11 +129,11 @@ void vrrp_router_execute_actions(struct vrrp_router *router, unsigned actions, s
     if (actions & VRRP_SEND_RESIGNATION)
         send_advert(router, 0, now);
     if (actions & (VRRP_ADD_ADDRESSES | VRRP_REMOVE_ADDRESSES))
-        router->address_goal.should_own_addresses = (actions & VRRP_ADD_ADDRESSES) != 0;
+        router->address_desired_state.should_own_addresses = (actions & VRRP_ADD_ADDRESSES) != 0;
     if (actions & VRRP_ANNOUNCE_ADDRESSES)
-        router->address_goal.announce_request_counter++;
+        router->address_desired_state.announce_request_counter++;
     if (actions & (VRRP_ADD_ADDRESSES | VRRP_REMOVE_ADDRESSES | VRRP_ANNOUNCE_ADDRESSES))
-        mark_address_goal_dirty(router);
+        mark_address_desired_state_dirty(router);
 }
 
 void vrrp_router_record_transition(struct vrrp_router *router, enum vrrp_state from_state,
@@ -242,37 +244,38 @@ enum vrrp_drop_reason vrrp_router_receive_packet(struct vrrp_router *router,
  * socket cannot set marks. Before a socket is open, marks are assumed to work, so that a restart
  * keeps the existing rules.
  */
-static void update_address_goal(struct vrrp_router *router)
+static void update_address_desired_state(struct vrrp_router *router)
 {
     const bool can_mark_packets = !router->sender.is_open || router->sender.can_set_mark;
 
     /* If the addresses changed, restart the address conflict detection with the new ones. */
-    if (vrrp_kernel_goal_fill(&router->address_goal, &router->params,
-                              can_mark_packets ? router->params.fencing_timeout_ns : 0))
+    if (vrrp_kernel_desired_state_fill(&router->address_desired_state, &router->params,
+                                       can_mark_packets ? router->params.fencing_timeout_ns : 0))
         router->conflict_detector.ownership.is_detection_enabled = false;
-    mark_address_goal_dirty(router);
+    mark_address_desired_state_dirty(router);
 }
 
 /*
  * Stores a new desired state. The current advert source address is kept while the send socket is
  * open, or if the desired state names none.
  */
-static void apply_desired_state(struct vrrp_router *router, const struct vrrp_goal *goal)
+static void apply_desired_state(struct vrrp_router *router,
+                                const struct vrrp_desired_state *desired_state)
 {
     /* Copy the padding too, because the structs are compared with memcmp(). */
-    memcpy(&router->goal, goal, sizeof(*goal));
-    router->params = goal->params;
+    memcpy(&router->desired_state, desired_state, sizeof(*desired_state));
+    router->params = desired_state->params;
     if (router->sender.is_open || router->params.source.family == 0)
         router->params.source = router->sender.source;
-    memcpy(router->counters.name, goal->params.name, sizeof(router->counters.name));
-    router->counters.vrid = goal->params.vrid;
-    router->counters.family = goal->params.family;
-    update_address_goal(router);
+    memcpy(router->counters.name, desired_state->params.name, sizeof(router->counters.name));
+    router->counters.vrid = desired_state->params.vrid;
+    router->counters.family = desired_state->params.family;
+    update_address_desired_state(router);
     vrrp_router_mark_status_dirty(router);
 }
 
 struct vrrp_router *vrrp_router_new(struct vrrp_process_context *context,
-                                    const struct vrrp_goal *goal)
+                                    const struct vrrp_desired_state *desired_state)
 {
     struct vrrp_router *router = calloc(1, sizeof(*router));
     struct err err;
@@ -281,17 +284,18 @@ struct vrrp_router *vrrp_router_new(struct vrrp_process_context *context,
         return NULL;
     router->context = context;
     vrrp_sender_init(&router->sender, context->transmitter);
-    apply_desired_state(router, goal);
+    apply_desired_state(router, desired_state);
     router->election_member = (struct vrrp_election_member){
-        .vrid = goal->params.vrid,
-        .family = goal->params.family,
+        .vrid = desired_state->params.vrid,
+        .family = desired_state->params.family,
         .name = router->counters.name,
         .owner = router,
     };
-    if (vrrp_state_file_open(&router->state_file, context->state_dir, &goal->params, &err) < 0)
+    if (vrrp_state_file_open(&router->state_file, context->state_dir, &desired_state->params,
+                             &err) < 0)
         log_warning("without a state file a restart of regha-vrrp will not resume this virtual "
                     "router" LOG_ID("a restart of regha-vrrp will not resume this virtual router"),
-                    "vrouter=%s reason=\"%s\"", goal->params.name, err.text);
+                    "vrouter=%s reason=\"%s\"", desired_state->params.name, err.text);
     router->is_waiting_to_join = vrrp_state_file_is_waiting_to_join(&router->state_file);
     router->peer_quirks = vrrp_state_file_read_peer_quirks(&router->state_file);
     return router;
@@ -312,10 +316,11 @@ void vrrp_router_free(struct vrrp_router *router, bool erase_saved_state)
     free(router);
 }
 
-void vrrp_router_set_goal(struct vrrp_router *router, const struct vrrp_goal *goal)
+void vrrp_router_set_desired_state(struct vrrp_router *router,
+                                   const struct vrrp_desired_state *desired_state)
 {
-    if (memcmp(goal, &router->goal, sizeof(*goal)) != 0)
-        apply_desired_state(router, goal);
+    if (memcmp(desired_state, &router->desired_state, sizeof(*desired_state)) != 0)
+        apply_desired_state(router, desired_state);
 }
 
 /*
@@ -326,7 +331,7 @@ void vrrp_router_set_goal(struct vrrp_router *router, const struct vrrp_goal *go
 static const struct address *choose_source_address(const struct vrrp_router *router,
                                                    const struct kernel_link *link)
 {
-    const struct vrrp_params *params = &router->goal.params;
+    const struct vrrp_params *params = &router->desired_state.params;
     const bool is_source_usable = params->family != AF_INET6 ||
                                   params->transport == VRRP_TRANSPORT_UNICAST ||
                                   address_is_link_local(&params->source);
@@ -420,7 +425,7 @@ static bool open_send_sockets(struct vrrp_router *router, const struct kernel_li
     if (!router->sender.can_set_mark && router->params.fencing_timeout_ns > 0)
         log_warning("adverts cannot be marked, so addresses are not guarded", "vrouter=%s vrid=%u",
                     router->params.name, router->params.vrid);
-    update_address_goal(router);
+    update_address_desired_state(router);
     /*
      * Report the new source address, because the other nodes accept adverts only from reported
      * sources.
@@ -461,13 +466,14 @@ enum vrrp_router_readiness vrrp_router_prepare_sockets(struct vrrp_router *route
                : VRRP_ROUTER_NO_SOCKET;
 }
 
-void vrrp_router_start_sending_address_goal(struct vrrp_router *router, bool keep_addresses)
+void vrrp_router_start_sending_address_desired_state(struct vrrp_router *router,
+                                                     bool keep_addresses)
 {
-    if (router->may_send_address_goal)
+    if (router->may_send_address_desired_state)
         return;
-    router->may_send_address_goal = true;
-    router->address_goal.should_own_addresses = keep_addresses;
-    mark_address_goal_dirty(router);
+    router->may_send_address_desired_state = true;
+    router->address_desired_state.should_own_addresses = keep_addresses;
+    mark_address_desired_state_dirty(router);
 }
 
 /*
@@ -495,15 +501,15 @@ bool vrrp_router_may_resume_as_active(const struct vrrp_router *router, struct m
 
 void vrrp_router_release_addresses(struct vrrp_router *router)
 {
-    router->address_goal.should_own_addresses = false;
-    mark_address_goal_dirty(router);
+    router->address_desired_state.should_own_addresses = false;
+    mark_address_desired_state_dirty(router);
 }
 
 bool vrrp_router_are_addresses_released(const struct vrrp_router *router)
 {
     const struct vrrp_net_cache *net_cache = &router->context->net_cache;
 
-    return !router->is_address_goal_dirty &&
+    return !router->is_address_desired_state_dirty &&
            vrrp_net_cache_find_address_status(net_cache, &router->params) &&
            vrrp_net_cache_are_addresses_removed(net_cache, &router->params);
 }

@@ -12,8 +12,8 @@
  * - group.c calls vrrp_router_prepare_sockets() after a link change.
  *
  * Updates are sent at the end of the event loop iteration, so that many changes become one message.
- * `is_address_goal_dirty` triggers a message to regha-net, and `is_status_dirty` a report to
- * reghad.
+ * `is_address_desired_state_dirty` triggers a message to regha-net, and `is_status_dirty` a report
+ * to reghad.
  */
 #ifndef VRRP_ROUTER_H
 #define VRRP_ROUTER_H
@@ -95,8 +95,8 @@ struct vrrp_router {
     struct vrrp_state_file state_file;
     struct vrrp_counters counters;
     struct vrrp_router_log_limits log_limits;
-    struct vrrp_goal goal; /* The desired state, exactly as reghad sent it. */
-    struct kernel_goal address_goal;
+    struct vrrp_desired_state desired_state; /* The desired state, exactly as reghad sent it. */
+    struct kernel_address_desired_state address_desired_state;
     /* Other hosts that use this router's virtual addresses. */
     struct vrrp_conflict_detector conflict_detector;
     /*
@@ -107,10 +107,10 @@ struct vrrp_router {
     uint64_t transition_count;
     uint64_t reported_transition_count;
     /*
-     * `address_goal` may be sent to regha-net. This is false after startup, until it is decided
-     * whether to keep the addresses that a previous regha-vrrp left.
+     * `address_desired_state` may be sent to regha-net. This is false after startup, until it is
+     * decided whether to keep the addresses that a previous regha-vrrp left.
      */
-    bool may_send_address_goal;
+    bool may_send_address_desired_state;
     /*
      * The router was added to a running group and has not joined its election yet. Until it joins,
      * its link being down does not stop the group.
@@ -121,17 +121,18 @@ struct vrrp_router {
     enum vrrp_router_readiness readiness;
     /* The router was Active until its link went down, and has not started again since. */
     bool has_resigned;
-    bool is_address_goal_dirty;
+    bool is_address_desired_state_dirty;
     bool is_status_dirty;
     struct vrrp_router *next;
 };
 
 /* Whether two desired states are for the same virtual router: same interface, VRID and family. */
-bool vrrp_router_has_same_identity(const struct vrrp_goal *a, const struct vrrp_goal *b);
+bool vrrp_router_has_same_identity(const struct vrrp_desired_state *a,
+                                   const struct vrrp_desired_state *b);
 
 /* Returns NULL if out of memory. */
 struct vrrp_router *vrrp_router_new(struct vrrp_process_context *context,
-                                    const struct vrrp_goal *goal);
+                                    const struct vrrp_desired_state *desired_state);
 
 /*
  * Frees a router that has left its group. Set `erase_saved_state` if the router was removed from
@@ -143,7 +144,8 @@ void vrrp_router_free(struct vrrp_router *router, bool erase_saved_state);
  * Applies a new desired state to the router with the least possible disruption. The caller must
  * then call vrrp_group_reconcile().
  */
-void vrrp_router_set_goal(struct vrrp_router *router, const struct vrrp_goal *goal);
+void vrrp_router_set_desired_state(struct vrrp_router *router,
+                                   const struct vrrp_desired_state *desired_state);
 
 /*
  * Validates and counts a received packet that has the router's VRID and has passed
@@ -190,7 +192,8 @@ enum vrrp_router_readiness vrrp_router_prepare_sockets(struct vrrp_router *route
  * Starts sending the router's desired address state to regha-net. If `keep_addresses` is set,
  * regha-net initially keeps the addresses.
  */
-void vrrp_router_start_sending_address_goal(struct vrrp_router *router, bool keep_addresses);
+void vrrp_router_start_sending_address_desired_state(struct vrrp_router *router,
+                                                     bool keep_addresses);
 bool vrrp_router_may_resume_as_active(const struct vrrp_router *router, struct monotime now);
 void vrrp_router_release_addresses(struct vrrp_router *router);
 

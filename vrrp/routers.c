@@ -3,7 +3,7 @@
 
 #include <assert.h>
 
-#include "vrrp/goal_check.h"
+#include "vrrp/validation.h"
 
 #define SOCKET_RETRY_INTERVAL_NS (1 * NS_PER_S)
 
@@ -43,8 +43,8 @@ static int64_t min_reghad_loss_grace_ns(const struct vrrp_routers *routers)
     int64_t min_ns = INT64_MAX;
 
     for (const struct vrrp_router *router = routers->first_router; router; router = router->next)
-        if (router->goal.reghad_loss_grace_ns < min_ns)
-            min_ns = router->goal.reghad_loss_grace_ns;
+        if (router->desired_state.reghad_loss_grace_ns < min_ns)
+            min_ns = router->desired_state.reghad_loss_grace_ns;
     return min_ns;
 }
 
@@ -153,7 +153,7 @@ static void remove_empty_groups(struct vrrp_routers *routers)
  * Whether two routers fail over together: they have the same group name, or are the IPv4 and IPv6
  * halves of one virtual router.
  */
-static bool is_same_group(const struct vrrp_goal *a, const struct vrrp_goal *b)
+static bool is_same_group(const struct vrrp_desired_state *a, const struct vrrp_desired_state *b)
 {
     const struct vrrp_params *params_a = &a->params, *params_b = &b->params;
 
@@ -163,16 +163,17 @@ static bool is_same_group(const struct vrrp_goal *a, const struct vrrp_goal *b)
 }
 
 /*
- * Returns the group to which the router described by `goal` belongs, creating an empty group if
- * needed. Returns NULL if out of memory.
+ * Returns the group to which the router described by `desired_state` belongs, creating an empty
+ * group if needed. Returns NULL if out of memory.
  */
 static struct vrrp_group *find_or_create_group(struct vrrp_routers *routers,
-                                               const struct vrrp_goal *goal, struct monotime now)
+                                               const struct vrrp_desired_state *desired_state,
+                                               struct monotime now)
 {
     for (struct vrrp_group *group = routers->groups; group; group = group->next) {
         const struct vrrp_router *router =
             group->election.first_member ? group->election.first_member->owner : NULL;
-        if (router && is_same_group(&router->goal, goal))
+        if (router && is_same_group(&router->desired_state, desired_state))
             return group;
     }
     struct vrrp_group *group = vrrp_group_new(&routers->context, now);
@@ -211,25 +212,26 @@ void vrrp_routers_fini(struct vrrp_routers *routers)
 }
 
 static struct vrrp_router *find_router(const struct vrrp_routers *routers,
-                                       const struct vrrp_goal *goal)
+                                       const struct vrrp_desired_state *desired_state)
 {
     struct vrrp_router *router = routers->first_router;
 
-    while (router && !vrrp_router_has_same_identity(&router->goal, goal))
+    while (router && !vrrp_router_has_same_identity(&router->desired_state, desired_state))
         router = router->next;
     return router;
 }
 
-static void add_router(struct vrrp_routers *routers, const struct vrrp_goal *goal,
+static void add_router(struct vrrp_routers *routers, const struct vrrp_desired_state *desired_state,
                        struct monotime now)
 {
-    struct vrrp_dispatcher *dispatch = find_or_create_dispatcher(routers, goal->params.interface);
-    struct vrrp_group *group = find_or_create_group(routers, goal, now);
+    struct vrrp_dispatcher *dispatch =
+        find_or_create_dispatcher(routers, desired_state->params.interface);
+    struct vrrp_group *group = find_or_create_group(routers, desired_state, now);
     struct vrrp_router *router =
-        dispatch && group ? vrrp_router_new(&routers->context, goal) : NULL;
+        dispatch && group ? vrrp_router_new(&routers->context, desired_state) : NULL;
 
     if (!router) {
-        log_err("no memory for another virtual router", "vrouter=%s", goal->params.name);
+        log_err("no memory for another virtual router", "vrouter=%s", desired_state->params.name);
         if (dispatch && vrrp_dispatch_has_no_routers(dispatch))
             remove_dispatcher(routers, dispatch);
         remove_empty_groups(routers);
@@ -240,7 +242,7 @@ static void add_router(struct vrrp_routers *routers, const struct vrrp_goal *goa
         tail_link = &(*tail_link)->next;
     *tail_link = router;
     vrrp_group_add_router(group, router, now);
-    vrrp_dispatch_register_router(dispatch, &goal->params, router);
+    vrrp_dispatch_register_router(dispatch, &desired_state->params, router);
     routers->needs_full_address_update = true;
 }
 
@@ -248,30 +250,31 @@ static void add_router(struct vrrp_routers *routers, const struct vrrp_goal *goa
  * Applies a new desired state to an existing router, and moves the router if its group has changed.
  */
 static void update_router(struct vrrp_routers *routers, struct vrrp_router *router,
-                          const struct vrrp_goal *goal, struct monotime now)
+                          const struct vrrp_desired_state *desired_state, struct monotime now)
 {
-    struct vrrp_group *group = is_same_group(&router->goal, goal)
+    struct vrrp_group *group = is_same_group(&router->desired_state, desired_state)
                                    ? router->group
-                                   : find_or_create_group(routers, goal, now);
+                                   : find_or_create_group(routers, desired_state, now);
 
     /*
      * regha-net identifies routers by name. After a rename, only a complete update removes the
      * entry with the old name.
      */
-    routers->needs_full_address_update |= strcmp(router->goal.params.name, goal->params.name) != 0;
-    vrrp_router_set_goal(router, goal);
+    routers->needs_full_address_update |=
+        strcmp(router->desired_state.params.name, desired_state->params.name) != 0;
+    vrrp_router_set_desired_state(router, desired_state);
     if (!group)
-        log_err("no memory for another group", "vrouter=%s", goal->params.name);
+        log_err("no memory for another group", "vrouter=%s", desired_state->params.name);
     else if (group != router->group)
         vrrp_group_move_router(router, group, now);
     remove_empty_groups(routers);
 }
 
 static bool is_router_desired(const struct vrrp_router *router,
-                              const struct vrrp_goal *const *goals, size_t count)
+                              const struct vrrp_desired_state *const *desired_states, size_t count)
 {
     for (size_t i = 0; i < count; i++)
-        if (vrrp_router_has_same_identity(&router->goal, goals[i]))
+        if (vrrp_router_has_same_identity(&router->desired_state, desired_states[i]))
             return true;
     return false;
 }
@@ -280,14 +283,15 @@ static bool is_router_desired(const struct vrrp_router *router,
  * Stops each group whose routers are all being removed. Every router sends its own resignation,
  * because non-regha routers are unaware of the grouping.
  */
-static void stop_removed_groups(struct vrrp_routers *routers, const struct vrrp_goal *const *goals,
+static void stop_removed_groups(struct vrrp_routers *routers,
+                                const struct vrrp_desired_state *const *desired_states,
                                 size_t count, struct monotime now)
 {
     for (struct vrrp_group *group = routers->groups; group; group = group->next) {
         const struct vrrp_election_member *member = group->election.first_member;
 
-        while (member &&
-               !(member->has_joined_election && is_router_desired(member->owner, goals, count)))
+        while (member && !(member->has_joined_election &&
+                           is_router_desired(member->owner, desired_states, count)))
             member = member->next;
         if (!member)
             vrrp_group_stop(group, VRRP_REASON_ROUTER_REMOVED, now);
@@ -295,12 +299,12 @@ static void stop_removed_groups(struct vrrp_routers *routers, const struct vrrp_
 }
 
 static void remove_undesired_routers(struct vrrp_routers *routers,
-                                     const struct vrrp_goal *const *goals, size_t count,
-                                     struct monotime now)
+                                     const struct vrrp_desired_state *const *desired_states,
+                                     size_t count, struct monotime now)
 {
-    stop_removed_groups(routers, goals, count, now);
+    stop_removed_groups(routers, desired_states, count, now);
     for (struct vrrp_router **link = &routers->first_router; *link;) {
-        if (is_router_desired(*link, goals, count)) {
+        if (is_router_desired(*link, desired_states, count)) {
             link = &(*link)->next;
             continue;
         }
@@ -310,26 +314,27 @@ static void remove_undesired_routers(struct vrrp_routers *routers,
     }
 }
 
-void vrrp_routers_set_goals(struct vrrp_routers *routers, const struct vrrp_goal *const *goals,
-                            size_t count, bool is_partial_update, struct monotime now)
+void vrrp_routers_set_desired_states(struct vrrp_routers *routers,
+                                     const struct vrrp_desired_state *const *desired_states,
+                                     size_t count, bool is_partial_update, struct monotime now)
 {
     handle_reghad_reconnect(routers, now);
-    if (!routers->has_received_goals)
-        routers->has_received_goals = routers->needs_full_address_update =
+    if (!routers->has_received_desired_states)
+        routers->has_received_desired_states = routers->needs_full_address_update =
             routers->context.has_pending_messages = true;
     if (!is_partial_update)
-        remove_undesired_routers(routers, goals, count, now);
+        remove_undesired_routers(routers, desired_states, count, now);
     for (size_t i = 0; i < count; i++) {
-        const char *error = vrrp_goal_check_router_config(goals[i]);
-        struct vrrp_router *router = find_router(routers, goals[i]);
+        const char *error = vrrp_validation_check_router_config(desired_states[i]);
+        struct vrrp_router *router = find_router(routers, desired_states[i]);
 
         if (error)
             log_err("a virtual router is refused", "vrouter=%s vrid=%u reason=\"%s\"",
-                    goals[i]->params.name, goals[i]->params.vrid, error);
+                    desired_states[i]->params.name, desired_states[i]->params.vrid, error);
         else if (router)
-            update_router(routers, router, goals[i], now);
+            update_router(routers, router, desired_states[i], now);
         else
-            add_router(routers, goals[i], now);
+            add_router(routers, desired_states[i], now);
     }
     vrrp_routers_reconcile(routers, now);
 }

@@ -30,7 +30,7 @@ struct vrrp_routers {
      */
     struct loop_timer reghad_recovery_timer;
     /* Reghad has sent the desired state at least once since this process started. */
-    bool has_received_goals;
+    bool has_received_desired_states;
     /* The next update to regha-net must contain the complete desired state. */
     bool needs_full_address_update;
 };
@@ -39,11 +39,12 @@ void vrrp_routers_init(struct vrrp_routers *routers, struct loop *loop, const ch
 void vrrp_routers_fini(struct vrrp_routers *routers);
 
 /*
- * Adds, changes and removes routers to match the desired state in `goals`. In a partial update,
- * routers that are not listed are kept.
+ * Adds, changes and removes routers to match the desired state in `desired_states`. In a partial
+ * update, routers that are not listed are kept.
  */
-void vrrp_routers_set_goals(struct vrrp_routers *routers, const struct vrrp_goal *const *goals,
-                            size_t count, bool is_partial_update, struct monotime now);
+void vrrp_routers_set_desired_states(struct vrrp_routers *routers,
+                                     const struct vrrp_desired_state *const *desired_states,
+                                     size_t count, bool is_partial_update, struct monotime now);
 
 /*
  * Handles the loss of the connection to reghad. If reghad is not back within its grace period

@@ -104,9 +104,9 @@ static int build_path(char path[PATH_MAX], const char *dir, const char *name, co
 }
 
 int registry_state_file_write(const char *dir, struct registry_state_file *state,
-                              const struct registry_goal *goal, struct err *err)
+                              const struct registry_desired_state *desired_state, struct err *err)
 {
-    const char *name = goal->params.name;
+    const char *name = desired_state->params.name;
     struct state_file_buffer file = {.length_bytes = 0};
     char path[PATH_MAX] = "", temp_path[PATH_MAX] = "";
     const struct file_replace_params target = {
@@ -116,7 +116,7 @@ int registry_state_file_write(const char *dir, struct registry_state_file *state
     if (r == 0)
         r = append_message(&file, &state_file_layout, state);
     if (r == 0)
-        r = append_message(&file, &registry_message_goal_layout, goal);
+        r = append_message(&file, &registry_message_desired_state_layout, desired_state);
     if (r == 0)
         r = build_path(path, dir, name, STATE_FILE_SUFFIX);
     if (r == 0)
@@ -147,7 +147,8 @@ static int read_file(const char *path, struct state_file_buffer *file)
 }
 
 static int parse_file(const struct state_file_buffer *file, const char *name,
-                      struct registry_state_file *state, struct registry_goal *goal)
+                      struct registry_state_file *state,
+                      struct registry_desired_state *desired_state)
 {
     char boot_id[BOOT_ID_BYTES];
     size_t offset = 0;
@@ -159,20 +160,20 @@ static int parse_file(const struct state_file_buffer *file, const char *name,
         return r;
     state->is_from_previous_boot = strcmp(boot_id, state->boot_id) != 0;
     state->has_desired_state =
-        read_message(file, &offset, &registry_message_goal_layout, goal) == 0 &&
-        registry_validation_check_registry_goal(goal) == NULL &&
-        strcmp(goal->params.name, name) == 0;
+        read_message(file, &offset, &registry_message_desired_state_layout, desired_state) == 0 &&
+        registry_validation_check_registry_desired_state(desired_state) == NULL &&
+        strcmp(desired_state->params.name, name) == 0;
     if (!state->has_desired_state) {
-        *goal = (struct registry_goal){.params = {.drain_timeout_ns = DEFAULT_DRAIN_TIMEOUT_NS},
-                                       .should_run = true};
-        snprintf(goal->params.name, sizeof(goal->params.name), "%s", name);
+        *desired_state = (struct registry_desired_state){
+            .params = {.drain_timeout_ns = DEFAULT_DRAIN_TIMEOUT_NS}, .should_run = true};
+        snprintf(desired_state->params.name, sizeof(desired_state->params.name), "%s", name);
     }
     return 0;
 }
 
 int registry_state_file_read(const char *dir, const char *name,
-                             struct registry_state_file *ret_state, struct registry_goal *ret_goal,
-                             struct err *err)
+                             struct registry_state_file *ret_state,
+                             struct registry_desired_state *ret_desired_state, struct err *err)
 {
     struct state_file_buffer file;
     char path[PATH_MAX];
@@ -182,7 +183,7 @@ int registry_state_file_read(const char *dir, const char *name,
     if (r == 0)
         r = read_file(path, &file);
     if (r == 0)
-        r = parse_file(&file, name, ret_state, ret_goal);
+        r = parse_file(&file, name, ret_state, ret_desired_state);
     return r == 0 ? 0
                   : err_set(err, -r, "cannot use the state of %.32s in %s: %s", name, dir,
                             strerror(-r));

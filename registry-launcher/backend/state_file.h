@@ -48,16 +48,16 @@ struct registry_state_file {
 
 /* Replaces the file atomically. Returns 0 or a negative errno. */
 int registry_state_file_write(const char *dir, struct registry_state_file *state,
-                              const struct registry_goal *goal, struct err *err);
+                              const struct registry_desired_state *desired_state, struct err *err);
 
 /*
  * Reads the state file of registry `name`; returns -ENOENT if there is none. If the file has no
- * valid desired state, `has_desired_state` is false and `ret_goal` is a default that keeps the
- * registry running.
+ * valid desired state, `has_desired_state` is false and `ret_desired_state` is a default that keeps
+ * the registry running.
  */
 int registry_state_file_read(const char *dir, const char *name,
-                             struct registry_state_file *ret_state, struct registry_goal *ret_goal,
-                             struct err *err);
+                             struct registry_state_file *ret_state,
+                             struct registry_desired_state *ret_desired_state, struct err *err);
 
 void registry_state_file_remove(const char *dir, const char *name);
 

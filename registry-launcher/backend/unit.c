@@ -33,7 +33,7 @@ static int build_failure_report_path(char path[PATH_MAX], const char *dir, const
     return length < 0 || length >= PATH_MAX ? -ENAMETOOLONG : 0;
 }
 
-int registry_unit_open_failure_report(const char *dir, const char *name)
+int registry_unit_open_exec_failure_file(const char *dir, const char *name)
 {
     char path[PATH_MAX];
     const int r = build_failure_report_path(path, dir, name);

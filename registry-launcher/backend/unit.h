@@ -91,6 +91,6 @@ bool registry_unit_parse_instance_name(const char *instance, char ret_name[REGIS
  * Opens the file in which the unit reports a registry_program_exec_failure to the launcher. Call
  * this before switching user. Returns the descriptor or a negative errno.
  */
-int registry_unit_open_failure_report(const char *dir, const char *name);
+int registry_unit_open_exec_failure_file(const char *dir, const char *name);
 
 #endif

@@ -17,8 +17,8 @@ static void record_failure(struct registry_bundle_selector *selector, const char
 {
     if (strcmp(selector->failed_write_digest, digest) != 0)
         log_warning("the bundle of the registry cannot be put in its folder",
-                    "registry=%s digest=%.12s reason=\"%s\"", selector->goal->params.name, digest,
-                    error);
+                    "registry=%s digest=%.12s reason=\"%s\"", selector->desired_state->params.name,
+                    digest, error);
     snprintf(selector->failed_write_digest, sizeof(selector->failed_write_digest), "%s", digest);
     snprintf(selector->error, sizeof(selector->error), "%s", error);
 }
@@ -70,11 +70,11 @@ static void handle_helper_idle(void *owner, struct monotime now)
 
 void registry_bundle_selector_init(struct registry_bundle_selector *selector,
                                    const struct registry_launcher_context *context,
-                                   const struct registry_goal *goal,
+                                   const struct registry_desired_state *desired_state,
                                    const struct registry_config_capture *capture, void *owner)
 {
     *selector = (struct registry_bundle_selector){.context = context,
-                                                  .goal = goal,
+                                                  .desired_state = desired_state,
                                                   .capture = capture,
                                                   .owner = owner,
                                                   .received_bundle_fd = -1};
@@ -91,7 +91,7 @@ void registry_bundle_selector_receive(struct registry_bundle_selector *selector,
 
     if (!sealed_memfd_is_valid(owned_fd, bundle->bundle_bytes)) {
         log_err("a bundle did not come in sealed memory", "registry=%s",
-                selector->goal->params.name);
+                selector->desired_state->params.name);
         return;
     }
     if (selector->received_bundle_fd >= 0)
@@ -122,7 +122,7 @@ static int start_write(struct registry_bundle_selector *selector, int bundle_fd,
     struct registry_allowlist_entry allowlist_entry;
     struct registry_bundle_dir_write_job job = {
         .base_dir = selector->context->bundle_dir,
-        .name = selector->goal->params.name,
+        .name = selector->desired_state->params.name,
         .user = allowlist_entry.user,
         .digest = selector->write_in_progress_digest,
         .digests_to_keep = {selector->in_use_digests[0], selector->in_use_digests[1]}};
@@ -173,8 +173,8 @@ static const char *select_bundle_digest(const struct registry_bundle_selector *s
 {
     const struct registry_config_capture_result *last_capture = &selector->capture->last_result;
 
-    if (selector->goal->bundle_digest[0] != '\0')
-        return selector->goal->bundle_digest;
+    if (selector->desired_state->bundle_digest[0] != '\0')
+        return selector->desired_state->bundle_digest;
     return last_capture->error[0] == '\0' && last_capture->digest[0] != '\0'
                ? last_capture->digest
                : selector->last_written_digest;
@@ -200,7 +200,8 @@ registry_bundle_selector_select(struct registry_bundle_selector *selector, struc
 
     snprintf(digest, sizeof(digest), "%s", select_bundle_digest(selector));
     memcpy(ret_digest, digest, sizeof(digest));
-    if (selector->goal->bundle_digest[0] == '\0' && !selector->capture->helper.is_result_delivered)
+    if (selector->desired_state->bundle_digest[0] == '\0' &&
+        !selector->capture->helper.is_result_delivered)
         return REGISTRY_BUNDLE_NOT_ON_DISK_YET; /* The local files are still being read. */
     if (digest[0] == '\0')
         return REGISTRY_BUNDLE_USE_LOCAL_FILES;

@@ -19,7 +19,7 @@
 struct registry_bundle_selector {
     const struct registry_launcher_context *context;
     /* Points to the registry's current desired state, which the caller keeps. */
-    const struct registry_goal *goal;
+    const struct registry_desired_state *desired_state;
     /* Points to the snapshot of the local configuration files, which the caller keeps. */
     const struct registry_config_capture *capture;
     void *owner;
@@ -48,7 +48,7 @@ struct registry_bundle_selector {
 
 void registry_bundle_selector_init(struct registry_bundle_selector *selector,
                                    const struct registry_launcher_context *context,
-                                   const struct registry_goal *goal,
+                                   const struct registry_desired_state *desired_state,
                                    const struct registry_config_capture *capture, void *owner);
 
 /*

@@ -16,7 +16,7 @@ struct probe_command {
     bool is_configured;
     bool
         is_attempt_pending; /* reghad has requested a probe attempt that has not been started yet. */
-    struct registry_exec_probe_goal goal;
+    struct registry_exec_probe_desired_state desired_state;
     uint32_t attempt_sequence; /* Sequence number that reghad gave to the running probe attempt. */
     struct registry_program_runner runner;
 };
@@ -43,12 +43,13 @@ static void send_probe_status(const struct registry_exec_probes *probes, const c
 
 /* Reports to reghad that the probe command could not be run; `output` is the reason. */
 static void report_start_failure(const struct registry_exec_probes *probes,
-                                 const struct registry_exec_probe_goal *goal, const char *output)
+                                 const struct registry_exec_probe_desired_state *desired_state,
+                                 const char *output)
 {
-    struct registry_exec_probe_status status = {.attempt_id = goal->attempt_id,
+    struct registry_exec_probe_status status = {.attempt_id = desired_state->attempt_id,
                                                 .outcome = REGISTRY_EXEC_PROBE_OUTCOME_REFUSED};
 
-    send_probe_status(probes, goal->name, &status, output);
+    send_probe_status(probes, desired_state->name, &status, output);
 }
 
 static void handle_probe_command_exit(void *owner, const struct registry_program_result *exit_info,
@@ -66,7 +67,7 @@ static void handle_probe_command_exit(void *owner, const struct registry_program
     else if (exit_info->status_or_signal == REGISTRY_PROGRAM_EXIT_EXEC_FAILED)
         status.outcome = REGISTRY_EXEC_PROBE_OUTCOME_REFUSED;
     if (probe_command->is_configured)
-        send_probe_status(probe_command->probes, probe_command->goal.name, &status,
+        send_probe_status(probe_command->probes, probe_command->desired_state.name, &status,
                           exit_info->output);
     if (probe_command->is_attempt_pending)
         start_probe_command(probe_command, now);
@@ -76,38 +77,39 @@ static void start_probe_command(struct probe_command *probe_command, struct mono
 {
     static const char *const environment[] = {REGISTRY_PROGRAM_PATH_ENV_VARIABLE, NULL};
     const char *argv[REGISTRY_STRING_LIST_ITEMS_MAX + 1];
-    const struct registry_exec_probe_goal *goal = &probe_command->goal;
+    const struct registry_exec_probe_desired_state *desired_state = &probe_command->desired_state;
     struct registry_allowlist_entry allowlist_entry;
     struct err err;
 
     probe_command->is_attempt_pending = false;
-    probe_command->attempt_sequence = goal->attempt_id;
-    registry_validation_split_string_list(goal->argv, goal->argv_bytes, argv);
+    probe_command->attempt_sequence = desired_state->attempt_id;
+    registry_validation_split_string_list(desired_state->argv, desired_state->argv_bytes, argv);
     int r = registry_allowlist_lookup(probe_command->probes->context->allowlist_path,
-                                      REGISTRY_ALLOWLIST_EXEC_KEYWORD, goal->argv, &allowlist_entry,
-                                      &err);
+                                      REGISTRY_ALLOWLIST_EXEC_KEYWORD, desired_state->argv,
+                                      &allowlist_entry, &err);
     if (r == 0) {
         const struct registry_program_runner_job job = {.user = allowlist_entry.user,
                                                         .argv = argv,
                                                         .environment = environment,
-                                                        .timeout_ns = goal->timeout_ns};
+                                                        .timeout_ns = desired_state->timeout_ns};
         r = registry_program_runner_start(&probe_command->runner, &job, now, &err);
     }
     if (r < 0)
-        report_start_failure(probe_command->probes, goal, err.text);
+        report_start_failure(probe_command->probes, desired_state, err.text);
 }
 
 static struct probe_command *find_probe_command(const struct registry_exec_probes *probes,
                                                 const char *name)
 {
     for (size_t i = 0; i < probes->count; i++)
-        if (strcmp(probes->probe_commands[i]->goal.name, name) == 0)
+        if (strcmp(probes->probe_commands[i]->desired_state.name, name) == 0)
             return probes->probe_commands[i];
     return NULL;
 }
 
-static struct probe_command *add_probe_command(struct registry_exec_probes *probes,
-                                               const struct registry_exec_probe_goal *goal)
+static struct probe_command *
+add_probe_command(struct registry_exec_probes *probes,
+                  const struct registry_exec_probe_desired_state *desired_state)
 {
     struct probe_command *probe_command =
         probes->count < REGISTRY_EXEC_PROBES_MAX ? calloc(1, sizeof(*probe_command)) : NULL;
@@ -115,12 +117,12 @@ static struct probe_command *add_probe_command(struct registry_exec_probes *prob
     if (probe_command == NULL)
         return NULL;
     probe_command->probes = probes;
-    probe_command->goal = *goal;
+    probe_command->desired_state = *desired_state;
     /*
      * Start with a sequence number that differs from the requested one. An equal number would mean
      * that the attempt has already run.
      */
-    probe_command->attempt_sequence = ~goal->attempt_id;
+    probe_command->attempt_sequence = ~desired_state->attempt_id;
     registry_program_runner_init(&probe_command->runner, probes->context->loop, "probe-command",
                                  probe_command);
     probe_command->runner.on_done = handle_probe_command_exit;
@@ -128,14 +130,16 @@ static struct probe_command *add_probe_command(struct registry_exec_probes *prob
     return probe_command;
 }
 
-static void apply_probe_goal(struct probe_command *probe_command,
-                             const struct registry_exec_probe_goal *goal, struct monotime now)
+static void apply_probe_desired_state(struct probe_command *probe_command,
+                                      const struct registry_exec_probe_desired_state *desired_state,
+                                      struct monotime now)
 {
     probe_command->is_configured = true;
-    if (goal->attempt_id == probe_command->attempt_sequence ||
-        (probe_command->is_attempt_pending && goal->attempt_id == probe_command->goal.attempt_id))
+    if (desired_state->attempt_id == probe_command->attempt_sequence ||
+        (probe_command->is_attempt_pending &&
+         desired_state->attempt_id == probe_command->desired_state.attempt_id))
         return;
-    probe_command->goal = *goal;
+    probe_command->desired_state = *desired_state;
     probe_command->is_attempt_pending = true;
     if (!registry_program_runner_is_busy(&probe_command->runner))
         start_probe_command(probe_command, now);
@@ -171,39 +175,42 @@ static void remove_unconfigured_probes(struct registry_exec_probes *probes)
     probes->count = kept_count;
 }
 
-static bool goals_contain_probe(const struct registry_exec_probe_goal *const *goals, size_t count,
-                                const char *name)
+static bool
+desired_states_contain_probe(const struct registry_exec_probe_desired_state *const *desired_states,
+                             size_t count, const char *name)
 {
     for (size_t i = 0; i < count; i++)
-        if (strcmp(goals[i]->name, name) == 0)
+        if (strcmp(desired_states[i]->name, name) == 0)
             return true;
     return false;
 }
 
-void registry_exec_probes_set_goals(struct registry_exec_probes *probes,
-                                    const struct registry_exec_probe_goal *const *goals,
-                                    size_t count, bool is_partial_update, struct monotime now)
+void registry_exec_probes_set_desired_states(
+    struct registry_exec_probes *probes,
+    const struct registry_exec_probe_desired_state *const *desired_states, size_t count,
+    bool is_partial_update, struct monotime now)
 {
     for (size_t i = 0; i < probes->count && !is_partial_update; i++)
-        probes->probe_commands[i]->is_configured =
-            goals_contain_probe(goals, count, probes->probe_commands[i]->goal.name);
+        probes->probe_commands[i]->is_configured = desired_states_contain_probe(
+            desired_states, count, probes->probe_commands[i]->desired_state.name);
     /* Remove old probes first, so that their array slots are free for new ones. */
     remove_unconfigured_probes(probes);
     for (size_t i = 0; i < count; i++) {
-        const char *error_message = registry_validation_check_exec_probe_goal(goals[i]);
+        const char *error_message =
+            registry_validation_check_exec_probe_desired_state(desired_states[i]);
         if (error_message != NULL) {
             log_err("the goal of an exec probe is refused" LOG_ID(
                         "a goal for the command of a probe makes no sense"),
                     "reason=\"%s\"", error_message);
             continue;
         }
-        struct probe_command *probe_command = find_probe_command(probes, goals[i]->name);
+        struct probe_command *probe_command = find_probe_command(probes, desired_states[i]->name);
         if (probe_command == NULL)
-            probe_command = add_probe_command(probes, goals[i]);
+            probe_command = add_probe_command(probes, desired_states[i]);
         if (probe_command != NULL)
-            apply_probe_goal(probe_command, goals[i], now);
+            apply_probe_desired_state(probe_command, desired_states[i], now);
         else
-            report_start_failure(probes, goals[i],
+            report_start_failure(probes, desired_states[i],
                                  "there is no room for the command of another probe");
     }
 }

@@ -19,11 +19,12 @@ int registry_exec_probes_new(const struct registry_launcher_context *context,
 void registry_exec_probes_free(struct registry_exec_probes *probes);
 
 /*
- * Runs the probe attempts that reghad requests. `goals` holds the desired state of each probe.
- * Unless `is_partial_update` is set, probes that are not listed are removed.
+ * Runs the probe attempts that reghad requests. `desired_states` holds the desired state of each
+ * probe. Unless `is_partial_update` is set, probes that are not listed are removed.
  */
-void registry_exec_probes_set_goals(struct registry_exec_probes *probes,
-                                    const struct registry_exec_probe_goal *const *goals,
-                                    size_t count, bool is_partial_update, struct monotime now);
+void registry_exec_probes_set_desired_states(
+    struct registry_exec_probes *probes,
+    const struct registry_exec_probe_desired_state *const *desired_states, size_t count,
+    bool is_partial_update, struct monotime now);
 
 #endif

@@ -29,13 +29,14 @@ struct hook {
      * state STOP, and it is freed.
      */
     bool is_configured;
-    struct registry_hook_goal
-        latest_goal; /* The newest state and program list received from reghad. */
+    struct registry_hook_desired_state
+        latest_desired_state; /* The newest state and program list received from reghad. */
     /* The state and program list for which the programs are running now. */
-    struct registry_hook_goal current_goal;
+    struct registry_hook_desired_state current_desired_state;
     struct registry_hook_queue queue;
     struct registry_program_runner runner;
-    const char *program_path; /* Path of the running program; points into `current_goal`. */
+    const char
+        *program_path; /* Path of the running program; points into `current_desired_state`. */
     struct registry_hook_status status;
 };
 
@@ -49,9 +50,10 @@ static void run_next_program(struct hook *hook, struct monotime now);
 
 static int build_marker_path(const struct hook *hook, char path[PATH_MAX])
 {
-    const int length = snprintf(path, PATH_MAX, "%s/%s.%s.hook", hook->hooks->context->state_dir,
-                                hook->latest_goal.name,
-                                hook->latest_goal.is_registry_hook ? "registry" : "vrouter");
+    const int length =
+        snprintf(path, PATH_MAX, "%s/%s.%s.hook", hook->hooks->context->state_dir,
+                 hook->latest_desired_state.name,
+                 hook->latest_desired_state.is_registry_hook ? "registry" : "vrouter");
 
     return length < 0 || length >= PATH_MAX ? -ENAMETOOLONG : 0;
 }
@@ -92,7 +94,7 @@ static void write_marker_file(const struct hook *hook)
     if (fd < 0 || write(fd, text, (size_t)length) != length)
         log_warning("the note of a hook cannot be written" LOG_ID(
                         "a restart of the launcher would tell a hook again"),
-                    "vrouter=%s", hook->latest_goal.name);
+                    "vrouter=%s", hook->latest_desired_state.name);
 }
 
 static void remove_marker_file(const struct hook *hook)
@@ -121,7 +123,7 @@ static void record_hook_failure(struct hook *hook, const char *reason)
     snprintf(hook->status.last_error, sizeof(hook->status.last_error), "%.60s: %.120s",
              hook->program_path, reason);
     log_warning("a hook failed", "vrouter=%s state=%s program=%s reason=\"%s\"",
-                hook->current_goal.name,
+                hook->current_desired_state.name,
                 registry_message_hook_state_name(hook->queue.current_change.state),
                 hook->program_path, reason);
 }
@@ -140,13 +142,13 @@ static void log_hook_output(const struct hook *hook,
         snprintf(text, sizeof(text), "%.*s", (int)MIN(length, 199), line);
         if (length > 0)
             log_info("output of a hook" LOG_ID("a hook says"), "vrouter=%s program=%s text=\"%s\"",
-                     hook->current_goal.name, hook->program_path,
+                     hook->current_desired_state.name, hook->program_path,
                      log_quote(text, quoted_line, sizeof(quoted_line)));
         line += length + (line[length] == '\n');
     }
     if (*line != '\0' || exit_info->dropped_output_bytes > 0)
         log_info("output of a hook is cut" LOG_ID("a hook says more than is kept"),
-                 "vrouter=%s program=%s", hook->current_goal.name, hook->program_path);
+                 "vrouter=%s program=%s", hook->current_desired_state.name, hook->program_path);
 }
 
 static void free_hook(struct hook *hook)
@@ -216,21 +218,21 @@ __attribute__((format(printf, 2, 3))) static void add_env_variable(struct enviro
 
 static void build_environment(struct environment *environment, const struct hook *hook)
 {
-    const struct registry_hook_goal *goal = &hook->current_goal;
+    const struct registry_hook_desired_state *desired_state = &hook->current_desired_state;
 
     add_env_variable(environment, "%s", REGISTRY_PROGRAM_PATH_ENV_VARIABLE);
-    add_env_variable(environment, "REGHA_%s=%s", goal->is_registry_hook ? "REGISTRY" : "VROUTER",
-                     goal->name);
-    add_env_variable(environment, "REGHA_VRID=%u", goal->vrid);
-    add_env_variable(environment, "REGHA_INTERFACE=%s", goal->interface);
+    add_env_variable(environment, "REGHA_%s=%s",
+                     desired_state->is_registry_hook ? "REGISTRY" : "VROUTER", desired_state->name);
+    add_env_variable(environment, "REGHA_VRID=%u", desired_state->vrid);
+    add_env_variable(environment, "REGHA_INTERFACE=%s", desired_state->interface);
     add_env_variable(environment, "REGHA_FROM=%s",
-                     registry_message_hook_state_name(goal->previous_state));
+                     registry_message_hook_state_name(desired_state->previous_state));
     add_env_variable(environment, "REGHA_TO=%s",
                      registry_message_hook_state_name(hook->queue.current_change.state));
-    add_env_variable(environment, "REGHA_PRIORITY=%u", goal->priority);
-    add_env_variable(environment, "REGHA_REASON=%s", goal->reason);
-    add_env_variable(environment, "REGHA_ADDRESSES=%s", goal->addresses);
-    add_env_variable(environment, "REGHA_NODE=%s", goal->node_name);
+    add_env_variable(environment, "REGHA_PRIORITY=%u", desired_state->priority);
+    add_env_variable(environment, "REGHA_REASON=%s", desired_state->reason);
+    add_env_variable(environment, "REGHA_ADDRESSES=%s", desired_state->addresses);
+    add_env_variable(environment, "REGHA_NODE=%s", desired_state->node_name);
 }
 
 /* Starts the current program with the same four arguments as a keepalived notify script. */
@@ -242,7 +244,7 @@ static int start_hook_program(struct hook *hook, struct monotime now, struct err
     char priority[8];
     const char *const argv[] = {hook->program_path,
                                 "INSTANCE",
-                                hook->current_goal.name,
+                                hook->current_desired_state.name,
                                 registry_message_hook_state_name(hook->queue.current_change.state),
                                 priority,
                                 NULL};
@@ -252,21 +254,22 @@ static int start_hook_program(struct hook *hook, struct monotime now, struct err
                                   hook->program_path, &allowlist_entry, err);
     if (r < 0)
         return r;
-    snprintf(priority, sizeof(priority), "%u", hook->current_goal.priority);
+    snprintf(priority, sizeof(priority), "%u", hook->current_desired_state.priority);
     build_environment(&environment, hook);
     const struct registry_program_runner_job job = {.user = allowlist_entry.user,
                                                     .argv = argv,
                                                     .environment = environment.envp,
-                                                    .timeout_ns = hook->current_goal.timeout_ns};
+                                                    .timeout_ns =
+                                                        hook->current_desired_state.timeout_ns};
     return registry_program_runner_start(&hook->runner, &job, now, err);
 }
 
 static const char *const *
-split_program_list(const struct registry_hook_goal *goal,
+split_program_list(const struct registry_hook_desired_state *desired_state,
                    const char *programs[REGISTRY_STRING_LIST_ITEMS_MAX + 1], size_t *ret_count)
 {
-    *ret_count =
-        registry_validation_split_string_list(goal->programs, goal->programs_bytes, programs);
+    *ret_count = registry_validation_split_string_list(desired_state->programs,
+                                                       desired_state->programs_bytes, programs);
     return programs;
 }
 
@@ -278,15 +281,15 @@ static void run_next_program(struct hook *hook, struct monotime now)
     struct err err;
     size_t count, i;
 
-    split_program_list(&hook->latest_goal, programs, &count);
+    split_program_list(&hook->latest_desired_state, programs, &count);
     while (registry_hook_queue_next_program(&hook->queue, count, &i)) {
         if (i == 0) {
-            hook->current_goal = hook->latest_goal;
+            hook->current_desired_state = hook->latest_desired_state;
             log_info("hooks are run for a change of state" LOG_ID("hooks are told"),
-                     "vrouter=%s state=%s programs=%zu", hook->latest_goal.name,
+                     "vrouter=%s state=%s programs=%zu", hook->latest_desired_state.name,
                      registry_message_hook_state_name(hook->queue.current_change.state), count);
         }
-        hook->program_path = split_program_list(&hook->current_goal, programs, &count)[i];
+        hook->program_path = split_program_list(&hook->current_desired_state, programs, &count)[i];
         hook->status.run_count++;
         if (start_hook_program(hook, now, &err) == 0)
             break;
@@ -301,27 +304,29 @@ static void run_next_program(struct hook *hook, struct monotime now)
 }
 
 static struct hook *find_hook(const struct registry_hooks *hooks,
-                              const struct registry_hook_goal *goal)
+                              const struct registry_hook_desired_state *desired_state)
 {
     for (size_t i = 0; i < hooks->count; i++)
-        if (strcmp(hooks->hooks[i]->latest_goal.name, goal->name) == 0 &&
-            hooks->hooks[i]->latest_goal.is_registry_hook == goal->is_registry_hook)
+        if (strcmp(hooks->hooks[i]->latest_desired_state.name, desired_state->name) == 0 &&
+            hooks->hooks[i]->latest_desired_state.is_registry_hook ==
+                desired_state->is_registry_hook)
             return hooks->hooks[i];
     return NULL;
 }
 
-static struct hook *add_hook(struct registry_hooks *hooks, const struct registry_hook_goal *goal)
+static struct hook *add_hook(struct registry_hooks *hooks,
+                             const struct registry_hook_desired_state *desired_state)
 {
     struct hook *hook = hooks->count < REGISTRY_HOOKS_MAX ? calloc(1, sizeof(*hook)) : NULL;
 
     if (hook == NULL) {
-        log_err("there is no room for another hook", "vrouter=%s", goal->name);
+        log_err("there is no room for another hook", "vrouter=%s", desired_state->name);
         return NULL;
     }
     hook->hooks = hooks;
-    hook->latest_goal = *goal;
-    memcpy(hook->status.name, goal->name, sizeof(hook->status.name));
-    hook->status.is_registry_hook = goal->is_registry_hook;
+    hook->latest_desired_state = *desired_state;
+    memcpy(hook->status.name, desired_state->name, sizeof(hook->status.name));
+    hook->status.is_registry_hook = desired_state->is_registry_hook;
     registry_hook_queue_init(&hook->queue, read_marker_file(hook));
     registry_program_runner_init(&hook->runner, hooks->context->loop, "hook", hook);
     hook->runner.on_done = handle_program_exit;
@@ -330,37 +335,40 @@ static struct hook *add_hook(struct registry_hooks *hooks, const struct registry
 }
 
 /*
- * Returns true if the message `goal` only repeats the state for which the hook was already
+ * Returns true if the message `desired_state` only repeats the state for which the hook was already
  * triggered. reghad sends such a repeat after it or regha-vrrp has restarted. The start of a new
  * registry process is never treated as a repeat.
  */
-static bool is_repeated_state(const struct hook *hook, const struct registry_hook_goal *goal)
+static bool is_repeated_state(const struct hook *hook,
+                              const struct registry_hook_desired_state *desired_state)
 {
-    return goal->previous_state == REGISTRY_HOOK_STATE_NONE &&
-           goal->state == hook->queue.latest_change.state &&
-           (!goal->is_registry_hook || goal->state_changed_ns == 0);
+    return desired_state->previous_state == REGISTRY_HOOK_STATE_NONE &&
+           desired_state->state == hook->queue.latest_change.state &&
+           (!desired_state->is_registry_hook || desired_state->state_changed_ns == 0);
 }
 
-static void apply_hook_goal(struct hook *hook, const struct registry_hook_goal *goal,
-                            struct monotime now)
+static void apply_hook_desired_state(struct hook *hook,
+                                     const struct registry_hook_desired_state *desired_state,
+                                     struct monotime now)
 {
-    const uint8_t previous_state = hook->latest_goal.previous_state;
+    const uint8_t previous_state = hook->latest_desired_state.previous_state;
 
     hook->is_configured = true;
-    if (goal->state == REGISTRY_HOOK_STATE_NONE)
+    if (desired_state->state == REGISTRY_HOOK_STATE_NONE)
         return;
     /*
      * The state has not changed, but store the message anyway, because a reload may have changed
      * the list of programs.
      */
-    if (is_repeated_state(hook, goal)) {
-        hook->latest_goal = *goal;
-        hook->latest_goal.previous_state = previous_state;
+    if (is_repeated_state(hook, desired_state)) {
+        hook->latest_desired_state = *desired_state;
+        hook->latest_desired_state.previous_state = previous_state;
         return;
     }
-    hook->latest_goal = *goal;
+    hook->latest_desired_state = *desired_state;
     registry_hook_queue_push(
-        &hook->queue, (struct registry_hook_state_change){goal->state, goal->state_changed_ns});
+        &hook->queue,
+        (struct registry_hook_state_change){desired_state->state, desired_state->state_changed_ns});
     run_next_program(hook, now);
 }
 
@@ -371,44 +379,46 @@ static void run_hook_for_stop_state(struct hook *hook, struct monotime now)
     if (hook->queue.latest_change.state == REGISTRY_HOOK_STATE_NONE ||
         hook->queue.latest_change.state == REGISTRY_HOOK_STATE_STOP)
         return;
-    hook->latest_goal.previous_state = hook->queue.latest_change.state;
-    hook->latest_goal.state = REGISTRY_HOOK_STATE_STOP;
+    hook->latest_desired_state.previous_state = hook->queue.latest_change.state;
+    hook->latest_desired_state.state = REGISTRY_HOOK_STATE_STOP;
     registry_hook_queue_push(&hook->queue,
                              (struct registry_hook_state_change){REGISTRY_HOOK_STATE_STOP, now.ns});
     run_next_program(hook, now);
 }
 
-static bool goals_contain_hook(const struct registry_hook_goal *const *goals, size_t count,
-                               const struct registry_hook_goal *goal)
+static bool
+desired_states_contain_hook(const struct registry_hook_desired_state *const *desired_states,
+                            size_t count, const struct registry_hook_desired_state *desired_state)
 {
     for (size_t i = 0; i < count; i++)
-        if (strcmp(goals[i]->name, goal->name) == 0 &&
-            goals[i]->is_registry_hook == goal->is_registry_hook)
+        if (strcmp(desired_states[i]->name, desired_state->name) == 0 &&
+            desired_states[i]->is_registry_hook == desired_state->is_registry_hook)
             return true;
     return false;
 }
 
-void registry_hooks_set_goals(struct registry_hooks *hooks,
-                              const struct registry_hook_goal *const *goals, size_t count,
-                              bool is_partial_update, struct monotime now)
+void registry_hooks_set_desired_states(
+    struct registry_hooks *hooks, const struct registry_hook_desired_state *const *desired_states,
+    size_t count, bool is_partial_update, struct monotime now)
 {
     for (size_t i = 0; i < hooks->count && !is_partial_update; i++)
         if (hooks->hooks[i]->is_configured &&
-            !goals_contain_hook(goals, count, &hooks->hooks[i]->latest_goal))
+            !desired_states_contain_hook(desired_states, count,
+                                         &hooks->hooks[i]->latest_desired_state))
             run_hook_for_stop_state(hooks->hooks[i], now);
     remove_unconfigured_hooks(hooks);
     for (size_t i = 0; i < count; i++) {
-        const char *error_message = registry_validation_check_hook_goal(goals[i]);
+        const char *error_message = registry_validation_check_hook_desired_state(desired_states[i]);
         if (error_message != NULL) {
             log_err("the goal of a hook is refused" LOG_ID("a goal for a hook makes no sense"),
                     "reason=\"%s\"", error_message);
             continue;
         }
-        struct hook *hook = find_hook(hooks, goals[i]);
+        struct hook *hook = find_hook(hooks, desired_states[i]);
         if (hook == NULL)
-            hook = add_hook(hooks, goals[i]);
+            hook = add_hook(hooks, desired_states[i]);
         if (hook != NULL)
-            apply_hook_goal(hook, goals[i], now);
+            apply_hook_desired_state(hook, desired_states[i], now);
     }
 }
 

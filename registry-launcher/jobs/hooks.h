@@ -21,13 +21,13 @@ int registry_hooks_new(const struct registry_launcher_context *context,
 void registry_hooks_free(struct registry_hooks *hooks);
 
 /*
- * Runs the hook programs for the states that reghad reports in `goals`, which has one entry per
- * virtual router or registry. Unless `is_partial_update` is set, hooks that are not listed run once
- * more with the state STOP and are then removed.
+ * Runs the hook programs for the states that reghad reports in `desired_states`, which has one
+ * entry per virtual router or registry. Unless `is_partial_update` is set, hooks that are not
+ * listed run once more with the state STOP and are then removed.
  */
-void registry_hooks_set_goals(struct registry_hooks *hooks,
-                              const struct registry_hook_goal *const *goals, size_t count,
-                              bool is_partial_update, struct monotime now);
+void registry_hooks_set_desired_states(
+    struct registry_hooks *hooks, const struct registry_hook_desired_state *const *desired_states,
+    size_t count, bool is_partial_update, struct monotime now);
 
 /* Runs all hooks with the state STOP. */
 void registry_hooks_run_for_stop_state(struct registry_hooks *hooks, struct monotime now);

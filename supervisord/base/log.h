@@ -3,7 +3,7 @@
  * log - structured logging: one line per event, a fixed message followed by fields.
  *
  * Output goes to the journal, with its fields, if stderr is a journal stream, and otherwise to
- * stderr as plain lines. Logging never blocks: lines that do not fit are dropped and counted.
+ * stderr as plain lines. Logging never blocks: if stderr is full, lines are dropped and counted.
  * Modules without I/O never log, and neither do the other modules in base/.
  */
 #ifndef BASE_LOG_H

@@ -42,9 +42,9 @@ void bundle_agreement_free(struct agreement *agreement)
     if (!agreement)
         return;
     bundle_store_fini(&agreement->store);
-    blob_unref(agreement->local_bundle);
-    blob_unref(agreement->voted_bundle);
-    blob_unref(agreement->current_bundle);
+    bundle_buffer_unref(agreement->local_bundle);
+    bundle_buffer_unref(agreement->voted_bundle);
+    bundle_buffer_unref(agreement->current_bundle);
     free(agreement);
 }
 
@@ -58,14 +58,15 @@ struct agreement *bundle_agreement_find_by_registry(const struct bundle_replicat
                : NULL;
 }
 
-struct blob *bundle_agreement_find_by_digest(const struct agreement *agreement, const char *digest)
+struct bundle_buffer *bundle_agreement_find_by_digest(const struct agreement *agreement,
+                                                      const char *digest)
 {
-    struct blob *const blobs[] = {agreement->current_bundle, agreement->voted_bundle,
-                                  agreement->local_bundle};
+    struct bundle_buffer *const bundle_buffers[] = {
+        agreement->current_bundle, agreement->voted_bundle, agreement->local_bundle};
 
-    for (size_t i = 0; i < ARRAY_SIZE(blobs); i++)
-        if (blobs[i] && strcmp(blobs[i]->digest, digest) == 0)
-            return blobs[i];
+    for (size_t i = 0; i < ARRAY_SIZE(bundle_buffers); i++)
+        if (bundle_buffers[i] && strcmp(bundle_buffers[i]->digest, digest) == 0)
+            return bundle_buffers[i];
     return NULL;
 }
 
@@ -170,20 +171,21 @@ void bundle_agreement_save_to_disk(struct agreement *agreement, struct monotime 
 }
 
 /* Reads a stored bundle. A damaged one is ignored and later fetched again from another node. */
-static struct blob *read_stored_bundle(struct agreement *agreement,
-                                       const struct bundle_consensus_version *version,
-                                       struct monotime now)
+static struct bundle_buffer *read_stored_bundle(struct agreement *agreement,
+                                                const struct bundle_consensus_version *version,
+                                                struct monotime now)
 {
     struct err err;
 
     if (version->generation == 0)
         return NULL;
-    struct blob *blob = bundle_store_read_bundle(agreement->store.job.dir, version->digest, &err);
-    if (!blob) {
+    struct bundle_buffer *bundle_data =
+        bundle_store_read_bundle(agreement->store.job.dir, version->digest, &err);
+    if (!bundle_data) {
         agreement->registry->bundle.corrupt_bundle_counts[WORLD_BUNDLE_CORRUPT_ON_DISK]++;
         bundle_agreement_log(agreement, LOG_LEVEL_ERR, now, "%s", err.text);
     }
-    return blob;
+    return bundle_data;
 }
 
 void bundle_agreement_load_from_disk(struct agreement *agreement,
@@ -245,11 +247,12 @@ static void record_outdated_files_digest(struct agreement *agreement)
                sizeof(own_report->superseded_config_files_digest));
 }
 
-void bundle_agreement_set_local_files(struct agreement *agreement, struct blob *local_bundle)
+void bundle_agreement_set_local_files(struct agreement *agreement,
+                                      struct bundle_buffer *local_bundle)
 {
     struct bundle_consensus *consensus = &agreement->state.consensus;
 
-    blob_replace_ref(&agreement->local_bundle, local_bundle);
+    bundle_buffer_replace_ref(&agreement->local_bundle, local_bundle);
     memcpy(agreement->state.own_report.config_files_digest, local_bundle->digest,
            sizeof(local_bundle->digest));
     memcpy(consensus->reports[consensus->self_index].config_files_digest, local_bundle->digest,
@@ -260,16 +263,16 @@ void bundle_agreement_set_local_files(struct agreement *agreement, struct blob *
 
 void bundle_agreement_vote_for_version(struct agreement *agreement,
                                        const struct bundle_consensus_version *version,
-                                       struct blob *blob)
+                                       struct bundle_buffer *bundle_data)
 {
     agreement->state.own_report.last_voted_version = *version;
-    blob_replace_ref(&agreement->voted_bundle, blob);
+    bundle_buffer_replace_ref(&agreement->voted_bundle, bundle_data);
     agreement->needs_evaluation = true;
 }
 
 void bundle_agreement_commit_version(struct agreement *agreement,
                                      const struct bundle_consensus_version *version,
-                                     struct blob *blob, struct monotime now)
+                                     struct bundle_buffer *bundle_data, struct monotime now)
 {
     struct bundle_consensus_node_report *own_report = &agreement->state.own_report;
 
@@ -282,9 +285,9 @@ void bundle_agreement_commit_version(struct agreement *agreement,
             ? agreement->state.proposed_trial
             : bundle_trial_guess_state(own_report, version);
     own_report->current_version = *version;
-    blob_replace_ref(&agreement->current_bundle, blob);
+    bundle_buffer_replace_ref(&agreement->current_bundle, bundle_data);
     if (version->generation > own_report->last_voted_version.generation)
-        bundle_agreement_vote_for_version(agreement, version, blob);
+        bundle_agreement_vote_for_version(agreement, version, bundle_data);
     agreement->must_record_outdated_files_digest = true;
     record_outdated_files_digest(agreement);
     agreement->needs_evaluation = true;
@@ -305,7 +308,8 @@ void bundle_agreement_resume_voting(struct agreement *agreement, uint64_t genera
 
 void bundle_agreement_begin_proposal(struct agreement *agreement,
                                      const struct bundle_consensus_version *version,
-                                     struct blob *blob, uid_t uid, struct monotime now)
+                                     struct bundle_buffer *bundle_data, uid_t uid,
+                                     struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
     struct world_bundle_publish_attempt *attempt = &agreement->registry->bundle.publish_attempt;
@@ -330,7 +334,7 @@ void bundle_agreement_begin_proposal(struct agreement *agreement,
                              "generation %llu is offered to all nodes: %.12s", generation,
                              version->digest);
     if (bundle_step_check_offer(state, version) == BUNDLE_CONSENSUS_VOTE_YES)
-        bundle_agreement_vote_for_version(agreement, version, blob);
+        bundle_agreement_vote_for_version(agreement, version, bundle_data);
 }
 
 void bundle_agreement_end_proposal(struct agreement *agreement, bool succeeded, const char *message,

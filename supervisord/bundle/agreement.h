@@ -76,7 +76,7 @@ struct agreement {
      * Three configuration bundles, each NULL if not available: the one built from the local files,
      * the one that this node last voted for, and the one that a majority accepted.
      */
-    struct blob *local_bundle, *voted_bundle, *current_bundle;
+    struct bundle_buffer *local_bundle, *voted_bundle, *current_bundle;
     /*
      * The cluster adopted a new bundle before this node had read its local configuration files.
      * Once they are read, their digest must be recorded as outdated, so that they are not published
@@ -124,12 +124,14 @@ struct agreement *bundle_agreement_find_by_registry(const struct bundle_replicat
                                                     const char *name);
 
 /* Returns the bundle with this digest, or NULL if it is not in memory. */
-struct blob *bundle_agreement_find_by_digest(const struct agreement *agreement, const char *digest);
+struct bundle_buffer *bundle_agreement_find_by_digest(const struct agreement *agreement,
+                                                      const char *digest);
 
 /*
  * Stores `files`, the bundle that regha-launcher built from this node's local configuration files.
  */
-void bundle_agreement_set_local_files(struct agreement *agreement, struct blob *local_bundle);
+void bundle_agreement_set_local_files(struct agreement *agreement,
+                                      struct bundle_buffer *local_bundle);
 
 /*
  * bundle_agreement_vote_for_version() records this node's vote for a bundle version; check the
@@ -138,10 +140,10 @@ void bundle_agreement_set_local_files(struct agreement *agreement, struct blob *
  */
 void bundle_agreement_vote_for_version(struct agreement *agreement,
                                        const struct bundle_consensus_version *version,
-                                       struct blob *blob);
+                                       struct bundle_buffer *bundle_data);
 void bundle_agreement_commit_version(struct agreement *agreement,
                                      const struct bundle_consensus_version *version,
-                                     struct blob *blob, struct monotime now);
+                                     struct bundle_buffer *bundle_data, struct monotime now);
 
 /*
  * Resumes voting on configuration bundles after this node lost its saved votes. To avoid voting
@@ -156,7 +158,8 @@ void bundle_agreement_resume_voting(struct agreement *agreement, uint64_t genera
  */
 void bundle_agreement_begin_proposal(struct agreement *agreement,
                                      const struct bundle_consensus_version *version,
-                                     struct blob *blob, uid_t uid, struct monotime now);
+                                     struct bundle_buffer *bundle_data, uid_t uid,
+                                     struct monotime now);
 void bundle_agreement_end_proposal(struct agreement *agreement, bool succeeded, const char *message,
                                    struct monotime now);
 

@@ -55,11 +55,11 @@ static int check_can_publish(const struct agreement *agreement, struct err *err)
 }
 
 /* Returns a new reference to the bundle of a generation, or NULL with `err` set. */
-static struct blob *load_bundle_of_generation(const struct agreement *agreement,
-                                              uint64_t generation, struct err *err)
+static struct bundle_buffer *load_bundle_of_generation(const struct agreement *agreement,
+                                                       uint64_t generation, struct err *err)
 {
     const struct world_bundle *bundle_status = &agreement->registry->bundle;
-    struct blob *files = NULL;
+    struct bundle_buffer *files = NULL;
 
     for (size_t i = 0; i < bundle_status->history_count && generation > 0; i++)
         if (bundle_status->history[i].generation == generation)
@@ -71,7 +71,7 @@ static struct blob *load_bundle_of_generation(const struct agreement *agreement,
     else if (!agreement->local_bundle)
         err_set(err, ENOENT, "its files cannot be read here");
     else
-        blob_replace_ref(&files, agreement->local_bundle);
+        bundle_buffer_replace_ref(&files, agreement->local_bundle);
     return files;
 }
 
@@ -93,10 +93,10 @@ int bundle_publish_begin(struct world_registry *registry, uint64_t generation, u
     const int r = check_can_publish(agreement, err);
     if (r < 0)
         return r;
-    struct blob *blob = load_bundle_of_generation(agreement, generation, err);
-    if (!blob)
+    struct bundle_buffer *bundle_data = load_bundle_of_generation(agreement, generation, err);
+    if (!bundle_data)
         return -ENOENT;
-    memcpy(version.digest, blob->digest, sizeof(version.digest));
+    memcpy(version.digest, bundle_data->digest, sizeof(version.digest));
     /*
      * Publishing the current bundle again is normally refused. It is allowed while the registry has
      * not yet proved to work with that bundle: the operator thereby accepts the bundle and prevents
@@ -110,8 +110,8 @@ int bundle_publish_begin(struct world_registry *registry, uint64_t generation, u
         state->proposed_trial =
             bundle_trial_begin(&state->own_report, &version, config_trial_cause);
     if (!is_already_current)
-        bundle_agreement_begin_proposal(agreement, &version, blob, uid, monotime_now());
-    blob_unref(blob);
+        bundle_agreement_begin_proposal(agreement, &version, bundle_data, uid, monotime_now());
+    bundle_buffer_unref(bundle_data);
     return is_already_current ? err_set(err, EALREADY, "generation %llu is current, and the same",
                                         (unsigned long long)current_version.generation)
                               : 0;
@@ -146,16 +146,16 @@ int bundle_publish_resume_after_lost_votes(struct world_registry *registry, uid_
 int bundle_publish_write_diff(const struct world_registry *registry, FILE *out, struct err *err)
 {
     const struct agreement *agreement = registry->bundle_consensus;
-    const struct blob *files = agreement->local_bundle;
-    const struct blob *blob =
+    const struct bundle_buffer *files = agreement->local_bundle;
+    const struct bundle_buffer *bundle_data =
         bundle_agreement_find_by_digest(agreement, agreement->state.active_version.digest);
     struct bundle current_bundle, local_bundle;
 
-    if (!blob)
+    if (!bundle_data)
         return err_set(err, ENOENT, "no bundle of it was ever published");
     if (!files)
         return err_set(err, ENOENT, "its files cannot be read here");
-    if (bundle_decode(blob->bytes, blob->length_bytes, &current_bundle) < 0 ||
+    if (bundle_decode(bundle_data->bytes, bundle_data->length_bytes, &current_bundle) < 0 ||
         bundle_decode(files->bytes, files->length_bytes, &local_bundle) < 0)
         return err_set(err, EPROTO, "a bundle cannot be understood");
     if (bundle_diff_write(&local_bundle, &current_bundle, out) == 0)

@@ -153,17 +153,18 @@ struct reply_callback_data {
     struct bundle_consensus_version version;
 };
 
-/* Sends a request about `version` to `request->node`. For an offer, `blob` is appended. */
+/* Sends a request about `version` to `request->node`. For an offer, `bundle_data` is appended. */
 static bool send_bundle_version_request(const struct agreement *agreement,
                                         const struct bundle_consensus_version *version,
-                                        const struct blob *blob, struct outgoing_request *request)
+                                        const struct bundle_buffer *bundle_data,
+                                        struct outgoing_request *request)
 {
     const struct bundle_replication *replication = agreement->replication;
     struct bundle_version_message message = {
         .version = *version, .vote_record_id = agreement->state.own_report.vote_record_id};
     struct reply_callback_data *reply_callback_data = calloc(1, sizeof(*reply_callback_data));
-    const size_t blob_bytes = blob ? blob->length_bytes : 0;
-    uint8_t *body = malloc(BUNDLE_VERSION_MESSAGE_BYTES_MAX + blob_bytes);
+    const size_t bundle_buffer_bytes = bundle_data ? bundle_data->length_bytes : 0;
+    uint8_t *body = malloc(BUNDLE_VERSION_MESSAGE_BYTES_MAX + bundle_buffer_bytes);
     bool is_sent = false;
 
     memcpy(message.name, agreement->registry->settings.params.name, sizeof(message.name));
@@ -175,10 +176,10 @@ static bool send_bundle_version_request(const struct agreement *agreement,
         *reply_callback_data = (struct reply_callback_data){.replication = agreement->replication,
                                                             .version = *version};
         memcpy(reply_callback_data->name, message.name, sizeof(reply_callback_data->name));
-        if (blob)
-            memcpy(body + header_bytes, blob->bytes, blob_bytes);
+        if (bundle_data)
+            memcpy(body + header_bytes, bundle_data->bytes, bundle_buffer_bytes);
         request->body = body;
-        request->body_bytes = (size_t)header_bytes + blob_bytes;
+        request->body_bytes = (size_t)header_bytes + bundle_buffer_bytes;
         request->owner = reply_callback_data;
         is_sent = request_transport_send(replication->request_transport, request) == 0;
         explicit_bzero(body, request->body_bytes);
@@ -238,7 +239,7 @@ static void handle_vote_reply(void *owner, const struct request_reply *reply, st
 static void send_bundle_offer(struct agreement *agreement, struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
-    const struct blob *blob =
+    const struct bundle_buffer *bundle_data =
         bundle_agreement_find_by_digest(agreement, state->proposal_ballot.version.digest);
 
     (void)now; /* Unused: the requests use the deadline of the proposal. */
@@ -252,8 +253,9 @@ static void send_bundle_offer(struct agreement *agreement, struct monotime now)
                                            .on_reply = handle_vote_reply};
 
         if (node != state->consensus.self_index &&
-            (!blob || !send_bundle_version_request(agreement, &state->proposal_ballot.version, blob,
-                                                   &request)))
+            (!bundle_data ||
+             !send_bundle_version_request(agreement, &state->proposal_ballot.version, bundle_data,
+                                          &request)))
             bundle_consensus_record_vote(&state->proposal_ballot, node, false);
     }
 }
@@ -296,13 +298,13 @@ static void handle_fetch_reply(void *owner, const struct request_reply *reply, s
     agreement->state.is_fetching_bundle = false;
     if (reply->result < 0)
         return; /* The fetch is retried with another node after the next poll. */
-    struct blob *blob = blob_new(reply->body, reply->body_bytes);
-    if (blob && strcmp(blob->digest, version.digest) == 0 &&
-        bundle_decode(blob->bytes, blob->length_bytes, &bundle) == 0)
-        bundle_agreement_commit_version(agreement, &version, blob, now);
+    struct bundle_buffer *bundle_data = bundle_buffer_new(reply->body, reply->body_bytes);
+    if (bundle_data && strcmp(bundle_data->digest, version.digest) == 0 &&
+        bundle_decode(bundle_data->bytes, bundle_data->length_bytes, &bundle) == 0)
+        bundle_agreement_commit_version(agreement, &version, bundle_data, now);
     else
         agreement->registry->bundle.corrupt_bundle_counts[WORLD_BUNDLE_CORRUPT_IN_FETCH]++;
-    blob_unref(blob);
+    bundle_buffer_unref(bundle_data);
 }
 
 static bool peer_has_bundle(const struct bundle_consensus_node_report *report, const char *digest)
@@ -368,7 +370,7 @@ static bool lacks_referenced_file(const struct agreement *agreement)
     const struct settings_registry *settings = &agreement->registry->settings;
     const struct registry_cache_entry *entry =
         registry_cache_find(agreement->replication->registry_cache, settings->params.config_path);
-    const struct blob *local_bundle = agreement->local_bundle;
+    const struct bundle_buffer *local_bundle = agreement->local_bundle;
     struct bundle bundle;
 
     if (!entry || !local_bundle ||
@@ -417,10 +419,10 @@ static struct bundle_step_inputs gather_consensus_inputs(const struct agreement 
 static void commit_proposal(struct agreement *agreement, struct monotime now)
 {
     const struct bundle_consensus_version version = agreement->state.proposal_ballot.version;
-    struct blob *blob = bundle_agreement_find_by_digest(agreement, version.digest);
+    struct bundle_buffer *bundle_data = bundle_agreement_find_by_digest(agreement, version.digest);
 
-    if (blob)
-        bundle_agreement_commit_version(agreement, &version, blob, now);
+    if (bundle_data)
+        bundle_agreement_commit_version(agreement, &version, bundle_data, now);
     broadcast_bundle_commit(agreement, &version, now);
     bundle_agreement_end_proposal(agreement, true, "", now);
 }
@@ -443,10 +445,10 @@ static void adopt_cluster_bundle(struct agreement *agreement, struct monotime no
 {
     const struct bundle_consensus_version current =
         bundle_consensus_current_version(&agreement->state.consensus);
-    struct blob *blob = bundle_agreement_find_by_digest(agreement, current.digest);
+    struct bundle_buffer *bundle_data = bundle_agreement_find_by_digest(agreement, current.digest);
 
-    if (blob)
-        bundle_agreement_commit_version(agreement, &current, blob, now);
+    if (bundle_data)
+        bundle_agreement_commit_version(agreement, &current, bundle_data, now);
     else
         fetch_bundle(agreement, &current, now);
 }
@@ -469,12 +471,12 @@ static void propose_bundle(struct agreement *agreement, struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
     const struct bundle_consensus_version version = bundle_step_version_to_propose(state);
-    struct blob *blob = bundle_agreement_find_by_digest(agreement, version.digest);
+    struct bundle_buffer *bundle_data = bundle_agreement_find_by_digest(agreement, version.digest);
 
     state->proposed_trial =
         bundle_trial_begin(&state->own_report, &version, BUNDLE_PUBLISH_CAUSE_AUTOMATIC);
-    if (blob && !bundle_step_needs_rollback(state))
-        bundle_agreement_begin_proposal(agreement, &version, blob,
+    if (bundle_data && !bundle_step_needs_rollback(state))
+        bundle_agreement_begin_proposal(agreement, &version, bundle_data,
                                         BUNDLE_AGREEMENT_AUTO_PUBLISH_UID, now);
     else
         bundle_rollback_begin(agreement, &version, now);
@@ -507,19 +509,19 @@ static bool read_settings_from_active_bundle(const struct agreement *agreement,
                                              const char *running_bundle_digest)
 {
     const struct bundle_step_state *state = &agreement->state;
-    const struct blob *blob =
+    const struct bundle_buffer *bundle_data =
         bundle_agreement_find_by_digest(agreement, state->active_version.digest);
     const struct world_registry *registry = agreement->registry;
     const bool use_active_bundle =
-        blob && (registry->is_config_read ? strcmp(state->own_report.config_files_digest,
-                                                   state->active_version.digest) != 0
-                                          : world_has_bad_registry_config(registry));
+        bundle_data && (registry->is_config_read ? strcmp(state->own_report.config_files_digest,
+                                                          state->active_version.digest) != 0
+                                                 : world_has_bad_registry_config(registry));
 
     return !bundle_step_is_restart_pending(state, running_bundle_digest) &&
            registry_cache_set_active_bundle(
                agreement->replication->registry_cache, registry->settings.params.config_path,
-               state->active_version.digest, use_active_bundle ? blob->bytes : NULL,
-               use_active_bundle ? blob->length_bytes : 0);
+               state->active_version.digest, use_active_bundle ? bundle_data->bytes : NULL,
+               use_active_bundle ? bundle_data->length_bytes : 0);
 }
 
 /*
@@ -770,32 +772,33 @@ void bundle_replication_handle_local_files(struct world_registry *registry,
     void *bytes = sealed_memfd_map(fd, length_bytes);
     if (!bytes)
         return;
-    struct blob *blob = blob_new(bytes, length_bytes);
+    struct bundle_buffer *bundle_data = bundle_buffer_new(bytes, length_bytes);
     (void)munmap(bytes, length_bytes);
-    if (blob && strcmp(blob->digest, agreement->state.own_report.config_files_digest) != 0)
-        bundle_agreement_set_local_files(agreement, blob);
-    blob_unref(blob);
+    if (bundle_data &&
+        strcmp(bundle_data->digest, agreement->state.own_report.config_files_digest) != 0)
+        bundle_agreement_set_local_files(agreement, bundle_data);
+    bundle_buffer_unref(bundle_data);
 }
 
 int bundle_replication_send_to_launcher(const struct world_registry *registry,
                                         struct channel_client *launcher)
 {
     const struct agreement *agreement = registry->bundle_consensus;
-    const struct blob *blob =
+    const struct bundle_buffer *bundle_data =
         agreement
             ? bundle_agreement_find_by_digest(agreement, agreement->state.active_version.digest)
             : NULL;
     struct registry_bundle_info message = {.bundle_bytes = 0};
 
-    if (!blob)
+    if (!bundle_data)
         return 0;
     CLEANUP(cleanup_close)
-    int fd = sealed_memfd_new(blob->bytes, blob->length_bytes);
+    int fd = sealed_memfd_new(bundle_data->bytes, bundle_data->length_bytes);
     if (fd < 0)
         return fd;
     memcpy(message.name, registry->settings.params.name, sizeof(message.name));
-    memcpy(message.digest, blob->digest, sizeof(message.digest));
-    message.bundle_bytes = (uint32_t)blob->length_bytes;
-    return channel_client_send_goal_with_fd(launcher, &registry_message_bundle_layout, &message,
-                                            fd);
+    memcpy(message.digest, bundle_data->digest, sizeof(message.digest));
+    message.bundle_bytes = (uint32_t)bundle_data->length_bytes;
+    return channel_client_send_desired_state_with_fd(launcher, &registry_message_bundle_layout,
+                                                     &message, fd);
 }

@@ -26,7 +26,7 @@
  *     rollback     detects a failing bundle and rolls it back
  *     server       handles requests from other nodes
  *     agreement    the state, and saving and loading it
- *     store (files), message (wire format), blob (content)
+ *     store (files), message (wire format), buffer (content)
  *
  * Each module calls only those below it. File changes, saves, replies, offers and commands update
  * an agreement and set needs_evaluation. At the end of the event loop iteration,

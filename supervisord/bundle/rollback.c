@@ -106,18 +106,19 @@ static const struct probe_state *find_failing_probe(const struct world *world,
  * result.
  */
 static void describe_rollback_reason(const struct agreement *agreement,
-                                     const struct blob *previous_blob, char *reason,
+                                     const struct bundle_buffer *previous_buffer, char *reason,
                                      size_t size_bytes)
 {
     const struct world_registry *registry = agreement->registry;
     const struct registry_status *status = &registry->status;
     const struct probe_state *probe = find_failing_probe(agreement->replication->world, registry);
-    const struct blob *blob = agreement->current_bundle;
+    const struct bundle_buffer *bundle_data = agreement->current_bundle;
     struct bundle current_bundle, previous_bundle;
     char name[96] = "";
 
-    if (blob && bundle_decode(blob->bytes, blob->length_bytes, &current_bundle) == 0 &&
-        bundle_decode(previous_blob->bytes, previous_blob->length_bytes, &previous_bundle) == 0)
+    if (bundle_data &&
+        bundle_decode(bundle_data->bytes, bundle_data->length_bytes, &current_bundle) == 0 &&
+        bundle_decode(previous_buffer->bytes, previous_buffer->length_bytes, &previous_bundle) == 0)
         bundle_diff_summarize(&current_bundle, &previous_bundle,
                               registry->settings.params.config_path, name, sizeof(name));
     snprintf(reason, size_bytes, "%s%s%.90s", name, name[0] != '\0' ? ": " : "",
@@ -132,22 +133,23 @@ void bundle_rollback_begin(struct agreement *agreement,
     struct bundle_step_state *state = &agreement->state;
     const unsigned long long generation = state->own_report.current_version.generation;
     struct err err;
-    struct blob *blob = bundle_store_read_bundle(agreement->store.job.dir, version->digest, &err);
+    struct bundle_buffer *bundle_data =
+        bundle_store_read_bundle(agreement->store.job.dir, version->digest, &err);
 
-    if (!blob) {
+    if (!bundle_data) {
         agreement->registry->bundle.publish_attempt.generation = version->generation;
         bundle_agreement_end_proposal(agreement, false, err.text, now);
         return;
     }
     if (state->proposed_trial.state == BUNDLE_CONFIG_TRIAL_ROLLING_BACK)
-        describe_rollback_reason(agreement, blob, state->proposed_trial.failure_reason,
+        describe_rollback_reason(agreement, bundle_data, state->proposed_trial.failure_reason,
                                  sizeof(state->proposed_trial.failure_reason));
     bundle_agreement_log(agreement, LOG_LEVEL_WARNING, now, "generation %llu does not serve%s%s",
                          generation, state->proposed_trial.failure_reason[0] != '\0' ? ": " : "",
                          state->proposed_trial.failure_reason);
-    bundle_agreement_begin_proposal(agreement, version, blob, BUNDLE_AGREEMENT_AUTO_PUBLISH_UID,
-                                    now);
-    blob_unref(blob);
+    bundle_agreement_begin_proposal(agreement, version, bundle_data,
+                                    BUNDLE_AGREEMENT_AUTO_PUBLISH_UID, now);
+    bundle_buffer_unref(bundle_data);
 }
 
 void bundle_rollback_log_config_trial_passed(

@@ -71,19 +71,19 @@ static void log_bundle_offer(struct agreement *agreement, const struct incoming_
 
 /*
  * Checks an offered bundle. Returns our vote as an enum bundle_consensus_vote, or a negative errno.
- * `blob` is NULL if allocation failed.
+ * `bundle_data` is NULL if allocation failed.
  */
 static int validate_bundle_offer(struct agreement *agreement, size_t node,
                                  const struct bundle_version_message *offered_version,
-                                 const struct blob *blob)
+                                 const struct bundle_buffer *bundle_data)
 {
     const struct bundle_consensus *consensus = &agreement->state.consensus;
     struct bundle bundle;
 
-    if (!blob)
+    if (!bundle_data)
         return -ENOMEM;
-    if (strcmp(blob->digest, offered_version->version.digest) != 0 ||
-        bundle_decode(blob->bytes, blob->length_bytes, &bundle) < 0) {
+    if (strcmp(bundle_data->digest, offered_version->version.digest) != 0 ||
+        bundle_decode(bundle_data->bytes, bundle_data->length_bytes, &bundle) < 0) {
         agreement->registry->bundle.corrupt_bundle_counts[WORLD_BUNDLE_CORRUPT_IN_OFFER]++;
         return -EPROTO;
     }
@@ -106,16 +106,18 @@ static int handle_bundle_offer(struct agreement *agreement, const struct incomin
                                const struct bundle_version_message *offered_version,
                                size_t header_bytes, struct monotime now)
 {
-    struct blob *blob = blob_new(request->body + header_bytes, request->body_bytes - header_bytes);
-    const int result = validate_bundle_offer(agreement, request->node, offered_version, blob);
+    struct bundle_buffer *bundle_data =
+        bundle_buffer_new(request->body + header_bytes, request->body_bytes - header_bytes);
+    const int result =
+        validate_bundle_offer(agreement, request->node, offered_version, bundle_data);
     const struct bundle_consensus *consensus = &agreement->state.consensus;
     const bool is_vote_saved = bundle_consensus_is_same_version(
         &consensus->reports[consensus->self_index].last_voted_version, &offered_version->version);
 
     log_bundle_offer(agreement, request, &offered_version->version, result, now);
     if (result == BUNDLE_CONSENSUS_VOTE_YES)
-        bundle_agreement_vote_for_version(agreement, &offered_version->version, blob);
-    blob_unref(blob);
+        bundle_agreement_vote_for_version(agreement, &offered_version->version, bundle_data);
+    bundle_buffer_unref(bundle_data);
     if (result != BUNDLE_CONSENSUS_VOTE_YES &&
         (result != BUNDLE_CONSENSUS_VOTE_DUPLICATE || is_vote_saved))
         return result;
@@ -168,12 +170,13 @@ static int handle_fetch_request(const struct agreement *agreement,
                                 const struct incoming_request *request,
                                 const struct bundle_version_message *message)
 {
-    const struct blob *blob = bundle_agreement_find_by_digest(agreement, message->version.digest);
+    const struct bundle_buffer *bundle_data =
+        bundle_agreement_find_by_digest(agreement, message->version.digest);
 
-    if (!blob)
+    if (!bundle_data)
         return -ENOENT;
     request_transport_send_reply(agreement->replication->request_transport, request->call_id, 0,
-                                 blob->bytes, blob->length_bytes);
+                                 bundle_data->bytes, bundle_data->length_bytes);
     return -EINPROGRESS;
 }
 

@@ -113,7 +113,7 @@ static void format_bundle_file_name(char name[FILE_NAME_BYTES], const char *dige
     snprintf(name, FILE_NAME_BYTES, "%.64s" BUNDLE_FILE_SUFFIX, digest);
 }
 
-struct blob *bundle_store_read_bundle(const char *dir, const char *digest, struct err *err)
+struct bundle_buffer *bundle_store_read_bundle(const char *dir, const char *digest, struct err *err)
 {
     char path[BUNDLE_STORE_PATH_BYTES + FILE_NAME_BYTES], name[FILE_NAME_BYTES];
     struct file file;
@@ -126,13 +126,13 @@ struct blob *bundle_store_read_bundle(const char *dir, const char *digest, struc
         err_set(err, -r, "%.150s %.90s", path, cause.text);
         return NULL;
     }
-    struct blob *blob = blob_new(file.bytes, file.length_bytes);
+    struct bundle_buffer *bundle_data = bundle_buffer_new(file.bytes, file.length_bytes);
     explicit_bzero(file.bytes, file.length_bytes);
     file_free(&file);
-    if (blob && strcmp(blob->digest, digest) == 0)
-        return blob;
+    if (bundle_data && strcmp(bundle_data->digest, digest) == 0)
+        return bundle_data;
     err_set(err, EPROTO, "%.200s is not the bundle of its name", path);
-    blob_unref(blob);
+    bundle_buffer_unref(bundle_data);
     return NULL;
 }
 
@@ -231,12 +231,12 @@ int bundle_store_write(const struct bundle_store_write_job *job)
     if (dir < 0)
         return dir;
     for (size_t i = 0; i < 2 && r == 0; i++) {
-        const struct blob *blob = job->bundles[i];
+        const struct bundle_buffer *bundle_data = job->bundles[i];
 
-        if (!blob || (i > 0 && blob == job->bundles[0]))
+        if (!bundle_data || (i > 0 && bundle_data == job->bundles[0]))
             continue;
-        format_bundle_file_name(name, blob->digest);
-        r = write_file(dir, name, blob->bytes, blob->length_bytes);
+        format_bundle_file_name(name, bundle_data->digest);
+        r = write_file(dir, name, bundle_data->bytes, bundle_data->length_bytes);
     }
     /* Sync the bundle files first, so that the state file never references a missing bundle. */
     if (r == 0 && fsync(dir) < 0)

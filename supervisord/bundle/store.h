@@ -11,7 +11,7 @@
 
 #include "base/err.h"
 #include "base/os/child_job.h"
-#include "supervisord/bundle/blob.h"
+#include "supervisord/bundle/buffer.h"
 #include "supervisord/policy/bundle_consensus.h"
 #include "supervisord/world/world.h"
 
@@ -35,13 +35,14 @@ struct bundle_store_state {
 int bundle_store_read_state(const char *dir, struct bundle_store_state *ret_state, struct err *err);
 
 /* Returns the bundle, or NULL with `err` set if it is missing or damaged. */
-struct blob *bundle_store_read_bundle(const char *dir, const char *digest, struct err *err);
+struct bundle_buffer *bundle_store_read_bundle(const char *dir, const char *digest,
+                                               struct err *err);
 
 /* The state to save, and the bundles that may not be on disk yet. */
 struct bundle_store_write_job {
     char dir[BUNDLE_STORE_PATH_BYTES];
     struct bundle_store_state state;
-    const struct blob *bundles[2]; /* Bundles to write; unused entries are NULL. */
+    const struct bundle_buffer *bundles[2]; /* Bundles to write; unused entries are NULL. */
 };
 
 /*

@@ -314,7 +314,7 @@ int command_node_enter_maintenance(struct command_call *call)
         return start_draining_node(call, OPERATOR_MODE_MAINTENANCE, flags);
     if (!can_peers_take_over_all_routers(call))
         return WORLD_COMMAND_PRECONDITION_UNMET;
-    maintenance_query_start(&core->maintenance_query, core->world.settings, call->now);
+    maintenance_query_send_to_minio(&core->maintenance_query, core->world.settings, call->now);
     return command_call_set_pending(call, poll_minio_maintenance_query,
                                     MINIO_MAINTENANCE_QUERY_TIMEOUT_NS, "MinIO is asked");
 }

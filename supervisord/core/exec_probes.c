@@ -15,7 +15,7 @@
  * fit.
  */
 static bool build_exec_request(const struct probe_params *params, uint32_t probe_run_id,
-                               struct registry_exec_probe_goal *ret_exec_request)
+                               struct registry_exec_probe_desired_state *ret_exec_request)
 {
     const char *program = probe_target_url_get_program(params);
     const size_t program_bytes = strlen(program) + 1;
@@ -34,11 +34,12 @@ static bool build_exec_request(const struct probe_params *params, uint32_t probe
 
 static int request_probe_run(void *owner, const struct probe_params *params, uint32_t probe_run_id)
 {
-    struct registry_exec_probe_goal exec_request;
+    struct registry_exec_probe_desired_state exec_request;
 
     if (!build_exec_request(params, probe_run_id, &exec_request))
         return -EMSGSIZE;
-    return launcher_send_request(owner, &registry_message_exec_probe_goal_layout, &exec_request);
+    return launcher_send_request(owner, &registry_message_exec_probe_desired_state_layout,
+                                 &exec_request);
 }
 
 void exec_probes_register_runner(struct core *core)
@@ -51,7 +52,7 @@ void exec_probes_register_runner(struct core *core)
 int exec_probes_resend_pending(struct core *core)
 {
     const struct probe_set *probes = core->world.probes;
-    struct registry_exec_probe_goal exec_request;
+    struct registry_exec_probe_desired_state exec_request;
     int sent_count = 0;
 
     for (size_t i = 0; i < probe_set_count(probes); i++) {
@@ -60,8 +61,9 @@ int exec_probes_resend_pending(struct core *core)
 
         if (probe_run_id == 0 || !build_exec_request(params, probe_run_id, &exec_request))
             continue;
-        if (channel_client_send_goal(core->ipc_clients[WORLD_PROCESS_LAUNCHER],
-                                     &registry_message_exec_probe_goal_layout, &exec_request) < 0)
+        if (channel_client_send_desired_state(core->ipc_clients[WORLD_PROCESS_LAUNCHER],
+                                              &registry_message_exec_probe_desired_state_layout,
+                                              &exec_request) < 0)
             return -1;
         sent_count++;
     }

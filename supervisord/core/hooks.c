@@ -10,8 +10,8 @@
 _Static_assert(2 * SETTINGS_ROUTERS_MAX + SETTINGS_REGISTRIES_MAX <= REGISTRY_HOOKS_MAX,
                "each virtual router may be of two families");
 
-static void append_hook_programs(struct registry_hook_goal *message, const char *program_paths,
-                                 size_t program_paths_bytes)
+static void append_hook_programs(struct registry_hook_desired_state *message,
+                                 const char *program_paths, size_t program_paths_bytes)
 {
     if (program_paths_bytes > sizeof(message->programs) - message->programs_bytes)
         return; /* Cannot happen: settings validation ensures that the paths fit. */
@@ -60,7 +60,7 @@ static const char *get_local_node_name(const struct settings *settings)
  */
 static void copy_router_to_hook_message(const struct world *world,
                                         const struct world_router *router,
-                                        struct registry_hook_goal *message)
+                                        struct registry_hook_desired_state *message)
 {
     const struct vrrp_params *params = &router->settings.params;
 
@@ -81,7 +81,7 @@ static void copy_router_to_hook_message(const struct world *world,
     message->timeout_ns = world->settings->hooks.timeout_ns;
 }
 
-static void copy_state_to_hook_message(struct registry_hook_goal *message,
+static void copy_state_to_hook_message(struct registry_hook_desired_state *message,
                                        const struct hook_state *state)
 {
     message->state = state->state;
@@ -94,7 +94,7 @@ static void copy_state_to_hook_message(struct registry_hook_goal *message,
  * hooks.
  */
 static bool build_router_hook_message(const struct core *core, const struct world_router *router,
-                                      struct registry_hook_goal *ret_message)
+                                      struct registry_hook_desired_state *ret_message)
 {
     const struct settings *settings = core->world.settings;
 
@@ -113,7 +113,7 @@ static bool build_router_hook_message(const struct core *core, const struct worl
 
 static bool build_registry_hook_message(const struct world *world,
                                         const struct world_registry *registry,
-                                        struct registry_hook_goal *ret_message)
+                                        struct registry_hook_desired_state *ret_message)
 {
     const struct settings_registry *settings = &registry->settings;
     const struct world_router *router = registry->tracked_router;
@@ -134,17 +134,18 @@ static bool build_registry_hook_message(const struct world *world,
  * Sends a hook message if it has changed or `resend_unchanged` is set. Returns the number of
  * messages sent (0 or 1), or -1 if the channel is lost.
  */
-static int send_hook_message_if_changed(struct core *core, const struct registry_hook_goal *message,
+static int send_hook_message_if_changed(struct core *core,
+                                        const struct registry_hook_desired_state *message,
                                         struct world_hook_tracker *hooks, bool resend_unchanged)
 {
-    if (!resend_unchanged && hooks->is_goal_sent &&
-        memcmp(message, &hooks->last_goal, sizeof(*message)) == 0)
+    if (!resend_unchanged && hooks->is_desired_state_sent &&
+        memcmp(message, &hooks->last_desired_state, sizeof(*message)) == 0)
         return 0;
-    if (channel_client_send_goal(core->ipc_clients[WORLD_PROCESS_LAUNCHER],
-                                 &registry_message_hook_goal_layout, message) < 0)
+    if (channel_client_send_desired_state(core->ipc_clients[WORLD_PROCESS_LAUNCHER],
+                                          &registry_message_hook_desired_state_layout, message) < 0)
         return -1;
-    hooks->last_goal = *message;
-    hooks->is_goal_sent = true;
+    hooks->last_desired_state = *message;
+    hooks->is_desired_state_sent = true;
     return 1;
 }
 
@@ -155,7 +156,7 @@ static int send_registry_hook_messages(struct core *core, bool resend_unchanged)
     for (size_t i = 0; i < core->world.registry_count; i++) {
         struct world_registry *registry = core->world.registries[i];
         struct world_hook_tracker *hooks = &registry->hooks;
-        struct registry_hook_goal message;
+        struct registry_hook_desired_state message;
 
         if (registry->has_launcher_status)
             hook_state_update_registry(&hooks->state, (enum registry_state)registry->status.state,
@@ -178,7 +179,7 @@ int hooks_send_states_to_launcher(struct core *core, bool resend_unchanged)
     for (size_t i = 0; sent_count >= 0 && i < core->world.router_count; i++) {
         struct world_router *router = core->world.routers[i];
         struct world_hook_tracker *hooks = &router->hooks;
-        struct registry_hook_goal message;
+        struct registry_hook_desired_state message;
 
         if (is_second_of_dual_stack_pair(router, &core->world))
             continue; /* A dual-stack pair runs its hooks only once, for its first router. */

@@ -323,7 +323,8 @@ static void refresh_heartbeat_status(struct core *core, struct monotime now)
     core->status_sent_at = now;
 }
 
-bool peers_build_heartbeat_config(struct core *core, struct vrrp_cluster_goal *ret_goal,
+bool peers_build_heartbeat_config(struct core *core,
+                                  struct vrrp_cluster_desired_state *ret_desired_state,
                                   struct monotime now)
 {
     const struct settings *settings = core->world.settings;
@@ -331,21 +332,21 @@ bool peers_build_heartbeat_config(struct core *core, struct vrrp_cluster_goal *r
     if (core->heartbeat_key_count == 0 || settings->self_index == SETTINGS_NO_NODE)
         return false;
     /* Zero the padding too, because the struct is compared with memcmp(). */
-    memset(ret_goal, 0, sizeof(*ret_goal));
-    ret_goal->self_index = (uint8_t)settings->self_index;
-    ret_goal->port = (uint16_t)settings->cluster.port;
-    ret_goal->heartbeat_interval_ns = settings->cluster.heartbeat_interval_ns;
-    ret_goal->key_count = (uint8_t)core->heartbeat_key_count;
-    memcpy(ret_goal->keys, core->heartbeat_keys, sizeof(ret_goal->keys));
+    memset(ret_desired_state, 0, sizeof(*ret_desired_state));
+    ret_desired_state->self_index = (uint8_t)settings->self_index;
+    ret_desired_state->port = (uint16_t)settings->cluster.port;
+    ret_desired_state->heartbeat_interval_ns = settings->cluster.heartbeat_interval_ns;
+    ret_desired_state->key_count = (uint8_t)core->heartbeat_key_count;
+    memcpy(ret_desired_state->keys, core->heartbeat_keys, sizeof(ret_desired_state->keys));
     for (size_t i = 0; i < settings->node_count && i < VRRP_CLUSTER_NODES_MAX; i++) {
-        struct vrrp_cluster_node *node = &ret_goal->nodes[ret_goal->node_count++];
+        struct vrrp_cluster_node *node = &ret_desired_state->nodes[ret_desired_state->node_count++];
         snprintf(node->name, sizeof(node->name), "%s", settings->nodes[i].name);
         node->address = settings->nodes[i].address;
         node->link_local = settings->nodes[i].link_local;
     }
     refresh_heartbeat_status(core, now);
-    ret_goal->status_blob_bytes = (uint16_t)peer_status_encode(
-        &core->sent_status, ret_goal->status_blob, sizeof(ret_goal->status_blob));
+    ret_desired_state->status_blob_bytes = (uint16_t)peer_status_encode(
+        &core->sent_status, ret_desired_state->status_blob, sizeof(ret_desired_state->status_blob));
     return true;
 }
 

@@ -27,7 +27,8 @@ void peers_read_cluster_key(struct core *core);
  * Builds the heartbeat configuration and payload for regha-vrrp. Returns false if there is no
  * cluster key or this host is not a configured node.
  */
-bool peers_build_heartbeat_config(struct core *core, struct vrrp_cluster_goal *ret_goal,
+bool peers_build_heartbeat_config(struct core *core,
+                                  struct vrrp_cluster_desired_state *ret_desired_state,
                                   struct monotime now);
 
 /*

@@ -29,11 +29,11 @@
  * node remove the virtual addresses before it resigns, so that they are free when another node
  * takes over.
  */
-static struct vrrp_goal build_router_desired_state(const struct core *core,
-                                                   const struct world_router *router)
+static struct vrrp_desired_state build_router_desired_state(const struct core *core,
+                                                            const struct world_router *router)
 {
     const struct failover_decision *verdict = &router->eligibility_verdict;
-    struct vrrp_goal goal = {
+    struct vrrp_desired_state desired_state = {
         .params = router->settings.params,
         .priority = verdict->priority,
         .may_be_active = verdict->may_become_active,
@@ -42,9 +42,10 @@ static struct vrrp_goal build_router_desired_state(const struct core *core,
         .reghad_loss_grace_ns = core->world.settings->policy.supervisor_loss_grace_ns,
     };
 
-    goal.params.preempt = goal.params.preempt && core_preempt_uses_plain_vrrp(core, router);
-    advert_sources_update_allowed_peers(&core->world, &goal.params);
-    return goal;
+    desired_state.params.preempt =
+        desired_state.params.preempt && core_preempt_uses_plain_vrrp(core, router);
+    advert_sources_update_allowed_peers(&core->world, &desired_state.params);
+    return desired_state;
 }
 
 /*
@@ -53,15 +54,15 @@ static struct vrrp_goal build_router_desired_state(const struct core *core,
  */
 static bool send_heartbeat_config(struct core *core, bool send_all, struct monotime now)
 {
-    struct vrrp_cluster_goal goal;
+    struct vrrp_cluster_desired_state desired_state;
 
-    if (!peers_build_heartbeat_config(core, &goal, now) ||
+    if (!peers_build_heartbeat_config(core, &desired_state, now) ||
         (!send_all && core->is_heartbeat_config_sent &&
-         memcmp(&goal, &core->sent_heartbeat_config, sizeof(goal)) == 0) ||
-        channel_client_send_goal(core->ipc_clients[WORLD_PROCESS_VRRP], &vrrp_message_cluster,
-                                 &goal) < 0)
+         memcmp(&desired_state, &core->sent_heartbeat_config, sizeof(desired_state)) == 0) ||
+        channel_client_send_desired_state(core->ipc_clients[WORLD_PROCESS_VRRP],
+                                          &vrrp_message_cluster, &desired_state) < 0)
         return false;
-    core->sent_heartbeat_config = goal;
+    core->sent_heartbeat_config = desired_state;
     core->is_heartbeat_config_sent = true;
     return true;
 }
@@ -80,20 +81,21 @@ static void send_router_desired_states(struct core *core, bool send_all, struct 
     sent_count += send_heartbeat_config(core, send_all, now);
     for (size_t i = 0; i < core->world.router_count; i++) {
         struct world_router *router = core->world.routers[i];
-        const struct vrrp_goal goal = build_router_desired_state(core, router);
+        const struct vrrp_desired_state desired_state = build_router_desired_state(core, router);
 
         if (router->settings.interface_missing ||
-            (!send_all && router->is_goal_sent &&
-             memcmp(&goal, &router->last_goal, sizeof(goal)) == 0))
+            (!send_all && router->is_desired_state_sent &&
+             memcmp(&desired_state, &router->last_desired_state, sizeof(desired_state)) == 0))
             continue;
-        if (channel_client_send_goal(client, &vrrp_message_goal, &goal) < 0)
+        if (channel_client_send_desired_state(client, &vrrp_message_desired_state, &desired_state) <
+            0)
             return; /* The channel is lost; everything is sent again after reconnecting. */
-        router->last_goal = goal;
-        router->is_goal_sent = true;
+        router->last_desired_state = desired_state;
+        router->is_desired_state_sent = true;
         sent_count++;
     }
     if (sent_count > 0 || send_all)
-        (void)channel_client_commit_goals(client, !send_all);
+        (void)channel_client_commit_desired_states(client, !send_all);
 }
 
 /*
@@ -113,40 +115,42 @@ static void send_registry_desired_states(struct core *core, bool send_all, struc
         return;
     for (size_t i = 0; i < core->world.registry_count; i++) {
         struct world_registry *registry = core->world.registries[i];
-        struct registry_goal goal = {
+        struct registry_desired_state desired_state = {
             .params = registry->settings.params,
             .should_run = registry->should_run,
-            .restart_generation =
-                send_all ? registry->last_goal.restart_generation : registry->restart_serial,
+            .restart_generation = send_all ? registry->last_desired_state.restart_generation
+                                           : registry->restart_serial,
             .readonly = registry->should_be_readonly,
             .disable_upload_purging = registry->is_upload_purging_disabled,
             .disable_descriptor_cache = registry->settings.is_cache_disabled,
         };
 
-        is_restart_postponed |= goal.restart_generation != registry->restart_serial;
-        memcpy(goal.bundle_digest, registry->bundle.digest, sizeof(goal.bundle_digest));
-        if (send_all || !registry->is_goal_sent ||
-            strcmp(goal.bundle_digest, registry->last_goal.bundle_digest) != 0)
+        is_restart_postponed |= desired_state.restart_generation != registry->restart_serial;
+        memcpy(desired_state.bundle_digest, registry->bundle.digest,
+               sizeof(desired_state.bundle_digest));
+        if (send_all || !registry->is_desired_state_sent ||
+            strcmp(desired_state.bundle_digest, registry->last_desired_state.bundle_digest) != 0)
             registry->must_send_bundle = true;
         const bool should_send_config =
             registry->must_send_bundle &&
-            strcmp(goal.bundle_digest, registry->status.local_config_digest) != 0;
-        if (!send_all && registry->is_goal_sent && !should_send_config &&
-            memcmp(&goal, &registry->last_goal, sizeof(goal)) == 0)
+            strcmp(desired_state.bundle_digest, registry->status.local_config_digest) != 0;
+        if (!send_all && registry->is_desired_state_sent && !should_send_config &&
+            memcmp(&desired_state, &registry->last_desired_state, sizeof(desired_state)) == 0)
             continue;
-        if (channel_client_send_goal(client, &registry_message_goal_layout, &goal) < 0 ||
+        if (channel_client_send_desired_state(client, &registry_message_desired_state_layout,
+                                              &desired_state) < 0 ||
             (should_send_config && bundle_replication_send_to_launcher(registry, client) < 0))
             return;
         registry->must_send_bundle &= !should_send_config;
-        registry->last_goal = goal;
-        registry->is_goal_sent = true;
+        registry->last_desired_state = desired_state;
+        registry->is_desired_state_sent = true;
         sent_count++;
     }
     const int hook_message_count = hooks_send_states_to_launcher(core, send_all);
     if (hook_message_count < 0 || (send_all && exec_probes_resend_pending(core) < 0))
         return;
     if (sent_count > 0 || hook_message_count > 0 || send_all)
-        (void)channel_client_commit_goals(client, !send_all);
+        (void)channel_client_commit_desired_states(client, !send_all);
     if (is_restart_postponed)
         (void)loop_timer_set(core->loop, &core->evaluation_timer, now);
 }
@@ -165,7 +169,7 @@ static void send_empty_desired_state(struct core *core)
 
         if (core->needs_full_state_resend[process_kinds[i]] && channel_client_is_ready(client))
             core->needs_full_state_resend[process_kinds[i]] =
-                channel_client_commit_goals(client, false) < 0;
+                channel_client_commit_desired_states(client, false) < 0;
     }
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * reconcile - evaluates each virtual router and its registries, and sends the desired state to the
- * other processes. Identifiers call a desired state a "goal".
+ * other processes. Identifiers call a desired state a "desired state".
  *
  * It runs at the end of each event loop iteration in which something changed:
  * - the failover policy (policy/failover.h) decides whether this node may be Active;

@@ -101,8 +101,8 @@ static bool read_address(struct import_source_file *source, const struct import_
     return true;
 }
 
-static void handle_address_line(struct import_source_file *source,
-                                const struct import_statement *line, struct import_router *router)
+static void parse_address_line(struct import_source_file *source,
+                               const struct import_statement *line, struct import_router *router)
 {
     char text[ADDRESS_TEXT_BYTES];
     struct address address;
@@ -131,12 +131,13 @@ static void handle_address_line(struct import_source_file *source,
     check_address_options(source, line, 1, router);
 }
 
-static void handle_virtual_addresses(struct import_source_file *source,
-                                     const struct import_statement *statement, void *target)
+static void parse_virtual_addresses_statement(struct import_source_file *source,
+                                              const struct import_statement *statement,
+                                              void *target)
 {
     for (const struct import_statement *line = statement->first_child; line != NULL;
          line = line->next)
-        handle_address_line(source, line, target);
+        parse_address_line(source, line, target);
 }
 
 /* Limits and defaults for the settings of a vrrp_instance block. */
@@ -151,8 +152,8 @@ static void handle_virtual_addresses(struct import_source_file *source,
 #define PRIORITY_ADDRESS_OWNER 255
 #define PRIORITY_DEFAULT       100
 
-static void handle_vrid(struct import_source_file *source, const struct import_statement *statement,
-                        void *target)
+static void parse_vrid_statement(struct import_source_file *source,
+                                 const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
     int64_t vrid;
@@ -170,8 +171,8 @@ static void handle_vrid(struct import_source_file *source, const struct import_s
  * Imports the priority, clamped to 9..254. regha reserves lower values for unhealthy nodes, and
  * VRRP reserves 255 for the address owner.
  */
-static void handle_priority(struct import_source_file *source,
-                            const struct import_statement *statement, void *target)
+static void parse_priority_statement(struct import_source_file *source,
+                                     const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
     int64_t priority;
@@ -202,8 +203,8 @@ static void handle_priority(struct import_source_file *source,
                            statement->loc);
 }
 
-static void handle_advert_interval(struct import_source_file *source,
-                                   const struct import_statement *statement, void *target)
+static void parse_advert_interval_statement(struct import_source_file *source,
+                                            const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
     int64_t interval_us;
@@ -219,8 +220,8 @@ static void handle_advert_interval(struct import_source_file *source,
     router->values[IMPORT_SETTING_ADVERT_INTERVAL].loc = statement->loc;
 }
 
-static void handle_nopreempt(struct import_source_file *source,
-                             const struct import_statement *statement, void *target)
+static void parse_nopreempt_statement(struct import_source_file *source,
+                                      const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
 
@@ -228,8 +229,8 @@ static void handle_nopreempt(struct import_source_file *source,
     import_model_set_value(&router->values[IMPORT_SETTING_PREEMPT], "false", statement->loc);
 }
 
-static void handle_preempt(struct import_source_file *source,
-                           const struct import_statement *statement, void *target)
+static void parse_preempt_statement(struct import_source_file *source,
+                                    const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
 
@@ -238,8 +239,8 @@ static void handle_preempt(struct import_source_file *source,
     router->values[IMPORT_SETTING_PREEMPT].text = NULL; /* Cancels an earlier nopreempt. */
 }
 
-static void handle_preempt_delay(struct import_source_file *source,
-                                 const struct import_statement *statement, void *target)
+static void parse_preempt_delay_statement(struct import_source_file *source,
+                                          const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
     int64_t delay_us;
@@ -255,8 +256,8 @@ static void handle_preempt_delay(struct import_source_file *source,
 }
 
 /* In keepalived, a later "state BACKUP" does not override MASTER, but any other value does. */
-static void handle_initial_state(struct import_source_file *source,
-                                 const struct import_statement *statement, void *target)
+static void parse_initial_state_statement(struct import_source_file *source,
+                                          const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
     const char *const token = import_tree_get_token(statement, 1);
@@ -268,8 +269,8 @@ static void handle_initial_state(struct import_source_file *source,
                           (router->is_initial_state_master && strcmp(token, "BACKUP") == 0));
 }
 
-static void handle_strict_mode(struct import_source_file *source,
-                               const struct import_statement *statement, void *target)
+static void parse_strict_mode_statement(struct import_source_file *source,
+                                        const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
 
@@ -278,8 +279,8 @@ static void handle_strict_mode(struct import_source_file *source,
     router->is_strict_mode = import_token_is_true_value(import_tree_get_token(statement, 1));
 }
 
-static void handle_password(struct import_source_file *source,
-                            const struct import_statement *statement, void *target)
+static void parse_password_statement(struct import_source_file *source,
+                                     const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
     const char *const token = import_tree_get_token(statement, 1);
@@ -296,8 +297,8 @@ static void handle_password(struct import_source_file *source,
         statement->loc);
 }
 
-static void handle_auth_type(struct import_source_file *source,
-                             const struct import_statement *statement, void *target)
+static void parse_auth_type_statement(struct import_source_file *source,
+                                      const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
     const char *const token = import_tree_get_token(statement, 1);
@@ -318,12 +319,12 @@ static void handle_auth_type(struct import_source_file *source,
             "neither PASS nor AH, so keepalived ignores it: a password is sent only with PASS");
 }
 
-static void handle_authentication(struct import_source_file *source,
-                                  const struct import_statement *statement, void *target)
+static void parse_authentication_statement(struct import_source_file *source,
+                                           const struct import_statement *statement, void *target)
 {
     static const struct import_keyword_rule rules[] = {
-        {"auth_type", .handler = handle_auth_type},
-        {"auth_pass", .handler = handle_password},
+        {"auth_type", .handler = parse_auth_type_statement},
+        {"auth_pass", .handler = parse_password_statement},
         {.keyword = NULL},
     };
 
@@ -386,8 +387,8 @@ static const char *parse_unicast_address(struct import_source_file *source,
     return arena_strdup(source->arena, address_format_host(&address, text));
 }
 
-static void handle_unicast_peers(struct import_source_file *source,
-                                 const struct import_statement *statement, void *target)
+static void parse_unicast_peers_statement(struct import_source_file *source,
+                                          const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
 
@@ -406,8 +407,8 @@ static void handle_unicast_peers(struct import_source_file *source,
                                statement->loc);
 }
 
-static void handle_unicast_ttl(struct import_source_file *source,
-                               const struct import_statement *statement, void *target)
+static void parse_unicast_ttl_statement(struct import_source_file *source,
+                                        const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
 
@@ -415,8 +416,8 @@ static void handle_unicast_ttl(struct import_source_file *source,
     (void)import_rule_parse_number(source, statement, &router->unicast_ttl);
 }
 
-static void handle_source_address(struct import_source_file *source,
-                                  const struct import_statement *statement, void *target)
+static void parse_source_address_statement(struct import_source_file *source,
+                                           const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
 
@@ -424,8 +425,8 @@ static void handle_source_address(struct import_source_file *source,
                            parse_unicast_address(source, statement, 1, router), statement->loc);
 }
 
-static void handle_virtual_mac(struct import_source_file *source,
-                               const struct import_statement *statement, void *target)
+static void parse_virtual_mac_statement(struct import_source_file *source,
+                                        const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
 
@@ -435,8 +436,8 @@ static void handle_virtual_mac(struct import_source_file *source,
                              "virtual_mac: the interface and its MAC have fixed names");
 }
 
-static void handle_garp_repeat(struct import_source_file *source,
-                               const struct import_statement *statement, void *target)
+static void parse_garp_repeat_statement(struct import_source_file *source,
+                                        const struct import_statement *statement, void *target)
 {
     struct import_router *const router = target;
     int64_t repeat;
@@ -451,27 +452,27 @@ static void handle_garp_repeat(struct import_source_file *source,
 }
 
 static const struct import_keyword_rule instance_rules[] = {
-    {"state", .handler = handle_initial_state,
+    {"state", .handler = parse_initial_state_statement,
      .reason = "nothing to set: the greatest priority decides"},
     {"interface", .parse_value = import_rule_read_text, .setting = IMPORT_SETTING_INTERFACE},
-    {"virtual_router_id", .handler = handle_vrid},
-    {"priority", .handler = handle_priority},
-    {"advert_int", .handler = handle_advert_interval},
+    {"virtual_router_id", .handler = parse_vrid_statement},
+    {"priority", .handler = parse_priority_statement},
+    {"advert_int", .handler = parse_advert_interval_statement},
     {"version", .parse_value = import_rule_read_vrrp_version,
      .setting = IMPORT_SETTING_VRRP_VERSION},
-    {"nopreempt", .handler = handle_nopreempt},
-    {"preempt", .handler = handle_preempt},
-    {"preempt_delay", .handler = handle_preempt_delay},
-    {"authentication", .handler = handle_authentication, .requires_block = true},
+    {"nopreempt", .handler = parse_nopreempt_statement},
+    {"preempt", .handler = parse_preempt_statement},
+    {"preempt_delay", .handler = parse_preempt_delay_statement},
+    {"authentication", .handler = parse_authentication_statement, .requires_block = true},
     {"auth_hmac*", .handler = import_rule_handle_auth_hmac, .may_have_block = true},
-    {"virtual_ipaddress virtual_ipaddress_excluded", .handler = handle_virtual_addresses,
+    {"virtual_ipaddress virtual_ipaddress_excluded", .handler = parse_virtual_addresses_statement,
      .requires_block = true},
     {"no_virtual_ipaddress", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW,
      .reason = "a virtual router has one address at least"},
-    {"unicast_peer", .handler = handle_unicast_peers, .requires_block = true},
-    {"unicast_src_ip", .handler = handle_source_address},
-    {"unicast_ttl", .handler = handle_unicast_ttl},
-    {"mcast_src_ip", .handler = handle_source_address},
+    {"unicast_peer", .handler = parse_unicast_peers_statement, .requires_block = true},
+    {"unicast_src_ip", .handler = parse_source_address_statement},
+    {"unicast_ttl", .handler = parse_unicast_ttl_statement},
+    {"mcast_src_ip", .handler = parse_source_address_statement},
     {"mcast_dst_ip", .handler = import_rule_handle_multicast_group},
     {"track_interface", .handler = import_track_handle_track_interface, .requires_block = true},
     {"track_script track_process", .handler = import_track_handle_track_script,
@@ -485,12 +486,12 @@ static const struct import_keyword_rule instance_rules[] = {
     {"track_src_ip", .reason = "always: without its address a node is no candidate"},
     {"dont_track_primary", .diag_kind = IMPORT_DIAG_SETTING_CHANGED,
      .reason = "the interface is always watched: a node without a link is no candidate"},
-    {"use_vmac", .handler = handle_virtual_mac},
+    {"use_vmac", .handler = parse_virtual_mac_statement},
     {"use_vmac_addr", .reason = "with virtual_mac all addresses are on the virtual MAC"},
     {"vmac_xmit_base", .reason = "adverts choose their way by themselves"},
     {"use_ipvlan", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW,
      .reason = "no ipvlan: virtual_mac is the nearest"},
-    {"garp_master_repeat", .handler = handle_garp_repeat},
+    {"garp_master_repeat", .handler = parse_garp_repeat_statement},
     {"garp_master_refresh", .parse_value = import_rule_read_duration,
      .setting = IMPORT_SETTING_GARP_REFRESH},
     {"garp_*", .reason = "announcements are repeated and paced by themselves"},
@@ -503,7 +504,7 @@ static const struct import_keyword_rule instance_rules[] = {
     {"lower_prio_no_advert",
      .reason = "a lower router is answered at once, RFC 9568 section 6.4.3"},
     {"higher_prio_send_advert", .reason = "always, so that the winner announces last"},
-    {"strict_mode", .handler = handle_strict_mode,
+    {"strict_mode", .handler = parse_strict_mode_statement,
      .reason = "RFC 9568 is kept, and addresses are always answered for"},
     {"accept", .reason = "always"},
     {"no_accept", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW,

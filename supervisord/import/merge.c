@@ -593,8 +593,8 @@ void import_merge_node_configs(struct import_source_file *sources, size_t count,
         add_unicast_peer_nodes(ret_config, &sources[i]);
     for (size_t i = 0; i < count; i++) {
         /*
-         * Merge copies of the routers and probes, because merging changes their `next` pointers and
-         * the source's lists are still needed.
+         * Copy each router and probe before merging it, because merging changes its `next` pointer
+         * and the source's lists are still needed.
          */
         struct import_router *next;
         for (struct import_router *router = sources[i].routers; router; router = next) {

@@ -68,8 +68,8 @@ static void include_file(void *owner, const char *path)
         report_invalid_input(config_reader, config_reader->include_loc, path, err.text);
 }
 
-static void handle_include(struct config_reader *config_reader, struct import_source_location loc,
-                           const char *pattern)
+static void parse_include_statement(struct config_reader *config_reader,
+                                    struct import_source_location loc, const char *pattern)
 {
     const struct import_host_ops *const host = config_reader->params->host;
     const struct import_source_location include_loc = config_reader->include_loc;
@@ -176,7 +176,7 @@ static void read_line(struct config_reader *config_reader, struct import_source_
             "joins lines only in a definition: keepalived takes it for a part of the word "
             "before it, and reads the next line by itself; so it is here: mend the file");
     if (pattern != NULL)
-        handle_include(config_reader, loc, pattern);
+        parse_include_statement(config_reader, loc, pattern);
     else
         import_expand_line(&config_reader->expand, loc, line);
 }

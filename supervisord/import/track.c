@@ -217,8 +217,8 @@ static void convert_script_command(struct import_source_file *source, struct imp
  * Handles a "script" statement; `target` is the probe. The command is usually one quoted token.
  * Several tokens are joined, and those with whitespace are quoted again.
  */
-static void handle_script_command(struct import_source_file *source,
-                                  const struct import_statement *statement, void *target)
+static void parse_script_command_statement(struct import_source_file *source,
+                                           const struct import_statement *statement, void *target)
 {
     const char *command = import_tree_get_token(statement, 1);
 
@@ -272,8 +272,8 @@ static struct import_probe *create_probe(struct import_source_file *source,
     return probe->name != NULL ? probe : NULL;
 }
 
-static void handle_script_user(struct import_source_file *source,
-                               const struct import_statement *statement, void *target)
+static void parse_script_user_statement(struct import_source_file *source,
+                                        const struct import_statement *statement, void *target)
 {
     struct import_probe *const probe = target;
 
@@ -286,8 +286,8 @@ static int64_t clamp(int64_t value, int64_t min, int64_t max)
     return value < min ? min : value > max ? max : value;
 }
 
-static void handle_interval(struct import_source_file *source,
-                            const struct import_statement *statement, void *target)
+static void parse_interval_statement(struct import_source_file *source,
+                                     const struct import_statement *statement, void *target)
 {
     struct import_probe *const probe = target;
     int64_t interval_us;
@@ -296,8 +296,8 @@ static void handle_interval(struct import_source_file *source,
         probe->interval_us = clamp(interval_us, PROBE_INTERVAL_MIN_US, PROBE_INTERVAL_MAX_US);
 }
 
-static void handle_timeout(struct import_source_file *source,
-                           const struct import_statement *statement, void *target)
+static void parse_timeout_statement(struct import_source_file *source,
+                                    const struct import_statement *statement, void *target)
 {
     struct import_probe *const probe = target;
     int64_t timeout_us;
@@ -317,14 +317,14 @@ static void parse_rise_fall(struct import_source_file *source,
         *ret_count = clamp(count, 1, RISE_FALL_COUNT_MAX);
 }
 
-static void handle_rise(struct import_source_file *source, const struct import_statement *statement,
-                        void *target)
+static void parse_rise_statement(struct import_source_file *source,
+                                 const struct import_statement *statement, void *target)
 {
     parse_rise_fall(source, statement, &((struct import_probe *)target)->rise);
 }
 
-static void handle_fall(struct import_source_file *source, const struct import_statement *statement,
-                        void *target)
+static void parse_fall_statement(struct import_source_file *source,
+                                 const struct import_statement *statement, void *target)
 {
     parse_rise_fall(source, statement, &((struct import_probe *)target)->fall);
 }
@@ -353,8 +353,8 @@ static void warn_reverse_weight_unsupported(struct import_source_file *source,
                          "requires");
 }
 
-static void handle_weight(struct import_source_file *source,
-                          const struct import_statement *statement, void *target)
+static void parse_weight_statement(struct import_source_file *source,
+                                   const struct import_statement *statement, void *target)
 {
     struct import_probe *const probe = target;
     int64_t weight;
@@ -390,8 +390,8 @@ static void apply_probe_defaults(struct import_source_file *source, struct impor
     }
 }
 
-static void handle_process_name(struct import_source_file *source,
-                                const struct import_statement *statement, void *target)
+static void parse_process_name_statement(struct import_source_file *source,
+                                         const struct import_statement *statement, void *target)
 {
     const char *const name = import_tree_get_token(statement, 1);
 
@@ -404,13 +404,13 @@ static void handle_process_name(struct import_source_file *source,
 }
 
 static const struct import_keyword_rule vrrp_script_rules[] = {
-    {"script", .handler = handle_script_command},
-    {"interval", .handler = handle_interval},
-    {"timeout", .handler = handle_timeout},
-    {"rise", .handler = handle_rise},
-    {"fall", .handler = handle_fall},
-    {"weight", .handler = handle_weight},
-    {"user", .handler = handle_script_user, .diag_kind = IMPORT_DIAG_SETTING_CHANGED,
+    {"script", .handler = parse_script_command_statement},
+    {"interval", .handler = parse_interval_statement},
+    {"timeout", .handler = parse_timeout_statement},
+    {"rise", .handler = parse_rise_statement},
+    {"fall", .handler = parse_fall_statement},
+    {"weight", .handler = parse_weight_statement},
+    {"user", .handler = parse_script_user_statement, .diag_kind = IMPORT_DIAG_SETTING_CHANGED,
      .reason =
          "all programs run as hook_user, regha-hook if nothing is said; where there is no such "
          "user keepalived ignores the script"},
@@ -419,8 +419,8 @@ static const struct import_keyword_rule vrrp_script_rules[] = {
 };
 
 static const struct import_keyword_rule track_process_rules[] = {
-    {"process", .handler = handle_process_name},
-    {"weight", .handler = handle_weight},
+    {"process", .handler = parse_process_name_statement},
+    {"weight", .handler = parse_weight_statement},
     {"quorum*", .diag_kind = IMPORT_DIAG_SETTING_CHANGED,
      .reason = "one such process is enough: count them in a program of your own if it is not"},
     {"full_command param_match", .diag_kind = IMPORT_DIAG_SETTING_CHANGED,

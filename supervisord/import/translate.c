@@ -116,8 +116,9 @@ static struct import_router *find_router(struct import_source_file *source,
  * Handles the member list of a vrrp_sync_group. The instance names may be on one line or on
  * several.
  */
-static void handle_sync_group_members(struct import_source_file *source,
-                                      const struct import_statement *statement, void *target)
+static void parse_sync_group_members_statement(struct import_source_file *source,
+                                               const struct import_statement *statement,
+                                               void *target)
 {
     const char *const group = target;
 
@@ -138,7 +139,7 @@ static void handle_sync_group_members(struct import_source_file *source,
 }
 
 static const struct import_keyword_rule sync_group_rules[] = {
-    {"group", .handler = handle_sync_group_members, .requires_block = true},
+    {"group", .handler = parse_sync_group_members_statement, .requires_block = true},
     {"track_interface", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW, .requires_block = true,
      .reason = "put it to the members: what one of them requires counts for its group"},
     {"track_script track_process", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW, .requires_block = true,
@@ -171,8 +172,8 @@ static void apply_sync_group_tracking_weight(struct import_source_file *source,
             has_weights && import_diag_streq(router->values[IMPORT_SETTING_SYNC_GROUP].text, group);
 }
 
-static void handle_sync_group(struct import_source_file *source,
-                              const struct import_statement *statement, void *target)
+static void parse_sync_group_statement(struct import_source_file *source,
+                                       const struct import_statement *statement, void *target)
 {
     const char *const original_name = import_tree_get_token(statement, 1);
     const char *const name =
@@ -205,22 +206,22 @@ static void read_garp_repeat(struct import_source_file *source,
                            statement->loc);
 }
 
-static void handle_script_user(struct import_source_file *source,
-                               const struct import_statement *statement, void *target)
+static void parse_script_user_statement(struct import_source_file *source,
+                                        const struct import_statement *statement, void *target)
 {
     (void)target;
     source->script_user = import_tree_get_token(statement, 1);
 }
 
-static void handle_script_security(struct import_source_file *source,
-                                   const struct import_statement *statement, void *target)
+static void parse_script_security_statement(struct import_source_file *source,
+                                            const struct import_statement *statement, void *target)
 {
     (void)target;
     source->script_security_loc = statement->loc;
 }
 
-static void handle_vrrp_strict(struct import_source_file *source,
-                               const struct import_statement *statement, void *target)
+static void parse_vrrp_strict_statement(struct import_source_file *source,
+                                        const struct import_statement *statement, void *target)
 {
     (void)target;
     source->is_strict_mode = true;
@@ -252,12 +253,13 @@ static const struct import_keyword_rule global_defs_rules[] = {
     {"vrrp_min_garp", .reason = "announce.repeat"},
     {"vrrp_mcast_group*", .handler = import_rule_handle_multicast_group},
     {"auth_hmac*", .handler = import_rule_handle_auth_hmac, .may_have_block = true},
-    {"script_user", .handler = handle_script_user, .reason = DIAG_SCRIPTS_RUN_AS_HOOK_USER},
-    {"enable_script_security", .handler = handle_script_security,
+    {"script_user", .handler = parse_script_user_statement,
+     .reason = DIAG_SCRIPTS_RUN_AS_HOOK_USER},
+    {"enable_script_security", .handler = parse_script_security_statement,
      .reason = DIAG_SCRIPTS_RUN_AS_HOOK_USER},
     {"notification_email", .reason = DIAG_EMAIL_UNSUPPORTED, .requires_block = true},
     {"notification_email* smtp_* no_email_faults", .reason = DIAG_EMAIL_UNSUPPORTED},
-    {"vrrp_strict", .handler = handle_vrrp_strict,
+    {"vrrp_strict", .handler = parse_vrrp_strict_statement,
      .reason = "RFC 9568 is kept, and addresses are always answered for"},
     {"vrrp_skip_check_adv_addr", .reason = "lists are compared and counted without delay"},
     {"vrrp_check_unicast_src", .reason = "always: only nodes and what is in foreign is heard"},
@@ -292,8 +294,8 @@ static const struct import_keyword_rule global_defs_rules[] = {
     {.keyword = NULL},
 };
 
-static void handle_global_defs(struct import_source_file *source,
-                               const struct import_statement *statement, void *target)
+static void parse_global_defs_statement(struct import_source_file *source,
+                                        const struct import_statement *statement, void *target)
 {
     (void)target;
     import_rule_apply_to_block(global_defs_rules, source, statement, &source->global_defaults);
@@ -304,7 +306,7 @@ static void handle_global_defs(struct import_source_file *source,
 
 /* First pass: globals, scripts and everything else that instances refer to. */
 static const struct import_keyword_rule top_level_rules[] = {
-    {"global_defs", .handler = handle_global_defs},
+    {"global_defs", .handler = parse_global_defs_statement},
     {"vrrp_script", .handler = import_track_handle_vrrp_script},
     {"vrrp_track_process", .handler = import_track_handle_vrrp_track_process},
     {.keyword = "vrrp_instance"},
@@ -340,7 +342,7 @@ static const struct import_keyword_rule instance_pass_rules[] = {
 };
 
 static const struct import_keyword_rule sync_group_pass_rules[] = {
-    {"vrrp_sync_group", .handler = handle_sync_group},
+    {"vrrp_sync_group", .handler = parse_sync_group_statement},
     {.keyword = "*"},
     {.keyword = NULL},
 };

@@ -61,7 +61,7 @@ enum bundle_config_trial_state {
      * bundle was made current again.
      */
     BUNDLE_CONFIG_TRIAL_NEW_AND_OLD_FAILED,
-    /* A registry has worked with the bundle, or an operator chose it. */
+    /* A registry ran successfully with the bundle, or an operator chose it. */
     BUNDLE_CONFIG_TRIAL_ACCEPTED,
     BUNDLE_CONFIG_TRIAL_STATE_COUNT,
 };

@@ -24,7 +24,7 @@ struct world_lb_node {
      */
     struct peer_status_lb_port port_status;
     struct monotime status_received_at; /* When `port_status` arrived; 0 means never. */
-    enum vrrp_lb_path_state path_state;
+    enum vrrp_lb_path_state ring_path_state;
     enum lb_node_state state;
     struct monotime state_entered_at; /* When `state` was entered. */
     /* When the node last rejoined the load balancing; 0 means never. */
@@ -63,7 +63,7 @@ struct world_lb_port {
         is_finishing_connections; /* This node accepts no new connections but still has some to finish. */
     size_t node_count;
     struct world_lb_node nodes[SETTINGS_NODES_MAX]; /* In the order of the configured node list. */
-    struct kernel_lb_goal last_goal;
+    struct kernel_lb_desired_state last_desired_state;
 };
 
 #endif

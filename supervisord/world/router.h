@@ -34,8 +34,8 @@ struct world_address_conflict {
  */
 struct world_hook_tracker {
     struct hook_state state;
-    bool is_goal_sent;
-    struct registry_hook_goal last_goal;
+    bool is_desired_state_sent;
+    struct registry_hook_desired_state last_desired_state;
 };
 
 struct world_router {
@@ -115,8 +115,8 @@ struct world_router {
     uint8_t last_transition_reason; /* The enum vrrp_transition_reason of the newest transition. */
 
     struct world_hook_tracker hooks;
-    bool is_goal_sent;
-    struct vrrp_goal last_goal; /* The last desired state sent to regha-vrrp. */
+    bool is_desired_state_sent;
+    struct vrrp_desired_state last_desired_state; /* The last desired state sent to regha-vrrp. */
 };
 
 /*

@@ -255,11 +255,12 @@ struct world_registry {
      * none was sent.
      */
     uint32_t config_reread_serial;
-    bool is_goal_sent;
-    struct registry_goal last_goal; /* The last desired state sent to regha-launcher. */
+    bool is_desired_state_sent;
+    struct registry_desired_state
+        last_desired_state; /* The last desired state sent to regha-launcher. */
     /*
-     * The configuration bundle named in `last_goal` must still be sent to regha-launcher. That is
-     * needed only if it differs from the local files.
+     * The configuration bundle named in `last_desired_state` must still be sent to regha-launcher.
+     * That is needed only if it differs from the local files.
      */
     bool must_send_bundle;
 };

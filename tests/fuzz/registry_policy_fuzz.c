@@ -41,7 +41,7 @@ static void check_policy(const char *text, size_t size)
     }
 }
 
-/* Also parses the input as the listen address of a registry goal. */
+/* Also parses the input as the listen address of a registry desired state. */
 static void check_listen(const char *text, size_t size)
 {
     char copy[REGISTRY_LISTEN_ADDRESS_BYTES] = "";

@@ -16,16 +16,16 @@
 
 static const struct monotime now = {1000 * SECOND};
 
-static unsigned send_goal(struct registry_fsm *fsm, bool should_run, uint32_t serial,
-                          bool can_hand_over)
+static unsigned send_desired_state(struct registry_fsm *fsm, bool should_run, uint32_t serial,
+                                   bool can_hand_over)
 {
     const struct registry_fsm_event event = {
         .kind = REGISTRY_FSM_EVENT_DESIRED_STATE,
-        .goal = {.should_run = should_run,
-                 .restart_generation = serial,
-                 .can_start_while_draining = can_hand_over,
-                 .drain_timeout_ns = DRAIN_NS,
-                 .restart_policy = {3, 60 * SECOND, 100 * NS_PER_MS, SECOND}},
+        .desired_state = {.should_run = should_run,
+                          .restart_generation = serial,
+                          .can_start_while_draining = can_hand_over,
+                          .drain_timeout_ns = DRAIN_NS,
+                          .restart_policy = {3, 60 * SECOND, 100 * NS_PER_MS, SECOND}},
     };
 
     return registry_fsm_handle_event(fsm, &event, now);
@@ -47,7 +47,7 @@ static unsigned send_event(struct registry_fsm *fsm, enum registry_fsm_event_kin
 static void init_running(struct registry_fsm *fsm)
 {
     registry_fsm_init(fsm);
-    send_goal(fsm, true, 1, false);
+    send_desired_state(fsm, true, 1, false);
     send_event(fsm, REGISTRY_FSM_EVENT_SPAWNED);
     send_event_at(fsm, REGISTRY_FSM_EVENT_TIMER, fsm->deadline);
     assert_int_equal(fsm->state, REGISTRY_RUNNING);
@@ -59,9 +59,9 @@ static void restart_starts_successor_immediately(void **state)
 
     (void)state;
     init_running(&fsm);
-    assert_int_equal(send_goal(&fsm, true, 2, true), REGISTRY_FSM_ACTION_SEND_SIGTERM |
-                                                         REGISTRY_FSM_ACTION_DRAIN_IN_BACKGROUND |
-                                                         START_ACTIONS);
+    assert_int_equal(send_desired_state(&fsm, true, 2, true),
+                     REGISTRY_FSM_ACTION_SEND_SIGTERM | REGISTRY_FSM_ACTION_DRAIN_IN_BACKGROUND |
+                         START_ACTIONS);
     assert_int_equal(fsm.state, REGISTRY_STARTING);
     assert_true(fsm.has_draining_process);
     assert_int_equal(fsm.drain_deadline.ns, now.ns + DRAIN_NS);
@@ -77,7 +77,7 @@ static void restart_without_handover_waits_for_exit(void **state)
 
     (void)state;
     init_running(&fsm);
-    assert_int_equal(send_goal(&fsm, true, 2, false), REGISTRY_FSM_ACTION_SEND_SIGTERM);
+    assert_int_equal(send_desired_state(&fsm, true, 2, false), REGISTRY_FSM_ACTION_SEND_SIGTERM);
     assert_int_equal(fsm.state, REGISTRY_STOPPING);
 }
 
@@ -87,7 +87,7 @@ static void polls_port_until_free(void **state)
 
     (void)state;
     init_running(&fsm);
-    send_goal(&fsm, true, 2, true);
+    send_desired_state(&fsm, true, 2, true);
     assert_int_equal(send_event(&fsm, REGISTRY_FSM_EVENT_PORT_BUSY), 0);
     assert_int_equal(fsm.state, REGISTRY_STARTING);
     assert_int_equal(fsm.deadline.ns - now.ns, REGISTRY_FSM_PORT_FAST_POLL_NS);
@@ -107,7 +107,7 @@ static void kills_draining_process_at_deadline(void **state)
 
     (void)state;
     init_running(&fsm);
-    send_goal(&fsm, true, 2, true);
+    send_desired_state(&fsm, true, 2, true);
     send_event(&fsm, REGISTRY_FSM_EVENT_SPAWNED);
     send_event_at(&fsm, REGISTRY_FSM_EVENT_TIMER, fsm.deadline);
     assert_int_equal(registry_fsm_get_deadline(&fsm).ns, now.ns + DRAIN_NS);
@@ -128,10 +128,11 @@ static void start_during_stop_keeps_draining(void **state)
 
     (void)state;
     init_running(&fsm);
-    send_goal(&fsm, false, 1, true);
+    send_desired_state(&fsm, false, 1, true);
     assert_int_equal(fsm.state, REGISTRY_STOPPING);
-    assert_int_equal(send_goal(&fsm, true, 1, true), REGISTRY_FSM_ACTION_DRAIN_IN_BACKGROUND |
-                                                         START_ACTIONS); /* No second SIGTERM. */
+    assert_int_equal(send_desired_state(&fsm, true, 1, true),
+                     REGISTRY_FSM_ACTION_DRAIN_IN_BACKGROUND |
+                         START_ACTIONS); /* No second SIGTERM. */
     assert_int_equal(fsm.drain_deadline.ns, now.ns + DRAIN_NS);
 }
 
@@ -141,9 +142,9 @@ static void never_runs_three_processes(void **state)
 
     (void)state;
     init_running(&fsm);
-    send_goal(&fsm, true, 2, true);
+    send_desired_state(&fsm, true, 2, true);
     send_event(&fsm, REGISTRY_FSM_EVENT_SPAWNED);
-    assert_int_equal(send_goal(&fsm, true, 3, true), REGISTRY_FSM_ACTION_SEND_SIGTERM);
+    assert_int_equal(send_desired_state(&fsm, true, 3, true), REGISTRY_FSM_ACTION_SEND_SIGTERM);
     assert_int_equal(fsm.state, REGISTRY_STOPPING);
     assert_int_equal(send_event(&fsm, REGISTRY_FSM_EVENT_EXITED), START_ACTIONS);
 }
@@ -154,9 +155,9 @@ static void stop_waits_for_both_processes(void **state)
 
     (void)state;
     init_running(&fsm);
-    send_goal(&fsm, true, 2, true);
+    send_desired_state(&fsm, true, 2, true);
     send_event(&fsm, REGISTRY_FSM_EVENT_SPAWNED);
-    assert_int_equal(send_goal(&fsm, false, 2, true), REGISTRY_FSM_ACTION_SEND_SIGTERM);
+    assert_int_equal(send_desired_state(&fsm, false, 2, true), REGISTRY_FSM_ACTION_SEND_SIGTERM);
     send_event(&fsm, REGISTRY_FSM_EVENT_EXITED);
     assert_int_equal(fsm.state, REGISTRY_STOPPED);
     assert_false(registry_fsm_is_fully_stopped(&fsm));
@@ -170,10 +171,10 @@ static void stop_cancels_wait_for_port(void **state)
 
     (void)state;
     init_running(&fsm);
-    send_goal(&fsm, true, 2, true);
+    send_desired_state(&fsm, true, 2, true);
     send_event(&fsm, REGISTRY_FSM_EVENT_PORT_BUSY);
-    assert_int_equal(send_goal(&fsm, true, 3, true), 0);
-    assert_int_equal(send_goal(&fsm, false, 3, true), 0);
+    assert_int_equal(send_desired_state(&fsm, true, 3, true), 0);
+    assert_int_equal(send_desired_state(&fsm, false, 3, true), 0);
     assert_int_equal(fsm.state, REGISTRY_STOPPED);
     assert_int_equal(send_event(&fsm, REGISTRY_FSM_EVENT_DRAINING_PROCESS_EXITED), 0);
     assert_true(registry_fsm_is_fully_stopped(&fsm));

@@ -39,9 +39,9 @@ struct row {
     int64_t wake_after_ns;
 };
 
-#define GOAL(run_, serial_, changed_, first_)                                                      \
+#define DESIRED_STATE(run_, serial_, changed_, first_)                                             \
     {                                                                                              \
-        .kind = REGISTRY_FSM_EVENT_DESIRED_STATE, .goal = {                                        \
+        .kind = REGISTRY_FSM_EVENT_DESIRED_STATE, .desired_state = {                               \
             .should_run = run_,                                                                    \
             .restart_generation = serial_,                                                         \
             .config_changed = changed_,                                                            \
@@ -50,12 +50,12 @@ struct row {
             .restart_policy = {3, 60 * SECOND, 100 * NS_PER_MS, SECOND}                            \
         }                                                                                          \
     }
-#define RUN         GOAL(true, SERIAL, false, false)
-#define STOP        GOAL(false, SERIAL, false, false)
-#define RESTART     GOAL(true, SERIAL + 1, false, false)
-#define FIRST       GOAL(true, 0, false, true)
-#define CHANGED     GOAL(true, SERIAL, true, false)
-#define CHANGED_OFF GOAL(false, SERIAL, true, false)
+#define RUN         DESIRED_STATE(true, SERIAL, false, false)
+#define STOP        DESIRED_STATE(false, SERIAL, false, false)
+#define RESTART     DESIRED_STATE(true, SERIAL + 1, false, false)
+#define FIRST       DESIRED_STATE(true, 0, false, true)
+#define CHANGED     DESIRED_STATE(true, SERIAL, true, false)
+#define CHANGED_OFF DESIRED_STATE(false, SERIAL, true, false)
 #define EVENT(name)                                                                                \
     {                                                                                              \
         .kind = REGISTRY_FSM_EVENT_##name                                                          \

@@ -11,43 +11,47 @@
 
 #include "base/monotime.h"
 
-/* The largest goal fits into a message, and every field survives the round trip. */
-static void goal_survives_round_trip(void **state)
+/* The largest desired state fits into a message, and every field survives the round trip. */
+static void desired_state_survives_round_trip(void **state)
 {
-    struct registry_goal goal, decoded;
+    struct registry_desired_state desired_state, decoded;
     uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
 
     (void)state;
-    memset(&goal, 0, sizeof(goal));
-    memset(goal.params.name, 'n', sizeof(goal.params.name) - 1);
-    memset(goal.params.config_path, 'c', sizeof(goal.params.config_path) - 1);
-    memset(goal.params.listen_address, 'l', sizeof(goal.params.listen_address) - 1);
-    memset(goal.params.debug_address, 'd', sizeof(goal.params.debug_address) - 1);
-    memset(goal.params.certificate_path, 't', sizeof(goal.params.certificate_path) - 1);
-    memset(goal.params.environment_file, 'v', sizeof(goal.params.environment_file) - 1);
-    memset(goal.bundle_digest, 'b', sizeof(goal.bundle_digest) - 1);
-    memset(goal.params.files, 'f', sizeof(goal.params.files));
-    memset(goal.params.argv, 'a', sizeof(goal.params.argv));
-    memset(goal.params.environment, 'e', sizeof(goal.params.environment));
-    goal.params.files_bytes = sizeof(goal.params.files);
-    goal.params.argv_bytes = sizeof(goal.params.argv);
-    goal.params.environment_bytes = sizeof(goal.params.environment);
-    goal.params.backend = REGISTRY_BACKEND_SYSTEMD;
-    goal.params.drain_timeout_ns = 30 * NS_PER_S;
-    goal.params.restart_policy =
+    memset(&desired_state, 0, sizeof(desired_state));
+    memset(desired_state.params.name, 'n', sizeof(desired_state.params.name) - 1);
+    memset(desired_state.params.config_path, 'c', sizeof(desired_state.params.config_path) - 1);
+    memset(desired_state.params.listen_address, 'l',
+           sizeof(desired_state.params.listen_address) - 1);
+    memset(desired_state.params.debug_address, 'd', sizeof(desired_state.params.debug_address) - 1);
+    memset(desired_state.params.certificate_path, 't',
+           sizeof(desired_state.params.certificate_path) - 1);
+    memset(desired_state.params.environment_file, 'v',
+           sizeof(desired_state.params.environment_file) - 1);
+    memset(desired_state.bundle_digest, 'b', sizeof(desired_state.bundle_digest) - 1);
+    memset(desired_state.params.files, 'f', sizeof(desired_state.params.files));
+    memset(desired_state.params.argv, 'a', sizeof(desired_state.params.argv));
+    memset(desired_state.params.environment, 'e', sizeof(desired_state.params.environment));
+    desired_state.params.files_bytes = sizeof(desired_state.params.files);
+    desired_state.params.argv_bytes = sizeof(desired_state.params.argv);
+    desired_state.params.environment_bytes = sizeof(desired_state.params.environment);
+    desired_state.params.backend = REGISTRY_BACKEND_SYSTEMD;
+    desired_state.params.drain_timeout_ns = 30 * NS_PER_S;
+    desired_state.params.restart_policy =
         (struct registry_restart_policy){5, 60 * NS_PER_S, 100 * NS_PER_MS, NS_PER_S};
-    goal.should_run = true;
-    goal.restart_generation = 7;
+    desired_state.should_run = true;
+    desired_state.restart_generation = 7;
 
-    const int length = wire_encode(&registry_message_goal_layout, &goal, bytes, sizeof(bytes));
+    const int length =
+        wire_encode(&registry_message_desired_state_layout, &desired_state, bytes, sizeof(bytes));
     assert_true(length > 0);
-    assert_int_equal(wire_decode(&registry_message_goal_layout, bytes, (size_t)length, &decoded,
-                                 sizeof(decoded)),
+    assert_int_equal(wire_decode(&registry_message_desired_state_layout, bytes, (size_t)length,
+                                 &decoded, sizeof(decoded)),
                      0);
-    assert_memory_equal(&goal, &decoded, sizeof(goal));
+    assert_memory_equal(&desired_state, &decoded, sizeof(desired_state));
     for (int truncated_bytes = 0; truncated_bytes < length; truncated_bytes++)
-        assert_int_equal(wire_decode(&registry_message_goal_layout, bytes, (size_t)truncated_bytes,
-                                     &decoded, sizeof(decoded)),
+        assert_int_equal(wire_decode(&registry_message_desired_state_layout, bytes,
+                                     (size_t)truncated_bytes, &decoded, sizeof(decoded)),
                          -EPROTO);
 }
 
@@ -114,7 +118,7 @@ static void state_and_cause_names_are_unique(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(goal_survives_round_trip),
+        cmocka_unit_test(desired_state_survives_round_trip),
         cmocka_unit_test(status_survives_round_trip),
         cmocka_unit_test(rejects_oversized_bundle),
         cmocka_unit_test(state_and_cause_names_are_unique),

@@ -32,17 +32,17 @@ static int remove_dir(void **unused)
     return rmdir(dir);
 }
 
-static struct registry_goal sample_goal(void)
+static struct registry_desired_state sample_desired_state(void)
 {
-    return (struct registry_goal){.params = {.name = "registry",
-                                             .config_path = "/etc/registry.yml",
-                                             .argv = "/bin/true",
-                                             .argv_bytes = sizeof("/bin/true"),
-                                             .environment = "SECRET=x",
-                                             .environment_bytes = sizeof("SECRET=x"),
-                                             .backend = REGISTRY_BACKEND_EXEC},
-                                  .should_run = true,
-                                  .restart_generation = 3};
+    return (struct registry_desired_state){.params = {.name = "registry",
+                                                      .config_path = "/etc/registry.yml",
+                                                      .argv = "/bin/true",
+                                                      .argv_bytes = sizeof("/bin/true"),
+                                                      .environment = "SECRET=x",
+                                                      .environment_bytes = sizeof("SECRET=x"),
+                                                      .backend = REGISTRY_BACKEND_EXEC},
+                                           .should_run = true,
+                                           .restart_generation = 3};
 }
 
 static struct registry_state_file sample_state(void)
@@ -63,27 +63,27 @@ static struct registry_state_file sample_state(void)
 /* Writes the sample state file and returns its content. */
 static struct registry_state_file write_sample(void)
 {
-    const struct registry_goal goal = sample_goal();
+    const struct registry_desired_state desired_state = sample_desired_state();
     struct registry_state_file state = sample_state();
     struct err err;
 
-    assert_int_equal(registry_state_file_write(dir, &state, &goal, &err), 0);
+    assert_int_equal(registry_state_file_write(dir, &state, &desired_state, &err), 0);
     return state;
 }
 
 static int read_back(const char *name, struct registry_state_file *ret_state,
-                     struct registry_goal *ret_goal)
+                     struct registry_desired_state *ret_desired_state)
 {
     struct err err;
 
-    return registry_state_file_read(dir, name, ret_state, ret_goal, &err);
+    return registry_state_file_read(dir, name, ret_state, ret_desired_state, &err);
 }
 
 static void state_survives_round_trip(void **unused)
 {
     const struct registry_state_file state = write_sample();
     struct registry_state_file loaded;
-    struct registry_goal goal;
+    struct registry_desired_state desired_state;
     char names[REGISTRY_INSTANCES_MAX][REGISTRY_NAME_BYTES];
     struct stat st;
 
@@ -92,11 +92,11 @@ static void state_survives_round_trip(void **unused)
     assert_int_equal(st.st_mode & 0777, 0600); /* The file contains secrets. */
     assert_int_equal(registry_state_file_list(dir, names), 1);
     assert_string_equal(names[0], "registry");
-    assert_int_equal(read_back("registry", &loaded, &goal), 0);
+    assert_int_equal(read_back("registry", &loaded, &desired_state), 0);
     assert_true(loaded.has_desired_state);
-    assert_string_equal(goal.params.environment, "SECRET=x");
-    assert_int_equal(goal.restart_generation, 3);
-    assert_true(goal.should_run);
+    assert_string_equal(desired_state.params.environment, "SECRET=x");
+    assert_int_equal(desired_state.restart_generation, 3);
+    assert_true(desired_state.should_run);
     assert_int_equal(loaded.pid, state.pid);
     assert_int_equal(loaded.start_time_ticks, state.start_time_ticks);
     assert_int_equal(loaded.started_ns, state.started_ns);
@@ -105,7 +105,7 @@ static void state_survives_round_trip(void **unused)
     assert_string_equal(loaded.cgroup, state.cgroup);
     assert_true(loaded.uses_alternate_unit);
     registry_state_file_remove(dir, "registry");
-    assert_int_equal(read_back("registry", &loaded, &goal), -ENOENT);
+    assert_int_equal(read_back("registry", &loaded, &desired_state), -ENOENT);
 }
 
 static size_t read_record(uint8_t *bytes, size_t size_bytes)
@@ -126,24 +126,24 @@ static void write_record(const uint8_t *bytes, size_t length_bytes)
     close(fd);
 }
 
-static void expect_no_goal(const struct registry_state_file *state,
-                           const struct registry_goal *goal)
+static void expect_no_desired_state(const struct registry_state_file *state,
+                                    const struct registry_desired_state *desired_state)
 {
     assert_false(state->has_desired_state);
-    assert_string_equal(goal->params.name, "registry");
-    assert_true(goal->should_run);
-    assert_true(goal->params.drain_timeout_ns > 0);
+    assert_string_equal(desired_state->params.name, "registry");
+    assert_true(desired_state->should_run);
+    assert_true(desired_state->params.drain_timeout_ns > 0);
 }
 
 /*
- * A truncated header is rejected. With a truncated goal, the process is still found, but without
- * its goal.
+ * A truncated header is rejected. With a truncated desired state, the process is still found, but
+ * without its desired state.
  */
 static void detects_every_truncation(void **unused)
 {
     const struct registry_state_file state = write_sample();
     struct registry_state_file loaded;
-    struct registry_goal goal;
+    struct registry_desired_state desired_state;
     uint8_t bytes[8192];
 
     (void)unused;
@@ -152,11 +152,11 @@ static void detects_every_truncation(void **unused)
     assert_true(head < length);
     for (size_t truncated_bytes = 0; truncated_bytes < length; truncated_bytes++) {
         write_record(bytes, truncated_bytes);
-        const int failed = read_back("registry", &loaded, &goal);
+        const int failed = read_back("registry", &loaded, &desired_state);
         assert_int_equal(failed, truncated_bytes < head ? -EPROTO : 0);
         if (truncated_bytes < head)
             continue;
-        expect_no_goal(&loaded, &goal);
+        expect_no_desired_state(&loaded, &desired_state);
         assert_int_equal(loaded.pid, state.pid);
     }
 }
@@ -172,7 +172,8 @@ static void detects_every_truncation(void **unused)
     "\x01\0d\0\0\x02\0/c"                        /* Digest, bundle, cgroup. */                     \
     "\x01\0\0\0\0\0\0\0\x02\0\0\0\0\0\0\0"       /* Draining process: PID, start time. */          \
     "\x03\0\0\0\0\0\0\0\x02\0/l"                 /* Drain deadline and cgroup. */
-#define UNKNOWN_VERSION_GOAL "\x06\0\x20\xff\x02\0xx" /* A goal of unknown version 255. */
+#define UNKNOWN_VERSION_DESIRED_STATE                                                              \
+    "\x06\0\x20\xff\x02\0xx" /* A desired state of unknown version 255. */
 
 #define SECOND_UNIT "\x01"
 #define NO_CACHE    "\x01"
@@ -180,11 +181,11 @@ static void detects_every_truncation(void **unused)
 static void expect_found(const char *bytes, size_t length_bytes, bool second_unit)
 {
     struct registry_state_file loaded;
-    struct registry_goal goal;
+    struct registry_desired_state desired_state;
 
     write_record((const uint8_t *)bytes, length_bytes);
-    assert_int_equal(read_back("registry", &loaded, &goal), 0);
-    expect_no_goal(&loaded, &goal);
+    assert_int_equal(read_back("registry", &loaded, &desired_state), 0);
+    expect_no_desired_state(&loaded, &desired_state);
     assert_int_equal(loaded.pid, 4711);
     assert_int_equal(loaded.start_time_ticks, 12345678);
     assert_int_equal(loaded.started_ns, 99);
@@ -202,10 +203,11 @@ static void expect_found(const char *bytes, size_t length_bytes, bool second_uni
 
 static void reads_older_and_newer_versions(void **unused)
 {
-    static const char older[] = "\x4a\0\x01\x03\x46\0" HEAD UNKNOWN_VERSION_GOAL;
-    static const char current[] = "\x4b\0\x01\x03\x47\0" HEAD SECOND_UNIT UNKNOWN_VERSION_GOAL;
+    static const char older[] = "\x4a\0\x01\x03\x46\0" HEAD UNKNOWN_VERSION_DESIRED_STATE;
+    static const char current[] =
+        "\x4b\0\x01\x03\x47\0" HEAD SECOND_UNIT UNKNOWN_VERSION_DESIRED_STATE;
     static const char newer[] =
-        "\x4d\0\x01\x03\x49\0" HEAD SECOND_UNIT NO_CACHE "?" UNKNOWN_VERSION_GOAL;
+        "\x4d\0\x01\x03\x49\0" HEAD SECOND_UNIT NO_CACHE "?" UNKNOWN_VERSION_DESIRED_STATE;
 
     (void)unused;
     expect_found(older, sizeof(older) - 1, false);
@@ -216,7 +218,7 @@ static void reads_older_and_newer_versions(void **unused)
 static void detects_file_from_previous_boot(void **unused)
 {
     struct registry_state_file loaded;
-    struct registry_goal goal;
+    struct registry_desired_state desired_state;
     uint8_t bytes[8192];
 
     (void)unused;
@@ -224,23 +226,23 @@ static void detects_file_from_previous_boot(void **unused)
     const size_t length = read_record(bytes, sizeof(bytes));
     /* A byte of the boot ID, after the length, the header and the string's length. */
     bytes[10] ^= 1;
-    assert_int_equal(read_back("registry", &loaded, &goal), 0);
+    assert_int_equal(read_back("registry", &loaded, &desired_state), 0);
     assert_false(loaded.is_from_previous_boot);
     write_record(bytes, length);
-    assert_int_equal(read_back("registry", &loaded, &goal), 0);
+    assert_int_equal(read_back("registry", &loaded, &desired_state), 0);
     assert_true(loaded.is_from_previous_boot);
 }
 
 static void rejects_unsafe_mode_and_name(void **unused)
 {
     struct registry_state_file loaded;
-    struct registry_goal goal;
+    struct registry_desired_state desired_state;
 
     (void)unused;
     (void)write_sample();
     assert_int_equal(chmod(path, 0644), 0);
-    assert_int_equal(read_back("registry", &loaded, &goal), -EACCES);
-    assert_int_equal(read_back("../registry", &loaded, &goal), -EINVAL);
+    assert_int_equal(read_back("registry", &loaded, &desired_state), -EACCES);
+    assert_int_equal(read_back("../registry", &loaded, &desired_state), -EINVAL);
 }
 
 int main(void)

@@ -16,27 +16,27 @@
         (params)->list##_bytes = sizeof(text) - 1;                                                 \
     } while (0)
 
-static struct registry_goal valid_goal(void)
+static struct registry_desired_state valid_desired_state(void)
 {
-    struct registry_goal goal = {.params = {.name = "registry-1",
-                                            .config_path = "/etc/registry.yml",
-                                            .drain_timeout_ns = NS_PER_S}};
+    struct registry_desired_state desired_state = {.params = {.name = "registry-1",
+                                                              .config_path = "/etc/registry.yml",
+                                                              .drain_timeout_ns = NS_PER_S}};
 
-    SET_LIST(&goal.params, argv, "/usr/bin/docker-registry\0serve\0/etc/registry.yml\0");
-    SET_LIST(&goal.params, environment, "REGISTRY_HTTP_SECRET=a=b\0EMPTY=\0");
-    SET_LIST(&goal.params, files, "/etc/htpasswd\0");
-    return goal;
+    SET_LIST(&desired_state.params, argv, "/usr/bin/docker-registry\0serve\0/etc/registry.yml\0");
+    SET_LIST(&desired_state.params, environment, "REGISTRY_HTTP_SECRET=a=b\0EMPTY=\0");
+    SET_LIST(&desired_state.params, files, "/etc/htpasswd\0");
+    return desired_state;
 }
 
-static void accepts_valid_goal(void **state)
+static void accepts_valid_desired_state(void **state)
 {
-    struct registry_goal goal = valid_goal();
+    struct registry_desired_state desired_state = valid_desired_state();
 
     (void)state;
-    assert_null(registry_validation_check_registry_goal(&goal));
-    goal.params.environment_bytes = 0;
-    goal.params.files_bytes = 0;
-    assert_null(registry_validation_check_registry_goal(&goal));
+    assert_null(registry_validation_check_registry_desired_state(&desired_state));
+    desired_state.params.environment_bytes = 0;
+    desired_state.params.files_bytes = 0;
+    assert_null(registry_validation_check_registry_desired_state(&desired_state));
 }
 
 static void validates_registry_names(void **state)
@@ -53,80 +53,81 @@ static void validates_registry_names(void **state)
 /* Each error must be detected on its own. */
 static void rejects_each_invalid_field(void **state)
 {
-    struct registry_goal goal;
+    struct registry_desired_state desired_state;
 
     (void)state;
-    goal = valid_goal();
-    goal.params.name[0] = '/';
-    assert_non_null(registry_validation_check_registry_goal(&goal));
+    desired_state = valid_desired_state();
+    desired_state.params.name[0] = '/';
+    assert_non_null(registry_validation_check_registry_desired_state(&desired_state));
 
-    goal = valid_goal();
-    goal.params.config_path[0] = 'x';
-    assert_non_null(registry_validation_check_registry_goal(&goal));
+    desired_state = valid_desired_state();
+    desired_state.params.config_path[0] = 'x';
+    assert_non_null(registry_validation_check_registry_desired_state(&desired_state));
 
-    goal = valid_goal();
-    goal.params.argv_bytes--; /* The last argument is not NUL-terminated. */
-    assert_non_null(registry_validation_check_registry_goal(&goal));
+    desired_state = valid_desired_state();
+    desired_state.params.argv_bytes--; /* The last argument is not NUL-terminated. */
+    assert_non_null(registry_validation_check_registry_desired_state(&desired_state));
 
-    goal = valid_goal();
-    goal.params.argv_bytes = 0;
-    assert_non_null(registry_validation_check_registry_goal(&goal));
+    desired_state = valid_desired_state();
+    desired_state.params.argv_bytes = 0;
+    assert_non_null(registry_validation_check_registry_desired_state(&desired_state));
 
-    goal = valid_goal();
-    goal.params.argv_bytes = REGISTRY_STRING_LIST_BYTES + 1;
-    assert_non_null(registry_validation_check_registry_goal(&goal));
+    desired_state = valid_desired_state();
+    desired_state.params.argv_bytes = REGISTRY_STRING_LIST_BYTES + 1;
+    assert_non_null(registry_validation_check_registry_desired_state(&desired_state));
 
-    goal = valid_goal();
-    SET_LIST(&goal.params, argv, "docker-registry\0");
-    assert_non_null(registry_validation_check_registry_goal(&goal));
+    desired_state = valid_desired_state();
+    SET_LIST(&desired_state.params, argv, "docker-registry\0");
+    assert_non_null(registry_validation_check_registry_desired_state(&desired_state));
 
-    goal = valid_goal();
-    SET_LIST(&goal.params, environment, "NOVALUE\0");
-    assert_non_null(registry_validation_check_registry_goal(&goal));
+    desired_state = valid_desired_state();
+    SET_LIST(&desired_state.params, environment, "NOVALUE\0");
+    assert_non_null(registry_validation_check_registry_desired_state(&desired_state));
 
-    goal = valid_goal();
-    SET_LIST(&goal.params, environment, "A=b\0=c\0");
-    assert_non_null(registry_validation_check_registry_goal(&goal));
+    desired_state = valid_desired_state();
+    SET_LIST(&desired_state.params, environment, "A=b\0=c\0");
+    assert_non_null(registry_validation_check_registry_desired_state(&desired_state));
 
-    goal = valid_goal();
-    SET_LIST(&goal.params, environment, "A=b\0\0");
-    assert_non_null(registry_validation_check_registry_goal(&goal));
+    desired_state = valid_desired_state();
+    SET_LIST(&desired_state.params, environment, "A=b\0\0");
+    assert_non_null(registry_validation_check_registry_desired_state(&desired_state));
 
-    goal = valid_goal();
-    SET_LIST(&goal.params, files, "/a\0b\0");
-    assert_non_null(registry_validation_check_registry_goal(&goal));
+    desired_state = valid_desired_state();
+    SET_LIST(&desired_state.params, files, "/a\0b\0");
+    assert_non_null(registry_validation_check_registry_desired_state(&desired_state));
 
-    goal = valid_goal();
-    goal.params.drain_timeout_ns = 3601 * NS_PER_S;
-    assert_non_null(registry_validation_check_registry_goal(&goal));
+    desired_state = valid_desired_state();
+    desired_state.params.drain_timeout_ns = 3601 * NS_PER_S;
+    assert_non_null(registry_validation_check_registry_desired_state(&desired_state));
 
-    goal = valid_goal();
-    goal.params.restart_policy.initial_delay_ns = 1;
-    assert_non_null(registry_validation_check_registry_goal(&goal));
+    desired_state = valid_desired_state();
+    desired_state.params.restart_policy.initial_delay_ns = 1;
+    assert_non_null(registry_validation_check_registry_desired_state(&desired_state));
 }
 
 static void limits_argument_count(void **state)
 {
-    struct registry_goal goal = valid_goal();
+    struct registry_desired_state desired_state = valid_desired_state();
 
     (void)state;
     for (size_t i = 0; i < REGISTRY_STRING_LIST_ITEMS_MAX; i++)
-        memcpy(goal.params.argv + 2 * i, "/", 2);
-    goal.params.argv_bytes = 2 * REGISTRY_STRING_LIST_ITEMS_MAX;
-    assert_null(registry_validation_check_registry_goal(&goal));
-    memcpy(goal.params.argv + goal.params.argv_bytes, "/", 2);
-    goal.params.argv_bytes = (uint16_t)(goal.params.argv_bytes + 2);
-    assert_non_null(registry_validation_check_registry_goal(&goal));
+        memcpy(desired_state.params.argv + 2 * i, "/", 2);
+    desired_state.params.argv_bytes = 2 * REGISTRY_STRING_LIST_ITEMS_MAX;
+    assert_null(registry_validation_check_registry_desired_state(&desired_state));
+    memcpy(desired_state.params.argv + desired_state.params.argv_bytes, "/", 2);
+    desired_state.params.argv_bytes = (uint16_t)(desired_state.params.argv_bytes + 2);
+    assert_non_null(registry_validation_check_registry_desired_state(&desired_state));
 }
 
 static void splits_argument_list(void **state)
 {
-    const struct registry_goal goal = valid_goal();
+    const struct registry_desired_state desired_state = valid_desired_state();
     const char *texts[REGISTRY_STRING_LIST_ITEMS_MAX + 1];
 
     (void)state;
-    assert_int_equal(
-        registry_validation_split_string_list(goal.params.argv, goal.params.argv_bytes, texts), 3);
+    assert_int_equal(registry_validation_split_string_list(desired_state.params.argv,
+                                                           desired_state.params.argv_bytes, texts),
+                     3);
     assert_string_equal(texts[1], "serve");
     assert_null(texts[3]);
 }
@@ -144,7 +145,7 @@ static void recognizes_container_runtimes(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(accepts_valid_goal),
+        cmocka_unit_test(accepts_valid_desired_state),
         cmocka_unit_test(validates_registry_names),
         cmocka_unit_test(rejects_each_invalid_field),
         cmocka_unit_test(limits_argument_count),

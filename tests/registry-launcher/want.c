@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Test client that takes reghad's role towards a real regha-launcher. It reads lines from stdin:
- * "goal KEY=VALUE\t..." (list elements separated by '|'), "end" and "partial". It prints each state
+ * "desired state KEY=VALUE\t..." (list elements separated by '|'), "end" and "partial". It prints each state
  * as a line "KIND\tKEY=VALUE\t...".
  */
 #include <errno.h>
@@ -46,9 +46,10 @@ static void set_text(char *text, size_t size_bytes, const char *value)
     snprintf(text, size_bytes, "%s", value);
 }
 
-static void set_goal_field(struct registry_goal *goal, const char *key, const char *value)
+static void set_desired_state_field(struct registry_desired_state *desired_state, const char *key,
+                                    const char *value)
 {
-    struct registry_params *params = &goal->params;
+    struct registry_params *params = &desired_state->params;
     const long long number = strtoll(value, NULL, 10);
 
     if (strcmp(key, "name") == 0)
@@ -82,22 +83,22 @@ static void set_goal_field(struct registry_goal *goal, const char *key, const ch
     else if (strcmp(key, "handover") == 0)
         params->supports_overlapping_restart = number != 0;
     else if (strcmp(key, "run") == 0)
-        goal->should_run = number != 0;
+        desired_state->should_run = number != 0;
     else if (strcmp(key, "serial") == 0)
-        goal->restart_generation = (uint32_t)number;
+        desired_state->restart_generation = (uint32_t)number;
     else if (strcmp(key, "readonly") == 0)
-        goal->readonly = number != 0;
+        desired_state->readonly = number != 0;
     else if (strcmp(key, "no_purging") == 0)
-        goal->disable_upload_purging = number != 0;
+        desired_state->disable_upload_purging = number != 0;
     else if (strcmp(key, "bundle") == 0)
-        set_text(goal->bundle_digest, sizeof(goal->bundle_digest), value);
+        set_text(desired_state->bundle_digest, sizeof(desired_state->bundle_digest), value);
     else if (strcmp(key, "environment_file") == 0)
         set_text(params->environment_file, sizeof(params->environment_file), value);
 }
 
-static void send_goal(struct program *program, char *fields)
+static void send_desired_state(struct program *program, char *fields)
 {
-    struct registry_goal goal = {.should_run = false};
+    struct registry_desired_state desired_state = {.should_run = false};
     char *rest = NULL;
 
     for (char *field = strtok_r(fields, "\t", &rest); field != NULL;
@@ -107,17 +108,18 @@ static void send_goal(struct program *program, char *fields)
         if (equals == NULL)
             continue;
         *equals = '\0';
-        set_goal_field(&goal, field, equals + 1);
+        set_desired_state_field(&desired_state, field, equals + 1);
     }
-    const int r = channel_client_send_goal(program->client, &registry_message_goal_layout, &goal);
+    const int r = channel_client_send_desired_state(
+        program->client, &registry_message_desired_state_layout, &desired_state);
     if (r < 0)
         printf("error\ttext=%s\n", strerror(-r));
 }
 
 static void send_message(struct program *program, const struct wire_layout *layout,
-                         const void *goal)
+                         const void *desired_state)
 {
-    const int r = channel_client_send_goal(program->client, layout, goal);
+    const int r = channel_client_send_desired_state(program->client, layout, desired_state);
 
     if (r < 0)
         printf("error\ttext=%s\n", strerror(-r));
@@ -126,45 +128,47 @@ static void send_message(struct program *program, const struct wire_layout *layo
 /* Handles "hook NAME STATE SINCE TIMEOUT_MS PROGRAM|PROGRAM". */
 static void send_hook(struct program *program, const char *args)
 {
-    struct registry_hook_goal goal = {.vrid = 51,
-                                      .priority = 150,
-                                      .node_name = "n1",
-                                      .interface = "lab0",
-                                      .reason = "link",
-                                      .addresses = "10.0.0.100 10.0.0.101"};
+    struct registry_hook_desired_state desired_state = {.vrid = 51,
+                                                        .priority = 150,
+                                                        .node_name = "n1",
+                                                        .interface = "lab0",
+                                                        .reason = "link",
+                                                        .addresses = "10.0.0.100 10.0.0.101"};
     char programs[REGISTRY_STRING_LIST_BYTES] = "";
     unsigned state = 0;
     long long since = 0, timeout_ms = 0;
 
-    sscanf(args, "%31s %u %lld %lld %1000s", goal.name, &state, &since, &timeout_ms, programs);
-    goal.state = (uint8_t)state;
-    goal.is_registry_hook = state >= REGISTRY_HOOK_REGISTRY_STATE_OFFSET;
-    goal.state_changed_ns = since;
-    goal.timeout_ns = timeout_ms * NS_PER_MS;
-    set_list(goal.programs, &goal.programs_bytes, programs);
-    send_message(program, &registry_message_hook_goal_layout, &goal);
+    sscanf(args, "%31s %u %lld %lld %1000s", desired_state.name, &state, &since, &timeout_ms,
+           programs);
+    desired_state.state = (uint8_t)state;
+    desired_state.is_registry_hook = state >= REGISTRY_HOOK_REGISTRY_STATE_OFFSET;
+    desired_state.state_changed_ns = since;
+    desired_state.timeout_ns = timeout_ms * NS_PER_MS;
+    set_list(desired_state.programs, &desired_state.programs_bytes, programs);
+    send_message(program, &registry_message_hook_desired_state_layout, &desired_state);
 }
 
 /* Handles "read NAME SERIAL". */
 static void send_read(struct program *program, const char *args)
 {
-    struct registry_read_config_request goal = {.request_id = 0};
+    struct registry_read_config_request desired_state = {.request_id = 0};
 
-    sscanf(args, "%31s %u", goal.name, &goal.request_id);
-    send_message(program, &registry_message_read_config_layout, &goal);
+    sscanf(args, "%31s %u", desired_state.name, &desired_state.request_id);
+    send_message(program, &registry_message_read_config_layout, &desired_state);
 }
 
 /* Handles "exec NAME SERIAL TIMEOUT_MS ARGV|ARGV". */
 static void send_exec(struct program *program, const char *args)
 {
-    struct registry_exec_probe_goal goal = {.attempt_id = 0};
+    struct registry_exec_probe_desired_state desired_state = {.attempt_id = 0};
     char argv[REGISTRY_STRING_LIST_BYTES] = "";
     long long timeout_ms = 0;
 
-    sscanf(args, "%31s %u %lld %1000[^\n]", goal.name, &goal.attempt_id, &timeout_ms, argv);
-    goal.timeout_ns = timeout_ms * NS_PER_MS;
-    set_list(goal.argv, &goal.argv_bytes, argv);
-    send_message(program, &registry_message_exec_probe_goal_layout, &goal);
+    sscanf(args, "%31s %u %lld %1000[^\n]", desired_state.name, &desired_state.attempt_id,
+           &timeout_ms, argv);
+    desired_state.timeout_ns = timeout_ms * NS_PER_MS;
+    set_list(desired_state.argv, &desired_state.argv_bytes, argv);
+    send_message(program, &registry_message_exec_probe_desired_state_layout, &desired_state);
 }
 
 static void handle_line(struct program *program, char *line)
@@ -176,9 +180,9 @@ static void handle_line(struct program *program, char *line)
     if (strncmp(line, "read ", 5) == 0)
         send_read(program, line + 5);
     if (strncmp(line, "goal ", 5) == 0)
-        send_goal(program, line + 5);
+        send_desired_state(program, line + 5);
     else if (strcmp(line, "end") == 0 || strcmp(line, "partial") == 0)
-        (void)channel_client_commit_goals(program->client, strcmp(line, "partial") == 0);
+        (void)channel_client_commit_desired_states(program->client, strcmp(line, "partial") == 0);
 }
 
 static void handle_input(struct loop_io *io, unsigned events, struct monotime now)

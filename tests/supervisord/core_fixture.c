@@ -12,7 +12,7 @@
 REPLACE(core_reload_config);
 REPLACE(core_check_config);
 REPLACE(core_handover_begin);
-REPLACE(maintenance_query_start);
+REPLACE(maintenance_query_send_to_minio);
 REPLACE(launcher_request_config_reread);
 REPLACE(bundle_publish_begin);
 REPLACE(bundle_publish_resume_after_lost_votes);
@@ -72,8 +72,8 @@ int __wrap_core_handover_begin(struct core *core, struct world_router *router,
     return 0;
 }
 
-void __wrap_maintenance_query_start(struct maintenance_query *query,
-                                    const struct settings *settings, struct monotime now)
+void __wrap_maintenance_query_send_to_minio(struct maintenance_query *query,
+                                            const struct settings *settings, struct monotime now)
 {
     (void)query;
     (void)settings;

@@ -26,8 +26,8 @@ regha_test(vrrp/timers_frames vrrp_pure)
 regha_test(vrrp/liveness vrrp_pure)
 regha_test(vrrp/stall vrrp_pure)
 regha_test(vrrp/crypto vrrp)
-regha_test(vrrp/goal_server vrrp)
-regha_level(root vrrp/goal_server)
+regha_test(vrrp/ipc_server vrrp)
+regha_level(root vrrp/ipc_server)
 # Real programs in network namespaces; needs root.
 # regha_namespaces(NAME FILE PROPERTY...): FILE_test.py
 function(regha_namespaces name file)

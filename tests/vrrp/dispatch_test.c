@@ -31,12 +31,12 @@ static int setup(void **state)
 {
     static struct vrrp_socket_batch batch;
     struct fixture *fixture = calloc(1, sizeof(*fixture));
-    struct vrrp_goal goal;
+    struct vrrp_desired_state desired_state;
     struct err err;
 
-    memset(&goal, 0, sizeof(goal));
-    goal.params = packets_params();
-    goal.priority = goal.params.priority;
+    memset(&desired_state, 0, sizeof(desired_state));
+    desired_state.params = packets_params();
+    desired_state.priority = desired_state.params.priority;
     memcpy(fixture->dir, "/tmp/vrrp-dispatch-XXXXXX", 26);
     assert_non_null(mkdtemp(fixture->dir));
     assert_int_equal(loop_new(NS_PER_S, &fixture->shared.loop, &err), 0);
@@ -46,11 +46,11 @@ static int setup(void **state)
     assert_non_null(fixture->log);
     dup2(fileno(fixture->log), STDERR_FILENO);
     log_open("test", LOG_LEVEL_DEBUG);
-    fixture->dispatch = vrrp_dispatch_new(&fixture->shared, &batch, goal.params.interface);
-    fixture->router = vrrp_router_new(&fixture->shared, &goal);
+    fixture->dispatch = vrrp_dispatch_new(&fixture->shared, &batch, desired_state.params.interface);
+    fixture->router = vrrp_router_new(&fixture->shared, &desired_state);
     fixture->group = vrrp_group_new(&fixture->shared, monotime_now());
     vrrp_group_add_router(fixture->group, fixture->router, monotime_now());
-    vrrp_dispatch_register_router(fixture->dispatch, &goal.params, fixture->router);
+    vrrp_dispatch_register_router(fixture->dispatch, &desired_state.params, fixture->router);
     *state = fixture;
     return 0;
 }

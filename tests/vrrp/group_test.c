@@ -26,7 +26,7 @@ static const struct address other_address = {AF_INET, 32, {192, 0, 2, 2}};
 
 struct fixture {
     struct vrrp_routers routers;
-    struct vrrp_goal goals[ROUTERS_MAX];
+    struct vrrp_desired_state desired_states[ROUTERS_MAX];
     size_t count;
     struct monotime now;
     uint8_t no_rx_vrid; /* No adverts can be received for this VRID. */
@@ -58,13 +58,13 @@ static void put_link(struct fixture *fixture, const char *interface, bool up)
     assert_int_equal(vrrp_net_cache_store_link(&fixture->routers.context.net_cache, &link), 0);
 }
 
-static void put_goal(struct fixture *fixture, uint8_t vrid, const char *interface,
-                     const char *group)
+static void put_desired_state(struct fixture *fixture, uint8_t vrid, const char *interface,
+                              const char *group)
 {
-    struct vrrp_goal *goal = &fixture->goals[fixture->count++];
+    struct vrrp_desired_state *desired_state = &fixture->desired_states[fixture->count++];
 
-    memset(goal, 0, sizeof(*goal));
-    goal->params = (struct vrrp_params){
+    memset(desired_state, 0, sizeof(*desired_state));
+    desired_state->params = (struct vrrp_params){
         .vrid = vrid,
         .family = AF_INET,
         .version = 3,
@@ -74,21 +74,23 @@ static void put_goal(struct fixture *fixture, uint8_t vrid, const char *interfac
         .source = own_address,
         .advert_interval_ns = NS_PER_S,
     };
-    snprintf(goal->params.name, sizeof(goal->params.name), "router%u", vrid);
-    snprintf(goal->params.interface, sizeof(goal->params.interface), "%s", interface);
-    snprintf(goal->params.group, sizeof(goal->params.group), "%s", group);
-    goal->priority = 150;
-    goal->may_be_active = true;
-    goal->reghad_loss_grace_ns = 10 * NS_PER_S;
+    snprintf(desired_state->params.name, sizeof(desired_state->params.name), "router%u", vrid);
+    snprintf(desired_state->params.interface, sizeof(desired_state->params.interface), "%s",
+             interface);
+    snprintf(desired_state->params.group, sizeof(desired_state->params.group), "%s", group);
+    desired_state->priority = 150;
+    desired_state->may_be_active = true;
+    desired_state->reghad_loss_grace_ns = 10 * NS_PER_S;
 }
 
 static void reload(struct fixture *fixture)
 {
-    const struct vrrp_goal *goals[ROUTERS_MAX];
+    const struct vrrp_desired_state *desired_states[ROUTERS_MAX];
 
     for (size_t i = 0; i < fixture->count; i++)
-        goals[i] = &fixture->goals[i];
-    vrrp_routers_set_goals(&fixture->routers, goals, fixture->count, false, fixture->now);
+        desired_states[i] = &fixture->desired_states[i];
+    vrrp_routers_set_desired_states(&fixture->routers, desired_states, fixture->count, false,
+                                    fixture->now);
 }
 
 static bool can_receive(void *owner, const struct vrrp_params *params)
@@ -133,8 +135,8 @@ static int setup(void **state)
     assert_int_equal(loop_new(NS_PER_S, &loop, &err), 0);
     start_routers(fixture, loop);
     fixture->now = start_time;
-    put_goal(fixture, 1, "lan", "edge");
-    put_goal(fixture, 2, "wan", "edge");
+    put_desired_state(fixture, 1, "lan", "edge");
+    put_desired_state(fixture, 2, "wan", "edge");
     *state = fixture;
     return 0;
 }
@@ -197,7 +199,7 @@ static void become_active(struct fixture *fixture)
     reload(fixture);
     advance_time(fixture, router_of(fixture, 1)->group->election.fsm.deadline.ns - fixture->now.ns);
     for (size_t i = 0; i < fixture->count; i++)
-        assert_int_equal(state_of(fixture, fixture->goals[i].params.vrid), VRRP_ACTIVE);
+        assert_int_equal(state_of(fixture, fixture->desired_states[i].params.vrid), VRRP_ACTIVE);
 }
 
 static bool has_resigned(const struct fixture *fixture, uint8_t vrid)
@@ -217,12 +219,12 @@ static void test_members_change_state_together(void **state)
 
     become_active(fixture);
     assert_ptr_equal(router_of(fixture, 1)->group, router_of(fixture, 2)->group);
-    assert_true(router_of(fixture, 1)->address_goal.should_own_addresses &&
-                router_of(fixture, 2)->address_goal.should_own_addresses);
+    assert_true(router_of(fixture, 1)->address_desired_state.should_own_addresses &&
+                router_of(fixture, 2)->address_desired_state.should_own_addresses);
     receive_advert(fixture, 2, 200); /* Losing the election for one member loses it for all. */
     assert_int_equal(state_of(fixture, 1), VRRP_BACKUP);
     assert_int_equal(state_of(fixture, 2), VRRP_BACKUP);
-    assert_false(router_of(fixture, 1)->address_goal.should_own_addresses);
+    assert_false(router_of(fixture, 1)->address_desired_state.should_own_addresses);
 }
 
 static void test_new_member_joins_active_group(void **state)
@@ -232,10 +234,10 @@ static void test_new_member_joins_active_group(void **state)
     become_active(fixture);
     const uint64_t transitions = router_of(fixture, 1)->transition_count;
     const int64_t deadline_ns = router_of(fixture, 1)->group->election.fsm.deadline.ns;
-    put_goal(fixture, 3, "lan", "edge");
+    put_desired_state(fixture, 3, "lan", "edge");
     reload(fixture);
     assert_int_equal(state_of(fixture, 3), VRRP_ACTIVE);
-    assert_true(router_of(fixture, 3)->address_goal.should_own_addresses);
+    assert_true(router_of(fixture, 3)->address_desired_state.should_own_addresses);
     assert_int_equal(router_of(fixture, 3)->counters.adverts_sent, 1);
     assert_int_equal(router_of(fixture, 1)->transition_count, transitions);
     assert_int_equal(router_of(fixture, 1)->group->election.fsm.deadline.ns, deadline_ns);
@@ -256,10 +258,10 @@ static void test_new_member_without_link_is_ignored(void **state)
 
     become_active(fixture);
     put_link(fixture, "third", false);
-    put_goal(fixture, 3, "third", "edge");
+    put_desired_state(fixture, 3, "third", "edge");
     reload(fixture);
     assert_states(fixture, VRRP_ACTIVE, VRRP_ACTIVE, VRRP_INITIALIZE);
-    assert_false(router_of(fixture, 3)->address_goal.should_own_addresses);
+    assert_false(router_of(fixture, 3)->address_desired_state.should_own_addresses);
     put_link(fixture, "wan", false);
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_states(fixture, VRRP_INITIALIZE, VRRP_INITIALIZE, VRRP_INITIALIZE);
@@ -283,7 +285,7 @@ static void test_restart_remembers_unjoined_member(void **state)
 
     become_active(fixture);
     put_link(fixture, "third", false);
-    put_goal(fixture, 3, "third", "edge");
+    put_desired_state(fixture, 3, "third", "edge");
     reload(fixture);
     struct loop *loop = fixture->routers.context.loop;
     stop_routers(fixture);
@@ -293,7 +295,7 @@ static void test_restart_remembers_unjoined_member(void **state)
     assert_states(fixture, VRRP_ACTIVE, VRRP_ACTIVE, VRRP_INITIALIZE);
     assert_int_equal(router_of(fixture, 1)->group->election.fsm.reason,
                      VRRP_REASON_RESUMED_AFTER_RESTART);
-    assert_false(router_of(fixture, 3)->address_goal.should_own_addresses);
+    assert_false(router_of(fixture, 3)->address_desired_state.should_own_addresses);
     put_link(fixture, "third", true);
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_states(fixture, VRRP_ACTIVE, VRRP_ACTIVE, VRRP_ACTIVE);
@@ -324,7 +326,7 @@ static void test_runs_degraded_with_missing_link(void **state)
     advance_time(fixture, router_of(fixture, 1)->group->election.fsm.deadline.ns - fixture->now.ns);
     assert_int_equal(state_of(fixture, 1), VRRP_ACTIVE);
     assert_int_equal(router_of(fixture, 1)->fsm->conditions.priority, VRRP_PRIORITY_DEGRADED_MAX);
-    assert_false(router_of(fixture, 2)->address_goal.should_own_addresses);
+    assert_false(router_of(fixture, 2)->address_desired_state.should_own_addresses);
     put_link(fixture, "wan", true);
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_int_equal(state_of(fixture, 2), VRRP_ACTIVE);
@@ -340,9 +342,9 @@ static void test_unjoined_member_can_remain_alone(void **state)
 
     become_active(fixture);
     put_link(fixture, "third", false);
-    put_goal(fixture, 3, "third", "edge");
+    put_desired_state(fixture, 3, "third", "edge");
     reload(fixture);
-    fixture->goals[0] = fixture->goals[2];
+    fixture->desired_states[0] = fixture->desired_states[2];
     fixture->count = 1;
     reload(fixture);
     assert_true(has_resigned(fixture, 1) && has_resigned(fixture, 2));
@@ -360,7 +362,7 @@ static void test_member_leaves_without_resigning(void **state)
     /* No resignation, because peers that are not reloaded yet would apply it to the whole group. */
     vrrp_group_stop_router(router_of(fixture, 2), VRRP_REASON_ROUTER_REMOVED, fixture->now);
     assert_int_equal(router_of(fixture, 2)->counters.resignations_sent, 0);
-    assert_false(router_of(fixture, 2)->address_goal.should_own_addresses);
+    assert_false(router_of(fixture, 2)->address_desired_state.should_own_addresses);
     fixture->count = 1;
     reload(fixture);
     assert_null(fixture->routers.first_router->next);
@@ -388,12 +390,14 @@ static void test_regrouping_keeps_active_state(void **state)
 
     become_active(fixture);
     const uint64_t transitions = router_of(fixture, 2)->transition_count;
-    fixture->goals[1].params.group[0] = '\0'; /* Leave the group. */
+    fixture->desired_states[1].params.group[0] = '\0'; /* Leave the group. */
     reload(fixture);
     assert_ptr_not_equal(router_of(fixture, 1)->group, router_of(fixture, 2)->group);
     assert_int_equal(state_of(fixture, 2), VRRP_ACTIVE);
-    snprintf(fixture->goals[0].params.group, sizeof(fixture->goals[0].params.group), "new");
-    snprintf(fixture->goals[1].params.group, sizeof(fixture->goals[1].params.group), "new");
+    snprintf(fixture->desired_states[0].params.group,
+             sizeof(fixture->desired_states[0].params.group), "new");
+    snprintf(fixture->desired_states[1].params.group,
+             sizeof(fixture->desired_states[1].params.group), "new");
     reload(fixture);
     assert_ptr_equal(router_of(fixture, 1)->group, router_of(fixture, 2)->group);
     assert_null(fixture->routers.groups->next); /* Empty groups are freed. */
@@ -409,7 +413,8 @@ static void test_joining_backup_group_resigns(void **state)
 {
     struct fixture *fixture = *state;
 
-    snprintf(fixture->goals[1].params.group, sizeof(fixture->goals[1].params.group), "new");
+    snprintf(fixture->desired_states[1].params.group,
+             sizeof(fixture->desired_states[1].params.group), "new");
     reload(fixture);
     for (int second = 0; second < 6; second++) {
         advance_time(fixture, NS_PER_S);
@@ -418,11 +423,12 @@ static void test_joining_backup_group_resigns(void **state)
     assert_int_equal(state_of(fixture, 1), VRRP_ACTIVE);
     assert_int_equal(state_of(fixture, 2), VRRP_BACKUP);
     const uint64_t transitions = router_of(fixture, 2)->transition_count;
-    snprintf(fixture->goals[0].params.group, sizeof(fixture->goals[0].params.group), "new");
+    snprintf(fixture->desired_states[0].params.group,
+             sizeof(fixture->desired_states[0].params.group), "new");
     reload(fixture);
     assert_int_equal(state_of(fixture, 1), VRRP_BACKUP);
     assert_int_equal(router_of(fixture, 1)->counters.resignations_sent, 1);
-    assert_false(router_of(fixture, 1)->address_goal.should_own_addresses);
+    assert_false(router_of(fixture, 1)->address_desired_state.should_own_addresses);
     assert_int_equal(router_of(fixture, 2)->transition_count, transitions);
 }
 
@@ -431,19 +437,19 @@ static void test_joining_active_group_cancels_handover(void **state)
 {
     struct fixture *fixture = *state;
 
-    fixture->goals[1].params.group[0] = '\0';
+    fixture->desired_states[1].params.group[0] = '\0';
     become_active(fixture);
-    fixture->goals[1].may_be_active = false;
-    fixture->goals[1].is_handing_over = true;
+    fixture->desired_states[1].may_be_active = false;
+    fixture->desired_states[1].is_handing_over = true;
     reload(fixture);
     assert_int_equal(state_of(fixture, 2), VRRP_ACTIVE);
-    assert_false(router_of(fixture, 2)->address_goal.should_own_addresses);
-    memcpy(fixture->goals[1].params.group, "edge", sizeof("edge"));
-    fixture->goals[1].may_be_active = true;
-    fixture->goals[1].is_handing_over = false;
+    assert_false(router_of(fixture, 2)->address_desired_state.should_own_addresses);
+    memcpy(fixture->desired_states[1].params.group, "edge", sizeof("edge"));
+    fixture->desired_states[1].may_be_active = true;
+    fixture->desired_states[1].is_handing_over = false;
     reload(fixture);
     assert_int_equal(state_of(fixture, 2), VRRP_ACTIVE);
-    assert_true(router_of(fixture, 2)->address_goal.should_own_addresses);
+    assert_true(router_of(fixture, 2)->address_desired_state.should_own_addresses);
 }
 
 /* One link that is down takes down all members, and each resigns on its own link. */
@@ -501,7 +507,7 @@ static void put_status(struct fixture *fixture, bool present)
                                    .address_count = 1};
 
     memcpy(status.interface, "lan", sizeof("lan"));
-    status.addresses[0] = fixture->goals[0].params.addresses[0];
+    status.addresses[0] = fixture->desired_states[0].params.addresses[0];
     status.is_address_present[0] = present;
     assert_int_equal(
         vrrp_net_cache_store_address_status(&fixture->routers.context.net_cache, &status), 0);
@@ -574,7 +580,7 @@ static void test_follows_source_address_change(void **state)
         .interface = "lan", .ifindex = IFINDEX, .is_up = true, .ipv4 = other_address};
     struct fixture *fixture = *state;
 
-    fixture->goals[0].params.source = (struct address){0};
+    fixture->desired_states[0].params.source = (struct address){0};
     reload(fixture);
     struct vrrp_router *router = router_of(fixture, 1);
     assert_true(address_is_same(&router->params.source, &own_address));
@@ -632,7 +638,7 @@ static void test_backs_off_on_repeated_address_failure(void **state)
     static const int pauses[] = {60, 120, 240, 480, 960, 1920, 1920};
     struct fixture *fixture = *state;
 
-    fixture->goals[0].params.preempt = fixture->goals[1].params.preempt = true;
+    fixture->desired_states[0].params.preempt = fixture->desired_states[1].params.preempt = true;
     become_active(fixture);
     put_status(fixture, false);
     for (size_t i = 0; i < ARRAY_SIZE(pauses); i++)
@@ -657,7 +663,7 @@ static void test_frame_lists_resigned_routers_first(void **state)
     struct fixture *fixture = *state;
     struct vrrp_heartbeat frame = {0};
 
-    fixture->goals[1].params.group[0] = '\0';
+    fixture->desired_states[1].params.group[0] = '\0';
     become_active(fixture);
     vrrp_peers_write_router_states(&fixture->routers, &frame);
     assert_int_equal(frame.router_count, 2);
@@ -724,7 +730,7 @@ static void test_gap_check_skips_unjoined_member(void **state)
 
     become_active(fixture);
     put_link(fixture, "third", false);
-    put_goal(fixture, 3, "third", "edge");
+    put_desired_state(fixture, 3, "third", "edge");
     reload(fixture);
     for (int second = 0; second < 15; second++) {
         advance_time(fixture, NS_PER_S);
@@ -785,7 +791,7 @@ static void receive_link_loss_frame(struct fixture *fixture, uint8_t priority,
 
     assert_non_null(peers);
     assert_int_equal(vrrp_peers_init(peers, &fixture->routers, &err), 0);
-    peers->goal.node_count = 3;
+    peers->desired_state.node_count = 3;
     for (int i = 1; i <= 2; i++) {
         peers->nodes[i].last_heartbeat.router_count = 1;
         peers->nodes[i].last_heartbeat.sender_instance_id =

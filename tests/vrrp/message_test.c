@@ -15,7 +15,7 @@
 #include "vrrp/message.h"
 
 static const struct wire_layout *const layouts[] = {
-    &vrrp_message_goal,
+    &vrrp_message_desired_state,
     &vrrp_message_status,
     &vrrp_message_transition,
     &vrrp_message_counters,
@@ -43,14 +43,14 @@ static void fill_addresses(struct address *addresses, size_t count)
         addresses[i] = (struct address){AF_INET6, 64, {(uint8_t)(i + 1), 7, 9}};
 }
 
-/* The largest possible goal must fit into one message. */
-static void test_largest_goal_round_trip(void **state)
+/* The largest possible desired state must fit into one message. */
+static void test_largest_desired_state_round_trip(void **state)
 {
-    struct vrrp_goal goal;
-    struct vrrp_params *params = &goal.params;
+    struct vrrp_desired_state desired_state;
+    struct vrrp_params *params = &desired_state.params;
 
     (void)state;
-    memset(&goal, 0, sizeof(goal)); /* The padding is compared, too. */
+    memset(&desired_state, 0, sizeof(desired_state)); /* The padding is compared, too. */
     memset(params->name, 'n', sizeof(params->name) - 1);
     memset(params->interface, 'i', sizeof(params->interface) - 1);
     params->vrid = 255;
@@ -74,10 +74,10 @@ static void test_largest_goal_round_trip(void **state)
     params->fencing_timeout_ns = 300 * NS_PER_MS;
     params->announce_repeat_count = 5;
     params->announce_interval_ns = 60 * NS_PER_S;
-    goal.priority = VRRP_PRIORITY_WITHOUT_REGHAD;
-    goal.may_be_active = true;
-    goal.reghad_loss_grace_ns = 10 * NS_PER_S;
-    check_round_trip(&vrrp_message_goal, &goal);
+    desired_state.priority = VRRP_PRIORITY_WITHOUT_REGHAD;
+    desired_state.may_be_active = true;
+    desired_state.reghad_loss_grace_ns = 10 * NS_PER_S;
+    check_round_trip(&vrrp_message_desired_state, &desired_state);
 }
 
 static void test_counters_round_trip(void **state)
@@ -124,7 +124,7 @@ static void test_status_and_transition_round_trip(void **state)
 /* These must also fit into one message at their maximum size. */
 static void test_cluster_and_peer_round_trip(void **state)
 {
-    struct vrrp_cluster_goal cluster;
+    struct vrrp_cluster_desired_state cluster;
     struct vrrp_peer_state peer;
 
     (void)state;
@@ -169,7 +169,7 @@ static void set_array_counts_to_one(const struct wire_layout *layout, uint8_t *v
 {
     for (const struct wire_field *field = layout->fields; field->size != 0; field++)
         if (field->kind == WIRE_KIND_ARRAY)
-            value[field->count_offset] = 1;
+            value[field->element_count_offset] = 1;
 }
 
 /*
@@ -184,7 +184,7 @@ static void test_layout_change_requires_new_version(void **state)
         /* Size, including the header, of a zeroed message with one entry in each array. */
         int bytes;
     } rows[] = {
-        {&vrrp_message_goal, 5, 156},
+        {&vrrp_message_desired_state, 5, 156},
         {&vrrp_message_status, 4, 85},
         {&vrrp_message_transition, 1, 27},
         {&vrrp_message_counters, 2, 264},
@@ -256,7 +256,7 @@ static void test_enum_names_are_unique(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_largest_goal_round_trip),
+        cmocka_unit_test(test_largest_desired_state_round_trip),
         cmocka_unit_test(test_counters_round_trip),
         cmocka_unit_test(test_status_and_transition_round_trip),
         cmocka_unit_test(test_cluster_and_peer_round_trip),

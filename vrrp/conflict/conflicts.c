@@ -209,10 +209,10 @@ static void log_conflict(struct vrrp_conflict_monitor *monitor, const struct vrr
  */
 static void reannounce_address(struct vrrp_router *router, const struct address *address)
 {
-    for (size_t i = 0; i < router->address_goal.address_count; i++)
-        if (address_is_same(&router->address_goal.addresses[i], address))
-            router->address_goal.reannounce_counters[i]++;
-    router->is_address_goal_dirty = true;
+    for (size_t i = 0; i < router->address_desired_state.address_count; i++)
+        if (address_is_same(&router->address_desired_state.addresses[i], address))
+            router->address_desired_state.reannounce_counters[i]++;
+    router->is_address_desired_state_dirty = true;
 }
 
 static void send_conflict_probe(struct vrrp_conflict_monitor *monitor,
@@ -276,10 +276,10 @@ static void probe_all_addresses(struct vrrp_conflict_monitor *monitor, struct vr
 static bool update_address_ownership(struct vrrp_router *router, struct monotime now)
 {
     struct vrrp_conflict_address_ownership *ownership = &router->conflict_detector.ownership;
-    const bool has_addresses = router->address_goal.should_own_addresses;
+    const bool has_addresses = router->address_desired_state.should_own_addresses;
     const bool is_watched = has_addresses || vrrp_router_is_backup_without_active(router);
 
-    ownership->fencing_timeout_ns = router->address_goal.fencing_timeout_ns;
+    ownership->fencing_timeout_ns = router->address_desired_state.fencing_timeout_ns;
     if (is_watched == ownership->is_detection_enabled &&
         has_addresses == ownership->is_owned_by_this_node)
         return false;

@@ -7,7 +7,7 @@ add_library(kernel_message STATIC message.c)
 target_link_libraries(kernel_message PUBLIC base)
 
 add_library(kernel STATIC address/requester.c addresses.c address/announce.c breaker/breaker.c
-  breaker/rules.c clients/challenge_ack.c vmac/device.c goal_server.c fencing/self_fencing.c
+  breaker/rules.c clients/challenge_ack.c vmac/device.c ipc_server.c fencing/self_fencing.c
   clients/syn_hold.c address/link.c vmac/macvlan.c netlink/netlink.c netlink/nft.c
   netlink/nft_elements.c netlink/nft_query.c address/observer.c address/route.c
   fencing/fencing_rules.c lb/lb.c lb/rules.c lb/table.c netlink/sockets.c clients/stale_clients.c

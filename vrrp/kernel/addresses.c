@@ -33,14 +33,14 @@ static struct kernel_status build_status(const struct kernel_state *state,
 
     /* Clear the padding too, because the status is compared with memcmp(). */
     memset(&status, 0, sizeof(status));
-    memcpy(status.name, router->goal.name, sizeof(status.name));
-    memcpy(status.interface, router->goal.interface, sizeof(status.interface));
-    status.vrid = router->goal.vrid;
-    status.family = router->goal.family;
-    status.should_own_addresses = router->goal.should_own_addresses;
-    status.address_count = router->goal.address_count;
-    memcpy(status.addresses, router->goal.addresses, sizeof(status.addresses));
-    for (size_t i = 0; i < router->goal.address_count; i++) {
+    memcpy(status.name, router->desired_state.name, sizeof(status.name));
+    memcpy(status.interface, router->desired_state.interface, sizeof(status.interface));
+    status.vrid = router->desired_state.vrid;
+    status.family = router->desired_state.family;
+    status.should_own_addresses = router->desired_state.should_own_addresses;
+    status.address_count = router->desired_state.address_count;
+    memcpy(status.addresses, router->desired_state.addresses, sizeof(status.addresses));
+    for (size_t i = 0; i < router->desired_state.address_count; i++) {
         const struct kernel_desired_address *desired_address =
             &state->desired.addresses[router->first_address_index + i];
 
@@ -463,7 +463,8 @@ static void handle_netlink_reply(void *owner, const struct kernel_address_change
     if (outcome == KERNEL_ADDRESS_ADDED || outcome == KERNEL_ADDRESS_READDED_AFTER_LOSS)
         kernel_announce_rate_start_schedule(
             &addresses->state.desired.announce_schedules[change->desired_index],
-            router->goal.announce_repeat_count, router->goal.announce_interval_ns, now);
+            router->desired_state.announce_repeat_count, router->desired_state.announce_interval_ns,
+            now);
 }
 
 /*
@@ -550,13 +551,13 @@ static bool update_self_fencing(struct kernel_address_manager *addresses)
     for (size_t i = 0; i < addresses->state.desired.router_count; i++) {
         struct kernel_desired_router *router = &addresses->state.desired.routers[i];
         const bool has_fencing =
-            kernel_self_fencing_covers_router(addresses->self_fencing, &router->goal);
+            kernel_self_fencing_covers_router(addresses->self_fencing, &router->desired_state);
 
         has_changed |= router->has_self_fencing != has_fencing;
         router->has_self_fencing = has_fencing;
         router->fencing_rebuild_count =
             has_fencing ? kernel_self_fencing_table_restore_count(addresses->self_fencing) : 0;
-        for (size_t j = 0; j < router->goal.address_count; j++)
+        for (size_t j = 0; j < router->desired_state.address_count; j++)
             addresses->state.desired.addresses[router->first_address_index + j].has_self_fencing =
                 has_fencing;
     }
@@ -701,9 +702,9 @@ struct kernel_state *kernel_addresses_get_state(struct kernel_address_manager *a
     return &addresses->state;
 }
 
-int kernel_addresses_set_goals(struct kernel_address_manager *addresses,
-                               const struct kernel_desired_update *update, struct monotime now,
-                               struct err *err)
+int kernel_addresses_set_desired_states(struct kernel_address_manager *addresses,
+                                        const struct kernel_desired_update *update,
+                                        struct monotime now, struct err *err)
 {
     const int r = kernel_desired_apply_update(&addresses->state.desired, update, err);
 
@@ -804,7 +805,8 @@ kernel_addresses_summary(const struct kernel_address_manager *addresses, struct 
     };
 
     for (size_t i = 0; i < addresses->state.desired.router_count; i++) {
-        totals.active_router_count += addresses->state.desired.routers[i].goal.should_own_addresses;
+        totals.active_router_count +=
+            addresses->state.desired.routers[i].desired_state.should_own_addresses;
         totals.unconverged_router_count += !addresses->state.desired.routers[i].is_converged;
     }
     return totals;

@@ -69,9 +69,9 @@ void kernel_addresses_free(struct kernel_address_manager *addresses);
 struct kernel_state *kernel_addresses_get_state(struct kernel_address_manager *addresses);
 
 /* Applies a new desired state from regha-vrrp and schedules the resulting address changes. */
-int kernel_addresses_set_goals(struct kernel_address_manager *addresses,
-                               const struct kernel_desired_update *update, struct monotime now,
-                               struct err *err);
+int kernel_addresses_set_desired_states(struct kernel_address_manager *addresses,
+                                        const struct kernel_desired_update *update,
+                                        struct monotime now, struct err *err);
 
 /*
  * Records a keepalive from regha-vrrp. After 3 s without one, the addresses' lifetimes are no

@@ -22,7 +22,7 @@
 #include "base/os/privileges.h"
 #include "base/os/process.h"
 #include "base/os/systemd_notify.h"
-#include "vrrp/kernel/goal_server.h"
+#include "vrrp/kernel/ipc_server.h"
 
 /*
  * A callback that runs longer than this, usually waiting for a kernel lock, is counted as a stall.
@@ -36,7 +36,7 @@
 
 struct program {
     struct loop *loop;
-    struct kernel_goal_server *goal_server;
+    struct kernel_ipc_server *ipc_server;
     struct systemd_notifier systemd_notifier;
 };
 
@@ -47,12 +47,12 @@ static void handle_signal(void *owner, int signal, struct monotime now)
     log_info("stopping, the addresses are removed" LOG_ID("stopping, the addresses go"),
              "signal=%d", signal);
     systemd_notify_stopping(&program->systemd_notifier);
-    kernel_goal_server_stop(program->goal_server, now);
+    kernel_ipc_server_stop(program->ipc_server, now);
     loop_stop(program->loop, EXIT_SUCCESS);
 }
 
 /* Users are looked up before privileges are dropped; no file is read afterwards. */
-static int lookup_users(struct kernel_goal_server_params *params, struct err *err)
+static int lookup_users(struct kernel_ipc_server_params *params, struct err *err)
 {
     gid_t group;
     uid_t user;
@@ -84,7 +84,7 @@ static int drop_privileges(bool keep_cap_net_raw, struct err *err)
 static int start_program(struct program *program, struct err *err)
 {
     static const int signals[] = {SIGTERM, SIGINT, 0};
-    struct kernel_goal_server_params params = {
+    struct kernel_ipc_server_params params = {
         .socket_path = PROCESS_NET_DAEMON_SOCKET,
         .systemd_notifier = &program->systemd_notifier,
     };
@@ -99,7 +99,7 @@ static int start_program(struct program *program, struct err *err)
     if (r < 0)
         return r;
     systemd_notify_init(&program->systemd_notifier, program->loop);
-    r = kernel_goal_server_open(program->loop, &params, monotime_now(), &program->goal_server, err);
+    r = kernel_ipc_server_open(program->loop, &params, monotime_now(), &program->ipc_server, err);
     if (r == 0)
         r = drop_privileges(false, err);
     if (r < 0)
@@ -128,7 +128,7 @@ int main(int argc, char **argv)
         log_info("regha-net is ready", "version=%s", REGHA_VERSION);
         status = loop_run(program.loop);
     }
-    kernel_goal_server_close(program.goal_server);
+    kernel_ipc_server_close(program.ipc_server);
     if (program.loop != NULL)
         loop_free(program.loop);
     return status;

@@ -14,19 +14,19 @@ static const struct wire_field bool_element_fields[] = {
     WIRE_END_OF_FIELDS,
 };
 
-static const struct wire_field address_goal_fields[] = {
-    WIRE_TEXT_FIELD(kernel_goal, name),
-    WIRE_TEXT_FIELD(kernel_goal, interface),
-    WIRE_INT_FIELD(kernel_goal, vrid),
-    WIRE_BOUNDED_INT_FIELD(kernel_goal, family, AF_INET6),
-    WIRE_BOOL_FIELD(kernel_goal, should_own_addresses),
-    WIRE_ARRAY_FIELD(kernel_goal, addresses, address_count, wire_address_fields),
-    WIRE_INT_FIELD(kernel_goal, announce_repeat_count),
-    WIRE_BOUNDED_INT_FIELD(kernel_goal, announce_interval_ns, INT64_MAX),
-    WIRE_INT_FIELD(kernel_goal, announce_request_counter),
-    WIRE_BOUNDED_INT_FIELD(kernel_goal, fencing_timeout_ns, INT64_MAX),
-    WIRE_BYTES_FIELD(kernel_goal, reannounce_counters),
-    WIRE_BOOL_FIELD(kernel_goal, virtual_mac),
+static const struct wire_field address_desired_state_fields[] = {
+    WIRE_TEXT_FIELD(kernel_address_desired_state, name),
+    WIRE_TEXT_FIELD(kernel_address_desired_state, interface),
+    WIRE_INT_FIELD(kernel_address_desired_state, vrid),
+    WIRE_BOUNDED_INT_FIELD(kernel_address_desired_state, family, AF_INET6),
+    WIRE_BOOL_FIELD(kernel_address_desired_state, should_own_addresses),
+    WIRE_ARRAY_FIELD(kernel_address_desired_state, addresses, address_count, wire_address_fields),
+    WIRE_INT_FIELD(kernel_address_desired_state, announce_repeat_count),
+    WIRE_BOUNDED_INT_FIELD(kernel_address_desired_state, announce_interval_ns, INT64_MAX),
+    WIRE_INT_FIELD(kernel_address_desired_state, announce_request_counter),
+    WIRE_BOUNDED_INT_FIELD(kernel_address_desired_state, fencing_timeout_ns, INT64_MAX),
+    WIRE_BYTES_FIELD(kernel_address_desired_state, reannounce_counters),
+    WIRE_BOOL_FIELD(kernel_address_desired_state, virtual_mac),
     WIRE_END_OF_FIELDS,
 };
 
@@ -71,8 +71,8 @@ static const struct wire_field breaker_peer_fields[] = {
     WIRE_END_OF_FIELDS,
 };
 
-static const struct wire_field breaker_goal_fields[] = {
-    WIRE_ARRAY_FIELD(kernel_breaker_goal, peers, peer_count, breaker_peer_fields),
+static const struct wire_field breaker_desired_state_fields[] = {
+    WIRE_ARRAY_FIELD(kernel_breaker_desired_state, peers, peer_count, breaker_peer_fields),
     WIRE_END_OF_FIELDS,
 };
 
@@ -99,9 +99,10 @@ static const struct wire_field syn_hold_endpoint_fields[] = {
     WIRE_END_OF_FIELDS,
 };
 
-static const struct wire_field syn_hold_goal_fields[] = {
-    WIRE_INT_FIELD(kernel_syn_hold_goal, serial),
-    WIRE_ARRAY_FIELD(kernel_syn_hold_goal, endpoints, endpoint_count, syn_hold_endpoint_fields),
+static const struct wire_field syn_hold_desired_state_fields[] = {
+    WIRE_INT_FIELD(kernel_syn_hold_desired_state, serial),
+    WIRE_ARRAY_FIELD(kernel_syn_hold_desired_state, endpoints, endpoint_count,
+                     syn_hold_endpoint_fields),
     WIRE_END_OF_FIELDS,
 };
 
@@ -122,16 +123,16 @@ static const struct wire_field lb_node_fields[] = {
     WIRE_END_OF_FIELDS,
 };
 
-static const struct wire_field lb_goal_fields[] = {
-    WIRE_INT_FIELD(kernel_lb_goal, id),
-    WIRE_TEXT_FIELD(kernel_lb_goal, interface),
-    WIRE_INT_FIELD(kernel_lb_goal, port),
-    WIRE_ARRAY_FIELD(kernel_lb_goal, addresses, address_count, wire_address_fields),
-    WIRE_BOOL_FIELD(kernel_lb_goal, is_node_list_incomplete),
-    WIRE_BOOL_FIELD(kernel_lb_goal, is_draining),
-    WIRE_INT_FIELD(kernel_lb_goal, failover_count),
-    WIRE_INT_FIELD(kernel_lb_goal, self_index),
-    WIRE_ARRAY_FIELD(kernel_lb_goal, nodes, node_count, lb_node_fields),
+static const struct wire_field lb_desired_state_fields[] = {
+    WIRE_INT_FIELD(kernel_lb_desired_state, id),
+    WIRE_TEXT_FIELD(kernel_lb_desired_state, interface),
+    WIRE_INT_FIELD(kernel_lb_desired_state, port),
+    WIRE_ARRAY_FIELD(kernel_lb_desired_state, addresses, address_count, wire_address_fields),
+    WIRE_BOOL_FIELD(kernel_lb_desired_state, is_node_list_incomplete),
+    WIRE_BOOL_FIELD(kernel_lb_desired_state, is_draining),
+    WIRE_INT_FIELD(kernel_lb_desired_state, failover_count),
+    WIRE_INT_FIELD(kernel_lb_desired_state, self_index),
+    WIRE_ARRAY_FIELD(kernel_lb_desired_state, nodes, node_count, lb_node_fields),
     WIRE_END_OF_FIELDS,
 };
 
@@ -147,11 +148,11 @@ static const struct wire_field lb_status_fields[] = {
     WIRE_END_OF_FIELDS,
 };
 
-const struct wire_layout kernel_message_address_goal = {
+const struct wire_layout kernel_message_address_desired_state = {
     KERNEL_MESSAGE_ADDRESS_DESIRED_STATE,
     5,
-    sizeof(struct kernel_goal),
-    address_goal_fields,
+    sizeof(struct kernel_address_desired_state),
+    address_desired_state_fields,
     "kernel_goal",
 };
 const struct wire_layout kernel_message_address_status = {
@@ -167,22 +168,22 @@ const struct wire_layout kernel_message_link_status = {
 const struct wire_layout kernel_message_mac_addresses = {
     KERNEL_MESSAGE_MAC_ADDRESSES, 1, sizeof(struct kernel_macs), mac_list_fields, "kernel_macs",
 };
-const struct wire_layout kernel_message_breaker_goal = {
+const struct wire_layout kernel_message_breaker_desired_state = {
     KERNEL_MESSAGE_BREAKER_DESIRED_STATE,
     1,
-    sizeof(struct kernel_breaker_goal),
-    breaker_goal_fields,
+    sizeof(struct kernel_breaker_desired_state),
+    breaker_desired_state_fields,
     "kernel_breaker_goal",
 };
 const struct wire_layout kernel_message_breaker_status = {
     KERNEL_MESSAGE_BREAKER_STATUS, 1, sizeof(struct kernel_breaker_status), breaker_status_fields,
     "kernel_breaker_status",
 };
-const struct wire_layout kernel_message_syn_hold_goal = {
+const struct wire_layout kernel_message_syn_hold_desired_state = {
     KERNEL_MESSAGE_SYN_HOLD_DESIRED_STATE,
     1,
-    sizeof(struct kernel_syn_hold_goal),
-    syn_hold_goal_fields,
+    sizeof(struct kernel_syn_hold_desired_state),
+    syn_hold_desired_state_fields,
     "kernel_hold_goal",
 };
 const struct wire_layout kernel_message_syn_hold_status = {
@@ -192,11 +193,11 @@ const struct wire_layout kernel_message_syn_hold_status = {
     syn_hold_status_fields,
     "kernel_hold_status",
 };
-const struct wire_layout kernel_message_lb_goal = {
+const struct wire_layout kernel_message_lb_desired_state = {
     KERNEL_MESSAGE_LB_DESIRED_STATE,
     1,
-    sizeof(struct kernel_lb_goal),
-    lb_goal_fields,
+    sizeof(struct kernel_lb_desired_state),
+    lb_desired_state_fields,
     "kernel_share_goal",
 };
 const struct wire_layout kernel_message_lb_status = {
@@ -208,40 +209,42 @@ const struct wire_layout kernel_message_lb_status = {
  * Whether the message has a port and addresses, a valid index for this node, and consistent node
  * entries.
  */
-static bool is_lb_goal_valid(const struct kernel_lb_goal *goal)
+static bool is_lb_desired_state_valid(const struct kernel_lb_desired_state *desired_state)
 {
-    const uint8_t family = goal->addresses[0].family;
-    bool is_valid = goal->port != 0 && goal->address_count > 0 &&
-                    goal->self_index < goal->node_count &&
+    const uint8_t family = desired_state->addresses[0].family;
+    bool is_valid = desired_state->port != 0 && desired_state->address_count > 0 &&
+                    desired_state->self_index < desired_state->node_count &&
                     (family == AF_INET || family == AF_INET6);
 
-    for (size_t i = 0; i < goal->node_count; i++) {
-        const struct kernel_lb_node *node = &goal->nodes[i];
+    for (size_t i = 0; i < desired_state->node_count; i++) {
+        const struct kernel_lb_node *node = &desired_state->nodes[i];
 
         is_valid &=
             !node->accepts_new_connections || (node->is_in_forwarding_ring && node->weight > 0);
-        is_valid &=
-            node->address.family == family ||
-            (node->address.family == 0 && (i == goal->self_index || !node->is_in_forwarding_ring));
+        is_valid &= node->address.family == family ||
+                    (node->address.family == 0 &&
+                     (i == desired_state->self_index || !node->is_in_forwarding_ring));
     }
     return is_valid;
 }
 
-bool kernel_message_extract_lb_goals(const struct channel_desired_state *received_goals,
-                                     struct kernel_lb_goals *ret_goals)
+bool kernel_message_extract_lb_desired_states(
+    const struct channel_desired_state *received_desired_states,
+    struct kernel_lb_desired_states *ret_desired_states)
 {
-    bool has_lb_goal = false;
+    bool has_lb_desired_state = false;
 
-    ret_goals->count = 0;
-    for (size_t i = 0; i < received_goals->count; i++) {
-        if (received_goals->messages[i].layout != &kernel_message_lb_goal)
+    ret_desired_states->count = 0;
+    for (size_t i = 0; i < received_desired_states->count; i++) {
+        if (received_desired_states->messages[i].layout != &kernel_message_lb_desired_state)
             continue;
-        has_lb_goal = true;
-        if (ret_goals->count < KERNEL_LB_PORTS_MAX &&
-            is_lb_goal_valid(received_goals->messages[i].value))
-            ret_goals->items[ret_goals->count++] = received_goals->messages[i].value;
+        has_lb_desired_state = true;
+        if (ret_desired_states->count < KERNEL_LB_PORTS_MAX &&
+            is_lb_desired_state_valid(received_desired_states->messages[i].value))
+            ret_desired_states->items[ret_desired_states->count++] =
+                received_desired_states->messages[i].value;
     }
-    return has_lb_goal;
+    return has_lb_desired_state;
 }
 
 void kernel_message_get_virtual_mac(uint8_t family, uint8_t vrid, uint8_t ret_mac[KERNEL_MAC_BYTES])

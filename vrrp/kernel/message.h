@@ -2,8 +2,9 @@
 /*
  * message - the desired state that regha-net receives and the status messages that it sends.
  *
- * regha-vrrp sends a kernel_goal for each virtual router and family. reghad sends a
- * kernel_breaker_goal and, to delay new connections during a handover, a kernel_syn_hold_goal.
+ * regha-vrrp sends a kernel_address_desired_state for each virtual router and family. reghad sends
+ * a kernel_breaker_desired_state and, to delay new connections during a handover, a
+ * kernel_syn_hold_desired_state.
  *
  * On connect and after each change, both clients receive a kernel_link for each interface in use, a
  * kernel_status for each virtual router, and kernel_macs. reghad also receives
@@ -20,8 +21,8 @@
 /*
  * Messages for TCP ports of a virtual IP address that are load-balanced across all nodes.
  *
- * reghad sends one kernel_lb_goal per port, all in one update, to both regha-net and regha-vrrp. A
- * single message with port 0 means that no port is load-balanced.
+ * reghad sends one kernel_lb_desired_state per port, all in one update, to both regha-net and
+ * regha-vrrp. A single message with port 0 means that no port is load-balanced.
  */
 
 /* Maximum number of load-balanced ports; each address family counts separately. */
@@ -67,7 +68,7 @@ struct kernel_lb_node {
     bool accepts_new_connections; /* The node receives new connections. */
 };
 
-struct kernel_lb_goal {
+struct kernel_lb_desired_state {
     uint32_t id; /* ID of the load-balanced port; identical on all nodes. */
     char interface[IFNAMSIZ];
     uint16_t port;
@@ -90,9 +91,9 @@ struct kernel_lb_goal {
     struct kernel_lb_node nodes[KERNEL_LB_NODES_MAX];
 };
 
-struct kernel_lb_goals {
+struct kernel_lb_desired_states {
     size_t count;
-    const struct kernel_lb_goal *items[KERNEL_LB_PORTS_MAX];
+    const struct kernel_lb_desired_state *items[KERNEL_LB_PORTS_MAX];
 };
 
 enum kernel_lb_state {
@@ -112,8 +113,8 @@ struct kernel_lb_counters {
 };
 
 /*
- * Status of one load-balanced port. regha-net sends it in reply to each struct kernel_lb_goal, and
- * once a second.
+ * Status of one load-balanced port. regha-net sends it in reply to each struct
+ * kernel_lb_desired_state, and once a second.
  */
 struct kernel_lb_status {
     uint32_t id;
@@ -129,11 +130,12 @@ struct kernel_lb_status {
     struct kernel_lb_counters counters;
 };
 
-static inline bool kernel_lb_goal_has_endpoint(const struct kernel_lb_goal *goal,
-                                               const struct address *address, uint16_t port)
+static inline bool
+kernel_lb_desired_state_has_endpoint(const struct kernel_lb_desired_state *desired_state,
+                                     const struct address *address, uint16_t port)
 {
-    for (size_t i = 0; i < goal->address_count && port == goal->port; i++)
-        if (address_is_same(&goal->addresses[i], address))
+    for (size_t i = 0; i < desired_state->address_count && port == desired_state->port; i++)
+        if (address_is_same(&desired_state->addresses[i], address))
             return true;
     return false;
 }
@@ -170,7 +172,7 @@ static inline bool kernel_lb_goal_has_endpoint(const struct kernel_lb_goal *goal
 /* Name format of a virtual router's macvlan: 4 or 6, the VRID, and the parent interface's index. */
 #define KERNEL_MACVLAN_NAME_FORMAT "rg%u-%u-%x"
 
-struct kernel_goal {
+struct kernel_address_desired_state {
     char name[KERNEL_ROUTER_NAME_BYTES];
     char interface[IFNAMSIZ];
     uint8_t vrid;
@@ -272,7 +274,7 @@ struct kernel_breaker_peer {
  * KERNEL_BREAKER_BLOCK_LIFETIME_NS after the last message in which its breaker is open. reghad
  * repeats the message four times in that period.
  */
-struct kernel_breaker_goal {
+struct kernel_breaker_desired_state {
     uint8_t peer_count;
     struct kernel_breaker_peer peers[KERNEL_BREAKER_PEERS_MAX];
 };
@@ -312,13 +314,16 @@ struct kernel_syn_hold_endpoint {
  * retransmits the SYN a second later, and it reaches the node that has the address by then. An
  * empty list ends the hold.
  */
-struct kernel_syn_hold_goal {
+struct kernel_syn_hold_desired_state {
     uint32_t serial;
     uint8_t endpoint_count;
     struct kernel_syn_hold_endpoint endpoints[KERNEL_SYN_HOLD_ENDPOINTS_MAX];
 };
 
-/* regha-net's reply to each request to delay new connections (struct kernel_syn_hold_goal). */
+/*
+ * regha-net's reply to each request to delay new connections (struct
+ * kernel_syn_hold_desired_state).
+ */
 struct kernel_syn_hold_status {
     uint32_t serial;   /* Serial number of the request that this message replies to. */
     bool is_installed; /* The rules that drop the SYNs are installed. */
@@ -341,15 +346,15 @@ enum kernel_message_type {
     KERNEL_MESSAGE_LB_DESIRED_STATE = 64,
 };
 
-extern const struct wire_layout kernel_message_address_goal;
+extern const struct wire_layout kernel_message_address_desired_state;
 extern const struct wire_layout kernel_message_address_status;
 extern const struct wire_layout kernel_message_link_status;
 extern const struct wire_layout kernel_message_mac_addresses;
-extern const struct wire_layout kernel_message_breaker_goal;
+extern const struct wire_layout kernel_message_breaker_desired_state;
 extern const struct wire_layout kernel_message_breaker_status;
-extern const struct wire_layout kernel_message_syn_hold_goal;
+extern const struct wire_layout kernel_message_syn_hold_desired_state;
 extern const struct wire_layout kernel_message_syn_hold_status;
-extern const struct wire_layout kernel_message_lb_goal, kernel_message_lb_status;
+extern const struct wire_layout kernel_message_lb_desired_state, kernel_message_lb_status;
 
 /*
  * Returns 00-00-5E-00-01-{VRID} for IPv4 or 00-00-5E-00-02-{VRID} for IPv6 (RFC 9568 section 7.3).
@@ -358,11 +363,12 @@ void kernel_message_get_virtual_mac(uint8_t family, uint8_t vrid,
                                     uint8_t ret_mac[KERNEL_MAC_BYTES]);
 
 /*
- * Returns true if `received_goals` contains the desired state of load-balanced ports, and stores
- * the valid messages in `ret_goals`.
+ * Returns true if `received_desired_states` contains the desired state of load-balanced ports, and
+ * stores the valid messages in `ret_desired_states`.
  */
 struct channel_desired_state;
-bool kernel_message_extract_lb_goals(const struct channel_desired_state *received_goals,
-                                     struct kernel_lb_goals *ret_goals);
+bool kernel_message_extract_lb_desired_states(
+    const struct channel_desired_state *received_desired_states,
+    struct kernel_lb_desired_states *ret_desired_states);
 
 #endif

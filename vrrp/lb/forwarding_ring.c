@@ -37,11 +37,11 @@ static struct address get_test_source_address(uint8_t family)
 
 static void set_path_state(struct vrrp_forwarding_ring *ring,
                            struct vrrp_forwarding_ring_port *port, size_t node_index,
-                           enum vrrp_lb_path_state path_state)
+                           enum vrrp_lb_path_state ring_path_state)
 {
-    if (port->state.nodes[node_index].path_state == path_state)
+    if (port->state.nodes[node_index].ring_path_state == ring_path_state)
         return;
-    port->state.nodes[node_index].path_state = (uint8_t)path_state;
+    port->state.nodes[node_index].ring_path_state = (uint8_t)ring_path_state;
     ring->on_port_state_report(ring->owner, &port->state);
 }
 
@@ -51,11 +51,11 @@ static void handle_path_test_reply(struct vrrp_forwarding_ring *ring,
                                    struct vrrp_forwarding_ring_port *port,
                                    const struct segment *reply)
 {
-    const struct kernel_lb_goal *goal = &port->goal;
+    const struct kernel_lb_desired_state *desired_state = &port->desired_state;
 
-    for (size_t i = 0; i < goal->node_count; i++) {
-        if (reply->sequence_number != goal->nodes[goal->self_index].id ||
-            reply->ack_number != goal->nodes[i].id)
+    for (size_t i = 0; i < desired_state->node_count; i++) {
+        if (reply->sequence_number != desired_state->nodes[desired_state->self_index].id ||
+            reply->ack_number != desired_state->nodes[i].id)
             continue;
         port->unanswered_path_tests[i] = 0;
         set_path_state(ring, port, i, VRRP_LB_PATH_WORKING);
@@ -115,7 +115,8 @@ static void handle_tcp_segment(struct vrrp_forwarding_ring *ring, const struct s
     const struct address test_source_address = get_test_source_address(segment->from.family);
 
     for (size_t i = 0; i < ring->port_count; i++) {
-        if (!kernel_lb_goal_has_endpoint(&ring->ports[i].goal, &segment->to, segment->to_port))
+        if (!kernel_lb_desired_state_has_endpoint(&ring->ports[i].desired_state, &segment->to,
+                                                  segment->to_port))
             continue;
         if (address_is_same(&segment->from, &test_source_address))
             handle_path_test_reply(ring, &ring->ports[i], segment);
@@ -203,18 +204,18 @@ static void open_sockets(struct vrrp_forwarding_ring *ring, struct monotime now)
 static void send_path_test_packet(struct vrrp_forwarding_ring *ring,
                                   struct vrrp_forwarding_ring_port *port, size_t node_index)
 {
-    const struct kernel_lb_goal *goal = &port->goal;
+    const struct kernel_lb_desired_state *desired_state = &port->desired_state;
     const struct segment test_packet = {
-        .from = get_test_source_address(goal->addresses[0].family),
+        .from = get_test_source_address(desired_state->addresses[0].family),
         /*
          * Test each virtual address in turn, because the other node may not have a newly added
          * address yet.
          */
-        .to = goal->addresses[ring->path_test_round_count % goal->address_count],
+        .to = desired_state->addresses[ring->path_test_round_count % desired_state->address_count],
         .from_port = KERNEL_LB_PATH_TEST_REQUEST_PORT,
-        .to_port = goal->port,
-        .sequence_number = goal->nodes[goal->self_index].id,
-        .ack_number = goal->nodes[node_index].id,
+        .to_port = desired_state->port,
+        .sequence_number = desired_state->nodes[desired_state->self_index].id,
+        .ack_number = desired_state->nodes[node_index].id,
         /*
          * The test packet is a RST, because a host's TCP stack never answers one. Only the
          * load-balancing rules reply.
@@ -233,8 +234,8 @@ static void send_path_test_packet(struct vrrp_forwarding_ring *ring,
      * A test that fails on a full local socket buffer does not count as unanswered. A test that a
      * firewall rejects does count.
      */
-    const int r =
-        raw_sockets_send(&ring->raw_sockets, &test_packet, &goal->nodes[node_index].address);
+    const int r = raw_sockets_send(&ring->raw_sockets, &test_packet,
+                                   &desired_state->nodes[node_index].address);
     port->unanswered_path_tests[node_index] += !is_path_broken && r != -EAGAIN && r != -ENOBUFS;
 }
 
@@ -249,8 +250,9 @@ static void handle_path_test_timer(struct loop_timer *timer, struct monotime now
     for (size_t port_index = 0; port_index < ring->port_count && ring->io.fd >= 0; port_index++) {
         struct vrrp_forwarding_ring_port *port = &ring->ports[port_index];
 
-        for (size_t i = 0; i < port->goal.node_count; i++)
-            if (port->goal.nodes[i].address.family != 0 && !port->goal.is_node_list_incomplete)
+        for (size_t i = 0; i < port->desired_state.node_count; i++)
+            if (port->desired_state.nodes[i].address.family != 0 &&
+                !port->desired_state.is_node_list_incomplete)
                 send_path_test_packet(ring, port, i);
         if (ring->path_test_round_count % PATH_TEST_ROUNDS_PER_REPORT == 0)
             ring->on_port_state_report(ring->owner, &port->state);
@@ -265,49 +267,52 @@ static void handle_path_test_timer(struct loop_timer *timer, struct monotime now
 static void copy_path_test_results(const struct vrrp_forwarding_ring_port *previous_port,
                                    struct vrrp_forwarding_ring_port *port, size_t node_index)
 {
-    for (size_t i = 0; i < previous_port->goal.node_count; i++) {
-        if (previous_port->goal.nodes[i].id != port->goal.nodes[node_index].id ||
-            !address_is_same(&previous_port->goal.nodes[i].address,
-                             &port->goal.nodes[node_index].address))
+    for (size_t i = 0; i < previous_port->desired_state.node_count; i++) {
+        if (previous_port->desired_state.nodes[i].id != port->desired_state.nodes[node_index].id ||
+            !address_is_same(&previous_port->desired_state.nodes[i].address,
+                             &port->desired_state.nodes[node_index].address))
             continue;
-        port->state.nodes[node_index].path_state = previous_port->state.nodes[i].path_state;
+        port->state.nodes[node_index].ring_path_state =
+            previous_port->state.nodes[i].ring_path_state;
         port->unanswered_path_tests[node_index] = previous_port->unanswered_path_tests[i];
     }
 }
 
 static void build_port_state(const struct vrrp_forwarding_ring *ring,
-                             const struct kernel_lb_goal *goal,
+                             const struct kernel_lb_desired_state *desired_state,
                              struct vrrp_forwarding_ring_port *port)
 {
     *port = (struct vrrp_forwarding_ring_port){
-        .goal = *goal, .state = {.id = goal->id, .node_count = goal->node_count}};
-    for (size_t i = 0; i < goal->node_count; i++)
-        port->state.nodes[i].id = goal->nodes[i].id;
+        .desired_state = *desired_state,
+        .state = {.id = desired_state->id, .node_count = desired_state->node_count}};
+    for (size_t i = 0; i < desired_state->node_count; i++)
+        port->state.nodes[i].id = desired_state->nodes[i].id;
     for (size_t port_index = 0; port_index < ring->port_count; port_index++) {
-        if (ring->ports[port_index].goal.id != goal->id)
+        if (ring->ports[port_index].desired_state.id != desired_state->id)
             continue;
         port->state.reset_connection_count = ring->ports[port_index].state.reset_connection_count;
-        for (size_t i = 0; i < goal->node_count; i++)
+        for (size_t i = 0; i < desired_state->node_count; i++)
             copy_path_test_results(&ring->ports[port_index], port, i);
     }
 }
 
-void vrrp_forwarding_ring_set_goals(struct vrrp_forwarding_ring *ring,
-                                    const struct kernel_lb_goals *goals, struct monotime now)
+void vrrp_forwarding_ring_set_desired_states(struct vrrp_forwarding_ring *ring,
+                                             const struct kernel_lb_desired_states *desired_states,
+                                             struct monotime now)
 {
     struct vrrp_forwarding_ring_port ports[KERNEL_LB_PORTS_MAX];
 
-    if (goals->count == 0)
+    if (desired_states->count == 0)
         vrrp_forwarding_ring_fini(ring);
     else if (ring->port_count == 0)
         (void)loop_timer_set(ring->loop, &ring->path_test_timer, now);
-    for (size_t i = 0; i < goals->count; i++)
-        build_port_state(ring, goals->items[i], &ports[i]);
-    for (size_t i = 0; i < goals->count; i++) {
+    for (size_t i = 0; i < desired_states->count; i++)
+        build_port_state(ring, desired_states->items[i], &ports[i]);
+    for (size_t i = 0; i < desired_states->count; i++) {
         ring->ports[i] = ports[i];
         ring->on_port_state_report(ring->owner, &ports[i].state);
     }
-    ring->port_count = goals->count;
+    ring->port_count = desired_states->count;
 }
 
 void vrrp_forwarding_ring_init(struct vrrp_forwarding_ring *ring)

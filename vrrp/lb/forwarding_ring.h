@@ -29,8 +29,8 @@
 #include "vrrp/peers/peers.h"
 
 struct vrrp_forwarding_ring_port {
-    struct kernel_lb_goal goal;
-    /* The state reported to reghad; its nodes are in the same order as in `goal`. */
+    struct kernel_lb_desired_state desired_state;
+    /* The state reported to reghad; its nodes are in the same order as in `desired_state`. */
     struct vrrp_lb_state state;
     /* Consecutive test packets without a reply, per node. */
     unsigned unanswered_path_tests[KERNEL_LB_NODES_MAX];
@@ -63,7 +63,8 @@ void vrrp_forwarding_ring_fini(struct vrrp_forwarding_ring *ring);
  * Applies the desired state of all load-balanced ports. Ports and nodes that are still configured
  * keep their state.
  */
-void vrrp_forwarding_ring_set_goals(struct vrrp_forwarding_ring *ring,
-                                    const struct kernel_lb_goals *goals, struct monotime now);
+void vrrp_forwarding_ring_set_desired_states(struct vrrp_forwarding_ring *ring,
+                                             const struct kernel_lb_desired_states *desired_states,
+                                             struct monotime now);
 
 #endif

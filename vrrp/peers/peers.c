@@ -211,7 +211,7 @@ static struct vrrp_heartbeat_local_state build_local_heartbeat_state(const struc
     return (struct vrrp_heartbeat_local_state){
         .process_instance_id = peers->process_instance_id,
         .fresh_nonce = vrrp_crypto_random_nonzero(),
-        .heartbeat_interval_ns = peers->goal.heartbeat_interval_ns,
+        .heartbeat_interval_ns = peers->desired_state.heartbeat_interval_ns,
         .next_heartbeat_in_ns = monotime_since(now, peers->heartbeat_timer.deadline),
     };
 }
@@ -227,15 +227,15 @@ static void schedule_node_report(struct vrrp_peers *peers, size_t node_index)
 static void send_heartbeat(struct vrrp_peers *peers, size_t node_index,
                            struct vrrp_heartbeat *heartbeat, struct monotime now)
 {
-    const struct vrrp_cluster_goal *goal = &peers->goal;
+    const struct vrrp_cluster_desired_state *desired_state = &peers->desired_state;
     const struct vrrp_crypto_endpoints endpoints = {
-        .from = goal->nodes[goal->self_index].address,
-        .to = goal->nodes[node_index].address,
+        .from = desired_state->nodes[desired_state->self_index].address,
+        .to = desired_state->nodes[node_index].address,
     };
     uint8_t plaintext[VRRP_HEARTBEAT_ENCODED_BYTES_MAX], ciphertext[CIPHERTEXT_BYTES_MAX];
     struct sockaddr_storage destination;
     const socklen_t destination_bytes =
-        address_to_sockaddr(&endpoints.to, goal->port, 0, &destination);
+        address_to_sockaddr(&endpoints.to, desired_state->port, 0, &destination);
 
     heartbeat->sequence = ++peers->heartbeat_sequence;
     heartbeat->is_shutting_down = peers->is_shutting_down;
@@ -243,13 +243,13 @@ static void send_heartbeat(struct vrrp_peers *peers, size_t node_index,
     heartbeat->timestamps = vrrp_stall_build_timestamps(
         &peers->nodes[node_index].stall_detector, heartbeat->receiver_instance_id,
         find_last_advert_before_takeover(peers->routers), now);
-    heartbeat->payload_bytes = goal->status_blob_bytes;
-    memcpy(heartbeat->payload, goal->status_blob, goal->status_blob_bytes);
+    heartbeat->payload_bytes = desired_state->status_blob_bytes;
+    memcpy(heartbeat->payload, desired_state->status_blob, desired_state->status_blob_bytes);
     const int length = wire_encode(&vrrp_heartbeat_layout, heartbeat, plaintext, sizeof(plaintext));
     if (length < 0)
         abort(); /* Cannot happen, because the buffer is sized for the largest heartbeat. */
-    const size_t ciphertext_bytes =
-        vrrp_crypto_encrypt(&goal->keys[0], &endpoints, plaintext, (size_t)length, ciphertext);
+    const size_t ciphertext_bytes = vrrp_crypto_encrypt(&desired_state->keys[0], &endpoints,
+                                                        plaintext, (size_t)length, ciphertext);
     /* The error is only counted; the other node will report the missing heartbeats. */
     if (sendto(peers->io.fd, ciphertext, ciphertext_bytes, MSG_DONTWAIT | MSG_NOSIGNAL,
                (const struct sockaddr *)&destination, destination_bytes) < 0)
@@ -258,12 +258,12 @@ static void send_heartbeat(struct vrrp_peers *peers, size_t node_index,
 
 static void send_heartbeat_to_all(struct vrrp_peers *peers, struct monotime now)
 {
-    for (size_t i = 0; i < peers->goal.node_count; i++) {
+    for (size_t i = 0; i < peers->desired_state.node_count; i++) {
         const struct vrrp_heartbeat_local_state local_state =
             build_local_heartbeat_state(peers, now);
         struct vrrp_heartbeat heartbeat = {0};
 
-        if (i == peers->goal.self_index)
+        if (i == peers->desired_state.self_index)
             continue;
         vrrp_heartbeat_fill_header(&peers->nodes[i].peer, &local_state, &heartbeat);
         send_heartbeat(peers, i, &heartbeat, now);
@@ -276,15 +276,15 @@ static size_t find_node(const struct vrrp_peers *peers, const struct address *ad
 {
     size_t i = 0;
 
-    while (i < peers->goal.node_count &&
-           !vrrp_cluster_node_has_address(&peers->goal.nodes[i], address))
+    while (i < peers->desired_state.node_count &&
+           !vrrp_cluster_node_has_address(&peers->desired_state.nodes[i], address))
         i++;
     return i;
 }
 
 static void log_reachability_change(const struct vrrp_peers *peers, size_t node_index)
 {
-    const char *name = peers->goal.nodes[node_index].name;
+    const char *name = peers->desired_state.nodes[node_index].name;
 
     if (peers->nodes[node_index].reported_liveness.is_reachable)
         log_info("a node is reachable", "node=%s", name);
@@ -303,7 +303,7 @@ static void check_liveness(struct vrrp_peers *peers, struct monotime now)
 {
     struct monotime next_deadline = MONOTIME_NEVER;
 
-    for (size_t i = 0; i < peers->goal.node_count; i++) {
+    for (size_t i = 0; i < peers->desired_state.node_count; i++) {
         struct vrrp_peers_node *node = &peers->nodes[i];
         const struct vrrp_liveness_result previous_liveness = node->reported_liveness;
 
@@ -340,7 +340,8 @@ static void handle_advert(void *owner, const struct vrrp_advert *advert, struct 
     struct vrrp_peers *peers = owner;
     const size_t node_index = find_node(peers, &advert->sender);
 
-    if (node_index == peers->goal.node_count || node_index == peers->goal.self_index)
+    if (node_index == peers->desired_state.node_count ||
+        node_index == peers->desired_state.self_index)
         return;
     vrrp_liveness_record_advert(&peers->nodes[node_index].peer.liveness,
                                 advert->priority == 0 ? 0 : advert->advert_interval_ns,
@@ -386,8 +387,8 @@ static bool has_heartbeat_changed(const struct vrrp_heartbeat *heartbeat,
 static bool is_active_on_another_peer(const struct vrrp_peers *peers, size_t excluded_node_index,
                                       const struct vrrp_peer_router *router)
 {
-    for (size_t i = 0; i < peers->goal.node_count; i++)
-        if (i != excluded_node_index && i != peers->goal.self_index &&
+    for (size_t i = 0; i < peers->desired_state.node_count; i++)
+        if (i != excluded_node_index && i != peers->desired_state.self_index &&
             is_sender_active(&peers->nodes[i].last_heartbeat, router))
             return true;
     return false;
@@ -470,18 +471,20 @@ static void check_unknown_sender(struct vrrp_peers *peers, const struct vrrp_cip
 static void handle_datagram(struct vrrp_peers *peers, const uint8_t *bytes, size_t length,
                             const struct address *source, struct monotime now)
 {
-    const struct vrrp_cluster_goal *goal = &peers->goal;
+    const struct vrrp_cluster_desired_state *desired_state = &peers->desired_state;
     const size_t node_index = find_node(peers, source);
-    const struct vrrp_crypto_endpoints endpoints = {.from = *source,
-                                                    .to = goal->nodes[goal->self_index].address};
-    const struct vrrp_ciphertext ciphertext = {bytes, length, goal->keys, goal->key_count};
+    const struct vrrp_crypto_endpoints endpoints = {
+        .from = *source, .to = desired_state->nodes[desired_state->self_index].address};
+    const struct vrrp_ciphertext ciphertext = {bytes, length, desired_state->keys,
+                                               desired_state->key_count};
     uint8_t plaintext[CIPHERTEXT_BYTES_MAX];
     struct vrrp_heartbeat heartbeat;
 
-    if (node_index == goal->node_count)
+    if (node_index == desired_state->node_count)
         check_unknown_sender(peers, &ciphertext, &endpoints, now);
-    if (node_index == goal->node_count || node_index == goal->self_index) {
-        reject_heartbeat(peers, goal->self_index, VRRP_HEARTBEAT_UNKNOWN_SENDER, source, now);
+    if (node_index == desired_state->node_count || node_index == desired_state->self_index) {
+        reject_heartbeat(peers, desired_state->self_index, VRRP_HEARTBEAT_UNKNOWN_SENDER, source,
+                         now);
         return;
     }
     if (length < VRRP_CRYPTO_OVERHEAD_BYTES + WIRE_HEADER_BYTES || length > CIPHERTEXT_BYTES_MAX) {
@@ -504,13 +507,13 @@ static void handle_datagram(struct vrrp_peers *peers, const uint8_t *bytes, size
  */
 static void handle_detected_machine_pause(struct vrrp_peers *peers, struct monotime now)
 {
-    for (size_t i = 0; i < peers->goal.node_count; i++) {
+    for (size_t i = 0; i < peers->desired_state.node_count; i++) {
         struct vrrp_peers_node *node = &peers->nodes[i];
 
         if (node->local_clock_paused_ns == 0)
             continue;
-        report_machine_pause(peers->routers, peers->goal.nodes[i].name, node->local_clock_paused_ns,
-                             now);
+        report_machine_pause(peers->routers, peers->desired_state.nodes[i].name,
+                             node->local_clock_paused_ns, now);
         notify_routers_of_peer_takeover(peers->routers, &node->last_heartbeat, now);
         node->local_clock_paused_ns = 0;
     }
@@ -557,11 +560,12 @@ static void close_socket(struct vrrp_peers *peers)
     peers->io.fd = -1;
 }
 
-static int bind_socket(const struct vrrp_cluster_goal *goal)
+static int bind_socket(const struct vrrp_cluster_desired_state *desired_state)
 {
     struct sockaddr_storage local_address;
     const socklen_t local_address_bytes =
-        address_to_sockaddr(&goal->nodes[goal->self_index].address, goal->port, 0, &local_address);
+        address_to_sockaddr(&desired_state->nodes[desired_state->self_index].address,
+                            desired_state->port, 0, &local_address);
     const int fd = socket(local_address.ss_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
     if (fd < 0)
@@ -582,13 +586,13 @@ static int bind_socket(const struct vrrp_cluster_goal *goal)
  */
 static void open_socket(struct vrrp_peers *peers, struct monotime now)
 {
-    const int fd = bind_socket(&peers->goal);
+    const int fd = bind_socket(&peers->desired_state);
     uint64_t suppressed_count;
 
     if (fd < 0) {
         if (log_limit_allows(&peers->failure_log_limit, LOG_INTERVAL_NS, now, &suppressed_count))
-            log_warning("peer frames cannot be exchanged", "port=%u error=\"%s\"", peers->goal.port,
-                        strerror(-fd));
+            log_warning("peer frames cannot be exchanged", "port=%u error=\"%s\"",
+                        peers->desired_state.port, strerror(-fd));
         return;
     }
     peers->io = (struct loop_io){
@@ -605,9 +609,9 @@ static void handle_heartbeat_timer(struct loop_timer *timer, struct monotime now
     const struct vrrp_advert_schedule advert_schedule =
         vrrp_routers_get_advert_schedule(peers->routers);
 
-    (void)loop_timer_set(
-        peers->routers->context.loop, timer,
-        vrrp_timers_next_heartbeat_time(peers->goal.heartbeat_interval_ns, &advert_schedule, now));
+    (void)loop_timer_set(peers->routers->context.loop, timer,
+                         vrrp_timers_next_heartbeat_time(peers->desired_state.heartbeat_interval_ns,
+                                                         &advert_schedule, now));
     if (peers->io.fd < 0)
         open_socket(peers, now);
     if (peers->io.fd >= 0)
@@ -635,11 +639,12 @@ void vrrp_peers_fini(struct vrrp_peers *peers)
     close_socket(peers);
     loop_timer_cancel(peers->routers->context.loop, &peers->heartbeat_timer);
     loop_timer_cancel(peers->routers->context.loop, &peers->liveness_timer);
-    vrrp_crypto_wipe_secret(&peers->goal, sizeof(peers->goal));
+    vrrp_crypto_wipe_secret(&peers->desired_state, sizeof(peers->desired_state));
 }
 
 /* Moves the state of each node that is still configured to its index in the new node list. */
-static void reindex_nodes(struct vrrp_peers *peers, const struct vrrp_cluster_goal *goal)
+static void reindex_nodes(struct vrrp_peers *peers,
+                          const struct vrrp_cluster_desired_state *desired_state)
 {
     struct vrrp_peers_node *previous_nodes =
         calloc(VRRP_CLUSTER_NODES_MAX, sizeof(*previous_nodes));
@@ -647,9 +652,9 @@ static void reindex_nodes(struct vrrp_peers *peers, const struct vrrp_cluster_go
     if (previous_nodes)
         memcpy(previous_nodes, peers->nodes, sizeof(peers->nodes));
     memset(peers->nodes, 0, sizeof(peers->nodes));
-    for (size_t i = 0; previous_nodes && i < goal->node_count; i++) {
-        const size_t old_index = find_node(peers, &goal->nodes[i].address);
-        if (old_index < peers->goal.node_count)
+    for (size_t i = 0; previous_nodes && i < desired_state->node_count; i++) {
+        const size_t old_index = find_node(peers, &desired_state->nodes[i].address);
+        if (old_index < peers->desired_state.node_count)
             peers->nodes[i] = previous_nodes[old_index];
     }
     /*
@@ -659,30 +664,32 @@ static void reindex_nodes(struct vrrp_peers *peers, const struct vrrp_cluster_go
     free(previous_nodes);
 }
 
-void vrrp_peers_set_goal(struct vrrp_peers *peers, const struct vrrp_cluster_goal *goal,
-                         struct monotime now)
+void vrrp_peers_set_desired_state(struct vrrp_peers *peers,
+                                  const struct vrrp_cluster_desired_state *desired_state,
+                                  struct monotime now)
 {
-    struct vrrp_cluster_goal *current_config = &peers->goal;
+    struct vrrp_cluster_desired_state *current_config = &peers->desired_state;
 
-    if (!goal) {
+    if (!desired_state) {
         vrrp_peers_fini(peers);
         return;
     }
     const bool is_socket_unchanged =
-        current_config->node_count > 0 && current_config->port == goal->port &&
+        current_config->node_count > 0 && current_config->port == desired_state->port &&
         address_is_same(&current_config->nodes[current_config->self_index].address,
-                        &goal->nodes[goal->self_index].address);
+                        &desired_state->nodes[desired_state->self_index].address);
     const bool has_payload_changed =
-        current_config->status_blob_bytes != goal->status_blob_bytes ||
-        memcmp(current_config->status_blob, goal->status_blob, goal->status_blob_bytes);
+        current_config->status_blob_bytes != desired_state->status_blob_bytes ||
+        memcmp(current_config->status_blob, desired_state->status_blob,
+               desired_state->status_blob_bytes);
 
     if (!is_socket_unchanged)
         close_socket(peers);
-    if (current_config->node_count != goal->node_count ||
-        memcmp(current_config->nodes, goal->nodes, sizeof(goal->nodes)) != 0)
-        reindex_nodes(peers, goal);
-    *current_config = *goal;
-    for (size_t i = 0; i < goal->node_count; i++)
+    if (current_config->node_count != desired_state->node_count ||
+        memcmp(current_config->nodes, desired_state->nodes, sizeof(desired_state->nodes)) != 0)
+        reindex_nodes(peers, desired_state);
+    *current_config = *desired_state;
+    for (size_t i = 0; i < desired_state->node_count; i++)
         schedule_node_report(peers, i);
     check_liveness(peers, now);
     if (!is_socket_unchanged || has_payload_changed)
@@ -705,7 +712,7 @@ void vrrp_peers_announce_shutdown(struct vrrp_peers *peers, struct monotime now)
 
 size_t vrrp_peers_node_count(const struct vrrp_peers *peers)
 {
-    return peers->goal.node_count;
+    return peers->desired_state.node_count;
 }
 
 void vrrp_peers_get_node_state(const struct vrrp_peers *peers, size_t node_index,
@@ -722,17 +729,18 @@ void vrrp_peers_get_node_state(const struct vrrp_peers *peers, size_t node_index
         .reachability_changed_ns = node->reachability_changed_at.ns,
         .overdue_since_ns = node->reported_liveness.missed_packet_due_at.ns,
         .is_presumed_down = node->reported_liveness.is_presumed_down,
-        .process_instance_id = node_index == peers->goal.self_index ? peers->process_instance_id
-                                                                    : peer->process_instance_id,
+        .process_instance_id = node_index == peers->desired_state.self_index
+                                   ? peers->process_instance_id
+                                   : peer->process_instance_id,
         .accepted_heartbeats = peer->accepted_count,
         .router_count = node->last_heartbeat.router_count,
         .status_blob_bytes = node->last_heartbeat.payload_bytes,
     };
-    if (node_index == peers->goal.self_index) {
+    if (node_index == peers->desired_state.self_index) {
         ret_state->unlisted_node = peers->unconfigured_node_address;
         ret_state->unlisted_node_seen_ns = peers->unconfigured_node_seen_at.ns;
     }
-    memcpy(ret_state->name, peers->goal.nodes[node_index].name, sizeof(ret_state->name));
+    memcpy(ret_state->name, peers->desired_state.nodes[node_index].name, sizeof(ret_state->name));
     memcpy(ret_state->rejected_heartbeats, peer->rejected_counts,
            sizeof(ret_state->rejected_heartbeats));
     memcpy(ret_state->routers, node->last_heartbeat.routers, sizeof(ret_state->routers));

@@ -63,7 +63,7 @@ struct vrrp_peers_node {
 struct vrrp_peers {
     struct vrrp_routers *routers;
     /* The heartbeat configuration; its node_count is 0 if there are no peers. */
-    struct vrrp_cluster_goal goal;
+    struct vrrp_cluster_desired_state desired_state;
     struct vrrp_peers_node nodes[VRRP_CLUSTER_NODES_MAX];
     uint64_t process_instance_id;
     uint64_t heartbeat_sequence;
@@ -88,8 +88,9 @@ void vrrp_peers_fini(struct vrrp_peers *peers);
  * Applies a new heartbeat configuration; NULL stops the heartbeats. Nodes that are still configured
  * keep their state.
  */
-void vrrp_peers_set_goal(struct vrrp_peers *peers, const struct vrrp_cluster_goal *goal,
-                         struct monotime now);
+void vrrp_peers_set_desired_state(struct vrrp_peers *peers,
+                                  const struct vrrp_cluster_desired_state *desired_state,
+                                  struct monotime now);
 
 /* Handles an authenticated heartbeat from node `node_index`. */
 void vrrp_peers_handle_heartbeat(struct vrrp_peers *peers, size_t node_index,

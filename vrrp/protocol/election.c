@@ -9,8 +9,8 @@
 static const struct address NO_ADDRESS;
 
 /*
- * Orders the routers of an election. The order must be the same on all nodes, so interface names,
- * which may differ, are not compared.
+ * Sorts the local virtual routers that share one election. The order must be the same on all nodes,
+ * so interface names, which may differ, are not compared.
  */
 static bool does_member_sort_before(const struct vrrp_election_member *a,
                                     const struct vrrp_election_member *b)

@@ -364,8 +364,8 @@ struct channel_peer {
     uid_t user;
     /* Sequence number of the last complete set of desired-state messages from this client. */
     uint32_t commit_sequence;
-    struct channel_message goals[DESIRED_STATE_MESSAGES_MAX];
-    size_t goal_count;
+    struct channel_message desired_states[DESIRED_STATE_MESSAGES_MAX];
+    size_t desired_state_count;
     struct channel_peer *next;
 };
 
@@ -388,8 +388,10 @@ struct channel_client {
     bool is_ready;
     struct monotime ready_since;
     uint32_t commit_sequence;
-    /* Number of desired-state messages sent since the last channel_client_commit_goals(). */
-    uint16_t goal_count;
+    /*
+     * Number of desired-state messages sent since the last channel_client_commit_desired_states().
+     */
+    uint16_t desired_state_count;
     struct sockaddr_un address;
 };
 
@@ -419,19 +421,19 @@ static int send_message(struct connection *connection, const struct wire_layout 
 
 /* Server side of a channel. */
 
-static void free_pending_goals(struct channel_peer *peer)
+static void free_pending_desired_states(struct channel_peer *peer)
 {
-    for (size_t i = 0; i < peer->goal_count; i++) {
+    for (size_t i = 0; i < peer->desired_state_count; i++) {
         void *value;
         /*
          * Cast away const: the channel allocated the value, which is const only for the callbacks.
          */
-        memcpy(&value, &peer->goals[i].value, sizeof(value));
+        memcpy(&value, &peer->desired_states[i].value, sizeof(value));
         free(value);
-        if (peer->goals[i].fd >= 0)
-            close(peer->goals[i].fd);
+        if (peer->desired_states[i].fd >= 0)
+            close(peer->desired_states[i].fd);
     }
-    peer->goal_count = 0;
+    peer->desired_state_count = 0;
 }
 
 static void peer_free(struct channel_peer *peer, struct monotime now)
@@ -445,7 +447,7 @@ static void peer_free(struct channel_peer *peer, struct monotime now)
     if (server->params.on_disconnected)
         server->params.on_disconnected(server->params.owner, peer, now);
     connection_close(&peer->connection);
-    free_pending_goals(peer);
+    free_pending_desired_states(peer);
     free(peer);
 }
 
@@ -454,14 +456,14 @@ static void handle_peer_connection_failure(void *owner, struct monotime now)
     peer_free(owner, now);
 }
 
-static int queue_received_goal(struct channel_peer *peer, const uint8_t *bytes, size_t length_bytes,
-                               int *fd)
+static int queue_received_desired_state(struct channel_peer *peer, const uint8_t *bytes,
+                                        size_t length_bytes, int *fd)
 {
     const struct wire_layout *layout =
         find_layout(peer->server->params.desired_state_layouts, bytes[0]);
     void *value;
 
-    if (!layout || peer->goal_count == DESIRED_STATE_MESSAGES_MAX)
+    if (!layout || peer->desired_state_count == DESIRED_STATE_MESSAGES_MAX)
         return -EPROTO;
     value = calloc(1, layout->struct_bytes);
     if (!value)
@@ -471,7 +473,8 @@ static int queue_received_goal(struct channel_peer *peer, const uint8_t *bytes, 
         free(value);
         return r;
     }
-    peer->goals[peer->goal_count++] = (struct channel_message){layout, value, cleanup_take_fd(fd)};
+    peer->desired_states[peer->desired_state_count++] =
+        (struct channel_message){layout, value, cleanup_take_fd(fd)};
     return 0;
 }
 
@@ -484,12 +487,13 @@ static int handle_commit_message(struct channel_peer *peer, const uint8_t *bytes
 
     if (r < 0)
         return r;
-    if (end.count != peer->goal_count || end.commit_sequence <= peer->commit_sequence)
+    if (end.count != peer->desired_state_count || end.commit_sequence <= peer->commit_sequence)
         return -EPROTO;
     peer->commit_sequence = end.commit_sequence;
-    const struct channel_desired_state goals = {peer->goals, peer->goal_count, end.is_partial};
-    server->params.on_desired_state_received(server->params.owner, peer, &goals, now);
-    free_pending_goals(peer);
+    const struct channel_desired_state desired_states = {peer->desired_states,
+                                                         peer->desired_state_count, end.is_partial};
+    server->params.on_desired_state_received(server->params.owner, peer, &desired_states, now);
+    free_pending_desired_states(peer);
     return 0;
 }
 
@@ -499,7 +503,7 @@ static void handle_peer_message(void *owner, const uint8_t *bytes, size_t length
     struct channel_peer *peer = owner;
     const int r = bytes[0] == commit_message_layout.type
                       ? handle_commit_message(peer, bytes, length_bytes, now)
-                      : queue_received_goal(peer, bytes, length_bytes, fd);
+                      : queue_received_desired_state(peer, bytes, length_bytes, fd);
 
     if (r < 0)
         connection_mark_broken(&peer->connection);
@@ -767,7 +771,7 @@ static int try_connect(struct channel_client *client)
     client->connection.on_message = handle_client_message;
     client->connection.on_connection_failed = handle_client_connection_failure;
     client->commit_sequence = 0;
-    client->goal_count = 0;
+    client->desired_state_count = 0;
     return connection_open(&client->connection, client->loop, cleanup_take_fd(&fd));
 }
 
@@ -818,25 +822,26 @@ bool channel_client_is_ready(const struct channel_client *client)
     return client->is_ready && !client->connection.is_broken;
 }
 
-int channel_client_send_goal_with_fd(struct channel_client *client,
-                                     const struct wire_layout *layout, const void *goal, int fd)
+int channel_client_send_desired_state_with_fd(struct channel_client *client,
+                                              const struct wire_layout *layout,
+                                              const void *desired_state, int fd)
 {
     if (!channel_client_is_ready(client))
         return -ENOTCONN;
-    const int r = send_message(&client->connection, layout, goal, fd);
+    const int r = send_message(&client->connection, layout, desired_state, fd);
     if (r == 0)
-        client->goal_count++;
+        client->desired_state_count++;
     return r;
 }
 
-int channel_client_commit_goals(struct channel_client *client, bool is_partial)
+int channel_client_commit_desired_states(struct channel_client *client, bool is_partial)
 {
-    const struct batch_end_message end = {client->commit_sequence + 1, client->goal_count,
+    const struct batch_end_message end = {client->commit_sequence + 1, client->desired_state_count,
                                           is_partial};
 
     if (!channel_client_is_ready(client))
         return -ENOTCONN;
     client->commit_sequence++;
-    client->goal_count = 0;
+    client->desired_state_count = 0;
     return send_message(&client->connection, &commit_message_layout, &end, -1);
 }

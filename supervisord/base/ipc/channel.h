@@ -3,7 +3,7 @@
  * ipc/channel - exchanges desired and actual state between the processes of one host, over
  * SOCK_SEQPACKET.
  *
- * The client sends the desired state; identifiers call one such message a goal. The server
+ * The client sends the desired state. The server
  * implements it and reports the actual state. reghad is a client of regha-vrrp, regha-net and
  * regha-launcher, and regha-vrrp is a client of regha-net.
  *
@@ -12,10 +12,10 @@
  * appends a "snapshot end" message. Later changes go to all clients with channel_broadcast().
  *
  * A channel_client connects and reconnects automatically. Once the snapshot has arrived, on_ready()
- * is called. The client then sends one message per object with channel_client_send_goal(), followed
- * by channel_client_commit_goals(). The server passes the messages to on_desired_state_received()
- * as one set. That set replaces the previous one or, if `is_partial` is set, only the objects that
- * it names.
+ * is called. The client then sends one message per object with channel_client_send_desired_state(),
+ * followed by channel_client_commit_desired_states(). The server passes the messages to
+ * on_desired_state_received() as one set. That set replaces the previous one or, if `is_partial` is
+ * set, only the objects that it names.
  *
  * Neither side blocks. A client that reads too slowly is disconnected and gets a new snapshot when
  * it reconnects. Each side verifies the other's user, and a user's new connection replaces its old
@@ -48,8 +48,8 @@ struct channel_message {
 int channel_take_fd(struct channel_message *message);
 
 /*
- * The desired-state messages that a client sent before one call of channel_client_commit_goals();
- * valid only during the callback.
+ * The desired-state messages that a client sent before one call of
+ * channel_client_commit_desired_states(); valid only during the callback.
  */
 struct channel_desired_state {
     struct channel_message *messages;
@@ -80,7 +80,7 @@ struct channel_server_params {
      * invalid, the client is disconnected instead.
      */
     void (*on_desired_state_received)(void *owner, struct channel_peer *peer,
-                                      const struct channel_desired_state *goals,
+                                      const struct channel_desired_state *desired_states,
                                       struct monotime now);
     void (*on_disconnected)(void *owner, struct channel_peer *peer, struct monotime now);
 };
@@ -132,16 +132,18 @@ bool channel_client_is_ready(const struct channel_client *client);
 
 /*
  * Sends the desired state of one object, with `fd` (or -1; the caller keeps ownership). Call
- * channel_client_commit_goals() after the last object. Returns -ENOTCONN if the client is not
- * ready; in that case send all objects again after the on_ready() callback.
+ * channel_client_commit_desired_states() after the last object. Returns -ENOTCONN if the client is
+ * not ready; in that case send all objects again after the on_ready() callback.
  */
-int channel_client_send_goal_with_fd(struct channel_client *client,
-                                     const struct wire_layout *layout, const void *goal, int fd);
-static inline int channel_client_send_goal(struct channel_client *client,
-                                           const struct wire_layout *layout, const void *goal)
+int channel_client_send_desired_state_with_fd(struct channel_client *client,
+                                              const struct wire_layout *layout,
+                                              const void *desired_state, int fd);
+static inline int channel_client_send_desired_state(struct channel_client *client,
+                                                    const struct wire_layout *layout,
+                                                    const void *desired_state)
 {
-    return channel_client_send_goal_with_fd(client, layout, goal, -1);
+    return channel_client_send_desired_state_with_fd(client, layout, desired_state, -1);
 }
-int channel_client_commit_goals(struct channel_client *client, bool is_partial);
+int channel_client_commit_desired_states(struct channel_client *client, bool is_partial);
 
 #endif

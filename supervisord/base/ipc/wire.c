@@ -73,7 +73,7 @@ static void encode_variable_bytes(struct cursor *cursor, const struct wire_field
     const char *source = (const char *)value + field->offset;
     uint16_t used_bytes;
 
-    memcpy(&used_bytes, (const char *)value + field->count_offset, sizeof(used_bytes));
+    memcpy(&used_bytes, (const char *)value + field->element_count_offset, sizeof(used_bytes));
     if (used_bytes > field->size) {
         cursor->error = -EINVAL;
         return;
@@ -84,7 +84,7 @@ static void encode_variable_bytes(struct cursor *cursor, const struct wire_field
 
 static void encode_array(struct cursor *cursor, const struct wire_field *field, const void *value)
 {
-    const uint8_t count = *((const uint8_t *)value + field->count_offset);
+    const uint8_t count = *((const uint8_t *)value + field->element_count_offset);
 
     if (count > field->max) {
         cursor->error = -EINVAL;
@@ -157,7 +157,7 @@ static void decode_variable_bytes(struct cursor *cursor, const struct wire_field
         cursor->error = -EPROTO;
     if (cursor->error != 0)
         return;
-    memcpy((char *)value + field->count_offset, &used_bytes, sizeof(used_bytes));
+    memcpy((char *)value + field->element_count_offset, &used_bytes, sizeof(used_bytes));
     decode_bytes(cursor, (char *)value + field->offset, used_bytes);
 }
 
@@ -165,7 +165,7 @@ static void decode_array(struct cursor *cursor, const struct wire_field *field, 
 {
     const uint8_t count = (uint8_t)decode_number(cursor, sizeof(count));
 
-    uint8_t *const stored_count = (uint8_t *)value + field->count_offset;
+    uint8_t *const stored_count = (uint8_t *)value + field->element_count_offset;
 
     /*
      * A later version adds members to an array's elements by listing the array a second time in the

@@ -32,11 +32,14 @@ enum wire_field_kind {
     WIRE_KIND_INT,   /* `size` is 1, 2, 4 or 8 bytes; the unsigned value is at most `max`. */
     WIRE_KIND_TEXT,  /* A NUL-terminated char[size]; only the used part is encoded. */
     WIRE_KIND_BYTES, /* A fixed-size uint8_t[size], encoded in full. */
-    /* Up to `max` structs of `size` bytes; the uint8_t at `count_offset` is the number in use. */
+    /*
+     * Up to `max` structs of `size` bytes; the uint8_t at `element_count_offset` is the number in
+     * use.
+     */
     WIRE_KIND_ARRAY,
     /*
-     * Like WIRE_KIND_BYTES, but of variable length: the uint16_t at `count_offset` is the number of
-     * bytes in use.
+     * Like WIRE_KIND_BYTES, but of variable length: the uint16_t at `element_count_offset` is the
+     * number of bytes in use.
      */
     WIRE_KIND_VARIABLE_BYTES,
 };
@@ -46,7 +49,7 @@ struct wire_field {
     size_t offset;
     size_t size;
     uint64_t max;
-    size_t count_offset;
+    size_t element_count_offset;
     /* Element fields of a WIRE_KIND_ARRAY, terminated by a field of size 0. */
     const struct wire_field *element_fields;
 };

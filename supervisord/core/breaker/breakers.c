@@ -418,20 +418,21 @@ static bool should_send_breaker_states(const struct breakers *breakers, size_t o
 static void send_breaker_states(struct breakers *breakers, size_t open_count, struct monotime now)
 {
     struct channel_client *client = breakers->core->ipc_clients[WORLD_PROCESS_NET];
-    struct kernel_breaker_goal goal;
+    struct kernel_breaker_desired_state desired_state;
 
     if (!channel_client_is_ready(client) || !should_send_breaker_states(breakers, open_count, now))
         return;
-    memset(&goal, 0, sizeof(goal));
-    goal.peer_count = (uint8_t)breakers->peer_count;
+    memset(&desired_state, 0, sizeof(desired_state));
+    desired_state.peer_count = (uint8_t)breakers->peer_count;
     for (size_t i = 0; i < breakers->peer_count; i++)
-        goal.peers[i] = (struct kernel_breaker_peer){
+        desired_state.peers[i] = (struct kernel_breaker_peer){
             .address = breakers->peers[i]->probe.address,
             .port = breakers->peers[i]->probe.port,
             .is_breaker_open = breakers->policy_state.peers[i].state == BREAKER_OPEN,
         };
-    if (channel_client_send_goal(client, &kernel_message_breaker_goal, &goal) < 0 ||
-        channel_client_commit_goals(client, false) < 0)
+    if (channel_client_send_desired_state(client, &kernel_message_breaker_desired_state,
+                                          &desired_state) < 0 ||
+        channel_client_commit_desired_states(client, false) < 0)
         return;
     breakers->states_sent_at = now;
     breakers->has_unsent_states = false;

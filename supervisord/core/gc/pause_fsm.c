@@ -153,8 +153,9 @@ static void enter_pause_once_writes_have_stopped(struct gc_pause_fsm *fsm,
 {
     const struct registry_status *status = &registry->status;
     const bool is_stop_request_sent =
-        registry->is_goal_sent && (fsm->pause_request.readonly ? registry->last_goal.readonly
-                                                               : !registry->last_goal.should_run);
+        registry->is_desired_state_sent &&
+        (fsm->pause_request.readonly ? registry->last_desired_state.readonly
+                                     : !registry->last_desired_state.should_run);
     struct err err;
 
     if (is_stop_request_sent && fsm->launcher_query_serial == 0 &&

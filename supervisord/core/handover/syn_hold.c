@@ -64,13 +64,13 @@ static bool should_drop_syns_for_handover(const struct world_router *router)
                                              handover->phase == HANDOVER_RELEASING_VIPS);
 }
 
-static void add_endpoints(struct kernel_syn_hold_goal *goal, const struct vrrp_params *params,
-                          uint16_t port)
+static void add_endpoints(struct kernel_syn_hold_desired_state *desired_state,
+                          const struct vrrp_params *params, uint16_t port)
 {
     for (size_t i = 0; i < params->address_count &&
-                       goal->endpoint_count < KERNEL_SYN_HOLD_ENDPOINTS_MAX && port != 0;
+                       desired_state->endpoint_count < KERNEL_SYN_HOLD_ENDPOINTS_MAX && port != 0;
          i++)
-        goal->endpoints[goal->endpoint_count++] =
+        desired_state->endpoints[desired_state->endpoint_count++] =
             (struct kernel_syn_hold_endpoint){params->addresses[i], port};
 }
 
@@ -79,7 +79,7 @@ static void add_endpoints(struct kernel_syn_hold_goal *goal, const struct vrrp_p
  * virtual addresses and the node's own address.
  */
 static void add_endpoints_of_paused_registry(const struct world *world,
-                                             struct kernel_syn_hold_goal *goal)
+                                             struct kernel_syn_hold_desired_state *desired_state)
 {
     const struct world_registry *registry =
         world_find_registry(world, world->gc_pause.registry_name);
@@ -87,30 +87,31 @@ static void add_endpoints_of_paused_registry(const struct world *world,
 
     for (size_t i = 0; i < world->node_count && port != 0; i++)
         if (world->nodes[i]->is_local)
-            goal->endpoints[goal->endpoint_count++] =
+            desired_state->endpoints[desired_state->endpoint_count++] =
                 (struct kernel_syn_hold_endpoint){world->nodes[i]->settings.address, port};
     for (size_t i = 0; i < world->router_count && port != 0; i++)
         if (is_registry_bound_to_router(registry, world->routers[i]))
-            add_endpoints(goal, &world->routers[i]->settings.params, port);
+            add_endpoints(desired_state, &world->routers[i]->settings.params, port);
 }
 
-void syn_hold_collect_endpoints(const struct world *world, struct kernel_syn_hold_goal *ret_goal)
+void syn_hold_collect_endpoints(const struct world *world,
+                                struct kernel_syn_hold_desired_state *ret_desired_state)
 {
-    memset(ret_goal, 0, sizeof(*ret_goal));
+    memset(ret_desired_state, 0, sizeof(*ret_desired_state));
     if (world->gc_pause.effect_mask & WORLD_GC_PAUSE_DELAYS_SYNS)
-        add_endpoints_of_paused_registry(world, ret_goal);
+        add_endpoints_of_paused_registry(world, ret_desired_state);
     for (size_t router = 0; router < world->router_count; router++)
         for (size_t i = 0;
              i < world->registry_count && should_drop_syns_for_handover(world->routers[router]);
              i++)
             if (is_registry_bound_to_router(world->registries[i], world->routers[router]))
-                add_endpoints(ret_goal, &world->routers[router]->settings.params,
+                add_endpoints(ret_desired_state, &world->routers[router]->settings.params,
                               find_port_for_syn_dropping(world, world->registries[i],
                                                          world->routers[router]));
 }
 
-bool syn_hold_requests_have_same_endpoints(const struct kernel_syn_hold_goal *a,
-                                           const struct kernel_syn_hold_goal *b)
+bool syn_hold_requests_have_same_endpoints(const struct kernel_syn_hold_desired_state *a,
+                                           const struct kernel_syn_hold_desired_state *b)
 {
     bool is_same = a->endpoint_count == b->endpoint_count;
 
@@ -149,27 +150,29 @@ void syn_hold_send_request(struct core *core, struct monotime now)
 {
     struct channel_client *client = core->ipc_clients[WORLD_PROCESS_NET];
     struct syn_hold_state *syn_hold = &core->syn_hold;
-    struct kernel_syn_hold_goal goal;
+    struct kernel_syn_hold_desired_state desired_state;
 
-    syn_hold_collect_endpoints(&core->world, &goal);
-    if (goal.endpoint_count == 0 && syn_hold->sent_request.endpoint_count == 0)
+    syn_hold_collect_endpoints(&core->world, &desired_state);
+    if (desired_state.endpoint_count == 0 && syn_hold->sent_request.endpoint_count == 0)
         return;
-    const bool has_changed = !syn_hold_requests_have_same_endpoints(&goal, &syn_hold->sent_request);
+    const bool has_changed =
+        !syn_hold_requests_have_same_endpoints(&desired_state, &syn_hold->sent_request);
     if (!channel_client_is_ready(client)) {
         *syn_hold = (struct syn_hold_state){.sent_at = {0}};
         return;
     }
     if (has_changed || monotime_is_deadline_reached(compute_next_send_time(core), now)) {
-        goal.serial = syn_hold->sent_request.serial + 1;
-        if (channel_client_send_goal(client, &kernel_message_syn_hold_goal, &goal) < 0 ||
-            channel_client_commit_goals(client, true) < 0)
+        desired_state.serial = syn_hold->sent_request.serial + 1;
+        if (channel_client_send_desired_state(client, &kernel_message_syn_hold_desired_state,
+                                              &desired_state) < 0 ||
+            channel_client_commit_desired_states(client, true) < 0)
             return;
-        syn_hold->sent_request = goal;
+        syn_hold->sent_request = desired_state;
         syn_hold->sent_at = now;
         if (has_changed)
             syn_hold->answered_request_sent_at = (struct monotime){0};
     }
-    if (goal.endpoint_count > 0)
+    if (desired_state.endpoint_count > 0)
         (void)loop_timer_set(
             core->loop, &core->evaluation_timer,
             monotime_min(core->evaluation_timer.deadline, compute_next_send_time(core)));

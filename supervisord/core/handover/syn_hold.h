@@ -34,11 +34,12 @@ struct handover_syn_drop_state syn_hold_get_state(const struct core *core,
  * Collects the IPv4 and IPv6 addresses and ports whose new connections must be delayed now (SYN
  * hold).
  */
-void syn_hold_collect_endpoints(const struct world *world, struct kernel_syn_hold_goal *ret_goal);
+void syn_hold_collect_endpoints(const struct world *world,
+                                struct kernel_syn_hold_desired_state *ret_desired_state);
 
 /* Whether both requests to delay new connections list the same addresses and ports. */
-bool syn_hold_requests_have_same_endpoints(const struct kernel_syn_hold_goal *a,
-                                           const struct kernel_syn_hold_goal *b);
+bool syn_hold_requests_have_same_endpoints(const struct kernel_syn_hold_desired_state *a,
+                                           const struct kernel_syn_hold_desired_state *b);
 
 /*
  * Whether a handover of the router must delay new connections: at least one of its registries has a

@@ -417,7 +417,7 @@ static size_t count_higher_priority_nodes(const struct settings *settings,
     return count;
 }
 
-static struct failover_policy convert_policy_settings(const struct settings_policy *policy)
+static struct failover_policy convert_policy_settings(const struct settings_failover_policy *policy)
 {
     return (struct failover_policy){
         .startup_wait_ns = policy->startup_wait_ns,

@@ -174,7 +174,7 @@ static void apply_node_port_report(struct world_lb_port *lb_port, struct world_l
         monotime_since(node->status_received_at, now) < PEER_PORT_REPORT_LIFETIME_NS)
         return;
     node->port_status.address = (struct address){0};
-    node->path_state = VRRP_LB_PATH_UNTESTED;
+    node->ring_path_state = VRRP_LB_PATH_UNTESTED;
 }
 
 /*
@@ -223,7 +223,7 @@ static enum lb_node_state evaluate_node_lb_state(const struct world *world,
         .is_local_daemon_starting =
             lb_port->startup_completed_at.ns == 0 ||
             monotime_since(lb_port->startup_completed_at, now) < PEER_PORT_REPORT_TIMEOUT_NS,
-        .forwarding_path_state = is_self ? VRRP_LB_PATH_WORKING : node->path_state,
+        .forwarding_path_state = is_self ? VRRP_LB_PATH_WORKING : node->ring_path_state,
     };
 
     return lb_evaluate_node(&inputs);
@@ -478,10 +478,10 @@ void lb_ports_handle_forwarding_test_results(struct core *core, const struct vrr
     for (size_t i = 0; i < state->node_count; i++) {
         struct world_lb_node *node = find_node(lb_port, state->nodes[i].id);
 
-        if (!node || state->nodes[i].path_state == VRRP_LB_PATH_UNTESTED)
+        if (!node || state->nodes[i].ring_path_state == VRRP_LB_PATH_UNTESTED)
             continue;
-        core->needs_reconcile |= node->path_state != state->nodes[i].path_state;
-        node->path_state = state->nodes[i].path_state;
+        core->needs_reconcile |= node->ring_path_state != state->nodes[i].ring_path_state;
+        node->ring_path_state = state->nodes[i].ring_path_state;
     }
 }
 
@@ -518,33 +518,33 @@ void lb_ports_update_drain_state(struct core *core, struct monotime now)
 /* Sending the desired state of the load-balanced ports. */
 
 static void build_lb_port_desired_state(const struct world_lb_port *lb_port,
-                                        struct kernel_lb_goal *goal)
+                                        struct kernel_lb_desired_state *desired_state)
 {
     const struct vrrp_params *params = &lb_port->router->settings.params;
 
     /* Zero the padding too, because the struct is compared with memcmp(). */
-    memset(goal, 0, sizeof(*goal));
-    goal->id = lb_port->id;
-    memcpy(goal->interface, params->interface, sizeof(goal->interface));
-    goal->port = lb_port->settings.port;
+    memset(desired_state, 0, sizeof(*desired_state));
+    desired_state->id = lb_port->id;
+    memcpy(desired_state->interface, params->interface, sizeof(desired_state->interface));
+    desired_state->port = lb_port->settings.port;
     for (size_t i = 0; i < params->address_count; i++)
         if (!address_is_link_local(&params->addresses[i]))
-            goal->addresses[goal->address_count++] = params->addresses[i];
-    goal->is_node_list_incomplete = lb_port->startup_completed_at.ns == 0;
-    goal->failover_count = lb_port->failover_count;
-    goal->is_draining = lb_port->is_finishing_connections;
-    goal->node_count = (uint8_t)lb_port->node_count;
+            desired_state->addresses[desired_state->address_count++] = params->addresses[i];
+    desired_state->is_node_list_incomplete = lb_port->startup_completed_at.ns == 0;
+    desired_state->failover_count = lb_port->failover_count;
+    desired_state->is_draining = lb_port->is_finishing_connections;
+    desired_state->node_count = (uint8_t)lb_port->node_count;
     for (size_t i = 0; i < lb_port->node_count; i++) {
         const struct world_lb_node *node = &lb_port->nodes[i];
 
         if (node->node->is_local)
-            goal->self_index = (uint8_t)i;
+            desired_state->self_index = (uint8_t)i;
         else
-            goal->nodes[i].address = node->port_status.address;
-        goal->nodes[i].id = node->id;
-        goal->nodes[i].weight = (uint8_t)node->node->settings.lb_weight;
-        goal->nodes[i].is_in_forwarding_ring = lb_is_forwarding_target(node->state);
-        goal->nodes[i].accepts_new_connections = node->state == LB_NODE_TAKING_CONNECTIONS;
+            desired_state->nodes[i].address = node->port_status.address;
+        desired_state->nodes[i].id = node->id;
+        desired_state->nodes[i].weight = (uint8_t)node->node->settings.lb_weight;
+        desired_state->nodes[i].is_in_forwarding_ring = lb_is_forwarding_target(node->state);
+        desired_state->nodes[i].accepts_new_connections = node->state == LB_NODE_TAKING_CONNECTIONS;
     }
 }
 
@@ -554,18 +554,19 @@ static void build_lb_port_desired_state(const struct world_lb_port *lb_port,
  */
 static void send_lb_port_desired_states(struct core *core, enum world_process_kind kind)
 {
-    static const struct kernel_lb_goal empty_desired_state;
+    static const struct kernel_lb_desired_state empty_desired_state;
     struct channel_client *client = core->ipc_clients[kind];
     const struct world *world = &core->world;
 
     if (!world->processes[kind].is_connected)
         return;
     for (size_t i = 0; i < world->lb_port_count || i == 0; i++)
-        if (channel_client_send_goal(client, &kernel_message_lb_goal,
-                                     world->lb_port_count > 0 ? &world->lb_ports[i].last_goal
-                                                              : &empty_desired_state) < 0)
+        if (channel_client_send_desired_state(client, &kernel_message_lb_desired_state,
+                                              world->lb_port_count > 0
+                                                  ? &world->lb_ports[i].last_desired_state
+                                                  : &empty_desired_state) < 0)
             return;
-    (void)channel_client_commit_goals(client, true);
+    (void)channel_client_commit_desired_states(client, true);
 }
 
 /*
@@ -590,7 +591,7 @@ static bool are_all_listen_ports_known(const struct core *core, struct monotime 
 
 void lb_ports_reconcile(struct core *core, struct monotime now)
 {
-    struct kernel_lb_goal goal;
+    struct kernel_lb_desired_state desired_state;
 
     for (size_t i = 0; i < core->world.lb_port_count; i++) {
         struct world_lb_port *lb_port = &core->world.lb_ports[i];
@@ -599,9 +600,10 @@ void lb_ports_reconcile(struct core *core, struct monotime now)
         if (lb_port->startup_completed_at.ns == 0)
             schedule_reevaluation(
                 core, monotime_add(now, core->world.settings->cluster.heartbeat_interval_ns));
-        build_lb_port_desired_state(lb_port, &goal);
-        core->is_sent_lb_state_current &= memcmp(&goal, &lb_port->last_goal, sizeof(goal)) == 0;
-        memcpy(&lb_port->last_goal, &goal, sizeof(goal));
+        build_lb_port_desired_state(lb_port, &desired_state);
+        core->is_sent_lb_state_current &=
+            memcmp(&desired_state, &lb_port->last_desired_state, sizeof(desired_state)) == 0;
+        memcpy(&lb_port->last_desired_state, &desired_state, sizeof(desired_state));
     }
     if (core->is_sent_lb_state_current || !are_all_listen_ports_known(core, now))
         return;

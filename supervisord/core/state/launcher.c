@@ -16,9 +16,9 @@ int launcher_send_request_with_fd(struct core *core, const struct wire_layout *l
 
     if (!core->may_send_desired_state || core->needs_full_state_resend[WORLD_PROCESS_LAUNCHER] ||
         !client || !channel_client_is_ready(client) ||
-        channel_client_send_goal_with_fd(client, layout, request, fd) < 0)
+        channel_client_send_desired_state_with_fd(client, layout, request, fd) < 0)
         return -ENOTCONN;
-    return channel_client_commit_goals(client, true);
+    return channel_client_commit_desired_states(client, true);
 }
 
 int launcher_request_config_reread(struct core *core, struct world_registry *registry,

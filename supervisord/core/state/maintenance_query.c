@@ -130,8 +130,8 @@ static bool build_local_minio_probe_params(struct maintenance_query *query,
     return true;
 }
 
-void maintenance_query_start(struct maintenance_query *query, const struct settings *settings,
-                             struct monotime now)
+void maintenance_query_send_to_minio(struct maintenance_query *query,
+                                     const struct settings *settings, struct monotime now)
 {
     const struct probe_params *minio_probe = find_minio_probe(settings);
     struct probe_params params;

@@ -31,7 +31,7 @@ void maintenance_query_fini(struct maintenance_query *query);
  * Starts the MinIO maintenance query unless one is in progress. `query->result` stays pending until
  * the reply arrives.
  */
-void maintenance_query_start(struct maintenance_query *query, const struct settings *settings,
-                             struct monotime now);
+void maintenance_query_send_to_minio(struct maintenance_query *query,
+                                     const struct settings *settings, struct monotime now);
 
 #endif

@@ -28,7 +28,7 @@
  */
 
 struct syn_hold_state {
-    struct kernel_syn_hold_goal sent_request;
+    struct kernel_syn_hold_desired_state sent_request;
     struct kernel_syn_hold_status status;
     struct monotime sent_at; /* When the last request was sent; 0 means never. */
     /* Send time of the request that `status` answers; 0 if no request has been answered. */
@@ -70,7 +70,7 @@ struct core {
     /* Handlers for requests from other nodes, registered during startup. */
     struct core_request_handler request_handlers[REQUEST_TYPE_COUNT];
     /* The heartbeat configuration and payload last sent to regha-vrrp. */
-    struct vrrp_cluster_goal sent_heartbeat_config;
+    struct vrrp_cluster_desired_state sent_heartbeat_config;
     struct breakers *breakers;
     struct bundle_replication *bundles;
     struct gc_coordinator *gc_coordinator;

@@ -134,7 +134,7 @@ enum settings_storage_down_action {
     SETTINGS_STORAGE_DOWN_STOP_REGISTRY,
 };
 
-struct settings_policy {
+struct settings_failover_policy {
     int64_t startup_wait_ns;
     int64_t failure_expiry_ns;
     int64_t supervisor_loss_grace_ns;
@@ -288,7 +288,7 @@ struct settings_metrics {
 
 struct settings {
     struct settings_cluster cluster;
-    struct settings_policy policy;
+    struct settings_failover_policy policy;
     struct settings_circuit_breaker breaker;
     struct settings_self_fencing guard;
     struct settings_hooks hooks;

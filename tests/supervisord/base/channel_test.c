@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Tests the exchange of goals and states between a channel server and its clients on one event
- * loop, and the handling of misbehaving clients.
+ * Tests the exchange of desired states and states between a channel server and its clients on one
+ * event loop, and the handling of misbehaving clients.
  */
 #include <errno.h>
 #include <setjmp.h>
@@ -32,11 +32,11 @@ struct payload {
 
 static const struct wire_field payload_fields[] = {
     WIRE_INT_FIELD(payload, number), WIRE_TEXT_FIELD(payload, text), WIRE_END_OF_FIELDS};
-static const struct wire_layout goal_layout = {32, 1, sizeof(struct payload), payload_fields,
-                                               "goal"};
+static const struct wire_layout desired_state_layout = {32, 1, sizeof(struct payload),
+                                                        payload_fields, "goal"};
 static const struct wire_layout state_layout = {33, 1, sizeof(struct payload), payload_fields,
                                                 "state"};
-static const struct wire_layout *const goal_layouts[] = {&goal_layout, NULL};
+static const struct wire_layout *const accepted_layouts[] = {&desired_state_layout, NULL};
 static const struct wire_layout *const state_layouts[] = {&state_layout, NULL};
 
 struct fixture {
@@ -47,12 +47,12 @@ struct fixture {
     struct channel_client *client;
     struct loop_timer timeout_timer;
     int snapshot_size; /* Number of states to send on connect. */
-    int connects, states, ready_count, lost_count, goal_set_count, closes;
-    size_t goals;
+    int connects, states, ready_count, lost_count, desired_state_set_count, closes;
+    size_t desired_states;
     bool partial;
     uint32_t sum;
     char descriptor_text[8];
-    /* Layout of a goal that the client sends as soon as it is ready; NULL for none. */
+    /* Layout of a desired state that the client sends as soon as it is ready; NULL for none. */
     const struct wire_layout *newer_layout;
     bool (*is_done)(const struct fixture *fixture);
 };
@@ -76,19 +76,20 @@ static void handle_connected(void *owner, struct channel_peer *peer)
     stop_if_done(fixture);
 }
 
-static void handle_goals(void *owner, struct channel_peer *peer,
-                         const struct channel_desired_state *goals, struct monotime now)
+static void handle_desired_states(void *owner, struct channel_peer *peer,
+                                  const struct channel_desired_state *desired_states,
+                                  struct monotime now)
 {
     struct fixture *fixture = owner;
 
     (void)peer;
     (void)now;
-    fixture->goal_set_count++;
-    fixture->goals = goals->count;
-    fixture->partial = goals->is_partial;
+    fixture->desired_state_set_count++;
+    fixture->desired_states = desired_states->count;
+    fixture->partial = desired_states->is_partial;
     fixture->sum = 0;
-    for (size_t i = 0; i < goals->count; i++)
-        fixture->sum += ((const struct payload *)goals->messages[i].value)->number;
+    for (size_t i = 0; i < desired_states->count; i++)
+        fixture->sum += ((const struct payload *)desired_states->messages[i].value)->number;
     stop_if_done(fixture);
 }
 
@@ -124,9 +125,9 @@ static void handle_ready(void *owner, struct monotime now)
     fixture->ready_count++;
     if (fixture->newer_layout) {
         const struct payload payload = {.number = 1};
-        assert_int_equal(channel_client_send_goal(fixture->client, fixture->newer_layout, &payload),
-                         0);
-        assert_int_equal(channel_client_commit_goals(fixture->client, false), 0);
+        assert_int_equal(
+            channel_client_send_desired_state(fixture->client, fixture->newer_layout, &payload), 0);
+        assert_int_equal(channel_client_commit_desired_states(fixture->client, false), 0);
     }
     stop_if_done(fixture);
 }
@@ -153,10 +154,10 @@ static void open_server(struct fixture *fixture)
     const struct channel_server_params params = {
         .path = fixture->path,
         .group = (gid_t)-1,
-        .desired_state_layouts = goal_layouts,
+        .desired_state_layouts = accepted_layouts,
         .owner = fixture,
         .on_connected = handle_connected,
-        .on_desired_state_received = handle_goals,
+        .on_desired_state_received = handle_desired_states,
         .on_disconnected = handle_closed,
     };
     struct err err;
@@ -233,9 +234,9 @@ static bool is_reconnected(const struct fixture *fixture)
     return fixture->ready_count == 2;
 }
 
-static bool has_goal_set(const struct fixture *fixture)
+static bool has_desired_state_set(const struct fixture *fixture)
 {
-    return fixture->goal_set_count == 1;
+    return fixture->desired_state_set_count == 1;
 }
 
 static bool has_one_connect(const struct fixture *fixture)
@@ -256,12 +257,12 @@ static void the_whole_snapshot_comes_before_ready(void **state)
     fixture->snapshot_size = 2000;
     open_server(fixture);
     open_client(fixture, getuid());
-    assert_int_equal(channel_client_commit_goals(fixture->client, false), -ENOTCONN);
+    assert_int_equal(channel_client_commit_desired_states(fixture->client, false), -ENOTCONN);
     run_until(fixture, is_ready);
     assert_int_equal(fixture->states, 2000);
 }
 
-static void goals_are_applied_together(void **state)
+static void desired_states_are_applied_together(void **state)
 {
     struct fixture *fixture = *state;
     struct payload payload = {.text = "goal"};
@@ -270,11 +271,12 @@ static void goals_are_applied_together(void **state)
     open_client(fixture, getuid());
     run_until(fixture, is_ready);
     for (payload.number = 1; payload.number <= 500; payload.number++)
-        assert_int_equal(channel_client_send_goal(fixture->client, &goal_layout, &payload), 0);
-    assert_int_equal(fixture->goal_set_count, 0);
-    assert_int_equal(channel_client_commit_goals(fixture->client, true), 0);
-    run_until(fixture, has_goal_set);
-    assert_int_equal(fixture->goals, 500);
+        assert_int_equal(
+            channel_client_send_desired_state(fixture->client, &desired_state_layout, &payload), 0);
+    assert_int_equal(fixture->desired_state_set_count, 0);
+    assert_int_equal(channel_client_commit_desired_states(fixture->client, true), 0);
+    run_until(fixture, has_desired_state_set);
+    assert_int_equal(fixture->desired_states, 500);
     assert_int_equal(fixture->sum, 500 * 501 / 2);
     assert_true(fixture->partial);
 }
@@ -299,7 +301,7 @@ static bool has_sixteen_losses(const struct fixture *fixture)
     return fixture->lost_count == 16;
 }
 
-/* Simulates mixed versions: the client sends a goal that the server cannot decode. */
+/* Simulates mixed versions: the client sends a desired state that the server cannot decode. */
 static void reconnects_back_off_when_rejected(void **state)
 {
     static const struct wire_layout newer_layout = {32, 2, sizeof(struct payload), payload_fields,
@@ -339,10 +341,10 @@ static void passes_file_descriptor(void **state)
     const struct channel_server_params params = {
         .path = fixture->path,
         .group = (gid_t)-1,
-        .desired_state_layouts = goal_layouts,
+        .desired_state_layouts = accepted_layouts,
         .owner = fixture,
         .on_connected = handle_connected_with_descriptor,
-        .on_desired_state_received = handle_goals,
+        .on_desired_state_received = handle_desired_states,
     };
     struct err err;
 
@@ -363,7 +365,8 @@ static int raw_connect(const struct fixture *fixture)
 }
 
 /*
- * Each bad client is disconnected, none of its goals is applied, and other clients are unaffected.
+ * Each bad client is disconnected, none of its desired states is applied, and other clients are
+ * unaffected.
  */
 static void disconnects_misbehaving_clients(void **state)
 {
@@ -389,7 +392,7 @@ static void disconnects_misbehaving_clients(void **state)
         fixture->closes = 0;
         assert_int_equal(send(fd, rows[i].bytes, rows[i].length_bytes, 0), rows[i].length_bytes);
         run_until(fixture, has_one_close);
-        if (fixture->goal_set_count != 0)
+        if (fixture->desired_state_set_count != 0)
             fail_msg("%s: applied", rows[i].description);
         close(fd);
     }
@@ -446,8 +449,9 @@ static void rejects_second_server_on_same_path(void **state)
     struct fixture *fixture = *state;
     const struct channel_server_params params = {.path = fixture->path,
                                                  .group = (gid_t)-1,
-                                                 .desired_state_layouts = goal_layouts,
-                                                 .on_desired_state_received = handle_goals};
+                                                 .desired_state_layouts = accepted_layouts,
+                                                 .on_desired_state_received =
+                                                     handle_desired_states};
     struct channel_server *second;
     struct err err;
 
@@ -461,7 +465,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(the_whole_snapshot_comes_before_ready, fixture_setup,
                                         fixture_teardown),
-        cmocka_unit_test_setup_teardown(goals_are_applied_together, fixture_setup,
+        cmocka_unit_test_setup_teardown(desired_states_are_applied_together, fixture_setup,
                                         fixture_teardown),
         cmocka_unit_test_setup_teardown(client_reconnects_after_server_restart, fixture_setup,
                                         fixture_teardown),

@@ -26,7 +26,7 @@
 struct fixture {
     char root[64];
     struct bundle_store_write_job job;
-    struct blob *blob;
+    struct bundle_buffer *bundle_data;
     char text[32];
 };
 
@@ -36,19 +36,20 @@ static void write_generation(struct fixture *fixture, uint64_t generation)
     struct bundle_store_state *state = &fixture->job.state;
 
     snprintf(fixture->text, sizeof(fixture->text), "bundle %d", (int)generation);
-    blob_unref(fixture->blob);
-    fixture->blob = blob_new(fixture->text, strlen(fixture->text));
-    assert_non_null(fixture->blob);
-    fixture->job.bundles[0] = fixture->job.bundles[1] = fixture->blob;
+    bundle_buffer_unref(fixture->bundle_data);
+    fixture->bundle_data = bundle_buffer_new(fixture->text, strlen(fixture->text));
+    assert_non_null(fixture->bundle_data);
+    fixture->job.bundles[0] = fixture->job.bundles[1] = fixture->bundle_data;
     state->own_report.vote_record_id = 7;
     state->own_report.highest_unvotable_generation = 3;
     state->own_report.last_voted_version.generation = generation;
-    memcpy(state->own_report.last_voted_version.digest, fixture->blob->digest,
-           sizeof(fixture->blob->digest));
+    memcpy(state->own_report.last_voted_version.digest, fixture->bundle_data->digest,
+           sizeof(fixture->bundle_data->digest));
     state->own_report.current_version = state->own_report.last_voted_version;
     memmove(&state->history[1], &state->history[0], 2 * sizeof(state->history[0]));
     state->history[0] = (struct world_bundle_history_entry){.generation = generation, .wall_ns = 5};
-    memcpy(state->history[0].digest, fixture->blob->digest, sizeof(fixture->blob->digest));
+    memcpy(state->history[0].digest, fixture->bundle_data->digest,
+           sizeof(fixture->bundle_data->digest));
     state->history_count =
         generation < WORLD_BUNDLE_HISTORY_MAX ? (uint8_t)generation : WORLD_BUNDLE_HISTORY_MAX;
     assert_int_equal(bundle_store_write(&fixture->job), 0);
@@ -79,7 +80,7 @@ static int tear_down(void **test_state)
     struct fixture *fixture = *test_state;
     const int failed = nftw(fixture->root, remove_entry, 8, FTW_DEPTH | FTW_PHYS);
 
-    blob_unref(fixture->blob);
+    bundle_buffer_unref(fixture->bundle_data);
     free(fixture);
     return failed;
 }
@@ -97,12 +98,12 @@ static void test_state_and_bundle_round_trip(void **test_state)
     write_generation(fixture, 1);
     assert_int_equal(bundle_store_read_state(fixture->job.dir, &state, &err), 0);
     assert_memory_equal(&state, &fixture->job.state, sizeof(state));
-    struct blob *blob =
+    struct bundle_buffer *bundle_data =
         bundle_store_read_bundle(fixture->job.dir, state.own_report.current_version.digest, &err);
-    assert_non_null(blob);
-    assert_int_equal(blob->length_bytes, strlen("bundle 1"));
-    assert_memory_equal(blob->bytes, "bundle 1", blob->length_bytes);
-    blob_unref(blob);
+    assert_non_null(bundle_data);
+    assert_int_equal(bundle_data->length_bytes, strlen("bundle 1"));
+    assert_memory_equal(bundle_data->bytes, "bundle 1", bundle_data->length_bytes);
+    bundle_buffer_unref(bundle_data);
     snprintf(path, sizeof(path), "%s/state", fixture->job.dir);
     assert_int_equal(stat(path, &file_stat), 0);
     assert_int_equal(file_stat.st_mode & 0777, 0600);
@@ -162,9 +163,9 @@ static void test_keeps_last_three_bundles(void **test_state)
     for (uint64_t generation = 1; generation <= 4; generation++)
         write_generation(fixture, generation);
     assert_null(bundle_store_read_bundle(fixture->job.dir, first, &err));
-    struct blob *blob = bundle_store_read_bundle(fixture->job.dir, second, &err);
-    assert_non_null(blob);
-    blob_unref(blob);
+    struct bundle_buffer *bundle_data = bundle_store_read_bundle(fixture->job.dir, second, &err);
+    assert_non_null(bundle_data);
+    bundle_buffer_unref(bundle_data);
 }
 
 static void corrupt_file(const struct fixture *fixture, const char *name, off_t offset,
@@ -194,9 +195,9 @@ static void test_detects_corrupt_bundle_and_state(void **test_state)
 
     write_generation(fixture, 1);
     write_generation(fixture, 2);
-    snprintf(name, sizeof(name), "%s.bundle", fixture->blob->digest);
+    snprintf(name, sizeof(name), "%s.bundle", fixture->bundle_data->digest);
     corrupt_file(fixture, name, 3, true);
-    assert_null(bundle_store_read_bundle(fixture->job.dir, fixture->blob->digest, &err));
+    assert_null(bundle_store_read_bundle(fixture->job.dir, fixture->bundle_data->digest, &err));
     assert_non_null(strstr(err.text, "is not the bundle of its name"));
     for (off_t i = 0; i < 200; i += 11) {
         corrupt_file(fixture, "state", i, false);

@@ -607,24 +607,24 @@ static bool is_answered(struct fixture *fixture)
 static void send_bundle_request(struct fixture *fixture, enum request_type type, size_t cut_bytes,
                                 const char *node_list_digest, int result)
 {
-    const struct blob *blob = agreement_of(fixture, 0)->local_bundle;
+    const struct bundle_buffer *bundle_data = agreement_of(fixture, 0)->local_bundle;
     struct bundle_version_message message = {.version.generation = 9};
     uint8_t body[1024];
 
     memcpy(message.name, NAME, sizeof(NAME));
-    memcpy(message.version.digest, blob->digest, sizeof(blob->digest));
+    memcpy(message.version.digest, bundle_data->digest, sizeof(bundle_data->digest));
     memcpy(message.node_list_digest, node_list_digest, sizeof(message.node_list_digest));
     message.vote_record_id = stored_report(fixture, 0)->vote_record_id;
     const int head_bytes = bundle_message_encode_version(&message, body);
     assert_true(head_bytes > 0);
-    memcpy(body + head_bytes, blob->bytes, blob->length_bytes);
+    memcpy(body + head_bytes, bundle_data->bytes, bundle_data->length_bytes);
     /* If not truncated, corrupt it. */
     body[head_bytes] ^= type == REQUEST_TYPE_BUNDLE_OFFER && cut_bytes == 0;
     const struct outgoing_request request = {.node = 1,
                                              .type = type,
                                              .body = body,
-                                             .body_bytes = (size_t)head_bytes + blob->length_bytes -
-                                                           cut_bytes,
+                                             .body_bytes = (size_t)head_bytes +
+                                                           bundle_data->length_bytes - cut_bytes,
                                              .deadline = monotime_add(monotime_now(), 5 * NS_PER_S),
                                              .on_reply = handle_answer,
                                              .owner = fixture};

@@ -40,11 +40,11 @@ static char last_reply[ERR_TEXT_BYTES], dir[32], marker_path[48];
 static int collectors; /* Number of collectors requested from the launcher. */
 
 int __wrap_launcher_send_request_with_fd(struct core *caller, const struct wire_layout *layout,
-                                         const void *goal, int fd)
+                                         const void *desired_state, int fd)
 {
     (void)caller;
     (void)layout;
-    (void)goal;
+    (void)desired_state;
     (void)fd;
     collectors++;
     return 0;
@@ -89,8 +89,8 @@ static int set_up(void **state)
     *world = core_fixture.world.world;
     command_register_names_for_metrics(world);
     world->breakers = (struct breaker_view){.peer_count = 1};
-    core->may_send_desired_state = registry->settings.has_drain_timeout = registry->is_goal_sent =
-        registry->last_goal.should_run = true;
+    core->may_send_desired_state = registry->settings.has_drain_timeout =
+        registry->is_desired_state_sent = registry->last_desired_state.should_run = true;
     snprintf(registry->settings.params.listen_address, REGISTRY_LISTEN_ADDRESS_BYTES, ":5000");
     snprintf(dir, sizeof(dir), "/tmp/regha-gate-XXXXXX");
     assert_non_null(mkdtemp(dir));
@@ -127,7 +127,7 @@ static void pause_and_stop_registry(void)
     advance_time(0);
     advance_time(100 * NS_PER_MS);
     assert_int_equal(world->gc_pause.effect_mask, FULLY_PAUSED);
-    registry->last_goal.should_run = false;
+    registry->last_desired_state.should_run = false;
     registry->status.state = REGISTRY_STOPPED;
     registry->status.pid = registry->status.exit_code = 0;
     registry->status.exit_cause = REGISTRY_EXIT_STOP_REQUESTED;
@@ -226,15 +226,16 @@ static void second_writer_is_found_through_the_environment(void **state)
 
 static void pause_lasts_from_registry_exit_until_deadline(void **state)
 {
-    struct kernel_syn_hold_goal goal;
+    struct kernel_syn_hold_desired_state desired_state;
 
     (void)state;
     pause_and_stop_registry();
     EXPECT_WITH_VALUE(registry->status.state, REGISTRY_STOPPING, advance_time(0), PENDING);
     EXPECT_WITH_VALUE(registry->status.draining_pid, 1, advance_time(0), PENDING);
     assert_string_equal(advance_time(0), "");
-    syn_hold_collect_endpoints(world, &goal);
-    assert_int_equal(goal.endpoint_count, 1 + world->routers[0]->settings.params.address_count);
+    syn_hold_collect_endpoints(world, &desired_state);
+    assert_int_equal(desired_state.endpoint_count,
+                     1 + world->routers[0]->settings.params.address_count);
     EXPECT_PAUSE_REFUSED(order.pause_id, 8, "earlier close");
     EXPECT_WITH_VALUE(order.pause_id, 8, send_order(GC_REQUEST_EXTEND_PAUSE), "not stayed closed");
     EXPECT_WITH_VALUE(order.pause_id, 8, send_order(GC_REQUEST_RESUME_REGISTRY), "");
@@ -253,8 +254,8 @@ static void readonly_pause_waits_for_readonly_registry(void **state)
     assert_string_equal(send_order(GC_REQUEST_PAUSE_REGISTRY), PENDING);
     assert_int_equal(world->gc_pause.effect_mask, WORLD_GC_PAUSE_MAKES_READONLY);
     EXPECT_WITH_VALUE(registry->status.readonly, true, advance_time(0),
-                      PENDING); /* The goal has not been sent to the launcher yet. */
-    registry->last_goal.readonly = true;
+                      PENDING); /* The desired state has not been sent to the launcher yet. */
+    registry->last_desired_state.readonly = true;
     assert_string_equal(advance_time(0), PENDING); /* The writable process is still running. */
     registry->status.readonly = true;
     EXPECT_WITH_VALUE(registry->status.draining_pid, 1, advance_time(0), PENDING);

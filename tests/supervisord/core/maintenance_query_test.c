@@ -99,7 +99,7 @@ static void check_row(const struct row *row)
         assert_int_equal(address_parse(row->self, &node.address), 0);
     snprintf(probe.url, sizeof(probe.url), "%s://%s:%d", row->scheme, row->host, server.port);
     maintenance_query_init(&query, fixture.loop, &fixture.answer);
-    maintenance_query_start(&query, &settings, monotime_now());
+    maintenance_query_send_to_minio(&query, &settings, monotime_now());
     fixture.deadline = monotime_add(monotime_now(), TIMEOUT);
     loop_timer_init(&fixture.poll_timer, "look", handle_poll_timer, &fixture);
     assert_int_equal(loop_timer_set(fixture.loop, &fixture.poll_timer, monotime_now()), 0);
@@ -130,7 +130,7 @@ static void skips_query_without_minio_probe(void **unused)
     (void)unused;
     assert_int_equal(loop_new(NS_PER_S, &loop, &err), 0);
     maintenance_query_init(&query, loop, &answer);
-    maintenance_query_start(&query, &settings, monotime_now());
+    maintenance_query_send_to_minio(&query, &settings, monotime_now());
     assert_int_equal(answer.kind, MINIO_MAINTENANCE_NO_SERVER_CONFIGURED);
     maintenance_query_fini(&query);
     loop_free(loop);

@@ -78,15 +78,16 @@ static struct fixture *fixture_new(int self, char digest)
 /* Delivers the heartbeat of `from` to `to`, as regha-vrrp would. */
 static void deliver_heartbeat(struct fixture *from, struct fixture *to, bool reachable)
 {
-    struct vrrp_cluster_goal goal;
+    struct vrrp_cluster_desired_state desired_state;
     struct vrrp_peer_state state = {.is_reachable = reachable, .last_heartbeat_ns = now.ns};
 
-    assert_true(peers_build_heartbeat_config(&from->core, &goal, now));
-    snprintf(state.name, sizeof(state.name), "%s", goal.nodes[goal.self_index].name);
+    assert_true(peers_build_heartbeat_config(&from->core, &desired_state, now));
+    snprintf(state.name, sizeof(state.name), "%s",
+             desired_state.nodes[desired_state.self_index].name);
     state.router_count = 1;
     state.routers[0] = (struct vrrp_peer_router){51, AF_INET, VRRP_ACTIVE, 150};
-    state.status_blob_bytes = goal.status_blob_bytes;
-    memcpy(state.status_blob, goal.status_blob, sizeof(state.status_blob));
+    state.status_blob_bytes = desired_state.status_blob_bytes;
+    memcpy(state.status_blob, desired_state.status_blob, sizeof(state.status_blob));
     peers_handle_peer_state(&to->core, &state, now);
     peers_check_config_drift(&to->core, now);
 }
@@ -457,30 +458,35 @@ static void peer_storage_success_shows_failure_is_local(void **unused)
 static void age_only_updates_are_rate_limited(void **unused)
 {
     struct fixture *n1 = fixture_new(0, 'a');
-    struct vrrp_cluster_goal first, goal;
+    struct vrrp_cluster_desired_state first, desired_state;
 
     (void)unused;
     n1->registry.failed_at.ns = now.ns - NS_PER_S;
     assert_true(peers_build_heartbeat_config(&n1->core, &first, now));
-    assert_true(peers_build_heartbeat_config(&n1->core, &goal, monotime_add(now, NS_PER_S / 2)));
-    assert_memory_equal(&goal, &first, sizeof(goal));
-    assert_true(peers_build_heartbeat_config(&n1->core, &goal, monotime_add(now, NS_PER_S)));
-    assert_memory_not_equal(goal.status_blob, first.status_blob, sizeof(goal.status_blob));
-    first = goal;
+    assert_true(
+        peers_build_heartbeat_config(&n1->core, &desired_state, monotime_add(now, NS_PER_S / 2)));
+    assert_memory_equal(&desired_state, &first, sizeof(desired_state));
+    assert_true(
+        peers_build_heartbeat_config(&n1->core, &desired_state, monotime_add(now, NS_PER_S)));
+    assert_memory_not_equal(desired_state.status_blob, first.status_blob,
+                            sizeof(desired_state.status_blob));
+    first = desired_state;
     n1->core.world.overrides.mode = OPERATOR_MODE_MAINTENANCE;
-    assert_true(peers_build_heartbeat_config(&n1->core, &goal, monotime_add(now, NS_PER_S + 1)));
-    assert_memory_not_equal(goal.status_blob, first.status_blob, sizeof(goal.status_blob));
+    assert_true(
+        peers_build_heartbeat_config(&n1->core, &desired_state, monotime_add(now, NS_PER_S + 1)));
+    assert_memory_not_equal(desired_state.status_blob, first.status_blob,
+                            sizeof(desired_state.status_blob));
     free(n1);
 }
 
 static void no_heartbeat_without_cluster_key(void **unused)
 {
     struct fixture *n1 = fixture_new(0, 'a');
-    struct vrrp_cluster_goal goal;
+    struct vrrp_cluster_desired_state desired_state;
 
     (void)unused;
     n1->core.heartbeat_key_count = 0;
-    assert_false(peers_build_heartbeat_config(&n1->core, &goal, now));
+    assert_false(peers_build_heartbeat_config(&n1->core, &desired_state, now));
     free(n1);
 }
 

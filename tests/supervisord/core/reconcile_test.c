@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Tests which goals are sent to regha-launcher and when, over a real channel to a mock launcher
- * that records them.
+ * Tests which desired states are sent to regha-launcher and when, over a real channel to a mock
+ * launcher that records them.
  */
 #include <errno.h>
 #include <setjmp.h>
@@ -22,8 +22,8 @@
 #include "supervisord/world/event.h"
 #include "supervisord/world/sync_group.h"
 
-#define TIMEOUT_NS (20 * NS_PER_S)
-#define GOALS_MAX  8
+#define TIMEOUT_NS         (20 * NS_PER_S)
+#define DESIRED_STATES_MAX 8
 
 struct fixture {
     struct core core;
@@ -40,10 +40,10 @@ struct fixture {
     struct loop_timer timeout_timer;
     /* The registry status that the mock launcher reports. */
     struct registry_status launcher_status;
-    size_t goal_count;
-    bool runs[GOALS_MAX]; /* The received goals, in order. */
-    bool readonly[GOALS_MAX];
-    uint32_t serials[GOALS_MAX];
+    size_t desired_state_count;
+    bool runs[DESIRED_STATES_MAX]; /* The received desired states, in order. */
+    bool readonly[DESIRED_STATES_MAX];
+    uint32_t serials[DESIRED_STATES_MAX];
 };
 
 static void handle_connected(void *owner, struct channel_peer *peer)
@@ -55,17 +55,18 @@ static void handle_connected(void *owner, struct channel_peer *peer)
 }
 
 static void handle_wanted(void *owner, struct channel_peer *peer,
-                          const struct channel_desired_state *goals, struct monotime now)
+                          const struct channel_desired_state *desired_states, struct monotime now)
 {
     struct fixture *fixture = owner;
 
     (void)peer;
     (void)now;
-    for (size_t i = 0; i < goals->count && fixture->goal_count < GOALS_MAX; i++) {
-        const struct registry_goal *goal = goals->messages[i].value;
-        fixture->readonly[fixture->goal_count] = goal->readonly;
-        fixture->serials[fixture->goal_count] = goal->restart_generation;
-        fixture->runs[fixture->goal_count++] = goal->should_run;
+    for (size_t i = 0;
+         i < desired_states->count && fixture->desired_state_count < DESIRED_STATES_MAX; i++) {
+        const struct registry_desired_state *desired_state = desired_states->messages[i].value;
+        fixture->readonly[fixture->desired_state_count] = desired_state->readonly;
+        fixture->serials[fixture->desired_state_count] = desired_state->restart_generation;
+        fixture->runs[fixture->desired_state_count++] = desired_state->should_run;
     }
     loop_stop(fixture->loop, 0);
 }
@@ -110,11 +111,12 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
 
 static void open_server(struct fixture *fixture)
 {
-    static const struct wire_layout *const goals[] = {&registry_message_goal_layout, NULL};
+    static const struct wire_layout *const desired_states[] = {
+        &registry_message_desired_state_layout, NULL};
     const struct channel_server_params params = {
         .path = fixture->path,
         .group = (gid_t)-1,
-        .desired_state_layouts = goals,
+        .desired_state_layouts = desired_states,
         .owner = fixture,
         .on_connected = handle_connected,
         .on_desired_state_received = handle_wanted,
@@ -222,7 +224,7 @@ static void registry_keeps_running_while_config_is_read(void **state)
     fixture->launcher_status.state = REGISTRY_RUNNING;
     fixture->launcher_status.pid = 7;
     connect_launcher(fixture);
-    assert_int_equal(fixture->goal_count, 1);
+    assert_int_equal(fixture->desired_state_count, 1);
     assert_true(fixture->runs[0]);
 }
 
@@ -230,7 +232,7 @@ static void registry_keeps_running_while_config_is_read(void **state)
  * A decision made without the launcher's snapshot must not stop a registry that the launcher found
  * running.
  */
-static void late_launcher_gets_no_stale_goal(void **state)
+static void late_launcher_gets_no_stale_desired_state(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -241,7 +243,7 @@ static void late_launcher_gets_no_stale_goal(void **state)
     reconcile_run(&fixture->core, monotime_now());
     assert_false(fixture->registry.should_run);
     connect_launcher(fixture);
-    assert_int_equal(fixture->goal_count, 1);
+    assert_int_equal(fixture->desired_state_count, 1);
     assert_true(fixture->runs[0]);
 }
 
@@ -298,12 +300,12 @@ static void registry_start_waits_for_its_config(void **state)
     struct fixture *fixture = *state;
 
     connect_launcher(fixture);
-    assert_int_equal(fixture->goal_count, 1);
+    assert_int_equal(fixture->desired_state_count, 1);
     assert_false(fixture->runs[0]);
     fixture->registry.is_config_read = true;
     fixture->core.needs_reconcile = true;
     assert_int_equal(loop_run(fixture->loop), 0);
-    assert_int_equal(fixture->goal_count, 2);
+    assert_int_equal(fixture->desired_state_count, 2);
     assert_true(fixture->runs[1]);
 }
 
@@ -326,13 +328,13 @@ static void readonly_switch_restarts_registry_once(void **state)
         true; /* The policy has found that writes fail. */
     set_registry_running(fixture, false);
     connect_launcher(fixture);
-    assert_int_equal(fixture->goal_count, 1);
+    assert_int_equal(fixture->desired_state_count, 1);
     assert_true(fixture->runs[0] && fixture->readonly[0]);
-    /* The first goals on a connection never restart anything. */
+    /* The first desired states on a connection never restart anything. */
     assert_int_equal(fixture->serials[0], 0);
     fixture->core.needs_reconcile = true;
     assert_int_equal(loop_run(fixture->loop), 0);
-    assert_int_equal(fixture->goal_count, 2);
+    assert_int_equal(fixture->desired_state_count, 2);
     assert_int_equal(fixture->serials[1], 1);
     assert_int_equal(fixture->registry.restart_serial, 1);
     fixture->registry.status.readonly = true;
@@ -517,7 +519,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(readonly_switch_restarts_registry_once, setup, teardown),
         cmocka_unit_test_setup_teardown(adopted_readonly_registry_stays_readonly, setup, teardown),
         cmocka_unit_test_setup_teardown(operator_override_beats_policy, setup, teardown),
-        cmocka_unit_test_setup_teardown(late_launcher_gets_no_stale_goal, setup, teardown),
+        cmocka_unit_test_setup_teardown(late_launcher_gets_no_stale_desired_state, setup, teardown),
         cmocka_unit_test_setup_teardown(registry_keeps_running_until_vrrp_decides, setup, teardown),
         cmocka_unit_test_setup_teardown(clearing_failures_restores_eligibility, setup, teardown),
         cmocka_unit_test_setup_teardown(override_affects_only_its_registry, setup, teardown),

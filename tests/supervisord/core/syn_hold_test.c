@@ -82,29 +82,30 @@ static void holds_both_families_during_handover(void **state)
                 {HANDOVER_FINISHING_REQUESTS, 2},
                 {HANDOVER_RELEASING_VIPS, 2},
                 {HANDOVER_VERIFYING, 0}};
-    struct kernel_syn_hold_goal goal;
+    struct kernel_syn_hold_desired_state desired_state;
     struct fixture fixture;
 
     (void)state;
     fixture_init(&fixture);
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         set_handover_phase(&fixture, 0, rows[i].phase);
-        syn_hold_collect_endpoints(&fixture.world, &goal);
-        assert_int_equal(goal.endpoint_count, rows[i].count);
+        syn_hold_collect_endpoints(&fixture.world, &desired_state);
+        assert_int_equal(desired_state.endpoint_count, rows[i].count);
     }
     set_handover_phase(&fixture, 0, HANDOVER_FINISHING_REQUESTS);
-    syn_hold_collect_endpoints(&fixture.world, &goal);
-    assert_int_equal(goal.endpoints[0].address.family, AF_INET);
-    assert_int_equal(goal.endpoints[1].address.family, AF_INET6);
-    assert_int_equal(goal.endpoints[1].port, 5000);
+    syn_hold_collect_endpoints(&fixture.world, &desired_state);
+    assert_int_equal(desired_state.endpoints[0].address.family, AF_INET);
+    assert_int_equal(desired_state.endpoints[1].address.family, AF_INET6);
+    assert_int_equal(desired_state.endpoints[1].port, 5000);
 }
 
 /*
- * The goals have the same number of endpoints but belong to different routers, so they must differ.
+ * The desired states have the same number of endpoints but belong to different routers, so they
+ * must differ.
  */
-static void goals_of_different_routers_differ(void **state)
+static void desired_states_of_different_routers_differ(void **state)
 {
-    struct kernel_syn_hold_goal one, other;
+    struct kernel_syn_hold_desired_state one, other;
     struct fixture fixture;
 
     (void)state;
@@ -124,7 +125,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(holds_both_families_during_handover),
-        cmocka_unit_test(goals_of_different_routers_differ),
+        cmocka_unit_test(desired_states_of_different_routers_differ),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

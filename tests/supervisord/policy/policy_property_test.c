@@ -567,7 +567,10 @@ static void count_coverage(struct model *model, const struct node *node,
     coverage[CASE_FORCED] += active && node->is_forced && node->mode != FAILOVER_NODE_READY;
 }
 
-/* Simulates the launcher, which applies goals immediately and gives up on a crashing registry. */
+/*
+ * Simulates the launcher, which applies desired states immediately and gives up on a crashing
+ * registry.
+ */
 static void simulate_launcher(struct model *model, struct node *node)
 {
     const bool was_running = registry_runs(node);
@@ -1057,8 +1060,8 @@ static void coverage_case_name(size_t coverage_case, char text[64])
 
 /*
  * Causes for witnesses, other VRRP daemons and nodes outside the addresses' network are covered by
- * failover_test. The simulated registries do not report why they fail; failover_dependency_test covers
- * that.
+ * failover_test. The simulated registries do not report why they fail; failover_dependency_test
+ * covers that.
  */
 static int check_coverage(const uint64_t *coverage)
 {

@@ -42,41 +42,45 @@ static void put_link(struct kernel_state *state, const struct kernel_link_info *
     assert_true(kernel_link_upsert(&state->links, link, 1) >= 0);
 }
 
-static void put_device(struct kernel_state *state, const struct kernel_goal *goal, uint32_t parent)
+static void put_device(struct kernel_state *state,
+                       const struct kernel_address_desired_state *desired_state, uint32_t parent)
 {
     struct kernel_link_info device = {
-        .ifindex = FIRST_DEVICE_INDEX + goal->vrid,
+        .ifindex = FIRST_DEVICE_INDEX + desired_state->vrid,
         .is_oper_up = true,
         .is_admin_up = true,
         .parent_ifindex = parent,
         .macvlan_mode = MACVLAN_MODE_VEPA,
     };
 
-    assert_true(kernel_vmac_device_format_name(goal->family, goal->vrid, parent, device.name));
-    kernel_message_get_virtual_mac(goal->family, goal->vrid, device.mac);
+    assert_true(kernel_vmac_device_format_name(desired_state->family, desired_state->vrid, parent,
+                                               device.name));
+    kernel_message_get_virtual_mac(desired_state->family, desired_state->vrid, device.mac);
     put_link(state, &device);
 }
 
-static void write_goal(struct kernel_goal *goal, const struct row *row, uint8_t vrid)
+static void write_desired_state(struct kernel_address_desired_state *desired_state,
+                                const struct row *row, uint8_t vrid)
 {
-    *goal = (struct kernel_goal){.vrid = vrid,
-                                 .family = AF_INET,
-                                 .should_own_addresses = true,
-                                 .address_count = KERNEL_ADDRESSES_MAX,
-                                 .announce_repeat_count = 1,
-                                 .virtual_mac = row->virtual_mac};
-    snprintf(goal->name, sizeof(goal->name), "r%u", vrid);
-    snprintf(goal->interface, sizeof(goal->interface), "eth%u", 1U + vrid % row->interfaces);
+    *desired_state = (struct kernel_address_desired_state){.vrid = vrid,
+                                                           .family = AF_INET,
+                                                           .should_own_addresses = true,
+                                                           .address_count = KERNEL_ADDRESSES_MAX,
+                                                           .announce_repeat_count = 1,
+                                                           .virtual_mac = row->virtual_mac};
+    snprintf(desired_state->name, sizeof(desired_state->name), "r%u", vrid);
+    snprintf(desired_state->interface, sizeof(desired_state->interface), "eth%u",
+             1U + vrid % row->interfaces);
     for (uint8_t i = 0; i < KERNEL_ADDRESSES_MAX; i++)
-        goal->addresses[i] = (struct address){AF_INET, 32, {10, 0, vrid, i}};
+        desired_state->addresses[i] = (struct address){AF_INET, 32, {10, 0, vrid, i}};
 }
 
 /* Sets up a state in which all addresses are wanted and present. */
 static void set_up(struct kernel_state *state, const struct row *row)
 {
-    static struct kernel_goal goals[ROUTERS];
-    const struct kernel_goal *goal_pointers[ROUTERS];
-    const struct kernel_desired_update set = {goal_pointers, ROUTERS, false};
+    static struct kernel_address_desired_state desired_states[ROUTERS];
+    const struct kernel_address_desired_state *desired_state_pointers[ROUTERS];
+    const struct kernel_desired_update set = {desired_state_pointers, ROUTERS, false};
     struct err err;
 
     for (uint32_t i = 1; i <= INTERFACES; i++) {
@@ -86,10 +90,10 @@ static void set_up(struct kernel_state *state, const struct row *row)
         put_link(state, &link);
     }
     for (uint8_t i = 0; i < ROUTERS; i++) {
-        write_goal(&goals[i], row, i + 1);
-        goal_pointers[i] = &goals[i];
+        write_desired_state(&desired_states[i], row, i + 1);
+        desired_state_pointers[i] = &desired_states[i];
         if (row->virtual_mac)
-            put_device(state, &goals[i], 1U + (i + 1U) % row->interfaces);
+            put_device(state, &desired_states[i], 1U + (i + 1U) % row->interfaces);
     }
     assert_int_equal(kernel_desired_apply_update(&state->desired, &set, &err), 0);
     kernel_desired_resolve_devices(&state->desired, &state->links);

@@ -23,13 +23,13 @@ static struct kernel_breaker_peer peer(const char *address, uint16_t port)
     return result;
 }
 
-static struct kernel_breaker_goal make_two_peer_goal(void)
+static struct kernel_breaker_desired_state make_two_peer_desired_state(void)
 {
-    struct kernel_breaker_goal goal = {.peer_count = 2};
+    struct kernel_breaker_desired_state desired_state = {.peer_count = 2};
 
-    goal.peers[0] = peer("192.0.2.11", 9000);
-    goal.peers[1] = peer("2001:db8::11", 9001);
-    return goal;
+    desired_state.peers[0] = peer("192.0.2.11", 9000);
+    desired_state.peers[1] = peer("2001:db8::11", 9001);
+    return desired_state;
 }
 
 static void generates_complete_table(void **state)
@@ -94,8 +94,8 @@ static void generates_complete_table(void **state)
         "add rule inet regha_breaker untracked ip6 saddr . tcp dport @cut_6 notrack\n"
         "add element inet regha_breaker watched_4 { 192.0.2.11 . 9000 }\n"
         "add element inet regha_breaker watched_6 { 2001:db8::11 . 9001 }\n";
-    const struct kernel_breaker_goal goal = make_two_peer_goal();
-    char *text = kernel_breaker_rules_format_table(&goal, 990);
+    const struct kernel_breaker_desired_state desired_state = make_two_peer_desired_state();
+    char *text = kernel_breaker_rules_format_table(&desired_state, 990);
 
     (void)state;
     assert_memory_equal(text, table, strlen(table));
@@ -121,13 +121,13 @@ static void element_timeout_is_remaining_time(void **state)
     };
     static const char flush_commands[] = "flush set inet regha_breaker cut_4\n"
                                          "flush set inet regha_breaker cut_6\n";
-    const struct kernel_breaker_goal goal = make_two_peer_goal();
+    const struct kernel_breaker_desired_state desired_state = make_two_peer_desired_state();
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         const struct monotime until[2] = {{rows[i].until_ms[0] * MS}, {rows[i].until_ms[1] * MS}};
-        char *text =
-            kernel_breaker_rules_format_blocked_peers(&goal, until, (struct monotime){5000 * MS});
+        char *text = kernel_breaker_rules_format_blocked_peers(&desired_state, until,
+                                                               (struct monotime){5000 * MS});
 
         print_message("%s\n", rows[i].description);
         assert_memory_equal(text, flush_commands, strlen(flush_commands));
@@ -161,19 +161,19 @@ static void blocks_only_routable_unicast_peers(void **state)
     assert_false(kernel_breaker_rules_can_block_peer(&no_address));
 }
 
-/* An address that must not be blocked is never added to a set, regardless of the goal. */
+/* An address that must not be blocked is never added to a set, regardless of the desired state. */
 static void loopback_is_never_written(void **state)
 {
-    struct kernel_breaker_goal goal = {.peer_count = 1};
+    struct kernel_breaker_desired_state desired_state = {.peer_count = 1};
     const struct monotime until = {6000 * MS};
 
     (void)state;
-    goal.peers[0] = peer("127.0.0.1", 9000);
-    char *text =
-        kernel_breaker_rules_format_blocked_peers(&goal, &until, (struct monotime){5000 * MS});
+    desired_state.peers[0] = peer("127.0.0.1", 9000);
+    char *text = kernel_breaker_rules_format_blocked_peers(&desired_state, &until,
+                                                           (struct monotime){5000 * MS});
     assert_null(strstr(text, "add element"));
     free(text);
-    text = kernel_breaker_rules_format_table(&goal, 990);
+    text = kernel_breaker_rules_format_table(&desired_state, 990);
     assert_null(strstr(text, "add element"));
     free(text);
 }

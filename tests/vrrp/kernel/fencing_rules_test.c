@@ -22,26 +22,27 @@ struct fixture {
     struct kernel_links links;
 };
 
-static struct kernel_goal goal(const char *name, const char *interface, const char *address,
-                               int64_t guard_ns)
+static struct kernel_address_desired_state desired_state(const char *name, const char *interface,
+                                                         const char *address, int64_t guard_ns)
 {
-    struct kernel_goal goal = {.vrid = 51,
-                               .should_own_addresses = true,
-                               .address_count = 1,
-                               .fencing_timeout_ns = guard_ns};
+    struct kernel_address_desired_state desired_state = {.vrid = 51,
+                                                         .should_own_addresses = true,
+                                                         .address_count = 1,
+                                                         .fencing_timeout_ns = guard_ns};
 
-    memcpy(goal.name, name, strlen(name));
-    memcpy(goal.interface, interface, strlen(interface));
-    assert_int_equal(address_parse(address, &goal.addresses[0]), 0);
-    goal.family = goal.addresses[0].family;
-    return goal;
+    memcpy(desired_state.name, name, strlen(name));
+    memcpy(desired_state.interface, interface, strlen(interface));
+    assert_int_equal(address_parse(address, &desired_state.addresses[0]), 0);
+    desired_state.family = desired_state.addresses[0].family;
+    return desired_state;
 }
 
-static void fixture_init(struct fixture *fixture, const struct kernel_goal *first_goal,
-                         const struct kernel_goal *other)
+static void fixture_init(struct fixture *fixture,
+                         const struct kernel_address_desired_state *first_desired_state,
+                         const struct kernel_address_desired_state *other)
 {
-    const struct kernel_goal *goals[] = {first_goal, other};
-    const struct kernel_desired_update wanted = {goals, other != NULL ? 2 : 1, false};
+    const struct kernel_address_desired_state *desired_states[] = {first_desired_state, other};
+    const struct kernel_desired_update wanted = {desired_states, other != NULL ? 2 : 1, false};
     const struct kernel_link_info links[] = {{.ifindex = 4, .name = "eth0"},
                                              {.ifindex = 5, .name = "eth\"1"}};
     struct err err;
@@ -67,11 +68,13 @@ static size_t count_occurrences(const char *text, const char *needle)
     return count;
 }
 
-static int64_t get_remaining_ms(void *owner, const struct kernel_goal *goal, uint32_t index)
+static int64_t get_remaining_ms(void *owner,
+                                const struct kernel_address_desired_state *desired_state,
+                                uint32_t index)
 {
     const int64_t *remaining_ms = owner;
 
-    assert_int_equal(goal->vrid, 51);
+    assert_int_equal(desired_state->vrid, 51);
     assert_int_equal(index, 4);
     return *remaining_ms;
 }
@@ -121,13 +124,14 @@ static void generates_table_for_one_router(void **state)
         "add rule netdev regha unmarked_4 meta oif 4 @th,8,8 51 @th,16,8 != 0 update @unmarked { "
         "meta oif timeout 10s } goto advert_4_51_4\n"
         "add element netdev regha guarded_4 { 4 . 10.0.0.100 : goto check_4_51_4 }\n";
-    const struct kernel_goal first_goal = goal("a", "eth0", "10.0.0.100", 303 * MS);
+    const struct kernel_address_desired_state first_desired_state =
+        desired_state("a", "eth0", "10.0.0.100", 303 * MS);
     int64_t remaining_ms = 120;
     const struct kernel_fencing_grace_period_callback lifetimes = {&remaining_ms, get_remaining_ms};
     struct fixture fixture;
 
     (void)state;
-    fixture_init(&fixture, &first_goal, NULL);
+    fixture_init(&fixture, &first_desired_state, NULL);
     char *text = kernel_fencing_rules_format_table(&fixture.wanted, &fixture.links);
     assert_string_equal(text, table);
     free(text);
@@ -173,28 +177,29 @@ static void omits_table_if_nothing_to_guard(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        const struct kernel_goal first_goal =
-            goal("a", rows[i].interface, "10.0.0.100", rows[i].guard_ns);
+        const struct kernel_address_desired_state first_desired_state =
+            desired_state("a", rows[i].interface, "10.0.0.100", rows[i].guard_ns);
 
-        fixture_init(&fixture, &first_goal, NULL);
+        fixture_init(&fixture, &first_desired_state, NULL);
         char *text = kernel_fencing_rules_format_table(&fixture.wanted, &fixture.links);
         assert_string_equal(text, "");
-        assert_false(kernel_fencing_rules_can_cover_router(&fixture.links, &first_goal));
+        assert_false(kernel_fencing_rules_can_cover_router(&fixture.links, &first_desired_state));
         free(text);
         fixture_fini(&fixture);
     }
 }
 
-/* An address that two goals share is written once, or nft would reject the whole table. */
+/* An address that two desired states share is written once, or nft would reject the whole table. */
 static void shared_address_is_written_once(void **state)
 {
-    const struct kernel_goal first_goal = goal("a", "eth0", "10.0.0.100", 300 * MS);
-    struct kernel_goal other = goal("b", "eth0", "10.0.0.100", 300 * MS);
+    const struct kernel_address_desired_state first_desired_state =
+        desired_state("a", "eth0", "10.0.0.100", 300 * MS);
+    struct kernel_address_desired_state other = desired_state("b", "eth0", "10.0.0.100", 300 * MS);
     struct fixture fixture;
 
     (void)state;
     other.vrid = 52;
-    fixture_init(&fixture, &first_goal, &other);
+    fixture_init(&fixture, &first_desired_state, &other);
     char *text = kernel_fencing_rules_format_table(&fixture.wanted, &fixture.links);
     assert_int_equal(count_occurrences(text, "10.0.0.100 : goto check_4_51_4"), 1);
     assert_int_equal(count_occurrences(text, "10.0.0.100"), 1);
@@ -206,12 +211,14 @@ static void shared_address_is_written_once(void **state)
 /* The two address families of one VRID are separate virtual routers. */
 static void guards_each_family_separately(void **state)
 {
-    const struct kernel_goal ipv4_goal = goal("a", "eth0", "10.0.0.100", 300 * MS);
-    const struct kernel_goal ipv6_goal = goal("a", "eth0", "fd00::100", 50 * MS);
+    const struct kernel_address_desired_state ipv4_desired_state =
+        desired_state("a", "eth0", "10.0.0.100", 300 * MS);
+    const struct kernel_address_desired_state ipv6_desired_state =
+        desired_state("a", "eth0", "fd00::100", 50 * MS);
     struct fixture fixture;
 
     (void)state;
-    fixture_init(&fixture, &ipv4_goal, &ipv6_goal);
+    fixture_init(&fixture, &ipv4_desired_state, &ipv6_desired_state);
     char *text = kernel_fencing_rules_format_table(&fixture.wanted, &fixture.links);
     assert_non_null(strstr(text, "adverts { 4 . 0x72000033 : goto advert_4_51_4 }"));
     assert_non_null(strstr(text, "adverts { 4 . 0x72000133 : goto advert_6_51_4 }"));
@@ -226,13 +233,15 @@ static void guards_each_family_separately(void **state)
 /* The same VRID and link-local address on two interfaces belong to separate routers. */
 static void guards_each_interface_separately(void **state)
 {
-    const struct kernel_goal eth0_goal = goal("a", "eth0", "fe80::100", 300 * MS);
-    const struct kernel_goal eth2_goal = goal("b", "eth2", "fe80::100", 900 * MS);
+    const struct kernel_address_desired_state eth0_desired_state =
+        desired_state("a", "eth0", "fe80::100", 300 * MS);
+    const struct kernel_address_desired_state eth2_desired_state =
+        desired_state("b", "eth2", "fe80::100", 900 * MS);
     const struct kernel_link_info link = {.ifindex = 6, .name = "eth2"};
     struct fixture fixture;
 
     (void)state;
-    fixture_init(&fixture, &eth0_goal, &eth2_goal);
+    fixture_init(&fixture, &eth0_desired_state, &eth2_desired_state);
     assert_int_equal(kernel_link_upsert(&fixture.links, &link, 0), 0);
     char *text = kernel_fencing_rules_format_table(&fixture.wanted, &fixture.links);
     assert_non_null(strstr(text, "adverts { 4 . 0x72000133 : goto advert_6_51_4 }"));
@@ -254,7 +263,8 @@ static void guards_each_interface_separately(void **state)
  */
 static void filters_arp_on_other_interfaces(void **state)
 {
-    const struct kernel_goal first_goal = goal("a", "eth0", "10.0.0.100", 300 * MS);
+    const struct kernel_address_desired_state first_desired_state =
+        desired_state("a", "eth0", "10.0.0.100", 300 * MS);
     const struct kernel_link_info links[] = {{.ifindex = 6, .name = "eth2", .uses_arp = true},
                                              {.ifindex = 7, .name = "veth1", .uses_arp = true},
                                              {.ifindex = 8, .name = "port1"}};
@@ -262,7 +272,7 @@ static void filters_arp_on_other_interfaces(void **state)
     struct fixture fixture;
 
     (void)state;
-    fixture_init(&fixture, &first_goal, NULL);
+    fixture_init(&fixture, &first_desired_state, NULL);
     for (size_t i = 0; i < 3; i++)
         assert_int_equal(kernel_link_upsert(&fixture.links, &links[i], 0), 0);
     kernel_link_mark_has_ipv4(&fixture.links, 6);
@@ -284,14 +294,15 @@ static void filters_arp_on_other_interfaces(void **state)
  */
 static void filters_ingress_of_macvlan_device(void **state)
 {
-    struct kernel_goal first_goal = goal("a", "eth0", "fd00::100", 300 * MS);
+    struct kernel_address_desired_state first_desired_state =
+        desired_state("a", "eth0", "fd00::100", 300 * MS);
     struct kernel_link_info link = {
         .ifindex = 6, .parent_ifindex = 4, .macvlan_mode = MACVLAN_MODE_VEPA};
     struct fixture fixture;
 
     (void)state;
-    first_goal.virtual_mac = true;
-    fixture_init(&fixture, &first_goal, NULL);
+    first_desired_state.virtual_mac = true;
+    fixture_init(&fixture, &first_desired_state, NULL);
     char *text = kernel_fencing_rules_format_table(&fixture.wanted, &fixture.links);
     /* The device does not exist yet. */
     assert_int_equal(count_occurrences(text, "hook ingress"), 0);
@@ -310,15 +321,16 @@ static void filters_ingress_of_macvlan_device(void **state)
 /* The table does not change on failover. */
 static void table_is_independent_of_active_state(void **state)
 {
-    struct kernel_goal first_goal = goal("a", "eth0", "10.0.0.100", 300 * MS);
+    struct kernel_address_desired_state first_desired_state =
+        desired_state("a", "eth0", "10.0.0.100", 300 * MS);
     int64_t remaining_ms = 120;
     const struct kernel_fencing_grace_period_callback lifetimes = {&remaining_ms, get_remaining_ms};
     struct fixture held, idle;
 
     (void)state;
-    fixture_init(&held, &first_goal, NULL);
-    first_goal.should_own_addresses = false;
-    fixture_init(&idle, &first_goal, NULL);
+    fixture_init(&held, &first_desired_state, NULL);
+    first_desired_state.should_own_addresses = false;
+    fixture_init(&idle, &first_desired_state, NULL);
     char *text = kernel_fencing_rules_format_table(&held.wanted, &held.links);
     char *other = kernel_fencing_rules_format_table(&idle.wanted, &idle.links);
     assert_string_equal(text, other);

@@ -15,9 +15,9 @@ static struct address ipv4(uint8_t host_byte)
     return address_from_ipv4((struct in_addr){htonl(0x0a000000U + host_byte)});
 }
 
-static struct kernel_goal full_goal(void)
+static struct kernel_address_desired_state full_desired_state(void)
 {
-    struct kernel_goal goal = {
+    struct kernel_address_desired_state desired_state = {
         .name = "registry",
         .interface = "eth0",
         .vrid = 255,
@@ -31,31 +31,33 @@ static struct kernel_goal full_goal(void)
     };
 
     for (uint8_t i = 0; i < KERNEL_ADDRESSES_MAX; i++)
-        goal.addresses[i] = ipv4(i);
-    return goal;
+        desired_state.addresses[i] = ipv4(i);
+    return desired_state;
 }
 
-static void goal_survives_round_trip(void **state)
+static void desired_state_survives_round_trip(void **state)
 {
-    const struct kernel_goal goal = full_goal();
-    struct kernel_goal decoded;
+    const struct kernel_address_desired_state desired_state = full_desired_state();
+    struct kernel_address_desired_state decoded;
     uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
-    const int length = wire_encode(&kernel_message_address_goal, &goal, bytes, sizeof(bytes));
+    const int length =
+        wire_encode(&kernel_message_address_desired_state, &desired_state, bytes, sizeof(bytes));
 
     (void)state;
     assert_true(length > 0);
-    assert_int_equal(
-        wire_decode(&kernel_message_address_goal, bytes, (size_t)length, &decoded, sizeof(decoded)),
-        0);
-    assert_string_equal(decoded.name, goal.name);
-    assert_string_equal(decoded.interface, goal.interface);
-    assert_int_equal(decoded.vrid, goal.vrid);
+    assert_int_equal(wire_decode(&kernel_message_address_desired_state, bytes, (size_t)length,
+                                 &decoded, sizeof(decoded)),
+                     0);
+    assert_string_equal(decoded.name, desired_state.name);
+    assert_string_equal(decoded.interface, desired_state.interface);
+    assert_int_equal(decoded.vrid, desired_state.vrid);
     assert_true(decoded.should_own_addresses);
     assert_true(decoded.virtual_mac);
-    assert_int_equal(decoded.address_count, goal.address_count);
-    assert_memory_equal(decoded.addresses, goal.addresses, sizeof(goal.addresses));
-    assert_int_equal(decoded.announce_interval_ns, goal.announce_interval_ns);
-    assert_int_equal(decoded.announce_request_counter, goal.announce_request_counter);
+    assert_int_equal(decoded.address_count, desired_state.address_count);
+    assert_memory_equal(decoded.addresses, desired_state.addresses,
+                        sizeof(desired_state.addresses));
+    assert_int_equal(decoded.announce_interval_ns, desired_state.announce_interval_ns);
+    assert_int_equal(decoded.announce_request_counter, desired_state.announce_request_counter);
 }
 
 static void status_survives_round_trip(void **state)
@@ -119,35 +121,39 @@ static void link_survives_round_trip(void **state)
 /* Every truncated message is rejected without over-reading (checked by ASan). */
 static void rejects_truncated_message(void **state)
 {
-    const struct kernel_goal goal = full_goal();
-    struct kernel_goal decoded;
+    const struct kernel_address_desired_state desired_state = full_desired_state();
+    struct kernel_address_desired_state decoded;
     uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
-    const int length = wire_encode(&kernel_message_address_goal, &goal, bytes, sizeof(bytes));
+    const int length =
+        wire_encode(&kernel_message_address_desired_state, &desired_state, bytes, sizeof(bytes));
 
     (void)state;
     for (int truncated_bytes = 0; truncated_bytes < length; truncated_bytes++)
-        assert_int_equal(wire_decode(&kernel_message_address_goal, bytes, (size_t)truncated_bytes,
-                                     &decoded, sizeof(decoded)),
+        assert_int_equal(wire_decode(&kernel_message_address_desired_state, bytes,
+                                     (size_t)truncated_bytes, &decoded, sizeof(decoded)),
                          -EPROTO);
 }
 
 static void rejects_out_of_range_values(void **state)
 {
-    struct kernel_goal goal = full_goal();
+    struct kernel_address_desired_state desired_state = full_desired_state();
     uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
 
     (void)state;
-    goal.address_count = KERNEL_ADDRESSES_MAX + 1;
-    assert_int_equal(wire_encode(&kernel_message_address_goal, &goal, bytes, sizeof(bytes)),
-                     -EINVAL);
-    goal = full_goal();
-    goal.addresses[7].prefix_bits = 129;
-    assert_int_equal(wire_encode(&kernel_message_address_goal, &goal, bytes, sizeof(bytes)),
-                     -EINVAL);
-    goal = full_goal();
-    goal.announce_interval_ns = -1;
-    assert_int_equal(wire_encode(&kernel_message_address_goal, &goal, bytes, sizeof(bytes)),
-                     -EINVAL);
+    desired_state.address_count = KERNEL_ADDRESSES_MAX + 1;
+    assert_int_equal(
+        wire_encode(&kernel_message_address_desired_state, &desired_state, bytes, sizeof(bytes)),
+        -EINVAL);
+    desired_state = full_desired_state();
+    desired_state.addresses[7].prefix_bits = 129;
+    assert_int_equal(
+        wire_encode(&kernel_message_address_desired_state, &desired_state, bytes, sizeof(bytes)),
+        -EINVAL);
+    desired_state = full_desired_state();
+    desired_state.announce_interval_ns = -1;
+    assert_int_equal(
+        wire_encode(&kernel_message_address_desired_state, &desired_state, bytes, sizeof(bytes)),
+        -EINVAL);
 }
 
 /*
@@ -175,7 +181,7 @@ static void rejects_mismatched_array_counts(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(goal_survives_round_trip),
+        cmocka_unit_test(desired_state_survives_round_trip),
         cmocka_unit_test(status_survives_round_trip),
         cmocka_unit_test(link_survives_round_trip),
         cmocka_unit_test(rejects_truncated_message),

@@ -9,9 +9,9 @@
 struct row {
     const char *description;
     enum presence presence;
-    bool wanted; /* Some goal lists the address. */
+    bool wanted; /* Some desired state lists the address. */
     bool hold;
-    bool goals_known;
+    bool desired_states_known;
     bool orphaned;
     unsigned change; /* An enum kernel_address_change_kind, or NOTHING. */
 };
@@ -53,7 +53,7 @@ static void computes_change_for_each_state(void **state)
             .desired_addresses = &want,
             .desired_address_count = row->wanted,
             .observed = &observed,
-            .has_complete_desired_state = row->goals_known,
+            .has_complete_desired_state = row->desired_states_known,
             .keepalive_deadline = row->orphaned ? NOW : MONOTIME_NEVER,
         };
         struct kernel_address_change changes[CHANGES_MAX];
@@ -276,8 +276,8 @@ static void many_addresses_are_renewed_less_often(void **state)
 }
 
 /*
- * Before the first goal, and after regha-vrrp disconnects, addresses are renewed only for a grace
- * period.
+ * Before the first desired state, and after regha-vrrp disconnects, addresses are renewed only for
+ * a grace period.
  */
 static void renews_orphans_only_during_grace_period(void **state)
 {
@@ -317,8 +317,8 @@ static void expired_orphan_counts_as_new_add(void **state)
     assert_int_equal(report_result(&scenario, 0, NOW), KERNEL_ADDRESS_ADDED);
 }
 
-/* If two goals list the same address, the one that holds it wins. */
-static void holding_goal_wins_shared_address(void **state)
+/* If two desired states list the same address, the one that holds it wins. */
+static void holding_desired_state_wins_shared_address(void **state)
 {
     struct scenario scenario;
     struct kernel_desired_address wants[2];
@@ -476,7 +476,7 @@ int main(void)
         cmocka_unit_test(many_addresses_are_renewed_less_often),
         cmocka_unit_test(renews_orphans_only_during_grace_period),
         cmocka_unit_test(expired_orphan_counts_as_new_add),
-        cmocka_unit_test(holding_goal_wins_shared_address),
+        cmocka_unit_test(holding_desired_state_wins_shared_address),
         cmocka_unit_test(remaining_changes_are_due_immediately),
         cmocka_unit_test(host_address_is_not_managed),
         cmocka_unit_test(removes_mismatched_ipv6_address_first),

@@ -16,13 +16,13 @@
 
 static void drops_only_syns_to_held_ports(void **unused)
 {
-    struct kernel_syn_hold_goal goal = {.endpoint_count = 3,
-                                        .endpoints = {{.port = 5000}, {.port = 443}}};
+    struct kernel_syn_hold_desired_state desired_state = {
+        .endpoint_count = 3, .endpoints = {{.port = 5000}, {.port = 443}}};
 
     (void)unused;
-    assert_int_equal(address_parse("192.0.2.100/32", &goal.endpoints[0].address), 0);
-    assert_int_equal(address_parse("2001:db8::64", &goal.endpoints[1].address), 0);
-    char *text = kernel_syn_hold_format_rules(&goal);
+    assert_int_equal(address_parse("192.0.2.100/32", &desired_state.endpoints[0].address), 0);
+    assert_int_equal(address_parse("2001:db8::64", &desired_state.endpoints[1].address), 0);
+    char *text = kernel_syn_hold_format_rules(&desired_state);
     assert_non_null(text);
     assert_non_null(strstr(text, "tcp flags & (syn | ack) == syn drop\n"));
     assert_non_null(
@@ -37,25 +37,27 @@ static void drops_only_syns_to_held_ports(void **unused)
     free(text);
 }
 
-static void goal_and_status_survive_round_trip(void **unused)
+static void desired_state_and_status_survive_round_trip(void **unused)
 {
-    struct kernel_syn_hold_goal goal = {
+    struct kernel_syn_hold_desired_state desired_state = {
         .serial = 7, .endpoint_count = 1, .endpoints = {{.port = 5000}}};
     const struct kernel_syn_hold_status status = {
         .serial = 7, .is_installed = true, .error = 95, .unacked_connections = 3};
-    struct kernel_syn_hold_goal decoded_goal;
+    struct kernel_syn_hold_desired_state decoded_desired_state;
     struct kernel_syn_hold_status decoded_status;
     uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
 
     (void)unused;
-    assert_int_equal(address_parse("192.0.2.100/32", &goal.endpoints[0].address), 0);
-    int length = wire_encode(&kernel_message_syn_hold_goal, &goal, bytes, sizeof(bytes));
+    assert_int_equal(address_parse("192.0.2.100/32", &desired_state.endpoints[0].address), 0);
+    int length =
+        wire_encode(&kernel_message_syn_hold_desired_state, &desired_state, bytes, sizeof(bytes));
     assert_true(length > 0);
-    assert_int_equal(wire_decode(&kernel_message_syn_hold_goal, bytes, (size_t)length,
-                                 &decoded_goal, sizeof(decoded_goal)),
+    assert_int_equal(wire_decode(&kernel_message_syn_hold_desired_state, bytes, (size_t)length,
+                                 &decoded_desired_state, sizeof(decoded_desired_state)),
                      0);
-    assert_int_equal(decoded_goal.endpoints[0].port, 5000);
-    assert_true(address_is_same(&decoded_goal.endpoints[0].address, &goal.endpoints[0].address));
+    assert_int_equal(decoded_desired_state.endpoints[0].port, 5000);
+    assert_true(address_is_same(&decoded_desired_state.endpoints[0].address,
+                                &desired_state.endpoints[0].address));
     length = wire_encode(&kernel_message_syn_hold_status, &status, bytes, sizeof(bytes));
     assert_int_equal(wire_decode(&kernel_message_syn_hold_status, bytes, (size_t)length,
                                  &decoded_status, sizeof(decoded_status)),
@@ -68,8 +70,9 @@ static void goal_and_status_survive_round_trip(void **unused)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(drops_only_syns_to_held_ports),
-                                       cmocka_unit_test(goal_and_status_survive_round_trip)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(drops_only_syns_to_held_ports),
+        cmocka_unit_test(desired_state_and_status_survive_round_trip)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -60,20 +60,22 @@ void kernel_announce_restart_for_router(struct kernel_state *state,
                                         struct monotime now)
 {
     for (size_t i = router->first_address_index;
-         i < router->first_address_index + router->goal.address_count; i++)
+         i < router->first_address_index + router->desired_state.address_count; i++)
         if (state->desired.addresses[i].should_be_present &&
             kernel_reconcile_is_in_desired_state(&state->reconciler, &state->desired.addresses[i]))
             kernel_announce_rate_start_schedule(&state->desired.announce_schedules[i],
-                                                router->goal.announce_repeat_count,
-                                                router->goal.announce_interval_ns, now);
+                                                router->desired_state.announce_repeat_count,
+                                                router->desired_state.announce_interval_ns, now);
 }
 
-static bool is_router_on_interface(const struct kernel_state *state, const struct kernel_goal *goal,
+static bool is_router_on_interface(const struct kernel_state *state,
+                                   const struct kernel_address_desired_state *desired_state,
                                    const char *interface)
 {
-    const struct kernel_link_entry *link = kernel_link_find_router_device(&state->links, goal);
+    const struct kernel_link_entry *link =
+        kernel_link_find_router_device(&state->links, desired_state);
 
-    return strcmp(goal->interface, interface) == 0 ||
+    return strcmp(desired_state->interface, interface) == 0 ||
            (link != NULL && strcmp(link->link.name, interface) == 0);
 }
 
@@ -81,7 +83,7 @@ void kernel_announce_restart_on_interface(struct kernel_state *state, const char
                                           struct monotime now)
 {
     for (size_t i = 0; i < state->desired.router_count; i++)
-        if (is_router_on_interface(state, &state->desired.routers[i].goal, interface))
+        if (is_router_on_interface(state, &state->desired.routers[i].desired_state, interface))
             kernel_announce_restart_for_router(state, &state->desired.routers[i], now);
 }
 
@@ -95,7 +97,7 @@ void kernel_announce_restart_requested_schedules(struct kernel_state *state, str
         const struct kernel_desired_router *router = &state->desired.routers[i];
 
         if (router->needs_announce ||
-            (router->goal.address_count > 0 &&
+            (router->desired_state.address_count > 0 &&
              !state->desired.announce_schedules[router->first_address_index].is_running))
             kernel_announce_restart_for_router(state, router, now);
     }
@@ -174,7 +176,7 @@ static struct kernel_announce_rate_limits *find_rate_limits(const struct kernel_
     const struct kernel_desired_router *router =
         &state->desired.routers[state->desired.router_indexes[address_index]];
     struct kernel_link_entry *parent_link =
-        router->goal.virtual_mac
+        router->desired_state.virtual_mac
             ? kernel_link_find_by_index(&state->links, link->link.parent_ifindex)
             : NULL;
 

@@ -12,8 +12,8 @@
  *   kernel_announce_send_all_due() when all are present or its timer expires.
  * - The schedules of all addresses on an interface restart when it comes up, changes its MAC
  *   address or becomes an IPv6 router.
- * - regha-vrrp requests more announcements through counters in struct kernel_goal, when it has seen
- *   another Active router or another host has claimed an address.
+ * - regha-vrrp requests more announcements through counters in struct kernel_address_desired_state,
+ *   when it has seen another Active router or another host has claimed an address.
  *
  * An address that is absent, or whose interface is down, is never announced. The socket is
  * send-only. Source: packet(7).

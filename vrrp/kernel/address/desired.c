@@ -16,7 +16,8 @@ void kernel_desired_fini(struct kernel_desired_state *desired)
     *desired = (struct kernel_desired_state){0};
 }
 
-static bool is_same_router(const struct kernel_goal *a, const struct kernel_goal *b)
+static bool is_same_router(const struct kernel_address_desired_state *a,
+                           const struct kernel_address_desired_state *b)
 {
     return a->family == b->family && strcmp(a->name, b->name) == 0;
 }
@@ -25,12 +26,13 @@ static bool is_same_router(const struct kernel_goal *a, const struct kernel_goal
  * Finds the virtual router with the name and family of `key` among the first `count` entries of
  * `update`.
  */
-static const struct kernel_goal *find_router_in_update(const struct kernel_desired_update *update,
-                                                       size_t count, const struct kernel_goal *key)
+static const struct kernel_address_desired_state *
+find_router_in_update(const struct kernel_desired_update *update, size_t count,
+                      const struct kernel_address_desired_state *key)
 {
     for (size_t i = 0; i < count; i++)
-        if (is_same_router(update->goals[i], key))
-            return update->goals[i];
+        if (is_same_router(update->desired_states[i], key))
+            return update->desired_states[i];
     return NULL;
 }
 
@@ -40,46 +42,48 @@ static const struct kernel_goal *find_router_in_update(const struct kernel_desir
  */
 static struct kernel_desired_router *
 find_existing_router(const struct kernel_desired_state *desired, size_t index_hint,
-                     const struct kernel_goal *key)
+                     const struct kernel_address_desired_state *key)
 {
     if (index_hint < desired->router_count &&
-        is_same_router(&desired->routers[index_hint].goal, key))
+        is_same_router(&desired->routers[index_hint].desired_state, key))
         return &desired->routers[index_hint];
     for (size_t i = 0; i < desired->router_count; i++)
-        if (is_same_router(&desired->routers[i].goal, key))
+        if (is_same_router(&desired->routers[i].desired_state, key))
             return &desired->routers[i];
     return NULL;
 }
 
-static int validate_goal(const struct kernel_goal *goal, struct err *err)
+static int validate_desired_state(const struct kernel_address_desired_state *desired_state,
+                                  struct err *err)
 {
-    const unsigned max_prefix_bits = goal->family == AF_INET6 ? 128 : 32;
+    const unsigned max_prefix_bits = desired_state->family == AF_INET6 ? 128 : 32;
 
-    if (goal->family != AF_INET && goal->family != AF_INET6)
-        return err_set(err, EINVAL, "the goal %s is of address family %u", goal->name,
-                       goal->family);
-    if (goal->interface[0] == '\0')
-        return err_set(err, EINVAL, "the goal %s names no interface", goal->name);
-    for (size_t i = 0; i < goal->address_count; i++)
-        if (goal->addresses[i].family != goal->family || goal->addresses[i].prefix_bits == 0 ||
-            goal->addresses[i].prefix_bits > max_prefix_bits)
+    if (desired_state->family != AF_INET && desired_state->family != AF_INET6)
+        return err_set(err, EINVAL, "the goal %s is of address family %u", desired_state->name,
+                       desired_state->family);
+    if (desired_state->interface[0] == '\0')
+        return err_set(err, EINVAL, "the goal %s names no interface", desired_state->name);
+    for (size_t i = 0; i < desired_state->address_count; i++)
+        if (desired_state->addresses[i].family != desired_state->family ||
+            desired_state->addresses[i].prefix_bits == 0 ||
+            desired_state->addresses[i].prefix_bits > max_prefix_bits)
             return err_set(err, EINVAL,
                            "address %zu of the goal %s is of another family, or its "
                            "prefix length is wrong",
-                           i + 1, goal->name);
+                           i + 1, desired_state->name);
     return 0;
 }
 
 static int validate_update(const struct kernel_desired_update *update, struct err *err)
 {
     for (size_t i = 0; i < update->count; i++) {
-        const int r = validate_goal(update->goals[i], err);
+        const int r = validate_desired_state(update->desired_states[i], err);
 
         if (r < 0)
             return r;
-        if (find_router_in_update(update, i, update->goals[i]) != NULL)
+        if (find_router_in_update(update, i, update->desired_states[i]) != NULL)
             return err_set(err, EINVAL, "the goal %s comes twice in one set",
-                           update->goals[i]->name);
+                           update->desired_states[i]->name);
     }
     return 0;
 }
@@ -138,25 +142,28 @@ static void inherit_address_history(struct kernel_desired_state *desired, size_t
                                     const struct kernel_desired_router *old_entry)
 {
     struct kernel_desired_address *desired_address = &desired->addresses[address_index];
-    const struct kernel_goal *goal = &desired->routers[desired->router_indexes[address_index]].goal;
+    const struct kernel_address_desired_state *desired_state =
+        &desired->routers[desired->router_indexes[address_index]].desired_state;
 
-    if (strcmp(old_entry->goal.interface, goal->interface) != 0 ||
-        old_entry->goal.virtual_mac != goal->virtual_mac)
+    if (strcmp(old_entry->desired_state.interface, desired_state->interface) != 0 ||
+        old_entry->desired_state.virtual_mac != desired_state->virtual_mac)
         return;
     for (size_t old_index = old_entry->first_address_index;
-         old_index < old_entry->first_address_index + old_entry->goal.address_count; old_index++) {
+         old_index < old_entry->first_address_index + old_entry->desired_state.address_count;
+         old_index++) {
         const struct kernel_desired_address *old_address = &previous_state->addresses[old_index];
 
         if (!address_is_same(&old_address->address, &desired_address->address) ||
             old_address->address.prefix_bits != desired_address->address.prefix_bits)
             continue;
         *desired_address = *old_address;
-        desired_address->should_be_present = goal->should_own_addresses;
+        desired_address->should_be_present = desired_state->should_own_addresses;
         desired->announce_schedules[address_index] = previous_state->announce_schedules[old_index];
     }
 }
 
-static bool has_same_config(const struct kernel_goal *a, const struct kernel_goal *b)
+static bool has_same_config(const struct kernel_address_desired_state *a,
+                            const struct kernel_address_desired_state *b)
 {
     return strcmp(a->interface, b->interface) == 0 && a->vrid == b->vrid &&
            a->virtual_mac == b->virtual_mac && a->fencing_timeout_ns == b->fencing_timeout_ns &&
@@ -166,31 +173,33 @@ static bool has_same_config(const struct kernel_goal *a, const struct kernel_goa
 
 static void add_router(struct kernel_desired_state *desired,
                        const struct kernel_desired_state *previous_state,
-                       const struct kernel_goal *goal)
+                       const struct kernel_address_desired_state *desired_state)
 {
     const struct kernel_desired_router *old_entry =
-        find_existing_router(previous_state, desired->router_count, goal);
+        find_existing_router(previous_state, desired->router_count, desired_state);
     struct kernel_desired_router *new_router = &desired->routers[desired->router_count];
 
     if (old_entry != NULL)
         *new_router = *old_entry;
-    if (old_entry == NULL || !has_same_config(&old_entry->goal, goal))
+    if (old_entry == NULL || !has_same_config(&old_entry->desired_state, desired_state))
         desired->generation = previous_state->generation + 1;
-    new_router->goal = *goal;
+    new_router->desired_state = *desired_state;
     new_router->first_address_index = (uint32_t)desired->address_count;
-    new_router->needs_announce = old_entry != NULL && old_entry->goal.announce_request_counter !=
-                                                          goal->announce_request_counter;
-    for (size_t i = 0; i < goal->address_count; i++) {
+    new_router->needs_announce =
+        old_entry != NULL && old_entry->desired_state.announce_request_counter !=
+                                 desired_state->announce_request_counter;
+    for (size_t i = 0; i < desired_state->address_count; i++) {
         const size_t address_index = desired->address_count++;
 
         desired->router_indexes[address_index] = (uint32_t)desired->router_count;
         desired->addresses[address_index] = (struct kernel_desired_address){
-            .address = goal->addresses[i], .should_be_present = goal->should_own_addresses};
+            .address = desired_state->addresses[i],
+            .should_be_present = desired_state->should_own_addresses};
         if (old_entry != NULL)
             inherit_address_history(desired, address_index, previous_state, old_entry);
     }
     desired->router_count++;
-    add_interface(desired, previous_state, goal->interface);
+    add_interface(desired, previous_state, desired_state->interface);
 }
 
 /*
@@ -202,9 +211,10 @@ static bool can_update_in_place(const struct kernel_desired_state *desired,
 {
     for (size_t i = 0; update->is_partial && i < update->count; i++) {
         const struct kernel_desired_router *old_entry =
-            find_existing_router(desired, i, update->goals[i]);
+            find_existing_router(desired, i, update->desired_states[i]);
 
-        if (old_entry == NULL || !has_same_config(&old_entry->goal, update->goals[i]))
+        if (old_entry == NULL ||
+            !has_same_config(&old_entry->desired_state, update->desired_states[i]))
             return false;
     }
     return update->is_partial;
@@ -216,19 +226,20 @@ static void update_in_place(struct kernel_desired_state *desired,
     for (size_t i = 0; i < desired->router_count; i++)
         desired->routers[i].needs_announce = false;
     for (size_t i = 0; i < update->count; i++) {
-        const struct kernel_goal *goal = update->goals[i];
-        struct kernel_desired_router *old_entry = find_existing_router(desired, i, goal);
+        const struct kernel_address_desired_state *desired_state = update->desired_states[i];
+        struct kernel_desired_router *old_entry = find_existing_router(desired, i, desired_state);
 
-        old_entry->needs_announce =
-            old_entry->goal.announce_request_counter != goal->announce_request_counter;
-        for (size_t j = 0; j < goal->address_count; j++) {
+        old_entry->needs_announce = old_entry->desired_state.announce_request_counter !=
+                                    desired_state->announce_request_counter;
+        for (size_t j = 0; j < desired_state->address_count; j++) {
             desired->addresses[old_entry->first_address_index + j].should_be_present =
-                goal->should_own_addresses;
-            if (old_entry->goal.reannounce_counters[j] != goal->reannounce_counters[j])
+                desired_state->should_own_addresses;
+            if (old_entry->desired_state.reannounce_counters[j] !=
+                desired_state->reannounce_counters[j])
                 kernel_announce_rate_make_due_now(
                     &desired->announce_schedules[old_entry->first_address_index + j]);
         }
-        old_entry->goal = *goal;
+        old_entry->desired_state = *desired_state;
     }
 }
 
@@ -247,19 +258,21 @@ int kernel_desired_apply_update(struct kernel_desired_state *desired,
         return 0;
     }
     for (size_t i = 0; i < update->count; i++)
-        address_count += update->goals[i]->address_count;
+        address_count += update->desired_states[i]->address_count;
     if (allocate_tables(&new_state, kept_router_count + update->count, address_count) < 0)
         return err_set(err, ENOMEM, "no memory for %zu goals", kept_router_count + update->count);
     new_state.generation = desired->generation;
     for (size_t i = 0; i < kept_router_count; i++) {
-        const struct kernel_goal *updated_goal =
-            find_router_in_update(update, update->count, &desired->routers[i].goal);
+        const struct kernel_address_desired_state *updated_desired_state =
+            find_router_in_update(update, update->count, &desired->routers[i].desired_state);
         add_router(&new_state, desired,
-                   updated_goal != NULL ? updated_goal : &desired->routers[i].goal);
+                   updated_desired_state != NULL ? updated_desired_state
+                                                 : &desired->routers[i].desired_state);
     }
     for (size_t i = 0; i < update->count; i++)
-        if (!update->is_partial || find_existing_router(desired, i, update->goals[i]) == NULL)
-            add_router(&new_state, desired, update->goals[i]);
+        if (!update->is_partial ||
+            find_existing_router(desired, i, update->desired_states[i]) == NULL)
+            add_router(&new_state, desired, update->desired_states[i]);
     if (new_state.router_count != desired->router_count)
         new_state.generation = desired->generation + 1;
     kernel_desired_fini(desired);
@@ -285,7 +298,8 @@ void kernel_desired_resolve_devices(struct kernel_desired_state *desired,
 {
     for (size_t i = 0; i < desired->router_count; i++) {
         struct kernel_desired_router *router = &desired->routers[i];
-        const struct kernel_link_entry *link = kernel_link_find_router_device(links, &router->goal);
+        const struct kernel_link_entry *link =
+            kernel_link_find_router_device(links, &router->desired_state);
         const uint32_t ifindex = link != NULL ? link->link.ifindex : 0;
 
         desired->generation += router->device_ifindex != ifindex;
@@ -295,11 +309,12 @@ void kernel_desired_resolve_devices(struct kernel_desired_state *desired,
          * work if arp_ignore is set, as on regha's macvlan devices, because the kernel then answers
          * ARP only for real addresses.
          */
-        const bool allows_placeholder_route = router->goal.family == AF_INET && link != NULL &&
-                                              link->link.sysctls.arp_ignore == 0 &&
-                                              !router->goal.virtual_mac;
-        assert(router->first_address_index + router->goal.address_count <= desired->address_count);
-        for (size_t j = 0; j < router->goal.address_count; j++) {
+        const bool allows_placeholder_route = router->desired_state.family == AF_INET &&
+                                              link != NULL && link->link.sysctls.arp_ignore == 0 &&
+                                              !router->desired_state.virtual_mac;
+        assert(router->first_address_index + router->desired_state.address_count <=
+               desired->address_count);
+        for (size_t j = 0; j < router->desired_state.address_count; j++) {
             struct kernel_desired_address *desired_address =
                 &desired->addresses[router->first_address_index + j];
 

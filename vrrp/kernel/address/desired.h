@@ -13,9 +13,10 @@
 #include "vrrp/kernel/address/reconcile.h"
 
 struct kernel_desired_router {
-    struct kernel_goal goal;
+    struct kernel_address_desired_state desired_state;
     /*
-     * Index of this virtual router's first entry in `addresses`; it has goal.address_count entries.
+     * Index of this virtual router's first entry in `addresses`; it has desired_state.address_count
+     * entries.
      */
     uint32_t first_address_index;
     uint32_t device_ifindex; /* Interface that carries the addresses; 0 if it does not exist yet. */
@@ -59,7 +60,7 @@ struct kernel_desired_state {
 void kernel_desired_fini(struct kernel_desired_state *desired);
 
 struct kernel_desired_update {
-    const struct kernel_goal *const *goals;
+    const struct kernel_address_desired_state *const *desired_states;
     size_t count;
     bool is_partial;
 };

@@ -33,15 +33,17 @@ struct kernel_link_entry *kernel_link_find(const struct kernel_links *links, con
     return NULL;
 }
 
-struct kernel_link_entry *kernel_link_find_router_device(const struct kernel_links *links,
-                                                         const struct kernel_goal *goal)
+struct kernel_link_entry *
+kernel_link_find_router_device(const struct kernel_links *links,
+                               const struct kernel_address_desired_state *desired_state)
 {
-    struct kernel_link_entry *parent = kernel_link_find(links, goal->interface);
+    struct kernel_link_entry *parent = kernel_link_find(links, desired_state->interface);
     char name[IFNAMSIZ];
 
-    if (parent == NULL || !goal->virtual_mac)
+    if (parent == NULL || !desired_state->virtual_mac)
         return parent;
-    if (!kernel_vmac_device_format_name(goal->family, goal->vrid, parent->link.ifindex, name))
+    if (!kernel_vmac_device_format_name(desired_state->family, desired_state->vrid,
+                                        parent->link.ifindex, name))
         return NULL;
     struct kernel_link_entry *device = kernel_link_find(links, name);
     return device != NULL && kernel_vmac_device_is_ours(&device->link) ? device : NULL;

@@ -62,8 +62,9 @@ struct kernel_link_entry *kernel_link_find_by_index(const struct kernel_links *l
  * Returns the device for a virtual router's addresses: the configured interface or, with a virtual
  * MAC address, the macvlan on it. Returns NULL if the device does not exist yet.
  */
-struct kernel_link_entry *kernel_link_find_router_device(const struct kernel_links *links,
-                                                         const struct kernel_goal *goal);
+struct kernel_link_entry *
+kernel_link_find_router_device(const struct kernel_links *links,
+                               const struct kernel_address_desired_state *desired_state);
 
 /*
  * Builds the interface status that is sent to reghad and regha-vrrp. It includes the first

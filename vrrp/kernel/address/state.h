@@ -15,7 +15,7 @@ struct kernel_state {
     struct kernel_desired_state desired;
     struct kernel_reconciler reconciler; /* Compares `observed_addresses` with `desired`. */
     /* Load-balanced ports whose rules are installed; written by lb/lb.c. */
-    struct kernel_lb_goals lb_ports;
+    struct kernel_lb_desired_states lb_ports;
 };
 
 /* Ensures capacity for one more observed address. Returns false if out of memory. */

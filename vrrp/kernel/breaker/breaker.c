@@ -31,7 +31,7 @@ struct kernel_breaker {
     struct kernel_nft *nft;
     struct nl_sock *query_socket; /* Netlink socket, used only to update nftables set elements. */
     struct raw_sockets raw_sockets;
-    struct kernel_breaker_goal goal;
+    struct kernel_breaker_desired_state desired_state;
     /* Per peer: when the nftables set element that blocks it expires. */
     struct monotime blocked_until[KERNEL_BREAKER_PEERS_MAX];
     /* Per peer: it was just blocked, and the sockets to it must be destroyed. */
@@ -54,7 +54,7 @@ const struct kernel_breaker_status *kernel_breaker_status(const struct kernel_br
 
 static void report_status(struct kernel_breaker *breaker, struct monotime now)
 {
-    for (size_t i = 0; i < breaker->goal.peer_count; i++)
+    for (size_t i = 0; i < breaker->desired_state.peer_count; i++)
         breaker->status.peers[i].is_breaker_open =
             !monotime_is_deadline_reached(breaker->blocked_until[i], now);
     if (memcmp(&breaker->status, &breaker->last_sent_status, sizeof(breaker->status)) == 0)
@@ -77,10 +77,10 @@ static void count_or_destroy_socket(void *owner, const struct kernel_socket *soc
 
     if (socket->uid == breaker->params.exempt_uid)
         return;
-    for (size_t i = 0; i < breaker->goal.peer_count; i++) {
+    for (size_t i = 0; i < breaker->desired_state.peer_count; i++) {
         struct kernel_breaker_peer_status *peer_status = &breaker->status.peers[i];
 
-        if (!is_peer_socket(socket, &breaker->goal.peers[i]))
+        if (!is_peer_socket(socket, &breaker->desired_state.peers[i]))
             continue;
         /*
          * Count connections in both directions, because storage servers send requests over either.
@@ -110,12 +110,12 @@ static void log_blocked_peers(const struct kernel_breaker *breaker, struct monot
     const int64_t elapsed_ns = monotime_since(started_at, monotime_now());
     char address_text[ADDRESS_TEXT_BYTES];
 
-    for (size_t i = 0; i < breaker->goal.peer_count; i++)
+    for (size_t i = 0; i < breaker->desired_state.peer_count; i++)
         if (breaker->is_newly_blocked[i])
             log_warning("connections to a storage peer are cut",
                         "address=%s port=%u sockets=%u us=%lld",
-                        address_format_host(&breaker->goal.peers[i].address, address_text),
-                        breaker->goal.peers[i].port, breaker->status.peers[i].socket_count,
+                        address_format_host(&breaker->desired_state.peers[i].address, address_text),
+                        breaker->desired_state.peers[i].port, breaker->status.peers[i].socket_count,
                         (long long)(elapsed_ns / NS_PER_US));
 }
 
@@ -146,7 +146,7 @@ static void count_and_destroy_peer_sockets(struct kernel_breaker *breaker, struc
 {
     int r = check_socket_destroy_support(breaker);
 
-    for (size_t i = 0; i < breaker->goal.peer_count; i++) {
+    for (size_t i = 0; i < breaker->desired_state.peer_count; i++) {
         breaker->is_counting_sockets[i] =
             breaker->is_newly_blocked[i] ||
             monotime_is_deadline_reached(breaker->blocked_until[i], now);
@@ -196,9 +196,9 @@ static void reset_forwarded_connections(struct kernel_breaker *breaker,
 static void reset_forwarded_flows_to_blocked_peers(struct kernel_breaker *breaker,
                                                    struct monotime now)
 {
-    for (size_t i = 0; i < breaker->goal.peer_count; i++)
+    for (size_t i = 0; i < breaker->desired_state.peer_count; i++)
         if (breaker->is_newly_blocked[i])
-            reset_forwarded_connections(breaker, &breaker->goal.peers[i], now);
+            reset_forwarded_connections(breaker, &breaker->desired_state.peers[i], now);
     memset(breaker->is_newly_blocked, 0, sizeof(breaker->is_newly_blocked));
 }
 
@@ -211,8 +211,8 @@ static void detect_forwarded_traffic(struct kernel_breaker *breaker, uint8_t fam
 {
     const char *set_listing = NULL;
 
-    for (size_t i = 0; i < breaker->goal.peer_count && breaker->has_table; i++) {
-        if (breaker->goal.peers[i].address.family != family)
+    for (size_t i = 0; i < breaker->desired_state.peer_count && breaker->has_table; i++) {
+        if (breaker->desired_state.peers[i].address.family != family)
             continue;
         if (set_listing == NULL &&
             kernel_nft_run(breaker->nft, kernel_breaker_rules_list_peers_command(family), now) < 0)
@@ -220,7 +220,7 @@ static void detect_forwarded_traffic(struct kernel_breaker *breaker, uint8_t fam
         if (set_listing == NULL)
             set_listing = kernel_nft_get_output(breaker->nft);
         breaker->status.peers[i].has_forwarded_traffic =
-            kernel_breaker_rules_is_peer_listed(set_listing, &breaker->goal.peers[i]);
+            kernel_breaker_rules_is_peer_listed(set_listing, &breaker->desired_state.peers[i]);
     }
 }
 
@@ -238,7 +238,7 @@ static bool update_blocked_peer_set(struct kernel_breaker *breaker, struct monot
         .set_count = ARRAY_SIZE(kernel_breaker_rules_blocked_set_names),
         .elements = elements,
         .element_count = kernel_breaker_rules_build_blocked_elements(
-            &breaker->goal, breaker->blocked_until, now, elements),
+            &breaker->desired_state, breaker->blocked_until, now, elements),
     };
 
     return breaker->has_table && kernel_nft_elements_replace(breaker->query_socket, &change) == 0;
@@ -250,11 +250,12 @@ static bool update_blocked_peer_set(struct kernel_breaker *breaker, struct monot
  */
 static int install_with_libnftables(struct kernel_breaker *breaker, struct monotime now)
 {
-    char *nft_commands =
-        kernel_breaker_rules_format_blocked_peers(&breaker->goal, breaker->blocked_until, now);
+    char *nft_commands = kernel_breaker_rules_format_blocked_peers(&breaker->desired_state,
+                                                                   breaker->blocked_until, now);
 
     if (!breaker->has_table) {
-        char *table = kernel_breaker_rules_format_table(&breaker->goal, breaker->params.exempt_uid);
+        char *table =
+            kernel_breaker_rules_format_table(&breaker->desired_state, breaker->params.exempt_uid);
         char *table_and_elements = kernel_string_builder_concat(table, nft_commands);
 
         free(table);
@@ -295,7 +296,7 @@ static void schedule_block_expiry(struct kernel_breaker *breaker, struct monotim
 {
     struct monotime earliest_expiry = MONOTIME_NEVER;
 
-    for (size_t i = 0; i < breaker->goal.peer_count; i++)
+    for (size_t i = 0; i < breaker->desired_state.peer_count; i++)
         if (!monotime_is_deadline_reached(breaker->blocked_until[i], now))
             earliest_expiry = monotime_min(earliest_expiry, breaker->blocked_until[i]);
     /* If the timer cannot be set (-ENOMEM), the status is updated later. */
@@ -325,7 +326,8 @@ static void reset_newly_blocked_connections(struct kernel_breaker *breaker, stru
                          monotime_add(now, CONNECTION_SCAN_DELAY_AFTER_BLOCK_NS));
 }
 
-static bool are_same_peers(const struct kernel_breaker_goal *a, const struct kernel_breaker_goal *b)
+static bool are_same_peers(const struct kernel_breaker_desired_state *a,
+                           const struct kernel_breaker_desired_state *b)
 {
     if (a->peer_count != b->peer_count)
         return false;
@@ -341,23 +343,24 @@ static bool are_same_peers(const struct kernel_breaker_goal *a, const struct ker
  * changes.
  */
 static void reindex_peer_state(struct kernel_breaker *breaker,
-                               const struct kernel_breaker_goal *goal)
+                               const struct kernel_breaker_desired_state *desired_state)
 {
-    const struct kernel_breaker_goal old_goal = breaker->goal;
+    const struct kernel_breaker_desired_state old_desired_state = breaker->desired_state;
     const struct kernel_breaker_status old_status = breaker->status;
     struct monotime blocked_until[KERNEL_BREAKER_PEERS_MAX] = {{0}};
 
     /* Clear the padding too, because the status is compared with memcmp(). */
     memset(breaker->status.peers, 0, sizeof(breaker->status.peers));
-    breaker->status.peer_count = goal->peer_count;
-    for (size_t i = 0; i < goal->peer_count; i++) {
+    breaker->status.peer_count = desired_state->peer_count;
+    for (size_t i = 0; i < desired_state->peer_count; i++) {
         struct kernel_breaker_peer_status *peer_status = &breaker->status.peers[i];
 
-        peer_status->address = goal->peers[i].address;
-        peer_status->port = goal->peers[i].port;
-        for (size_t old_index = 0; old_index < old_goal.peer_count; old_index++) {
-            if (peer_status->port != old_goal.peers[old_index].port ||
-                !address_is_same(&peer_status->address, &old_goal.peers[old_index].address))
+        peer_status->address = desired_state->peers[i].address;
+        peer_status->port = desired_state->peers[i].port;
+        for (size_t old_index = 0; old_index < old_desired_state.peer_count; old_index++) {
+            if (peer_status->port != old_desired_state.peers[old_index].port ||
+                !address_is_same(&peer_status->address,
+                                 &old_desired_state.peers[old_index].address))
                 continue;
             peer_status->destroyed_socket_count =
                 old_status.peers[old_index].destroyed_socket_count;
@@ -377,10 +380,11 @@ static bool update_block_deadlines(struct kernel_breaker *breaker, struct monoti
 {
     bool is_or_was_any_peer_blocked = false;
 
-    for (size_t i = 0; i < breaker->goal.peer_count; i++) {
+    for (size_t i = 0; i < breaker->desired_state.peer_count; i++) {
         const bool was_blocked = !monotime_is_deadline_reached(breaker->blocked_until[i], now);
-        const bool is_breaker_open = breaker->goal.peers[i].is_breaker_open &&
-                                     kernel_breaker_rules_can_block_peer(&breaker->goal.peers[i]);
+        const bool is_breaker_open =
+            breaker->desired_state.peers[i].is_breaker_open &&
+            kernel_breaker_rules_can_block_peer(&breaker->desired_state.peers[i]);
 
         is_or_was_any_peer_blocked |= was_blocked || is_breaker_open;
         breaker->is_newly_blocked[i] = is_breaker_open && !was_blocked;
@@ -388,7 +392,7 @@ static bool update_block_deadlines(struct kernel_breaker *breaker, struct monoti
                                         ? monotime_add(now, KERNEL_BREAKER_BLOCK_LIFETIME_NS)
                                         : (struct monotime){0};
         if (was_blocked && !is_breaker_open)
-            log_peer_unblocked(&breaker->goal.peers[i]);
+            log_peer_unblocked(&breaker->desired_state.peers[i]);
     }
     return is_or_was_any_peer_blocked;
 }
@@ -442,15 +446,16 @@ static int open_nft(struct kernel_breaker *breaker)
     return r;
 }
 
-void kernel_breaker_set_goal(struct kernel_breaker *breaker, const struct kernel_breaker_goal *goal,
-                             struct monotime now)
+void kernel_breaker_set_desired_state(struct kernel_breaker *breaker,
+                                      const struct kernel_breaker_desired_state *desired_state,
+                                      struct monotime now)
 {
-    const bool peers_changed = !are_same_peers(&breaker->goal, goal);
+    const bool peers_changed = !are_same_peers(&breaker->desired_state, desired_state);
 
     if (peers_changed)
-        reindex_peer_state(breaker, goal);
-    breaker->goal = *goal;
-    if (goal->peer_count == 0) {
+        reindex_peer_state(breaker, desired_state);
+    breaker->desired_state = *desired_state;
+    if (desired_state->peer_count == 0) {
         remove_table(breaker, now);
         report_status(breaker, now);
         return;
@@ -465,7 +470,7 @@ void kernel_breaker_set_goal(struct kernel_breaker *breaker, const struct kernel
     if (update_block_deadlines(breaker, now) || !breaker->has_table)
         install_rules(breaker, now);
     bool is_any_newly_blocked = false;
-    for (size_t i = 0; i < goal->peer_count; i++)
+    for (size_t i = 0; i < desired_state->peer_count; i++)
         is_any_newly_blocked |= breaker->is_newly_blocked[i];
     if (peers_changed)
         scan_connections(breaker, now);
@@ -479,11 +484,11 @@ static void handle_block_expiry_timer(struct loop_timer *timer, struct monotime 
 {
     struct kernel_breaker *breaker = timer->owner;
 
-    for (size_t i = 0; i < breaker->goal.peer_count; i++)
+    for (size_t i = 0; i < breaker->desired_state.peer_count; i++)
         if (breaker->blocked_until[i].ns != 0 &&
             monotime_is_deadline_reached(breaker->blocked_until[i], now)) {
             breaker->blocked_until[i] = (struct monotime){0};
-            log_peer_unblocked(&breaker->goal.peers[i]);
+            log_peer_unblocked(&breaker->desired_state.peers[i]);
         }
     schedule_block_expiry(breaker, now);
     report_status(breaker, now);

@@ -48,8 +48,9 @@ void kernel_breaker_close(struct kernel_breaker *breaker);
  * Applies a new desired state from reghad. A peer whose circuit breaker is closed in the new state
  * is unblocked immediately.
  */
-void kernel_breaker_set_goal(struct kernel_breaker *breaker, const struct kernel_breaker_goal *goal,
-                             struct monotime now);
+void kernel_breaker_set_desired_state(struct kernel_breaker *breaker,
+                                      const struct kernel_breaker_desired_state *desired_state,
+                                      struct monotime now);
 
 /* Returns the last reported status. */
 const struct kernel_breaker_status *kernel_breaker_status(const struct kernel_breaker *breaker);

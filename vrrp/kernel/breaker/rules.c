@@ -201,7 +201,8 @@ static void write_sets(FILE *file, int ip_version)
             ip_version, ip_version, ip_version, FORWARDED_CONNECTION_SET_SIZE);
 }
 
-char *kernel_breaker_rules_format_table(const struct kernel_breaker_goal *goal, uid_t exempt_uid)
+char *kernel_breaker_rules_format_table(const struct kernel_breaker_desired_state *desired_state,
+                                        uid_t exempt_uid)
 {
     struct kernel_string_builder text;
     char peer[ADDRESS_TEXT_BYTES + 10];
@@ -212,17 +213,17 @@ char *kernel_breaker_rules_format_table(const struct kernel_breaker_goal *goal, 
     write_sets(text.file, 4);
     write_sets(text.file, 6);
     write_rules(text.file, exempt_uid);
-    for (size_t i = 0; i < goal->peer_count; i++)
-        if (kernel_breaker_rules_can_block_peer(&goal->peers[i]))
+    for (size_t i = 0; i < desired_state->peer_count; i++)
+        if (kernel_breaker_rules_can_block_peer(&desired_state->peers[i]))
             fprintf(text.file, "add element " NFT_FAMILY_AND_TABLE " watched_%d { %s }\n",
-                    peer_ip_version(&goal->peers[i]),
-                    format_peer(&goal->peers[i], peer, sizeof(peer)));
+                    peer_ip_version(&desired_state->peers[i]),
+                    format_peer(&desired_state->peers[i], peer, sizeof(peer)));
     return kernel_string_builder_finish(&text);
 }
 
-char *kernel_breaker_rules_format_blocked_peers(const struct kernel_breaker_goal *goal,
-                                                const struct monotime *blocked_until,
-                                                struct monotime now)
+char *
+kernel_breaker_rules_format_blocked_peers(const struct kernel_breaker_desired_state *desired_state,
+                                          const struct monotime *blocked_until, struct monotime now)
 {
     struct kernel_string_builder text;
     char peer[ADDRESS_TEXT_BYTES + 10];
@@ -232,29 +233,28 @@ char *kernel_breaker_rules_format_blocked_peers(const struct kernel_breaker_goal
     fputs("flush set " NFT_FAMILY_AND_TABLE " cut_4\n"
           "flush set " NFT_FAMILY_AND_TABLE " cut_6\n",
           text.file);
-    for (size_t i = 0; i < goal->peer_count; i++) {
+    for (size_t i = 0; i < desired_state->peer_count; i++) {
         const int64_t remaining_ms = monotime_since(now, blocked_until[i]) / NS_PER_MS;
 
-        if (remaining_ms > 0 && kernel_breaker_rules_can_block_peer(&goal->peers[i]))
-            fprintf(text.file,
-                    "add element " NFT_FAMILY_AND_TABLE " cut_%d { %s timeout %lldms }\n",
-                    peer_ip_version(&goal->peers[i]),
-                    format_peer(&goal->peers[i], peer, sizeof(peer)), (long long)remaining_ms);
+        if (remaining_ms > 0 && kernel_breaker_rules_can_block_peer(&desired_state->peers[i]))
+            fprintf(
+                text.file, "add element " NFT_FAMILY_AND_TABLE " cut_%d { %s timeout %lldms }\n",
+                peer_ip_version(&desired_state->peers[i]),
+                format_peer(&desired_state->peers[i], peer, sizeof(peer)), (long long)remaining_ms);
     }
     return kernel_string_builder_finish(&text);
 }
 
 const char *const kernel_breaker_rules_blocked_set_names[2] = {"cut_4", "cut_6"};
 
-size_t kernel_breaker_rules_build_blocked_elements(const struct kernel_breaker_goal *goal,
-                                                   const struct monotime *blocked_until,
-                                                   struct monotime now,
-                                                   struct kernel_nft_element *elements)
+size_t kernel_breaker_rules_build_blocked_elements(
+    const struct kernel_breaker_desired_state *desired_state, const struct monotime *blocked_until,
+    struct monotime now, struct kernel_nft_element *elements)
 {
     size_t count = 0;
 
-    for (size_t i = 0; i < goal->peer_count; i++) {
-        const struct kernel_breaker_peer *peer = &goal->peers[i];
+    for (size_t i = 0; i < desired_state->peer_count; i++) {
+        const struct kernel_breaker_peer *peer = &desired_state->peers[i];
         const int64_t remaining_ms = monotime_since(now, blocked_until[i]) / NS_PER_MS;
 
         if (remaining_ms <= 0 || !kernel_breaker_rules_can_block_peer(peer))

@@ -38,24 +38,25 @@ bool kernel_breaker_rules_can_block_peer(const struct kernel_breaker_peer *peer)
  * Returns nft commands that replace the table with a new one for these peers, with no peer blocked.
  * Returns NULL if out of memory.
  */
-char *kernel_breaker_rules_format_table(const struct kernel_breaker_goal *goal, uid_t exempt_uid);
+char *kernel_breaker_rules_format_table(const struct kernel_breaker_desired_state *desired_state,
+                                        uid_t exempt_uid);
 
 /*
  * Returns nft commands that block each peer until its time in `blocked_until[]`, and unblock the
  * peers whose time has passed. Returns NULL if out of memory.
  */
-char *kernel_breaker_rules_format_blocked_peers(const struct kernel_breaker_goal *goal,
-                                                const struct monotime *blocked_until,
-                                                struct monotime now);
+char *
+kernel_breaker_rules_format_blocked_peers(const struct kernel_breaker_desired_state *desired_state,
+                                          const struct monotime *blocked_until,
+                                          struct monotime now);
 
 /*
  * Like kernel_breaker_rules_format_blocked_peers(), but fills in `elements`, which needs space for
  * all peers. Returns their count.
  */
-size_t kernel_breaker_rules_build_blocked_elements(const struct kernel_breaker_goal *goal,
-                                                   const struct monotime *blocked_until,
-                                                   struct monotime now,
-                                                   struct kernel_nft_element *elements);
+size_t kernel_breaker_rules_build_blocked_elements(
+    const struct kernel_breaker_desired_state *desired_state, const struct monotime *blocked_until,
+    struct monotime now, struct kernel_nft_element *elements);
 extern const char *const kernel_breaker_rules_blocked_set_names[2];
 
 /*

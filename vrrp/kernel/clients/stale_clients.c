@@ -57,7 +57,7 @@ struct connection_list {
 
 struct kernel_stale_clients {
     struct loop *loop;
-    const struct kernel_lb_goals *lb_ports;
+    const struct kernel_lb_desired_states *lb_ports;
     struct raw_sockets raw_sockets;
     struct address_move address_moves[ADDRESS_MOVES_MAX];
     size_t address_move_count;
@@ -125,8 +125,8 @@ static void collect_stale_connection(void *owner, const struct kernel_socket *so
     if (connections->count == STALE_CONNECTIONS_MAX)
         return;
     for (size_t i = 0; i < clients->lb_ports->count; i++)
-        if (kernel_lb_goal_has_endpoint(clients->lb_ports->items[i], &socket->local_address,
-                                        socket->local_port))
+        if (kernel_lb_desired_state_has_endpoint(clients->lb_ports->items[i],
+                                                 &socket->local_address, socket->local_port))
             return;
     if (has_address_moved(clients, &socket->local_address, false))
         connections->items[connections->count++] = (struct kernel_challenge_ack_connection){
@@ -196,7 +196,7 @@ void kernel_stale_clients_record_address_move(struct kernel_stale_clients *clien
                          monotime_min(clients->reset_timer.deadline, due_at));
 }
 
-int kernel_stale_clients_open(struct loop *loop, const struct kernel_lb_goals *lb_ports,
+int kernel_stale_clients_open(struct loop *loop, const struct kernel_lb_desired_states *lb_ports,
                               struct kernel_stale_clients **ret_clients, struct err *err)
 {
     struct kernel_stale_clients *clients = calloc(1, sizeof(*clients));

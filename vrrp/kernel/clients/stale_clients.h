@@ -25,7 +25,7 @@ struct kernel_stale_clients;
  * Connections to the load-balanced ports in `lb_ports` are never reset, because they survive when
  * the address moves.
  */
-int kernel_stale_clients_open(struct loop *loop, const struct kernel_lb_goals *lb_ports,
+int kernel_stale_clients_open(struct loop *loop, const struct kernel_lb_desired_states *lb_ports,
                               struct kernel_stale_clients **ret_clients, struct err *err);
 
 /*

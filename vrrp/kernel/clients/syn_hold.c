@@ -20,7 +20,7 @@
 struct kernel_syn_hold {
     struct loop *loop;
     struct kernel_nft *nft; /* NULL while no connections are being delayed. */
-    struct kernel_syn_hold_goal goal;
+    struct kernel_syn_hold_desired_state desired_state;
     uint32_t unacked_connection_count;
     struct loop_timer expiry_timer;
 };
@@ -37,7 +37,7 @@ static const char syn_drop_rules[] =
     "add rule " NFT_FAMILY_AND_TABLE
     " arriving ip6 daddr . tcp dport @held_6 tcp flags & (syn | ack) == syn drop\n";
 
-char *kernel_syn_hold_format_rules(const struct kernel_syn_hold_goal *goal)
+char *kernel_syn_hold_format_rules(const struct kernel_syn_hold_desired_state *desired_state)
 {
     char address[ADDRESS_TEXT_BYTES];
     struct kernel_string_builder text;
@@ -51,13 +51,15 @@ char *kernel_syn_hold_format_rules(const struct kernel_syn_hold_goal *goal)
                 " held_%d { type ipv%d_addr . inet_service; flags timeout; }\n",
                 ip_version, ip_version);
     fputs(syn_drop_rules, text.file);
-    for (size_t i = 0; i < goal->endpoint_count; i++)
-        if (goal->endpoints[i].port != 0 && goal->endpoints[i].address.family != 0)
+    for (size_t i = 0; i < desired_state->endpoint_count; i++)
+        if (desired_state->endpoints[i].port != 0 &&
+            desired_state->endpoints[i].address.family != 0)
             fprintf(text.file,
                     "add element " NFT_FAMILY_AND_TABLE " held_%d { %s . %u timeout %lldms }\n",
-                    goal->endpoints[i].address.family == AF_INET6 ? 6 : 4,
-                    address_format_host(&goal->endpoints[i].address, address),
-                    goal->endpoints[i].port, (long long)(KERNEL_SYN_HOLD_LIFETIME_NS / NS_PER_MS));
+                    desired_state->endpoints[i].address.family == AF_INET6 ? 6 : 4,
+                    address_format_host(&desired_state->endpoints[i].address, address),
+                    desired_state->endpoints[i].port,
+                    (long long)(KERNEL_SYN_HOLD_LIFETIME_NS / NS_PER_MS));
     return kernel_string_builder_finish(&text);
 }
 
@@ -122,7 +124,7 @@ static int install_rules(struct kernel_syn_hold *syn_hold, struct monotime now)
 
     if (r < 0)
         return r;
-    char *commands = kernel_syn_hold_format_rules(&syn_hold->goal);
+    char *commands = kernel_syn_hold_format_rules(&syn_hold->desired_state);
     r = commands == NULL ? -ENOMEM : kernel_nft_run(syn_hold->nft, commands, now);
     free(commands);
     (void)loop_timer_set(syn_hold->loop, &syn_hold->expiry_timer,
@@ -134,30 +136,32 @@ static void count_unacked_connection(void *owner, const struct kernel_socket *so
 {
     struct kernel_syn_hold *syn_hold = owner;
 
-    for (size_t i = 0; i < syn_hold->goal.endpoint_count && socket->unacked_bytes > 0; i++)
-        if (socket->local_port == syn_hold->goal.endpoints[i].port &&
-            address_is_same(&socket->local_address, &syn_hold->goal.endpoints[i].address)) {
+    for (size_t i = 0; i < syn_hold->desired_state.endpoint_count && socket->unacked_bytes > 0; i++)
+        if (socket->local_port == syn_hold->desired_state.endpoints[i].port &&
+            address_is_same(&socket->local_address,
+                            &syn_hold->desired_state.endpoints[i].address)) {
             syn_hold->unacked_connection_count++;
             return;
         }
 }
 
-void kernel_syn_hold_set_goal(struct kernel_syn_hold *syn_hold,
-                              const struct kernel_syn_hold_goal *goal, struct monotime now,
-                              struct kernel_syn_hold_status *ret_status)
+void kernel_syn_hold_set_desired_state(struct kernel_syn_hold *syn_hold,
+                                       const struct kernel_syn_hold_desired_state *desired_state,
+                                       struct monotime now,
+                                       struct kernel_syn_hold_status *ret_status)
 {
     int r = 0;
 
     memset(ret_status, 0, sizeof(*ret_status));
-    syn_hold->goal = *goal;
+    syn_hold->desired_state = *desired_state;
     syn_hold->unacked_connection_count = 0;
-    if (goal->endpoint_count == 0)
+    if (desired_state->endpoint_count == 0)
         remove_table(syn_hold, now);
     else
         r = install_rules(syn_hold, now);
-    ret_status->serial = goal->serial;
-    ret_status->is_installed = goal->endpoint_count > 0 && r == 0;
-    if (r == 0 && goal->endpoint_count > 0)
+    ret_status->serial = desired_state->serial;
+    ret_status->is_installed = desired_state->endpoint_count > 0 && r == 0;
+    if (r == 0 && desired_state->endpoint_count > 0)
         r = kernel_sockets_for_each(KERNEL_SOCKETS_OPEN_OR_CLOSING, count_unacked_connection,
                                     syn_hold);
     ret_status->error = -r;

@@ -30,9 +30,10 @@ void kernel_syn_hold_close(struct kernel_syn_hold *syn_hold);
  * Starts, continues or stops dropping the SYNs of new connections, as reghad requests. `ret_status`
  * receives the reply for reghad.
  */
-void kernel_syn_hold_set_goal(struct kernel_syn_hold *syn_hold,
-                              const struct kernel_syn_hold_goal *goal, struct monotime now,
-                              struct kernel_syn_hold_status *ret_status);
+void kernel_syn_hold_set_desired_state(struct kernel_syn_hold *syn_hold,
+                                       const struct kernel_syn_hold_desired_state *desired_state,
+                                       struct monotime now,
+                                       struct kernel_syn_hold_status *ret_status);
 
 /* Removes the table for an orderly shutdown. */
 void kernel_syn_hold_remove_table(struct kernel_syn_hold *syn_hold, struct monotime now);
@@ -48,6 +49,6 @@ void kernel_syn_hold_remove_stale_table(struct kernel_syn_hold *syn_hold,
  * Returns the nft commands for the table and its elements, which the caller frees; NULL if out of
  * memory.
  */
-char *kernel_syn_hold_format_rules(const struct kernel_syn_hold_goal *goal);
+char *kernel_syn_hold_format_rules(const struct kernel_syn_hold_desired_state *desired_state);
 
 #endif

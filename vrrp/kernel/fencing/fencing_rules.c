@@ -38,27 +38,29 @@ static bool is_safe_in_nft_string(const char *name)
 }
 
 bool kernel_fencing_rules_can_cover_router(const struct kernel_links *links,
-                                           const struct kernel_goal *goal)
+                                           const struct kernel_address_desired_state *desired_state)
 {
-    return goal->fencing_timeout_ns > 0 && is_safe_in_nft_string(goal->interface) &&
-           kernel_link_find(links, goal->interface) != NULL;
+    return desired_state->fencing_timeout_ns > 0 &&
+           is_safe_in_nft_string(desired_state->interface) &&
+           kernel_link_find(links, desired_state->interface) != NULL;
 }
 
-static int ip_version(const struct kernel_goal *goal)
+static int ip_version(const struct kernel_address_desired_state *desired_state)
 {
-    return goal->family == AF_INET6 ? 6 : 4;
+    return desired_state->family == AF_INET6 ? 6 : 4;
 }
 
-static uint32_t advert_fwmark(const struct kernel_goal *goal)
+static uint32_t advert_fwmark(const struct kernel_address_desired_state *desired_state)
 {
-    return KERNEL_ADVERT_MARK_BASE | (goal->family == AF_INET6 ? KERNEL_ADVERT_MARK_IPV6_BIT : 0U) |
-           goal->vrid;
+    return KERNEL_ADVERT_MARK_BASE |
+           (desired_state->family == AF_INET6 ? KERNEL_ADVERT_MARK_IPV6_BIT : 0U) |
+           desired_state->vrid;
 }
 
-int64_t kernel_fencing_rules_timeout_ms(const struct kernel_goal *goal)
+int64_t kernel_fencing_rules_timeout_ms(const struct kernel_address_desired_state *desired_state)
 {
     const int64_t rounded_ms =
-        goal->fencing_timeout_ns / NS_PER_MS / KERNEL_TIMER_TICK_MS * KERNEL_TIMER_TICK_MS;
+        desired_state->fencing_timeout_ns / NS_PER_MS / KERNEL_TIMER_TICK_MS * KERNEL_TIMER_TICK_MS;
 
     return MAX(rounded_ms, KERNEL_TIMER_TICK_MS);
 }
@@ -66,20 +68,23 @@ int64_t kernel_fencing_rules_timeout_ms(const struct kernel_goal *goal)
 /* A virtual router's chains are named by family, VRID and interface index, for example "4_51_2". */
 #define CHAIN_SUFFIX_BYTES 24
 
-static const char *format_chain_suffix(const struct kernel_goal *goal, uint32_t ifindex,
-                                       char name[CHAIN_SUFFIX_BYTES])
+static const char *format_chain_suffix(const struct kernel_address_desired_state *desired_state,
+                                       uint32_t ifindex, char name[CHAIN_SUFFIX_BYTES])
 {
-    snprintf(name, CHAIN_SUFFIX_BYTES, "%d_%u_%u", ip_version(goal), goal->vrid, ifindex);
+    snprintf(name, CHAIN_SUFFIX_BYTES, "%d_%u_%u", ip_version(desired_state), desired_state->vrid,
+             ifindex);
     return name;
 }
 
-static void write_router_chains(FILE *file, const struct kernel_goal *goal, uint32_t ifindex)
+static void write_router_chains(FILE *file,
+                                const struct kernel_address_desired_state *desired_state,
+                                uint32_t ifindex)
 {
     const char *const table = "netdev " KERNEL_FENCING_NFT_TABLE;
     char advert_set_name[KERNEL_FENCING_NFT_SET_NAME_BYTES], chain_suffix[CHAIN_SUFFIX_BYTES];
 
-    kernel_fencing_rules_advert_set_name(goal, advert_set_name);
-    format_chain_suffix(goal, ifindex, chain_suffix);
+    kernel_fencing_rules_advert_set_name(desired_state, advert_set_name);
+    format_chain_suffix(desired_state, ifindex, chain_suffix);
     fprintf(file, "add set %s %s { typeof meta oif; size 1024; flags dynamic,timeout; }\n", table,
             advert_set_name);
     fprintf(file, "add chain %s check_%s\n", table, chain_suffix);
@@ -96,22 +101,23 @@ static void write_router_chains(FILE *file, const struct kernel_goal *goal, uint
      * and 3.
      */
     fprintf(file, "add rule %s advert_%s @th,16,8 != 0 update @%s { meta oif timeout %lldms }\n",
-            table, chain_suffix, advert_set_name, (long long)kernel_fencing_rules_timeout_ms(goal));
+            table, chain_suffix, advert_set_name,
+            (long long)kernel_fencing_rules_timeout_ms(desired_state));
     fprintf(file, "add element %s adverts { %u . 0x%08x : goto advert_%s }\n", table, ifindex,
-            advert_fwmark(goal), chain_suffix);
+            advert_fwmark(desired_state), chain_suffix);
     fprintf(file, "add chain %s pulse_%s\n", table, chain_suffix);
     fprintf(file, "add rule %s pulse_%s jump advert_%s\n", table, chain_suffix, chain_suffix);
     fprintf(file, "add rule %s pulse_%s drop\n", table, chain_suffix);
     fprintf(file, "add element %s adverts { %u . 0x%08x : goto pulse_%s }\n", table, ifindex,
-            advert_fwmark(goal) | KERNEL_ADVERT_MARK_KEEPALIVE_BIT, chain_suffix);
+            advert_fwmark(desired_state) | KERNEL_ADVERT_MARK_KEEPALIVE_BIT, chain_suffix);
 }
 
 /*
  * Writes a rule that recognizes adverts by VRID and local source address. Without it, another
  * program's rule that strips the firewall mark would fence a healthy Active node.
  */
-static void write_advert_without_fwmark_rule(FILE *file, const struct kernel_goal *goal,
-                                             uint32_t ifindex)
+static void write_advert_without_fwmark_rule(
+    FILE *file, const struct kernel_address_desired_state *desired_state, uint32_t ifindex)
 {
     char chain_suffix[CHAIN_SUFFIX_BYTES];
 
@@ -119,8 +125,8 @@ static void write_advert_without_fwmark_rule(FILE *file, const struct kernel_goa
             "add rule netdev " KERNEL_FENCING_NFT_TABLE " unmarked_%d meta oif %u @th,8,8 %u "
             "@th,16,8 != 0 update @" KERNEL_FENCING_NO_FWMARK_ADVERT_SET
             " { meta oif timeout %ds } goto advert_%s\n",
-            ip_version(goal), ifindex, goal->vrid, NO_FWMARK_ADVERT_SET_TIMEOUT_S,
-            format_chain_suffix(goal, ifindex, chain_suffix));
+            ip_version(desired_state), ifindex, desired_state->vrid, NO_FWMARK_ADVERT_SET_TIMEOUT_S,
+            format_chain_suffix(desired_state, ifindex, chain_suffix));
 }
 
 /*
@@ -144,17 +150,18 @@ static void write_neighbor_advert_rule(FILE *file, const struct address *address
  * that leaves by another interface, such as an asymmetrically routed reply, cannot mislead hosts on
  * the virtual router's link.
  */
-static void write_fencing_map_element(FILE *file, const struct kernel_goal *goal, uint32_t ifindex,
-                                      const struct address *address)
+static void write_fencing_map_element(FILE *file,
+                                      const struct kernel_address_desired_state *desired_state,
+                                      uint32_t ifindex, const struct address *address)
 {
     char chain_suffix[CHAIN_SUFFIX_BYTES], text[ADDRESS_TEXT_BYTES];
 
-    format_chain_suffix(goal, ifindex, chain_suffix);
+    format_chain_suffix(desired_state, ifindex, chain_suffix);
     fprintf(file,
             "add element netdev " KERNEL_FENCING_NFT_TABLE
             " guarded_%d { %u . %s : goto check_%s }\n",
-            ip_version(goal), ifindex, address_format_host(address, text), chain_suffix);
-    if (goal->family == AF_INET6)
+            ip_version(desired_state), ifindex, address_format_host(address, text), chain_suffix);
+    if (desired_state->family == AF_INET6)
         write_neighbor_advert_rule(file, address, ifindex, chain_suffix);
 }
 
@@ -217,8 +224,8 @@ static bool has_self_fencing_router(const struct kernel_desired_state *desired,
                                     const struct kernel_link_entry *link)
 {
     for (size_t i = 0; i < desired->router_count; i++)
-        if (desired->routers[i].goal.fencing_timeout_ns > 0 &&
-            strcmp(desired->routers[i].goal.interface, link->link.name) == 0)
+        if (desired->routers[i].desired_state.fencing_timeout_ns > 0 &&
+            strcmp(desired->routers[i].desired_state.interface, link->link.name) == 0)
             return is_safe_in_nft_string(link->link.name);
     return false;
 }
@@ -238,7 +245,8 @@ static bool may_answer_arp(const struct kernel_link_entry *link)
  * virtual MAC address (RFC 9568 section 6.4.2). Otherwise packets that a switch floods would be
  * forwarded twice.
  */
-static void write_macvlan_ingress_chain(FILE *file, const struct kernel_goal *goal,
+static void write_macvlan_ingress_chain(FILE *file,
+                                        const struct kernel_address_desired_state *desired_state,
                                         uint32_t ifindex, const struct kernel_link_entry *device)
 {
     const unsigned device_ifindex = device->link.ifindex;
@@ -251,13 +259,13 @@ static void write_macvlan_ingress_chain(FILE *file, const struct kernel_goal *go
     fprintf(file,
             "add rule netdev " KERNEL_FENCING_NFT_TABLE
             " in_%u meta iif and 0 or %u @guarding goto check_%s\n",
-            device_ifindex, ifindex, format_chain_suffix(goal, ifindex, chain_suffix));
+            device_ifindex, ifindex, format_chain_suffix(desired_state, ifindex, chain_suffix));
 }
 
 /* A virtual address that the self-fencing rules cover, with its interface and virtual router. */
 struct fencing_address {
     uint32_t ifindex;
-    const struct kernel_goal *goal;
+    const struct kernel_address_desired_state *desired_state;
     const struct kernel_desired_address *desired_address;
 };
 
@@ -268,8 +276,8 @@ static int compare_interface_and_address(const struct fencing_address *left,
 
     if (left->ifindex != right->ifindex)
         return left->ifindex < right->ifindex ? -1 : 1;
-    if (left->goal->family != right->goal->family)
-        return left->goal->family < right->goal->family ? -1 : 1;
+    if (left->desired_state->family != right->desired_state->family)
+        return left->desired_state->family < right->desired_state->family ? -1 : 1;
     return memcmp(address->bytes, right->desired_address->address.bytes,
                   address_size_bytes(address));
 }
@@ -289,7 +297,7 @@ static void write_fencing_map_elements(FILE *file, struct fencing_address *addre
     qsort(addresses, count, sizeof(*addresses), compare_fencing_addresses);
     for (size_t i = 0; i < count; i++)
         if (i == 0 || compare_interface_and_address(&addresses[i - 1], &addresses[i]) != 0)
-            write_fencing_map_element(file, addresses[i].goal, addresses[i].ifindex,
+            write_fencing_map_element(file, addresses[i].desired_state, addresses[i].ifindex,
                                       &addresses[i].desired_address->address);
 }
 
@@ -304,19 +312,21 @@ static bool write_all_router_rules(FILE *file, const struct kernel_desired_state
         return false;
     for (size_t i = 0; i < desired->router_count; i++) {
         const struct kernel_desired_router *entry = &desired->routers[i];
-        const struct kernel_goal *goal = &entry->goal;
+        const struct kernel_address_desired_state *desired_state = &entry->desired_state;
 
-        if (!kernel_fencing_rules_can_cover_router(links, goal))
+        if (!kernel_fencing_rules_can_cover_router(links, desired_state))
             continue;
-        const uint32_t ifindex = kernel_link_find(links, goal->interface)->link.ifindex;
-        write_router_chains(file, goal, ifindex);
-        write_advert_without_fwmark_rule(file, goal, ifindex);
-        const struct kernel_link_entry *device = kernel_link_find_router_device(links, goal);
-        if (goal->virtual_mac && device != NULL)
-            write_macvlan_ingress_chain(file, goal, ifindex, device);
+        const uint32_t ifindex = kernel_link_find(links, desired_state->interface)->link.ifindex;
+        write_router_chains(file, desired_state, ifindex);
+        write_advert_without_fwmark_rule(file, desired_state, ifindex);
+        const struct kernel_link_entry *device =
+            kernel_link_find_router_device(links, desired_state);
+        if (desired_state->virtual_mac && device != NULL)
+            write_macvlan_ingress_chain(file, desired_state, ifindex, device);
         for (size_t j = entry->first_address_index;
-             j < entry->first_address_index + goal->address_count; j++)
-            addresses[count++] = (struct fencing_address){ifindex, goal, &desired->addresses[j]};
+             j < entry->first_address_index + desired_state->address_count; j++)
+            addresses[count++] =
+                (struct fencing_address){ifindex, desired_state, &desired->addresses[j]};
     }
     write_fencing_map_elements(file, addresses, count);
     free(addresses);
@@ -369,10 +379,12 @@ char *kernel_fencing_rules_format_table(const struct kernel_desired_state *desir
     return NULL;
 }
 
-const char *kernel_fencing_rules_advert_set_name(const struct kernel_goal *goal,
-                                                 char name[KERNEL_FENCING_NFT_SET_NAME_BYTES])
+const char *
+kernel_fencing_rules_advert_set_name(const struct kernel_address_desired_state *desired_state,
+                                     char name[KERNEL_FENCING_NFT_SET_NAME_BYTES])
 {
-    snprintf(name, KERNEL_FENCING_NFT_SET_NAME_BYTES, "alive_%d_%u", ip_version(goal), goal->vrid);
+    snprintf(name, KERNEL_FENCING_NFT_SET_NAME_BYTES, "alive_%d_%u", ip_version(desired_state),
+             desired_state->vrid);
     return name;
 }
 
@@ -385,13 +397,16 @@ char *kernel_fencing_rules_format_grace_periods(
     if (!kernel_string_builder_begin(&text))
         return NULL;
     for (size_t i = 0; i < desired->router_count; i++) {
-        const struct kernel_goal *goal = &desired->routers[i].goal;
+        const struct kernel_address_desired_state *desired_state =
+            &desired->routers[i].desired_state;
         char name[KERNEL_FENCING_NFT_SET_NAME_BYTES];
 
-        if (!goal->should_own_addresses || !kernel_fencing_rules_can_cover_router(links, goal))
+        if (!desired_state->should_own_addresses ||
+            !kernel_fencing_rules_can_cover_router(links, desired_state))
             continue;
-        const uint32_t ifindex = kernel_link_find(links, goal->interface)->link.ifindex;
-        const int64_t remaining_ms = grace_period->remaining_ms(grace_period->owner, goal, ifindex);
+        const uint32_t ifindex = kernel_link_find(links, desired_state->interface)->link.ifindex;
+        const int64_t remaining_ms =
+            grace_period->remaining_ms(grace_period->owner, desired_state, ifindex);
         if (remaining_ms > 0)
             /*
              * Set both the element's full timeout and its remaining time, because their difference
@@ -400,8 +415,9 @@ char *kernel_fencing_rules_format_grace_periods(
             fprintf(text.file,
                     "add element netdev " KERNEL_FENCING_NFT_TABLE
                     " %s { %u timeout %lldms expires %lldms }\n",
-                    kernel_fencing_rules_advert_set_name(goal, name), ifindex,
-                    (long long)kernel_fencing_rules_timeout_ms(goal), (long long)remaining_ms);
+                    kernel_fencing_rules_advert_set_name(desired_state, name), ifindex,
+                    (long long)kernel_fencing_rules_timeout_ms(desired_state),
+                    (long long)remaining_ms);
     }
     return kernel_string_builder_finish(&text);
 }

@@ -45,8 +45,9 @@ char *kernel_fencing_rules_format_table(const struct kernel_desired_state *desir
  * which this VRID recently sent an advert.
  */
 #define KERNEL_FENCING_NFT_SET_NAME_BYTES 16
-const char *kernel_fencing_rules_advert_set_name(const struct kernel_goal *goal,
-                                                 char name[KERNEL_FENCING_NFT_SET_NAME_BYTES]);
+const char *
+kernel_fencing_rules_advert_set_name(const struct kernel_address_desired_state *desired_state,
+                                     char name[KERNEL_FENCING_NFT_SET_NAME_BYTES]);
 
 /*
  * Name of the nftables set of interfaces that recently sent adverts without regha's firewall mark.
@@ -55,7 +56,7 @@ const char *kernel_fencing_rules_advert_set_name(const struct kernel_goal *goal,
 #define KERNEL_FENCING_NO_FWMARK_ADVERT_SET "unmarked"
 
 /* Returns the self-fencing timeout: how long after an advert the addresses stay unblocked. */
-int64_t kernel_fencing_rules_timeout_ms(const struct kernel_goal *goal);
+int64_t kernel_fencing_rules_timeout_ms(const struct kernel_address_desired_state *desired_state);
 
 struct kernel_fencing_grace_period_callback {
     void *owner;
@@ -63,7 +64,8 @@ struct kernel_fencing_grace_period_callback {
      * Returns how many more milliseconds the addresses may be used on this interface without an
      * advert; 0 if not at all.
      */
-    int64_t (*remaining_ms)(void *owner, const struct kernel_goal *goal, uint32_t ifindex);
+    int64_t (*remaining_ms)(void *owner, const struct kernel_address_desired_state *desired_state,
+                            uint32_t ifindex);
 };
 
 /*
@@ -95,7 +97,7 @@ const char *kernel_fencing_rules_removal_commands(void);
  * Whether self-fencing can be applied to this virtual router: it is enabled, the interface exists,
  * and nft can parse the interface's name.
  */
-bool kernel_fencing_rules_can_cover_router(const struct kernel_links *links,
-                                           const struct kernel_goal *goal);
+bool kernel_fencing_rules_can_cover_router(
+    const struct kernel_links *links, const struct kernel_address_desired_state *desired_state);
 
 #endif

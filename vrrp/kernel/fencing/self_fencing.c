@@ -73,12 +73,12 @@ struct grace_period_context {
  * the advert's age.
  */
 static int64_t query_ms_until_fenced(const struct kernel_self_fencing *fencing,
-                                     const struct kernel_goal *goal, uint32_t ifindex,
-                                     int64_t *ret_advert_age_ms)
+                                     const struct kernel_address_desired_state *desired_state,
+                                     uint32_t ifindex, int64_t *ret_advert_age_ms)
 {
     char name[KERNEL_FENCING_NFT_SET_NAME_BYTES];
-    const struct kernel_nft_set_id set = {KERNEL_FENCING_NFT_TABLE,
-                                          kernel_fencing_rules_advert_set_name(goal, name)};
+    const struct kernel_nft_set_id set = {
+        KERNEL_FENCING_NFT_TABLE, kernel_fencing_rules_advert_set_name(desired_state, name)};
 
     return kernel_nft_query_element_remaining_ms(fencing->query_socket, &set, ifindex,
                                                  ret_advert_age_ms);
@@ -88,14 +88,15 @@ static int64_t query_ms_until_fenced(const struct kernel_self_fencing *fencing,
  * Returns how long the addresses stay unblocked after a new table is installed; 0 if there was no
  * recent advert. It uses the new timeout, because the advert interval may just have been increased.
  */
-static int64_t grace_period_remaining_ms(void *owner, const struct kernel_goal *goal,
+static int64_t grace_period_remaining_ms(void *owner,
+                                         const struct kernel_address_desired_state *desired_state,
                                          uint32_t ifindex)
 {
     struct grace_period_context *grace_period_context = owner;
-    const int64_t fencing_timeout_ms = kernel_fencing_rules_timeout_ms(goal);
+    const int64_t fencing_timeout_ms = kernel_fencing_rules_timeout_ms(desired_state);
     int64_t advert_age_ms = 0;
-    const int64_t remaining_ms =
-        query_ms_until_fenced(grace_period_context->fencing, goal, ifindex, &advert_age_ms);
+    const int64_t remaining_ms = query_ms_until_fenced(grace_period_context->fencing, desired_state,
+                                                       ifindex, &advert_age_ms);
 
     /*
      * The nftables set still records the last advert, so use its age, even if other parts of the
@@ -111,13 +112,15 @@ static int64_t grace_period_remaining_ms(void *owner, const struct kernel_goal *
 }
 
 static bool has_recently_sent_advert(const struct kernel_self_fencing *fencing,
-                                     const struct kernel_goal *goal)
+                                     const struct kernel_address_desired_state *desired_state)
 {
     const struct kernel_links *links = &fencing->params.state->links;
 
-    return goal->should_own_addresses && kernel_fencing_rules_can_cover_router(links, goal) &&
-           query_ms_until_fenced(fencing, goal,
-                                 kernel_link_find(links, goal->interface)->link.ifindex, NULL) > 0;
+    return desired_state->should_own_addresses &&
+           kernel_fencing_rules_can_cover_router(links, desired_state) &&
+           query_ms_until_fenced(fencing, desired_state,
+                                 kernel_link_find(links, desired_state->interface)->link.ifindex,
+                                 NULL) > 0;
 }
 
 /*
@@ -129,9 +132,11 @@ static int64_t longest_fencing_timeout_ns(const struct kernel_self_fencing *fenc
     int64_t longest_timeout_ms = 0;
 
     for (size_t i = 0; i < desired->router_count; i++)
-        if (desired->routers[i].goal.should_own_addresses &&
-            longest_timeout_ms < kernel_fencing_rules_timeout_ms(&desired->routers[i].goal))
-            longest_timeout_ms = kernel_fencing_rules_timeout_ms(&desired->routers[i].goal);
+        if (desired->routers[i].desired_state.should_own_addresses &&
+            longest_timeout_ms <
+                kernel_fencing_rules_timeout_ms(&desired->routers[i].desired_state))
+            longest_timeout_ms =
+                kernel_fencing_rules_timeout_ms(&desired->routers[i].desired_state);
     return longest_timeout_ms * NS_PER_MS;
 }
 
@@ -149,7 +154,7 @@ static void reset_grace_periods_if_advertising(struct kernel_self_fencing *fenci
         monotime_since(fencing->last_grace_period_at, now) <= longest_fencing_timeout_ns(fencing))
         return;
     for (size_t i = 0; i < desired->router_count; i++)
-        if (has_recently_sent_advert(fencing, &desired->routers[i].goal)) {
+        if (has_recently_sent_advert(fencing, &desired->routers[i].desired_state)) {
             fencing->grace_period_count = 0;
             return;
         }
@@ -510,10 +515,10 @@ void kernel_self_fencing_remove_table(struct kernel_self_fencing *fencing)
 }
 
 bool kernel_self_fencing_covers_router(const struct kernel_self_fencing *fencing,
-                                       const struct kernel_goal *goal)
+                                       const struct kernel_address_desired_state *desired_state)
 {
     return fencing->table_text != NULL &&
-           kernel_fencing_rules_can_cover_router(&fencing->params.state->links, goal);
+           kernel_fencing_rules_can_cover_router(&fencing->params.state->links, desired_state);
 }
 
 uint64_t kernel_self_fencing_table_restore_count(const struct kernel_self_fencing *fencing)

@@ -55,7 +55,7 @@ void kernel_self_fencing_remove_table(struct kernel_self_fencing *fencing);
 
 /* Whether the installed self-fencing rules cover this virtual router's addresses. */
 bool kernel_self_fencing_covers_router(const struct kernel_self_fencing *fencing,
-                                       const struct kernel_goal *goal);
+                                       const struct kernel_address_desired_state *desired_state);
 
 /* Returns how often the rules were restored after another program removed them. */
 uint64_t kernel_self_fencing_table_restore_count(const struct kernel_self_fencing *fencing);

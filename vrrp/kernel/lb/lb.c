@@ -206,7 +206,7 @@ static void remove_unused_routes(struct nl_sock *socket, uint8_t family,
     4 /* Size of a port number in an nftables set key, including padding. */
 
 struct connection_list {
-    const struct kernel_lb_goal *goal;
+    const struct kernel_lb_desired_state *desired_state;
     size_t count;
     struct kernel_challenge_ack_connection items[RECORDED_CONNECTIONS_MAX];
 };
@@ -226,8 +226,8 @@ static int compare_connections(const void *a, const void *b)
 static void parse_connection_key(void *owner, const uint8_t *key, size_t key_bytes)
 {
     struct connection_list *connections = owner;
-    const uint8_t family = connections->goal->addresses[0].family;
-    const size_t length = address_size_bytes(&connections->goal->addresses[0]);
+    const uint8_t family = connections->desired_state->addresses[0].family;
+    const size_t length = address_size_bytes(&connections->desired_state->addresses[0]);
 
     if (key_bytes != 2 * (length + NFT_KEY_PORT_FIELD_BYTES) ||
         connections->count == RECORDED_CONNECTIONS_MAX)
@@ -239,7 +239,8 @@ static void parse_connection_key(void *owner, const uint8_t *key, size_t key_byt
         .target_port = (uint16_t)(key[length] << 8 | key[length + 1]),
         .peer_port = (uint16_t)(peer[length] << 8 | peer[length + 1]),
     };
-    if (kernel_lb_goal_has_endpoint(connections->goal, &connection.peer, connection.peer_port))
+    if (kernel_lb_desired_state_has_endpoint(connections->desired_state, &connection.peer,
+                                             connection.peer_port))
         connections->items[connections->count++] = connection;
 }
 
@@ -248,14 +249,15 @@ static void parse_connection_key(void *owner, const uint8_t *key, size_t key_byt
  * query error the list is incomplete.
  */
 static struct connection_list *list_connections(const struct kernel_lb_table *table,
-                                                const struct kernel_lb_goal *goal, const char *name)
+                                                const struct kernel_lb_desired_state *desired_state,
+                                                const char *name)
 {
     const struct kernel_nft_object_id set = kernel_lb_table_object_id(table, name);
     struct connection_list *connections = calloc(1, sizeof(*connections));
 
     if (connections == NULL)
         return NULL;
-    connections->goal = goal;
+    connections->desired_state = desired_state;
     (void)kernel_nft_query_for_each_set_key(table->query_socket, &set, parse_connection_key,
                                             connections);
     qsort(connections->items, connections->count, sizeof(connections->items[0]),
@@ -268,12 +270,13 @@ static struct connection_list *list_connections(const struct kernel_lb_table *ta
  * notices a dead connection. Returns the number sent.
  */
 static size_t send_syn_acks_to_recorded_clients(const struct kernel_lb_table *table,
-                                                const struct kernel_lb_goal *goal,
+                                                const struct kernel_lb_desired_state *desired_state,
                                                 const struct raw_sockets *raw_sockets)
 {
-    struct connection_list *clients = list_connections(table, goal, KERNEL_LB_CLIENT_SET_NAME);
+    struct connection_list *clients =
+        list_connections(table, desired_state, KERNEL_LB_CLIENT_SET_NAME);
     struct connection_list *uploading_clients =
-        list_connections(table, goal, KERNEL_LB_UPLOADING_CLIENT_SET_NAME);
+        list_connections(table, desired_state, KERNEL_LB_UPLOADING_CLIENT_SET_NAME);
     size_t count = 0;
     int error;
 
@@ -350,10 +353,10 @@ struct kernel_load_balancer {
  * not, only the Active node has a route to the clients in that subnet.
  */
 static bool is_in_virtual_address_subnets(const struct address *own_address,
-                                          const struct kernel_lb_goal *goal)
+                                          const struct kernel_lb_desired_state *desired_state)
 {
-    for (size_t i = 0; i < goal->address_count; i++) {
-        const struct address *address = &goal->addresses[i];
+    for (size_t i = 0; i < desired_state->address_count; i++) {
+        const struct address *address = &desired_state->addresses[i];
 
         if (address->prefix_bits < 8 * address_size_bytes(address) &&
             !address_network_contains(own_address, address))
@@ -367,17 +370,18 @@ static bool is_in_virtual_address_subnets(const struct address *own_address,
  * because it is the least likely to change.
  */
 static struct address find_non_virtual_address(const struct kernel_state *state, uint32_t ifindex,
-                                               const struct kernel_lb_goal *goal)
+                                               const struct kernel_lb_desired_state *desired_state)
 {
     const struct kernel_observed_address *best_entry = NULL;
 
     for (size_t i = 0; i < state->observed_addresses.slot_count && ifindex != 0; i++) {
         const struct kernel_observed_address *entry = &state->observed_addresses.entries[i];
 
-        if (entry->ifindex == ifindex && entry->address.family == goal->addresses[0].family &&
+        if (entry->ifindex == ifindex &&
+            entry->address.family == desired_state->addresses[0].family &&
             entry->is_usable_as_source && entry->scope < RT_SCOPE_LINK &&
             !kernel_reconcile_is_virtual_address(&state->reconciler, entry) &&
-            is_in_virtual_address_subnets(&entry->address, goal) &&
+            is_in_virtual_address_subnets(&entry->address, desired_state) &&
             (best_entry == NULL || entry->insertion_order < best_entry->insertion_order))
             best_entry = entry;
     }
@@ -389,12 +393,14 @@ static struct address find_non_virtual_address(const struct kernel_state *state,
 static void update_interface_and_address(const struct kernel_state *state,
                                          struct kernel_lb_port_binding *binding)
 {
-    const struct kernel_link_entry *link = kernel_link_find(&state->links, binding->goal.interface);
+    const struct kernel_link_entry *link =
+        kernel_link_find(&state->links, binding->desired_state.interface);
 
     binding->ifindex = link != NULL ? link->link.ifindex : 0;
     if (link != NULL)
         memcpy(binding->mac, link->link.mac, sizeof(binding->mac));
-    binding->own_address = find_non_virtual_address(state, binding->ifindex, &binding->goal);
+    binding->own_address =
+        find_non_virtual_address(state, binding->ifindex, &binding->desired_state);
 }
 
 /* Returns the first installed copy of the load-balancing table for this port's family, or NULL. */
@@ -412,17 +418,17 @@ find_installed_table(const struct kernel_load_balancer *lb,
 
 /* Installing routes and tables. */
 
-static void install_routes(struct kernel_load_balancer *lb, const struct kernel_lb_goal *goal,
-                           struct port *port)
+static void install_routes(struct kernel_load_balancer *lb,
+                           const struct kernel_lb_desired_state *desired_state, struct port *port)
 {
     int r = 0;
 
-    for (size_t i = 0; i < goal->address_count && r == 0; i++)
-        r = install_address_route(lb->route_socket, &goal->addresses[i],
+    for (size_t i = 0; i < desired_state->address_count && r == 0; i++)
+        r = install_address_route(lb->route_socket, &desired_state->addresses[i],
                                   KERNEL_LB_RULES_LIFETIME_S);
     if (r < 0 && port->route_errno != -r)
-        log_err("the routes for a shared port were refused", "port=%u error=\"%s\"", goal->port,
-                strerror(-r));
+        log_err("the routes for a shared port were refused", "port=%u error=\"%s\"",
+                desired_state->port, strerror(-r));
     port->route_errno = -r;
 }
 
@@ -519,9 +525,9 @@ static void count_unacked_socket(void *owner, const struct kernel_socket *socket
          * there.
          */
         lb->ports[i].status.unacked_connections +=
-            kernel_lb_goal_has_endpoint(&binding->goal, &socket->local_address,
-                                        socket->local_port) ||
-            (socket->local_port == binding->goal.port &&
+            kernel_lb_desired_state_has_endpoint(&binding->desired_state, &socket->local_address,
+                                                 socket->local_port) ||
+            (socket->local_port == binding->desired_state.port &&
              address_is_same(&socket->local_address, &binding->own_address));
     }
 }
@@ -532,7 +538,7 @@ static void count_unacked_connections(struct kernel_load_balancer *lb)
 
     for (size_t i = 0; i < lb->port_count; i++) {
         lb->ports[i].status.unacked_connections = 0;
-        is_draining |= lb->port_bindings[i].goal.is_draining;
+        is_draining |= lb->port_bindings[i].desired_state.is_draining;
     }
     /* Errors are ignored, because the byte counters still show whether traffic flows. */
     if (is_draining)
@@ -544,7 +550,7 @@ static void report_status(struct kernel_load_balancer *lb, size_t port_index,
 {
     const struct kernel_lb_port_binding *binding = &lb->port_bindings[port_index];
     const struct kernel_lb_table *table = find_installed_table(lb, binding);
-    struct kernel_lb_goals *installed_lb_ports = &lb->params.state->lb_ports;
+    struct kernel_lb_desired_states *installed_lb_ports = &lb->params.state->lb_ports;
     struct port *port = &lb->ports[port_index];
 
     port->status.address = binding->own_address;
@@ -554,7 +560,7 @@ static void report_status(struct kernel_load_balancer *lb, size_t port_index,
                          : is_node_list_incomplete          ? KERNEL_LB_WAITING_FOR_NODES
                                                             : KERNEL_LB_RULES_REJECTED;
     if (table != NULL) {
-        installed_lb_ports->items[installed_lb_ports->count++] = &binding->goal;
+        installed_lb_ports->items[installed_lb_ports->count++] = &binding->desired_state;
         read_counters(table, port);
     }
     lb->params.on_status(lb->params.owner, &port->status);
@@ -568,10 +574,10 @@ static void reconcile_ports(struct kernel_load_balancer *lb, struct monotime now
         struct kernel_lb_port_binding *binding = &lb->port_bindings[i];
 
         update_interface_and_address(lb->params.state, binding);
-        install_routes(lb, &binding->goal, &lb->ports[i]);
+        install_routes(lb, &binding->desired_state, &lb->ports[i]);
         if (lb->ports[i].route_errno != 0)
             binding->own_address = (struct address){0};
-        is_node_list_incomplete |= binding->goal.is_node_list_incomplete;
+        is_node_list_incomplete |= binding->desired_state.is_node_list_incomplete;
     }
     install_tables(lb, is_node_list_incomplete, now);
     count_unacked_connections(lb);
@@ -599,10 +605,10 @@ static void handle_table_lost(void *owner, struct monotime now)
 
 /* Functions that make clients reconnect after the node that served them has left. */
 
-static bool has_node_accepting_connections(const struct kernel_lb_goal *goal)
+static bool has_node_accepting_connections(const struct kernel_lb_desired_state *desired_state)
 {
-    for (size_t i = 0; i < goal->node_count; i++)
-        if (goal->nodes[i].accepts_new_connections)
+    for (size_t i = 0; i < desired_state->node_count; i++)
+        if (desired_state->nodes[i].accepts_new_connections)
             return true;
     return false;
 }
@@ -619,15 +625,15 @@ static void prompt_clients_to_reconnect(struct kernel_load_balancer *lb,
     const struct kernel_lb_table *table = find_installed_table(lb, binding);
 
     if (port->syn_ack_attempts_left == 0 || table == NULL ||
-        !has_node_accepting_connections(&binding->goal))
+        !has_node_accepting_connections(&binding->desired_state))
         return;
     const size_t sent_count =
-        send_syn_acks_to_recorded_clients(table, &binding->goal, &lb->raw_sockets);
+        send_syn_acks_to_recorded_clients(table, &binding->desired_state, &lb->raw_sockets);
     if (sent_count > 0)
         lb->next_spoofed_syn_ack_at = monotime_add(now, SPOOFED_SYN_ACK_INTERVAL_NS);
     if (port->syn_ack_attempts_left-- == SPOOFED_SYN_ACK_ATTEMPTS && sent_count > 0)
         log_info("clients of a node that has left are challenged", "port=%u connections=%zu",
-                 binding->goal.port, sent_count);
+                 binding->desired_state.port, sent_count);
 }
 
 static void handle_spoofed_syn_ack_timer(struct loop_timer *timer, struct monotime now)
@@ -642,11 +648,12 @@ static void handle_spoofed_syn_ack_timer(struct loop_timer *timer, struct monoti
     }
 }
 
-static bool is_in_forwarding_ring(const struct kernel_lb_goal *goal, uint32_t node_id)
+static bool is_in_forwarding_ring(const struct kernel_lb_desired_state *desired_state,
+                                  uint32_t node_id)
 {
-    for (size_t i = 0; i < goal->node_count; i++)
-        if (goal->nodes[i].id == node_id)
-            return goal->nodes[i].is_in_forwarding_ring;
+    for (size_t i = 0; i < desired_state->node_count; i++)
+        if (desired_state->nodes[i].id == node_id)
+            return desired_state->nodes[i].is_in_forwarding_ring;
     return false;
 }
 
@@ -654,17 +661,17 @@ static bool is_in_forwarding_ring(const struct kernel_lb_goal *goal, uint32_t no
  * Whether the node before this one in the forwarding order has left. This node records that node's
  * client connections.
  */
-static bool has_preceding_node_left(const struct kernel_lb_goal *previous_goal,
-                                    const struct kernel_lb_goal *goal)
+static bool has_preceding_node_left(const struct kernel_lb_desired_state *previous_desired_state,
+                                    const struct kernel_lb_desired_state *desired_state)
 {
-    for (size_t distance = previous_goal->node_count - 1U;
-         distance > 0 && !goal->is_node_list_incomplete; distance--) {
+    for (size_t distance = previous_desired_state->node_count - 1U;
+         distance > 0 && !desired_state->is_node_list_incomplete; distance--) {
         const struct kernel_lb_node *node =
-            &previous_goal
-                 ->nodes[(previous_goal->self_index + distance) % previous_goal->node_count];
+            &previous_desired_state->nodes[(previous_desired_state->self_index + distance) %
+                                           previous_desired_state->node_count];
 
         if (node->is_in_forwarding_ring)
-            return !is_in_forwarding_ring(goal, node->id);
+            return !is_in_forwarding_ring(desired_state, node->id);
     }
     return false;
 }
@@ -678,17 +685,19 @@ static bool has_preceding_node_left(const struct kernel_lb_goal *previous_goal,
  * need not wait for a retransmission timeout.
  */
 static struct port carry_over_port_state(struct kernel_load_balancer *lb,
-                                         const struct kernel_lb_goal *goal, struct monotime now)
+                                         const struct kernel_lb_desired_state *desired_state,
+                                         struct monotime now)
 {
     for (size_t i = 0; i < lb->port_count; i++) {
-        const struct kernel_lb_goal *previous_goal = &lb->port_bindings[i].goal;
+        const struct kernel_lb_desired_state *previous_desired_state =
+            &lb->port_bindings[i].desired_state;
         struct port port = lb->ports[i];
 
-        if (previous_goal->id != goal->id)
+        if (previous_desired_state->id != desired_state->id)
             continue;
-        if (has_preceding_node_left(previous_goal, goal))
+        if (has_preceding_node_left(previous_desired_state, desired_state))
             port.syn_ack_attempts_left = SPOOFED_SYN_ACK_ATTEMPTS;
-        else if (previous_goal->failover_count != goal->failover_count &&
+        else if (previous_desired_state->failover_count != desired_state->failover_count &&
                  port.syn_ack_attempts_left < SPOOFED_SYN_ACK_ATTEMPTS)
             port.syn_ack_attempts_left++;
         else
@@ -698,7 +707,7 @@ static struct port carry_over_port_state(struct kernel_load_balancer *lb,
             monotime_max(monotime_add(now, SPOOFED_SYN_ACK_DELAY_NS), lb->next_spoofed_syn_ack_at));
         return port;
     }
-    return (struct port){.status.id = goal->id};
+    return (struct port){.status.id = desired_state->id};
 }
 
 static bool is_address_in_use(void *owner, const struct address *address)
@@ -706,24 +715,25 @@ static bool is_address_in_use(void *owner, const struct address *address)
     const struct kernel_load_balancer *lb = owner;
 
     for (size_t i = 0; i < lb->port_count; i++)
-        if (kernel_lb_goal_has_endpoint(&lb->port_bindings[i].goal, address,
-                                        lb->port_bindings[i].goal.port))
+        if (kernel_lb_desired_state_has_endpoint(&lb->port_bindings[i].desired_state, address,
+                                                 lb->port_bindings[i].desired_state.port))
             return true;
     return false;
 }
 
-void kernel_lb_set_goals(struct kernel_load_balancer *lb, const struct kernel_lb_goals *goals,
-                         struct monotime now)
+void kernel_lb_set_desired_states(struct kernel_load_balancer *lb,
+                                  const struct kernel_lb_desired_states *desired_states,
+                                  struct monotime now)
 {
     struct port ports[KERNEL_LB_PORTS_MAX];
 
-    for (size_t i = 0; i < goals->count; i++)
-        ports[i] = carry_over_port_state(lb, goals->items[i], now);
-    for (size_t i = 0; i < goals->count; i++) {
-        lb->port_bindings[i].goal = *goals->items[i];
+    for (size_t i = 0; i < desired_states->count; i++)
+        ports[i] = carry_over_port_state(lb, desired_states->items[i], now);
+    for (size_t i = 0; i < desired_states->count; i++) {
+        lb->port_bindings[i].desired_state = *desired_states->items[i];
         lb->ports[i] = ports[i];
     }
-    lb->port_count = goals->count;
+    lb->port_count = desired_states->count;
     reconcile_ports(lb, now);
     for (size_t i = 0; i < ADDRESS_FAMILY_COUNT; i++)
         remove_unused_routes(lb->route_socket, families[i], is_address_in_use, lb);

@@ -43,7 +43,8 @@ void kernel_lb_close(struct kernel_load_balancer *lb); /* Accepts NULL. */
  * Applies the desired state of all load-balanced ports. An empty list removes all their rules and
  * routes.
  */
-void kernel_lb_set_goals(struct kernel_load_balancer *lb, const struct kernel_lb_goals *goals,
-                         struct monotime now);
+void kernel_lb_set_desired_states(struct kernel_load_balancer *lb,
+                                  const struct kernel_lb_desired_states *desired_states,
+                                  struct monotime now);
 
 #endif

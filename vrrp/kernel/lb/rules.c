@@ -21,9 +21,9 @@ static void write_address(FILE *file, const struct address *address)
 
 static void write_virtual_addresses(FILE *file, const struct kernel_lb_port_binding *binding)
 {
-    for (size_t i = 0; i < binding->goal.address_count; i++) {
+    for (size_t i = 0; i < binding->desired_state.address_count; i++) {
         fputs(i == 0 ? "{ " : ", ", file);
-        write_address(file, &binding->goal.addresses[i]);
+        write_address(file, &binding->desired_state.addresses[i]);
     }
     fputs(" }", file);
 }
@@ -59,9 +59,9 @@ static void expand_template_variable(FILE *file, const struct kernel_lb_port_bin
                                      const char *name)
 {
     if (strcmp(name, "id") == 0)
-        fprintf(file, "%08x", binding->goal.id);
+        fprintf(file, "%08x", binding->desired_state.id);
     else if (strcmp(name, "port") == 0)
-        fprintf(file, "%u", binding->goal.port);
+        fprintf(file, "%u", binding->desired_state.port);
     else if (strcmp(name, "link") == 0)
         fprintf(file, "%u", binding->ifindex);
     else if (strcmp(name, "mac") == 0)
@@ -125,20 +125,22 @@ template_printf(FILE *file, const struct kernel_lb_port_binding *binding, const 
  */
 #define NODE_HASH_ATTEMPTS 4
 
-static unsigned sum_weights(const struct kernel_lb_goal *goal, bool include_all_nodes)
+static unsigned sum_weights(const struct kernel_lb_desired_state *desired_state,
+                            bool include_all_nodes)
 {
     unsigned sum = 0;
 
-    for (size_t i = 0; i < goal->node_count; i++)
-        sum += include_all_nodes || goal->nodes[i].accepts_new_connections ? goal->nodes[i].weight
-                                                                           : 0U;
+    for (size_t i = 0; i < desired_state->node_count; i++)
+        sum += include_all_nodes || desired_state->nodes[i].accepts_new_connections
+                   ? desired_state->nodes[i].weight
+                   : 0U;
     return sum;
 }
 
 static void write_node_hash_rule(FILE *file, const struct kernel_lb_port_binding *binding,
                                  unsigned attempt)
 {
-    const struct kernel_lb_goal *goal = &binding->goal;
+    const struct kernel_lb_desired_state *desired_state = &binding->desired_state;
     const bool include_all_nodes = attempt < NODE_HASH_ATTEMPTS;
     unsigned hash_range_start = 0;
 
@@ -147,15 +149,16 @@ static void write_node_hash_rule(FILE *file, const struct kernel_lb_port_binding
      * modulus of 1.
      */
     template_printf(file, binding, " jhash $ip saddr . tcp sport mod %u seed %u vmap {",
-                    2 * sum_weights(goal, include_all_nodes), attempt + 1);
-    for (size_t i = 0; i < goal->node_count; i++) {
-        const unsigned hash_range_width = 2U * goal->nodes[i].weight;
+                    2 * sum_weights(desired_state, include_all_nodes), attempt + 1);
+    for (size_t i = 0; i < desired_state->node_count; i++) {
+        const unsigned hash_range_width = 2U * desired_state->nodes[i].weight;
 
-        if (goal->nodes[i].accepts_new_connections)
+        if (desired_state->nodes[i].accepts_new_connections)
             template_printf(file, binding, " %u-%u : goto to_$id_%zu,", hash_range_start,
                             hash_range_start + hash_range_width - 1, i);
-        hash_range_start +=
-            include_all_nodes || goal->nodes[i].accepts_new_connections ? hash_range_width : 0;
+        hash_range_start += include_all_nodes || desired_state->nodes[i].accepts_new_connections
+                                ? hash_range_width
+                                : 0;
     }
     template_printf(file, binding, " }\n");
 }
@@ -172,26 +175,26 @@ static void write_node_hash_rule(FILE *file, const struct kernel_lb_port_binding
 static void write_node_selection_chains(FILE *file, const struct kernel_lb_port_binding *binding,
                                         bool is_netdev_table)
 {
-    const struct kernel_lb_goal *goal = &binding->goal;
-    const unsigned accepting_nodes_weight = sum_weights(goal, false);
+    const struct kernel_lb_desired_state *desired_state = &binding->desired_state;
+    const unsigned accepting_nodes_weight = sum_weights(desired_state, false);
     const unsigned attempt_count =
-        accepting_nodes_weight == sum_weights(goal, true) ? 1 : NODE_HASH_ATTEMPTS + 1;
+        accepting_nodes_weight == sum_weights(desired_state, true) ? 1 : NODE_HASH_ATTEMPTS + 1;
     char text[ADDRESS_TEXT_BYTES];
 
-    for (size_t i = 0; i < goal->node_count; i++) {
-        if (!goal->nodes[i].accepts_new_connections)
+    for (size_t i = 0; i < desired_state->node_count; i++) {
+        if (!desired_state->nodes[i].accepts_new_connections)
             continue;
         template_printf(file, binding, "chain to_$id_%zu {\n", i);
-        if (i == goal->self_index)
+        if (i == desired_state->self_index)
             template_printf(file, binding, " accept\n}\n");
         else
             template_printf(file, binding,
                             is_netdev_table ? " fwd $ip to %s device $link\n}\n"
                                             : " dup to %s device $link drop\n}\n",
-                            address_format_host(&goal->nodes[i].address, text));
+                            address_format_host(&desired_state->nodes[i].address, text));
     }
     template_printf(file, binding, "chain spread_$id {\n $ttl set %d\n",
-                    TTL_MARKER_LAST_NODE_TO_TRY + goal->node_count);
+                    TTL_MARKER_LAST_NODE_TO_TRY + desired_state->node_count);
     if (accepting_nodes_weight == 0)
         template_printf(file, binding, " $syn $ttl set %d\n", TTL_MARKER_DELIVER_LOCALLY);
     for (unsigned attempt = 0; accepting_nodes_weight > 0 && attempt < attempt_count; attempt++)
@@ -233,12 +236,12 @@ static void write_nft_dup_statement(const struct writer *writer, const struct ke
  * Returns the next node in the circular order in which nodes pass on packets, or NULL if there is
  * none. With `only_serving_nodes`, nodes that accept no new connections are skipped.
  */
-static const struct kernel_lb_node *find_next_node(const struct kernel_lb_goal *goal,
-                                                   bool must_accept_connections)
+static const struct kernel_lb_node *
+find_next_node(const struct kernel_lb_desired_state *desired_state, bool must_accept_connections)
 {
-    for (size_t step = 1; step < goal->node_count; step++) {
+    for (size_t step = 1; step < desired_state->node_count; step++) {
         const struct kernel_lb_node *node =
-            &goal->nodes[(goal->self_index + step) % goal->node_count];
+            &desired_state->nodes[(desired_state->self_index + step) % desired_state->node_count];
 
         if (must_accept_connections ? node->accepts_new_connections : node->is_in_forwarding_ring)
             return node;
@@ -248,7 +251,8 @@ static const struct kernel_lb_node *find_next_node(const struct kernel_lb_goal *
 
 static bool does_this_node_accept_connections(const struct writer *writer)
 {
-    return writer->binding->goal.nodes[writer->binding->goal.self_index].accepts_new_connections;
+    return writer->binding->desired_state.nodes[writer->binding->desired_state.self_index]
+        .accepts_new_connections;
 }
 
 /* The nft chains of one load-balanced port that are not attached to a hook. */
@@ -259,20 +263,20 @@ static bool does_this_node_accept_connections(const struct writer *writer)
  */
 static void write_path_test_reply_chain(const struct writer *writer)
 {
-    const struct kernel_lb_goal *goal = &writer->binding->goal;
+    const struct kernel_lb_desired_state *desired_state = &writer->binding->desired_state;
 
     emit_rules(writer,
                "chain test_$id {\n"
                " tcp sport %d goto hear\n"
                " tcp ackseq != %u drop\n"
                " tcp sport set %d\n",
-               KERNEL_LB_PATH_TEST_REPLY_PORT, goal->nodes[goal->self_index].id,
+               KERNEL_LB_PATH_TEST_REPLY_PORT, desired_state->nodes[desired_state->self_index].id,
                KERNEL_LB_PATH_TEST_REPLY_PORT);
-    for (size_t i = 0; i < goal->node_count; i++) {
-        if (goal->nodes[i].address.family == 0)
+    for (size_t i = 0; i < desired_state->node_count; i++) {
+        if (desired_state->nodes[i].address.family == 0)
             continue;
-        emit_rules(writer, " tcp sequence %u", goal->nodes[i].id);
-        write_nft_dup_statement(writer, &goal->nodes[i]);
+        emit_rules(writer, " tcp sequence %u", desired_state->nodes[i].id);
+        write_nft_dup_statement(writer, &desired_state->nodes[i]);
         emit_rules(writer, "\n");
     }
     emit_rules(writer, " drop\n}\n");
@@ -284,7 +288,7 @@ static void write_path_test_reply_chain(const struct writer *writer)
  */
 static void write_icmp_error_chain(const struct writer *writer)
 {
-    const struct kernel_lb_goal *goal = &writer->binding->goal;
+    const struct kernel_lb_desired_state *desired_state = &writer->binding->desired_state;
 
     emit_rules(writer,
                "chain error_$id {\n"
@@ -293,10 +297,10 @@ static void write_icmp_error_chain(const struct writer *writer)
                " $ttl set %d\n",
                TTL_MARKER_DELIVER_LOCALLY, TTL_MARKER_COPY_FOR_NEXT_NODE,
                TTL_MARKER_DELIVER_LOCALLY, TTL_MARKER_COPY_FOR_NEXT_NODE);
-    for (size_t i = 0; i < goal->node_count; i++) {
-        if (i == goal->self_index || !goal->nodes[i].is_in_forwarding_ring)
+    for (size_t i = 0; i < desired_state->node_count; i++) {
+        if (i == desired_state->self_index || !desired_state->nodes[i].is_in_forwarding_ring)
             continue;
-        write_nft_dup_statement(writer, &goal->nodes[i]);
+        write_nft_dup_statement(writer, &desired_state->nodes[i]);
         emit_rules(writer, "\n");
     }
     emit_rules(writer, " $ttl set %d\n}\n", TTL_MARKER_DELIVER_LOCALLY);
@@ -323,7 +327,7 @@ static void write_packet_dispatch_chain(const struct writer *writer)
  */
 static void write_pass_to_next_node_chain(const struct writer *writer)
 {
-    const struct kernel_lb_node *next_node = find_next_node(&writer->binding->goal, false);
+    const struct kernel_lb_node *next_node = find_next_node(&writer->binding->desired_state, false);
 
     emit_rules(writer, "chain next_$id {\n");
     if (next_node != NULL) {
@@ -339,7 +343,7 @@ static void write_pass_to_next_node_chain(const struct writer *writer)
 
 static void write_accept_chains(const struct writer *writer)
 {
-    const struct kernel_lb_node *next_node = find_next_node(&writer->binding->goal, false);
+    const struct kernel_lb_node *next_node = find_next_node(&writer->binding->desired_state, false);
 
     emit_rules(writer, "chain copy_$id {\n");
     if (next_node != NULL) {
@@ -379,7 +383,7 @@ static void write_chains_for_other_interfaces(const struct writer *writer)
         "chain inner_$id {\n"
         " iiftype loopback $syn accept\n"
         " iiftype loopback $ip saddr $virtual accept\n",
-        TTL_MARKER_LAST_NODE_TO_TRY + writer->binding->goal.node_count);
+        TTL_MARKER_LAST_NODE_TO_TRY + writer->binding->desired_state.node_count);
     if (does_this_node_accept_connections(writer))
         emit_rules(writer, " $syn update @begun { $flow }\n $syn $ttl set %d goto begin_$id\n",
                    TTL_MARKER_LAST_NODE_TO_TRY);
@@ -497,8 +501,8 @@ static void write_local_client_redirect_rules(const struct writer *writer)
 {
     if (!does_this_node_accept_connections(writer))
         return;
-    if (find_next_node(&writer->binding->goal, true) != NULL ||
-        find_next_node(&writer->binding->goal, false) == NULL)
+    if (find_next_node(&writer->binding->desired_state, true) != NULL ||
+        find_next_node(&writer->binding->desired_state, false) == NULL)
         emit_rules(writer, " $ip daddr $virtual tcp dport $port meta skuid %u accept\n",
                    (unsigned)writer->rules->health_probe_uid);
     emit_rules(writer,
@@ -512,7 +516,7 @@ static void write_local_client_redirect_rules(const struct writer *writer)
  */
 static void write_dnat_to_peer_rule(const struct writer *writer)
 {
-    const struct kernel_lb_node *next_node = find_next_node(&writer->binding->goal, true);
+    const struct kernel_lb_node *next_node = find_next_node(&writer->binding->desired_state, true);
     char text[ADDRESS_TEXT_BYTES];
 
     if (!does_this_node_accept_connections(writer) && next_node != NULL)
@@ -570,7 +574,7 @@ static void write_local_delivery_rules(const struct writer *writer)
  */
 static void write_rewrite_reply_source_rule(const struct writer *writer)
 {
-    const struct kernel_lb_node *next_node = find_next_node(&writer->binding->goal, false);
+    const struct kernel_lb_node *next_node = find_next_node(&writer->binding->desired_state, false);
     char text[ADDRESS_TEXT_BYTES];
 
     if (writer->rules->family != AF_INET || next_node == NULL)
@@ -719,7 +723,7 @@ static void write_address_set_elements(const struct writer *writer)
  */
 static void write_ingress_chain(const struct writer *writer)
 {
-    if (strpbrk(writer->binding->goal.interface, "\"$") != NULL)
+    if (strpbrk(writer->binding->desired_state.interface, "\"$") != NULL)
         return;
     write_node_selection_chains(writer->file, writer->binding, true);
     emit_rules(writer,
@@ -728,7 +732,7 @@ static void write_ingress_chain(const struct writer *writer)
                " ether type $ip $ip daddr $virtual $whole tcp dport $port $ttl != %d-%d"
                " meta pkttype host $ip saddr != $test goto spread_$id\n"
                "}\n",
-               writer->binding->goal.interface, TTL_MARKER_DELIVER_LOCALLY,
+               writer->binding->desired_state.interface, TTL_MARKER_DELIVER_LOCALLY,
                TTL_MARKER_COPY_FOR_NEXT_NODE);
 }
 

@@ -41,7 +41,7 @@
 
 /* A load-balanced port, together with the interface and address that it uses on this host. */
 struct kernel_lb_port_binding {
-    struct kernel_lb_goal goal;
+    struct kernel_lb_desired_state desired_state;
     uint32_t ifindex;
     uint8_t mac[KERNEL_MAC_BYTES];
     /*

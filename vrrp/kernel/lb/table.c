@@ -164,17 +164,19 @@ static size_t build_address_elements(const struct kernel_lb_rules_params *rules,
     size_t count = 0;
 
     for (size_t binding_index = 0; binding_index < rules->port_count; binding_index++) {
-        const struct kernel_lb_goal *goal = &rules->port_bindings[binding_index].goal;
+        const struct kernel_lb_desired_state *desired_state =
+            &rules->port_bindings[binding_index].desired_state;
 
         if (rules->port_bindings[binding_index].own_address.family != rules->family)
             continue;
-        for (size_t i = 0; i < goal->address_count; i++, count++) {
+        for (size_t i = 0; i < desired_state->address_count; i++, count++) {
             elements[count] = (struct kernel_nft_element){
                 .set_name = KERNEL_LB_VIRTUAL_ADDRESS_SET_NAME,
-                .key_bytes = address_size_bytes(&goal->addresses[i]),
+                .key_bytes = address_size_bytes(&desired_state->addresses[i]),
                 .timeout_ms = KERNEL_LB_RULES_LIFETIME_S * 1000,
             };
-            memcpy(elements[count].key, goal->addresses[i].bytes, elements[count].key_bytes);
+            memcpy(elements[count].key, desired_state->addresses[i].bytes,
+                   elements[count].key_bytes);
         }
     }
     return count;

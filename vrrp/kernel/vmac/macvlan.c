@@ -419,11 +419,12 @@ static bool copy_ipv6_forwarding_from_parent(struct kernel_macvlan_manager *mana
  * Sets the device's IPv6 sysctls. Address autoconfiguration is disabled, because several hosts use
  * the same virtual MAC address. On an IPv4 device, IPv6 is disabled entirely.
  */
-static void set_ipv6_sysctls(struct kernel_macvlan_manager *manager, const struct kernel_goal *goal,
+static void set_ipv6_sysctls(struct kernel_macvlan_manager *manager,
+                             const struct kernel_address_desired_state *desired_state,
                              const struct kernel_link_info *device,
                              const struct kernel_link_info *parent)
 {
-    if (goal->family != AF_INET6) {
+    if (desired_state->family != AF_INET6) {
         (void)write_sysctl(manager, device->name, "disable_ipv6",
                            "1"); /* The result is ignored, because write_sysctl() logs a failure. */
         return;
@@ -452,7 +453,8 @@ static int reconcile_ipv6_settings(struct kernel_macvlan_manager *manager,
     return r;
 }
 
-static int configure_device(struct kernel_macvlan_manager *manager, const struct kernel_goal *goal,
+static int configure_device(struct kernel_macvlan_manager *manager,
+                            const struct kernel_address_desired_state *desired_state,
                             const struct kernel_link_info *device,
                             const struct kernel_link_info *parent)
 {
@@ -462,9 +464,9 @@ static int configure_device(struct kernel_macvlan_manager *manager, const struct
     int r = set_link_sysctls(manager->requester, device->ifindex, &sysctls);
 
     if (r == 0 && is_down) {
-        set_ipv6_sysctls(manager, goal, device, parent);
+        set_ipv6_sysctls(manager, desired_state, device, parent);
         r = disable_ipv6_address_generation(manager->requester, device->ifindex);
-        if (r < 0 && goal->family != AF_INET6)
+        if (r < 0 && desired_state->family != AF_INET6)
             r = 0; /* Ignore the error for an IPv4 device, because the kernel may have no IPv6. */
     }
     if (r == 0 && is_down)
@@ -472,30 +474,34 @@ static int configure_device(struct kernel_macvlan_manager *manager, const struct
     return r;
 }
 
-static int create_device(struct kernel_macvlan_manager *manager, const struct kernel_goal *goal,
+static int create_device(struct kernel_macvlan_manager *manager,
+                         const struct kernel_address_desired_state *desired_state,
                          const struct kernel_link_info *parent, struct err *err)
 {
     struct macvlan_spec device = {.parent_ifindex = parent->ifindex};
 
-    if (!kernel_vmac_device_format_name(goal->family, goal->vrid, parent->ifindex, device.name))
+    if (!kernel_vmac_device_format_name(desired_state->family, desired_state->vrid, parent->ifindex,
+                                        device.name))
         return err_set(err, ENAMETOOLONG, "no name for a device on %s", parent->name);
-    kernel_message_get_virtual_mac(goal->family, goal->vrid, device.mac);
+    kernel_message_get_virtual_mac(desired_state->family, desired_state->vrid, device.mac);
     const int r = create_macvlan_link(manager->requester, &device);
     if (r < 0)
         return err_set(err, -r, "cannot make %s on %s: %s", device.name, parent->name,
                        strerror(-r));
     log_info("a device for a virtual MAC address is made",
-             "device=%s interface=%s vrouter=%s vrid=%u", device.name, parent->name, goal->name,
-             goal->vrid);
+             "device=%s interface=%s vrouter=%s vrid=%u", device.name, parent->name,
+             desired_state->name, desired_state->vrid);
     return 0;
 }
 
 static int reconcile_device(struct kernel_macvlan_manager *manager,
-                            const struct kernel_state *state, const struct kernel_goal *goal,
+                            const struct kernel_state *state,
+                            const struct kernel_address_desired_state *desired_state,
                             struct err *err)
 {
-    const struct kernel_link_entry *parent = kernel_link_find(&state->links, goal->interface);
-    struct kernel_link_entry *device = kernel_link_find_router_device(&state->links, goal);
+    const struct kernel_link_entry *parent =
+        kernel_link_find(&state->links, desired_state->interface);
+    struct kernel_link_entry *device = kernel_link_find_router_device(&state->links, desired_state);
 
     if (parent == NULL)
         return 0;
@@ -504,12 +510,12 @@ static int reconcile_device(struct kernel_macvlan_manager *manager,
         return r;
     if (device == NULL) {
         manager->has_changed_kernel_state = true;
-        return create_device(manager, goal, &parent->link, err);
+        return create_device(manager, desired_state, &parent->link, err);
     }
     if (kernel_vmac_device_state(&device->link) != KERNEL_VMAC_DEVICE_READY) {
         manager->has_changed_kernel_state = true;
-        r = configure_device(manager, goal, &device->link, &parent->link);
-    } else if (goal->family == AF_INET6) {
+        r = configure_device(manager, desired_state, &device->link, &parent->link);
+    } else if (desired_state->family == AF_INET6) {
         r = reconcile_ipv6_settings(manager, device, &parent->link);
     }
     if (r == -ENODEV || r == -ENETDOWN)
@@ -524,8 +530,10 @@ static int reconcile_device(struct kernel_macvlan_manager *manager,
 static bool is_device_in_use(const struct kernel_state *state, const struct kernel_link_entry *link)
 {
     for (size_t i = 0; i < state->desired.router_count; i++) {
-        const struct kernel_goal *goal = &state->desired.routers[i].goal;
-        if (goal->virtual_mac && kernel_link_find_router_device(&state->links, goal) == link)
+        const struct kernel_address_desired_state *desired_state =
+            &state->desired.routers[i].desired_state;
+        if (desired_state->virtual_mac &&
+            kernel_link_find_router_device(&state->links, desired_state) == link)
             return true;
     }
     return false;
@@ -570,8 +578,9 @@ static bool is_macvlan_parent(const struct kernel_state *state, uint32_t ifindex
     const struct kernel_link_entry *entry = kernel_link_find_by_index(&state->links, ifindex);
 
     for (size_t i = 0; entry != NULL && i < state->desired.router_count; i++) {
-        const struct kernel_goal *goal = &state->desired.routers[i].goal;
-        if (goal->virtual_mac && strcmp(goal->interface, entry->link.name) == 0)
+        const struct kernel_address_desired_state *desired_state =
+            &state->desired.routers[i].desired_state;
+        if (desired_state->virtual_mac && strcmp(desired_state->interface, entry->link.name) == 0)
             return true;
     }
     return false;
@@ -631,10 +640,10 @@ static void reconcile_devices(struct kernel_macvlan_manager *manager,
     for (size_t i = 0; i < state->desired.router_count; i++) {
         struct kernel_desired_router *desired_router = &state->desired.routers[i];
 
-        if (!desired_router->goal.virtual_mac)
+        if (!desired_router->desired_state.virtual_mac)
             continue;
         if (monotime_is_deadline_reached(desired_router->device_retry_at, manager->now) &&
-            reconcile_device(manager, state, &desired_router->goal, &err) < 0)
+            reconcile_device(manager, state, &desired_router->desired_state, &err) < 0)
             desired_router->device_retry_at = log_and_get_retry_time(manager, &err);
         if (!monotime_is_deadline_reached(desired_router->device_retry_at, manager->now))
             manager->retry_at = monotime_min(manager->retry_at, desired_router->device_retry_at);

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * goal_server - the IPC server for reghad: receives the desired state (goals) and reports the
+ * ipc_server - the IPC server for reghad: receives the desired state and reports the
  * actual state.
  */
-#ifndef VRRP_GOAL_SERVER_H
-#define VRRP_GOAL_SERVER_H
+#ifndef VRRP_IPC_SERVER_H
+#define VRRP_IPC_SERVER_H
 
 #include "base/ipc/channel.h"
 #include "vrrp/lb/forwarding_ring.h"
 #include "vrrp/peers/peers.h"
 
-struct vrrp_goal_server {
+struct vrrp_ipc_server {
     struct vrrp_routers *routers;
     struct vrrp_peers *peers;
     struct vrrp_forwarding_ring forwarding_ring;
@@ -20,11 +20,11 @@ struct vrrp_goal_server {
     struct loop_timer report_timer; /* Sends the counters to reghad once a second. */
     bool is_stopping; /* The process is shutting down and ignores new desired state. */
     /* Called after an update of the desired state from reghad has been applied. */
-    void (*on_goals_applied)(void *owner, struct monotime now);
+    void (*on_desired_states_applied)(void *owner, struct monotime now);
     void *owner;
 };
 
-struct vrrp_goal_socket_params {
+struct vrrp_ipc_socket_params {
     const char *path;
     /* User that may connect to the socket, in addition to root and this process's own user. */
     uid_t allowed_uid;
@@ -32,14 +32,14 @@ struct vrrp_goal_socket_params {
 };
 
 /*
- * Opens the IPC socket for reghad. The caller must first set `routers`, `peers`, `on_goals_applied`
- * and `owner`. Returns 0, or a negative errno with the reason in `err`.
+ * Opens the IPC socket for reghad. The caller must first set `routers`, `peers`,
+ * `on_desired_states_applied` and `owner`. Returns 0, or a negative errno with the reason in `err`.
  */
-int vrrp_goal_server_open(struct vrrp_goal_server *server,
-                          const struct vrrp_goal_socket_params *socket_params, struct err *err);
-void vrrp_goal_server_close(struct vrrp_goal_server *server);
+int vrrp_ipc_server_open(struct vrrp_ipc_server *server,
+                         const struct vrrp_ipc_socket_params *socket_params, struct err *err);
+void vrrp_ipc_server_close(struct vrrp_ipc_server *server);
 
 /* Sends reghad the router and peer states that have changed since the last call. */
-void vrrp_goal_server_report_changes(struct vrrp_goal_server *server);
+void vrrp_ipc_server_report_changes(struct vrrp_ipc_server *server);
 
 #endif

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "vrrp/goal_server.h"
+#include "vrrp/ipc_server.h"
 
 #include "base/os/process.h"
-#include "vrrp/goal_check.h"
+#include "vrrp/validation.h"
 
 #define REPORT_INTERVAL_NS (1 * NS_PER_S)
 /* Maximum number of virtual routers in one update: one per VRID for both IPv4 and IPv6. */
-#define ROUTER_GOALS_MAX 512
+#define ROUTER_DESIRED_STATES_MAX 512
 
 /* Sends a state message to the connection `peer`, or to all connections if `peer` is NULL. */
-static void send_message(struct vrrp_goal_server *server, struct channel_peer *peer,
+static void send_message(struct vrrp_ipc_server *server, struct channel_peer *peer,
                          const struct wire_layout *layout, const void *value)
 {
     /* The result is ignored: on failure the connection is closed and the client reconnects. */
@@ -19,7 +19,7 @@ static void send_message(struct vrrp_goal_server *server, struct channel_peer *p
         channel_broadcast(server->channel, layout, value);
 }
 
-static void send_process_stats(struct vrrp_goal_server *server, struct channel_peer *peer)
+static void send_process_stats(struct vrrp_ipc_server *server, struct channel_peer *peer)
 {
     struct process_stats state;
 
@@ -27,7 +27,7 @@ static void send_process_stats(struct vrrp_goal_server *server, struct channel_p
     send_message(server, peer, &process_stats_layout, &state);
 }
 
-static void send_address_conflicts(struct vrrp_goal_server *server, struct channel_peer *peer,
+static void send_address_conflicts(struct vrrp_ipc_server *server, struct channel_peer *peer,
                                    const struct vrrp_router *router)
 {
     for (const struct vrrp_conflict *conflict = router->conflict_detector.first_conflict; conflict;
@@ -49,7 +49,7 @@ static void send_address_conflicts(struct vrrp_goal_server *server, struct chann
     }
 }
 
-static void send_status(struct vrrp_goal_server *server, struct channel_peer *peer,
+static void send_status(struct vrrp_ipc_server *server, struct channel_peer *peer,
                         const struct vrrp_router *router)
 {
     struct vrrp_status status;
@@ -59,7 +59,7 @@ static void send_status(struct vrrp_goal_server *server, struct channel_peer *pe
     send_address_conflicts(server, peer, router);
 }
 
-static void send_transitions(struct vrrp_goal_server *server, struct channel_peer *peer,
+static void send_transitions(struct vrrp_ipc_server *server, struct channel_peer *peer,
                              const struct vrrp_router *router, uint64_t first_index)
 {
     if (router->transition_count > first_index + VRRP_ROUTER_TRANSITIONS_MAX)
@@ -69,7 +69,7 @@ static void send_transitions(struct vrrp_goal_server *server, struct channel_pee
                      &router->transitions[i % VRRP_ROUTER_TRANSITIONS_MAX]);
 }
 
-static void send_peer_state(struct vrrp_goal_server *server, struct channel_peer *peer,
+static void send_peer_state(struct vrrp_ipc_server *server, struct channel_peer *peer,
                             size_t node_index)
 {
     struct vrrp_peer_state state;
@@ -78,7 +78,7 @@ static void send_peer_state(struct vrrp_goal_server *server, struct channel_peer
     send_message(server, peer, &vrrp_message_peer, &state);
 }
 
-static void send_peer_states(struct vrrp_goal_server *server, struct channel_peer *peer)
+static void send_peer_states(struct vrrp_ipc_server *server, struct channel_peer *peer)
 {
     for (size_t i = 0; i < vrrp_peers_node_count(server->peers); i++)
         send_peer_state(server, peer, i);
@@ -89,7 +89,7 @@ static void send_lb_port_state(void *owner, const struct vrrp_lb_state *state)
     send_message(owner, NULL, &vrrp_message_lb_state, state);
 }
 
-static void send_counters(struct vrrp_goal_server *server, struct channel_peer *peer)
+static void send_counters(struct vrrp_ipc_server *server, struct channel_peer *peer)
 {
     const struct vrrp_routers *routers = server->routers;
 
@@ -102,7 +102,7 @@ static void send_counters(struct vrrp_goal_server *server, struct channel_peer *
 
 static void handle_connected(void *owner, struct channel_peer *peer)
 {
-    struct vrrp_goal_server *server = owner;
+    struct vrrp_ipc_server *server = owner;
 
     send_process_stats(server, peer);
     for (const struct vrrp_router *router = server->routers->first_router; router;
@@ -115,57 +115,61 @@ static void handle_connected(void *owner, struct channel_peer *peer)
 }
 
 /*
- * Applies the heartbeat configuration from reghad. A complete update without one (`cluster_goal` is
- * NULL) stops the heartbeats.
+ * Applies the heartbeat configuration from reghad. A complete update without one
+ * (`cluster_desired_state` is NULL) stops the heartbeats.
  */
-static void apply_heartbeat_config(struct vrrp_goal_server *server,
-                                   const struct vrrp_cluster_goal *cluster_goal,
+static void apply_heartbeat_config(struct vrrp_ipc_server *server,
+                                   const struct vrrp_cluster_desired_state *cluster_desired_state,
                                    bool is_partial_update, struct monotime now)
 {
-    const char *error = cluster_goal ? vrrp_goal_check_heartbeat_config(cluster_goal) : NULL;
+    const char *error = cluster_desired_state
+                            ? vrrp_validation_check_heartbeat_config(cluster_desired_state)
+                            : NULL;
 
     if (error)
         log_err("the cluster's goal is refused", "reason=\"%s\"", error);
-    else if (cluster_goal || !is_partial_update)
-        vrrp_peers_set_goal(server->peers, cluster_goal, now);
+    else if (cluster_desired_state || !is_partial_update)
+        vrrp_peers_set_desired_state(server->peers, cluster_desired_state, now);
 }
 
-static void handle_goals(void *owner, struct channel_peer *peer,
-                         const struct channel_desired_state *goal_set, struct monotime now)
+static void handle_desired_states(void *owner, struct channel_peer *peer,
+                                  const struct channel_desired_state *desired_state_set,
+                                  struct monotime now)
 {
-    struct vrrp_goal_server *server = owner;
-    const struct vrrp_goal *router_goals[ROUTER_GOALS_MAX] = {NULL};
-    const struct vrrp_cluster_goal *cluster_goal = NULL;
-    struct kernel_lb_goals lb_goals;
+    struct vrrp_ipc_server *server = owner;
+    const struct vrrp_desired_state *router_desired_states[ROUTER_DESIRED_STATES_MAX] = {NULL};
+    const struct vrrp_cluster_desired_state *cluster_desired_state = NULL;
+    struct kernel_lb_desired_states lb_desired_states;
     size_t count = 0;
 
     if (server->is_stopping)
         return;
-    if (kernel_message_extract_lb_goals(goal_set, &lb_goals)) {
-        vrrp_forwarding_ring_set_goals(&server->forwarding_ring, &lb_goals, now);
+    if (kernel_message_extract_lb_desired_states(desired_state_set, &lb_desired_states)) {
+        vrrp_forwarding_ring_set_desired_states(&server->forwarding_ring, &lb_desired_states, now);
         return;
     }
-    if (goal_set->count > ROUTER_GOALS_MAX + 1) {
+    if (desired_state_set->count > ROUTER_DESIRED_STATES_MAX + 1) {
         log_err("more virtual routers than there are VRIDs: all goals refused" LOG_ID(
                     "more virtual routers than there are VRIDs are refused"),
-                "count=%zu", goal_set->count);
+                "count=%zu", desired_state_set->count);
         return;
     }
-    for (size_t i = 0; i < goal_set->count; i++) {
-        if (goal_set->messages[i].layout == &vrrp_message_cluster)
-            cluster_goal = goal_set->messages[i].value;
-        else if (count < ROUTER_GOALS_MAX)
-            router_goals[count++] = goal_set->messages[i].value;
+    for (size_t i = 0; i < desired_state_set->count; i++) {
+        if (desired_state_set->messages[i].layout == &vrrp_message_cluster)
+            cluster_desired_state = desired_state_set->messages[i].value;
+        else if (count < ROUTER_DESIRED_STATES_MAX)
+            router_desired_states[count++] = desired_state_set->messages[i].value;
     }
     server->reghad_connection = peer;
-    vrrp_routers_set_goals(server->routers, router_goals, count, goal_set->is_partial, now);
-    apply_heartbeat_config(server, cluster_goal, goal_set->is_partial, now);
-    server->on_goals_applied(server->owner, now);
+    vrrp_routers_set_desired_states(server->routers, router_desired_states, count,
+                                    desired_state_set->is_partial, now);
+    apply_heartbeat_config(server, cluster_desired_state, desired_state_set->is_partial, now);
+    server->on_desired_states_applied(server->owner, now);
 }
 
 static void handle_connection_closed(void *owner, struct channel_peer *peer, struct monotime now)
 {
-    struct vrrp_goal_server *server = owner;
+    struct vrrp_ipc_server *server = owner;
 
     if (peer != server->reghad_connection)
         return;
@@ -176,7 +180,7 @@ static void handle_connection_closed(void *owner, struct channel_peer *peer, str
 
 static void handle_report_timer(struct loop_timer *timer, struct monotime now)
 {
-    struct vrrp_goal_server *server = timer->owner;
+    struct vrrp_ipc_server *server = timer->owner;
 
     (void)loop_timer_set(server->routers->context.loop, timer,
                          monotime_add(now, REPORT_INTERVAL_NS));
@@ -188,11 +192,11 @@ static void handle_report_timer(struct loop_timer *timer, struct monotime now)
     send_peer_states(server, NULL);
 }
 
-int vrrp_goal_server_open(struct vrrp_goal_server *server,
-                          const struct vrrp_goal_socket_params *socket_params, struct err *err)
+int vrrp_ipc_server_open(struct vrrp_ipc_server *server,
+                         const struct vrrp_ipc_socket_params *socket_params, struct err *err)
 {
-    static const struct wire_layout *const layouts[] = {&vrrp_message_goal, &vrrp_message_cluster,
-                                                        &kernel_message_lb_goal, NULL};
+    static const struct wire_layout *const layouts[] = {
+        &vrrp_message_desired_state, &vrrp_message_cluster, &kernel_message_lb_desired_state, NULL};
     struct loop *loop = server->routers->context.loop;
     const struct channel_server_params params = {
         .path = socket_params->path,
@@ -202,7 +206,7 @@ int vrrp_goal_server_open(struct vrrp_goal_server *server,
         .desired_state_layouts = layouts,
         .owner = server,
         .on_connected = handle_connected,
-        .on_desired_state_received = handle_goals,
+        .on_desired_state_received = handle_desired_states,
         .on_disconnected = handle_connection_closed,
     };
 
@@ -218,7 +222,7 @@ int vrrp_goal_server_open(struct vrrp_goal_server *server,
     return loop_timer_set(loop, &server->report_timer, monotime_now());
 }
 
-void vrrp_goal_server_close(struct vrrp_goal_server *server)
+void vrrp_ipc_server_close(struct vrrp_ipc_server *server)
 {
     server->reghad_connection = NULL;
     loop_timer_cancel(server->routers->context.loop, &server->report_timer);
@@ -226,7 +230,7 @@ void vrrp_goal_server_close(struct vrrp_goal_server *server)
     channel_server_close(server->channel);
 }
 
-void vrrp_goal_server_report_changes(struct vrrp_goal_server *server)
+void vrrp_ipc_server_report_changes(struct vrrp_ipc_server *server)
 {
     for (struct vrrp_router *router = server->routers->first_router; router;
          router = router->next) {

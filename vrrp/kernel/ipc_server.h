@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * goal_server - regha-net's IPC server: receives desired state (goals) and sends status messages.
+ * ipc_server - regha-net's IPC server: receives desired state and sends status messages.
  *
  * regha-vrrp, root and regha-net's own user may request addresses. reghad receives all status
  * messages, and may control the circuit breaker, the load-balanced ports and the delaying of new
  * connections (SYN hold). The last client that requested addresses is monitored: if it disconnects
  * or stops sending keepalives, the addresses expire at the end of their lifetime.
  */
-#ifndef VRRP_KERNEL_GOAL_SERVER_H
-#define VRRP_KERNEL_GOAL_SERVER_H
+#ifndef VRRP_KERNEL_IPC_SERVER_H
+#define VRRP_KERNEL_IPC_SERVER_H
 
 #include <sys/types.h>
 
@@ -16,9 +16,9 @@
 #include "base/loop.h"
 #include "base/os/systemd_notify.h"
 
-struct kernel_goal_server;
+struct kernel_ipc_server;
 
-struct kernel_goal_server_params {
+struct kernel_ipc_server_params {
     const char *socket_path;
     uid_t vrrp_uid;
     uid_t reghad_uid;
@@ -26,12 +26,12 @@ struct kernel_goal_server_params {
     struct systemd_notifier *systemd_notifier;
 };
 
-int kernel_goal_server_open(struct loop *loop, const struct kernel_goal_server_params *params,
-                            struct monotime now, struct kernel_goal_server **ret_server,
-                            struct err *err);
+int kernel_ipc_server_open(struct loop *loop, const struct kernel_ipc_server_params *params,
+                           struct monotime now, struct kernel_ipc_server **ret_server,
+                           struct err *err);
 
 /* Removes the addresses and rules for an orderly shutdown. */
-void kernel_goal_server_stop(struct kernel_goal_server *server, struct monotime now);
-void kernel_goal_server_close(struct kernel_goal_server *server); /* Accepts NULL. */
+void kernel_ipc_server_stop(struct kernel_ipc_server *server, struct monotime now);
+void kernel_ipc_server_close(struct kernel_ipc_server *server); /* Accepts NULL. */
 
 #endif

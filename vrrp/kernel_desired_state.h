@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * vrrp/kernel_goal - builds the message that requests a virtual router's addresses from regha-net
- * (struct kernel_goal).
+ * vrrp/kernel_desired_state - builds the message that requests a virtual router's addresses from
+ * regha-net (struct kernel_address_desired_state).
  *
  * Pure: no I/O, clock or global state.
  */
-#ifndef VRRP_KERNEL_GOAL_H
-#define VRRP_KERNEL_GOAL_H
+#ifndef VRRP_KERNEL_DESIRED_STATE_H
+#define VRRP_KERNEL_DESIRED_STATE_H
 
 #include "vrrp/kernel/message.h"
 #include "vrrp/params.h"
@@ -16,7 +16,7 @@
  * self-fencing timeout from `params`, or 0 if adverts cannot carry the packet mark that the
  * self-fencing rules need. Returns whether the addresses changed.
  */
-bool vrrp_kernel_goal_fill(struct kernel_goal *goal, const struct vrrp_params *params,
-                           int64_t fencing_timeout_ns);
+bool vrrp_kernel_desired_state_fill(struct kernel_address_desired_state *desired_state,
+                                    const struct vrrp_params *params, int64_t fencing_timeout_ns);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Tests regha-vrrp between reghad and regha-net: which goals it forwards, and that it sends none
- * before it has received any.
+ * Tests regha-vrrp between reghad and regha-net: which desired states it forwards, and that it
+ * sends none before it has received any.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -14,19 +14,19 @@
 
 #include "base/macro.h"
 #include "base/os/process.h"
-#include "vrrp/goal_server.h"
 #include "vrrp/group.h"
+#include "vrrp/ipc_server.h"
 #include "vrrp/net_client.h"
 
 #define MAX_SETS        16
 #define TEST_TIMEOUT_NS (20 * NS_PER_S)
 #define MAX_RECEIVED    64
 
-/* A set of goals as regha-net received it. */
-struct goal_set {
+/* A set of desired states as regha-net received it. */
+struct desired_state_set {
     bool partial;
     size_t count;
-    struct kernel_goal goals[4];
+    struct kernel_address_desired_state desired_states[4];
 };
 
 struct fixture {
@@ -35,11 +35,11 @@ struct fixture {
     char path[2][64];
     struct vrrp_routers routers;
     struct vrrp_peers peers;
-    struct vrrp_goal_server goals;
+    struct vrrp_ipc_server desired_states;
     struct vrrp_net_client net;
     struct channel_server *net_server; /* Mock of regha-net. */
     struct channel_client *reghad;     /* Mock of reghad. */
-    struct goal_set sets[MAX_SETS];
+    struct desired_state_set sets[MAX_SETS];
     size_t set_count;
     /* Types of the messages that reghad received, in order. */
     uint8_t received_types[MAX_RECEIVED];
@@ -50,19 +50,21 @@ struct fixture {
     struct loop_timer timeout_timer;
 };
 
-static void net_handle_goals(void *owner, struct channel_peer *peer,
-                             const struct channel_desired_state *goals, struct monotime now)
+static void net_handle_desired_states(void *owner, struct channel_peer *peer,
+                                      const struct channel_desired_state *desired_states,
+                                      struct monotime now)
 {
     struct fixture *fixture = owner;
-    struct goal_set *goal_set = &fixture->sets[fixture->set_count++];
+    struct desired_state_set *desired_state_set = &fixture->sets[fixture->set_count++];
 
     (void)peer;
     (void)now;
     assert_true(fixture->set_count < MAX_SETS);
-    goal_set->partial = goals->is_partial;
-    goal_set->count = goals->count;
-    for (size_t i = 0; i < goals->count && i < 4; i++)
-        memcpy(&goal_set->goals[i], goals->messages[i].value, sizeof(goal_set->goals[i]));
+    desired_state_set->partial = desired_states->is_partial;
+    desired_state_set->count = desired_states->count;
+    for (size_t i = 0; i < desired_states->count && i < 4; i++)
+        memcpy(&desired_state_set->desired_states[i], desired_states->messages[i].value,
+               sizeof(desired_state_set->desired_states[i]));
 }
 
 static void net_handle_connected(void *owner, struct channel_peer *peer)
@@ -110,7 +112,7 @@ static void handle_pass_end(void *owner, struct monotime now)
 
     (void)now;
     vrrp_net_client_flush(&fixture->net);
-    vrrp_goal_server_report_changes(&fixture->goals);
+    vrrp_ipc_server_report_changes(&fixture->desired_states);
     if (fixture->done && fixture->done(fixture))
         loop_stop(fixture->loop, 0);
 }
@@ -133,14 +135,15 @@ static void run_until(struct fixture *fixture, bool (*done)(const struct fixture
 
 static void open_net(struct fixture *fixture)
 {
-    static const struct wire_layout *const goals[] = {&kernel_message_address_goal, NULL};
+    static const struct wire_layout *const desired_states[] = {
+        &kernel_message_address_desired_state, NULL};
     const struct channel_server_params params = {
         .path = fixture->path[1],
         .group = (gid_t)-1,
-        .desired_state_layouts = goals,
+        .desired_state_layouts = desired_states,
         .owner = fixture,
         .on_connected = net_handle_connected,
-        .on_desired_state_received = net_handle_goals,
+        .on_desired_state_received = net_handle_desired_states,
     };
     struct err err;
 
@@ -176,7 +179,7 @@ static void open_reghad(struct fixture *fixture)
 static int setup(void **state)
 {
     struct fixture *fixture = calloc(1, sizeof(*fixture));
-    const struct vrrp_goal_socket_params access = {fixture->path[0], geteuid(), (gid_t)-1};
+    const struct vrrp_ipc_socket_params access = {fixture->path[0], geteuid(), (gid_t)-1};
     struct err err;
 
     memcpy(fixture->dir, "/tmp/vrrp-goals-XXXXXX", 23);
@@ -189,10 +192,10 @@ static int setup(void **state)
     loop_timer_init(&fixture->timeout_timer, "limit", handle_timeout, fixture);
     vrrp_routers_init(&fixture->routers, fixture->loop, fixture->dir);
     assert_int_equal(vrrp_peers_init(&fixture->peers, &fixture->routers, &err), 0);
-    fixture->goals.routers = &fixture->routers;
-    fixture->goals.peers = &fixture->peers;
-    fixture->goals.on_goals_applied = handle_applied;
-    assert_int_equal(vrrp_goal_server_open(&fixture->goals, &access, &err), 0);
+    fixture->desired_states.routers = &fixture->routers;
+    fixture->desired_states.peers = &fixture->peers;
+    fixture->desired_states.on_desired_states_applied = handle_applied;
+    assert_int_equal(vrrp_ipc_server_open(&fixture->desired_states, &access, &err), 0);
     assert_int_equal(
         vrrp_net_client_open(&fixture->net, &fixture->routers, fixture->path[1], geteuid(), &err),
         0);
@@ -207,12 +210,12 @@ static int teardown(void **state)
     channel_client_close(fixture->reghad);
     vrrp_net_client_close(&fixture->net);
     channel_server_close(fixture->net_server);
-    vrrp_goal_server_close(&fixture->goals);
+    vrrp_ipc_server_close(&fixture->desired_states);
     vrrp_peers_fini(&fixture->peers);
     while (
         fixture->routers.first_router) { /* Remove the routers together with their state files. */
-        const struct vrrp_goal *none = NULL;
-        vrrp_routers_set_goals(&fixture->routers, &none, 0, false, monotime_now());
+        const struct vrrp_desired_state *none = NULL;
+        vrrp_routers_set_desired_states(&fixture->routers, &none, 0, false, monotime_now());
     }
     vrrp_routers_fini(&fixture->routers);
     loop_timer_cancel(fixture->loop, &fixture->timeout_timer);
@@ -222,12 +225,12 @@ static int teardown(void **state)
     return r;
 }
 
-static struct vrrp_goal goal_for(uint8_t vrid)
+static struct vrrp_desired_state desired_state_for(uint8_t vrid)
 {
-    struct vrrp_goal goal;
+    struct vrrp_desired_state desired_state;
 
-    memset(&goal, 0, sizeof(goal));
-    goal.params = (struct vrrp_params){
+    memset(&desired_state, 0, sizeof(desired_state));
+    desired_state.params = (struct vrrp_params){
         .name = {'r', (char)('0' + vrid)}, /* Routers with the same name would form a group. */
         .interface = "none0",
         .vrid = vrid,
@@ -238,19 +241,21 @@ static struct vrrp_goal goal_for(uint8_t vrid)
         .addresses = {{AF_INET, 32, {10, 0, 0, vrid}}},
         .advert_interval_ns = NS_PER_S,
     };
-    goal.priority = 150;
-    goal.may_be_active = true;
-    goal.reghad_loss_grace_ns = 50 * NS_PER_MS;
-    return goal;
+    desired_state.priority = 150;
+    desired_state.may_be_active = true;
+    desired_state.reghad_loss_grace_ns = 50 * NS_PER_MS;
+    return desired_state;
 }
 
-static void send_goals(struct fixture *fixture, uint8_t first, uint8_t last, bool partial)
+static void send_desired_states(struct fixture *fixture, uint8_t first, uint8_t last, bool partial)
 {
     for (uint8_t vrid = first; vrid <= last; vrid++) {
-        const struct vrrp_goal goal = goal_for(vrid);
-        assert_int_equal(channel_client_send_goal(fixture->reghad, &vrrp_message_goal, &goal), 0);
+        const struct vrrp_desired_state desired_state = desired_state_for(vrid);
+        assert_int_equal(channel_client_send_desired_state(
+                             fixture->reghad, &vrrp_message_desired_state, &desired_state),
+                         0);
     }
-    assert_int_equal(channel_client_commit_goals(fixture->reghad, partial), 0);
+    assert_int_equal(channel_client_commit_desired_states(fixture->reghad, partial), 0);
 }
 
 static bool both_ready(const struct fixture *fixture)
@@ -258,7 +263,7 @@ static bool both_ready(const struct fixture *fixture)
     return fixture->snapshot_size > 0 && fixture->routers.context.is_regha_net_ready;
 }
 
-static bool has_goal_set(const struct fixture *fixture)
+static bool has_desired_state_set(const struct fixture *fixture)
 {
     return fixture->set_count > 0;
 }
@@ -279,10 +284,10 @@ static bool is_net_lost(const struct fixture *fixture)
 }
 
 /*
- * An empty goal set would remove the addresses that a previous regha-vrrp left for this one to
- * resume.
+ * An empty desired state set would remove the addresses that a previous regha-vrrp left for this
+ * one to resume.
  */
-static void test_sends_nothing_before_first_goals(void **state)
+static void test_sends_nothing_before_first_desired_states(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -291,15 +296,15 @@ static void test_sends_nothing_before_first_goals(void **state)
     run_until(fixture, both_ready);
     assert_int_equal(fixture->set_count, 0);
     assert_int_equal(fixture->received_types[0], PROCESS_STATS_MESSAGE_TYPE);
-    send_goals(fixture, 1, 2, false);
-    run_until(fixture, has_goal_set);
+    send_desired_states(fixture, 1, 2, false);
+    run_until(fixture, has_desired_state_set);
     assert_int_equal(fixture->sets[0].count, 2);
     assert_false(fixture->sets[0].partial);
-    assert_false(fixture->sets[0].goals[0].should_own_addresses);
+    assert_false(fixture->sets[0].desired_states[0].should_own_addresses);
 }
 
-/* Goals that arrive before regha-net connects are kept for it. */
-static void test_resends_goals_when_net_connects(void **state)
+/* Desired states that arrive before regha-net connects are kept for it. */
+static void test_resends_desired_states_when_net_connects(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -307,61 +312,64 @@ static void test_resends_goals_when_net_connects(void **state)
     fixture->done = NULL;
     while (fixture->snapshot_size == 0)
         run_until(fixture, is_reghad_connected);
-    send_goals(fixture, 1, 1, false);
+    send_desired_states(fixture, 1, 1, false);
     open_net(fixture);
-    run_until(fixture, has_goal_set);
+    run_until(fixture, has_desired_state_set);
     assert_int_equal(fixture->sets[0].count, 1);
     channel_server_close(fixture->net_server);
     fixture->net_server = NULL;
     run_until(fixture, is_net_lost);
     fixture->set_count = 0;
     open_net(fixture);
-    run_until(fixture, has_goal_set); /* A restarted regha-net receives all goals again. */
+    run_until(fixture,
+              has_desired_state_set); /* A restarted regha-net receives all desired states again. */
     assert_int_equal(fixture->sets[0].count, 1);
     assert_false(fixture->sets[0].partial);
 }
 
-static void test_applies_partial_and_full_goal_sets(void **state)
+static void test_applies_partial_and_full_desired_state_sets(void **state)
 {
     struct fixture *fixture = *state;
 
-    test_sends_nothing_before_first_goals(state);
+    test_sends_nothing_before_first_desired_states(state);
     const struct vrrp_router *first = fixture->routers.first_router;
 
     fixture->set_count = 0;
-    send_goals(fixture, 3, 3, true); /* Add one router. */
-    run_until(fixture, has_goal_set);
+    send_desired_states(fixture, 3, 3, true); /* Add one router. */
+    run_until(fixture, has_desired_state_set);
     assert_int_equal(fixture->sets[0].count, 3);
     fixture->set_count = 0;
-    send_goals(fixture, 1, 2, false); /* A full set without the third router. */
-    run_until(fixture, has_goal_set);
+    send_desired_states(fixture, 1, 2, false); /* A full set without the third router. */
+    run_until(fixture, has_desired_state_set);
     assert_int_equal(fixture->sets[0].count, 2);
     assert_false(fixture->sets[0].partial);
     assert_ptr_equal(fixture->routers.first_router, first); /* The router was not recreated. */
     fixture->set_count = 0;
-    send_goals(fixture, 2, 1, false); /* An empty set. */
-    run_until(fixture, has_goal_set);
+    send_desired_states(fixture, 2, 1, false); /* An empty set. */
+    run_until(fixture, has_desired_state_set);
     assert_int_equal(fixture->sets[0].count, 0);
     assert_null(fixture->routers.first_router);
 }
 
 /* A rename needs a full set, or regha-net would keep the address under the old name. */
-static void test_rename_sends_full_goal_set(void **state)
+static void test_rename_sends_full_desired_state_set(void **state)
 {
     struct fixture *fixture = *state;
 
-    test_sends_nothing_before_first_goals(state);
+    test_sends_nothing_before_first_desired_states(state);
     const struct vrrp_router *first = fixture->routers.first_router;
-    struct vrrp_goal goal = goal_for(1);
+    struct vrrp_desired_state desired_state = desired_state_for(1);
 
     fixture->set_count = 0;
-    memcpy(goal.params.name, "another", sizeof("another"));
-    assert_int_equal(channel_client_send_goal(fixture->reghad, &vrrp_message_goal, &goal), 0);
-    assert_int_equal(channel_client_commit_goals(fixture->reghad, true), 0);
-    run_until(fixture, has_goal_set);
+    memcpy(desired_state.params.name, "another", sizeof("another"));
+    assert_int_equal(channel_client_send_desired_state(fixture->reghad, &vrrp_message_desired_state,
+                                                       &desired_state),
+                     0);
+    assert_int_equal(channel_client_commit_desired_states(fixture->reghad, true), 0);
+    run_until(fixture, has_desired_state_set);
     assert_false(fixture->sets[0].partial);
     assert_int_equal(fixture->sets[0].count, 2);
-    assert_string_equal(fixture->sets[0].goals[0].name, "another");
+    assert_string_equal(fixture->sets[0].desired_states[0].name, "another");
     assert_ptr_equal(fixture->routers.first_router, first);
 }
 
@@ -379,7 +387,7 @@ static void test_lowers_priority_without_reghad(void **state)
 {
     struct fixture *fixture = *state;
 
-    test_sends_nothing_before_first_goals(state);
+    test_sends_nothing_before_first_desired_states(state);
     channel_client_close(fixture->reghad);
     run_until(fixture, is_orphaned);
     assert_int_equal(fixture->routers.first_router->group->election.fsm.conditions.priority,
@@ -389,7 +397,7 @@ static void test_lowers_priority_without_reghad(void **state)
     while (fixture->snapshot_size == 0)
         run_until(fixture, both_ready);
     assert_true(fixture->status.is_reghad_lost); /* The snapshot reports the orphaned state. */
-    send_goals(fixture, 1, 2, false);
+    send_desired_states(fixture, 1, 2, false);
     run_until(fixture, is_reghad_connected);
     assert_int_equal(fixture->routers.first_router->group->election.fsm.conditions.priority, 150);
     assert_true(fixture->routers.first_router->group->election.fsm.conditions
@@ -403,7 +411,7 @@ static void test_short_reghad_outage_does_not_orphan(void **state)
 {
     struct fixture *fixture = *state;
 
-    test_sends_nothing_before_first_goals(state);
+    test_sends_nothing_before_first_desired_states(state);
     channel_client_close(fixture->reghad);
     run_until(fixture, is_unattended);
     assert_false(fixture->routers.context.is_reghad_lost);
@@ -411,7 +419,7 @@ static void test_short_reghad_outage_does_not_orphan(void **state)
     fixture->done = NULL;
     while (fixture->snapshot_size == 0)
         run_until(fixture, both_ready);
-    send_goals(fixture, 1, 2, false);
+    send_desired_states(fixture, 1, 2, false);
     run_until(fixture, is_attended);
     assert_false(
         fixture->routers.first_router->group->election.fsm.conditions.is_reghad_unavailable);
@@ -436,7 +444,7 @@ static void test_resigns_after_addresses_are_released(void **state)
     };
     struct fixture *fixture = *state;
 
-    test_sends_nothing_before_first_goals(state);
+    test_sends_nothing_before_first_desired_states(state);
     struct vrrp_router *router = fixture->routers.first_router;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         const struct kernel_status status = {
@@ -447,9 +455,9 @@ static void test_resigns_after_addresses_are_released(void **state)
             .is_converged = rows[i].settled,
         };
 
-        router->goal.may_be_active =
+        router->desired_state.may_be_active =
             router->group->election.fsm.conditions.is_allowed_to_be_active = false;
-        router->goal.is_handing_over =
+        router->desired_state.is_handing_over =
             router->group->election.fsm.conditions.should_hand_over_gracefully = true;
         router->group->election.fsm.state = VRRP_ACTIVE;
         router->group->election.fsm.is_handing_over = true;
@@ -465,10 +473,13 @@ static void test_resigns_after_addresses_are_released(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_sends_nothing_before_first_goals, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_resends_goals_when_net_connects, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_applies_partial_and_full_goal_sets, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_rename_sends_full_goal_set, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_sends_nothing_before_first_desired_states, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_resends_desired_states_when_net_connects, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_applies_partial_and_full_desired_state_sets, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_rename_sends_full_desired_state_set, setup, teardown),
         cmocka_unit_test_setup_teardown(test_lowers_priority_without_reghad, setup, teardown),
         cmocka_unit_test_setup_teardown(test_short_reghad_outage_does_not_orphan, setup, teardown),
         cmocka_unit_test_setup_teardown(test_resigns_after_addresses_are_released, setup, teardown),

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "vrrp/kernel/goal_server.h"
+#include "vrrp/kernel/ipc_server.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -27,12 +27,12 @@
  */
 #define MESSAGES_PER_UPDATE_MAX 1024
 
-static const struct wire_layout *const goal_layouts[] = {
-    &kernel_message_address_goal, &kernel_message_breaker_goal, &kernel_message_syn_hold_goal,
-    &kernel_message_lb_goal, NULL};
+static const struct wire_layout *const accepted_layouts[] = {
+    &kernel_message_address_desired_state, &kernel_message_breaker_desired_state,
+    &kernel_message_syn_hold_desired_state, &kernel_message_lb_desired_state, NULL};
 
-struct kernel_goal_server {
-    struct kernel_goal_server_params params;
+struct kernel_ipc_server {
+    struct kernel_ipc_server_params params;
     struct loop *loop;
     struct channel_server *channel;
     struct kernel_address_manager *addresses;
@@ -55,7 +55,7 @@ struct kernel_goal_server {
 
 static void broadcast_status(void *owner, const struct wire_layout *layout, const void *state)
 {
-    const struct kernel_goal_server *server = owner;
+    const struct kernel_ipc_server *server = owner;
 
     /* `channel` is NULL during the initial netlink dump, which runs before the socket is opened. */
     if (server->channel != NULL)
@@ -73,7 +73,7 @@ static void send_status_to_client(void *owner, const struct wire_layout *layout,
 
 static void send_breaker_status(void *owner, const struct kernel_breaker_status *status)
 {
-    const struct kernel_goal_server *server = owner;
+    const struct kernel_ipc_server *server = owner;
 
     if (server->reghad_connection != NULL)
         (void)channel_send(server->reghad_connection, &kernel_message_breaker_status, status, -1);
@@ -81,7 +81,7 @@ static void send_breaker_status(void *owner, const struct kernel_breaker_status 
 
 static void send_lb_status(void *owner, const struct kernel_lb_status *status)
 {
-    const struct kernel_goal_server *server = owner;
+    const struct kernel_ipc_server *server = owner;
 
     if (server->reghad_connection != NULL)
         (void)channel_send(server->reghad_connection, &kernel_message_lb_status, status, -1);
@@ -89,7 +89,7 @@ static void send_lb_status(void *owner, const struct kernel_lb_status *status)
 
 static void handle_connected(void *owner, struct channel_peer *peer)
 {
-    struct kernel_goal_server *server = owner;
+    struct kernel_ipc_server *server = owner;
     const struct kernel_status_sink client_sink = {peer, send_status_to_client};
     struct process_stats state;
 
@@ -102,12 +102,12 @@ static void handle_connected(void *owner, struct channel_peer *peer)
     }
 }
 
-static bool may_set_addresses(const struct kernel_goal_server *server, uid_t uid)
+static bool may_set_addresses(const struct kernel_ipc_server *server, uid_t uid)
 {
     return uid == server->params.vrrp_uid || uid == 0 || uid == geteuid();
 }
 
-static bool may_set_nftables_rules(const struct kernel_goal_server *server, uid_t uid)
+static bool may_set_nftables_rules(const struct kernel_ipc_server *server, uid_t uid)
 {
     return uid == server->params.reghad_uid || uid == 0 || uid == geteuid();
 }
@@ -116,8 +116,9 @@ static bool may_set_nftables_rules(const struct kernel_goal_server *server, uid_
  * Logs that a client's desired state was rejected. The client is not notified, because the protocol
  * has no error reply.
  */
-static void log_rejected_goals(struct kernel_goal_server *server, const struct channel_peer *peer,
-                               const char *reason, struct monotime now)
+static void log_rejected_desired_states(struct kernel_ipc_server *server,
+                                        const struct channel_peer *peer, const char *reason,
+                                        struct monotime now)
 {
     char quoted_reason[ERR_TEXT_BYTES];
     uint64_t suppressed_count;
@@ -133,108 +134,120 @@ static void log_rejected_goals(struct kernel_goal_server *server, const struct c
  * Whether the received update is for the circuit breaker. reghad sends the breaker's desired state
  * as a separate update, which has one message or is empty.
  */
-static bool is_breaker_goal(const struct kernel_goal_server *server,
-                            const struct channel_peer *peer,
-                            const struct channel_desired_state *received_goals)
+static bool is_breaker_desired_state(const struct kernel_ipc_server *server,
+                                     const struct channel_peer *peer,
+                                     const struct channel_desired_state *received_desired_states)
 {
-    if (received_goals->count == 0)
+    if (received_desired_states->count == 0)
         return channel_peer_get_uid(peer) == server->params.reghad_uid;
-    return received_goals->messages[0].layout == &kernel_message_breaker_goal;
+    return received_desired_states->messages[0].layout == &kernel_message_breaker_desired_state;
 }
 
-static void handle_breaker_goal(struct kernel_goal_server *server, struct channel_peer *peer,
-                                const struct channel_desired_state *received_goals,
-                                struct monotime now)
+static void
+handle_breaker_desired_state(struct kernel_ipc_server *server, struct channel_peer *peer,
+                             const struct channel_desired_state *received_desired_states,
+                             struct monotime now)
 {
-    static const struct kernel_breaker_goal empty_goal;
+    static const struct kernel_breaker_desired_state empty_desired_state;
 
-    if (!may_set_nftables_rules(server, channel_peer_get_uid(peer)) || received_goals->count > 1) {
-        log_rejected_goals(server, peer, "one goal of the circuit breaker, from reghad", now);
+    if (!may_set_nftables_rules(server, channel_peer_get_uid(peer)) ||
+        received_desired_states->count > 1) {
+        log_rejected_desired_states(server, peer, "one goal of the circuit breaker, from reghad",
+                                    now);
         return;
     }
     server->reghad_connection = peer;
-    kernel_breaker_set_goal(
-        server->breaker,
-        received_goals->count == 1 ? received_goals->messages[0].value : &empty_goal, now);
+    kernel_breaker_set_desired_state(server->breaker,
+                                     received_desired_states->count == 1
+                                         ? received_desired_states->messages[0].value
+                                         : &empty_desired_state,
+                                     now);
 }
 
-static bool is_syn_hold_goal(const struct channel_desired_state *received_goals)
+static bool is_syn_hold_desired_state(const struct channel_desired_state *received_desired_states)
 {
-    return received_goals->count > 0 &&
-           received_goals->messages[0].layout == &kernel_message_syn_hold_goal;
+    return received_desired_states->count > 0 &&
+           received_desired_states->messages[0].layout == &kernel_message_syn_hold_desired_state;
 }
 
-static void handle_syn_hold_goal(struct kernel_goal_server *server, struct channel_peer *peer,
-                                 const struct channel_desired_state *received_goals,
-                                 struct monotime now)
+static void
+handle_syn_hold_desired_state(struct kernel_ipc_server *server, struct channel_peer *peer,
+                              const struct channel_desired_state *received_desired_states,
+                              struct monotime now)
 {
     struct kernel_syn_hold_status status;
 
-    if (!may_set_nftables_rules(server, channel_peer_get_uid(peer)) || received_goals->count > 1) {
-        log_rejected_goals(server, peer, "one goal of a hand-over, from reghad", now);
+    if (!may_set_nftables_rules(server, channel_peer_get_uid(peer)) ||
+        received_desired_states->count > 1) {
+        log_rejected_desired_states(server, peer, "one goal of a hand-over, from reghad", now);
         return;
     }
-    kernel_syn_hold_set_goal(server->syn_hold, received_goals->messages[0].value, now, &status);
+    kernel_syn_hold_set_desired_state(server->syn_hold, received_desired_states->messages[0].value,
+                                      now, &status);
     (void)channel_send(peer, &kernel_message_syn_hold_status, &status, -1);
 }
 
-static void handle_lb_goals(struct kernel_goal_server *server, struct channel_peer *peer,
-                            const struct kernel_lb_goals *lb_ports, struct monotime now)
+static void handle_lb_desired_states(struct kernel_ipc_server *server, struct channel_peer *peer,
+                                     const struct kernel_lb_desired_states *lb_ports,
+                                     struct monotime now)
 {
     if (!may_set_nftables_rules(server, channel_peer_get_uid(peer))) {
-        log_rejected_goals(server, peer, "goals of shared ports come from reghad", now);
+        log_rejected_desired_states(server, peer, "goals of shared ports come from reghad", now);
         return;
     }
     server->reghad_connection = peer;
-    kernel_lb_set_goals(server->load_balancer, lb_ports, now);
+    kernel_lb_set_desired_states(server->load_balancer, lb_ports, now);
 }
 
-static bool has_only_address_goals(const struct channel_desired_state *received_goals)
+static bool
+has_only_address_desired_states(const struct channel_desired_state *received_desired_states)
 {
-    for (size_t i = 0; i < received_goals->count; i++)
-        if (received_goals->messages[i].layout != &kernel_message_address_goal)
+    for (size_t i = 0; i < received_desired_states->count; i++)
+        if (received_desired_states->messages[i].layout != &kernel_message_address_desired_state)
             return false;
-    return received_goals->count <= MESSAGES_PER_UPDATE_MAX;
+    return received_desired_states->count <= MESSAGES_PER_UPDATE_MAX;
 }
 
-static void handle_goals(void *owner, struct channel_peer *peer,
-                         const struct channel_desired_state *received_goals, struct monotime now)
+static void handle_desired_states(void *owner, struct channel_peer *peer,
+                                  const struct channel_desired_state *received_desired_states,
+                                  struct monotime now)
 {
-    struct kernel_goal_server *server = owner;
-    const struct kernel_goal *address_goals[MESSAGES_PER_UPDATE_MAX];
-    const struct kernel_desired_update update = {address_goals, received_goals->count,
-                                                 received_goals->is_partial};
-    struct kernel_lb_goals lb_ports;
+    struct kernel_ipc_server *server = owner;
+    const struct kernel_address_desired_state *address_desired_states[MESSAGES_PER_UPDATE_MAX];
+    const struct kernel_desired_update update = {address_desired_states,
+                                                 received_desired_states->count,
+                                                 received_desired_states->is_partial};
+    struct kernel_lb_desired_states lb_ports;
     struct err err;
 
-    if (kernel_message_extract_lb_goals(received_goals, &lb_ports)) {
-        handle_lb_goals(server, peer, &lb_ports, now);
+    if (kernel_message_extract_lb_desired_states(received_desired_states, &lb_ports)) {
+        handle_lb_desired_states(server, peer, &lb_ports, now);
         return;
     }
-    if (is_breaker_goal(server, peer, received_goals)) {
-        handle_breaker_goal(server, peer, received_goals, now);
+    if (is_breaker_desired_state(server, peer, received_desired_states)) {
+        handle_breaker_desired_state(server, peer, received_desired_states, now);
         return;
     }
-    if (is_syn_hold_goal(received_goals)) {
-        handle_syn_hold_goal(server, peer, received_goals, now);
+    if (is_syn_hold_desired_state(received_desired_states)) {
+        handle_syn_hold_desired_state(server, peer, received_desired_states, now);
         return;
     }
     if (!may_set_addresses(server, channel_peer_get_uid(peer))) {
-        log_rejected_goals(server, peer, "this user only listens", now);
+        log_rejected_desired_states(server, peer, "this user only listens", now);
         return;
     }
-    if (received_goals->count == 0 && received_goals->is_partial) {
+    if (received_desired_states->count == 0 && received_desired_states->is_partial) {
         kernel_addresses_record_keepalive(server->addresses, now);
         return;
     }
-    if (!has_only_address_goals(received_goals)) {
-        log_rejected_goals(server, peer, "too many goals, or of two kinds", now);
+    if (!has_only_address_desired_states(received_desired_states)) {
+        log_rejected_desired_states(server, peer, "too many goals, or of two kinds", now);
         return;
     }
-    for (size_t i = 0; i < received_goals->count; i++)
-        address_goals[i] = received_goals->messages[i].value;
-    if (kernel_addresses_set_goals(server->addresses, &update, now, &err) < 0) {
-        log_rejected_goals(server, peer, err.text, now);
+    for (size_t i = 0; i < received_desired_states->count; i++)
+        address_desired_states[i] = received_desired_states->messages[i].value;
+    if (kernel_addresses_set_desired_states(server->addresses, &update, now, &err) < 0) {
+        log_rejected_desired_states(server, peer, err.text, now);
         return;
     }
     server->address_requesting_client = peer;
@@ -242,7 +255,7 @@ static void handle_goals(void *owner, struct channel_peer *peer,
 
 static void handle_connection_closed(void *owner, struct channel_peer *peer, struct monotime now)
 {
-    struct kernel_goal_server *server = owner;
+    struct kernel_ipc_server *server = owner;
 
     /*
      * The circuit breaker needs no cleanup when reghad disconnects, because its nftables set
@@ -263,7 +276,7 @@ static void handle_connection_closed(void *owner, struct channel_peer *peer, str
 
 static void handle_report_timer(struct loop_timer *timer, struct monotime now)
 {
-    struct kernel_goal_server *server = timer->owner;
+    struct kernel_ipc_server *server = timer->owner;
     const struct kernel_addresses_summary summary =
         kernel_addresses_summary(server->addresses, now);
     const bool is_keepalive_overdue =
@@ -289,7 +302,7 @@ static void handle_report_timer(struct loop_timer *timer, struct monotime now)
 
 static void remove_stale_rules(struct loop_timer *timer, struct monotime now)
 {
-    struct kernel_goal_server *server = timer->owner;
+    struct kernel_ipc_server *server = timer->owner;
     struct err err;
     struct nl_sock *query_socket = kernel_nft_query_open_socket(&err);
 
@@ -304,24 +317,24 @@ static void remove_stale_rules(struct loop_timer *timer, struct monotime now)
     kernel_netlink_close(query_socket);
 }
 
-static int open_ipc_socket(struct kernel_goal_server *server, struct err *err)
+static int open_ipc_socket(struct kernel_ipc_server *server, struct err *err)
 {
     const struct channel_server_params channel_params = {
         .path = server->params.socket_path,
         .allowed_uids = {server->params.vrrp_uid, server->params.reghad_uid},
         .allowed_uid_count = 2,
         .group = server->params.group,
-        .desired_state_layouts = goal_layouts,
+        .desired_state_layouts = accepted_layouts,
         .owner = server,
         .on_connected = handle_connected,
-        .on_desired_state_received = handle_goals,
+        .on_desired_state_received = handle_desired_states,
         .on_disconnected = handle_connection_closed,
     };
 
     return channel_server_open(server->loop, &channel_params, &server->channel, err);
 }
 
-static int open_load_balancer(struct kernel_goal_server *server, struct err *err)
+static int open_load_balancer(struct kernel_ipc_server *server, struct err *err)
 {
     const struct kernel_lb_params params = {
         .state = kernel_addresses_get_state(server->addresses),
@@ -333,11 +346,11 @@ static int open_load_balancer(struct kernel_goal_server *server, struct err *err
     return kernel_lb_open(server->loop, &params, &server->load_balancer, err);
 }
 
-int kernel_goal_server_open(struct loop *loop, const struct kernel_goal_server_params *params,
-                            struct monotime now, struct kernel_goal_server **ret_server,
-                            struct err *err)
+int kernel_ipc_server_open(struct loop *loop, const struct kernel_ipc_server_params *params,
+                           struct monotime now, struct kernel_ipc_server **ret_server,
+                           struct err *err)
 {
-    struct kernel_goal_server *server = calloc(1, sizeof(*server));
+    struct kernel_ipc_server *server = calloc(1, sizeof(*server));
 
     if (server == NULL)
         return err_set(err, ENOMEM, "no memory for goals");
@@ -361,7 +374,7 @@ int kernel_goal_server_open(struct loop *loop, const struct kernel_goal_server_p
     if (r == 0)
         r = open_ipc_socket(server, err);
     if (r < 0) {
-        kernel_goal_server_close(server);
+        kernel_ipc_server_close(server);
         return r;
     }
     handle_report_timer(&server->report_timer, now);
@@ -372,19 +385,19 @@ int kernel_goal_server_open(struct loop *loop, const struct kernel_goal_server_p
     return 0;
 }
 
-void kernel_goal_server_stop(struct kernel_goal_server *server, struct monotime now)
+void kernel_ipc_server_stop(struct kernel_ipc_server *server, struct monotime now)
 {
     const size_t unremoved_count = kernel_addresses_remove_all(server->addresses, now);
 
     kernel_breaker_remove_table(server->breaker, now);
     kernel_syn_hold_remove_table(server->syn_hold, now);
-    kernel_lb_set_goals(server->load_balancer, &(struct kernel_lb_goals){0}, now);
+    kernel_lb_set_desired_states(server->load_balancer, &(struct kernel_lb_desired_states){0}, now);
     if (unremoved_count > 0)
         log_err("addresses could not be removed, they end with their lifetime", "addresses=%zu",
                 unremoved_count);
 }
 
-void kernel_goal_server_close(struct kernel_goal_server *server)
+void kernel_ipc_server_close(struct kernel_ipc_server *server)
 {
     if (server == NULL)
         return;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "vrrp/goal_check.h"
+#include "vrrp/validation.h"
 
 #define HEARTBEAT_INTERVAL_MIN_NS (10 * NS_PER_MS)
 
@@ -16,15 +16,15 @@ static const char *find_version_error(const struct vrrp_params *params)
     return NULL;
 }
 
-const char *vrrp_goal_check_router_config(const struct vrrp_goal *goal)
+const char *vrrp_validation_check_router_config(const struct vrrp_desired_state *desired_state)
 {
-    const struct vrrp_params *params = &goal->params;
+    const struct vrrp_params *params = &desired_state->params;
 
     if (params->name[0] == '\0' || params->interface[0] == '\0' || params->vrid == 0)
         return "it has no name, interface or VRID";
     if (find_version_error(params))
         return find_version_error(params);
-    if (params->priority == 0 || goal->priority == 0)
+    if (params->priority == 0 || desired_state->priority == 0)
         return "its priority is 0, which means resigning";
     if (params->advert_interval_ns < VRRP_PARAMS_ADVERT_INTERVAL_MIN_NS)
         return "its advert interval is below 10 ms";
@@ -41,18 +41,20 @@ const char *vrrp_goal_check_router_config(const struct vrrp_goal *goal)
     return NULL;
 }
 
-const char *vrrp_goal_check_heartbeat_config(const struct vrrp_cluster_goal *goal)
+const char *
+vrrp_validation_check_heartbeat_config(const struct vrrp_cluster_desired_state *desired_state)
 {
-    if (goal->self_index >= goal->node_count)
+    if (desired_state->self_index >= desired_state->node_count)
         return "this node is none of the nodes";
-    if (goal->key_count == 0)
+    if (desired_state->key_count == 0)
         return "it has no key";
-    if (goal->port == 0)
+    if (desired_state->port == 0)
         return "its port is 0";
-    if (goal->heartbeat_interval_ns < HEARTBEAT_INTERVAL_MIN_NS)
+    if (desired_state->heartbeat_interval_ns < HEARTBEAT_INTERVAL_MIN_NS)
         return "its heartbeat is below 10 ms";
-    for (size_t i = 0; i < goal->node_count; i++)
-        if (goal->nodes[i].address.family != AF_INET && goal->nodes[i].address.family != AF_INET6)
+    for (size_t i = 0; i < desired_state->node_count; i++)
+        if (desired_state->nodes[i].address.family != AF_INET &&
+            desired_state->nodes[i].address.family != AF_INET6)
             return "one of its nodes has no address";
     return NULL;
 }
