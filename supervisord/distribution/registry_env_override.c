@@ -104,9 +104,11 @@ static const struct yaml_tree_node *parse_variable_value(struct env_override *en
      * The launcher will replace "{bundle}" with a directory path. Mask the braces so that they are
      * not parsed as a YAML flow mapping.
      */
-    for (char *placeholder = text;
-         placeholder && (placeholder = strstr(placeholder, REGISTRY_BUNDLE_PLACEHOLDER));)
+    char *placeholder = text ? strstr(text, REGISTRY_BUNDLE_PLACEHOLDER) : NULL;
+    while (placeholder) {
         placeholder[0] = placeholder[strlen(REGISTRY_BUNDLE_PLACEHOLDER) - 1] = '/';
+        placeholder = strstr(placeholder, REGISTRY_BUNDLE_PLACEHOLDER);
+    }
     const int r =
         text ? yaml_tree_parse_env_variable(env_override->name, text, env_override->arena, &value)
              : -ENOMEM;

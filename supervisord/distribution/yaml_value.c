@@ -155,7 +155,9 @@ struct yaml_value yaml_value_parse_scalar(const char *text, bool is_unquoted)
         return (struct yaml_value){.kind = YAML_VALUE_NULL};
     if (is_one_of(text, true_names) || is_one_of(text, false_names))
         return (struct yaml_value){.kind = YAML_VALUE_BOOL, .boolean = is_one_of(text, true_names)};
-    return text[0] == '_' ? (struct yaml_value){.kind = YAML_VALUE_STRING} : parse_number(text);
+    if (text[0] == '_')
+        return (struct yaml_value){.kind = YAML_VALUE_STRING};
+    return parse_number(text);
 }
 
 bool yaml_value_parse_bool(const char *text, bool *ret_value)

@@ -256,7 +256,7 @@ static void add_extra_header(struct message *message, const char *line)
 {
     const size_t length = strcspn(line, ":");
 
-    assert(line[length] == ':' && length < sizeof(message->extra_header_name));
+    assert(length < sizeof(message->extra_header_name) && line[length] == ':');
     for (size_t i = 0; i < length; i++)
         message->extra_header_name[i] = (char)tolower((unsigned char)line[i]);
     insert_sorted_field(&message->headers, message->extra_header_name, line + length + 1);
