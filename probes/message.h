@@ -110,8 +110,8 @@ struct probe_state {
      * After a failure: offset in the message `text` at which the description of the cause starts.
      */
     size_t cause_text_offset;
-    enum probe_failure_origin
-        failure_origin; /* Registry probes: where the last failure originated. */
+    /* Registry probes: where the last failure originated. */
+    enum probe_failure_origin failure_origin;
     /*
      * Why the probe's image pull fails. Set after `fall` consecutive attempts with a failed pull,
      * or at once while the probe is down. The probe can still be up, because an error that may
@@ -281,7 +281,7 @@ const struct probe_state *probe_set_find_state(const struct probe_set *set, cons
 const struct histogram *probe_set_get_start_delay_histogram(const struct probe_set *set);
 
 const char *probe_health_name(enum probe_health health); /* For example "up". */
-const char *
-probe_verdict_reason_name(enum probe_failure_reason reason); /* For example "refused". */
+/* For example "refused". */
+const char *probe_verdict_reason_name(enum probe_failure_reason reason);
 
 #endif

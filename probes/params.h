@@ -66,10 +66,10 @@ struct probe_status_range {
 /* Additional conditions on the response to an http probe. An empty string disables a condition. */
 struct probe_expected_response {
     char header[PROBE_PARAM_VALUE_BYTES]; /* Required header: "Name" or "Name: value". */
-    char body_pattern
-        [PROBE_PARAM_VALUE_BYTES]; /* Extended regular expression that the body must match. */
-    char json_pointer
-        [PROBE_PARAM_VALUE_BYTES]; /* JSON pointer (RFC 6901) that must exist in the body. */
+    /* Extended regular expression that the body must match. */
+    char body_pattern[PROBE_PARAM_VALUE_BYTES];
+    /* JSON pointer (RFC 6901) that must exist in the body. */
+    char json_pointer[PROBE_PARAM_VALUE_BYTES];
     char json_value[PROBE_PARAM_VALUE_BYTES];
 };
 
@@ -111,8 +111,8 @@ struct probe_params {
     char image_reference[PROBE_IMAGE_REFERENCE_BYTES];
     bool test_image_pull;            /* Registry probes: also fetch a blob, as a client does. */
     char debug_url[PROBE_URL_BYTES]; /* Registry probes: URL of the debug server; "" to skip it. */
-    uint8_t
-        status_range_count; /* http probes: number of accepted status ranges; 0 means 200 to 399. */
+    /* http probes: number of accepted status ranges; 0 means 200 to 399. */
+    uint8_t status_range_count;
     struct probe_status_range status_ranges[PROBE_STATUS_RANGES_MAX];
     struct probe_expected_response expected;
     char host_header[PROBE_HOST_BYTES]; /* http probes: overrides the Host header, unless "". */

@@ -357,8 +357,8 @@ void probe_request_build_url(const struct probe_params *params, unsigned step,
         append_connect_only_url(&out, params);
         return;
     }
-    append_url(&out,
-               params); /* The URL of an http probe is used as is, including a trailing slash. */
+    /* The URL of an http probe is used as is, including a trailing slash. */
+    append_url(&out, params);
     if (params->type == PROBE_TYPE_HARBOR)
         append_path(&out, "/api/v2.0/health");
     if (params->type == PROBE_TYPE_MINIO)

@@ -143,8 +143,8 @@ handle_run_request_while_stopping(struct registry_fsm *fsm,
     if (desired_state->can_start_while_draining && !fsm->has_draining_process &&
         !fsm->is_spawning && !fsm->sigkill_sent)
         return start_overlapping_restart(fsm, fsm->deadline, now);
-    shorten_drain_timeout(fsm,
-                          now); /* The registry starts again when the old process has exited. */
+    /* The registry starts again when the old process has exited. */
+    shorten_drain_timeout(fsm, now);
     return 0;
 }
 

@@ -86,12 +86,12 @@ struct registry_fsm_desired_state {
 
 struct registry_fsm_event {
     enum registry_fsm_event_kind kind;
-    struct registry_fsm_desired_state
-        desired_state; /* Desired state; valid only for REGISTRY_FSM_EVENT_DESIRED_STATE. */
+    /* Desired state; valid only for REGISTRY_FSM_EVENT_DESIRED_STATE. */
+    struct registry_fsm_desired_state desired_state;
     /* Valid only for REGISTRY_FSM_EVENT_CANNOT_START and REGISTRY_FSM_EVENT_EXITED. */
     enum registry_exit_cause cause;
-    struct monotime
-        deadline; /* End of the drain; valid only for REGISTRY_FSM_EVENT_DRAINING_PROCESS_ADOPTED. */
+    /* End of the drain; valid only for REGISTRY_FSM_EVENT_DRAINING_PROCESS_ADOPTED. */
+    struct monotime deadline;
 };
 
 /* Actions that the caller performs, lowest bit first. */
@@ -103,8 +103,8 @@ enum registry_fsm_action {
      * no process yet.
      */
     REGISTRY_FSM_ACTION_SEND_SIGTERM = 1 << 2,
-    REGISTRY_FSM_ACTION_DRAIN_IN_BACKGROUND =
-        1 << 3, /* Let the current process drain in the background, so that a new one can start. */
+    /* Let the current process drain in the background, so that a new one can start. */
+    REGISTRY_FSM_ACTION_DRAIN_IN_BACKGROUND = 1 << 3,
     REGISTRY_FSM_ACTION_SEND_SIGKILL = 1 << 4,
     /*
      * Start the process. The caller must then report one of the events SPAWNED, CANNOT_START,

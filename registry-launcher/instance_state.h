@@ -16,8 +16,8 @@ struct registry_instance {
     const struct registry_launcher_context *context;
     struct registry_desired_state desired_state;
     bool is_configured; /* The registry is part of the desired state that reghad sent last. */
-    bool
-        has_desired_state; /* The member `desired_state` holds a desired state received from reghad. */
+    /* The member `desired_state` holds a desired state received from reghad. */
+    bool has_desired_state;
     /*
      * The previous launcher exited while it was starting the registry's systemd unit, so this
      * launcher resumes that start.

@@ -96,10 +96,10 @@ struct registry_status {
      * Digest of the registry's local configuration files when they were last read; "" if unknown.
      */
     char local_config_digest[REGISTRY_DIGEST_BYTES];
-    char binary_digest
-        [REGISTRY_DIGEST_BYTES]; /* Digest of the registry binary on disk; "" if not read yet. */
-    char config_read_error
-        [192]; /* Why the local configuration files cannot be read; "" if they can. */
+    /* Digest of the registry binary on disk; "" if not read yet. */
+    char binary_digest[REGISTRY_DIGEST_BYTES];
+    /* Why the local configuration files cannot be read; "" if they can. */
+    char config_read_error[192];
     /* Why the configuration bundle could not be written to disk; "" on success. */
     char bundle_write_error[192];
     /* ID of the last completed registry_read_config_request. */
@@ -194,8 +194,8 @@ struct registry_hook_status {
     int64_t state_changed_ns; /* Time of the change to `state`. */
     bool is_running;
     uint32_t run_count;
-    uint32_t
-        failure_count; /* Number of hook runs that exited nonzero, timed out or could not start. */
+    /* Number of hook runs that exited nonzero, timed out or could not start. */
+    uint32_t failure_count;
     /* Number of state changes that were skipped because a newer change arrived. */
     uint32_t skipped_state_change_count;
     char last_error[REGISTRY_HOOK_ERROR_BYTES]; /* Describes the last failure; "" if none. */
@@ -247,9 +247,9 @@ extern const struct wire_layout registry_message_exec_probe_status_layout;
 extern const struct wire_layout registry_message_read_config_layout, registry_message_run_gc_layout;
 
 const char *registry_message_state_name(enum registry_state state); /* For example "running". */
-const char *
-registry_message_exit_cause_name(enum registry_exit_cause cause); /* For example "port-taken". */
-const char *
-registry_message_hook_state_name(unsigned state); /* For example "MASTER" or "running". */
+/* For example "port-taken". */
+const char *registry_message_exit_cause_name(enum registry_exit_cause cause);
+/* For example "MASTER" or "running". */
+const char *registry_message_hook_state_name(unsigned state);
 
 #endif

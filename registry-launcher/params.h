@@ -59,8 +59,8 @@ struct registry_params {
     char name[REGISTRY_NAME_BYTES];
     char config_path[REGISTRY_PATH_BYTES]; /* Path of the registry's configuration file. */
     uint16_t files_bytes;
-    char files
-        [REGISTRY_STRING_LIST_BYTES]; /* Paths of the files that the configuration refers to. */
+    /* Paths of the files that the configuration refers to. */
+    char files[REGISTRY_STRING_LIST_BYTES];
     uint16_t argv_bytes;
     /* The registry's command line as a string list; argv[0] is checked against the allowlist. */
     char argv[REGISTRY_STRING_LIST_BYTES];
@@ -82,8 +82,8 @@ struct registry_params {
     struct registry_restart_policy restart_policy;
     /* host:port that the registry binds; used to check that it is free. */
     char listen_address[REGISTRY_LISTEN_ADDRESS_BYTES];
-    char debug_address
-        [REGISTRY_LISTEN_ADDRESS_BYTES]; /* host:port of the debug server; "" if none. */
+    /* host:port of the debug server; "" if none. */
+    char debug_address[REGISTRY_LISTEN_ADDRESS_BYTES];
     /*
      * Path of the TLS certificate whose expiry is reported; "" if there is none or the path is too
      * long.

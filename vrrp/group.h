@@ -49,8 +49,8 @@ struct vrrp_group {
     struct monotime next_advert_check_at;
     /* Tracks how long the group has been Active without any of its virtual addresses. */
     struct vrrp_address_failure_state address_failure;
-    bool
-        runs_without_some_routers; /* The group runs without some routers that cannot run on this node. */
+    /* Some virtual routers cannot run on this node, and the group continues without them. */
+    bool runs_without_some_routers;
     struct vrrp_group *next;
 };
 

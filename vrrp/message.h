@@ -177,8 +177,8 @@ struct vrrp_counters {
     uint64_t interval_mismatches;    /* Accepted adverts whose interval differs from ours. */
     uint64_t address_mismatches;     /* Accepted adverts whose addresses differ from ours. */
     uint64_t send_errors;
-    uint64_t
-        discarded[VRRP_DROP_REASON_COUNT]; /* Dropped packets with this router's VRID, by reason. */
+    /* Dropped packets with this router's VRID, by reason. */
+    uint64_t discarded[VRRP_DROP_REASON_COUNT];
 };
 
 /* Per-interface counters of packets that belong to none of our virtual routers. */
@@ -192,8 +192,8 @@ struct vrrp_address_conflict {
     char name[VRRP_PARAMS_NAME_BYTES]; /* Name of the virtual router. */
     char interface[IFNAMSIZ];
     uint8_t family;
-    bool
-        was_local_address; /* This node had the address at the time; if false, no cluster node had it. */
+    /* This node had the address at the time; if false, no cluster node had it. */
+    bool was_local_address;
     struct address address;
     uint8_t mac[KERNEL_MAC_BYTES]; /* The other host's MAC address; all zero if unknown. */
     /* Source address of the other host's Neighbor Advertisement; family 0 for ARP. */
@@ -248,8 +248,8 @@ struct vrrp_peer_state {
      * only in the local node's entry.
      */
     struct address unlisted_node;
-    int64_t
-        unlisted_node_seen_ns; /* CLOCK_MONOTONIC time of the last heartbeat from `unlisted_node`. */
+    /* CLOCK_MONOTONIC time of the last heartbeat from `unlisted_node`. */
+    int64_t unlisted_node_seen_ns;
     uint8_t router_count;
     struct vrrp_peer_router routers[VRRP_PEER_ROUTERS_MAX];
     uint16_t status_blob_bytes;
@@ -279,11 +279,11 @@ extern const struct wire_layout vrrp_message_address_conflict, vrrp_message_lb_s
 
 /* Returns "initialize", "backup" or "active". */
 const char *vrrp_message_state_name(enum vrrp_state state);
-const char *
-vrrp_message_reason_name(enum vrrp_transition_reason reason); /* For example "peer-resigned". */
+/* For example "peer-resigned". */
+const char *vrrp_message_reason_name(enum vrrp_transition_reason reason);
 /* Returns the metric label for a drop reason, for example "foreign-source". */
 const char *vrrp_message_drop_name(enum vrrp_drop_reason drop_reason);
-const char *
-vrrp_message_heartbeat_drop_name(enum vrrp_heartbeat_drop drop_reason); /* For example "replay". */
+/* For example "replay". */
+const char *vrrp_message_heartbeat_drop_name(enum vrrp_heartbeat_drop drop_reason);
 
 #endif

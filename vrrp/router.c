@@ -58,8 +58,8 @@ enum vrrp_state vrrp_router_state(const struct vrrp_router *router)
 /* Sending adverts. */
 
 /*
- * Whether self-fencing is active, so that the kernel blocks the addresses unless adverts are sent.
- * Its rules stay installed if regha-net dies.
+ * Returns true if self-fencing is active: the kernel blocks the addresses unless adverts are sent.
+ * The nftables rules for that stay installed even if regha-net, which installed them, dies.
  */
 static bool is_self_fencing_active(const struct vrrp_router *router)
 {

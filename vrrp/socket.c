@@ -164,8 +164,8 @@ int vrrp_socket_open_for_sending(const struct vrrp_socket_iface *iface,
         {IPPROTO_IPV6, IPV6_MTU_DISCOVER, IPV6_PMTUDISC_DONT, "IPV6_MTU_DISCOVER"},
         {IPPROTO_IPV6, IPV6_CHECKSUM, NO_KERNEL_CHECKSUM, "IPV6_CHECKSUM"},
         {IPPROTO_IPV6, IPV6_TCLASS, TRAFFIC_CLASS, "IPV6_TCLASS"},
-        {SOL_SOCKET, SO_PRIORITY, SOCKET_PRIORITY,
-         "SO_PRIORITY"}, /* Must follow IP_TOS, which also sets the priority. */
+        /* Must follow IP_TOS, which also sets the priority. */
+        {SOL_SOCKET, SO_PRIORITY, SOCKET_PRIORITY, "SO_PRIORITY"},
         {0},
     };
     /*

@@ -37,8 +37,8 @@ struct probe_http_client {
     /* The last request was an anonymous GET, and libcurl's options are still set for that. */
     bool last_was_anonymous_get;
     bool is_in_curl_loop; /* The handle is added to the curl loop. */
-    bool
-        has_abandoned_dns_lookup; /* The request was stopped, but its name lookup is still running. */
+    /* The request was stopped, but its name lookup is still running. */
+    bool has_abandoned_dns_lookup;
     /* A new request is waiting for the name lookup of a stopped request to finish. */
     bool request_queued;
     bool is_resolving;      /* A name lookup is in progress. */

@@ -31,11 +31,11 @@ struct probe_reply {
     int write_quorum;             /* X-Minio-Write-Quorum; 0 if absent. */
     int read_quorum;              /* X-Minio-Read-Quorum; 0 if absent. */
     int healing_drive_count;      /* X-Minio-Healing-Drives; 0 if absent. */
-    char
-        minio_server_status[PROBE_REPLY_HEADER_VALUE_BYTES]; /* The X-Minio-Server-Status header. */
-    char server_header[PROBE_REPLY_HEADER_VALUE_BYTES];      /* The Server header. */
-    char minio_error_code
-        [PROBE_REPLY_HEADER_VALUE_BYTES]; /* X-Minio-Error-Code, sent in responses to HEAD. */
+    /* The X-Minio-Server-Status header. */
+    char minio_server_status[PROBE_REPLY_HEADER_VALUE_BYTES];
+    char server_header[PROBE_REPLY_HEADER_VALUE_BYTES]; /* The Server header. */
+    /* X-Minio-Error-Code, sent in responses to HEAD. */
+    char minio_error_code[PROBE_REPLY_HEADER_VALUE_BYTES];
     /*
      * X-Amz-Version-Id, set if the bucket keeps old versions. "" if it does not, or if the ID is
      * too long.

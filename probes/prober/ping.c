@@ -48,8 +48,8 @@ struct ping_prober {
     struct monotime last_reply_at; /* Time of the last echo reply; 0 if none. */
     struct loop_io io;             /* The ping socket; fd < 0 if closed. */
     struct probe_echo_request echo;
-    enum probe_transfer_result
-        start_error; /* Result to report if the attempt could not be started. */
+    /* Result to report if the attempt could not be started. */
+    enum probe_transfer_result start_error;
     char detail[128];
 };
 

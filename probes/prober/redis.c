@@ -28,8 +28,8 @@ struct redis {
     bool has_credential;
     struct probe_credential credential;
     struct probe_redis_reply reply;
-    char credential_error
-        [PROBE_RESULT_TEXT_BYTES]; /* Why the credentials could not be read, or "". */
+    /* Why the credentials could not be read, or "". */
+    char credential_error[PROBE_RESULT_TEXT_BYTES];
     char url[PROBE_REQUEST_URL_BYTES];
 };
 

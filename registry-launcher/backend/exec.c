@@ -129,8 +129,8 @@ static void handle_exec_result(struct loop_io *io, unsigned callbacks, struct mo
     close_exec_result_socket(exec);
     if (length == (ssize_t)sizeof(exec_failure) && exec_failure.cause < REGISTRY_EXIT_CAUSE_COUNT) {
         exec_failure.detail[sizeof(exec_failure.detail) - 1] = '\0';
-        exec->exec_failure =
-            exec_failure; /* The failure is reported once the process has exited. */
+        /* The failure is reported once the process has exited. */
+        exec->exec_failure = exec_failure;
         return;
     }
     exec->callbacks->on_spawned(exec->owner, now);

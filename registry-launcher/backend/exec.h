@@ -27,8 +27,8 @@ struct registry_exec_backend {
     const char *cgroup_suffix;
     char cgroup[REGISTRY_CGROUP_PATH_BYTES];
     bool sigkill_sent;
-    struct registry_program_exec_failure
-        exec_failure; /* Why the exec failed; the process is about to exit. */
+    /* Why the exec failed; the process is about to exit. */
+    struct registry_program_exec_failure exec_failure;
     /*
      * The host's OOM kill count at the second-to-last periodic sample. The last sample is no safe
      * baseline, because it may already include the kill of this process. A higher count at exit

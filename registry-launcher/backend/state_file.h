@@ -26,8 +26,8 @@ struct registry_state_file {
     uint64_t start_time_ticks;
     int64_t started_ns;
     uint8_t backend;
-    bool readonly, disable_upload_purging,
-        disable_descriptor_cache; /* Options that the process was started with. */
+    /* Options that the process was started with. */
+    bool readonly, disable_upload_purging, disable_descriptor_cache;
     /* Digest of the configuration that the process was started with. */
     char config_digest[REGISTRY_DIGEST_BYTES];
     /* Digest that names the directory of the configuration bundle in use; "" if none. */
@@ -39,8 +39,8 @@ struct registry_state_file {
         int64_t deadline_ns; /* CLOCK_MONOTONIC time at which SIGKILL is sent. */
         char cgroup[REGISTRY_CGROUP_PATH_BYTES];
     } draining_process; /* The previous process, while it drains. */
-    bool
-        uses_alternate_unit; /* The registry runs, or is starting, as the systemd instance NAME:2. */
+    /* The registry runs, or is starting, as the systemd instance NAME:2. */
+    bool uses_alternate_unit;
     /* Not stored in the file; set by registry_state_file_read(). */
     bool has_desired_state;
     bool is_from_previous_boot;

@@ -270,8 +270,8 @@ int registry_unit_start(struct registry_unit *unit, struct registry_dbus *bus, c
         return err_set(err, EOPNOTSUPP, "systemd does not run here: use the backend \"exec\"");
     int r = watch_unit(unit, bus, name);
     if (r == 0) {
-        (void)consume_failure_report(unit,
-                                     &stale_report); /* Discard the report of a previous start. */
+        /* Discard the report of a previous start. */
+        (void)consume_failure_report(unit, &stale_report);
         unit->start_job_queued = false;
         r = request_unit_start(unit);
         enter_phase(unit, REGISTRY_UNIT_STARTING, monotime_now());

@@ -32,7 +32,7 @@
 enum registry_unit_phase {
     REGISTRY_UNIT_IDLE,
     REGISTRY_UNIT_STARTING,
-    /* Systemd has reported the unit's main process, and the launcher watches it. */
+    /* systemd has reported the unit's main process, and the launcher watches it. */
     REGISTRY_UNIT_RUNNING,
     REGISTRY_UNIT_EXITING, /* The process has exited; waiting for its status from systemd. */
 };
@@ -41,8 +41,8 @@ struct registry_unit {
     struct loop *loop;
     const char *state_dir; /* Directory of the state files. */
     char name[REGISTRY_NAME_BYTES];
-    bool
-        uses_alternate_unit; /* The current or next start uses the alternate systemd unit, NAME:2. */
+    /* The current or next start uses the alternate systemd unit, NAME:2. */
+    bool uses_alternate_unit;
     const struct registry_backend_callbacks *callbacks;
     void *owner;
     enum registry_unit_phase phase;

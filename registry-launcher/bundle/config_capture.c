@@ -120,8 +120,8 @@ static int add_variable_to_bundle(struct bundle *bundle, const char *text, struc
     if (name == NULL)
         return err_set(err, EINVAL, "its environment is no list of NAME=value");
     const struct bundle_item item = {BUNDLE_ITEM_ENV_VARIABLE, name, value + 1, strlen(value + 1)};
-    return add_bundle_item(bundle, &item,
-                           err); /* `name` is not freed because the child exits soon. */
+    /* `name` is not freed because the child exits soon. */
+    return add_bundle_item(bundle, &item, err);
 }
 
 static int add_environment_to_bundle(const struct registry_config_capture *capture,

@@ -36,8 +36,8 @@ struct registry_bundle_selector {
     bool last_write_had_content;
     /* Digest of the last bundle written successfully. */
     char last_written_digest[REGISTRY_DIGEST_BYTES];
-    char failed_write_digest
-        [REGISTRY_DIGEST_BYTES]; /* Digest of the bundle that could not be written. */
+    /* Digest of the bundle that could not be written. */
+    char failed_write_digest[REGISTRY_DIGEST_BYTES];
     /*
      * Bundle digests of the registry's last two starts. Both directories are kept, because the
      * older process may still be draining.
@@ -75,8 +75,9 @@ enum registry_bundle_selector_result {
 };
 
 /*
- * Determines the bundle that a start would use now, and starts writing it if necessary. With
- * REGISTRY_BUNDLE_USE_LOCAL_FILES, `ret_digest` is "" if the local files could not be read yet.
+ * Selects the configuration bundle for the next start of the registry, and begins to write its
+ * files to disk if necessary. If the result is REGISTRY_BUNDLE_USE_LOCAL_FILES, `ret_digest` is ""
+ * if the local files could not be read yet.
  */
 enum registry_bundle_selector_result
 registry_bundle_selector_select(struct registry_bundle_selector *selector, struct monotime now,

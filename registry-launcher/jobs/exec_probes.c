@@ -14,8 +14,8 @@
 struct probe_command {
     struct registry_exec_probes *probes;
     bool is_configured;
-    bool
-        is_attempt_pending; /* reghad has requested a probe attempt that has not been started yet. */
+    /* reghad has requested a probe attempt that has not been started yet. */
+    bool is_attempt_pending;
     struct registry_exec_probe_desired_state desired_state;
     uint32_t attempt_sequence; /* Sequence number that reghad gave to the running probe attempt. */
     struct registry_program_runner runner;

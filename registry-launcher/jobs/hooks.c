@@ -29,8 +29,8 @@ struct hook {
      * state STOP, and it is freed.
      */
     bool is_configured;
-    struct registry_hook_desired_state
-        latest_desired_state; /* The newest state and program list received from reghad. */
+    /* The newest state and program list received from reghad. */
+    struct registry_hook_desired_state latest_desired_state;
     /* The state and program list for which the programs are running now. */
     struct registry_hook_desired_state current_desired_state;
     struct registry_hook_queue queue;

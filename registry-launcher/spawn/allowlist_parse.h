@@ -35,8 +35,8 @@ enum registry_allowlist_result {
 };
 
 struct registry_allowlist_query {
-    const char *
-        name; /* A registry name, REGISTRY_ALLOWLIST_HOOK_KEYWORD or REGISTRY_ALLOWLIST_EXEC_KEYWORD. */
+    /* A registry name, REGISTRY_ALLOWLIST_HOOK_KEYWORD or REGISTRY_ALLOWLIST_EXEC_KEYWORD. */
+    const char *name;
     const char *program; /* Path of the program to look up; NULL matches any program. */
 };
 

@@ -191,8 +191,8 @@ static bool send_to_journal(enum log_level level, const char *message, const cha
         &standard_fields, "PRIORITY=%d\nSYSLOG_IDENTIFIER=%s\nMESSAGE_ID=%s\nMESSAGE=%.*s%s%s\n",
         (int)level, get_program_name(), event_id_format(message, message_id),
         event_id_visible_message_length(message), message, *pairs == '\0' ? "" : " ", pairs);
-    standard_fields.text[standard_fields.length_bytes - 1] =
-        '\n'; /* Terminate the line even if it was truncated. */
+    /* Terminate the line even if it was truncated. */
+    standard_fields.text[standard_fields.length_bytes - 1] = '\n';
     parts[0] = (struct iovec){standard_fields.text, standard_fields.length_bytes};
     while (count < JOURNAL_FIELDS_MAX && journald_field_convert_next_pair(&pairs, fields[count])) {
         parts[count + 1] = string_to_iovec(fields[count]);

@@ -96,10 +96,10 @@ struct agreement {
     /* This node's vote on the last logged proposal, or a negative errno. */
     int last_logged_vote;
     uid_t proposer_uid; /* User who requested our proposal. */
-    char last_refusal_reason
-        [160]; /* Why a peer last refused our proposal, prefixed with the peer's name. */
-    size_t
-        last_fetch_node_index; /* Index of the node that was last queried for a bundle's content. */
+    /* Why a peer last refused our proposal, prefixed with the peer's name. */
+    char last_refusal_reason[160];
+    /* Index of the node that was last queried for a bundle's content. */
+    size_t last_fetch_node_index;
 };
 
 #define BUNDLE_AGREEMENT_AUTO_PUBLISH_UID                                                          \

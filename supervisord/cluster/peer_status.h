@@ -33,8 +33,8 @@
 
 enum peer_status_flag {
     PEER_STATUS_REGISTRY_READONLY = 1 << 0, /* The registry is read-only and rejects pushes. */
-    PEER_STATUS_REGISTRY_READY =
-        1 << 1, /* The registry's probe has succeeded since the registry started. */
+    /* The registry's probe has succeeded since the registry started. */
+    PEER_STATUS_REGISTRY_READY = 1 << 1,
     PEER_STATUS_REGISTRY_STOPPED = 1 << 2, /* An operator has stopped the registry. */
     /* The node is eligible to become Active for this virtual router. */
     PEER_STATUS_MAY_BECOME_ACTIVE = 1 << 0,
@@ -120,8 +120,8 @@ struct peer_status {
      * fit.
      */
     size_t advert_source_count;
-    struct address advert_source_addresses
-        [PEER_STATUS_ADVERT_SOURCES_MAX]; /* All source addresses of the node's adverts. */
+    /* All source addresses of the node's adverts. */
+    struct address advert_source_addresses[PEER_STATUS_ADVERT_SOURCES_MAX];
     size_t registry_count;
     struct peer_status_registry registries[PEER_STATUS_REGISTRIES_MAX];
     size_t lb_port_count;

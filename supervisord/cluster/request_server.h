@@ -58,8 +58,8 @@ struct request_server {
     request_handler_fn *handler;
     void *owner;
     struct loop_io listener_io; /* The listening socket; its fd is -1 while closed. */
-    struct loop_timer
-        listen_retry_timer; /* Retry timer for when listening or accepting has failed. */
+    /* Retry timer for when listening or accepting has failed. */
+    struct loop_timer listen_retry_timer;
     struct request_connection *connections[REQUEST_SERVER_CONNECTIONS_MAX];
     struct request_cache cache;
     struct log_limit rejection_log_limits[REQUEST_FRAME_DROP_REASON_COUNT];

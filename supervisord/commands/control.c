@@ -214,9 +214,8 @@ get_client_permission_level(int fd, const struct control_socket_groups *groups, 
     bytes = sizeof(group_ids) - sizeof(group_ids[0]);
     if (getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, group_ids, &bytes) == 0)
         count = bytes / sizeof(group_ids[0]);
-    group_ids[count++] =
-        peer_credentials
-            .gid; /* The supplementary groups do not always include the primary group. */
+    /* The supplementary groups do not always include the primary group. */
+    group_ids[count++] = peer_credentials.gid;
     return control_get_user_permission_level(peer_credentials.uid, group_ids, count, groups);
 }
 

@@ -21,8 +21,8 @@ struct session {
     struct command_call call;
     struct loop_io io;
     struct loop_timer timer;
-    char input[CONTROL_LINE_MAX_BYTES +
-               1]; /* One extra byte for the NUL that line_parse_next_command() may write. */
+    /* One extra byte for the NUL that line_parse_next_command() may write. */
+    char input[CONTROL_LINE_MAX_BYTES + 1];
     size_t input_bytes;
     size_t line_bytes;  /* Length of the line being executed; 0 if there is none. */
     size_t line_offset; /* Number of bytes of the current line that have been executed. */

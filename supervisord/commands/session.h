@@ -28,8 +28,8 @@ extern const struct session_timeouts session_default_timeouts;
 /* Rate limiting state shared by all sessions. */
 struct session_rate_limiter {
     size_t session_count;
-    struct monotime
-        next_command_at; /* Earliest time at which any session may run its next command. */
+    /* Earliest time at which any session may run its next command. */
+    struct monotime next_command_at;
 };
 
 struct session;

@@ -21,8 +21,8 @@
 
 struct response {
     char *text;
-    size_t used_bytes,
-        scanned_bytes; /* Bytes received, and bytes already scanned for progress lines. */
+    /* Bytes received, and bytes already scanned for progress lines. */
+    size_t used_bytes, scanned_bytes;
 };
 
 static int set_socket_error(struct err *err, int error_number, const char *path)

@@ -53,8 +53,8 @@ struct registry_config_info {
     /* The registry reaches the S3 endpoint through HTTP_PROXY or HTTPS_PROXY. */
     bool s3_uses_http_proxy;
     char bucket[64];
-    struct registry_endpoint
-        download_redirect_target; /* The storage endpoint, if clients are redirected there to download images. */
+    /* The storage endpoint, if clients are redirected there to download images. */
+    struct registry_endpoint download_redirect_target;
     bool has_explicit_redirect_setting; /* storage.redirect is set explicitly. */
     /*
      * storage.s3.redirectendpoint is set. Distribution 3 redirects clients to that endpoint; 2.8
@@ -69,16 +69,16 @@ struct registry_config_info {
     char root_directory[S3_PATH_BYTES];
     /* CA file that the registry trusts for S3; empty for the system's CAs. */
     char ca_file[S3_PATH_BYTES];
-    bool
-        is_storage_accessible; /* regha has the credentials and settings needed to access the storage. */
+    /* regha has the credentials and settings needed to access the storage. */
+    bool is_storage_accessible;
     bool has_inmemory_cache; /* The registry caches blob descriptors in memory. */
     uint16_t referenced_files_bytes;
     /* Paths that the configuration refers to: htpasswd, certificates, token keys. */
     char referenced_files[REGISTRY_STRING_LIST_BYTES];
     char certificate_path[REGISTRY_PATH_BYTES]; /* Path in http.tls.certificate. */
     uint16_t warnings_bytes;
-    char warnings
-        [REGISTRY_STRING_LIST_BYTES]; /* Warnings about settings that are valid but unwise. */
+    /* Warnings about settings that are valid but unwise. */
+    char warnings[REGISTRY_STRING_LIST_BYTES];
     /*
      * Mask of the registry versions (REGISTRY_2, REGISTRY_3) that fail to start with this
      * configuration. Rejection by both is normally a parse error; it is recorded here only for an

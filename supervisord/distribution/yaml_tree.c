@@ -319,8 +319,8 @@ int yaml_tree_parse(const char *bytes, size_t length_bytes, struct arena *arena,
 int yaml_tree_parse_env_variable(const char *name, const char *value, struct arena *arena,
                                  const struct yaml_tree_node **ret_root)
 {
-    struct err
-        ignored_error; /* The error message is discarded, because it may quote a secret value. */
+    /* The error message is discarded, because it may quote a secret value. */
+    struct err ignored_error;
     struct builder builder = {
         .arena = arena, .err = &ignored_error, .env_variable_name = name, .line = 1};
 

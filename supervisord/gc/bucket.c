@@ -399,9 +399,10 @@ static int delete_if_old_version(struct own_objects_listing *listing,
 }
 
 /*
- * Deletes objects page by page: `listing.on_entry` deletes the entries of the first page, and the
- * listing is repeated while more pages follow and something was deleted. If the credentials may not
- * list or delete object versions, those versions stay in the bucket, which is not an error.
+ * Lists one page, whose entries `listing.on_entry` deletes. Deleting moves the remaining objects to
+ * the first page, so the listing is repeated while more pages follow and something was deleted. If
+ * the credentials may not list or delete object versions, those versions stay in the bucket, which
+ * is not an error.
  */
 static int delete_listed_objects(struct own_objects_listing listing)
 {

@@ -34,8 +34,8 @@ struct json_scanner {
     gc_manifest_reference_callback
         *callback; /* NULL during the first pass, which only validates. */
     void *owner;
-    char
-        key[JSON_STRING_BYTES]; /* Name of the current JSON member in lower case; "" in an array. */
+    /* Name of the current JSON member in lower case; "" in an array. */
+    char key[JSON_STRING_BYTES];
     bool is_schema1, is_schema2, has_known_media_type, has_unknown_media_type;
     size_t depth;
     struct json_container containers[JSON_DEPTH_MAX];

@@ -47,8 +47,8 @@ struct gc_mark_state {
     uint64_t repository_count, nonempty_repository_count;
     /* Number of S3 object versions and delete markers listed below repositories/. */
     uint64_t object_version_count;
-    uint32_t
-        scan_number; /* Number of gc_mark_rescan() calls so far; 0 during gc_mark_scan_all(). */
+    /* Number of gc_mark_rescan() calls so far; 0 during gc_mark_scan_all(). */
+    uint32_t scan_number;
     bool is_registry_paused;
     /*
      * This is the first gc_mark_rescan() call since the registries were paused. The deletions are

@@ -88,8 +88,8 @@ struct gc_report {
     uint64_t untagged_manifests; /* Number of untagged manifests that are kept. */
     uint64_t request_count, pause_count;
     int64_t longest_pause_ns;
-    bool
-        may_have_deleted_objects; /* At least one DELETE request may have been sent to the storage. */
+    /* At least one DELETE request may have been sent to the storage. */
+    bool may_have_deleted_objects;
     /* The S3 bucket has versioning, so it keeps deleted objects as old versions. */
     bool is_bucket_versioned;
     char reason[ERR_TEXT_BYTES]; /* Error message if `phase` is GC_PHASE_FAILED. */

@@ -43,9 +43,9 @@ struct gc_link_file {
     struct gc_link_file *next; /* Next link of the same blob. */
     /* Hash of the link's write time and ETag in the last listing; 0 if the link was deleted. */
     uint64_t fingerprint;
-    uint32_t
-        last_seen_scan_number; /* The last scan (gc_mark_rescan() call) that listed this link. */
-    uint8_t kind;              /* An enum gc_key_kind. */
+    /* The last scan (gc_mark_rescan() call) that listed this link. */
+    uint32_t last_seen_scan_number;
+    uint8_t kind;         /* An enum gc_key_kind. */
     bool is_content_read; /* The link's content has been read since its fingerprint last changed. */
 };
 
@@ -138,8 +138,8 @@ struct gc_blob {
     bool is_untagged; /* The blob is a manifest that is not reachable from any tag. */
     bool must_keep;
     bool is_garbage;
-    bool
-        is_selected_for_deletion; /* The manifest was selected for deletion in the next registry pause. */
+    /* The manifest was selected for deletion in the next registry pause. */
+    bool is_selected_for_deletion;
 
     char digest[]; /* "ALGORITHM:HEX". */
 };

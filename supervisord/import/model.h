@@ -74,8 +74,8 @@ struct import_router {
     struct import_value values[IMPORT_SETTING_COUNT];
     struct import_list unicast_peers;
     struct import_list addresses;
-    struct import_list
-        excluded_addresses;     /* virtual_ipaddress_excluded: addresses not listed in adverts. */
+    /* virtual_ipaddress_excluded: addresses not listed in adverts. */
+    struct import_list excluded_addresses;
     int64_t advert_interval_us; /* Advert interval. */
     int64_t unicast_ttl;        /* TTL of unicast adverts; 0 if not set. */
     /* Names of the probes that must pass for this router, from its track_* blocks. */
@@ -90,8 +90,8 @@ struct import_router {
     bool has_initial_state, is_initial_state_master;
     bool is_address_owner;     /* The priority is 255. */
     int64_t original_priority; /* The priority in keepalived, before clamping. */
-    bool
-        has_sync_group_tracking_weight; /* The router's vrrp_sync_group has sync_group_tracking_weight set. */
+    /* The router's vrrp_sync_group has sync_group_tracking_weight set. */
+    bool has_sync_group_tracking_weight;
     struct import_list weighted_scripts; /* Tracked scripts that have a weight. */
     /*
      * The value of the instance's strict_mode, and whether it is set. It overrides the global

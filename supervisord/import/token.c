@@ -249,8 +249,8 @@ bool import_token_is_true_value(const char *text)
 
 bool import_token_has_curly_quote(const char *text)
 {
-    static const char curly_quote_utf8_prefix[] =
-        "\xe2\x80"; /* First two UTF-8 bytes of U+2018 to U+201F. */
+    /* First two UTF-8 bytes of U+2018 to U+201F. */
+    static const char curly_quote_utf8_prefix[] = "\xe2\x80";
 
     return strncmp(text, curly_quote_utf8_prefix, sizeof(curly_quote_utf8_prefix) - 1) == 0 &&
            (unsigned char)text[2] >= 0x98 && (unsigned char)text[2] <= 0x9f;

@@ -68,8 +68,8 @@ struct breaker_params {
 struct breaker_peer_probe_status {
     bool is_local_host; /* The peer is a loopback address or an address of this host. */
     enum breaker_host_reachability host_reachability;
-    struct monotime
-        heartbeat_missed_at; /* When the host's first missing heartbeat or advert was due. */
+    /* When the host's first missing heartbeat or advert was due. */
+    struct monotime heartbeat_missed_at;
     struct monotime unanswered_since; /* Start of the first unanswered probe; 0 if there is none. */
     /* Number of connection attempts since `unanswered_since`, including the first. */
     unsigned connect_attempt_count;
@@ -78,8 +78,8 @@ struct breaker_peer_probe_status {
     struct monotime last_connect_attempt_at; /* Start of the latest connection attempt. */
     /* When a TCP connection was established, if that has happened since `unanswered_since`. */
     struct monotime connected_at;
-    struct monotime answered_probe_started_at,
-        answered_at; /* Start and end of the latest probe that got any reply. */
+    /* Start and end of the latest probe that got any reply. */
+    struct monotime answered_probe_started_at, answered_at;
     /* Start and end of the latest probe whose connection was refused. */
     struct monotime refused_probe_started_at, refused_at;
     int64_t slowest_response_ns; /* Longest recent response time while the peer was not cut off. */
@@ -159,8 +159,8 @@ struct breaker_peer_state {
     struct monotime state_entered_at; /* When the current state was entered. */
     unsigned consecutive_open_count;  /* Number of times the breaker opened in quick succession. */
     struct monotime backoff_until;    /* The breaker does not open again before this time. */
-    struct monotime
-        ignore_failures_before; /* Probe failures that began before this time no longer count. */
+    /* Probe failures that began before this time no longer count. */
+    struct monotime ignore_failures_before;
     /* Start of the first unanswered probe, as of the last evaluation. */
     struct monotime unanswered_since;
     /* Total time for which the event loop of reghad itself was blocked since `unanswered_since`. */
@@ -185,8 +185,8 @@ struct breaker_peer_decision {
     /* The peer does not answer or its breaker is not closed, so all peers are probed more often. */
     bool is_suspect;
     bool has_state_changed; /* This evaluation changed the breaker's state. */
-    bool
-        should_probe_now; /* Probe the peer immediately; the result decides whether its breaker opens. */
+    /* Probe the peer immediately; the result decides whether its breaker opens. */
+    bool should_probe_now;
 };
 
 struct breaker_decision {

@@ -76,8 +76,8 @@ struct bundle_config_trial {
     uint64_t generation;
     uint8_t state;
     struct bundle_consensus_version other_version;
-    char failure_reason
-        [BUNDLE_CONSENSUS_FAILURE_REASON_BYTES]; /* Why the new bundle failed; empty if unknown. */
+    /* Why the new bundle failed; empty if unknown. */
+    char failure_reason[BUNDLE_CONSENSUS_FAILURE_REASON_BYTES];
 };
 
 /*

@@ -94,8 +94,8 @@ struct bundle_step_inputs {
      * bundle.
      */
     const char *running_bundle_digest;
-    int64_t
-        auto_publish_delay_ns; /* New files are published after staying unchanged for this long. */
+    /* New files are published after staying unchanged for this long. */
+    int64_t auto_publish_delay_ns;
     /*
      * How much later than the first node this node restarts its registry, so that restarts are
      * staggered.

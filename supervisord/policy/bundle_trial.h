@@ -78,13 +78,13 @@ void bundle_trial_merge_peer_reports(const struct bundle_consensus *consensus,
  */
 struct bundle_trial_inputs {
     bool is_registry_state_known; /* The launcher has reported the registry's state. */
-    bool
-        has_registry_become_ready; /* The registry has passed its readiness probe since it started. */
-    bool has_probe_error;          /* The last probe reply was an error. */
+    /* The registry has passed its readiness probe since it started. */
+    bool has_registry_become_ready;
+    bool has_probe_error; /* The last probe reply was an error. */
     /* The readiness probe is inconclusive; only the registry's process is known to be running. */
     bool is_probe_inconclusive;
-    bool
-        has_registry_crashed; /* The registry's process exited unexpectedly, and its restart is pending. */
+    /* The registry's process exited unexpectedly, and its restart is pending. */
+    bool has_registry_crashed;
     bool is_probe_down; /* The readiness probe has failed long enough to count as down. */
     /* Total number of registry starts. Used to count the starts with the new bundle. */
     uint32_t registry_start_count;

@@ -81,8 +81,8 @@ struct failover_history {
     bool is_dependency_failure;
     bool has_failed_on_other_node; /* The registry has also failed on another node. */
     bool stays_active;             /* This node keeps the addresses despite the failure. */
-    bool
-        is_storage_failover_pending; /* This node has lowered its priority, because the storage fails only here. */
+    /* This node has lowered its priority, because the storage fails only here. */
+    bool is_storage_failover_pending;
     /*
      * When this node last lowered its priority because of a local storage failure; 0 means never.
      */

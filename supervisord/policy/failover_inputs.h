@@ -35,9 +35,9 @@ struct cluster_wide_probe_state {
      */
     struct monotime peer_success_seen_at;
     int64_t interval_ns, timeout_ns;
-    bool
-        was_connection_refused; /* The last local attempt failed immediately with "connection refused". */
-    bool has_timed_out;         /* The last local attempt timed out. */
+    /* The last local attempt failed immediately with "connection refused". */
+    bool was_connection_refused;
+    bool has_timed_out; /* The last local attempt timed out. */
 };
 
 /* Current state of a probe that the virtual router requires to be UP. */

@@ -92,10 +92,10 @@ struct handover {
     /* When the local registries stopped serving; 0 while they serve. */
     struct monotime registries_stopped_at;
     bool must_stop_registries; /* The local registries must stop now, before the addresses move. */
-    bool
-        were_requests_interrupted; /* Draining timed out, and responses in flight were interrupted. */
-    bool was_vip_reachable;        /* A probe through the VIP succeeded before the move. */
-    bool is_successor_verified;    /* A probe through the VIP succeeded after the move. */
+    /* Draining timed out, and responses in flight were interrupted. */
+    bool were_requests_interrupted;
+    bool was_vip_reachable;     /* A probe through the VIP succeeded before the move. */
+    bool is_successor_verified; /* A probe through the VIP succeeded after the move. */
     /* This node announces that it is ready to take the virtual router back. */
     bool is_requesting_failback;
     /* Number of consecutive handovers after which the virtual router came back to this node. */
@@ -148,8 +148,8 @@ enum handover_vip_probe_result {
 struct handover_inputs {
     bool is_active;            /* This node is Active for the router. */
     bool is_other_node_active; /* Another node advertises as Active. */
-    bool
-        are_registries_stopped; /* All local registries that may run only on the Active node have stopped. */
+    /* All local registries that may run only on the Active node have stopped. */
+    bool are_registries_stopped;
     /* All registries of the virtual router are running and ready on this node. */
     bool are_local_registries_ready;
     struct handover_syn_drop_state syn_drop;

@@ -43,8 +43,8 @@ enum lb_node_state {
 
 /* What is known about another node that takes part in a load-balanced port. */
 struct lb_node_inputs {
-    bool
-        has_forwarding_address; /* The node has recently announced its address for forwarded packets. */
+    /* The node has recently announced its address for forwarded packets. */
+    bool has_forwarding_address;
     /* The node's last status reports that it accepts connections on the port. */
     bool is_reported_ready;
     /*
@@ -54,8 +54,8 @@ struct lb_node_inputs {
     bool is_excluded_from_new_connections;
     bool is_reachable;      /* The node's heartbeats arrive. */
     bool is_heartbeat_late; /* A heartbeat or advert is missing, or the node's status is stale. */
-    bool
-        is_supervisor_down; /* The node's reghad has been down for longer than the drain timeout. */
+    /* The node's reghad has been down for longer than the drain timeout. */
+    bool is_supervisor_down;
     /*
      * The node has just become reachable again, so it may not be ready to forward packets to other
      * nodes yet.

@@ -44,8 +44,8 @@ struct run_policy_inputs {
     /* This node takes no new load-balanced connections but still has open ones. */
     bool is_draining_connections;
     bool is_config_pending; /* The registry's configuration is still being read. */
-    bool
-        is_bundle_unconfirmed; /* The nodes have not yet agreed on the registry's configuration bundle. */
+    /* The nodes have not yet agreed on the registry's configuration bundle. */
+    bool is_bundle_unconfirmed;
     /* Garbage collection currently requires all registries to be stopped. */
     bool is_stopped_for_gc;
     bool is_stopped_by_operator; /* An operator stopped the registry on this node. */

@@ -45,8 +45,8 @@ bool storage_policy_may_be_storage_fault(const struct storage_read_probe_state *
     const struct monotime recovered_at =
         monotime_max(read_probe->changed_at, read_probe->last_failure_at);
     /*
-     * Give the failing probe time to recover after the storage has: it may still report an attempt
-     * that began during the outage.
+     * After the storage has recovered, the failing probe gets a grace period, because its next
+     * result may come from an attempt that began during the outage.
      */
     return !monotime_is_deadline_reached(monotime_add(recovered_at, recovery_grace_ns), now);
 }

@@ -57,8 +57,8 @@ bool storage_policy_is_storage_unstable(const struct failover_inputs *inputs,
 struct storage_read_probe_state {
     enum probe_health health;
     struct monotime changed_at; /* When the health last changed. */
-    struct monotime
-        success_started_at; /* Start of the last successful attempt; 0 if there is none. */
+    /* Start of the last successful attempt; 0 if there is none. */
+    struct monotime success_started_at;
     /* When an attempt last failed although the probe stayed UP; 0 means never. */
     struct monotime last_failure_at;
 };

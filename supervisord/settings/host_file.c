@@ -40,8 +40,8 @@ static int file_read_check(void *argument)
         reply.result == 0 ? certificate_read_expiry(file.bytes, file.length_bytes) : 0;
     if (expiry_s != 0)
         reply.cert_validity_s = expiry_s - (int64_t)time(NULL);
-    return write(request->reply_fd, &reply, sizeof(reply)) !=
-           sizeof(reply); /* The child exits now, which frees the file's buffer. */
+    /* The child exits now, which frees the file's buffer. */
+    return write(request->reply_fd, &reply, sizeof(reply)) != sizeof(reply);
 }
 
 int host_file_check_as_user(const char *user, const char *path, int64_t *ret_cert_validity_s)

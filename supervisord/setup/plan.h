@@ -25,8 +25,8 @@ struct setup_plan {
     /* Once the registry responds, push an empty image for the health probe to pull. */
     bool push_probe_image;
     char registry_config[SETUP_CONFIG_TEXT_BYTES],
-        regha_config
-            [SETUP_CONFIG_TEXT_BYTES]; /* Generated contents of the two configuration files. */
+        /* Generated contents of the two configuration files. */
+        regha_config[SETUP_CONFIG_TEXT_BYTES];
 };
 
 /*

@@ -83,6 +83,6 @@ void boot_ruleset_poll(struct boot_ruleset *boot_ruleset, struct monotime now)
         !monotime_is_deadline_reached(boot_ruleset->next_scan_at, now))
         return;
     boot_ruleset->next_scan_at = monotime_add(now, SCAN_INTERVAL_NS);
-    (void)child_job_start(&boot_ruleset->scan_job,
-                          now); /* On failure, the next poll tries again. */
+    /* On failure, the next poll tries again. */
+    (void)child_job_start(&boot_ruleset->scan_job, now);
 }

@@ -12,8 +12,8 @@
 #include "base/os/child_job.h"
 
 struct boot_ruleset {
-    struct child_job
-        scan_job; /* Reads the files in a child process, because the disk may be slow. */
+    /* Reads the files in a child process, because the disk may be slow. */
+    struct child_job scan_job;
     struct monotime next_scan_at;
     const char *path; /* The file that contains regha's tables; NULL if none does. */
 };

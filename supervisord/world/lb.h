@@ -59,8 +59,8 @@ struct world_lb_port {
     uint8_t failover_count; /* Number of times active_address changed while a node was missing. */
     struct lb_drain_state drain_state;
     struct lb_syn_backoff syn_backoff;
-    bool
-        is_finishing_connections; /* This node accepts no new connections but still has some to finish. */
+    /* This node accepts no new connections but still has some to finish. */
+    bool is_finishing_connections;
     size_t node_count;
     struct world_lb_node nodes[SETTINGS_NODES_MAX]; /* In the order of the configured node list. */
     struct kernel_lb_desired_state last_desired_state;

@@ -31,12 +31,12 @@ struct world_node {
     struct monotime last_seen_at;            /* When the node was last seen; 0 means never. */
     char version[32];
     uint8_t vrrp_state; /* The enum vrrp_state of the node's first virtual router. */
-    char config_digest
-        [PEER_STATUS_DIGEST_PREFIX_BYTES]; /* Configuration digest of the node's first registry. */
+    /* Configuration digest of the node's first registry. */
+    char config_digest[PEER_STATUS_DIGEST_PREFIX_BYTES];
     uint8_t registry_state;
     struct peer_status status; /* The node's complete last status. */
-    struct monotime
-        status_received_at; /* When the current `status` first arrived; 0 means never. */
+    /* When the current `status` first arrived; 0 means never. */
+    struct monotime status_received_at;
     /* How far the node's wall clock was ahead of ours when `status` arrived. */
     int64_t clock_ahead_ns;
     /*
@@ -54,8 +54,8 @@ struct world_node {
     struct monotime wrong_key_seen_at;
     /* Local node only: the last sender that has our cluster key but is not in the node list. */
     struct address unlisted_sender;
-    struct monotime
-        unlisted_sender_seen_at; /* When `unlisted_sender` was last seen; 0 means never. */
+    /* When `unlisted_sender` was last seen; 0 means never. */
+    struct monotime unlisted_sender_seen_at;
     size_t active_router_count;
     /* The virtual routers for which the node is Active, according to its heartbeats. */
     struct world_node_active_router active_routers[VRRP_PEER_ROUTERS_MAX];

@@ -47,15 +47,15 @@ struct breaker_view_peer {
      * itself and needs no circuit breaker for it.
      */
     bool is_refusing_connections;
-    struct monotime
-        state_entered_at; /* When the current state was entered; 0 if unchanged since startup. */
+    /* When the current state was entered; 0 if unchanged since startup. */
+    struct monotime state_entered_at;
     /* Start of the first unanswered probe; 0 if the peer answers. */
     struct monotime unanswered_since;
     struct monotime last_reply_at; /* Time of the last reply; 0 means never. */
     uint64_t breaker_open_counts[BREAKER_REASON_COUNT];
     bool has_kernel_status; /* regha-net has reported this peer. */
-    struct kernel_breaker_peer_status
-        kernel_status; /* regha-net's report on the connections to this peer. */
+    /* regha-net's report on the connections to this peer. */
+    struct kernel_breaker_peer_status kernel_status;
     /*
      * A connection to the peer was seen at least once. There may be none now, because the storage
      * closes idle connections.
@@ -165,13 +165,13 @@ struct world_bundle {
      */
     uint64_t unresolved_vote_generation;
     size_t reachable_count, node_count;
-    size_t
-        node_list_mismatch_count; /* Nodes with a different node list. They count as unreachable. */
+    /* Nodes with a different node list. They count as unreachable. */
+    size_t node_list_mismatch_count;
     bool is_dir_unwritable; /* The bundle directory is not writable; see `replication_issue`. */
     /* Why replication is impaired or delayed, for example a disk error; empty if it is not. */
     char replication_issue[160];
-    struct bundle_config_trial
-        config_trial; /* Whether the registry has proven to work with the current bundle. */
+    /* Whether the registry has proven to work with the current bundle. */
+    struct bundle_config_trial config_trial;
     struct world_bundle_publish_attempt publish_attempt;
     uint64_t offer_result_counts[WORLD_BUNDLE_OFFER_RESULT_COUNT];
     uint64_t corrupt_bundle_counts[WORLD_BUNDLE_CORRUPTION_SOURCE_COUNT];
@@ -256,8 +256,8 @@ struct world_registry {
      */
     uint32_t config_reread_serial;
     bool is_desired_state_sent;
-    struct registry_desired_state
-        last_desired_state; /* The last desired state sent to regha-launcher. */
+    /* The last desired state sent to regha-launcher. */
+    struct registry_desired_state last_desired_state;
     /*
      * The configuration bundle named in `last_desired_state` must still be sent to regha-launcher.
      * That is needed only if it differs from the local files.
@@ -324,13 +324,13 @@ struct world {
     const char *command_names[WORLD_COMMANDS_MAX];
     /* Overrides that an operator set on this node, such as drain. */
     struct operator_overrides overrides;
-    struct minio_maintenance_check
-        minio_maintenance_check;   /* Whether the storage cluster can spare this node. */
+    /* Whether the storage cluster can spare this node. */
+    struct minio_maintenance_check minio_maintenance_check;
     bool are_saved_overrides_lost; /* The saved operator overrides could not be read. */
     /* The operator overrides are not saved on disk yet, or cannot be saved. */
     bool has_unsaved_overrides;
-    bool
-        is_override_forced; /* Apply drain or maintenance mode even if no other node can take over. */
+    /* Apply drain or maintenance mode even if no other node can take over. */
+    bool is_override_forced;
     bool is_waiting_for_node_address; /* None of the configured node addresses is local yet. */
     /* Counters of requests between nodes; NULL if requests are not accepted. */
     const struct request_counters *request_counters;
@@ -363,8 +363,8 @@ bool world_is_address_conflict_persistent(const struct world_router *router,
 
 /* For example "reghad" or "regha-vrrp". */
 const char *world_process_name(enum world_process_kind kind);
-const char *
-world_command_result_name(enum world_command_result result); /* For example "done" or "denied". */
+/* For example "done" or "denied". */
+const char *world_command_result_name(enum world_command_result result);
 
 /*
  * Summarizes the VRRP states of all virtual routers: "active", "backup", "mixed" or "initialize".

@@ -357,8 +357,8 @@ static struct simulation *init_two_nodes(uint8_t priority, uint8_t other_priorit
         .random = 1, .now = {1000 * SECOND}, .node_count = 2, .segment_count = 2};
     simulation.priorities[0] = priority;
     simulation.priorities[1] = other_priority;
-    simulation.hosts[0][0] = simulation.hosts[1][1] =
-        1; /* The address order is reversed on the second segment. */
+    /* The address order is reversed on the second segment. */
+    simulation.hosts[0][0] = simulation.hosts[1][1] = 1;
     simulation.hosts[0][1] = simulation.hosts[1][0] = 2;
     start_node(&simulation, 0);
     start_node(&simulation, 1);

@@ -102,8 +102,8 @@ static void start_routers(struct fixture *fixture, struct loop *loop)
 {
     vrrp_routers_init(&fixture->routers, loop, fixture->dir);
     fixture->routers.context.is_regha_net_ready = true;
-    fixture->routers.context.drain_adverts =
-        NULL; /* Only the adverts that the test injects arrive. */
+    /* Only the adverts that the test injects arrive. */
+    fixture->routers.context.drain_adverts = NULL;
     fixture->routers.context.can_receive = can_receive;
     fixture->routers.context.receive_callback_owner = fixture;
     make_tx_socket(&fixture->routers.transmitter, &own_address);
@@ -549,8 +549,8 @@ static void test_resigns_only_on_long_net_outage(void **state)
                      VRRP_REASON_CANNOT_ADD_ADDRESSES);
     assert_int_equal(router_of(fixture, 1)->counters.resignations_sent, 1);
     run_seconds(fixture, 10);
-    fixture->routers.context.is_regha_net_ready =
-        true; /* The node may take over again immediately. */
+    /* The node may take over again immediately. */
+    fixture->routers.context.is_regha_net_ready = true;
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     run_seconds(fixture, 1);
     assert_int_equal(state_of(fixture, 1), VRRP_ACTIVE);

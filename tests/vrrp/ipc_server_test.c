@@ -321,8 +321,8 @@ static void test_resends_desired_states_when_net_connects(void **state)
     run_until(fixture, is_net_lost);
     fixture->set_count = 0;
     open_net(fixture);
-    run_until(fixture,
-              has_desired_state_set); /* A restarted regha-net receives all desired states again. */
+    /* A restarted regha-net receives all desired states again. */
+    run_until(fixture, has_desired_state_set);
     assert_int_equal(fixture->sets[0].count, 1);
     assert_false(fixture->sets[0].partial);
 }

@@ -33,8 +33,8 @@ static enum vrrp_heartbeat_drop validate_seed(const char *path)
 static void test_seeds_reach_every_reason(void **state)
 {
     bool reasons[VRRP_HEARTBEAT_DROP_REASON_COUNT] = {
-        [VRRP_HEARTBEAT_UNKNOWN_SENDER] =
-            true, /* These are detected before the frame is decrypted. */
+        /* These are detected before the frame is decrypted. */
+        [VRRP_HEARTBEAT_UNKNOWN_SENDER] = true,
         [VRRP_HEARTBEAT_BAD_LENGTH] = true,
         [VRRP_HEARTBEAT_AUTH_FAILED] = true,
     };

@@ -268,8 +268,8 @@ struct kernel_address_manager {
     bool links_changed;
     bool has_change_backlog; /* More address changes are pending than fit in one callback. */
     bool is_shut_down;       /* Shutting down; events are ignored. */
-    bool
-        has_unreported_changes; /* Something changed that may need to be reported to reghad and regha-vrrp. */
+    /* Something changed that may need to be reported to reghad and regha-vrrp. */
+    bool has_unreported_changes;
     /* Time since which netlink replies have been outstanding; 0 if none are. */
     struct monotime awaiting_replies_since;
     struct monotime now; /* Time of the current callback. */

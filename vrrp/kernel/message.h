@@ -209,15 +209,15 @@ struct kernel_status {
     bool should_own_addresses;
     uint8_t address_count;
     struct address addresses[KERNEL_ADDRESSES_MAX];
-    bool is_address_present
-        [KERNEL_ADDRESSES_MAX];     /* The kernel has the address, whichever program added it. */
+    /* The kernel has the address, whichever program added it. */
+    bool is_address_present[KERNEL_ADDRESSES_MAX];
     bool is_converged;              /* The addresses in the kernel match the desired state. */
     int32_t error;                  /* errno of the last failed change, or 0. */
     uint64_t announcement_count;    /* Number of announcements sent. */
     uint64_t readded_address_count; /* Addresses added back after another program removed them. */
-    uint64_t
-        removed_stale_address_count; /* Leftover addresses of a previous regha-net that were removed. */
-    bool has_self_fencing;           /* The self-fencing rules are installed. */
+    /* Leftover addresses of a previous regha-net that were removed. */
+    uint64_t removed_stale_address_count;
+    bool has_self_fencing; /* The self-fencing rules are installed. */
     /* Number of times that another program removed the self-fencing rules. */
     uint64_t fencing_rebuild_count;
     int64_t converged_at_ns; /* CLOCK_MONOTONIC time at which `is_converged` last became true. */

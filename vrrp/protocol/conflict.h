@@ -38,8 +38,8 @@ struct vrrp_conflict_address_ownership {
      */
     bool is_detection_enabled;
     bool is_owned_by_this_node; /* This node has the addresses. */
-    struct monotime
-        changed_at; /* When `is_detection_enabled` or `is_owned_by_this_node` last changed. */
+    /* When `is_detection_enabled` or `is_owned_by_this_node` last changed. */
+    struct monotime changed_at;
     /*
      * The self-fencing timeout, which is about as long as a Backup needs to notice that the Active
      * router has stopped advertising.

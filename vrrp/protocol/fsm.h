@@ -132,11 +132,11 @@ struct vrrp_fsm {
      * This node has lost an election and is Backup, but the kernel is still removing the addresses.
      */
     bool is_stepping_down;
-    struct vrrp_reply_rate_limits
-        reply_limits; /* Rate limits for replies to other Active routers. */
+    /* Rate limits for replies to other Active routers. */
+    struct vrrp_reply_rate_limits reply_limits;
     struct monotime last_advert_sent_at;
-    struct monotime
-        last_periodic_advert_at; /* Time of the last advert triggered by the Adver_Timer. */
+    /* Time of the last advert triggered by the Adver_Timer. */
+    struct monotime last_periodic_advert_at;
     /* When the last advert from the current or previous Active router arrived; 0 means never. */
     struct monotime last_advert_received_at;
     /* Address of the Active router that this Backup tracks; family 0 if none was seen. */

@@ -27,9 +27,9 @@
 
 struct vrrp_heartbeat {
     uint64_t sender_instance_id; /* Random ID that the sending process picked at startup. */
-    uint64_t
-        receiver_instance_id; /* Random ID of the receiving process, as last learned; 0 if unknown. */
-    uint64_t sequence;        /* The sender's frame sequence number. */
+    /* Random ID of the receiving process, as last learned; 0 if unknown. */
+    uint64_t receiver_instance_id;
+    uint64_t sequence; /* The sender's frame sequence number. */
     /*
      * Nonce that the receiver must echo to prove that its heartbeats are not replayed; 0 means
      * none.
@@ -38,8 +38,8 @@ struct vrrp_heartbeat {
     /* Echo of the `nonce_to_echo` that the receiver sent earlier; 0 means none. */
     uint64_t echoed_nonce;
     bool is_shutting_down; /* The sender is shutting down and sends no further heartbeats. */
-    bool
-        unused_legacy_flag; /* Unused and always false; kept because older versions expect the field. */
+    /* Unused and always false; kept because older versions expect the field. */
+    bool unused_legacy_flag;
     uint32_t next_heartbeat_in_us; /* Time until the sender's next heartbeat. */
     uint8_t router_count;
     struct vrrp_peer_router routers[VRRP_PEER_ROUTERS_MAX];

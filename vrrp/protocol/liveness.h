@@ -33,9 +33,9 @@ struct vrrp_liveness {
 };
 
 struct vrrp_liveness_result {
-    struct monotime
-        missed_packet_due_at; /* When the first missing packet was due; 0 if none is missing. */
-    bool is_reachable;        /* A heartbeat arrived within the heartbeat timeout. */
+    /* When the first missing packet was due; 0 if none is missing. */
+    struct monotime missed_packet_due_at;
+    bool is_reachable; /* A heartbeat arrived within the heartbeat timeout. */
     /*
      * The heartbeats have timed out, or three adverts are missing and no heartbeat has arrived
      * since.

@@ -405,8 +405,8 @@ size_t vrrp_packet_encode(const struct vrrp_params *params, const struct vrrp_ad
     for (size_t i = first_address_index; i < params->address_count;
          i++, length_bytes += bytes_per_address)
         memcpy(bytes + length_bytes, params->addresses[i].bytes, bytes_per_address);
-    memcpy(bytes + length_bytes, params->password,
-           auth_data_bytes(params)); /* All zero if there is no password. */
+    /* All zero if there is no password. */
+    memcpy(bytes + length_bytes, params->password, auth_data_bytes(params));
     length_bytes += auth_data_bytes(params);
     if (has_pseudo_header(params, advert))
         sum = add_pseudo_header(0, &params->source, destination, length_bytes);

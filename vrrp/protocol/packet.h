@@ -99,8 +99,8 @@ size_t vrrp_packet_encode(const struct vrrp_params *params, const struct vrrp_ad
  * - a keepalived without a link-local virtual address drops adverts that list one.
  */
 struct vrrp_peer_quirks {
-    uint8_t
-        consecutive_rfc9568_checksums; /* Consecutive adverts received with the RFC 9568 checksum. */
+    /* Consecutive adverts received with the RFC 9568 checksum. */
+    uint8_t consecutive_rfc9568_checksums;
     bool omits_link_local_address;
 };
 

@@ -373,8 +373,8 @@ struct channel_server {
     struct channel_server_params params;
     struct loop *loop;
     struct loop_io listen_io;
-    struct loop_timer
-        accept_pause_timer; /* Suspends accept() while descriptors or memory are exhausted. */
+    /* Suspends accept() while descriptors or memory are exhausted. */
+    struct loop_timer accept_pause_timer;
     struct channel_peer *peers;
     struct sockaddr_un address;
 };

@@ -20,8 +20,8 @@ struct privileges_params {
     const char *user;                              /* User to switch to if running as root. */
     int capabilities[PRIVILEGES_CAPABILITIES_MAX]; /* Required capabilities (CAP_*). */
     size_t capability_count;
-    int optional_capabilities
-        [PRIVILEGES_CAPABILITIES_MAX]; /* Capabilities to keep if they are available. */
+    /* Capabilities to keep if they are available. */
+    int optional_capabilities[PRIVILEGES_CAPABILITIES_MAX];
     size_t optional_capability_count;
     const char *group; /* A supplementary group to keep, or NULL. */
     /*

@@ -20,8 +20,8 @@ extern const struct field_table breaker_field_table, gc_field_table, lb_port_fie
     health_issue_field_table;
 extern const struct field_table state_change_field_table, event_field_table,
     error_count_field_table;
-extern const struct field_table keepalived_node_field_table,
-    keepalived_router_field_table; /* Metrics only, compatible with the keepalived exporter. */
+/* Metrics only, compatible with the keepalived exporter. */
+extern const struct field_table keepalived_node_field_table, keepalived_router_field_table;
 
 /* Returns field table number `i`, in the order of the manual, or NULL past the last table. */
 const struct field_table *fields_get_table_by_index(size_t i);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * fields/router - helpers for the field tables that describe virtual routers and their addresses.
+ * fields/router - functions shared by the `show` and metrics tables of virtual routers and
+ * addresses.
  */
 #ifndef SUPERVISORD_CONSOLE_FIELDS_ROUTER_H
 #define SUPERVISORD_CONSOLE_FIELDS_ROUTER_H

@@ -146,8 +146,8 @@ struct field {
     int percentile;
     /* Text shown for the timestamp INT64_MAX, which means forever. */
     const char *infinite_time_text;
-    void (*write_url)(const struct field_context *ctx,
-                      FILE *out); /* Optional: writes the URL of a page about the object. */
+    /* Optional: writes the URL of a page about the object. */
+    void (*write_url)(const struct field_context *ctx, FILE *out);
     struct field_condition valid_if;
     struct field_metric metric;
     const char *help; /* One sentence for the manual and the Prometheus HELP line. */

@@ -288,8 +288,8 @@ static unsigned handle_health_endpoint(struct reply *reply)
 struct route {
     const char *path;
     unsigned (*handler)(struct reply *reply);
-    bool
-        allows_options_method; /* Also accepts OPTIONS, which load balancers use for health checks. */
+    /* Also accepts OPTIONS, which load balancers use for health checks. */
+    bool allows_options_method;
 };
 
 static const struct route routes[] = {

@@ -58,8 +58,8 @@ struct core {
     /* Heartbeat encryption keys, computed from the cluster keys. */
     struct vrrp_cluster_key heartbeat_keys[2];
     size_t heartbeat_key_count;
-    bool
-        is_missing_cluster_key_logged; /* The warning about a missing cluster key has been logged. */
+    /* The warning about a missing cluster key has been logged. */
+    bool is_missing_cluster_key_logged;
     /*
      * A reload has removed this node from the cluster, so it has no virtual addresses and runs no
      * registries.
@@ -95,8 +95,8 @@ struct core {
     struct monotime probes_started_at; /* When reghad started its health probes. */
     /* The startup wait is over, so desired state may be sent to the other processes. */
     bool may_send_desired_state;
-    bool
-        needs_reconcile; /* Something has changed; evaluate at the end of the event loop iteration. */
+    /* Something has changed; evaluate at the end of the event loop iteration. */
+    bool needs_reconcile;
     /*
      * For each regha process: whether it must be sent its complete desired state, for example
      * because it has just connected.
@@ -112,8 +112,8 @@ struct core {
     /* Triggers an evaluation of reghad's state even if no event occurs. */
     struct loop_timer evaluation_timer;
     struct loop_timer once_per_second_timer; /* Drives the periodic checks. */
-    struct loop_timer
-        readiness_poll_timer; /* Runs the readiness probe frequently while a registry starts. */
+    /* Runs the readiness probe frequently while a registry starts. */
+    struct loop_timer readiness_poll_timer;
     struct loop_timer network_scan_timer; /* Rescans this host's networks after a change. */
     /* Called after a settings change, to reopen listening sockets whose address has changed. */
     void (*on_settings_changed)(void *owner);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * derive/defaults - computes defaults for the values that regha.conf omits, from list positions,
- * the host and each registry's config.yml.
+ * derive/defaults - computes defaults for the values that regha.conf omits, from the order of its
+ * list entries, the host and each registry's config.yml.
  *
  * settings_read() creates one struct defaults_context per load and calls
  * settings_all_fill_defaults() after parsing. That function runs the steps declared below in a

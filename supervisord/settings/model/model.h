@@ -29,16 +29,16 @@ struct settings_node_address_info {
      * assigned yet.
      */
     char interface[IFNAMSIZ];
-    char network_interface
-        [IFNAMSIZ]; /* Local interface whose network contains the address, or "". */
+    /* Local interface whose network contains the address, or "". */
+    char network_interface[IFNAMSIZ];
 };
 
 struct settings_node {
     char name[SETTINGS_NAME_BYTES];
     struct address address;
     size_t address_count;
-    struct address
-        addresses[SETTINGS_NODE_ADDRESSES_MAX]; /* The node's addresses in other networks. */
+    /* The node's addresses in other networks. */
+    struct address addresses[SETTINGS_NODE_ADDRESSES_MAX];
     struct address link_local; /* Source address of the node's IPv6 adverts; family 0 if unknown. */
     /* VRRP priority: configured, or a default computed from the node's position in the list. */
     int priority;
@@ -196,8 +196,8 @@ struct settings_router {
     struct settings_lb_port_config
         *lb_ports; /* Load-balanced ports, in addition to those of registries. */
     size_t required_probe_count;
-    char required_probes[SETTINGS_REQUIRED_PROBES_MAX]
-                        [PROBE_NAME_BYTES]; /* Names of the required probes. */
+    /* Names of the required probes. */
+    char required_probes[SETTINGS_REQUIRED_PROBES_MAX][PROBE_NAME_BYTES];
     uint16_t hook_paths_bytes;
     /* Hook programs, as consecutive NUL-terminated paths. */
     char hook_paths[SETTINGS_HOOK_PATHS_BYTES];
@@ -246,8 +246,8 @@ struct settings_registry {
     bool is_config_parsed;
     /* A pull-through cache, which starts only while its upstream registry responds. */
     bool is_pull_through_cache;
-    bool
-        has_drain_timeout; /* Finishes in-flight requests on SIGTERM, because http.draintimeout is set. */
+    /* Finishes in-flight requests on SIGTERM, because http.draintimeout is set. */
+    bool has_drain_timeout;
     /* No http.secret is configured, so regha passes one that it computed from the cluster key. */
     bool has_generated_secret;
     /*

@@ -61,8 +61,8 @@ struct config_key {
     /* Allowed range: in nanoseconds for a duration, in characters for a string. */
     int64_t min, max;
     size_t min_elements, max_elements;
-    bool
-        allows_value_without_brackets; /* String lists: a single value may be written without brackets. */
+    /* String lists: a single value may be written without brackets. */
+    bool allows_value_without_brackets;
     /* For CONFIG_KEY_KIND_GROUP_LIST: extra list capacity for elements that regha generates. */
     size_t extra_list_capacity;
     const char *default_text;        /* Default value in configuration syntax, or NULL. */

@@ -46,8 +46,8 @@ struct value_origin {
 
 struct value_origin_table;
 
-struct value_origin_table *
-value_origin_table_new(struct arena *arena); /* Returns NULL if out of memory. */
+/* Returns NULL if out of memory. */
+struct value_origin_table *value_origin_table_new(struct arena *arena);
 
 /*
  * Records an origin, replacing any earlier one for the same field. All strings except `file` are

@@ -183,8 +183,8 @@ static void decodes_status_of_older_version(void **unused)
     assert_int_equal(decoded.registry_count, status.registry_count);
     assert_string_equal(decoded.registries[1].digest, status.registries[1].digest);
     assert_int_equal(decoded.probes[3].last_success_age_ns, PEER_STATUS_AGE_NEVER);
-    assert_int_equal(decoded.probes[3].failure_streak_age_ns,
-                     PEER_STATUS_AGE_NEVER); /* Not sent, so there is no age. */
+    /* Not sent, so there is no age. */
+    assert_int_equal(decoded.probes[3].failure_streak_age_ns, PEER_STATUS_AGE_NEVER);
     assert_int_equal(decoded.probes[3].name_hash, status.probes[3].name_hash);
     /* A message with a header and no items is valid. */
     assert_true(peer_status_decode(bytes, 2, &decoded));

@@ -348,8 +348,8 @@ static void rejects_invalid_record_length(void **unused)
         struct pair *pair = pair_new(&old_key, &old_key, &endpoints);
         uint8_t length[REQUEST_FRAME_LENGTH_PREFIX_BYTES];
 
-        (void)run_until(pair, &pair->server,
-                        REQUEST_LINK_HEADER_RECEIVED); /* Exchange the hellos. */
+        /* Exchange the hellos. */
+        (void)run_until(pair, &pair->server, REQUEST_LINK_HEADER_RECEIVED);
         assert_true(pair->server.input.has_peer_hello);
         request_frame_encode_length(lengths[i], length);
         assert_int_equal(send(pair->server_fd, length, sizeof(length), 0), sizeof(length));

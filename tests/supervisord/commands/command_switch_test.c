@@ -223,8 +223,8 @@ static void node_commands_are_forwarded(void **unused)
     assert_string_equal(core_fixture.request_body, "pause \"30m\"");
     command_cleanup(&call); /* The client has disconnected. */
     core_fixture_reply(WORLD_COMMAND_DONE, "");
-    expect("ready n2", COMMAND_RESULT_PENDING,
-           ""); /* n2 is this node, so the command runs locally. */
+    /* n2 is this node, so the command runs locally. */
+    expect("ready n2", COMMAND_RESULT_PENDING, "");
     assert_int_equal(core_fixture.requests_sent, 2);
     expect("drain n9", WORLD_COMMAND_USAGE_ERROR, "");
     core_fixture.result = -ENOKEY;

@@ -471,8 +471,8 @@ static void test_drain_waits_for_handover_and_exit(void **state)
 static void test_failed_drain_restores_previous_mode(void **state)
 {
     (void)state;
-    expect("drain --force", COMMAND_RESULT_PENDING,
-           ""); /* A forced drain checks no preconditions. */
+    /* A forced drain checks no preconditions. */
+    expect("drain --force", COMMAND_RESULT_PENDING, "");
     assert_true(world->is_override_forced);
     core_fixture_make_peers_eligible();
     expect("drain", COMMAND_RESULT_PENDING, "");

@@ -420,8 +420,8 @@ static void test_reports_vip_that_peers_cannot_reach(void **state)
         }
         expect_issue(rows[i].want, rows[i].line);
     }
-    fixture.peers[0].status_received_at.ns =
-        1; /* Both peer statuses are stale, so the result is unknown. */
+    /* Both peer statuses are stale, so the result is unknown. */
+    fixture.peers[0].status_received_at.ns = 1;
     fixture.peers[2].status_received_at.ns = 1;
     expect_issue(0, NULL);
 }
@@ -623,8 +623,8 @@ static void test_reports_split_brain(void **state)
     other->is_reachable = false; /* The last status of an unreachable node is ignored. */
     expect_issue(1, "node n1 (10.0.0.11) is heard by its adverts alone");
     other->is_reachable = true;
-    other->active_routers[0].active_since.ns =
-        fixture.now.ns - NS_PER_S; /* A handover may be in progress. */
+    /* A handover may be in progress. */
+    other->active_routers[0].active_since.ns = fixture.now.ns - NS_PER_S;
     expect_issue(0, NULL);
     other->active_routers[0].active_since.ns = 1;
     router->status.state_changed_ns = fixture.now.ns - NS_PER_S;

@@ -253,8 +253,8 @@ static void readonly_pause_waits_for_readonly_registry(void **state)
     registry->status.config_read_request_id = UINT32_MAX;
     assert_string_equal(send_order(GC_REQUEST_PAUSE_REGISTRY), PENDING);
     assert_int_equal(world->gc_pause.effect_mask, WORLD_GC_PAUSE_MAKES_READONLY);
-    EXPECT_WITH_VALUE(registry->status.readonly, true, advance_time(0),
-                      PENDING); /* The desired state has not been sent to the launcher yet. */
+    /* The desired state has not been sent to the launcher yet. */
+    EXPECT_WITH_VALUE(registry->status.readonly, true, advance_time(0), PENDING);
     registry->last_desired_state.readonly = true;
     assert_string_equal(advance_time(0), PENDING); /* The writable process is still running. */
     registry->status.readonly = true;

@@ -186,8 +186,8 @@ static int setup(void **ret_fixture)
     fixture->router.status.state = VRRP_ACTIVE;
     fixture->router.is_initial_state_known = true;
     open_client(fixture, WORLD_PROCESS_LAUNCHER, fixture->path);
-    open_client(fixture, WORLD_PROCESS_VRRP,
-                "/nowhere"); /* The test sets the VRRP states directly. */
+    /* The test sets the VRRP states directly. */
+    open_client(fixture, WORLD_PROCESS_VRRP, "/nowhere");
     *ret_fixture = fixture;
     return 0;
 }
@@ -324,8 +324,8 @@ static void readonly_switch_restarts_registry_once(void **state)
 {
     struct fixture *fixture = *state;
 
-    fixture->router.eligibility_history.is_readonly =
-        true; /* The policy has found that writes fail. */
+    /* The policy has found that writes fail. */
+    fixture->router.eligibility_history.is_readonly = true;
     set_registry_running(fixture, false);
     connect_launcher(fixture);
     assert_int_equal(fixture->desired_state_count, 1);
@@ -391,8 +391,8 @@ static void clearing_failures_restores_eligibility(void **state)
     const struct monotime now = monotime_now();
 
     fixture->core.world.processes[WORLD_PROCESS_LAUNCHER].is_connected = true;
-    fixture->router.status.state =
-        VRRP_BACKUP; /* An Active node without peers would retry on its own. */
+    /* An Active node without peers would retry on its own. */
+    fixture->router.status.state = VRRP_BACKUP;
     fixture->settings.policy.failure_expiry_ns = 300 * NS_PER_S;
     fixture->registry.settings.start_timeout_ns = 10 * NS_PER_S;
     fixture->registry.is_config_read = fixture->registry.has_launcher_status = true;

@@ -213,8 +213,8 @@ static void failover_is_timed_until_first_probe_success(void **test_state)
 
     report_from_vrrp(fixture, &vrrp_message_transition, &transition);
     report_from_launcher(fixture, &registry_message_status_layout, &status);
-    reports_handle_probe_result(&fixture->core, &state, false,
-                                now); /* Ignored, because the probe began before the start. */
+    /* Ignored, because the probe began before the start. */
+    reports_handle_probe_result(&fixture->core, &state, false, now);
     assert_int_equal(fixture->registry.time_to_ready.count, 0);
     state = success_at(101 * S, 102 * S);
     reports_handle_probe_result(&fixture->core, &state, true, now);

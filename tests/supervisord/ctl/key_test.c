@@ -76,8 +76,8 @@ static void test_creates_private_random_key(void **state)
     assert_non_null(strstr(err.text, "never overwritten"));
     unlink(path);
     assert_int_equal(run_command(ctl_key_create, check_output, &err), 0);
-    assert_string_not_equal(strstr(create_output, "made") ? create_output : "",
-                            check_output); /* Each key is different. */
+    /* Each key is different. */
+    assert_string_not_equal(strstr(create_output, "made") ? create_output : "", check_output);
     unlink(path);
 }
 

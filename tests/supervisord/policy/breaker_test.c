@@ -40,8 +40,8 @@ struct row {
         answered_ago, refused_ago;
     int probe_count;
     int64_t others_answered; /* Their probes began 2 ms earlier. */
-    int64_t third_probed, third_connected,
-        third_refused; /* If set, they describe the third peer, whose last answer is then old. */
+    /* If set, they describe the third peer, whose last answer is then old. */
+    int64_t third_probed, third_connected, third_refused;
     bool is_excluded, is_off;
     enum breaker_state state;           /* State before the evaluation. */
     int64_t since, renewed, barred_for; /* Timing of that state. */

@@ -95,8 +95,8 @@ struct model {
     /* Network partition, one bit per node: only nodes on the same side can communicate. */
     unsigned partition;
     bool is_lossy;
-    struct bundle_consensus_version committed,
-        committed_two_ticks_ago; /* The committed version, now and two ticks ago. */
+    /* The committed version, now and two ticks ago. */
+    struct bundle_consensus_version committed, committed_two_ticks_ago;
     struct bundle_consensus_version committed_last_tick;
     unsigned committed_age;  /* Ticks since the committed version changed. */
     unsigned broken_bundles; /* Bitmask of the bundles with which a registry fails. */

@@ -93,8 +93,8 @@ static void test_no_trial_for_first_or_other_generation(void **state)
     report.config_trial.generation = 4;
     assert_int_equal(bundle_trial_state(&report), NONE);
     report.config_trial.generation = 5;
-    report.config_trial.state =
-        BUNDLE_CONFIG_TRIAL_STATE_COUNT; /* An unknown state from a newer version. */
+    /* An unknown state from a newer version. */
+    report.config_trial.state = BUNDLE_CONFIG_TRIAL_STATE_COUNT;
     assert_int_equal(bundle_trial_state(&report), NONE);
 }
 

@@ -550,8 +550,8 @@ static void operator_can_clear_a_failure(void **unused)
     const struct failover_inputs inputs = make_inputs(&row);
     assert_int_equal(failover_evaluate(&inputs, &memory, (struct monotime){NOW}).priority,
                      PRIORITY_FAILED);
-    failover_clear_registry_failure(&memory, &another,
-                                    (struct monotime){NOW + 1}); /* A different registry. */
+    /* A different registry. */
+    failover_clear_registry_failure(&memory, &another, (struct monotime){NOW + 1});
     assert_int_equal(failover_evaluate(&inputs, &memory, (struct monotime){NOW + 1}).priority,
                      PRIORITY_FAILED);
     failover_clear_registry_failure(&memory, &past, (struct monotime){NOW + 1});
@@ -810,8 +810,8 @@ static void pause_at_startup_freezes_only_once_healthy(void **unused)
     assert_int_equal(failover_evaluate(&inputs, &memory, now).cause, FAILOVER_REASON_HEALTHY);
     inputs.required_probes[0].health = PROBE_HEALTH_UP;
     inputs.is_paused = false;
-    assert_int_equal(failover_evaluate(&inputs, &memory, now).restart_registry_mask,
-                     1); /* The restart was deferred during the pause. */
+    /* The restart was deferred during the pause. */
+    assert_int_equal(failover_evaluate(&inputs, &memory, now).restart_registry_mask, 1);
 }
 
 /* A failure from before the pause stays in the verdict, so that a recovery causes no failover. */

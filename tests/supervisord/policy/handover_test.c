@@ -66,8 +66,8 @@ static void runs_through_phases_in_order(void **unused)
     inputs.is_active = false;
     assert_int_equal(step_at(&handover, &inputs, NS_PER_S), HANDOVER_VERIFYING);
     inputs.is_other_node_active = true;
-    assert_int_equal(step_at(&handover, &inputs, NS_PER_S),
-                     HANDOVER_DRAINING); /* There is no read probe to verify with. */
+    /* There is no read probe to verify with. */
+    assert_int_equal(step_at(&handover, &inputs, NS_PER_S), HANDOVER_DRAINING);
     assert_false(handover.is_successor_verified);
     assert_int_equal(step_at(&handover, &inputs, 2 * NS_PER_S), HANDOVER_DRAINING);
     inputs.are_registries_stopped = true;
@@ -139,8 +139,8 @@ static void tries_next_candidate_after_prepare_timeout(void **unused)
 
     handover = begin_handover(3);
     (void)step_at(&handover, &inputs, 0);
-    assert_int_equal(step_at(&handover, &inputs, PREPARE_TIMEOUT_NS),
-                     HANDOVER_FAILED); /* No fallback for an explicitly requested node. */
+    /* No fallback for an explicitly requested node. */
+    assert_int_equal(step_at(&handover, &inputs, PREPARE_TIMEOUT_NS), HANDOVER_FAILED);
     handover_begin(&handover, HANDOVER_ANY_NODE, PREPARE_TIMEOUT_NS, DRAIN_TIMEOUT_NS,
                    (struct monotime){START_NS});
     (void)step_at(&handover, &inputs, 0);
@@ -171,8 +171,8 @@ static void every_phase_has_a_timeout(void **unused)
     (void)unused;
     (void)step_at(&handover, &inputs, 0);
     assert_int_equal(step_at(&handover, &inputs, HANDOVER_MIN_ANNOUNCEMENT_NS), HANDOVER_PREPARING);
-    assert_int_equal(next_deadline(&handover, HANDOVER_MIN_ANNOUNCEMENT_NS),
-                     PREPARE_TIMEOUT_NS); /* Waits for the timeout instead of busy-looping. */
+    /* Waits for the timeout instead of busy-looping. */
+    assert_int_equal(next_deadline(&handover, HANDOVER_MIN_ANNOUNCEMENT_NS), PREPARE_TIMEOUT_NS);
     assert_int_equal(step_at(&handover, &inputs, PREPARE_TIMEOUT_NS - 1), HANDOVER_PREPARING);
     assert_int_equal(step_at(&handover, &inputs, PREPARE_TIMEOUT_NS), HANDOVER_FAILED);
 
@@ -235,8 +235,8 @@ static void verification_needs_read_through_vip(void **unused)
     assert_int_equal(next_deadline(&handover, NS_PER_S), NS_PER_S + HANDOVER_VERIFY_TIMEOUT_NS);
     inputs.is_other_node_active = true;
     assert_int_equal(step_at(&handover, &inputs, 2 * NS_PER_S), HANDOVER_VERIFYING);
-    inputs.vip_probe_result =
-        HANDOVER_VIP_PROBE_FAILED; /* Not final, because the read is retried. */
+    /* Not final, because the read is retried. */
+    inputs.vip_probe_result = HANDOVER_VIP_PROBE_FAILED;
     assert_int_equal(step_at(&handover, &inputs, 3 * NS_PER_S), HANDOVER_VERIFYING);
     inputs.vip_probe_result = HANDOVER_VIP_PROBE_SUCCEEDED;
     inputs.is_other_node_active = false; /* The address answers, but none of our nodes is Active. */
@@ -348,8 +348,8 @@ static void retry_delay_grows_with_each_rollback(void **unused)
     struct handover handover = {.phase = HANDOVER_FAILED, .phase_started_at = {START_NS}};
 
     (void)unused;
-    assert_int_equal(handover_retry_time(&handover).ns - START_NS,
-                     HANDOVER_RETRY_DELAY_NS); /* The router never left this node. */
+    /* The router never left this node. */
+    assert_int_equal(handover_retry_time(&handover).ns - START_NS, HANDOVER_RETRY_DELAY_NS);
     handover.revert_count = 3;
     assert_int_equal(handover_retry_time(&handover).ns - START_NS, 8 * HANDOVER_RETRY_DELAY_NS);
     handover.revert_count = UINT32_MAX;
@@ -403,11 +403,11 @@ static void requests_in_flight_finish_before_release(void **unused)
     (void)step_at(&handover, &inputs, stop_ns);
     assert_true(handover.must_stop_registries);
     inputs.are_registries_stopped = true;
-    assert_int_equal(step_at(&handover, &inputs, stop_ns + 10),
-                     HANDOVER_FINISHING_REQUESTS); /* The hold status predates the exit. */
+    /* The hold status predates the exit. */
+    assert_int_equal(step_at(&handover, &inputs, stop_ns + 10), HANDOVER_FINISHING_REQUESTS);
     report_hold(&inputs, stop_ns + 11, true);
-    assert_int_equal(step_at(&handover, &inputs, stop_ns + 12),
-                     HANDOVER_FINISHING_REQUESTS); /* Some data is still unsent. */
+    /* Some data is still unsent. */
+    assert_int_equal(step_at(&handover, &inputs, stop_ns + 12), HANDOVER_FINISHING_REQUESTS);
     report_hold(&inputs, stop_ns + 13, false);
     assert_int_equal(step_at(&handover, &inputs, stop_ns + 14), HANDOVER_RELEASING_VIPS);
     /* The registry is not restarted just before the router leaves. */

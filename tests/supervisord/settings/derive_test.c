@@ -93,9 +93,8 @@ static void test_registry_defaults_of_minimal_config(void **state)
     assert_memory_equal(registry->params.argv, argv, sizeof(argv));
     /* The draintimeout of 20 s plus 5 s. */
     assert_int_equal(registry->params.drain_timeout_ns, 25 * NS_PER_S);
-    assert_true(
-        registry->params
-            .supports_overlapping_restart); /* The registry drains and uses the default command. */
+    /* The registry drains and uses the default command. */
+    assert_true(registry->params.supports_overlapping_restart);
     assert_true(registry->is_config_parsed && registry->has_generated_secret);
     settings_free(settings);
 }

@@ -123,8 +123,8 @@ static void virtual_addresses_do_not_change_hash(void **unused)
     (void)unused;
     assert_int_equal(networks_hash(without_vips), networks_hash(with_vips));
     assert_int_equal(address_parse("10.0.0.100", &address), 0);
-    assert_int_equal(networks_find_interface_by_address(with_vips, &address, interface),
-                     0); /* The address itself is still found. */
+    /* The address itself is still found. */
+    assert_int_equal(networks_find_interface_by_address(with_vips, &address, interface), 0);
     assert_int_equal(networks_find_interface_by_address(without_vips, &address, interface),
                      -ENOENT);
     assert_int_equal(address_parse("10.0.0.12", &address), 0);

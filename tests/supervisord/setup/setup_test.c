@@ -119,8 +119,8 @@ static void test_prints_join_and_client_instructions(void **state)
     struct strbuf text = strbuf_from_buffer(output, sizeof(output));
 
     (void)state;
-    setup_config_add_join_instructions(&answers, 2, "/run/join", "",
-                                       &text); /* This host is not a node. */
+    /* This host is not a node. */
+    setup_config_add_join_instructions(&answers, 2, "/run/join", "", &text);
     assert_string_equal(output, "");
     setup_config_add_join_instructions(&answers, 0, "/run/join", "sudo ", &text);
     assert_non_null(

@@ -111,16 +111,16 @@ static void test_ignores_messages_after_done(void **state)
 static uint64_t fingerprint_of(uint8_t table, uint8_t first, uint8_t second)
 {
     const uint8_t table_message[] = {NFGENMSG, HANDLE_ATTRIBUTE(4), table}; /* NFTA_TABLE_HANDLE */
-    const uint8_t first_rule_message[] = {NFGENMSG, HANDLE_ATTRIBUTE(3),
-                                          first}; /* NFTA_RULE_HANDLE */
+    /* NFTA_RULE_HANDLE */
+    const uint8_t first_rule_message[] = {NFGENMSG, HANDLE_ATTRIBUTE(3), first};
     const uint8_t second_rule_message[] = {NFGENMSG, HANDLE_ATTRIBUTE(3), second};
     struct kernel_nft_query_state search = {.sequence = QUERY_SEQ};
 
     feed_message(&search, MSG_NEWTABLE, QUERY_SEQ, BYTES_AND_SIZE(table_message));
     feed_message(&search, MSG_NEWRULE, QUERY_SEQ, BYTES_AND_SIZE(first_rule_message));
     feed_message(&search, MSG_NEWRULE, QUERY_SEQ, BYTES_AND_SIZE(second_rule_message));
-    feed_message(&search, MSG_NEWRULE, QUERY_SEQ - 1,
-                 BYTES_AND_SIZE(first_rule_message)); /* A reply to an earlier query is ignored. */
+    /* A reply to an earlier query is ignored. */
+    feed_message(&search, MSG_NEWRULE, QUERY_SEQ - 1, BYTES_AND_SIZE(first_rule_message));
     return search.fingerprint;
 }
 

@@ -109,8 +109,8 @@ struct kernel_reconciler {
     /* No changes are made after this time; each keepalive from regha-vrrp extends it. */
     struct monotime keepalive_deadline;
     struct monotime leftover_removal_retry_at;
-    uint32_t
-        comparison_count;   /* Incremented for each comparison of desired and observed addresses. */
+    /* Incremented for each comparison of desired and observed addresses. */
+    uint32_t comparison_count;
     size_t scan_start_slot; /* Slot of `observed` at which the next comparison starts. */
     /*
      * If both of the following flags are set, the scan of the desired addresses is skipped. This

@@ -38,12 +38,12 @@ struct kernel_breaker {
     bool is_newly_blocked[KERNEL_BREAKER_PEERS_MAX];
     bool is_counting_sockets[KERNEL_BREAKER_PEERS_MAX]; /* The peer's sockets are being counted. */
     bool has_table; /* The nftables table for the current peers is installed. */
-    bool
-        has_logged_no_sock_destroy; /* The warning that sockets cannot be destroyed has been logged. */
+    /* The warning that sockets cannot be destroyed has been logged. */
+    bool has_logged_no_sock_destroy;
     struct kernel_breaker_status status;
     struct kernel_breaker_status last_sent_status;
-    struct loop_timer
-        block_expiry_timer; /* Fires when the earliest nftables set element expires. */
+    /* Fires when the earliest nftables set element expires. */
+    struct loop_timer block_expiry_timer;
     struct loop_timer connection_scan_timer;
 };
 

@@ -53,8 +53,8 @@ struct kernel_self_fencing {
      */
     int grace_period_count;
     struct monotime last_grace_period_at;
-    bool
-        was_table_rejected; /* The new table was rejected once; the previous one is still installed. */
+    /* The new table was rejected once; the previous one is still installed. */
+    bool was_table_rejected;
     struct log_limit unmarked_advert_log_limit, lost_events_log_limit;
 };
 

@@ -44,8 +44,8 @@ struct kernel_self_fencing_params {
 
 int kernel_self_fencing_open(struct loop *loop, const struct kernel_self_fencing_params *params,
                              struct kernel_self_fencing **ret_fencing, struct err *err);
-void kernel_self_fencing_close(
-    struct kernel_self_fencing *fencing); /* Accepts NULL. Leaves the rules installed. */
+/* Accepts NULL. Leaves the rules installed. */
+void kernel_self_fencing_close(struct kernel_self_fencing *fencing);
 
 /* Updates the self-fencing table if virtual routers or interfaces have changed. */
 void kernel_self_fencing_update_table(struct kernel_self_fencing *fencing, struct monotime now);

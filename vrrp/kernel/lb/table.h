@@ -22,8 +22,8 @@ struct kernel_lb_table {
     struct kernel_lb_rules_params rules;
     struct loop *loop;
     struct nl_sock *query_socket;
-    void (*on_table_lost)(void *owner,
-                          struct monotime now); /* Called when the table must be reinstalled. */
+    /* Called when the table must be reinstalled. */
+    void (*on_table_lost)(void *owner, struct monotime now);
     void *owner;
 
     struct kernel_nft *nft;   /* NULL if this process has no table. */

@@ -226,9 +226,9 @@ struct kernel_macvlan_manager {
     struct kernel_macvlan_params params;
     struct link_request_socket *requester;
     bool needs_reconcile; /* Virtual routers or links have changed since the last reconciliation. */
-    bool
-        has_changed_kernel_state; /* The current reconciliation round has changed something in the kernel. */
-    struct monotime now;          /* Time of the current call. */
+    /* The current reconciliation round has changed something in the kernel. */
+    bool has_changed_kernel_state;
+    struct monotime now; /* Time of the current call. */
     char boot_id[BOOT_ID_BYTES];
     struct kernel_saved_sysctls saved_sysctls;
     char text[KERNEL_SAVED_SYSCTLS_FILE_BYTES];
@@ -425,8 +425,8 @@ static void set_ipv6_sysctls(struct kernel_macvlan_manager *manager,
                              const struct kernel_link_info *parent)
 {
     if (desired_state->family != AF_INET6) {
-        (void)write_sysctl(manager, device->name, "disable_ipv6",
-                           "1"); /* The result is ignored, because write_sysctl() logs a failure. */
+        /* The result is ignored, because write_sysctl() logs a failure. */
+        (void)write_sysctl(manager, device->name, "disable_ipv6", "1");
         return;
     }
     (void)write_sysctl(manager, device->name, "accept_ra", "0");
