@@ -397,6 +397,9 @@ def certificates(stage, *_):
     together.write_text(client_pem.read_text() + client_key.read_text())
     url = f"type=http url=https://[::1]:{server.port}/x ca_file={ours[1]} {FAST}"
     named = f"{url} server_name=store.example"
+    # libcurl reuses a connection whose certificate has the same path, whatever the key is, so this probe gets a copy.
+    keyless = stage.folder / "keyless.pem"
+    keyless.write_text(client_pem.read_text())
     shown = f"cert_file={client_pem} key_file={client_key}"
     printer = Printer(stage.program, f"name=good {named} {shown}")
     printer.wait("good", "IPv6, own CA, its name, our certificate", 20, health="up", text="200 in")
@@ -420,7 +423,7 @@ def certificates(stage, *_):
     printer = Printer(stage.program, f"name=one-file {named} cert_file={together}", f"name=none {named}",
                       f"name=stranger {named} cert_file={stranger_pem} key_file={stranger_key}",
                       f"name=lost {named} cert_file=/nonexistent.pem",
-                      f"name=no-key {named} cert_file={client_pem}", f"name=no-ca {named.replace(str(ours[1]), '/none')} {shown}",
+                      f"name=no-key {named} cert_file={keyless}", f"name=no-ca {named.replace(str(ours[1]), '/none')} {shown}",
                       f"name=unnamed {url} {shown}", f"name=other-host {named} {shown} host=other.example",
                       f"name=json {named} {shown} json=/status json_value=up header=X-Role:primary",
                       f"name=unverified {url} {shown} tls_verify=false")
