@@ -16,11 +16,6 @@ install(PROGRAMS systemd/regha-credentials DESTINATION /usr/lib/systemd/system-g
 install(FILES journal/regha.catalog DESTINATION /usr/lib/systemd/catalog)
 install(FILES regha.conf regha-container.conf registry-minio.yml systemd/regha-container-unit.conf DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 
-file(GLOB pages CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/man/*.[1-8])
-foreach(page ${pages})
-  string(REGEX MATCH "[1-8]$" section ${page})
-  install(FILES ${page} DESTINATION ${CMAKE_INSTALL_MANDIR}/man${section})
-endforeach()
 set(SHARE ${CMAKE_INSTALL_DATADIR}/regha)
 install(FILES prometheus/alerts.yml prometheus/scrape.yml DESTINATION ${SHARE}/prometheus)
 install(FILES grafana/regha.json DESTINATION ${SHARE}/grafana)

@@ -10,6 +10,7 @@ Source0:        %{name}-%{version}.tar.gz
 
 BuildRequires:  cmake >= 3.18
 BuildRequires:  gcc
+BuildRequires:  lowdown
 BuildRequires:  ninja-build
 BuildRequires:  pkgconfig
 BuildRequires:  systemd-rpm-macros
@@ -80,11 +81,6 @@ fi
 %{_datadir}/polkit-1/rules.d/50-regha.rules
 %{_datadir}/regha
 %{_datadir}/bash-completion/completions/reghactl
-%{_mandir}/man1/reghactl.1*
-%{_mandir}/man5/regha.conf.5*
-%{_mandir}/man7/regha-metrics.7*
-%{_mandir}/man7/regha-migrate.7*
-%{_mandir}/man8/regha-gc.8*
-%{_mandir}/man8/reghad.8*
+%{_mandir}/man[1578]/regha*
 
 %changelog

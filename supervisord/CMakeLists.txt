@@ -63,13 +63,6 @@ regha_layer(gc gc_message distribution s3 rt)
 regha_program(regha-gc gc/main.c)
 target_link_libraries(regha-gc PRIVATE gc)
 
-# The lists of regha-metrics(7) are those of the tables in console/.
-set(page ${CMAKE_BINARY_DIR}/man/regha-metrics.7)
+# Generates the lists of regha-metrics(7); see man/CMakeLists.txt.
 add_executable(regha-manual console/manual/main.c)
 target_link_libraries(regha-manual PRIVATE console probes)
-add_custom_command(OUTPUT ${page} DEPENDS regha-manual ${CMAKE_SOURCE_DIR}/man/regha-metrics.7.in
-  COMMAND ${CMAKE_COMMAND} -E make_directory ${CMAKE_BINARY_DIR}/man
-  COMMAND regha-manual ${CMAKE_SOURCE_DIR}/man/regha-metrics.7.in > ${page})
-add_custom_target(manual ALL DEPENDS ${page})
-add_dependencies(programs manual)
-install(FILES ${page} DESTINATION ${CMAKE_INSTALL_MANDIR}/man7)

@@ -130,11 +130,6 @@ def lint(summary):
                if os.path.isfile(path) and is_shell(path)]
     command(summary, "lint shell scripts", ["shellcheck", *scripts])
     command(summary, "lint python", [PYTHON, "-m", "pyflakes", *files("tests/**/*.py")])
-    pages = files("man/*.[1-8]")
-    if pages:
-        command(summary, "lint manual pages", ["mandoc", "-T", "lint", "-W", "warning", *pages])
-    else:
-        summary.skip("lint manual pages", "there are none")
 
 
 def deep_lint(summary):

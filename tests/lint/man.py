@@ -1,35 +1,68 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Fail on what mandoc finds in the manual pages, on references to pages of ours that are not, and on missing topics.
+"""Checks the manual: broken links, references to missing pages, missing topics, and the generated man pages.
 
-man.py ROOT PAGE... prints path:line: message, one per finding; exit status 1 if any. Needs mandoc.
-PAGE is one that the build made.
+man.py ROOT BUILT prints path:line: message, one per finding; exit status 1 if any. BUILT is the build's man directory.
 """
-import pathlib, re, shutil, subprocess, sys
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
 
-# Whether a page is installed on this machine says nothing about ours.
-ELSEWHERE = re.compile(r"referenced manual not found|outdated mandoc\.db")
 # Behaviour that surprises operators unless the manual explains it: topic, and a pattern that finds it in any page.
-TOPICS = {"pauses of virtual machines": r"\.S[hs] VIRTUAL MACHINES",
+TOPICS = {"pauses of virtual machines": r"# VIRTUAL MACHINES",
           "preemption of priorities 1 to 8 despite preempt = false": r"priority\s+of\s+1\s+to\s+8"}
+# lowdown emits redundant paragraph macros, which change nothing in the output.
+HARMLESS = re.compile(r"skipping paragraph macro")
 
-def main(root, *made):
-    if not shutil.which("mandoc"):
-        print("skipped: no mandoc (package mandoc)")
-        return 0
-    pages = sorted([*(root / "man").glob("*.[1-8]"), *made])
-    ours = {page.name for page in pages}
-    out = subprocess.run(["mandoc", "-Tlint", *pages], capture_output=True, text=True)
-    findings = [line for line in (out.stdout + out.stderr).splitlines() if not ELSEWHERE.search(line)]
-    for page in pages:
-        for number, line in enumerate(page.read_text().splitlines(), 1):
-            for name, section in re.findall(r"^\.Xr (regha\S*) (\d)", line):
-                if f"{name}.{section}" not in ours:
-                    findings.append(f"{page}:{number}: there is no {name}({section})")
-    manual = "".join(page.read_text() for page in pages)
+
+def prose(page):
+    """Yields (line number, line) outside of fenced code blocks."""
+    in_code = False
+    for number, line in enumerate(page.read_text().splitlines(), 1):
+        if line.lstrip().startswith("```"):
+            in_code = not in_code
+        elif not in_code:
+            yield number, line
+
+
+def anchors(page):
+    headings = (line.lstrip("#").strip().lower() for _, line in prose(page) if line.startswith("#"))
+    return {re.sub(r"[^\w -]", "", heading).replace(" ", "-") for heading in headings}
+
+
+def check_references(page, manual):
+    for number, line in prose(page):
+        for path, anchor in re.findall(r"\]\(([^):#]*)(?:#([^)]*))?\)", re.sub(r"`[^`]*`", "", line)):
+            target = page.parent / path if path else page
+            if not target.exists():
+                yield f"{page}:{number}: {path} does not exist"
+            elif anchor and anchor not in anchors(target):
+                yield f"{page}:{number}: {target.name} has no heading #{anchor}"
+        for name, section in re.findall(r"\b(regha[\w.-]*)\((\d)\)", line):
+            if not (manual / f"{name}.{section}.md").exists():
+                yield f"{page}:{number}: there is no {name}({section})"
+
+
+def check_man_pages(sources, built):
+    pages = [built / source.stem for source in sources]
+    done = subprocess.run(["mandoc", "-Tlint", "-Wwarning", *pages], capture_output=True, text=True, check=False)
+    return [line for line in (done.stdout + done.stderr).splitlines() if not HARMLESS.search(line)]
+
+
+def main(root, built):
+    sources = sorted((root / "man").glob("*.md"))
+    findings = [finding for page in (*sources, *root.glob("*.md")) for finding in check_references(page, root / "man")]
+    manual = "".join(page.read_text() for page in sources)
     findings += [f"man:1: no page explains {topic} (/{pattern}/)" for topic, pattern in TOPICS.items()
                  if not re.search(pattern, manual)]
+    if shutil.which("mandoc") and shutil.which("lowdown"):
+        findings += check_man_pages(sources, built)
+    else:
+        print("skipped: the man pages, because mandoc or lowdown is missing")
     print("\n".join(findings))
     return 1 if findings else 0
 
-sys.exit(main(*map(pathlib.Path, sys.argv[1:] or ["."])))
+
+sys.exit(main(*map(pathlib.Path, sys.argv[1:])))

@@ -3,8 +3,8 @@
 """Fail where the keys of regha.conf(5) and those of the code are not the same.
 
 manual_keys.py KEYS PAGE: KEYS is what reghad --describe prints ("path: help; allowed; default"),
-PAGE the manual. Each key has an entry ".It Ic NAME" (or, for a list of groups, the text below its
-".Ss") that begins with "Help. Allowed: ALLOWED; DEFAULT."; each entry is a key. Prints one finding
+PAGE the manual. Each key has an heading "#### `PATH`" (or, at the top level, "### NAME"), and text
+below it that begins with "Help. Allowed: ALLOWED; DEFAULT."; each entry is a key. Prints one finding
 per line; exit status 1 if any.
 """
 import re, sys
@@ -14,24 +14,24 @@ def described(path):
 
 def entries(path):
     """Path of a key -> the text of its entry, blanks as one."""
-    found, section, key = {}, None, None
+    found, key = {}, None
     in_keys = False
     for line in open(path):
         line = line.rstrip("\n")
-        if line.startswith(".Sh "):
-            in_keys = line == ".Sh KEYS"
+        if line.startswith("## "):
+            in_keys = line == "## KEYS"
         elif not in_keys:
             continue
-        elif line.startswith(".Ss "):
-            section = key = line[4:]
+        elif line.startswith("### "):
+            key = line[4:]
             found[key] = ""
-        elif line.startswith(".It Ic "):
-            key = f"{section}.{line[7:]}"
+        elif line.startswith("#### "):
+            key = line[5:].strip("`")
             if key in found:
                 yield key, None
             found[key] = ""
-        elif not line.startswith(".") and key:
-            found[key] += line + " "
+        elif key:
+            found[key] += line.replace("`", "").replace("\\", "") + " "
     for key, text in found.items():
         yield key, re.sub(r"\s+", " ", text).strip()
 

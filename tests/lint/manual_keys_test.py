@@ -15,7 +15,7 @@ def run(keys, page):
 
 def main(keys_path, page_path):
     keys, page = (pathlib.Path(path).read_text() for path in (keys_path, page_path))
-    gone = page.replace(".It Ic vrid\n", ".It Ic vird\n")
+    gone = page.replace("#### `virtual_routers.vrid`\n", "#### `virtual_routers.vird`\n")
     rows = [
         ("as they are", keys, page, ""),
         ("a key that is not in the manual", keys, gone, "virtual_routers.vrid: is not in the manual"),
@@ -23,7 +23,7 @@ def main(keys_path, page_path):
         ("another range", keys.replace("1 to 255; required", "1 to 256; required"), page,
          "virtual_routers.vrid: the manual says"),
         ("another default", keys.replace("default 9651", "default 9650"), page, "metrics.port: the manual says"),
-        ("an entry twice", keys, page.replace(".It Ic vrid\n", ".It Ic vrid\nText.\n.It Ic vrid\n"),
+        ("an entry twice", keys, page.replace("#### `virtual_routers.vrid`\n", "#### `virtual_routers.vrid`\nText.\n#### `virtual_routers.vrid`\n"),
          "virtual_routers.vrid: is in the manual twice"),
         ("no manual", keys, "", "nothing to compare"),
     ]

@@ -49,7 +49,7 @@ add_test(NAME supervisord/import/program COMMAND Python3::Interpreter
 set_tests_properties(supervisord/import/program PROPERTIES LABELS unit)
 regha_test(supervisord/setup/setup settings supervisord_pure)
 target_compile_definitions(supervisord_setup_setup_test PRIVATE
-  EXAMPLE="${CMAKE_SOURCE_DIR}/etc/registry-minio.yml" MANUAL="${CMAKE_SOURCE_DIR}/man/regha.conf.5")
+  EXAMPLE="${CMAKE_SOURCE_DIR}/etc/registry-minio.yml" MANUAL="${CMAKE_SOURCE_DIR}/man/regha.conf.5.md")
 add_test(NAME lab/setup COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/setup/program_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(lab/setup PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 60)

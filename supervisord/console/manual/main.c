@@ -8,8 +8,7 @@
 
 #include "supervisord/console/fields/fields.h"
 
-#define FIELD_LIST_PLACEHOLDER ".\\\" fields\n"
-#define WRAP_COLUMN            60 /* Lists of values wrap after this column. */
+#define FIELD_LIST_PLACEHOLDER "<!-- fields -->\n"
 
 static const char *get_json_type_name(const struct field *field)
 {
@@ -31,45 +30,37 @@ static const char *get_json_type_name(const struct field *field)
  */
 static void print_metric_label_names(const struct field *field)
 {
-    int column = printf("More labels: %s", field->metric.label_names);
-
-    for (int value = field->enum_first; value < field->enum_end; value++) {
-        const char *separator = value == field->enum_first ? " ("
-                                : column > WRAP_COLUMN     ? ",\n"
-                                                           : ", ";
-
-        column = separator[1] == '\n' ? 0 : column;
-        column += printf("%s%s", separator, field->get_enum_name(value));
-    }
+    printf("  More labels: %s", field->metric.label_names);
+    for (int value = field->enum_first; value < field->enum_end; value++)
+        printf("%s%s", value == field->enum_first ? " (" : ", ", field->get_enum_name(value));
     puts(field->enum_end > 0 ? ")." : ".");
 }
 
 static void print_field(const struct field *field)
 {
-    fputs(".It", stdout);
+    fputs("-", stdout);
     if (field->json_key)
-        printf(" Ic %s Po %s Pc%s", field->json_key, get_json_type_name(field),
-               field->metric.name ? " ," : "");
+        printf(" `%s` (%s)%s", field->json_key, get_json_type_name(field),
+               field->metric.name ? "," : "");
     if (field->metric.name)
-        printf(" Sy %s Po %s Pc", field->metric.name, metric_type_name(field->metric.type));
-    printf("\n%s\n", field->help);
+        printf(" `%s` (%s)", field->metric.name, metric_type_name(field->metric.type));
+    printf(": %s\n", field->help);
     if (field->metric.label_names)
         print_metric_label_names(field);
 }
 
 static void print_table(const struct field_table *table)
 {
-    printf(".Ss %s\n", table->title);
+    printf("\n### %s\n\n", table->title);
     if (table->show_command)
-        printf("Keys of\n.Ic %s .\n", table->show_command);
+        printf("Keys of `%s`.\n", table->show_command);
     if (table->is_keepalived_compat)
-        puts("Only with\n.Ic metrics.compat\n.Dq keepalived .");
+        puts("Only with `metrics.compat = \"keepalived\"`.");
     if (table->label_names)
         printf("Labels of each metric: %s.\n", table->label_names);
-    puts(".Bl -tag -width Ds");
+    putchar('\n');
     for (const struct field *field = table->fields; field->help; field++)
         print_field(field);
-    puts(".El");
 }
 
 int main(int argc, char **argv)

@@ -702,56 +702,19 @@ static void test_registry_is_ready_if_probe_disabled(void **state)
            "registry registry runs again as process 4300, ready after 0 s\n");
 }
 
-/* Returns the mdoc markup that the manual uses for these arguments. */
-static const char *mdoc_arguments(const char *arguments)
-{
-    static const struct {
-        const char *arguments, *manual;
-    } rows[] = {
-        {"", ""},
-        {"[NAME]", " Op Ar NAME"},
-        {"[N]", " Op Ar N"},
-        {"[COMMAND]", " Op Ar COMMAND"},
-        {"NAME", " Ar NAME"},
-        {"DELAY active|backup|ready|up|heard NAME",
-         " Ar DELAY Cm active | backup | ready | up | heard Ar NAME"},
-        {"NAME start|stop|restart|readonly|readwrite",
-         " Ar NAME Cm start | stop | restart | readonly | readwrite"},
-        {"[NODE] [--force] [--once]", " Op Ar NODE Op Fl -force Op Fl -once"},
-        {"[NODE]", " Op Ar NODE"},
-        {"VROUTER [to NODE] [--dry-run]", " Ar VROUTER Oo Cm to Ar NODE Oc Op Fl -dry-run"},
-        {"VROUTER [to NODE] --force REASON", " Ar VROUTER Oo Cm to Ar NODE Oc Fl -force Ar REASON"},
-        {"[NODE] [--force]", " Op Ar NODE Op Fl -force"},
-        {"[NODE] [FOR]", " Op Ar NODE Op Ar FOR"},
-        {"[NAME] [--dry-run] [--untagged AGE] [--readonly] [--remove-dangling-tags] [--stop]",
-         " Oo Ar NAME Oc Oo Fl -dry-run Oc Oo Fl -untagged Ar AGE Oc Oo Fl -readonly Oc Oo Fl -remove-dangling-tags Oc Op Fl -stop"},
-        {"on|off", " Cm on | off"},
-        {"NAME GENERATION", " Ar NAME GENERATION"},
-    };
-
-    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        if (strcmp(rows[i].arguments, arguments) == 0)
-            return rows[i].manual;
-    }
-    fail_msg("%s is unknown to the manual's test", arguments);
-    return NULL;
-}
-
-/* Formats the two lines with which the command's manual entry must begin. */
-static void format_manual_entry(const struct command_definition *entry, char lines[2][256])
-{
-    snprintf(lines[0], 256, ".It Ic %s%s\n", entry->name, mdoc_arguments(entry->argument_synopsis));
-    snprintf(lines[1], 256, "%c%s.\n", entry->help[0] - 'a' + 'A', entry->help + 1);
-}
-
-static size_t find_entry(const char *line, const char *next)
+/* Returns the command whose entry begins with this heading and first line of text. */
+static size_t find_entry(const char *heading, const char *text)
 {
     for (size_t i = 0; i < command_table_entry_count; i++) {
-        const struct command_definition entry = command_table_entries[i];
-        char lines[2][256];
+        const struct command_definition *entry = &command_table_entries[i];
+        char expected_heading[256], expected_text[256];
 
-        format_manual_entry(&entry, lines);
-        if (strcmp(line, lines[0]) == 0 && strcmp(next, lines[1]) == 0)
+        snprintf(expected_heading, sizeof(expected_heading), "#### `%s%s%s`\n", entry->name,
+                 entry->argument_synopsis[0] ? " " : "", entry->argument_synopsis);
+        snprintf(expected_text, sizeof(expected_text), "%c%s.", entry->help[0] - 'a' + 'A',
+                 entry->help + 1);
+        if (strcmp(heading, expected_heading) == 0 &&
+            strncmp(text, expected_text, strlen(expected_text)) == 0)
             return i;
     }
     return command_table_entry_count;
@@ -760,8 +723,8 @@ static size_t find_entry(const char *line, const char *next)
 static enum command_permission_level level_of(const char *title,
                                               enum command_permission_level before)
 {
-    static const char *const titles[] = {".Ss Every level\n", ".Ss Level user\n",
-                                         ".Ss Level operator\n", ".Ss Level admin\n"};
+    static const char *const titles[] = {"### Every level\n", "### Level user\n",
+                                         "### Level operator\n", "### Level admin\n"};
 
     for (int i = 0; i < 4; i++) {
         if (strcmp(title, titles[i]) == 0)
@@ -776,7 +739,7 @@ static enum command_permission_level level_of(const char *title,
  */
 static void test_manual_matches_command_table(void **state)
 {
-    FILE *manual = fopen("../../../man/reghactl.1", "re");
+    FILE *manual = fopen("../../../man/reghactl.1.md", "re");
     char line[256] = "", next[256] = "";
     enum command_permission_level level = COMMAND_PERMISSION_NONE;
     bool seen[WORLD_COMMANDS_MAX] = {false}, in_commands_section = false;
@@ -784,10 +747,12 @@ static void test_manual_matches_command_table(void **state)
     (void)state;
     assert_non_null(manual);
     while (fgets(next, sizeof(next), manual)) {
-        in_commands_section = (in_commands_section || strcmp(next, ".Sh COMMANDS\n") == 0) &&
-                              strcmp(next, ".Ss Without reghad\n") != 0;
+        if (next[0] == '\n')
+            continue;
+        in_commands_section = (in_commands_section || strcmp(next, "## COMMANDS\n") == 0) &&
+                              strcmp(next, "### Without reghad\n") != 0;
         level = level_of(next, level);
-        if (in_commands_section && strncmp(line, ".It Ic ", 7) == 0) {
+        if (in_commands_section && strncmp(line, "#### ", 5) == 0) {
             const size_t row_index = find_entry(line, next);
 
             if (row_index == command_table_entry_count)

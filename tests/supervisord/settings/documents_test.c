@@ -3,8 +3,8 @@
  * Tests that every configuration in the documentation is valid, and that the error messages in the
  * manual match the real ones.
  *
- * A configuration is the block after a line .\" configuration in a manual page, an indented block
- * that contains virtual_routers in a .md file, or a whole .conf file in etc.
+ * A configuration is a code block in a .md file that sets both nodes and virtual_routers, or a whole
+ * .conf file in etc.
  */
 #include <glob.h>
 #include <setjmp.h>
@@ -25,6 +25,8 @@
 #define YAML_DIR       "tests/golden/settings"
 #define FILE_MAX_BYTES (1024 * 1024)
 #define BLOCK_BYTES    16384
+#define FENCE          "```"
+#define ERRORS_MARKER  "<!-- errors -->\n\n"
 
 static void write_file(const char *path, const char *text)
 {
@@ -72,19 +74,15 @@ static void add_line(char block[BLOCK_BYTES], const char *line)
     snprintf(block + used, BLOCK_BYTES - used, "%.*s\n", (int)strcspn(line, "\n"), line);
 }
 
-/* Extracts the literal block that follows the marker at `line` in a manual page. */
-static void extract_block(const char *line, char block[BLOCK_BYTES])
+/* Extracts the fenced code block that begins at `line`, and returns its closing line. */
+static const char *extract_block(const char *line, char block[BLOCK_BYTES])
 {
     block[0] = '\0';
-    line = next_line(line);
-    assert_non_null(line);
-    assert_memory_equal(line, ".Bd -literal", strlen(".Bd -literal"));
-    for (line = next_line(line); strncmp(line, ".Ed", 3) != 0; line = next_line(line)) {
-        assert_non_null(line);
-        assert_int_not_equal(line[0], '.');
+    assert_memory_equal(line, FENCE, strlen(FENCE));
+    while ((line = next_line(line)) && strncmp(line, FENCE, strlen(FENCE)) != 0)
         add_line(block, line);
-    }
-    assert_null(strchr(block, '\\'));
+    assert_non_null(line);
+    return line;
 }
 
 static size_t check_page(const char *path, const char *text)
@@ -93,11 +91,17 @@ static size_t check_page(const char *path, const char *text)
     size_t count = 0;
 
     for (const char *line = text; line; line = next_line(line)) {
-        if (strncmp(line, ".\\\" configuration\n", strlen(".\\\" configuration\n")) != 0)
+        const bool shows_errors = strncmp(line, ERRORS_MARKER, strlen(ERRORS_MARKER)) == 0;
+
+        if (shows_errors)
+            line += strlen(ERRORS_MARKER);
+        if (strncmp(line, FENCE, strlen(FENCE)) != 0)
             continue;
-        extract_block(line, block);
-        check_configuration(path, block);
-        count++;
+        line = extract_block(line, block);
+        if (!shows_errors && strstr(block, "nodes = ") && strstr(block, "virtual_routers = ")) {
+            check_configuration(path, block);
+            count++;
+        }
     }
     return count;
 }
@@ -148,7 +152,7 @@ static size_t check_all(const char *pattern, size_t (*check)(const char *path, c
 static void test_configs_in_man_pages_are_valid(void **state)
 {
     (void)state;
-    assert_true(check_all("man/*.[1-8]", check_page) >= 2);
+    assert_true(check_all("man/*.md", check_page) >= 2);
 }
 
 static void test_configs_in_markdown_are_valid(void **state)
@@ -202,10 +206,10 @@ static void test_documented_errors_match_real_ones(void **state)
     struct err err;
 
     (void)state;
-    assert_int_equal(file_read("man/regha.conf.5", FILE_MAX_BYTES, &file, &err), 0);
-    const char *marker = strstr(file.bytes, "\n.\\\" mistakes\n");
+    assert_int_equal(file_read("man/regha.conf.5.md", FILE_MAX_BYTES, &file, &err), 0);
+    const char *marker = strstr(file.bytes, ERRORS_MARKER);
     assert_non_null(marker);
-    extract_block(marker + 1, block);
+    extract_block(marker + strlen(ERRORS_MARKER), block);
     file_free(&file);
     check_documented_errors(block);
 }
