@@ -8,9 +8,9 @@
 #include "supervisord/core/lb/ports.h"
 #include "supervisord/core/operator.h"
 
-#define OPERATOR_STATE_SAVE_TIMEOUT_NS     (3 * NS_PER_S)
-#define MINIO_MAINTENANCE_QUERY_TIMEOUT_NS (15 * NS_PER_S)
-#define DRAIN_TIMEOUT_MARGIN_NS            (30 * NS_PER_S)
+#define OPERATOR_STATE_SAVE_TIMEOUT_NS       (3 * NS_PER_S)
+#define STORAGE_MAINTENANCE_QUERY_TIMEOUT_NS (15 * NS_PER_S)
+#define DRAIN_TIMEOUT_MARGIN_NS              (30 * NS_PER_S)
 
 /*
  * Waits until the operator's change is saved on disk, so that it survives a restart. The change is
@@ -271,30 +271,30 @@ int command_node_drain(struct command_call *call)
                                operator_mode_name(mode));
 }
 
-static int poll_minio_maintenance_query(struct command_call *call)
+static int poll_storage_maintenance_query(struct command_call *call)
 {
-    const struct minio_maintenance_check *reply =
-        &call->context->core->world.minio_maintenance_check;
+    const struct storage_maintenance_check *reply =
+        &call->context->core->world.storage_maintenance_check;
     const char *detail = reply->text[0] ? reply->text : "no answer";
 
-    if (reply->kind == MINIO_MAINTENANCE_PENDING &&
+    if (reply->kind == STORAGE_MAINTENANCE_PENDING &&
         !monotime_is_deadline_reached(call->pending_state.deadline, call->now))
         return COMMAND_RESULT_PENDING;
-    if (reply->kind == MINIO_MAINTENANCE_WOULD_LOSE_QUORUM)
+    if (reply->kind == STORAGE_MAINTENANCE_WOULD_LOSE_QUORUM)
         return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
                                    "MinIO needs this node for its quorum (%s); --force goes on",
                                    detail);
-    if (reply->kind == MINIO_MAINTENANCE_DRIVES_HEALING)
+    if (reply->kind == STORAGE_MAINTENANCE_DRIVES_HEALING)
         return command_call_finish(
             call, WORLD_COMMAND_PRECONDITION_UNMET,
             "MinIO heals drives, and until they are whole no node should leave "
             "(%s); --force goes on",
             detail);
-    if (reply->kind == MINIO_MAINTENANCE_NO_SERVER_CONFIGURED)
+    if (reply->kind == STORAGE_MAINTENANCE_NO_SERVER_CONFIGURED)
         fputs("MinIO was not asked: no probe of it is configured\n", call->out);
-    else if (reply->kind == MINIO_MAINTENANCE_NO_LOCAL_SERVER)
+    else if (reply->kind == STORAGE_MAINTENANCE_NO_LOCAL_SERVER)
         fprintf(call->out, "MinIO was not asked: it is not on this node (%s)\n", detail);
-    else if (reply->kind == MINIO_MAINTENANCE_ALLOWED)
+    else if (reply->kind == STORAGE_MAINTENANCE_ALLOWED)
         fprintf(call->out, "MinIO may do without this node (%s)\n", detail);
     else
         return command_call_finish(
@@ -314,7 +314,7 @@ int command_node_enter_maintenance(struct command_call *call)
         return start_draining_node(call, OPERATOR_MODE_MAINTENANCE, flags);
     if (!can_peers_take_over_all_routers(call))
         return WORLD_COMMAND_PRECONDITION_UNMET;
-    maintenance_query_send_to_minio(&core->maintenance_query, core->world.settings, call->now);
-    return command_call_set_pending(call, poll_minio_maintenance_query,
-                                    MINIO_MAINTENANCE_QUERY_TIMEOUT_NS, "MinIO is asked");
+    maintenance_query_start(&core->maintenance_query, &core->world, call->now);
+    return command_call_set_pending(call, poll_storage_maintenance_query,
+                                    STORAGE_MAINTENANCE_QUERY_TIMEOUT_NS, "MinIO is asked");
 }

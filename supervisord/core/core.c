@@ -471,7 +471,7 @@ int core_open(struct core *core, struct loop *loop, const char *path, FILE *erro
         settings_free(settings);
         return r;
     }
-    maintenance_query_init(&core->maintenance_query, loop, &core->world.minio_maintenance_check);
+    maintenance_query_init(&core->maintenance_query, loop, &core->world.storage_maintenance_check);
     boot_ruleset_init(&core->world.boot_ruleset, loop);
     core_operator_load_overrides(core, PROCESS_STATE_DIR "/operator");
     peers_read_cluster_key(core);

@@ -90,20 +90,20 @@ bool world_would_breaker_affect_peer(const struct breaker_view *view,
 
 /* MinIO's reply to the query whether this node may go down for maintenance. */
 
-enum minio_maintenance_result {
-    MINIO_MAINTENANCE_NOT_CHECKED, /* No query was made. */
-    MINIO_MAINTENANCE_PENDING,     /* No reply yet. */
+enum storage_maintenance_result {
+    STORAGE_MAINTENANCE_NOT_CHECKED, /* No query was made. */
+    STORAGE_MAINTENANCE_PENDING,     /* No reply yet. */
     /* No MinIO probe is configured, so there is no server to query. */
-    MINIO_MAINTENANCE_NO_SERVER_CONFIGURED,
-    MINIO_MAINTENANCE_NO_LOCAL_SERVER, /* MinIO does not listen on this node, so no drives would go offline. */
-    MINIO_MAINTENANCE_ALLOWED,           /* The node may go down. */
-    MINIO_MAINTENANCE_WOULD_LOSE_QUORUM, /* HTTP 412: the storage would lose quorum without this node. */
-    MINIO_MAINTENANCE_INCONCLUSIVE,      /* No reply in time, or an inconclusive one. */
-    MINIO_MAINTENANCE_DRIVES_HEALING, /* HTTP 412: some drives are still healing. */
+    STORAGE_MAINTENANCE_NO_SERVER_CONFIGURED,
+    STORAGE_MAINTENANCE_NO_LOCAL_SERVER, /* MinIO does not listen on this node, so no drives would go offline. */
+    STORAGE_MAINTENANCE_ALLOWED,           /* The node may go down. */
+    STORAGE_MAINTENANCE_WOULD_LOSE_QUORUM, /* HTTP 412: the storage would lose quorum without this node. */
+    STORAGE_MAINTENANCE_INCONCLUSIVE,   /* No reply in time, or an inconclusive one. */
+    STORAGE_MAINTENANCE_DRIVES_HEALING, /* HTTP 412: some drives are still healing. */
 };
 
-struct minio_maintenance_check {
-    enum minio_maintenance_result kind;
+struct storage_maintenance_check {
+    enum storage_maintenance_result kind;
     char text[160]; /* Description of the server and its reply. */
 };
 
@@ -325,7 +325,7 @@ struct world {
     /* Overrides that an operator set on this node, such as drain. */
     struct operator_overrides overrides;
     /* Whether the storage cluster can spare this node. */
-    struct minio_maintenance_check minio_maintenance_check;
+    struct storage_maintenance_check storage_maintenance_check;
     bool are_saved_overrides_lost; /* The saved operator overrides could not be read. */
     /* The operator overrides are not saved on disk yet, or cannot be saved. */
     bool has_unsaved_overrides;

@@ -12,7 +12,7 @@
 REPLACE(core_reload_config);
 REPLACE(core_check_config);
 REPLACE(core_handover_begin);
-REPLACE(maintenance_query_send_to_minio);
+REPLACE(maintenance_query_start);
 REPLACE(launcher_request_config_reread);
 REPLACE(bundle_publish_begin);
 REPLACE(bundle_publish_resume_after_lost_votes);
@@ -72,13 +72,13 @@ int __wrap_core_handover_begin(struct core *core, struct world_router *router,
     return 0;
 }
 
-void __wrap_maintenance_query_send_to_minio(struct maintenance_query *query,
-                                            const struct settings *settings, struct monotime now)
+void __wrap_maintenance_query_start(struct maintenance_query *query, const struct world *world,
+                                    struct monotime now)
 {
     (void)query;
-    (void)settings;
+    (void)world;
     (void)now;
-    core_fixture.core.world.minio_maintenance_check.kind = MINIO_MAINTENANCE_PENDING;
+    core_fixture.core.world.storage_maintenance_check.kind = STORAGE_MAINTENANCE_PENDING;
 }
 
 int __wrap_launcher_request_config_reread(struct core *core, struct world_registry *registry,

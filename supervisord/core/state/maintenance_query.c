@@ -15,7 +15,7 @@
 #define QUERY_TIMEOUT_NS           (12 * NS_PER_S)
 #define ONE_SHOT_PROBE_INTERVAL_NS (3600 * NS_PER_S)
 
-static void set_query_result(struct maintenance_query *query, enum minio_maintenance_result kind,
+static void set_query_result(struct maintenance_query *query, enum storage_maintenance_result kind,
                              const char *server, const char *text)
 {
     query->result->kind = kind;
@@ -28,19 +28,20 @@ static void handle_minio_probe_result(void *owner, const struct probe_state *sta
     struct maintenance_query *query = owner;
 
     (void)health_changed;
-    if (query->result->kind != MINIO_MAINTENANCE_PENDING)
+    if (query->result->kind != STORAGE_MAINTENANCE_PENDING)
         return;
     if (state->outcome == PROBE_OUTCOME_SUCCESS)
-        set_query_result(query, MINIO_MAINTENANCE_ALLOWED, state->params.url, state->text);
+        set_query_result(query, STORAGE_MAINTENANCE_ALLOWED, state->params.url, state->text);
     else if (state->outcome == PROBE_OUTCOME_FAILURE && state->reason == PROBE_REASON_BAD_STATUS)
         set_query_result(query,
-                         state->healing_drive_count > 0 ? MINIO_MAINTENANCE_DRIVES_HEALING
-                                                        : MINIO_MAINTENANCE_WOULD_LOSE_QUORUM,
+                         state->healing_drive_count > 0 ? STORAGE_MAINTENANCE_DRIVES_HEALING
+                                                        : STORAGE_MAINTENANCE_WOULD_LOSE_QUORUM,
                          state->params.url, state->text);
     else if (query->uses_node_address && state->reason == PROBE_REASON_CONNECTION_REFUSED)
-        set_query_result(query, MINIO_MAINTENANCE_NO_LOCAL_SERVER, state->params.url, state->text);
+        set_query_result(query, STORAGE_MAINTENANCE_NO_LOCAL_SERVER, state->params.url,
+                         state->text);
     else
-        set_query_result(query, MINIO_MAINTENANCE_INCONCLUSIVE, state->params.url, state->text);
+        set_query_result(query, STORAGE_MAINTENANCE_INCONCLUSIVE, state->params.url, state->text);
     (void)loop_timer_set(query->loop, &query->cleanup_timer, now);
 }
 
@@ -54,7 +55,7 @@ static void handle_cleanup_timer(struct loop_timer *timer, struct monotime now)
 }
 
 void maintenance_query_init(struct maintenance_query *query, struct loop *loop,
-                            struct minio_maintenance_check *ret_result)
+                            struct storage_maintenance_check *ret_result)
 {
     *query = (struct maintenance_query){.loop = loop, .result = ret_result};
     loop_timer_init(&query->cleanup_timer, "maintenance asked", handle_cleanup_timer, query);
@@ -130,24 +131,25 @@ static bool build_local_minio_probe_params(struct maintenance_query *query,
     return true;
 }
 
-void maintenance_query_send_to_minio(struct maintenance_query *query,
-                                     const struct settings *settings, struct monotime now)
+void maintenance_query_start(struct maintenance_query *query, const struct world *world,
+                             struct monotime now)
 {
+    const struct settings *settings = world->settings;
     const struct probe_params *minio_probe = find_minio_probe(settings);
     struct probe_params params;
     struct err err;
 
-    if (query->result->kind == MINIO_MAINTENANCE_PENDING)
+    if (query->result->kind == STORAGE_MAINTENANCE_PENDING)
         return;
     loop_timer_cancel(query->loop, &query->cleanup_timer);
     handle_cleanup_timer(&query->cleanup_timer, now);
     if (!minio_probe) {
         *query->result =
-            (struct minio_maintenance_check){.kind = MINIO_MAINTENANCE_NO_SERVER_CONFIGURED};
+            (struct storage_maintenance_check){.kind = STORAGE_MAINTENANCE_NO_SERVER_CONFIGURED};
         return;
     }
     if (!build_local_minio_probe_params(query, settings, minio_probe, &params)) {
-        set_query_result(query, MINIO_MAINTENANCE_INCONCLUSIVE, minio_probe->url,
+        set_query_result(query, STORAGE_MAINTENANCE_INCONCLUSIVE, minio_probe->url,
                          "this node's own address is not known");
         return;
     }
@@ -155,10 +157,11 @@ void maintenance_query_send_to_minio(struct maintenance_query *query,
     params.minio_check = PROBE_MINIO_CHECK_MAINTENANCE;
     params.interval_ns = ONE_SHOT_PROBE_INTERVAL_NS;
     params.timeout_ns = QUERY_TIMEOUT_NS;
-    query->result->kind = MINIO_MAINTENANCE_PENDING;
+    query->result->kind = STORAGE_MAINTENANCE_PENDING;
     int r = probe_set_new(query->loop, handle_minio_probe_result, query, &query->probes, &err);
     if (r == 0)
         r = probe_set_reconfigure(query->probes, &params, 1, &err);
     if (r < 0)
-        set_query_result(query, MINIO_MAINTENANCE_INCONCLUSIVE, "it could not be asked", err.text);
+        set_query_result(query, STORAGE_MAINTENANCE_INCONCLUSIVE, "it could not be asked",
+                         err.text);
 }

@@ -20,18 +20,18 @@ struct maintenance_query {
     bool uses_node_address;
     /* Frees `probes` later, because a probe set cannot be freed in its own callback. */
     struct loop_timer cleanup_timer;
-    struct minio_maintenance_check *result;
+    struct storage_maintenance_check *result;
 };
 
 void maintenance_query_init(struct maintenance_query *query, struct loop *loop,
-                            struct minio_maintenance_check *result);
+                            struct storage_maintenance_check *result);
 void maintenance_query_fini(struct maintenance_query *query);
 
 /*
  * Starts the MinIO maintenance query unless one is in progress. `query->result` stays pending until
  * the reply arrives.
  */
-void maintenance_query_send_to_minio(struct maintenance_query *query,
-                                     const struct settings *settings, struct monotime now);
+void maintenance_query_start(struct maintenance_query *query, const struct world *world,
+                             struct monotime now);
 
 #endif

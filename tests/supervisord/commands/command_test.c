@@ -503,18 +503,20 @@ static void test_failed_drain_restores_previous_mode(void **state)
 
 static void test_maint_checks_minio_quorum_first(void **state)
 {
-    struct minio_maintenance_check *minio_reply = &world->minio_maintenance_check;
+    struct storage_maintenance_check *minio_reply = &world->storage_maintenance_check;
 
     core_fixture_make_peers_eligible();
     (void)state;
     expect("maint", COMMAND_RESULT_PENDING, "");
     expect(NULL, COMMAND_RESULT_PENDING, "");
     assert_int_equal(world->overrides.mode, OPERATOR_MODE_READY);
-    *minio_reply = (struct minio_maintenance_check){MINIO_MAINTENANCE_WOULD_LOSE_QUORUM, "m: 412"};
+    *minio_reply =
+        (struct storage_maintenance_check){STORAGE_MAINTENANCE_WOULD_LOSE_QUORUM, "m: 412"};
     expect(NULL, WORLD_COMMAND_PRECONDITION_UNMET,
            "MinIO needs this node for its quorum (m: 412); --force goes on\n");
     expect("maint", COMMAND_RESULT_PENDING, "");
-    *minio_reply = (struct minio_maintenance_check){MINIO_MAINTENANCE_INCONCLUSIVE, "m: timeout"};
+    *minio_reply =
+        (struct storage_maintenance_check){STORAGE_MAINTENANCE_INCONCLUSIVE, "m: timeout"};
     expect(NULL, WORLD_COMMAND_PRECONDITION_UNMET,
            "MinIO did not say whether it may do without this node (m: timeout); --force goes on\n");
     expect("maint", COMMAND_RESULT_PENDING, "");
@@ -523,26 +525,26 @@ static void test_maint_checks_minio_quorum_first(void **state)
            "MinIO did not say whether it may do without this node (m: timeout); --force goes on\n");
     assert_int_equal(world->overrides.mode, OPERATOR_MODE_READY);
     expect("maint", COMMAND_RESULT_PENDING, "");
-    *minio_reply = (struct minio_maintenance_check){MINIO_MAINTENANCE_ALLOWED, "m: 200"};
+    *minio_reply = (struct storage_maintenance_check){STORAGE_MAINTENANCE_ALLOWED, "m: 200"};
     expect(NULL, COMMAND_RESULT_PENDING, "");
     assert_int_equal(world->overrides.mode, OPERATOR_MODE_MAINTENANCE);
     simulate_drained();
     expect_output_contains(NULL, "MinIO may do without this node (m: 200)\n");
-    *minio_reply = (struct minio_maintenance_check){MINIO_MAINTENANCE_NOT_CHECKED, ""};
+    *minio_reply = (struct storage_maintenance_check){STORAGE_MAINTENANCE_NOT_CHECKED, ""};
     expect("maint --force", COMMAND_RESULT_PENDING, ""); /* With --force MinIO is not queried. */
-    assert_int_equal(minio_reply->kind, MINIO_MAINTENANCE_NOT_CHECKED);
+    assert_int_equal(minio_reply->kind, STORAGE_MAINTENANCE_NOT_CHECKED);
 }
 
 /* Maintenance proceeds, but the output must not claim that MinIO agreed. */
 static void test_maint_proceeds_without_minio(void **state)
 {
     static const struct {
-        struct minio_maintenance_check answer;
+        struct storage_maintenance_check answer;
         const char *expected_output;
     } rows[] = {
-        {{MINIO_MAINTENANCE_NO_SERVER_CONFIGURED, ""},
+        {{STORAGE_MAINTENANCE_NO_SERVER_CONFIGURED, ""},
          "MinIO was not asked: no probe of it is configured\n"},
-        {{MINIO_MAINTENANCE_NO_LOCAL_SERVER, "m: connection refused"},
+        {{STORAGE_MAINTENANCE_NO_LOCAL_SERVER, "m: connection refused"},
          "MinIO was not asked: it is not on this node (m: connection refused)\n"},
     };
 
@@ -550,7 +552,7 @@ static void test_maint_proceeds_without_minio(void **state)
         assert_int_equal(set_up(state), 0);
         core_fixture_make_peers_eligible();
         expect("maint", COMMAND_RESULT_PENDING, "");
-        world->minio_maintenance_check = rows[i].answer;
+        world->storage_maintenance_check = rows[i].answer;
         expect(NULL, COMMAND_RESULT_PENDING, "");
         assert_int_equal(world->overrides.mode, OPERATOR_MODE_MAINTENANCE);
         simulate_drained();

@@ -32,30 +32,30 @@ static const struct row {
     enum probe_failure_scope scope;
     const char *scheme, *host; /* Parts of the probe's URL. */
     bool is_closed;            /* Nothing listens on the port. */
-    enum minio_maintenance_result kind;
+    enum storage_maintenance_result kind;
     const char *text; /* Expected substring of the answer. */
 } rows[] = {
     {"a far one is not asked, but this node's", "127.0.0.1", PROBE_FAILURE_SCOPE_SHARED, "http",
-     REMOTE_HOST, false, MINIO_MAINTENANCE_WOULD_LOSE_QUORUM, "http://127.0.0.1:"},
+     REMOTE_HOST, false, STORAGE_MAINTENANCE_WOULD_LOSE_QUORUM, "http://127.0.0.1:"},
     {"nor is its name looked up", "127.0.0.1", PROBE_FAILURE_SCOPE_SHARED, "http", "minio.invalid",
-     false, MINIO_MAINTENANCE_WOULD_LOSE_QUORUM, "http://127.0.0.1:"},
+     false, STORAGE_MAINTENANCE_WOULD_LOSE_QUORUM, "http://127.0.0.1:"},
     {"where nobody listens here nothing leaves", "127.0.0.1", PROBE_FAILURE_SCOPE_SHARED, "http",
-     REMOTE_HOST, true, MINIO_MAINTENANCE_NO_LOCAL_SERVER, "connection refused"},
+     REMOTE_HOST, true, STORAGE_MAINTENANCE_NO_LOCAL_SERVER, "connection refused"},
     {"the endpoint's scheme is kept", "127.0.0.1", PROBE_FAILURE_SCOPE_SHARED, "https", REMOTE_HOST,
-     false, MINIO_MAINTENANCE_INCONCLUSIVE, "https://127.0.0.1:"},
+     false, STORAGE_MAINTENANCE_INCONCLUSIVE, "https://127.0.0.1:"},
     {"a local one is asked where it is", REMOTE_HOST, PROBE_FAILURE_SCOPE_LOCAL, "http",
-     "127.0.0.1", false, MINIO_MAINTENANCE_WOULD_LOSE_QUORUM, "http://127.0.0.1:"},
+     "127.0.0.1", false, STORAGE_MAINTENANCE_WOULD_LOSE_QUORUM, "http://127.0.0.1:"},
     {"it is missed if it does not listen", REMOTE_HOST, PROBE_FAILURE_SCOPE_LOCAL, "http",
-     "127.0.0.1", true, MINIO_MAINTENANCE_INCONCLUSIVE, "connection refused"},
+     "127.0.0.1", true, STORAGE_MAINTENANCE_INCONCLUSIVE, "connection refused"},
     {"a shared probe may ask the one here, too", REMOTE_HOST, PROBE_FAILURE_SCOPE_SHARED, "http",
-     "127.0.0.1", false, MINIO_MAINTENANCE_WOULD_LOSE_QUORUM, "http://127.0.0.1:"},
+     "127.0.0.1", false, STORAGE_MAINTENANCE_WOULD_LOSE_QUORUM, "http://127.0.0.1:"},
     {"who does not know where it is asks nobody else", NULL, PROBE_FAILURE_SCOPE_SHARED, "http",
-     REMOTE_HOST, false, MINIO_MAINTENANCE_INCONCLUSIVE, "address"},
+     REMOTE_HOST, false, STORAGE_MAINTENANCE_INCONCLUSIVE, "address"},
 };
 
 struct fixture {
     struct loop *loop;
-    struct minio_maintenance_check answer;
+    struct storage_maintenance_check answer;
     struct loop_timer poll_timer;
     struct monotime deadline;
 };
@@ -64,7 +64,7 @@ static void handle_poll_timer(struct loop_timer *timer, struct monotime now)
 {
     struct fixture *fixture = timer->owner;
 
-    if (fixture->answer.kind != MINIO_MAINTENANCE_PENDING ||
+    if (fixture->answer.kind != STORAGE_MAINTENANCE_PENDING ||
         monotime_is_deadline_reached(fixture->deadline, now))
         loop_stop(fixture->loop, 0);
     else
@@ -79,12 +79,12 @@ static void check_row(const struct row *row)
                                  .failure_scope = (uint8_t)row->scope,
                                  .rise = 1,
                                  .fall = 1};
-    const struct settings settings = {.probes = &probe,
-                                      .probe_count = 1,
-                                      .nodes = &node,
-                                      .node_count = 1,
-                                      .self_index = row->self ? 0 : SETTINGS_NO_NODE};
-    struct fixture fixture = {.answer = {.kind = MINIO_MAINTENANCE_NOT_CHECKED}};
+    struct settings settings = {.probes = &probe,
+                                .probe_count = 1,
+                                .nodes = &node,
+                                .node_count = 1,
+                                .self_index = row->self ? 0 : SETTINGS_NO_NODE};
+    struct fixture fixture = {.answer = {.kind = STORAGE_MAINTENANCE_NOT_CHECKED}};
     struct server server;
     struct maintenance_query query;
     struct err err;
@@ -99,7 +99,7 @@ static void check_row(const struct row *row)
         assert_int_equal(address_parse(row->self, &node.address), 0);
     snprintf(probe.url, sizeof(probe.url), "%s://%s:%d", row->scheme, row->host, server.port);
     maintenance_query_init(&query, fixture.loop, &fixture.answer);
-    maintenance_query_send_to_minio(&query, &settings, monotime_now());
+    maintenance_query_start(&query, &(struct world){.settings = &settings}, monotime_now());
     fixture.deadline = monotime_add(monotime_now(), TIMEOUT);
     loop_timer_init(&fixture.poll_timer, "look", handle_poll_timer, &fixture);
     assert_int_equal(loop_timer_set(fixture.loop, &fixture.poll_timer, monotime_now()), 0);
@@ -121,8 +121,8 @@ static void queries_only_the_local_minio(void **unused)
 
 static void skips_query_without_minio_probe(void **unused)
 {
-    const struct settings settings = {.probe_count = 0};
-    struct minio_maintenance_check answer = {.kind = MINIO_MAINTENANCE_NOT_CHECKED};
+    struct settings settings = {.probe_count = 0};
+    struct storage_maintenance_check answer = {.kind = STORAGE_MAINTENANCE_NOT_CHECKED};
     struct maintenance_query query;
     struct loop *loop;
     struct err err;
@@ -130,8 +130,8 @@ static void skips_query_without_minio_probe(void **unused)
     (void)unused;
     assert_int_equal(loop_new(NS_PER_S, &loop, &err), 0);
     maintenance_query_init(&query, loop, &answer);
-    maintenance_query_send_to_minio(&query, &settings, monotime_now());
-    assert_int_equal(answer.kind, MINIO_MAINTENANCE_NO_SERVER_CONFIGURED);
+    maintenance_query_start(&query, &(struct world){.settings = &settings}, monotime_now());
+    assert_int_equal(answer.kind, STORAGE_MAINTENANCE_NO_SERVER_CONFIGURED);
     maintenance_query_fini(&query);
     loop_free(loop);
 }

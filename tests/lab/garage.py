@@ -1,0 +1,213 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A real Garage: one node on loopback (`Loopback`), or three nodes of the lab (`GarageCluster`)."""
+import contextlib
+import fcntl
+import os
+import pathlib
+import shutil
+import socket
+import subprocess
+import sys
+import tempfile
+
+import cluster
+import golang
+import minio
+import registry
+from lab import VIP, say
+from machine import LabError, wait_for
+
+# Garage accepts only keys of this form.
+ACCESS_KEY, SECRET_KEY = "GK" + "1b" * 12, "4d" * 32
+REGION, BUCKET = "garage", minio.BUCKET
+S3_PORT, RPC_PORT, ADMIN_PORT = 3900, 3901, 3903
+MISSING = "Garage is not in PATH, and micromamba could not install it from conda-forge"
+SKIPPED = 77  # the exit status that ctest counts as a skip
+
+
+def from_conda_forge(package, program):
+    """Path of `program` from PATH, else from the lab's cache, where it is installed once. None if that fails."""
+    prefix = golang.FOLDER / f"{package}-env"
+    found = shutil.which(program) or shutil.which(program, path=prefix / "bin")
+    if found or not shutil.which("micromamba") or os.geteuid() != 0:
+        return found
+    golang.FOLDER.mkdir(parents=True, exist_ok=True)
+    with open(golang.FOLDER / f"{package}.lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not (prefix / "bin" / program).exists():
+            say(f"installing {package} from conda-forge, once")
+            done = subprocess.run(["micromamba", "create", "-y", "-q", "-p", prefix, "-c", "conda-forge", package],
+                                  capture_output=True, text=True)
+            if done.returncode != 0:
+                say(f"micromamba failed: {done.stderr.strip()[-400:]}")
+    return shutil.which(program, path=prefix / "bin")
+
+
+def find():
+    """Path of Garage, or None if it is not available. With CI=true that is an error."""
+    path = from_conda_forge("garage", "garage")
+    if not path and os.environ.get("CI") == "true":
+        raise LabError(MISSING)
+    return path
+
+
+def find_or_skip(name):
+    """Path of Garage. If it is not available, ends the test program `name` as skipped."""
+    path = find()
+    if not path:
+        print(f"SKIPPED {name}: {MISSING}", flush=True)
+        sys.exit(SKIPPED)
+    return path
+
+
+def configuration(directory, address, copies, ports=(S3_PORT, RPC_PORT, ADMIN_PORT), mode="consistent"):
+    listen = address if address == "127.0.0.1" else "0.0.0.0"
+    return f"""\
+metadata_dir = "{directory}/meta"
+data_dir = "{directory}/data"
+db_engine = "sqlite"
+replication_factor = {copies}
+consistency_mode = "{mode}"
+rpc_bind_addr = "{listen}:{ports[1]}"
+rpc_public_addr = "{address}:{ports[1]}"
+rpc_secret = "{'9f' * 32}"
+
+[s3_api]
+s3_region = "{REGION}"
+api_bind_addr = "{listen}:{ports[0]}"
+
+[admin]
+api_bind_addr = "127.0.0.1:{ports[2]}"
+"""
+
+
+def initialize(runners):
+    """Joins the nodes, and creates the key and the bucket. A runner runs `garage WORD...` on one node."""
+    def garage(runner, *words):
+        def attempt():
+            done = runner(*words)
+            return done if done.returncode == 0 else None
+        return wait_for(f"garage {' '.join(words[:2])}", attempt, 60, every=0.2).stdout.strip()
+
+    first = runners[0]
+    for number, runner in enumerate(runners):
+        identity = garage(runner, "node", "id", "-q")
+        if runner is not first:
+            garage(first, "node", "connect", identity)
+        garage(first, "layout", "assign", "-z", f"zone{number}", "-c", "2G", identity[:16])
+    garage(first, "layout", "apply", "--version", "1")
+    garage(first, "key", "import", "--yes", "-n", "registry", ACCESS_KEY, SECRET_KEY)
+    garage(first, "bucket", "create", BUCKET)
+    garage(first, "bucket", "allow", "--read", "--write", "--owner", BUCKET, "--key", ACCESS_KEY)
+
+
+def free_ports(count):
+    with contextlib.ExitStack() as stack:
+        return [stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(count)]
+
+
+class Loopback(contextlib.ExitStack):
+    """`with Loopback(find()) as server:` runs one node with BUCKET at `server.url`. Needs no root."""
+
+    def __init__(self, program):
+        super().__init__()
+        self.program = program
+
+    def __enter__(self):
+        super().__enter__()
+        try:
+            self._start()
+        except BaseException:
+            self.close()
+            raise
+        return self
+
+    def _start(self):
+        self.directory = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory(prefix="regha-garage-")))
+        self.port, self.rpc_port, self.admin_port = ports = free_ports(3)
+        self.url = f"http://127.0.0.1:{self.port}"
+        self.config = self.directory / "garage.toml"
+        self.config.write_text(configuration(self.directory, "127.0.0.1", 1, ports))
+        self.config.chmod(0o600)
+        with open(self.directory / "log", "wb") as log:
+            self.process = subprocess.Popen([self.program, "-c", self.config, "server"], stdout=log, stderr=log,
+                                            env={"RUST_LOG": "garage=warn"})
+        self.callback(self.process.wait)
+        self.callback(self.process.kill)
+        initialize([self.run])
+
+    def run(self, *words):
+        return subprocess.run([self.program, "-c", self.config, *words], capture_output=True, text=True, timeout=60)
+
+
+class Garage:
+    """The store of a `Cluster`, with a copy of each object on every node."""
+
+    name, kind, real, host = "Garage", "garage", True, "127.0.0.1"
+    port, region = S3_PORT, REGION
+    settings = "consistent = true; spare_nodes = 1; "
+
+    def __init__(self, lab):
+        self._lab, self._servers = lab, {}
+        self.program = find()
+        if not self.program:
+            raise LabError(MISSING)
+
+    def start(self, node):
+        node.write("/etc/garage.toml", configuration("/srv", node.address, len(self._lab.nodes)), 0o600)
+        self._servers[node.name] = node.spawn(self.program, "server", log=node.log("garage"),
+                                              environment={"RUST_LOG": "garage=warn,garage_net=info"})
+
+    def start_all(self, nodes):
+        for node in nodes:
+            self.start(node)
+
+    def make_bucket(self, _):
+        initialize([lambda *words, node=node: node.run(self.program, *words, check=False) for node in self._lab.nodes])
+
+    def server(self, node):
+        return self._servers[node.name]
+
+    def is_ready(self, node):
+        """Whether the node is connected to all others and accepts a write."""
+        health = node.http("GET", ADMIN_PORT, "/health")
+        return health is not None and "fully operational" in health.body and put(self, node, f"{BUCKET}/written") == "200"
+
+
+def put(store, node, path):
+    """The status of a signed, empty PUT to the node's own server."""
+    return node.run("curl", "-s", "-m", "20", "-o", "/dev/null", "-w", "%{http_code}", "--aws-sigv4",
+                    f"aws:amz:{store.region}:s3", "-u", f"{ACCESS_KEY}:{SECRET_KEY}", "-X", "PUT",
+                    "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", "-H", "Content-Length: 0",
+                    f"http://127.0.0.1:{store.port}/{path}", check=False, seconds=30).stdout
+
+
+class GarageCluster(cluster.Cluster):
+    """Three nodes with Garage, and an active-active registry. `cluster.minio` is the store."""
+
+    make_minio = Garage
+
+    def __init__(self, **options):
+        super().__init__(nodes=("n1", "n2", "n3"), **options)
+
+    def configure(self, interval="100ms", registry_extra="", extra=""):
+        store = self.minio
+        text = registry.configuration(f"http://127.0.0.1:{store.port}").replace("us-east-1", store.region)
+        self.write(registry.PATH, text.replace(minio.USER, ACCESS_KEY).replace(minio.PASSWORD, SECRET_KEY), 0o640,
+                   "docker-registry")
+        nodes = ", ".join(f'{{ name = "{node.name}"; address = "{node.address}"; }}' for node in self.nodes)
+        mode = "" if "mode" in self.registry.keys else 'mode = "active-active"; '
+        self.write("/etc/regha/regha.conf", f"""\
+nodes = ( {nodes} );
+virtual_routers = ( {{ name = "registry"; vrid = 51; addresses = ( "{VIP}" ); advert_interval = "{interval}"; }} );
+registries = ( {{ config = "{registry.PATH}"; {mode}{self.registry.keys}{registry_extra}
+                 store = {{ kind = "{store.kind}"; {store.settings}}}; }} );
+{extra}""")
+        self.write("/etc/regha/cluster.key", cluster.CLUSTER_KEY + "\n", 0o600, owner="regha")
+
+    def _is_whole(self, node, running):
+        return self.minio.is_ready(node)
+
+
+if __name__ == "__main__":
+    print(find() or sys.exit(MISSING))
