@@ -3,6 +3,7 @@
 #ifndef BASE_CLEANUP_H
 #define BASE_CLEANUP_H
 
+#include <stdlib.h>
 #include <unistd.h>
 
 #define CLEANUP(function) __attribute__((cleanup(function)))
@@ -11,6 +12,11 @@ static inline void cleanup_close(const int *fd)
 {
     if (*fd >= 0)
         close(*fd);
+}
+
+static inline void cleanup_free_string(char *const *string)
+{
+    free(*string);
 }
 
 /* Transfers ownership of the descriptor, so that the local variable no longer closes it. */

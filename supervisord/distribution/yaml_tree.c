@@ -30,6 +30,7 @@ struct builder {
     struct err *err;
     const char *env_variable_name;
     unsigned line;
+    const yaml_event_t *event; /* The event being handled. */
     size_t value_count;
     size_t depth;
     struct unfinished_collection unfinished_collections[YAML_TREE_DEPTH_MAX];
@@ -82,7 +83,9 @@ static int append_item(struct builder *builder, struct unfinished_collection *pa
     *item = (struct yaml_tree_item){.key = parent->pending_key,
                                     .value = node,
                                     .previous = parent->last_item,
-                                    .is_merge_key = is_merge_key(parent->pending_key)};
+                                    .is_merge_key = is_merge_key(parent->pending_key),
+                                    .is_alias = builder->event->type == YAML_ALIAS_EVENT,
+                                    .end = builder->event->end_mark.index};
     if (parent->last_item)
         parent->last_item->next = item;
     else
@@ -121,7 +124,9 @@ static int new_node(struct builder *builder, enum yaml_tree_kind kind,
     *node = (struct yaml_tree_node){.kind = kind,
                                     .line = builder->line,
                                     .env_variable_name = builder->env_variable_name,
-                                    .text = ""};
+                                    .text = "",
+                                    .start = builder->event->start_mark.index,
+                                    .end = builder->event->end_mark.index};
     *ret_node = node;
     return 0;
 }
@@ -208,8 +213,14 @@ static int begin_collection(struct builder *builder, enum yaml_tree_kind kind,
 static int end_collection(struct builder *builder)
 {
     struct yaml_tree_node *node = builder->unfinished_collections[--builder->depth].node;
+    const yaml_event_t *event = builder->event;
     unsigned depth = 0, value_count = 1;
 
+    /* Only a closing bracket has a length. A block ends where the next token starts. */
+    node->is_flow = event->end_mark.index > event->start_mark.index;
+    node->end = node->is_flow || !node->last_item ? event->end_mark.index : node->last_item->end;
+    if (builder->depth > 0)
+        builder->unfinished_collections[builder->depth - 1].last_item->end = node->end;
     for (const struct yaml_tree_item *item = node->first_item; item; item = item->next) {
         if (item->is_merge_key && !is_valid_merge_key_value(item->value))
             return fail_at_line(builder, "<<: must be a mapping or a list of mappings");
@@ -228,6 +239,7 @@ static int end_collection(struct builder *builder)
 static int handle_event(struct builder *builder, const yaml_event_t *event)
 {
     builder->line = (unsigned)event->start_mark.line + 1;
+    builder->event = event;
     switch (event->type) {
     case YAML_ALIAS_EVENT:
         return handle_alias(builder, (const char *)event->data.alias.anchor);
@@ -286,6 +298,7 @@ static int read_events(struct builder *builder, yaml_parser_t *parser, const cha
             return fail_with_syntax_error(builder, parser);
         }
         result = handle_event(builder, &event);
+        builder->event = NULL;
         has_more_events =
             event.type != YAML_STREAM_END_EVENT && event.type != YAML_DOCUMENT_END_EVENT;
         yaml_event_delete(&event);

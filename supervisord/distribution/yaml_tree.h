@@ -35,6 +35,12 @@ struct yaml_tree_node {
     const struct yaml_tree_item *first_item, *last_item; /* Items of a list or map. */
     unsigned subtree_height; /* Height of this subtree; 0 while the node is still being parsed. */
     unsigned value_count;
+    bool is_flow; /* A list in [ ] or a map in { }. */
+    /*
+     * Position in the document, in characters after the byte order mark. `end` excludes the
+     * comments and blank lines that follow a list or map.
+     */
+    size_t start, end;
 };
 
 struct yaml_tree_item {
@@ -43,6 +49,8 @@ struct yaml_tree_item {
     const struct yaml_tree_item *next, *previous;
     /* The key is "<<": the value, a map or a list of maps, is merged into this map. */
     bool is_merge_key;
+    bool is_alias; /* The value is written as *name, and its position is that of the anchor. */
+    size_t end;    /* Where the value or alias ends, counted as in struct yaml_tree_node. */
 };
 
 /*

@@ -3,7 +3,7 @@
  * syntax/parse - parses the configuration text into a struct, driven by a table of keys.
  *
  * Records the origin of each value, whether a line or a default, and reports every value that its
- * key does not allow. This is the only user of libconfig.
+ * key does not allow.
  */
 #ifndef SUPERVISORD_SETTINGS_SYNTAX_PARSE_H
 #define SUPERVISORD_SETTINGS_SYNTAX_PARSE_H
