@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # reghad: one library per layer, from the bottom up. Each links only lower layers.
 regha_pure(supervisord policy/bundle_consensus policy/bundle_step policy/bundle_trial
-  cluster/peer_status cluster/request_frame commands/line settings/derive/endpoint_rule
+  cluster/join_frame cluster/peer_status cluster/request_frame commands/line settings/derive/endpoint_rule
   distribution/registry_schema distribution/registry_endpoint settings/model/router_family
   distribution/yaml_value policy/breaker policy/handover policy/run_policy policy/failover
   policy/storage_policy policy/operator policy/lb policy/hook_state settings/check/check
@@ -52,6 +52,9 @@ target_link_libraries(reghad PRIVATE commands)
 regha_layer(import import_reader settings)
 regha_program(regha-import import/main.c)
 target_link_libraries(regha-import PRIVATE import)
+
+# The commands that root runs to change the cluster.
+regha_layer(admin cluster PkgConfig::SODIUM)
 
 # reghactl setup.
 regha_layer(setup settings setup_reach s3)

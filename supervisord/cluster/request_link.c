@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/cleanup.h"
 #include "base/loop.h"
 #include "base/macro.h"
 
@@ -64,7 +65,7 @@ void request_link_init(struct request_link *link, int fd, bool is_client,
 
 void request_link_fini(struct request_link *link)
 {
-    close(link->fd);
+    cleanup_close(&link->fd);
     request_crypto_wipe_and_free(link->input.body, link->input.body_received_bytes);
     request_crypto_wipe(link, sizeof(*link));
     link->fd = -1;

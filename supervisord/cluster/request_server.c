@@ -395,13 +395,30 @@ static bool handle_request_header(struct request_connection *connection, struct 
     return true;
 }
 
+/* A node that is listed but has not joined yet sends a join request instead of a hello. */
+static void handle_link_failure(struct request_connection *connection, struct monotime now)
+{
+    struct request_link *link = &connection->link;
+    struct join_frame_id id;
+
+    if (link->drop_reason != REQUEST_FRAME_BAD_HELLO ||
+        !join_frame_parse_request(link->input.bytes, &id)) {
+        drop_connection(connection, link->drop_reason);
+        return;
+    }
+    loop_io_stop(get_event_loop(connection->server), &connection->io);
+    join_server_accept(&connection->server->join_server, cleanup_take_fd(&link->fd),
+                       &link->endpoints.client, link->input.bytes, now);
+    connection_free(connection);
+}
+
 static void process_connection_io(struct request_connection *connection, struct monotime now)
 {
     for (;;) {
         const enum request_link_event event = request_link_process_io(&connection->link);
 
         if (event == REQUEST_LINK_FAILED) {
-            drop_connection(connection, connection->link.drop_reason);
+            handle_link_failure(connection, now);
             return;
         }
         if (event == REQUEST_LINK_MESSAGE_SENT) {
@@ -504,8 +521,7 @@ static void accept_connection(struct request_server *server, int fd,
     struct request_connection *connection = NULL;
 
     if (node == server->context->node_count || node == server->context->self_index) {
-        record_rejected_connection(server, REQUEST_FRAME_UNKNOWN_SENDER, &source);
-        close(fd);
+        join_server_accept(&server->join_server, fd, &source, NULL, now);
         return;
     }
     if (reserve_connection_slot(server, &source))
@@ -602,6 +618,11 @@ static void handle_listen_retry_timer(struct loop_timer *timer, struct monotime 
     request_server_reopen_listener(timer->owner, now);
 }
 
+static void record_unknown_sender(void *owner, const struct address *source)
+{
+    record_rejected_connection(owner, REQUEST_FRAME_UNKNOWN_SENDER, source);
+}
+
 void request_server_init(struct request_server *server, struct request_context *context,
                          request_handler_fn *handler, void *owner)
 {
@@ -612,6 +633,7 @@ void request_server_init(struct request_server *server, struct request_context *
     server->listener_io = (struct loop_io){
         .name = "requests", .fd = -1, .handler = accept_pending_connections, .owner = server};
     loop_timer_init(&server->listen_retry_timer, "requests", handle_listen_retry_timer, server);
+    join_server_init(&server->join_server, context->loop, record_unknown_sender, server);
 }
 
 void request_server_fini(struct request_server *server)
@@ -622,4 +644,5 @@ void request_server_fini(struct request_server *server)
     stop_listening(server);
     loop_timer_cancel(get_event_loop(server), &server->listen_retry_timer);
     request_cache_fini(&server->cache);
+    join_server_fini(&server->join_server);
 }

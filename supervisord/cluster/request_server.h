@@ -5,6 +5,8 @@
  * A connection has two seconds to authenticate with the cluster key. If a node has too many
  * connections, its oldest unauthenticated connection is closed. A program on that node without the
  * key therefore cannot block the node's real requests.
+ *
+ * Join requests, and all connections from hosts outside the cluster, are passed to join_server.
  */
 #ifndef SUPERVISORD_REQUEST_SERVER_H
 #define SUPERVISORD_REQUEST_SERVER_H
@@ -12,6 +14,7 @@
 #include "base/log.h"
 #include "base/monotime.h"
 #include "base/net/address.h"
+#include "supervisord/cluster/join_server.h"
 #include "supervisord/cluster/request_context.h"
 #include "supervisord/cluster/request_frame.h"
 
@@ -62,6 +65,7 @@ struct request_server {
     struct loop_timer listen_retry_timer;
     struct request_connection *connections[REQUEST_SERVER_CONNECTIONS_MAX];
     struct request_cache cache;
+    struct join_server join_server;
     struct log_limit rejection_log_limits[REQUEST_FRAME_DROP_REASON_COUNT];
     int64_t handshake_timeout_ns;
     bool listen_error_logged; /* The failure to listen has been logged. */

@@ -109,6 +109,11 @@ void request_transport_set_handshake_timeout(struct request_transport *transport
     transport->server.handshake_timeout_ns = timeout_ns;
 }
 
+void request_transport_set_ticket_dir(struct request_transport *transport, const char *dir)
+{
+    transport->server.join_server.ticket_dir = dir;
+}
+
 const struct request_counters *
 request_transport_get_counters(const struct request_transport *transport)
 {

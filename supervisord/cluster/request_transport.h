@@ -52,6 +52,9 @@ void request_transport_send_reply(struct request_transport *transport, uint64_t 
 void request_transport_set_handshake_timeout(struct request_transport *transport,
                                              int64_t timeout_ns);
 
+/* Sets the directory of the join tickets; `dir` is not copied. For tests. */
+void request_transport_set_ticket_dir(struct request_transport *transport, const char *dir);
+
 const struct request_counters *
 request_transport_get_counters(const struct request_transport *transport);
 

@@ -25,8 +25,8 @@ FOLDERS = {
 }
 # The folders of supervisord from the ground up. Each includes only itself and what is in a row before it.
 # A subdirectory belongs to the layer that contains it.
-FLOORS = (("base",), ("policy", "distribution"), ("settings",), ("cluster", "gc", "import", "setup"), ("world",),
-          ("bundle",), ("console",), ("configtest",), ("core",), ("commands",), ("",))
+FLOORS = (("base",), ("policy", "distribution"), ("settings",), ("cluster", "gc", "import"), ("world",),
+          ("bundle",), ("admin",), ("setup",), ("console",), ("configtest",), ("core",), ("commands",), ("",))
 BANNED = re.compile(r"\b(sprintf|strcpy|strncpy|strcat|strtok|gets|atoi|localtime|system|popen|sleep|usleep|signal|alloca)\s*\(")
 LIBRARY_TYPE = r"\bMHD_\w+"  # types of the libraries whose callbacks exceed MAX_PARAMETERS
 # Words that have a standard replacement; CONTRIBUTING.md lists those.
