@@ -22,6 +22,7 @@ list(APPEND elsewhere ${reader} ${CMAKE_CURRENT_SOURCE_DIR}/import/main.c
   ${CMAKE_CURRENT_SOURCE_DIR}/setup/main.c ${CMAKE_CURRENT_SOURCE_DIR}/setup/tcp_probe.c)
 list(APPEND elsewhere ${CMAKE_CURRENT_SOURCE_DIR}/gc/main.c ${CMAKE_CURRENT_SOURCE_DIR}/gc/message.c)
 list(APPEND elsewhere ${CMAKE_CURRENT_SOURCE_DIR}/console/manual/main.c)
+list(APPEND elsewhere ${CMAKE_CURRENT_SOURCE_DIR}/admin/main.c)
 function(regha_layer directory)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${directory}/*.c)
   list(REMOVE_ITEM sources ${elsewhere})
@@ -53,8 +54,10 @@ regha_layer(import import_reader settings)
 regha_program(regha-import import/main.c)
 target_link_libraries(regha-import PRIVATE import)
 
-# The commands that root runs to change the cluster.
-regha_layer(admin cluster PkgConfig::SODIUM)
+# The commands that change the configuration as root.
+regha_layer(admin bundle PkgConfig::JSON)
+regha_program(regha-admin admin/main.c)
+target_link_libraries(regha-admin PRIVATE admin)
 
 # reghactl setup.
 regha_layer(setup settings setup_reach s3)

@@ -157,3 +157,18 @@ int file_replace(int dir_fd, const struct file_replace_params *params, const voi
     }
     return params->flags & FILE_REPLACE_FSYNC_DIRECTORY ? sync_parent_dir(dir_fd, params->path) : 0;
 }
+
+int file_make_parent_dirs(const char *path)
+{
+    char dir[PATH_MAX];
+
+    if (snprintf(dir, sizeof(dir), "%s", path) >= PATH_MAX)
+        return -ENAMETOOLONG;
+    for (char *slash = strchr(dir + 1, '/'); slash; slash = strchr(slash + 1, '/')) {
+        *slash = '\0';
+        if (mkdir(dir, 0755) < 0 && errno != EEXIST)
+            return -errno;
+        *slash = '/';
+    }
+    return 0;
+}

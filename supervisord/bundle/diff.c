@@ -132,15 +132,12 @@ static size_t write_lines_missing_in_other(char diff_marker, const char *text, c
  * Writes the differing lines. Large files are skipped, because the search is quadratic; a
  * configuration has only a few hundred lines.
  */
-static void write_differing_lines(const struct bundle_item *local_item,
-                                  const struct bundle_item *previous_item, FILE *out)
+void bundle_diff_write_lines(const char *old_text, const char *new_text, FILE *out)
 {
-    if (local_item->data_bytes > LINE_DIFF_FILE_BYTES_MAX ||
-        previous_item->data_bytes > LINE_DIFF_FILE_BYTES_MAX)
+    if (strlen(new_text) > LINE_DIFF_FILE_BYTES_MAX || strlen(old_text) > LINE_DIFF_FILE_BYTES_MAX)
         return;
-    if (write_lines_missing_in_other('-', previous_item->data, local_item->data, out) +
-            write_lines_missing_in_other('+', local_item->data, previous_item->data, out) ==
-        0)
+    const size_t removed_count = write_lines_missing_in_other('-', old_text, new_text, out);
+    if (removed_count + write_lines_missing_in_other('+', new_text, old_text, out) == 0)
         fprintf(out, "  the same lines in another order\n");
 }
 
@@ -165,7 +162,7 @@ static size_t write_differing_items(const struct bundle *from, const struct bund
             fprintf(out, ", were %zu", other->data_bytes);
         fprintf(out, "\n");
         if (other && item->kind == BUNDLE_ITEM_CONFIG_FILE)
-            write_differing_lines(item, other, out);
+            bundle_diff_write_lines(other->data, item->data, out);
         count++;
     }
     return count;

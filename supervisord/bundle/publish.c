@@ -162,3 +162,37 @@ int bundle_publish_write_diff(const struct world_registry *registry, FILE *out, 
         fprintf(out, "its files here are the current bundle\n");
     return 0;
 }
+
+/* Returns false and writes nothing if the registry serves with the bundle `digest`. */
+static bool write_unfinished_outcome(const struct agreement *agreement, const char *digest,
+                                     FILE *out)
+{
+    const struct bundle_consensus_node_report *report = &agreement->state.own_report;
+    const enum bundle_config_trial_state state = bundle_trial_state(report);
+    const char *name = agreement->registry->settings.params.name;
+    const bool is_current = strcmp(report->current_version.digest, digest) == 0;
+
+    if (agreement->state.is_proposing_version || bundle_trial_is_in_progress(report))
+        fprintf(out, "pending: registry %s has not served yet\n", name);
+    else if (bundle_trial_has_failed(report, digest) ||
+             (is_current && state == BUNDLE_CONFIG_TRIAL_NEW_AND_OLD_FAILED))
+        fprintf(out, "failed: registry %s did not serve: %s\n", name,
+                report->config_trial.failure_reason);
+    else if (!is_current)
+        fprintf(out, "pending: registry %s has another bundle\n", name);
+    else
+        return false;
+    return true;
+}
+
+void bundle_publish_write_outcome(const struct world *world, FILE *out)
+{
+    for (size_t i = 0; i < world->registry_count; i++) {
+        const struct agreement *agreement = world->registries[i]->bundle_consensus;
+
+        if (write_unfinished_outcome(agreement, agreement->state.own_report.config_files_digest,
+                                     out))
+            return;
+    }
+    fputs("serving\n", out);
+}

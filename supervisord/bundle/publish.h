@@ -32,4 +32,10 @@ int bundle_publish_resume_after_lost_votes(struct world_registry *registry, uid_
  */
 int bundle_publish_write_diff(const struct world_registry *registry, FILE *out, struct err *err);
 
+/*
+ * Writes whether the registries serve with the bundles of this node's files, as one line: "serving",
+ * "pending: REASON" or "failed: REASON".
+ */
+void bundle_publish_write_outcome(const struct world *world, FILE *out);
+
 #endif

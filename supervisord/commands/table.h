@@ -15,6 +15,7 @@
  *   node, which first checks that the target is eligible.
  * - bundle.c: the replicated configuration of the registries. The local files are reread first,
  *   because they may just have been edited.
+ * - shared.c: the interface through which regha-admin changes the configuration.
  * - gc.c: starts or stops a garbage collection, and waits for it to end.
  * - condition.c: `wait`, for scripts. It polls reghad's state and changes nothing.
  * - support.c: dumps reghad's complete state for a bug report.
@@ -26,6 +27,7 @@ command_handler command_registry_run_action, command_registry_clear_failures;
 command_handler command_switch_run_switchover, command_switch_force_failover;
 command_handler command_bundle_diff, command_bundle_publish, command_bundle_rollback,
     command_bundle_resume_voting;
+command_handler command_shared_run;
 command_handler command_gc_run;
 command_handler command_condition_wait;
 int command_support_dump(struct command_call *call, const struct command_definition *commands,

@@ -32,6 +32,7 @@ static const char usage[] =
     "  reghactl help      what reghad can be asked, while it runs\n"
     "  reghactl status | start | stop | restart     reghad.service, by systemctl\n"
     "  reghactl key create FILE | key check FILE    the cluster key\n"
+    "  reghactl apply     put the files that were edited on this node into effect\n"
     "  reghactl setup     from installed programs to the first pull; see reghactl setup --help\n"
     "\n"
     "Without words: lines of standard input, with a prompt on a terminal.\n"
@@ -172,18 +173,33 @@ static int exec_systemctl(const char *verb)
     return CTL_RESPONSE_FAILED;
 }
 
-/* Replaces this process with regha-setup, passing on the arguments after "setup". */
-static int exec_regha_setup(char **args)
+/* Replaces this process with `program`. It receives `args`, followed by -j if `use_json` is set. */
+static int exec_root_program(const char *program, char **args, int arg_count, bool use_json)
 {
-    char path[PATH_MAX];
-    struct err err;
+    static char json_option[] = "-j";
+    char path[PATH_MAX], **argv = calloc((size_t)arg_count + 3, sizeof(*argv));
+    struct err err = {"out of memory"};
 
-    if (process_find_program("", "regha-setup", path, &err) == 0) {
-        execv(path, args);
+    if (argv && process_find_program("", program, path, &err) == 0) {
+        argv[0] = path;
+        memcpy(argv + 1, args, (size_t)arg_count * sizeof(*argv));
+        argv[arg_count + 1] = use_json ? json_option : NULL;
+        execv(path, argv);
         err_set_from_errno(&err, "cannot run %s", path);
     }
+    free(argv);
     fprintf(stderr, "reghactl: %s\n", err.text);
     return CTL_RESPONSE_FAILED;
+}
+
+static bool is_admin_command(int arg_count, char **args)
+{
+    static const char *const names[] = {"apply", "node", "user", "certificate"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++)
+        if (strcmp(args[0], names[i]) == 0)
+            return true;
+    return arg_count > 1 && strcmp(args[0], "key") == 0 && strcmp(args[1], "rotate") == 0;
 }
 
 int main(int argc, char **argv)
@@ -198,10 +214,12 @@ int main(int argc, char **argv)
         return early_exit_status;
     if (arg_count == 0)
         return ctl_session_run_stdin(&options.session);
+    if (is_admin_command(arg_count, args))
+        return exec_root_program("regha-admin", args, arg_count, options.session.use_json);
     if (strcmp(args[0], "key") == 0)
         return run_key_command(arg_count, args);
     if (strcmp(args[0], "setup") == 0)
-        return exec_regha_setup(args);
+        return exec_root_program("regha-setup", args + 1, arg_count - 1, options.session.use_json);
     if (is_systemctl_command(arg_count, args))
         return exec_systemctl(args[0]);
     if (options.watch_interval_ns > 0)

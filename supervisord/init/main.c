@@ -15,6 +15,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/os/process.h"
+#include "supervisord/init/credential.h"
 #include "supervisord/init/dirs.h"
 #include "supervisord/init/launcher_policy.h"
 #include "supervisord/init/pidfile.h"
@@ -237,6 +238,10 @@ static int write_launcher_policy(struct options *options)
     if (status == 0)
         status = generate_launcher_policy(loop, options, &err);
     loop_free(loop);
+    /* Under regha-init, a reload also needs current copies of the secrets. */
+    if (status == 0 && access(INIT_CREDENTIAL_DIR, F_OK) == 0 && init_credential_copy_all(&err) < 0)
+        log_err("reghad did not get all secrets" LOG_ID("not all secrets are handed to reghad"),
+                "reason=\"%s\"", err.text);
     if (status >= 0)
         return status;
     log_err("the launcher's local policy was not written", "reason=\"%s\"", err.text);

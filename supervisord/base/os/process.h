@@ -15,8 +15,10 @@
 
 #define PROCESS_RUNTIME_DIR "/run/regha"
 /* Directory from which the registries read their replicated configuration files. */
-#define PROCESS_CONFIG_BUNDLE_DIR  "/run/regha/bundle"
-#define PROCESS_STATE_DIR          "/var/lib/regha" /* reghad's persistent state. */
+#define PROCESS_CONFIG_BUNDLE_DIR "/run/regha/bundle"
+#define PROCESS_STATE_DIR         "/var/lib/regha" /* reghad's persistent state. */
+/* Root's record of the shared configuration. A node has opted in if this directory exists. */
+#define PROCESS_SHARED_CONFIG_DIR  "/etc/regha/shared"
 #define PROCESS_VRRP_DAEMON_SOCKET "/run/regha/vrrp/goals.sock"
 #define PROCESS_NET_DAEMON_SOCKET  "/run/regha/net/goals.sock"
 #define PROCESS_LAUNCHER_SOCKET    "/run/regha/launcher/goals.sock"

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* call - the options and the output of one administrative command. */
+#ifndef SUPERVISORD_ADMIN_CALL_H
+#define SUPERVISORD_ADMIN_CALL_H
+
+#include <stdbool.h>
+#include <stdio.h>
+
+#include "base/err.h"
+
+struct json_object;
+
+struct admin_call {
+    bool is_dry_run;
+    bool is_forced;  /* --force was given. */
+    bool is_changed; /* Something changed, or would have without --dry-run. */
+    FILE *out;       /* Text for the operator: stdout, or stderr with -j. */
+    /* With -j, the result object, to which a command may add members; otherwise NULL. */
+    struct json_object *json;
+};
+
+/*
+ * Runs a command. `argv` holds the arguments after the command's name, without the common options.
+ * Returns 0, or a negative errno with `err` set. The exit status is 2 for ADMIN_CALL_USAGE_ERROR, 5
+ * for -ETIMEDOUT, 6 for -EAGAIN and -EPERM, and otherwise 1.
+ */
+typedef int admin_call_handler(struct admin_call *call, int argc, char **argv, struct err *err);
+
+#define ADMIN_CALL_USAGE_ERROR (-1000) /* Prints the command's synopsis; `err` is not used. */
+
+#endif

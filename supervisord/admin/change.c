@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/admin/change.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "base/os/process.h"
+#include "supervisord/admin/config/disk.h"
+#include "supervisord/admin/config/report.h"
+#include "supervisord/admin/config/stage.h"
+#include "supervisord/admin/local.h"
+
+static int load_base(struct admin_change *change, struct err *err)
+{
+    change->lock_fd = admin_disk_lock(err);
+    if (change->lock_fd < 0)
+        return change->lock_fd;
+    const int r = admin_disk_read_all(&change->base, change->arena, change->call->out, err);
+    change->files = change->base;
+    if (r < 0 || !admin_snapshot_find(&change->base, ADMIN_REGHA_CONF))
+        return r;
+    return admin_stage_parse(&change->base, change->call->out, &change->settings, err);
+}
+
+int admin_change_begin(struct admin_call *call, struct admin_change **ret_change, struct err *err)
+{
+    struct admin_change *change = calloc(1, sizeof(*change));
+
+    if (!change)
+        return err_set(err, ENOMEM, "out of memory");
+    change->call = call;
+    change->lock_fd = -1;
+    change->arena = arena_new();
+    const int r = change->arena ? load_base(change, err) : err_set(err, ENOMEM, "out of memory");
+    if (r < 0) {
+        admin_change_free(change);
+        return r;
+    }
+    *ret_change = change;
+    return 0;
+}
+
+void admin_change_free(struct admin_change *change)
+{
+    if (!change)
+        return;
+    cleanup_close(&change->lock_fd);
+    settings_free(change->settings);
+    arena_free(change->arena);
+    free(change);
+}
+
+const struct admin_file *admin_change_get(struct admin_change *change, const char *path)
+{
+    struct err ignored_err;
+
+    /* Without a shared configuration, a file that nothing names yet is only on the disk. */
+    if (!change->is_shared && !admin_snapshot_find(&change->files, path) &&
+        !admin_snapshot_find(&change->base, path) &&
+        admin_disk_read_file(&change->base, change->arena, path, &ignored_err) == 0)
+        (void)admin_disk_read_file(&change->files, change->arena, path, &ignored_err);
+    const struct admin_file *file = admin_snapshot_find(&change->files, path);
+    struct admin_file *copy = file ? arena_allocate(change->arena, 1, sizeof(*copy)) : NULL;
+    return copy ? memcpy(copy, file, sizeof(*copy)) : file;
+}
+
+int admin_change_put(struct admin_change *change, const char *path, const char *text,
+                     enum admin_access access, struct err *err)
+{
+    static const struct admin_file templates[] = {
+        [ADMIN_ACCESS_PUBLIC] = {.user = "root", .group = "root", .mode = 0644},
+        [ADMIN_ACCESS_ROOT] = {.user = "root", .group = "root", .mode = 0600},
+        [ADMIN_ACCESS_DAEMON] = {.user = PROCESS_REGHAD_USER,
+                                 .group = PROCESS_SOCKET_GROUP,
+                                 .mode = 0600},
+        [ADMIN_ACCESS_REGISTRY] = {.user = "root", .group = ADMIN_REGISTRY_GROUP, .mode = 0640},
+    };
+    struct admin_file file = templates[access];
+
+    (void)admin_change_get(change, path); /* A failed change must restore the former file. */
+    file.path = path;
+    file.data = text;
+    file.length = strlen(text);
+    return admin_snapshot_put(&change->files, change->arena, &file, err);
+}
+
+void admin_change_remove(struct admin_change *change, const char *path)
+{
+    (void)admin_change_get(change, path);
+    admin_snapshot_remove(&change->files, path);
+}
+
+int admin_change_take_local_edits(struct admin_change *change, struct err *err)
+{
+    change->has_local_edits = true;
+    return change->settings ? 0 : err_set(err, ENOENT, ADMIN_REGHA_CONF " does not exist");
+}
+
+void admin_change_excuse_node(struct admin_change *change, const char *name)
+{
+    if (change->excused_count < SETTINGS_NODES_MAX)
+        snprintf(change->excused_nodes[change->excused_count++], SETTINGS_NAME_BYTES, "%s", name);
+}
+
+static int check_paths(const struct admin_change *change, const struct settings *settings,
+                       struct err *err)
+{
+    for (size_t i = 0; i < change->files.count; i++) {
+        const struct admin_file *file = &change->files.files[i];
+
+        if (file->path[0] == '/' && !admin_disk_is_writable_path(settings, file->path) &&
+            !admin_snapshot_is_same_data(file, admin_snapshot_find(&change->base, file->path)))
+            return err_set(err, EPERM,
+                           "%.120s is a local file, or is outside " ADMIN_REGHA_DIR
+                           " and the directory of the registry's configuration",
+                           file->path);
+    }
+    return 0;
+}
+
+int admin_change_commit(struct admin_change *change, struct err *err)
+{
+    CLEANUP(admin_stage_free_settings) struct settings *settings = NULL;
+    struct admin_call *call = change->call;
+    int r = admin_stage_validate(&change->files, call->out, &settings, err);
+
+    if (r == 0)
+        r = check_paths(change, settings, err);
+    if (r < 0)
+        return r;
+    const struct admin_local_change local = {call, &change->base, &change->files, settings};
+    if (change->has_local_edits)
+        return call->is_dry_run ? 0 : admin_local_apply_edits(&local, err);
+    if (!admin_snapshot_differs(&change->base, &change->files, ""))
+        return 0;
+    call->is_changed = true;
+    admin_report_differences(&change->base, &change->files, settings, call->out);
+    return call->is_dry_run ? 0 : admin_local_commit(&local, err);
+}

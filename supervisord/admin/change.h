@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * change - one change of the configuration: begin, edit files in memory, commit.
+ *
+ * With a shared configuration, a change starts from the cluster's files and reaches every node.
+ * Without one, it starts from this node's files and writes only those. Functions that can fail
+ * return 0, or a negative errno with `err` set.
+ */
+#ifndef SUPERVISORD_ADMIN_CHANGE_H
+#define SUPERVISORD_ADMIN_CHANGE_H
+
+#include "supervisord/admin/call.h"
+#include "supervisord/admin/config/snapshot.h"
+#include "supervisord/settings/settings.h"
+
+enum admin_access {
+    ADMIN_ACCESS_PUBLIC,   /* root, 0644: regha.conf, the CA's certificate. */
+    ADMIN_ACCESS_ROOT,     /* root, 0600: the CA's key, the credentials of probes. */
+    ADMIN_ACCESS_DAEMON,   /* regha, 0600: cluster keys. */
+    ADMIN_ACCESS_REGISTRY, /* root and the registry's group, 0640: config.yml and its files. */
+};
+
+struct admin_change {
+    struct admin_call *call;
+    bool is_shared; /* This node has a shared configuration. */
+    /* regha.conf as it was at the beginning, without the values from config.yml; NULL if none. */
+    struct settings *settings;
+    /* Set by the caller: commit on this node alone, because the majority is lost for good. */
+    bool without_majority;
+
+    /* Private. */
+    struct arena *arena;
+    int lock_fd;
+    bool has_local_edits;
+    struct admin_snapshot base, files;
+    size_t excused_count;
+    char excused_nodes[SETTINGS_NODES_MAX][SETTINGS_NAME_BYTES];
+};
+
+/* Takes this node's lock and loads the current files. */
+int admin_change_begin(struct admin_call *call, struct admin_change **ret_change, struct err *err);
+void admin_change_free(struct admin_change *change); /* Releases the lock. Accepts NULL. */
+
+/* Returns a file with the edits so far, or NULL. Its data stays valid until the change is freed. */
+const struct admin_file *admin_change_get(struct admin_change *change, const char *path);
+
+/* Sets a file below /etc/regha or below the directory of a registry's config.yml. Copies `text`. */
+int admin_change_put(struct admin_change *change, const char *path, const char *text,
+                     enum admin_access access, struct err *err);
+void admin_change_remove(struct admin_change *change, const char *path);
+
+/* Replaces the change's files with those on this node's disk. */
+int admin_change_take_local_edits(struct admin_change *change, struct err *err);
+
+/* The node `name` need not be reachable, and may leave the node list. */
+void admin_change_excuse_node(struct admin_change *change, const char *name);
+
+/*
+ * Validates the files and prints the differences. Unless this is a dry run, it then puts them into
+ * effect and waits until the registries serve with them. Sets `call->is_changed` if anything
+ * differs. Call it once for each change.
+ */
+int admin_change_commit(struct admin_change *change, struct err *err);
+
+#endif

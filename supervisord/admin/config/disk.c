@@ -1,0 +1,225 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/admin/config/disk.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <grp.h>
+#include <limits.h>
+#include <pwd.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+
+#include "base/cleanup.h"
+#include "base/file.h"
+#include "base/macro.h"
+#include "base/os/process.h"
+#include "base/string_list.h"
+#include "supervisord/admin/config/stage.h"
+
+#define LOCK_PATH "/run/regha-admin.lock"
+
+int admin_disk_lock(struct err *err)
+{
+    CLEANUP(cleanup_close)
+    int fd = open(LOCK_PATH, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+
+    if (fd < 0 || flock(fd, LOCK_EX) < 0)
+        return err_set_from_errno(err, "cannot lock " LOCK_PATH);
+    return cleanup_take_fd(&fd);
+}
+
+int admin_disk_read_file(struct admin_snapshot *snapshot, struct arena *arena, const char *path,
+                         struct err *err)
+{
+    CLEANUP(file_free) struct file file = {.bytes = NULL};
+    struct err cause;
+    const int r = file_read(path, ADMIN_SNAPSHOT_FILE_BYTES_MAX, &file, &cause);
+
+    if (r == -ENOENT || r == -EISDIR)
+        return 0;
+    if (r < 0)
+        return err_set(err, -r, "%.120s %.120s", path, cause.text);
+    const struct passwd *user = getpwuid(file.stat.st_uid);
+    const struct group *group = getgrgid(file.stat.st_gid);
+    /* A login user exists only on some nodes, so root gets the files of all users but regha. */
+    const bool is_daemon_file = user && strcmp(user->pw_name, PROCESS_REGHAD_USER) == 0;
+    const struct admin_file entry = {.path = path,
+                                     .data = file.bytes,
+                                     .length = file.length_bytes,
+                                     .user = is_daemon_file ? PROCESS_REGHAD_USER : "root",
+                                     .group = group ? group->gr_name : "root",
+                                     .mode = file.stat.st_mode & 0755};
+    return admin_snapshot_put(snapshot, arena, &entry, err);
+}
+
+/* Whether `path` belongs to this node alone, or is a backup or a temporary file. */
+static bool is_ignored(const char *path)
+{
+    static const char *const patterns[] = {PROCESS_SHARED_CONFIG_DIR,
+                                           PROCESS_SHARED_CONFIG_DIR "/*",
+                                           ADMIN_REGHA_DIR "/local",
+                                           ADMIN_REGHA_DIR "/local/*",
+                                           "*/.*",
+                                           "*~",
+                                           "*.new",
+                                           "*.bak",
+                                           "*.orig",
+                                           "*.dpkg-*",
+                                           "*.rpm*",
+                                           "*.before-setup*",
+                                           "*.unpublished*"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(patterns); i++)
+        if (fnmatch(patterns[i], path, 0) == 0)
+            return true;
+    return false;
+}
+
+static int read_directory(struct admin_snapshot *snapshot, struct arena *arena, const char *path,
+                          struct err *err)
+{
+    DIR *dir = opendir(path);
+    char child[PATH_MAX];
+    struct stat status;
+    int r = 0;
+
+    if (!dir)
+        return errno == ENOENT ? 0 : err_set_from_errno(err, "cannot open %.200s", path);
+    for (const struct dirent *entry; r == 0 && (entry = readdir(dir));) {
+        if (snprintf(child, sizeof(child), "%s/%s", path, entry->d_name) >= PATH_MAX ||
+            is_ignored(child) || lstat(child, &status) < 0)
+            continue;
+        r = S_ISDIR(status.st_mode) ? read_directory(snapshot, arena, child, err)
+                                    : admin_disk_read_file(snapshot, arena, child, err);
+    }
+    closedir(dir);
+    return r;
+}
+
+/* Reads a file of a registry. Wherever it is installed, the registry's user can read it. */
+static int read_registry_file(struct admin_snapshot *snapshot, struct arena *arena,
+                              const char *path, struct err *err)
+{
+    const size_t count = snapshot->count;
+    const int r = path[0] == '\0' ? 0 : admin_disk_read_file(snapshot, arena, path, err);
+
+    if (snapshot->count > count) {
+        snapshot->files[count].group = ADMIN_REGISTRY_GROUP;
+        snapshot->files[count].mode = (snapshot->files[count].mode & 0644) | 0640;
+    }
+    return r;
+}
+
+static int read_registry(struct admin_snapshot *snapshot, struct arena *arena,
+                         const struct settings_registry *registry, struct err *err)
+{
+    const struct registry_params *params = &registry->params;
+    struct registry_config_info info;
+    struct err ignored_err;
+    int r = read_registry_file(snapshot, arena, params->config_path, err);
+
+    if (r == 0)
+        r = read_registry_file(snapshot, arena, params->environment_file, err);
+    for (size_t i = 0; r == 0 && i < params->files_bytes; i += strlen(params->files + i) + 1)
+        r = read_registry_file(snapshot, arena, params->files + i, err);
+    /* An invalid config.yml is reported by the validation, unless the change corrects it. */
+    if (admin_stage_parse_registry(snapshot, params, &info, &ignored_err) < 0)
+        info.referenced_files_bytes = 0;
+    for (size_t i = 0; r == 0 && i < info.referenced_files_bytes;
+         i += strlen(info.referenced_files + i) + 1)
+        if (!string_list_contains(registry->local_files, registry->local_files_bytes,
+                                  info.referenced_files + i))
+            r = read_registry_file(snapshot, arena, info.referenced_files + i, err);
+    for (size_t i = 0; i < registry->local_files_bytes; i += strlen(registry->local_files + i) + 1)
+        admin_snapshot_remove(snapshot, registry->local_files + i);
+    return r;
+}
+
+int admin_disk_read_all(struct admin_snapshot *snapshot, struct arena *arena, FILE *out,
+                        struct err *err)
+{
+    CLEANUP(admin_stage_free_settings) struct settings *settings = NULL;
+    int r = read_directory(snapshot, arena, ADMIN_REGHA_DIR, err);
+
+    if (r < 0 || !admin_snapshot_find(snapshot, ADMIN_REGHA_CONF))
+        return r;
+    r = admin_stage_parse(snapshot, out, &settings, err);
+    for (size_t i = 0; r == 0 && i < settings->registry_count; i++)
+        r = read_registry(snapshot, arena, &settings->registries[i], err);
+    return r;
+}
+
+static bool is_in_registry_dir(const struct settings_registry *registry, const char *path)
+{
+    char dir[REGISTRY_PATH_BYTES];
+
+    memcpy(dir, registry->params.config_path, sizeof(dir));
+    char *last_slash = strrchr(dir, '/');
+    if (!last_slash)
+        return false;
+    *last_slash = '\0';
+    /* A config.yml directly in /etc must not make all of /etc writable. */
+    if (strrchr(dir, '/') <= dir && strcmp(path, registry->params.config_path) != 0)
+        return false;
+    return admin_snapshot_is_below(path, dir);
+}
+
+bool admin_disk_is_writable_path(const struct settings *settings, const char *path)
+{
+    bool is_writable = admin_snapshot_is_below(path, ADMIN_REGHA_DIR);
+
+    for (size_t i = 0; i < settings->registry_count; i++) {
+        const struct settings_registry *registry = &settings->registries[i];
+
+        if (string_list_contains(registry->local_files, registry->local_files_bytes, path))
+            return false;
+        is_writable |= is_in_registry_dir(registry, path);
+    }
+    return is_writable && !is_ignored(path);
+}
+
+/* Returns root's group if the group is missing, as the registry's is on a witness. */
+static gid_t find_group(const struct settings *settings, const struct admin_file *file)
+{
+    const char *user_name = NULL;
+
+    if (strcmp(file->group, ADMIN_REGISTRY_GROUP) != 0) {
+        const struct group *group = getgrnam(file->group);
+
+        return group ? group->gr_gid : 0;
+    }
+    for (size_t i = 0; i < settings->registry_count; i++) {
+        const struct settings_registry *registry = &settings->registries[i];
+
+        if (!user_name || strcmp(registry->params.config_path, file->path) == 0 ||
+            string_list_contains(registry->params.files, registry->params.files_bytes, file->path))
+            user_name = registry->user;
+    }
+    const struct passwd *user = user_name ? getpwnam(user_name) : NULL;
+    return user ? user->pw_gid : 0;
+}
+
+int admin_disk_write_file(const struct settings *settings, const struct admin_file *file,
+                          struct err *err)
+{
+    const gid_t group = find_group(settings, file);
+    const struct passwd *user = getpwnam(file->user);
+    const struct file_replace_params params = {
+        .path = file->path,
+        .mode = file->mode & 0755,
+        .flags = FILE_REPLACE_FSYNC_FILE | FILE_REPLACE_FSYNC_DIRECTORY | FILE_REPLACE_SET_OWNER |
+                 FILE_REPLACE_IGNORE_UMASK,
+        .owner = user ? user->pw_uid : 0,
+        .group = group};
+
+    if (admin_snapshot_is_below(file->path, ADMIN_CREDENTIALS_DIR) &&
+        file_make_parent_dirs(ADMIN_CREDENTIALS_DIR) == 0)
+        (void)mkdir(ADMIN_CREDENTIALS_DIR, 0700);
+    int r = file_make_parent_dirs(file->path);
+    if (r == 0)
+        r = file_replace(AT_FDCWD, &params, file->data, file->length);
+    return r < 0 ? err_set(err, -r, "cannot write %.180s: %s", file->path, strerror(-r)) : 0;
+}

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* trial - waits for the outcome of the trial of the bundles that this node has published. */
+#ifndef SUPERVISORD_ADMIN_CONFIG_TRIAL_H
+#define SUPERVISORD_ADMIN_CONFIG_TRIAL_H
+
+#include "supervisord/settings/settings.h"
+
+/* The longest time that the registries may need to restart and to pass or fail a trial. */
+int64_t admin_trial_get_timeout_ns(const struct settings *settings);
+
+/* Returns 0 if all registries serve with the new bundles, -EIO after a rollback, or -ETIMEDOUT. */
+int admin_trial_wait(const struct settings *settings, struct err *err);
+
+#endif

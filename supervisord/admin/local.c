@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/admin/local.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "supervisord/admin/config/daemon.h"
+#include "supervisord/admin/config/disk.h"
+#include "supervisord/admin/config/trial.h"
+
+static int write_differences(const struct settings *settings, const struct admin_snapshot *old,
+                             const struct admin_snapshot *new, struct err *err)
+{
+    int r = 0;
+
+    for (const struct admin_file *file = new->files; r == 0 && file < new->files + new->count;
+         file++)
+        if (!admin_snapshot_is_same_data(file, admin_snapshot_find(old, file->path)))
+            r = admin_disk_write_file(settings, file, err);
+    for (const struct admin_file *file = old->files; r == 0 && file < old->files + old->count;
+         file++)
+        if (!admin_snapshot_find(new, file->path) && unlink(file->path) < 0 && errno != ENOENT)
+            r = err_set_from_errno(err, "cannot remove %.200s", file->path);
+    return r;
+}
+
+static int publish_bundles(const struct admin_local_change *change, struct err *err)
+{
+    const struct settings *settings = change->settings;
+    char line[64];
+
+    for (size_t i = 0; i < settings->registry_count; i++) {
+        char *output = NULL;
+
+        snprintf(line, sizeof(line), "bundle publish %s", settings->registries[i].params.name);
+        const int r = admin_daemon_command(settings, line, &output, err);
+        if (r < 0)
+            return r;
+        change->call->is_changed |= !strstr(output, "nothing to publish");
+        free(output);
+    }
+    return admin_trial_wait(settings, err);
+}
+
+static void print_files_to_copy(const struct admin_local_change *change)
+{
+    const struct admin_snapshot *files = change->files;
+    FILE *out = change->call->out;
+
+    if (change->settings->node_count < 2)
+        return;
+    fputs("This cluster has no shared configuration. Copy these files to the other nodes, with\n"
+          "their owners and modes, and run `systemctl restart reghad` there:\n",
+          out);
+    for (const struct admin_file *file = files->files; file < files->files + files->count; file++)
+        if (!admin_snapshot_is_same_data(file, admin_snapshot_find(change->base, file->path)))
+            fprintf(out, "  %s\n", file->path);
+}
+
+static void restore_files(const struct admin_local_change *change, bool have_secrets_changed)
+{
+    struct err err;
+
+    if (write_differences(change->settings, change->files, change->base, &err) < 0 ||
+        admin_daemon_reload(change->settings, have_secrets_changed, &err) < 0) {
+        fprintf(change->call->out, "The former files are not in effect again: %s\n", err.text);
+        return;
+    }
+    fputs("The former files were restored.\n", change->call->out);
+    change->call->is_changed = false;
+}
+
+int admin_local_commit(const struct admin_local_change *change, struct err *err)
+{
+    const struct settings *settings = change->settings;
+    const bool have_secrets_changed =
+        admin_daemon_have_secrets_changed(change->base, change->files);
+    int r = write_differences(settings, change->base, change->files, err);
+
+    if (r < 0 || !admin_daemon_is_running(settings))
+        return r;
+    r = admin_daemon_reload(settings, have_secrets_changed, err);
+    if (r == 0)
+        r = publish_bundles(change, err);
+    /* After a timeout the bundle may still be accepted, and then the files must match it. */
+    if (r < 0 && r != -ETIMEDOUT)
+        restore_files(change, have_secrets_changed);
+    else
+        print_files_to_copy(change);
+    return r;
+}
+
+int admin_local_apply_edits(const struct admin_local_change *change, struct err *err)
+{
+    int r = admin_daemon_reload(change->settings, false, err);
+
+    if (r == 0)
+        r = publish_bundles(change, err);
+    if (r == 0 && change->settings->node_count > 1)
+        fputs("This node uses its files. The cluster has no shared configuration, so copy the\n"
+              "edited files to the other nodes and reload reghad there.\n",
+              change->call->out);
+    return r;
+}
