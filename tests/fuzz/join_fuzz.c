@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Fuzzes joining. The input is used as the stream of a connection to the join server, as the
- * server's reply, and as a token.
+ * server's reply, as a token, and as a join file.
  */
 #include <assert.h>
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "supervisord/admin/join_file.h"
 #include "supervisord/admin/token.h"
 #include "supervisord/cluster/join_server.h"
 
@@ -38,6 +39,20 @@ static void check_token(const uint8_t *bytes, size_t size)
         assert(admin_token_parse(formatted, &token, &err) == 0);
     }
     free(text);
+}
+
+static void check_join_file(const uint8_t *bytes, size_t size)
+{
+    struct admin_snapshot files = {.count = 0};
+    struct arena *arena = arena_new();
+    char *text = calloc(1, size + 1);
+
+    if (arena && text)
+        (void)admin_join_file_parse(memcpy(text, bytes, size), size, arena, &files);
+    for (size_t i = 0; i < files.count; i++)
+        assert(files.files[i].mode <= 0777 && files.files[i].length < size);
+    free(text);
+    arena_free(arena);
 }
 
 static void count_rejection(void *owner, const struct address *source)
@@ -83,6 +98,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
         abort();
     check_header(bytes, size);
     check_token(bytes, size);
+    check_join_file(bytes, size);
     check_server(loop, bytes, size);
     return 0;
 }

@@ -113,6 +113,21 @@ static int read_registry_file(struct admin_snapshot *snapshot, struct arena *are
     return r;
 }
 
+static bool is_in_registry_dir(const struct settings_registry *registry, const char *path)
+{
+    char dir[REGISTRY_PATH_BYTES];
+
+    memcpy(dir, registry->params.config_path, sizeof(dir));
+    char *last_slash = strrchr(dir, '/');
+    if (!last_slash)
+        return false;
+    *last_slash = '\0';
+    /* A config.yml directly in /etc must not make all of /etc writable. */
+    if (strrchr(dir, '/') <= dir && strcmp(path, registry->params.config_path) != 0)
+        return false;
+    return admin_snapshot_is_below(path, dir);
+}
+
 static int read_registry(struct admin_snapshot *snapshot, struct arena *arena,
                          const struct settings_registry *registry, struct err *err)
 {
@@ -127,7 +142,10 @@ static int read_registry(struct admin_snapshot *snapshot, struct arena *arena,
         r = read_registry_file(snapshot, arena, params->files + i, err);
     /* An invalid config.yml is reported by the validation, unless the change corrects it. */
     if (admin_stage_parse_registry(snapshot, params, &info, &ignored_err) < 0)
-        info.referenced_files_bytes = 0;
+        info = (struct registry_config_info){.referenced_files_bytes = 0};
+    /* A storage CA in another directory is the system's, which each node maintains itself. */
+    if (r == 0 && is_in_registry_dir(registry, info.ca_file))
+        r = read_registry_file(snapshot, arena, info.ca_file, err);
     for (size_t i = 0; r == 0 && i < info.referenced_files_bytes;
          i += strlen(info.referenced_files + i) + 1)
         if (!string_list_contains(registry->local_files, registry->local_files_bytes,
@@ -150,21 +168,6 @@ int admin_disk_read_all(struct admin_snapshot *snapshot, struct arena *arena, FI
     for (size_t i = 0; r == 0 && i < settings->registry_count; i++)
         r = read_registry(snapshot, arena, &settings->registries[i], err);
     return r;
-}
-
-static bool is_in_registry_dir(const struct settings_registry *registry, const char *path)
-{
-    char dir[REGISTRY_PATH_BYTES];
-
-    memcpy(dir, registry->params.config_path, sizeof(dir));
-    char *last_slash = strrchr(dir, '/');
-    if (!last_slash)
-        return false;
-    *last_slash = '\0';
-    /* A config.yml directly in /etc must not make all of /etc writable. */
-    if (strrchr(dir, '/') <= dir && strcmp(path, registry->params.config_path) != 0)
-        return false;
-    return admin_snapshot_is_below(path, dir);
 }
 
 bool admin_disk_is_writable_path(const struct settings *settings, const char *path)
