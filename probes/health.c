@@ -21,6 +21,7 @@ void probe_health_reset(struct probe_state *state, bool is_applicable, struct mo
     state->reason = PROBE_REASON_NONE;
     state->text[0] = '\0';
     state->cause_text_offset = 0;
+    state->certificate_expiry_s = 0;
     state->failure_origin = PROBE_FAILURE_ORIGIN_UNKNOWN;
     state->read_access = state->write_access = PROBE_STORAGE_ACCESS_UNKNOWN;
     /* Results from before the probe was stopped do not count. */

@@ -86,6 +86,8 @@ static bool end_step(struct probe *probe, enum probe_transfer_result transfer_re
         probe->step = verdict.next_step;
         return false;
     }
+    if (observation.http != NULL && verdict.server_responded)
+        probe->state.certificate_expiry_s = observation.http->certificate_expiry_s;
     probe->prober->ops->stop(probe->prober, now);
     probe->attempt_running = false;
     const bool health_changed =

@@ -50,3 +50,20 @@ struct probe_redirect probe_redirect_classify(const struct probe_params *params,
         target.kind = PROBE_REDIRECT_THIRD_PARTY;
     return target;
 }
+
+void probe_redirect_copy_url(const struct probe_params *params, const char *url,
+                             char ret_url[PROBE_REDIRECT_URL_BYTES])
+{
+    const struct url_substring authority = url_split(url).authority;
+    size_t user_length = authority.length;
+
+    while (user_length > 0 && authority.start[user_length - 1] != '@')
+        user_length--;
+    if (user_length > 0) {
+        snprintf(ret_url, PROBE_REDIRECT_URL_BYTES, "%.*s%s", (int)(authority.start - url), url,
+                 authority.start + user_length);
+        if (probe_redirect_classify(params, ret_url).kind == PROBE_REDIRECT_SAME_ORIGIN)
+            return;
+    }
+    snprintf(ret_url, PROBE_REDIRECT_URL_BYTES, "%s", url);
+}

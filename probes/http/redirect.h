@@ -35,4 +35,12 @@ struct probe_redirect {
  */
 struct probe_redirect probe_redirect_classify(const struct probe_params *params, const char *url);
 
+/*
+ * Copies the redirect target `url`, truncated if necessary. libcurl resolves a relative target
+ * against a URL that includes the request's user and password, so these are removed if the target
+ * is on the registry's own server.
+ */
+void probe_redirect_copy_url(const struct probe_params *params, const char *url,
+                             char ret_url[PROBE_REDIRECT_URL_BYTES]);
+
 #endif

@@ -35,7 +35,7 @@ bool probe_http_tls_is_ca_file_redundant(const char *ca_file)
 
 int probe_http_tls_setup(CURL *easy, const struct probe_params *params)
 {
-    if (params->test_image_pull) {
+    if (params->type == PROBE_TYPE_REGISTRY || params->type == PROBE_TYPE_HTTP) {
         curl_easy_setopt(easy, CURLOPT_CERTINFO, 1L);
         /*
          * Disable TLS session resumption, because the server does not send its certificate in a

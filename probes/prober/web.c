@@ -166,6 +166,15 @@ static void check_certificate_name(struct http_prober *http)
     http->observation.cert_name_mismatch = certificate_lacks_host(pem, strlen(pem), &expected);
 }
 
+/* A reused connection has no handshake, so the value of an earlier attempt stays. */
+static void record_certificate_expiry(struct http_prober *http)
+{
+    const char *const pem = probe_http_get_certificate(http->current_client);
+
+    if (pem != NULL)
+        http->observation.certificate_expiry_s = certificate_read_expiry(pem, strlen(pem));
+}
+
 static void select_next_pull_object(struct http_prober *http, const struct probe_reply *reply)
 {
     const char *const digest_separator = strchr(http->prober.params->image_reference, '@');
@@ -192,8 +201,10 @@ static void inspect_pull_response(struct http_prober *http, const struct probe_r
     } else if (probe_request_is_image_pull_step(http->step) && reply->status / 100 == 3) {
         const char *const location = probe_http_get_redirect_url(http->current_client);
 
-        http->observation.redirect = probe_redirect_classify(http->prober.params, location);
-        (void)snprintf(http->redirect_url, PROBE_REDIRECT_URL_BYTES, "%s", location);
+        probe_redirect_copy_url(http->prober.params, location, http->redirect_url);
+        http->observation.redirect = probe_redirect_classify(
+            http->prober.params,
+            strlen(location) < PROBE_REDIRECT_URL_BYTES ? http->redirect_url : location);
     }
 }
 
@@ -207,6 +218,8 @@ static void inspect_response(struct http_prober *http, struct monotime now)
     const struct probe_reply *const reply = probe_http_get_reply(http->current_client);
     const struct probe_params *const params = http->prober.params;
 
+    if (http->current_client == http->main_client)
+        record_certificate_expiry(http);
     if (params->test_image_pull)
         inspect_pull_response(http, reply);
     if (params->type == PROBE_TYPE_HARBOR && reply->status == 200)
@@ -348,7 +361,8 @@ static int http_prober_start(struct probe_prober *prober, unsigned step, struct 
         http->observation = (struct probe_http_observation){
             .credential_state = http->observation.credential_state,
             .token_state = get_token_state(http->token, now),
-            .cert_name_mismatch = http->observation.cert_name_mismatch};
+            .cert_name_mismatch = http->observation.cert_name_mismatch,
+            .certificate_expiry_s = http->observation.certificate_expiry_s};
         http->attempt_started_at = now;
     }
     if (http->setup_error[0] != '\0')

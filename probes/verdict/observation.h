@@ -101,6 +101,7 @@ struct probe_http_observation {
      * host name.
      */
     bool cert_name_mismatch;
+    int64_t certificate_expiry_s; /* Expiry of that certificate as Unix time; 0 if unknown. */
     /* Result of checking the body of this step. */
     enum probe_http_body_check body_check;
     char found_json_value[PROBE_JSON_VALUE_TEXT_BYTES];

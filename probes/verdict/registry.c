@@ -226,7 +226,8 @@ static bool evaluate_bearer_challenge(const struct probe_observation *observatio
     const char *const error =
         probe_challenge_validate_realm(&http->auth_challenge, observation->params->url);
 
-    if (http->token_state == PROBE_HTTP_TOKEN_VALID)
+    /* A client requests a token for each pull, so a pull probe does not rely on a cached one. */
+    if (http->token_state == PROBE_HTTP_TOKEN_VALID && !observation->params->test_image_pull)
         return set_next_step(verdict, PROBE_STEP_REGISTRY_READ);
     if (error == NULL)
         return set_next_step(verdict, PROBE_STEP_GET_TOKEN);
@@ -300,7 +301,7 @@ static bool evaluate_failed_token_request(const struct probe_observation *observ
 
 /*
  * Evaluates the response of the token server. If renewing the token failed, the old token is used
- * while it is valid. After a timeout the attempt ends, because no time is left for the read.
+ * while it is valid, unless a pull probe finds the server down. After a timeout the attempt ends, because no time is left for the read.
  */
 static bool evaluate_token_response(const struct probe_observation *observation,
                                     struct probe_verdict *verdict)
@@ -310,9 +311,6 @@ static bool evaluate_token_response(const struct probe_observation *observation,
 
     /* The registry responded to the preceding request, even if the token server does not. */
     verdict->server_responded = true;
-    if (observation->transfer != PROBE_TRANSFER_TIMEOUT &&
-        http->token_state != PROBE_HTTP_TOKEN_NONE)
-        return set_next_step(verdict, PROBE_STEP_REGISTRY_READ);
     /*
      * TLS errors and rejected credentials at the token server are not recorded as pull errors,
      * because clients have their own CAs and passwords.
@@ -321,6 +319,9 @@ static bool evaluate_token_response(const struct probe_observation *observation,
         observation->transfer != PROBE_TRANSFER_LOCAL_ERROR &&
         (observation->transfer != PROBE_TRANSFER_DONE || status >= 500))
         verdict->pull_error = PROBE_PULL_ERROR_TOKEN_SERVER;
+    else if (observation->transfer != PROBE_TRANSFER_TIMEOUT &&
+             http->token_state != PROBE_HTTP_TOKEN_NONE)
+        return set_next_step(verdict, PROBE_STEP_REGISTRY_READ);
     if (observation->transfer != PROBE_TRANSFER_DONE)
         return evaluate_failed_token_request(observation, verdict);
     probe_outcome_append_message(verdict, "/v2/ is well, the token server answers %d", status);

@@ -85,6 +85,25 @@ const struct probe_state *world_readiness_find_bucket_probe(const struct world *
     return NULL;
 }
 
+int64_t world_readiness_get_certificate_expiry(const struct world *world,
+                                               const struct world_registry *registry)
+{
+    const struct probe_state *local = world_readiness_find_probe(world, registry);
+    const struct probe_state *vip =
+        world->probes ? probe_set_find_state(world->probes, registry->settings.vip_probe_name)
+                      : NULL;
+
+    if (local && local->certificate_expiry_s != 0)
+        return local->certificate_expiry_s;
+    if (vip && vip->certificate_expiry_s != 0)
+        return vip->certificate_expiry_s;
+    /* The registry serves plain HTTP, or it has just started and the next attempt will show. */
+    if (local && local->params.type == PROBE_TYPE_REGISTRY && local->health != PROBE_HEALTH_DOWN &&
+        world_readiness_is_registry_alive(registry))
+        return 0;
+    return registry->status.certificate_expiry_s;
+}
+
 bool world_readiness_has_passed_probe(const struct world *world,
                                       const struct world_registry *registry)
 {

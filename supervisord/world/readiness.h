@@ -60,4 +60,11 @@ bool world_readiness_is_registry_unstartable(const struct world *world,
                                              const struct world_registry *registry,
                                              struct monotime now);
 
+/*
+ * Returns the expiry of the certificate that the registry serves, here or else at the VIP, as Unix
+ * time, or 0. This node's file counts only if no probe can see the certificate.
+ */
+int64_t world_readiness_get_certificate_expiry(const struct world *world,
+                                               const struct world_registry *registry);
+
 #endif

@@ -73,6 +73,17 @@ static void test_classifies_redirect_targets(void **unused)
             fail_msg("%s", rows[i].url);
 }
 
+static void test_drops_own_login_from_relative_redirect(void **unused)
+{
+    char url[PROBE_REDIRECT_URL_BYTES];
+
+    (void)unused;
+    probe_redirect_copy_url(&params, "https://u:p%40@192.0.2.1:5000/a@b", url);
+    assert_string_equal(url, "https://192.0.2.1:5000/a@b");
+    probe_redirect_copy_url(&params, "https://192.0.2.1:5000@other.example/", url);
+    assert_int_equal(probe_redirect_classify(&params, url).kind, PROBE_REDIRECT_INVALID);
+}
+
 static const struct {
     const char *location;
     enum probe_transfer_result transfer;
@@ -174,18 +185,23 @@ static void test_token_server_outage_is_a_blocker(void **unused)
 
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        const struct probe_observation facts = {
-            .params = &params,
-            .step = PROBE_STEP_GET_TOKEN,
-            .transfer = rows[i].transfer,
-            .detail = "",
-            .reply = &(struct probe_reply){.status = rows[i].status},
-            .http = &(struct probe_http_observation){.credential_state =
-                                                         PROBE_HTTP_CREDENTIALS_LOADED}};
+        struct probe_http_observation http = {.credential_state = PROBE_HTTP_CREDENTIALS_LOADED};
+        const struct probe_observation facts = {.params = &params,
+                                                .step = PROBE_STEP_GET_TOKEN,
+                                                .transfer = rows[i].transfer,
+                                                .detail = "",
+                                                .reply =
+                                                    &(struct probe_reply){.status = rows[i].status},
+                                                .http = &http};
         struct probe_verdict verdict;
 
         assert_true(probe_verdict_evaluate(&facts, &verdict));
         assert_int_equal(verdict.outcome, PROBE_OUTCOME_SUCCESS);
+        assert_int_equal(verdict.pull_error, rows[i].blocker);
+        /* A cached token does not hide the outage. */
+        http.token_state = PROBE_HTTP_TOKEN_VALID;
+        assert_int_equal(probe_verdict_evaluate(&facts, &verdict),
+                         rows[i].blocker != PROBE_PULL_ERROR_NONE);
         assert_int_equal(verdict.pull_error, rows[i].blocker);
     }
 }
@@ -195,6 +211,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_finds_next_digest_in_manifest),
         cmocka_unit_test(test_classifies_redirect_targets),
+        cmocka_unit_test(test_drops_own_login_from_relative_redirect),
         cmocka_unit_test(test_token_server_outage_is_a_blocker),
         cmocka_unit_test(test_redirect_verdicts),
         cmocka_unit_test(test_nested_index_ends_the_pull),

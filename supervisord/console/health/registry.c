@@ -398,7 +398,7 @@ static void check_vip_reachability(struct health_report *report,
 static void check_certificate_expiry(struct health_report *report,
                                      const struct world_registry *registry)
 {
-    const int64_t expiry_s = registry->status.certificate_expiry_s;
+    const int64_t expiry_s = world_readiness_get_certificate_expiry(report->world, registry);
     const int64_t remaining_s = expiry_s - report->world->wall_ns / NS_PER_S;
     const char *name = registry->settings.params.name;
     char duration[DISPLAY_DURATION_TEXT_BYTES];

@@ -501,8 +501,12 @@ static void test_reports_certificate_expiry(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         world_fixture_init_healthy(&fixture);
+        const int64_t now_s = fixture.world.wall_ns / NS_PER_S;
+
+        /* The file on disk is the opposite of what is served, and must not count. */
         fixture.registries[0].status.certificate_expiry_s =
-            fixture.world.wall_ns / NS_PER_S + rows[i].left_s;
+            now_s + (rows[i].left_s < 0 ? 90 * DAY_S : -DAY_S);
+        fixture.probes.states[3].certificate_expiry_s = now_s + rows[i].left_s;
         expect_issue(rows[i].want, rows[i].line);
     }
 }
