@@ -7,6 +7,7 @@
 
 #include "supervisord/configtest/shutdown_order.h"
 #include "supervisord/configtest/storage.h"
+#include "supervisord/configtest/tls.h"
 #include "supervisord/import/other_daemon.h"
 #include "supervisord/settings/host.h"
 #include "supervisord/setup/tcp_probe.h"
@@ -155,6 +156,10 @@ static int validate_config(const char *path, const struct settings_host_ops *hos
     free(warnings);
     if (result < 0)
         return CONFIGTEST_EXIT_INVALID;
+    if (!configtest_tls_check(settings, host, err)) {
+        settings_free(settings);
+        return CONFIGTEST_EXIT_INVALID;
+    }
     warn_about_other_vrrp_daemon(settings, err);
     warn_about_host_problems(settings, host, err);
     write_success_summary(path, settings, should_dump_config ? err : out);

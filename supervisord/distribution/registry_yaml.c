@@ -274,6 +274,8 @@ static void extract_tls(struct extractor *extractor)
     snprintf(
         info->certificate_path, sizeof(info->certificate_path), "%.255s",
         registry_validator_get_string(&extractor->validator, REGISTRY_SETTING_TLS_CERTIFICATE));
+    snprintf(info->key_path, sizeof(info->key_path), "%.255s",
+             registry_validator_get_string(&extractor->validator, REGISTRY_SETTING_TLS_KEY));
     add_referenced_files(extractor, REGISTRY_SETTING_TLS_CERTIFICATE, "http.tls.certificate");
     add_referenced_files(extractor, REGISTRY_SETTING_TLS_KEY, "http.tls.key");
     add_referenced_files(extractor, REGISTRY_SETTING_CLIENT_CA, "http.tls.clientcas");
@@ -461,6 +463,11 @@ static void extract_auth(struct extractor *extractor)
         snprintf(path, sizeof(path), "auth.%s.%s", name, file_option_names[i]);
         add_referenced_file(extractor, yaml_tree_find(options, file_option_names[i]), path);
     }
+    if (strcmp(name, "htpasswd") == 0)
+        snprintf(extractor->info.htpasswd_path, sizeof(extractor->info.htpasswd_path), "%.255s",
+                 registry_option_get_string(options, "path"));
+    extractor->info.token_server_uses_tls =
+        strncmp(registry_option_get_string(options, "realm"), "https:", strlen("https:")) == 0;
     /* With autoredirect, clients log in at the address that they pull from. */
     if (strcmp(name, "token") == 0 && !registry_option_get_bool(options, "autoredirect", false))
         add_endpoint(extractor, yaml_tree_find(options, "realm"), REGISTRY_ENDPOINT_TOKEN_SERVER);

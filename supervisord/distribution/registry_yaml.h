@@ -62,6 +62,7 @@ struct registry_config_info {
      */
     bool has_redirect_endpoint;
     bool redis_uses_tls;
+    bool token_server_uses_tls;
     uint8_t endpoint_count;
     struct registry_endpoint endpoints[REGISTRY_YAML_ENDPOINTS_MAX];
     char region[S3_NAME_BYTES];
@@ -76,6 +77,8 @@ struct registry_config_info {
     /* Paths that the configuration refers to: htpasswd, certificates, token keys. */
     char referenced_files[REGISTRY_STRING_LIST_BYTES];
     char certificate_path[REGISTRY_PATH_BYTES]; /* Path in http.tls.certificate. */
+    char key_path[REGISTRY_PATH_BYTES];         /* Path in http.tls.key. */
+    char htpasswd_path[REGISTRY_PATH_BYTES];    /* Path in auth.htpasswd.path. */
     uint16_t warnings_bytes;
     /* Warnings about settings that are valid but unwise. */
     char warnings[REGISTRY_STRING_LIST_BYTES];

@@ -91,5 +91,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     resolve(copy, size);
     (void)certificate_read_expiry(copy, size); /* Also parse the input as a certificate file. */
     free(copy);
+    char *const text = strndup((const char *)bytes, size);
+    assert(text != NULL);
+    (void)certificate_find_pair_problem(text, text);
+    free(text);
     return 0;
 }

@@ -10,9 +10,12 @@
 
 /* Maximum size of a decoded certificate; enough for several hundred host names. */
 #define DER_BYTES_MAX 16384
+/* Longer than an Ed25519 key, whose random bytes could look like the start of an RSA key. */
+#define RSA_PUBLIC_KEY_BYTES_MIN 64
 
 enum tag {
     DER_TAG_INTEGER = 0x02,
+    DER_TAG_BIT_STRING = 0x03,
     DER_TAG_OCTET_STRING = 0x04,
     DER_TAG_OBJECT_ID = 0x06,
     DER_TAG_UTC_TIME = 0x17,
@@ -21,6 +24,7 @@ enum tag {
     DER_TAG_DNS_NAME = 0x82,
     DER_TAG_IP_ADDRESS = 0x87,
     DER_TAG_VERSION = 0xa0,
+    DER_TAG_EC_PUBLIC_KEY = 0xa1,
     DER_TAG_EXTENSIONS = 0xa3,
 };
 
@@ -241,4 +245,97 @@ bool certificate_lacks_host(const char *bytes, size_t length_bytes,
         certificate.pos == certificate.end)
         return false;
     return !find_subject_alt_names(tbs_certificate, &names) || !alt_names_contain_host(names, host);
+}
+
+/*
+ * Returns the body of the first complete PEM block whose BEGIN line ends with `label_end`, or NULL.
+ * Like Go, it skips a BEGIN marker that does not start a line.
+ */
+static const char *find_pem_body(const char *text, const char *label_end)
+{
+    for (const char *line = text, *body; *line != '\0'; line = body + (*body == '\n')) {
+        const size_t length = strcspn(line, "\n");
+
+        body = line + length;
+        if (strncmp(line, "-----BEGIN ", strlen("-----BEGIN ")) == 0 &&
+            find_end_of_substring(line, length, label_end) && strstr(body, "\n-----END "))
+            return body;
+    }
+    return NULL;
+}
+
+/* Decodes a PEM body and returns the content of its outer SEQUENCE. */
+static bool read_pem_sequence(const char *body, uint8_t bytes[DER_BYTES_MAX], struct der *ret_value)
+{
+    struct der input = {bytes, bytes + decode_base64(body, body + strlen(body), bytes)};
+
+    return der_read(&input, DER_TAG_SEQUENCE, ret_value);
+}
+
+/* Finds subjectPublicKey, after the signature algorithm, issuer, validity and subject. */
+static bool find_public_key(struct der certificate, struct der *ret_key)
+{
+    struct der tbs_certificate, value;
+
+    if (!der_read(&certificate, DER_TAG_SEQUENCE, &tbs_certificate) ||
+        certificate.pos == certificate.end)
+        return false;
+    for (int i = 0; i < 5; i++)
+        if (!der_find_tag(&tbs_certificate, DER_TAG_SEQUENCE, &value))
+            return false;
+    return der_find_tag(&value, DER_TAG_BIT_STRING, ret_key) && ret_key->pos < ret_key->end;
+}
+
+static bool der_contains(struct der value, struct der part)
+{
+    return memmem(value.pos, (size_t)(value.end - value.pos), part.pos,
+                  (size_t)(part.end - part.pos)) != NULL;
+}
+
+/* Sources: RFC 8017 appendix A.1 (RSA), RFC 5915 section 3 (EC), RFC 5208 section 5 (PKCS #8). */
+static bool is_other_key(struct der public_key, struct der private_key)
+{
+    struct der rsa_input = {public_key.pos + 1, public_key.end}, rest = private_key, value, modulus;
+
+    if (der_read(&rsa_input, DER_TAG_SEQUENCE, &value) && rsa_input.pos == rsa_input.end &&
+        value.end - value.pos > RSA_PUBLIC_KEY_BYTES_MIN &&
+        der_read(&value, DER_TAG_INTEGER, &modulus))
+        return !der_contains(private_key, modulus);
+    /* In PKCS #8 an algorithm precedes an OCTET STRING, which wraps the key. */
+    if (der_find_tag(&rest, DER_TAG_SEQUENCE, &value) &&
+        !(der_read(&rest, DER_TAG_OCTET_STRING, &value) &&
+          der_read(&value, DER_TAG_SEQUENCE, &private_key)))
+        return false;
+    rest = private_key;
+    if (der_read(&rest, DER_TAG_INTEGER, &value) && der_read(&rest, DER_TAG_INTEGER, &modulus))
+        return true; /* An RSA key for a certificate of another type. */
+    if (!der_find_tag(&private_key, DER_TAG_EC_PUBLIC_KEY, &rest) ||
+        !der_read(&rest, DER_TAG_BIT_STRING, &value) || value.end - value.pos < 2)
+        return false;
+    /* Skip the unused-bits count and the point format: a compressed point has only its x. */
+    value.pos += 2;
+    return !der_contains(public_key, value);
+}
+
+const char *certificate_find_pair_problem(const char *certificate_text, const char *key_text)
+{
+    const char *certificate_body = find_pem_body(certificate_text, "BEGIN CERTIFICATE-----");
+    const char *key_body = find_pem_body(key_text, " PRIVATE KEY-----");
+    uint8_t certificate_bytes[DER_BYTES_MAX], key_bytes[DER_BYTES_MAX];
+    struct der certificate, public_key, private_key;
+
+    if (!certificate_body ||
+        !read_pem_sequence(certificate_body, certificate_bytes, &certificate) ||
+        !find_public_key(certificate, &public_key))
+        return "the certificate is truncated, is not PEM, or follows a byte order mark";
+    if (!key_body)
+        return "the private key is truncated, is not PEM, or follows a byte order mark";
+    if (key_body == find_pem_body(key_text, "ENCRYPTED PRIVATE KEY") ||
+        strncmp(key_body, "\nProc-Type:", strlen("\nProc-Type:")) == 0)
+        return "the private key is encrypted";
+    if (!read_pem_sequence(key_body, key_bytes, &private_key))
+        return "the private key is damaged";
+    if (is_other_key(public_key, private_key))
+        return "the private key does not match the first certificate";
+    return NULL;
 }

@@ -12,6 +12,7 @@
 #define MINIO_CLUSTER_PROBE_NAME      "cluster"
 #define MINIO_CLUSTER_READ_PROBE_NAME "cluster-read"
 #define GATEWAY_PROBE_NAME            "gateway"
+#define TOKEN_PROBE_NAME              "token"
 #define REDIS_PROBE_NAME              "redis"
 /* Maximum number of Redis servers that are probed per registry. */
 #define REDIS_PROBES_MAX       4
@@ -22,6 +23,9 @@
 /* /v2/ returns 200, or 401 if it requires credentials. */
 #define V2_API_HTTP_STATUS_MIN 200
 #define V2_API_HTTP_STATUS_MAX 401
+/* A token server may answer "/" in any way, but 502 and above come from a proxy without a server. */
+#define TOKEN_SERVER_HTTP_STATUS_MIN 200
+#define TOKEN_SERVER_HTTP_STATUS_MAX 501
 
 /* The registry for which probes are being added. */
 struct registry_probe_context {
@@ -61,7 +65,7 @@ static bool is_storage_or_redis_probe_name(const char *name)
     static const char *const base_names[] = {
         MINIO_LIVENESS_PROBE_NAME, MINIO_CLUSTER_PROBE_NAME, MINIO_CLUSTER_READ_PROBE_NAME,
         REDIS_PROBE_NAME,          BUCKET_READ_PROBE_NAME,   BUCKET_WRITE_PROBE_NAME,
-        STORAGE_DIR_PROBE_NAME};
+        STORAGE_DIR_PROBE_NAME,    TOKEN_PROBE_NAME};
 
     for (size_t i = 0; i < ARRAY_SIZE(base_names); i++) {
         const size_t length_bytes = strlen(base_names[i]);
@@ -353,6 +357,32 @@ static void add_redis_probes(const struct registry_probe_context *context)
     }
 }
 
+/*
+ * If clients log in at a virtual address, this node may take that address only while its own token
+ * server responds. The request contains no secret, so the certificate is not verified.
+ */
+static void add_token_server_probe(const struct registry_probe_context *context,
+                                   const struct registry_endpoint *server)
+{
+    struct defaults_context *defaults = context->defaults;
+    struct settings_router *router = NULL;
+    struct url endpoint = {.port = server->port};
+    struct probe_params probe = {
+        .type = PROBE_TYPE_HTTP,
+        .failure_scope = PROBE_FAILURE_SCOPE_LOCAL,
+        .status_range_count = 1,
+        .status_ranges = {{TOKEN_SERVER_HTTP_STATUS_MIN, TOKEN_SERVER_HTTP_STATUS_MAX}}};
+
+    snprintf(endpoint.scheme, sizeof(endpoint.scheme), "http%s",
+             context->info->token_server_uses_tls ? "s" : "");
+    if (classify_server_location(defaults, server->host, &router) != SERVER_AT_VIP ||
+        !format_local_node_url(defaults->settings, &endpoint, probe.url) ||
+        is_url_probed(defaults->settings, probe.url))
+        return;
+    make_unique_name(defaults, TOKEN_PROBE_NAME, probe.name);
+    add_required_probe(defaults, router, add_registry_probe(context, &probe)->name);
+}
+
 /* Returns a minio probe with this check and URL. A NULL `url` matches any. */
 static const struct probe_params *find_minio_probe(const struct settings *settings,
                                                    enum probe_minio_check check, const char *url)
@@ -587,4 +617,7 @@ void settings_probes_add_readiness_probe(struct defaults_context *defaults,
     const struct registry_probe_context context = {defaults, registry, info, storage_probe};
 
     add_read_probe(&context, registry);
+    for (size_t i = 0; i < info->endpoint_count; i++)
+        if (info->endpoints[i].kind == REGISTRY_ENDPOINT_TOKEN_SERVER)
+            add_token_server_probe(&context, &info->endpoints[i]);
 }

@@ -342,11 +342,33 @@ static void warn_duplicate_config_path(struct defaults_context *defaults,
     }
 }
 
+/*
+ * Uses the login that `reghactl user add` creates for the probes. An open registry gets it too, so
+ * that the probes need no change at the moment when the login is turned on.
+ */
+static void set_default_credentials(struct defaults_context *defaults,
+                                    struct settings_registry *registry,
+                                    const struct registry_config_info *info)
+{
+    const struct settings_host_ops *host = defaults->host;
+    char name[PROBE_NAME_BYTES] = "";
+    struct err ignored_err;
+
+    snprintf(name, sizeof(name), SETTINGS_PROBE_CREDENTIAL_FORMAT, registry->params.name);
+    if (registry->credential_name[0] != '\0' || strcmp(info->auth_backend, "token") == 0 ||
+        !host->check_credential_file ||
+        host->check_credential_file(host->owner, name, &ignored_err) < 0)
+        return;
+    memcpy(registry->credential_name, name, sizeof(name));
+    defaults_record_origin(defaults, registry, "credentials", "what exists here");
+}
+
 static void apply_registry_info(struct defaults_context *defaults,
                                 struct settings_registry *registry,
                                 const struct registry_config_info *info)
 {
     registry->is_config_parsed = true;
+    registry->is_open = info->auth_backend[0] == '\0' && !info->requires_client_certificate;
     registry->has_drain_timeout = info->drain_timeout_ns > 0;
     registry->is_pull_through_cache = info->is_pull_through_cache;
     snprintf(registry->params.listen_address, sizeof(registry->params.listen_address), "%s",
@@ -364,6 +386,7 @@ static void apply_registry_info(struct defaults_context *defaults,
     settings_listen_check_address(defaults, registry, info);
     warn_local_storage(defaults, registry, info);
     warn_duplicate_config_path(defaults, registry);
+    set_default_credentials(defaults, registry, info);
     settings_probes_add_minio_and_redis(defaults, registry, info);
     settings_probes_add_readiness_probe(defaults, registry, info,
                                         settings_storage_probes_generate(defaults, registry, info));

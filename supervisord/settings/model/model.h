@@ -148,6 +148,9 @@ struct settings_failover_policy {
     struct address gateway;
 };
 
+/* The default of a registry's `credentials`, if that file exists, from the registry's name. */
+#define SETTINGS_PROBE_CREDENTIAL_FORMAT "%.25s-probe"
+
 #define SETTINGS_PATH_BYTES          256
 #define SETTINGS_NODES_MAX           32
 #define SETTINGS_ROUTERS_MAX         255
@@ -246,6 +249,7 @@ struct settings_registry {
     bool is_config_parsed;
     /* A pull-through cache, which starts only while its upstream registry responds. */
     bool is_pull_through_cache;
+    bool is_open; /* Clients need neither a login nor a client certificate. */
     /* Finishes in-flight requests on SIGTERM, because http.draintimeout is set. */
     bool has_drain_timeout;
     /* No http.secret is configured, so regha passes one that it computed from the cluster key. */

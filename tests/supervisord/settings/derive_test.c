@@ -392,6 +392,22 @@ static void test_derives_probe_for_each_storage_type(void **state)
     }
 }
 
+static void test_router_requires_local_token_server(void **state)
+{
+    struct host_fixture fixture = {.dir = "."};
+    struct settings *settings = parse_settings(
+        NODES ROUTER "registries = ( { config = \"/etc/docker/registry/token-at-vip.yml\"; } );",
+        &fixture);
+
+    (void)state;
+    assert_non_null(settings);
+    assert_string_equal(find_probe(settings, "token")->url, "https://10.0.0.11:5001");
+    assert_int_equal(settings->routers[0].required_probe_count, 2);
+    assert_string_equal(settings->routers[0].required_probes[1], "token");
+    assert_false(settings->registries[0].is_open);
+    settings_free(settings);
+}
+
 static void test_local_minio_is_probed_at_node_address(void **state)
 {
     struct host_fixture fixture = {.dir = "."};
@@ -565,6 +581,7 @@ int main(void)
         cmocka_unit_test(test_derives_probe_for_each_storage_type),
         cmocka_unit_test(test_shared_config_with_another_environment),
         cmocka_unit_test(test_registry_ca_file),
+        cmocka_unit_test(test_router_requires_local_token_server),
         cmocka_unit_test(test_local_minio_is_probed_at_node_address),
         cmocka_unit_test(test_local_minio_is_probed_at_ipv6_address),
         cmocka_unit_test(test_derives_peers_that_breaker_watches),
