@@ -22,6 +22,8 @@ void probe_health_reset(struct probe_state *state, bool is_applicable, struct mo
     state->text[0] = '\0';
     state->cause_text_offset = 0;
     state->certificate_expiry_s = 0;
+    state->has_offline_storage_nodes = false;
+    state->image_presence = PROBE_IMAGE_UNKNOWN;
     state->failure_origin = PROBE_FAILURE_ORIGIN_UNKNOWN;
     state->read_access = state->write_access = PROBE_STORAGE_ACCESS_UNKNOWN;
     /* Results from before the probe was stopped do not count. */
@@ -47,6 +49,9 @@ static void store_attempt_result(struct probe_state *state, const struct probe_v
     state->reason = verdict->reason;
     memcpy(state->text, verdict->text, sizeof(state->text));
     state->cause_text_offset = verdict->cause_text_offset;
+    state->store_kind = verdict->store_kind;
+    state->has_offline_storage_nodes = verdict->has_offline_storage_nodes;
+    state->image_presence = verdict->image_presence;
     if (verdict->outcome == PROBE_OUTCOME_FAILURE) {
         state->failure_origin = verdict->failure_origin;
         state->is_storage_full = verdict->is_storage_full;

@@ -25,6 +25,7 @@
 #include "base/err.h"
 #include "base/loop.h"
 #include "base/net/s3.h"
+#include "base/store_kind.h"
 #include "probes/params.h"
 
 /* The health of a probe, debounced over several attempts. */
@@ -91,6 +92,13 @@ enum probe_storage_access {
     PROBE_STORAGE_ACCESS_UNKNOWN,
     PROBE_STORAGE_ACCESS_WORKS,
     PROBE_STORAGE_ACCESS_FAILS,
+};
+
+/* Whether a registry has the image that its probe reads. */
+enum probe_image_presence {
+    PROBE_IMAGE_UNKNOWN,
+    PROBE_IMAGE_FOUND,
+    PROBE_IMAGE_NOT_FOUND,
 };
 
 /* Size of the message that describes a probe result. */
@@ -167,6 +175,10 @@ struct probe_state {
     struct monotime read_access_changed_at;
     /* The last failure was caused by a lack of space in the registry's bucket or directory. */
     bool is_storage_full;
+    /* minio and garage probes: the product that responded, or STORE_KIND_AUTO. */
+    enum store_kind store_kind;
+    bool has_offline_storage_nodes; /* Garage works, but not all of its nodes are connected. */
+    enum probe_image_presence image_presence; /* Registry probes: result of the last attempt. */
     /*
      * Ring buffer of recent outcomes. The latest is at history_next_index - 1 (modulo
      * PROBE_HISTORY_LENGTH).

@@ -83,11 +83,12 @@ bool probe_params_is_storage_probe(const struct probe_params *params)
 const char *probe_params_type_name(enum probe_type type)
 {
     static const char *const names[PROBE_TYPE_COUNT] = {
-        [PROBE_TYPE_EXEC] = "exec",     [PROBE_TYPE_FILE] = "file",
-        [PROBE_TYPE_HARBOR] = "harbor", [PROBE_TYPE_HTTP] = "http",
-        [PROBE_TYPE_MINIO] = "minio",   [PROBE_TYPE_PING] = "ping",
-        [PROBE_TYPE_REDIS] = "redis",   [PROBE_TYPE_REGISTRY] = "registry",
-        [PROBE_TYPE_S3] = "s3",         [PROBE_TYPE_TCP] = "tcp",
+        [PROBE_TYPE_EXEC] = "exec",         [PROBE_TYPE_FILE] = "file",
+        [PROBE_TYPE_GARAGE] = "garage",     [PROBE_TYPE_HARBOR] = "harbor",
+        [PROBE_TYPE_HTTP] = "http",         [PROBE_TYPE_MINIO] = "minio",
+        [PROBE_TYPE_PING] = "ping",         [PROBE_TYPE_REDIS] = "redis",
+        [PROBE_TYPE_REGISTRY] = "registry", [PROBE_TYPE_S3] = "s3",
+        [PROBE_TYPE_TCP] = "tcp",
     };
 
     return (unsigned)type < PROBE_TYPE_COUNT ? names[type] : "unknown";

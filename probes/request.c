@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/net/url.h"
+#include "base/store_kind.h"
 #include "base/strbuf.h"
 #include "probes/message.h"
 #include "probes/target_url.h"
@@ -359,6 +360,8 @@ void probe_request_build_url(const struct probe_params *params, unsigned step,
     }
     /* The URL of an http probe is used as is, including a trailing slash. */
     append_url(&out, params);
+    if (params->type == PROBE_TYPE_GARAGE)
+        append_path(&out, store_kind_get(STORE_KIND_GARAGE)->health_path);
     if (params->type == PROBE_TYPE_HARBOR)
         append_path(&out, "/api/v2.0/health");
     if (params->type == PROBE_TYPE_MINIO)

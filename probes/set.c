@@ -153,6 +153,7 @@ static int create_prober(struct probe *probe)
     static const struct probe_prober_ops *const ops_by_type[PROBE_TYPE_COUNT] = {
         [PROBE_TYPE_EXEC] = &probe_exec_prober_ops,
         [PROBE_TYPE_FILE] = &probe_file_prober_ops,
+        [PROBE_TYPE_GARAGE] = &probe_http_prober_ops,
         [PROBE_TYPE_HARBOR] = &probe_http_prober_ops,
         [PROBE_TYPE_HTTP] = &probe_http_prober_ops,
         [PROBE_TYPE_MINIO] = &probe_http_prober_ops,

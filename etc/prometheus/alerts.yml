@@ -133,14 +133,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The storage{{ with $labels.cluster }} of cluster {{ . }}{{ end }} has no read quorum: no image can be pulled"
-          description: "The nodes agree on it, so no address moves. Look at the MinIO servers."
+          description: "The nodes agree on it, so no address moves. Look at the storage servers."
       - alert: ReghaStoreUnwritable
         expr: max without (instance, probe) (regha_store_writable) == 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "The storage{{ with $labels.cluster }} of cluster {{ . }}{{ end }} has no write quorum: no image can be pushed"
-          description: "Look at the MinIO servers."
+          description: "Look at the storage servers."
       - alert: ReghaRegistryNotRunning
         expr: regha_registry_wanted == 1 and on (cluster, instance, registry) regha_registry_state{state="running"} == 0
         for: 15s
@@ -213,11 +213,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Storage peer {{ $labels.peer }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} does not answer and is cut off"
-          description: "Its host is off, or MinIO there hangs. The store works without it; it may not lose another one. reghactl show breakers tells more."
+          description: "Its host is off, or its storage server hangs. The store works without it; it may not lose another one. reghactl show breakers tells more."
       - alert: ReghaBreakerWithoutEffect
         expr: min by (cluster, instance) (regha_breaker_effective) == 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "On {{ $labels.instance }} the circuit breaker sees no connection to a storage peer"
-          description: "If that host loses power, reads here stall for half a minute. MinIO may reach its peers by other addresses than those in reghactl show breakers."
+          description: "If that host loses power, reads here stall for half a minute. The storage may reach its peers by other addresses than those in reghactl show breakers."

@@ -154,6 +154,10 @@ struct probe_verdict {
     enum probe_storage_access read_access, write_access;
     /* The failure was caused by a lack of space in the registry's bucket or directory. */
     bool is_storage_full;
+    /* These three are documented in struct probe_state. */
+    enum store_kind store_kind;
+    bool has_offline_storage_nodes;
+    enum probe_image_presence image_presence;
 };
 
 /*
@@ -174,6 +178,7 @@ probe_verdict_evaluator probe_verdict_non_http_evaluate_ping;
 probe_verdict_evaluator probe_verdict_non_http_evaluate_redis;
 probe_verdict_evaluator probe_verdict_non_http_evaluate_tcp;
 probe_verdict_evaluator probe_verdict_registry_evaluate;
+probe_verdict_evaluator probe_verdict_storage_evaluate_garage;
 probe_verdict_evaluator probe_verdict_storage_evaluate_minio;
 probe_verdict_evaluator probe_verdict_storage_evaluate_s3;
 

@@ -383,6 +383,7 @@ static bool evaluate_image_read_response(const struct probe_observation *observa
     if (storage_was_queried(observation) && observation->params->test_image_pull)
         return select_pull_step(observation, verdict);
     if (storage_was_queried(observation)) {
+        verdict->image_presence = reply->status == 404 ? PROBE_IMAGE_NOT_FOUND : PROBE_IMAGE_FOUND;
         append_response_summary(observation, verdict);
         return probe_outcome_set_success(verdict, "");
     }

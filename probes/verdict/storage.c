@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Evaluates the object storage probes: reading from and writing to a bucket, and MinIO's health
- * endpoints.
+ * Evaluates the object storage probes: reading from and writing to a bucket, and the health endpoints
+ * of MinIO and Garage.
  *
  * A "no such key" error proves that the storage is readable. A write that times out is
  * inconclusive, because one unreachable MinIO server delays all writes of an otherwise healthy
@@ -262,9 +262,21 @@ bool probe_verdict_storage_evaluate_s3(const struct probe_observation *observati
                : evaluate_interrupted_write(observation, verdict);
 }
 
+static enum store_kind recognize_store(const struct probe_reply *reply)
+{
+    char body[PROBE_REPLY_BODY_PREFIX_BYTES + 1] = "";
+
+    memcpy(body, reply->body_prefix, reply->body_prefix_bytes);
+    return store_kind_recognize(reply->server_header, body);
+}
+
 static bool is_minio_response(const struct probe_reply *reply)
 {
+    const enum store_kind kind = recognize_store(reply);
+
     return string_has_prefix(reply->server_header, "MinIO") ||
+           (kind != STORE_KIND_AUTO &&
+            store_kind_get(kind)->health_api == STORE_HEALTH_API_MINIO) ||
            reply->minio_server_status[0] != '\0' || reply->write_quorum > 0 ||
            reply->read_quorum > 0;
 }
@@ -326,6 +338,13 @@ bool probe_verdict_storage_evaluate_minio(const struct probe_observation *observ
     const enum probe_storage_access access_result =
         is_ok && is_ready ? PROBE_STORAGE_ACCESS_WORKS : PROBE_STORAGE_ACCESS_FAILS;
 
+    verdict->store_kind = recognize_store(reply);
+    if (store_kind_get(verdict->store_kind)->health_api != STORE_HEALTH_API_MINIO &&
+        reply->status < 500)
+        return probe_outcome_set_unknown(verdict, PROBE_REASON_BAD_CONTENT,
+                                         "the server is %s: set store.kind = \"%s\" in regha.conf",
+                                         store_kind_get(verdict->store_kind)->product,
+                                         store_kind_names[verdict->store_kind]);
     if (!is_minio_health_response(reply, minio_check)) {
         probe_outcome_append_wrong_server_text(verdict, reply, "the health answer of MinIO");
         return probe_outcome_set_unknown(verdict, PROBE_REASON_BAD_CONTENT, "");
@@ -345,4 +364,30 @@ bool probe_verdict_storage_evaluate_minio(const struct probe_observation *observ
     append_quorum(reply, verdict);
     return is_ok ? probe_outcome_set_success(verdict, "")
                  : probe_outcome_set_failure(verdict, PROBE_REASON_BAD_STATUS, "");
+}
+
+/*
+ * Garage's /health returns 200 while every partition has its write quorum. Only the body shows
+ * whether all nodes are connected.
+ */
+bool probe_verdict_storage_evaluate_garage(const struct probe_observation *observation,
+                                           struct probe_verdict *verdict)
+{
+    const struct probe_reply *const reply = observation->reply;
+
+    if (reply->status < 500 &&
+        (reply->status != 200 || !probe_reply_body_starts_with(reply, "Garage is "))) {
+        probe_outcome_append_wrong_server_text(verdict, reply, "Garage's admin API");
+        return probe_outcome_set_unknown(verdict, PROBE_REASON_BAD_CONTENT, "");
+    }
+    verdict->store_kind = STORE_KIND_GARAGE;
+    probe_outcome_append_message(verdict, "%d in %s", reply->status,
+                                 probe_outcome_format_duration(observation->elapsed_ns).text);
+    if (reply->status != 200)
+        return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_STATUS, ", no write quorum");
+    verdict->has_offline_storage_nodes =
+        !probe_reply_body_starts_with(reply, "Garage is fully operational");
+    return probe_outcome_set_success(verdict, verdict->has_offline_storage_nodes
+                                                  ? ", some nodes are offline"
+                                                  : ", all nodes are online");
 }

@@ -137,6 +137,7 @@ bool probe_verdict_evaluate(const struct probe_observation *observation,
     static probe_verdict_evaluator *const evaluators[PROBE_TYPE_COUNT] = {
         [PROBE_TYPE_EXEC] = probe_verdict_non_http_evaluate_exec,
         [PROBE_TYPE_FILE] = probe_verdict_non_http_evaluate_file,
+        [PROBE_TYPE_GARAGE] = probe_verdict_storage_evaluate_garage,
         [PROBE_TYPE_HARBOR] = probe_verdict_http_evaluate_harbor,
         [PROBE_TYPE_HTTP] = probe_verdict_http_evaluate,
         [PROBE_TYPE_MINIO] = probe_verdict_storage_evaluate_minio,

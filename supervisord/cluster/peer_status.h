@@ -36,6 +36,8 @@ enum peer_status_flag {
     /* The registry's probe has succeeded since the registry started. */
     PEER_STATUS_REGISTRY_READY = 1 << 1,
     PEER_STATUS_REGISTRY_STOPPED = 1 << 2, /* An operator has stopped the registry. */
+    PEER_STATUS_REGISTRY_HAS_PROBE_IMAGE = 1
+                                           << 3, /* The last read of the probe's image found it. */
     /* The node is eligible to become Active for this virtual router. */
     PEER_STATUS_MAY_BECOME_ACTIVE = 1 << 0,
     /*

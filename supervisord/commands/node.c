@@ -276,30 +276,30 @@ static int poll_storage_maintenance_query(struct command_call *call)
     const struct storage_maintenance_check *reply =
         &call->context->core->world.storage_maintenance_check;
     const char *detail = reply->text[0] ? reply->text : "no answer";
+    const char *product = store_kind_get(reply->store_kind)->product;
 
     if (reply->kind == STORAGE_MAINTENANCE_PENDING &&
         !monotime_is_deadline_reached(call->pending_state.deadline, call->now))
         return COMMAND_RESULT_PENDING;
     if (reply->kind == STORAGE_MAINTENANCE_WOULD_LOSE_QUORUM)
         return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
-                                   "MinIO needs this node for its quorum (%s); --force goes on",
-                                   detail);
+                                   "%s needs this node for its quorum (%s); --force overrides this",
+                                   product, detail);
     if (reply->kind == STORAGE_MAINTENANCE_DRIVES_HEALING)
-        return command_call_finish(
-            call, WORLD_COMMAND_PRECONDITION_UNMET,
-            "MinIO heals drives, and until they are whole no node should leave "
-            "(%s); --force goes on",
-            detail);
+        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
+                                   "%s is healing drives (%s); --force overrides this", product,
+                                   detail);
     if (reply->kind == STORAGE_MAINTENANCE_NO_SERVER_CONFIGURED)
-        fputs("MinIO was not asked: no probe of it is configured\n", call->out);
+        fputs("the storage was not queried: no probe of a server on this node is configured\n",
+              call->out);
     else if (reply->kind == STORAGE_MAINTENANCE_NO_LOCAL_SERVER)
-        fprintf(call->out, "MinIO was not asked: it is not on this node (%s)\n", detail);
+        fprintf(call->out, "the storage has no server on this node (%s)\n", detail);
     else if (reply->kind == STORAGE_MAINTENANCE_ALLOWED)
-        fprintf(call->out, "MinIO may do without this node (%s)\n", detail);
+        fprintf(call->out, "%s can spare this node (%s)\n", product, detail);
     else
         return command_call_finish(
             call, WORLD_COMMAND_PRECONDITION_UNMET,
-            "MinIO did not say whether it may do without this node (%s); --force goes on", detail);
+            "unknown whether %s can spare this node (%s); --force overrides this", product, detail);
     return start_draining_node(call, OPERATOR_MODE_MAINTENANCE, 0);
 }
 
@@ -316,5 +316,5 @@ int command_node_enter_maintenance(struct command_call *call)
         return WORLD_COMMAND_PRECONDITION_UNMET;
     maintenance_query_start(&core->maintenance_query, &core->world, call->now);
     return command_call_set_pending(call, poll_storage_maintenance_query,
-                                    STORAGE_MAINTENANCE_QUERY_TIMEOUT_NS, "MinIO is asked");
+                                    STORAGE_MAINTENANCE_QUERY_TIMEOUT_NS, "querying the storage");
 }

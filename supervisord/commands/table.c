@@ -262,7 +262,7 @@ const struct command_definition command_table_entries[] = {
     {"drain", COMMAND_ON_NAMED_NODE("[NODE] [--force] [--once]", 2, command_node_drain),
      "hand over what this node holds, and hold nothing"},
     {"maint", COMMAND_ON_NAMED_NODE("[NODE] [--force]", 1, command_node_enter_maintenance),
-     "ask MinIO whether this node may leave, then drain it"},
+     "check that the storage can spare this node, then drain it"},
     {"ready", COMMAND_ON_NAMED_NODE("[NODE]", 0, command_node_return_to_service),
      "take part again after drain or maint"},
     {"pause", COMMAND_ON_NAMED_NODE("[NODE] [FOR]", 1, command_node_pause),

@@ -138,7 +138,7 @@ static void warn_about_host_problems(const struct settings *settings,
         return;
     configtest_storage_check(settings, host, err);
     warn_if_vip_in_use(settings, host, err);
-    shutdown_order_warn_if_minio_stops_early(err);
+    shutdown_order_warn_if_store_stops_early(err);
 }
 
 static int validate_config(const char *path, const struct settings_host_ops *host,

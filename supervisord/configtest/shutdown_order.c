@@ -8,6 +8,7 @@
 
 #include "base/cleanup.h"
 #include "base/file.h"
+#include "base/store_kind.h"
 
 #define SERVICE_SUFFIX            ".service"
 #define DOCKER_SCOPE_PREFIX       "docker-"
@@ -67,13 +68,22 @@ static void cleanup_dir(DIR **dir)
         closedir(*dir);
 }
 
+/* regha-drain.service itself lists these units in After=. */
+static bool is_usual_store_unit(const char *unit)
+{
+    for (enum store_kind kind = 0; kind < STORE_KIND_COUNT; kind++)
+        for (size_t i = 0; i < STORE_KIND_UNITS_MAX && store_kind_get(kind)->units[i]; i++)
+            if (strcmp(store_kind_get(kind)->units[i], unit) == 0)
+                return true;
+    return false;
+}
+
 static bool is_drain_service_ordered_after(const char *unit)
 {
     CLEANUP(cleanup_dir)
     DIR *dir = opendir(DRAIN_SERVICE_DROP_IN_DIR);
     const struct dirent *entry;
-    /* regha-drain.service already has After=minio.service. */
-    bool is_ordered = strcmp(unit, "minio.service") == 0;
+    bool is_ordered = is_usual_store_unit(unit);
 
     while (!is_ordered && dir && (entry = readdir(dir))) {
         CLEANUP(file_free)
@@ -104,22 +114,36 @@ static bool read_proc_line(const char *pid, const char *name,
     return has_line;
 }
 
-static void warn_if_minio_unit_not_ordered(const char *pid, FILE *err)
+/* Returns the store whose server has the process ID `pid`, or NULL. */
+static const struct store_kind_info *find_store_of_process(const char *pid)
 {
-    char line[SHUTDOWN_ORDER_UNIT_NAME_BYTES], unit[SHUTDOWN_ORDER_UNIT_NAME_BYTES];
+    char name[SHUTDOWN_ORDER_UNIT_NAME_BYTES];
 
-    if (!read_proc_line(pid, "comm", line) || strcmp(line, "minio\n") != 0 ||
-        !read_proc_line(pid, "cgroup", line) || !shutdown_order_parse_cgroup_unit(line, unit) ||
-        is_drain_service_ordered_after(unit))
-        return;
-    fprintf(
-        err,
-        "warning: MinIO runs here as %s, which a shutdown stops while regha-drain.service still "
-        "gives the addresses away: name it there, as reghad(8) shows at UNITS\n",
-        unit);
+    if (!read_proc_line(pid, "comm", name))
+        return NULL;
+    name[strcspn(name, "\n")] = '\0';
+    for (enum store_kind kind = 0; kind < STORE_KIND_COUNT; kind++)
+        if (store_kind_get(kind)->process_name &&
+            strcmp(store_kind_get(kind)->process_name, name) == 0)
+            return store_kind_get(kind);
+    return NULL;
 }
 
-void shutdown_order_warn_if_minio_stops_early(FILE *err)
+static void warn_if_store_unit_not_ordered(const char *pid, FILE *err)
+{
+    const struct store_kind_info *store = find_store_of_process(pid);
+    char line[SHUTDOWN_ORDER_UNIT_NAME_BYTES], unit[SHUTDOWN_ORDER_UNIT_NAME_BYTES];
+
+    if (!store || !read_proc_line(pid, "cgroup", line) ||
+        !shutdown_order_parse_cgroup_unit(line, unit) || is_drain_service_ordered_after(unit))
+        return;
+    fprintf(err,
+            "warning: %s runs here as %s, which a shutdown may stop before this node is drained: "
+            "add it to After= of regha-drain.service, see UNITS in reghad(8)\n",
+            store->product, unit);
+}
+
+void shutdown_order_warn_if_store_stops_early(FILE *err)
 {
     CLEANUP(cleanup_dir)
     DIR *proc_dir = opendir("/proc");
@@ -127,5 +151,5 @@ void shutdown_order_warn_if_minio_stops_early(FILE *err)
 
     while (proc_dir && (entry = readdir(proc_dir)))
         if (isdigit((unsigned char)entry->d_name[0]))
-            warn_if_minio_unit_not_ordered(entry->d_name, err);
+            warn_if_store_unit_not_ordered(entry->d_name, err);
 }

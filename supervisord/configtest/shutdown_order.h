@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * shutdown_order - checks the systemd ordering that makes regha-drain.service finish before the
- * local MinIO stops at shutdown.
+ * local storage server stops at shutdown.
  *
- * regha-drain.service has After=minio.service. A MinIO with another unit name, or in a container,
+ * regha-drain.service lists the units of base/store_kind.h. A server with another unit, or in a container,
  * is stopped in parallel unless a drop-in adds its unit to After=. The registry would then lose its
  * storage while it still has clients.
  */
@@ -27,9 +27,9 @@ bool shutdown_order_parse_cgroup_unit(const char *line,
 bool shutdown_order_has_after_dependency(const char *text, const char *unit);
 
 /*
- * Warns about each local MinIO process whose systemd unit is missing from After= in the drop-ins of
+ * Warns about each local storage server whose systemd unit is missing from After= in the drop-ins of
  * regha-drain.service in /etc.
  */
-void shutdown_order_warn_if_minio_stops_early(FILE *err);
+void shutdown_order_warn_if_store_stops_early(FILE *err);
 
 #endif

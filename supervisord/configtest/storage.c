@@ -92,7 +92,8 @@ static void check_local_s3_storage(const struct settings *settings,
     if (setup_tcp_probe_connect(&address, url.port) == SETUP_TCP_PROBE_CONNECTED)
         warn_if_bucket_unreadable(settings, registry, err);
     else
-        fprintf(err, "warning: nothing listens at %s, where %s stores: is MinIO started here?\n",
+        fprintf(err,
+                "warning: nothing listens at %s, where %s stores: is the storage server running?\n",
                 registry_info->s3_url, registry->params.config_path);
 }
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/core/peers.h"
+#include "supervisord/core/inputs/probe_image.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -108,6 +109,8 @@ static void add_registries_to_status(const struct core *core, struct peer_status
                       core->world.registries[i]->ready_pid == local_status->pid
                 : local_status->state == REGISTRY_RUNNING)
             registry->flags |= PEER_STATUS_REGISTRY_READY;
+        if (probe_image_is_found(world, world->registries[i]))
+            registry->flags |= PEER_STATUS_REGISTRY_HAS_PROBE_IMAGE;
         if (local_status->readonly)
             registry->flags |= PEER_STATUS_REGISTRY_READONLY;
         if (operator_has_stopped_registry(&world->overrides,

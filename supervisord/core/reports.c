@@ -12,6 +12,7 @@
 #include "supervisord/core/handover/syn_hold.h"
 #include "supervisord/core/hooks.h"
 #include "supervisord/core/host_watch.h"
+#include "supervisord/core/inputs/probe_image.h"
 #include "supervisord/core/inputs/storage_watch.h"
 #include "supervisord/core/lb/ports.h"
 #include "supervisord/core/peers.h"
@@ -500,6 +501,7 @@ void reports_handle_probe_result(void *owner, const struct probe_state *state, b
     for (size_t i = 0; i < core->world.registry_count; i++)
         record_registry_startup_time(core, core->world.registries[i], state);
     storage_watch_handle_probe_result(core, state, now);
+    probe_image_handle_probe_result(core, now);
     /*
      * Log a probe that repeatedly gives no usable result, for example because it is misconfigured.
      * Its health never changes, so it would otherwise go unnoticed. Unexpected response content is

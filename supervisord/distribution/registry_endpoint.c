@@ -6,6 +6,7 @@
 
 #include "base/macro.h"
 #include "base/net/url.h"
+#include "base/strbuf.h"
 
 static bool is_valid_host(const char *host, size_t length)
 {
@@ -27,6 +28,9 @@ bool registry_endpoint_parse(const char *text, struct registry_endpoint *ret_end
     if (!is_valid_host(url.unbracketed_host.start, length))
         return false;
     ret_endpoint->port = is_bare_ipv6 ? 0 : url_parse_port(url.port.start, url.port.length);
+    ret_endpoint->default_port = string_has_prefix(text, "https://")  ? 443
+                                 : string_has_prefix(text, "http://") ? 80
+                                                                      : 0;
     memset(ret_endpoint->host, 0, sizeof(ret_endpoint->host));
     memcpy(ret_endpoint->host, url.unbracketed_host.start, length);
     return true;

@@ -34,7 +34,8 @@ enum registry_endpoint_kind {
 
 struct registry_endpoint {
     uint8_t kind;
-    uint16_t port; /* 0 if no port is given. */
+    uint16_t port;         /* 0 if no port is given. */
+    uint16_t default_port; /* The port of the URL's scheme; 0 if that is not http or https. */
     uint32_t line; /* Line in config.yml; 0 if the value comes from an environment variable. */
     /* A name, or an address without brackets; "" if none. */
     char host[REGISTRY_ENDPOINT_HOST_BYTES];

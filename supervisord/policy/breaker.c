@@ -340,44 +340,65 @@ static bool has_reply_timed_out(const struct breaker *breaker, const struct brea
     return get_unanswered_duration_ns(breaker, inputs, i, now) >= inputs->params.answer_timeout_ns;
 }
 
-/* Counts the peers other than `i` that are, or may soon be, unavailable to the storage. */
+static bool is_same_host(const struct breaker_inputs *inputs, size_t a, size_t b)
+{
+    return a == b ||
+           (inputs->peers[a].host_id != 0 && inputs->peers[a].host_id == inputs->peers[b].host_id);
+}
+
+/* Counts the remote hosts, other than that of peer `i`, on which a peer is marked. */
+static unsigned count_other_hosts(const struct breaker_inputs *inputs, size_t i,
+                                  const bool is_marked[BREAKER_PEERS_MAX])
+{
+    unsigned count = 0;
+
+    for (size_t other = 0; other < inputs->peer_count; other++) {
+        bool is_new_host = is_marked[other] && !inputs->peers[other].is_local_host &&
+                           !is_same_host(inputs, i, other);
+
+        for (size_t earlier = 0; earlier < other && is_new_host; earlier++)
+            is_new_host = !is_marked[earlier] || !is_same_host(inputs, earlier, other);
+        count += is_new_host;
+    }
+    return count;
+}
+
+/* Counts the hosts other than that of `i` that are, or may soon be, unavailable to the storage. */
 static unsigned count_possibly_unavailable_peers(const struct breaker *breaker,
                                                  const struct breaker_inputs *inputs, size_t i,
                                                  struct monotime now)
 {
-    unsigned unavailable_count = 0;
+    bool is_unavailable[BREAKER_PEERS_MAX] = {false};
 
     for (size_t other = 0; other < inputs->peer_count; other++) {
         const struct breaker_peer_probe_status *peer = &inputs->peers[other];
-        if (other == i || peer->is_local_host)
-            continue;
-        unavailable_count += breaker->peers[other].state == BREAKER_OPEN ||
-                             is_refusing_connections(peer) ||
-                             is_peer_unreachable(breaker, inputs, other, now) ||
-                             has_reply_timed_out(breaker, inputs, other, now) ||
-                             (peer->host_reachability == BREAKER_HOST_HEARTBEATS_MISSING &&
-                              has_probe_timed_out(breaker, inputs, other, now));
+
+        is_unavailable[other] = breaker->peers[other].state == BREAKER_OPEN ||
+                                is_refusing_connections(peer) ||
+                                is_peer_unreachable(breaker, inputs, other, now) ||
+                                has_reply_timed_out(breaker, inputs, other, now) ||
+                                (peer->host_reachability == BREAKER_HOST_HEARTBEATS_MISSING &&
+                                 has_probe_timed_out(breaker, inputs, other, now));
     }
-    return unavailable_count;
+    return count_other_hosts(inputs, i, is_unavailable);
 }
 
 /*
- * Counts the peers other than `i` that are certainly unavailable. If there are too many, the open
- * breaker of `i` is closed to preserve the read quorum. Peers that are merely slow must not cause
- * that.
+ * Counts the hosts other than that of `i` that are certainly unavailable. If there are too many,
+ * the open breaker of `i` is closed to preserve the read quorum. Peers that are merely slow must
+ * not cause that.
  */
 static unsigned count_certainly_unavailable_peers(const struct breaker *breaker,
                                                   const struct breaker_inputs *inputs, size_t i,
                                                   struct monotime now)
 {
-    unsigned unavailable_count = 0;
+    bool is_unavailable[BREAKER_PEERS_MAX] = {false};
 
     for (size_t other = 0; other < inputs->peer_count; other++)
-        unavailable_count += other != i && !inputs->peers[other].is_local_host &&
-                             (breaker->peers[other].state == BREAKER_OPEN ||
-                              is_refusing_connections(&inputs->peers[other]) ||
-                              has_reply_timed_out(breaker, inputs, other, now));
-    return unavailable_count;
+        is_unavailable[other] = breaker->peers[other].state == BREAKER_OPEN ||
+                                is_refusing_connections(&inputs->peers[other]) ||
+                                has_reply_timed_out(breaker, inputs, other, now);
+    return count_other_hosts(inputs, i, is_unavailable);
 }
 
 static enum breaker_reason decide_whether_to_open_breaker(const struct breaker *breaker,

@@ -67,6 +67,8 @@ struct breaker_params {
 /* The results of this node's probes of one storage peer. A timestamp of 0 means never. */
 struct breaker_peer_probe_status {
     bool is_local_host; /* The peer is a loopback address or an address of this host. */
+    /* Peers with the same non-zero ID run on one host, and count as one loss. */
+    unsigned host_id;
     enum breaker_host_reachability host_reachability;
     /* When the host's first missing heartbeat or advert was due. */
     struct monotime heartbeat_missed_at;

@@ -22,7 +22,7 @@ enum operator_mode {
      */
     OPERATOR_MODE_DRAINED,
     /*
-     * Like OPERATOR_MODE_DRAINED, but MinIO has first confirmed that the storage keeps its quorum
+     * Like OPERATOR_MODE_DRAINED, but after a check that the storage keeps its quorum
      * without this node.
      */
     OPERATOR_MODE_MAINTENANCE,

@@ -128,11 +128,23 @@ static void write_group_list(struct dump_writer *writer, const struct config_key
     fputs(");\n", writer->out);
 }
 
+static bool is_any_member_set(const struct dump_writer *writer, const struct config_key *keys,
+                              const char *group)
+{
+    for (const struct config_key *key = keys; key->name; key++)
+        if (value_origin_is_set_in_file(writer->settings->origins, group + key->offset))
+            return true;
+    return false;
+}
+
 static void write_group_member(struct dump_writer *writer, const struct config_key *key,
                                const void *parent_struct)
 {
     if (key->kind == CONFIG_KEY_KIND_GROUP_LIST && key->omit_if_unset &&
         config_key_list_length(key, parent_struct) == 0)
+        return;
+    if (key->kind == CONFIG_KEY_KIND_GROUP && key->omit_if_unset &&
+        !is_any_member_set(writer, key->members, (const char *)parent_struct + key->offset))
         return;
     if (key->kind == CONFIG_KEY_KIND_GROUP_LIST) {
         write_indent(writer);

@@ -11,11 +11,12 @@
 /* Names of the probe types in regha.conf. */
 
 static const char *const probe_type_names[PROBE_TYPE_COUNT] = {
-    [PROBE_TYPE_EXEC] = "exec",     [PROBE_TYPE_FILE] = "file",
-    [PROBE_TYPE_HARBOR] = "harbor", [PROBE_TYPE_HTTP] = "http",
-    [PROBE_TYPE_MINIO] = "minio",   [PROBE_TYPE_PING] = "ping",
-    [PROBE_TYPE_REDIS] = "redis",   [PROBE_TYPE_REGISTRY] = "registry",
-    [PROBE_TYPE_S3] = "s3",         [PROBE_TYPE_TCP] = "tcp",
+    [PROBE_TYPE_EXEC] = "exec",         [PROBE_TYPE_FILE] = "file",
+    [PROBE_TYPE_GARAGE] = "garage",     [PROBE_TYPE_HARBOR] = "harbor",
+    [PROBE_TYPE_HTTP] = "http",         [PROBE_TYPE_MINIO] = "minio",
+    [PROBE_TYPE_PING] = "ping",         [PROBE_TYPE_REDIS] = "redis",
+    [PROBE_TYPE_REGISTRY] = "registry", [PROBE_TYPE_S3] = "s3",
+    [PROBE_TYPE_TCP] = "tcp",
 };
 
 static const char *const probe_scope_names[] = {
@@ -160,12 +161,12 @@ const struct config_key settings_keys_for_probe[] = {
     {"interval", CONFIG_KEY_DURATION(probe_params, interval_ns),
      CONFIG_KEY_RANGE(100 * NS_PER_MS, NS_PER_HOUR),
      CONFIG_KEY_DEFAULT_DESCRIPTION(
-         "1s; 5s for harbor; 10s for s3; 15s for the cluster checks of MinIO"),
+         "1s; 5s for garage and harbor; 10s for s3; 15s for the cluster checks of MinIO"),
      CONFIG_KEY_HELP("time from one attempt to the next")},
     {"timeout", CONFIG_KEY_DURATION(probe_params, timeout_ns),
      CONFIG_KEY_RANGE(10 * NS_PER_MS, 5 * NS_PER_MINUTE),
      CONFIG_KEY_DEFAULT_DESCRIPTION(
-         "500ms; 2s for a registry and harbor; 5s for s3; 12s for the cluster checks of "
+         "500ms; 2s for a registry, garage and harbor; 5s for s3; 12s for the cluster checks of "
          "MinIO"),
      CONFIG_KEY_HELP("how long one attempt may take")},
     {"rise", CONFIG_KEY_INT(probe_params, rise), CONFIG_KEY_RANGE(1, 100), CONFIG_KEY_DEFAULT("2"),
@@ -251,6 +252,27 @@ static const struct config_key gc_config_keys[] = {
     {.name = NULL},
 };
 
+static const struct config_key store_config_keys[] = {
+    {"kind", CONFIG_KEY_ENUM(settings_store, kind), CONFIG_KEY_CHOICES(store_kind_names),
+     CONFIG_KEY_DEFAULT("auto"), CONFIG_KEY_HELP("the storage product")},
+    {"consistent", CONFIG_KEY_BOOL(settings_store, is_consistent),
+     CONFIG_KEY_DEFAULT_DESCRIPTION("false"), CONFIG_KEY_OMIT_IF_UNSET,
+     CONFIG_KEY_HELP("confirms that every Garage node runs in the consistent mode")},
+    {"spare_nodes", CONFIG_KEY_INT(settings_store, spare_node_count),
+     CONFIG_KEY_RANGE(0, SETTINGS_NODES_MAX), CONFIG_KEY_DEFAULT_DESCRIPTION("0"),
+     CONFIG_KEY_OMIT_IF_UNSET,
+     CONFIG_KEY_HELP("how many storage nodes may be down while reads and writes still work")},
+    {"health_url", CONFIG_KEY_TEXT(settings_store, health_url),
+     CONFIG_KEY_DEFAULT_DESCRIPTION("port 3903 for Garage, the S3 endpoint for SeaweedFS"),
+     CONFIG_KEY_OMIT_IF_UNSET, CONFIG_KEY_HELP("the server with the store's health endpoint")},
+    {"peer_ports",
+     CONFIG_KEY_ARRAY(CONFIG_KEY_KIND_INT, settings_store, peer_ports, peer_port_count),
+     CONFIG_KEY_LIST_LENGTH(0, STORE_KIND_PEER_PORTS_MAX), CONFIG_KEY_RANGE(1, 65535),
+     CONFIG_KEY_DEFAULT_DESCRIPTION("the default ports of the kind"), CONFIG_KEY_OMIT_IF_UNSET,
+     CONFIG_KEY_HELP("the TCP ports between storage nodes, in addition to the S3 port")},
+    {.name = NULL},
+};
+
 /* Configuration keys of struct settings_registry. */
 static const struct config_key registry_config_keys[] = {
     {"name",
@@ -330,6 +352,8 @@ static const struct config_key registry_config_keys[] = {
      CONFIG_KEY_HELP("after a crash")},
     {"gc", CONFIG_KEY_GROUP(settings_registry, gc, settings_gc, gc_config_keys),
      CONFIG_KEY_HELP("the collection of garbage in its storage")},
+    {"store", CONFIG_KEY_GROUP(settings_registry, store, settings_store, store_config_keys),
+     CONFIG_KEY_OMIT_IF_UNSET, CONFIG_KEY_HELP("the product that stores its images")},
     {"publish", CONFIG_KEY_ENUM(settings_registry, publish_mode),
      CONFIG_KEY_CHOICES(publish_mode_names), CONFIG_KEY_DEFAULT("when-all-agree"),
      CONFIG_KEY_HELP(
@@ -359,7 +383,7 @@ static const struct config_key registry_config_keys[] = {
  * Extra capacity for automatically generated probes: up to 11 per registry, and one for the
  * gateway.
  */
-#define GENERATED_PROBES_MAX   (11 * SETTINGS_REGISTRIES_MAX + 1)
+#define GENERATED_PROBES_MAX   (13 * SETTINGS_REGISTRIES_MAX + 1)
 #define ERASURE_SET_DRIVES_MAX 1024
 #define SOCKET_PATH_MAX        (sizeof(((struct sockaddr_un *)0)->sun_path) - 1)
 

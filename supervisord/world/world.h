@@ -37,13 +37,14 @@
 struct breaker_view_peer {
     struct address address;
     uint16_t port;
-    char label[BREAKER_VIEW_LABEL_BYTES]; /* For example "10.0.0.12:9000". */
+    uint16_t other_ports[STORE_KIND_PEER_PORTS_MAX]; /* Blocked with `port`; 0 if unused. */
+    char label[BREAKER_VIEW_LABEL_BYTES];            /* For example "10.0.0.12:9000". */
     /* Name of the regha node that runs this storage peer; empty if none does. */
     char node_name[BREAKER_VIEW_NODE_NAME_BYTES];
     struct breaker_peer_decision verdict;
     enum breaker_host_reachability host_reachability;
     /*
-     * The storage peer refused the last connection, so its process is down. MinIO detects this by
+     * The storage peer refused the last connection, so its process is down. The storage detects this by
      * itself and needs no circuit breaker for it.
      */
     bool is_refusing_connections;
@@ -88,23 +89,23 @@ struct breaker_view {
 bool world_would_breaker_affect_peer(const struct breaker_view *view,
                                      const struct breaker_view_peer *peer);
 
-/* MinIO's reply to the query whether this node may go down for maintenance. */
+/* The result of the query whether the storage can spare this node. */
 
 enum storage_maintenance_result {
-    STORAGE_MAINTENANCE_NOT_CHECKED, /* No query was made. */
-    STORAGE_MAINTENANCE_PENDING,     /* No reply yet. */
-    /* No MinIO probe is configured, so there is no server to query. */
-    STORAGE_MAINTENANCE_NO_SERVER_CONFIGURED,
-    STORAGE_MAINTENANCE_NO_LOCAL_SERVER, /* MinIO does not listen on this node, so no drives would go offline. */
-    STORAGE_MAINTENANCE_ALLOWED,           /* The node may go down. */
-    STORAGE_MAINTENANCE_WOULD_LOSE_QUORUM, /* HTTP 412: the storage would lose quorum without this node. */
-    STORAGE_MAINTENANCE_INCONCLUSIVE,   /* No reply in time, or an inconclusive one. */
-    STORAGE_MAINTENANCE_DRIVES_HEALING, /* HTTP 412: some drives are still healing. */
+    STORAGE_MAINTENANCE_NOT_CHECKED,          /* No query was made. */
+    STORAGE_MAINTENANCE_PENDING,              /* No reply yet. */
+    STORAGE_MAINTENANCE_NO_SERVER_CONFIGURED, /* No probe names a server to query. */
+    STORAGE_MAINTENANCE_NO_LOCAL_SERVER,      /* No storage server listens on this node. */
+    STORAGE_MAINTENANCE_ALLOWED,
+    STORAGE_MAINTENANCE_WOULD_LOSE_QUORUM,
+    STORAGE_MAINTENANCE_INCONCLUSIVE, /* No reply in time, or an inconclusive one. */
+    STORAGE_MAINTENANCE_DRIVES_HEALING,
 };
 
 struct storage_maintenance_check {
     enum storage_maintenance_result kind;
-    char text[160]; /* Description of the server and its reply. */
+    char text[160]; /* The server and its reply, or another reason for the result. */
+    enum store_kind store_kind;
 };
 
 /* Number of configuration bundles kept in a registry's history, for rollbacks. */
@@ -195,6 +196,12 @@ struct world_process {
     struct monotime connection_changed_at; /* When `is_connected` last changed. */
 };
 
+/* Whether the local registry lacks the probe's image although a peer has it. */
+struct world_image_comparison {
+    struct monotime differs_since; /* 0 if the last comparison showed no difference. */
+    bool is_missing_locally;       /* The difference has lasted too long to be a recent push. */
+};
+
 struct world_registry {
     struct settings_registry settings;
     /*
@@ -220,6 +227,7 @@ struct world_registry {
     char drift_description[128]; /* Description of the configuration difference. */
     struct world_bundle bundle;
     struct world_gc gc;
+    struct world_image_comparison image_comparison;
     /* State of the nodes' vote on this registry's configuration bundle. */
     struct agreement *bundle_consensus;
     struct registry_hook_status hook_status; /* Results of the registry's hook scripts. */

@@ -28,7 +28,7 @@ def wait_armed(cluster):
         for node in cluster.nodes:
             done = node.ctl("-j", "show", "breakers", check=False)
             rows = json.loads(done.stdout) if done.returncode == 0 else []
-            if len(rows) != 3 or any(row["state"] != "closed" or row["probe"] != "answers" or row["host"] != "heard"
+            if len(rows) != len(cluster.nodes) - 1 or any(row["state"] != "closed" or row["probe"] != "answers" or row["host"] != "heard"
                                      for row in rows):
                 return False
         return True
@@ -186,7 +186,7 @@ def upgraded(cluster, _):
         require(not any("deleted" in path for path in paths), f"what runs is the old one: {paths}")
     wait_armed(cluster)
     require(openings.by_metric() == 0 and not openings.by_journal(), f"opened: {openings.by_journal()}")
-    return "upgraded on four nodes, process after process: 0 opened"
+    return "upgraded on every node, process after process: 0 opened"
 
 
 def minio_restarted(cluster, _):
@@ -196,7 +196,7 @@ def minio_restarted(cluster, _):
         cluster.minio.server(node).stop(20)
         cluster.minio.start(node)
     count(cluster, strike, 1.5, cluster.wait_whole)
-    return "a MinIO restarted: 0 opened"
+    return f"a server of {cluster.minio.name} restarted: 0 opened"
 
 
 def spin():

@@ -51,12 +51,12 @@ def find():
     return path
 
 
-def find_or_skip(name):
-    """Path of Garage. If it is not available, ends the test program `name` as skipped."""
+def find_or_skip(name, status=SKIPPED):
+    """Path of Garage. If it is not available, ends the test program `name` as skipped. A scenario passes status 0."""
     path = find()
     if not path:
         print(f"SKIPPED {name}: {MISSING}", flush=True)
-        sys.exit(SKIPPED)
+        sys.exit(status)
     return path
 
 

@@ -68,7 +68,14 @@ static const struct response_case minio_cases[] = {
      UNKNOWN, PROBE_REASON_BAD_CONTENT, "200 from \"RustFS\", not the health answer of MinIO"},
     {"another store refuses what it has not", PROBE_MINIO_CHECK_CLUSTER_READ,
      "HTTP/1.1 403 Forbidden\nServer: AmazonS3\n\n<Error><Code>AccessDenied</Code></Error>",
-     UNKNOWN, PROBE_REASON_BAD_CONTENT, "403 from \"AmazonS3\", not the health answer of MinIO"},
+     UNKNOWN, PROBE_REASON_BAD_CONTENT,
+     "the server is Amazon S3: set store.kind = \"amazon-s3\" in regha.conf"},
+    {"Garage is recognized by its error message", PROBE_MINIO_CHECK_LIVE,
+     "HTTP/1.1 403 Forbidden\n\n<Message>Garage does not support anonymous access yet</Message>",
+     UNKNOWN, PROBE_REASON_BAD_CONTENT,
+     "the server is Garage: set store.kind = \"garage\" in regha.conf"},
+    {"Silo has the endpoints of MinIO", PROBE_MINIO_CHECK_CLUSTER,
+     "HTTP/1.1 200 OK\nServer: Silo\n", SUCCESS, PROBE_REASON_NONE, "200 in 2 ms"},
     {"or takes it for a bucket", PROBE_MINIO_CHECK_CLUSTER,
      "HTTP/1.1 404 Not Found\n\n<Error><Code>NoSuchBucket</Code></Error>", UNKNOWN,
      PROBE_REASON_BAD_CONTENT, "404, not the health answer of MinIO"},
@@ -85,6 +92,20 @@ static const struct response_case minio_cases[] = {
      "403 from \"MinIO\", not the health answer of MinIO"},
     {"a name that steers terminals", PROBE_MINIO_CHECK_LIVE, "HTTP/1.1 404 \nServer: a\x1b[2J\"b\n",
      UNKNOWN, PROBE_REASON_BAD_CONTENT, "404 from \"a?[2J?b\", not the health answer of MinIO"},
+};
+
+static const struct response_case garage_cases[] = {
+    {"healthy", 0, "HTTP/1.1 200 OK\n\nGarage is fully operational\n", SUCCESS, PROBE_REASON_NONE,
+     "200 in 2 ms, all nodes are online"},
+    {"degraded", 0,
+     "HTTP/1.1 200 OK\n\nGarage is operational but some storage nodes are unavailable", SUCCESS,
+     PROBE_REASON_NONE, "200 in 2 ms, some nodes are offline"},
+    {"unavailable", 0, "HTTP/1.1 503 Service Unavailable\n\nQuorum is not available", FAILURE,
+     PROBE_REASON_BAD_STATUS, "503 in 2 ms, no write quorum"},
+    {"another server", 0, "HTTP/1.1 200 OK\n\nok", UNKNOWN, PROBE_REASON_BAD_CONTENT,
+     "200, not Garage's admin API"},
+    {"the S3 port", 0, "HTTP/1.1 403 Forbidden\n", UNKNOWN, PROBE_REASON_BAD_CONTENT,
+     "403, not Garage's admin API"},
 };
 
 static const struct response_case registry_cases[] = {
@@ -208,6 +229,7 @@ static void test_http_response_verdicts(void **unused)
 {
     (void)unused;
     CHECK_RESPONSES(minio_cases, PROBE_TYPE_MINIO);
+    CHECK_RESPONSES(garage_cases, PROBE_TYPE_GARAGE);
     CHECK_RESPONSES(registry_cases, PROBE_TYPE_REGISTRY);
     CHECK_RESPONSES(http_cases, PROBE_TYPE_HTTP);
 }

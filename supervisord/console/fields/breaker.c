@@ -52,6 +52,15 @@ static void write_breaker_reason(const struct field_context *ctx, FILE *out)
         fputs(breakers->disabled_reason, out);
 }
 
+static void write_blocked_ports(const struct field_context *ctx, FILE *out)
+{
+    const struct breaker_view_peer *peer = ctx->object;
+
+    fprintf(out, "%u", peer->port);
+    for (size_t i = 0; i < STORE_KIND_PEER_PORTS_MAX && peer->other_ports[i] != 0; i++)
+        fprintf(out, ",%u", peer->other_ports[i]);
+}
+
 static void write_traffic_blocked_if_open(const struct field_context *ctx, FILE *out)
 {
     const struct breaker_view_peer *peer = ctx->object;
@@ -109,6 +118,8 @@ static const struct field breaker_fields[] = {
     {"destroyed", NULL,
      FIELD_FROM_MEMBER(NUMBER, breaker_view_peer, kernel_status.destroyed_socket_count),
      .help = "Connections closed because the peer was cut off."},
+    {"ports", NULL, FIELD_FROM_TEXT_WRITER(STRING, write_blocked_ports),
+     .help = "Ports of the peer that an open circuit breaker blocks."},
     {.help = NULL},
 };
 

@@ -49,7 +49,9 @@ static bool is_non_minio_storage(struct health_report *report,
 {
     const struct probe_set *probes = report->world->probes;
 
+    /* If the store has its own health endpoint, the notice names the setting that uses it. */
     if (minio_probe->params.type != PROBE_TYPE_MINIO ||
+        store_kind_get(minio_probe->store_kind)->health_path ||
         minio_probe->reason != PROBE_REASON_BAD_CONTENT)
         return false;
     for (size_t i = 0; i < probe_set_count(probes); i++) {
@@ -78,6 +80,24 @@ static bool is_storage_unreadable_on_all_nodes(struct health_report *report,
            does_probe_fail_on_all_nodes(report, probe->params.name);
 }
 
+static bool is_upstream_probe(const struct world *world, const char *name)
+{
+    for (size_t i = 0; i < world->registry_count; i++)
+        if (strcmp(world->registries[i]->settings.upstream_probe_name, name) == 0)
+            return true;
+    return false;
+}
+
+static void check_upstream_health(struct health_report *report, const struct probe_state *probe)
+{
+    health_report_set_current_object(report, "probe", probe->params.name);
+    if (probe->health == PROBE_HEALTH_DOWN)
+        health_report_add_issue(report, HEALTH_NOTICE, "proxy.remoteurl in config.yml",
+                                "no connection to the upstream registry (%s: %s): only cached "
+                                "images can be pulled, and the cache cannot be restarted",
+                                probe->params.url, probe->text);
+}
+
 static void check_probe_health(struct health_report *report, const struct probe_state *probe)
 {
     char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8], hint[64];
@@ -87,6 +107,10 @@ static void check_probe_health(struct health_report *report, const struct probe_
      */
     if (world_vip_health_find_probed_registry(report->world, probe->params.name))
         return;
+    if (is_upstream_probe(report->world, probe->params.name)) {
+        check_upstream_health(report, probe);
+        return;
+    }
     health_report_set_current_object(report, "probe", probe->params.name);
     snprintf(hint, sizeof(hint), "reghactl show probes %s", probe->params.name);
     if (probe->health == PROBE_HEALTH_DOWN && is_storage_unreadable_on_all_nodes(report, probe))
@@ -113,6 +137,10 @@ static void check_probe_health(struct health_report *report, const struct probe_
             health_report_format_time_since(probe->health_changed_at.ns, report->now,
                                             duration_text),
             probe->text);
+    else if (probe->has_offline_storage_nodes)
+        health_report_add_issue(report, HEALTH_DEGRADED, hint, "%s has offline nodes: probe %s: %s",
+                                store_kind_get(probe->store_kind)->product, probe->params.name,
+                                probe->text);
     else if (probe->pull_error != PROBE_PULL_ERROR_NONE)
         health_report_add_issue(report, HEALTH_DEGRADED, hint, "pulls may fail: probe %s: %s",
                                 probe->params.name, probe->text);
@@ -440,6 +468,11 @@ static void check_registry_health(struct health_report *report,
         check_registry_that_should_run(report, registry, hint);
     else if (registry->has_launcher_status)
         check_standby_registry(report, registry, hint);
+    if (registry->image_comparison.is_missing_locally)
+        health_report_add_issue(report, HEALTH_DEGRADED, "the storage mount or bucket of this node",
+                                "registry %s returns 404 for its probe's image, which other nodes "
+                                "read: this node has different storage and gets no clients",
+                                name);
     check_vip_reachability(report, registry);
     check_certificate_expiry(report, registry);
     check_garbage_collection(report, registry);
@@ -485,13 +518,13 @@ static void check_storage_peer_health(struct health_report *report,
     health_report_set_current_object(report, "breaker", peer->label);
     if (peer->verdict.state == BREAKER_OPEN)
         health_report_add_issue(
-            report, HEALTH_DEGRADED, "its host, and MinIO there",
+            report, HEALTH_DEGRADED, "its host, and the storage server there",
             "storage peer %s (%s) does not answer and is cut off %s", peer->label, peer->node_name,
             health_report_format_time_since(peer->state_entered_at.ns, report->now, text));
     else if (peer->unanswered_since.ns != 0 && peer->verdict.is_suspect &&
              monotime_since(peer->unanswered_since, report->now) >= HEALTH_STATE_MISMATCH_GRACE_NS)
         health_report_add_issue(
-            report, HEALTH_DEGRADED, "its host, and MinIO there",
+            report, HEALTH_DEGRADED, "its host, and the storage server there",
             "storage peer %s (%s) does not answer %s and is not cut off: %s", peer->label,
             peer->node_name,
             health_report_format_time_since(peer->unanswered_since.ns, report->now, text),

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/macro.h"
 #include "supervisord/console/format/display.h"
 #include "supervisord/core/breaker/probe.h"
 #include "supervisord/core/inputs/storage_watch.h"
@@ -243,6 +244,17 @@ collect_peer_inputs(const struct monitored_storage_peer *peer)
     };
 }
 
+/* Returns 1 plus the index of the first peer that has the address of peer `i`. */
+static unsigned get_host_id(const struct breakers *breakers, size_t i)
+{
+    unsigned first = 0;
+
+    while (!address_is_same(&breakers->peers[first]->probe.address,
+                            &breakers->peers[i]->probe.address))
+        first++;
+    return first + 1;
+}
+
 static void collect_breaker_inputs(struct breakers *breakers, struct breaker_inputs *inputs,
                                    struct monotime now)
 {
@@ -265,6 +277,7 @@ static void collect_breaker_inputs(struct breakers *breakers, struct breaker_inp
     for (size_t i = 0; i < breakers->peer_count; i++) {
         record_response_time(breakers->peers[i], &breakers->policy_state.peers[i], now);
         inputs->peers[i] = collect_peer_inputs(breakers->peers[i]);
+        inputs->peers[i].host_id = get_host_id(breakers, i);
     }
 }
 
@@ -415,6 +428,25 @@ static bool should_send_breaker_states(const struct breakers *breakers, size_t o
                monotime_add(core->probes_started_at, FIRST_BREAKER_UPDATE_DELAY_NS), now);
 }
 
+/* Adds one address and port. Two peers on one host may have a port in common. */
+static void add_kernel_peer(struct kernel_breaker_desired_state *desired_state,
+                            const struct address *address, uint16_t port, bool is_breaker_open)
+{
+    size_t i = 0;
+
+    while (i < desired_state->peer_count &&
+           (desired_state->peers[i].port != port ||
+            !address_is_same(&desired_state->peers[i].address, address)))
+        i++;
+    if (port == 0 || i == KERNEL_BREAKER_PEERS_MAX)
+        return;
+    if (i == desired_state->peer_count)
+        desired_state->peer_count++;
+    desired_state->peers[i].address = *address;
+    desired_state->peers[i].port = port;
+    desired_state->peers[i].is_breaker_open |= is_breaker_open;
+}
+
 static void send_breaker_states(struct breakers *breakers, size_t open_count, struct monotime now)
 {
     struct channel_client *client = breakers->core->ipc_clients[WORLD_PROCESS_NET];
@@ -423,13 +455,14 @@ static void send_breaker_states(struct breakers *breakers, size_t open_count, st
     if (!channel_client_is_ready(client) || !should_send_breaker_states(breakers, open_count, now))
         return;
     memset(&desired_state, 0, sizeof(desired_state));
-    desired_state.peer_count = (uint8_t)breakers->peer_count;
-    for (size_t i = 0; i < breakers->peer_count; i++)
-        desired_state.peers[i] = (struct kernel_breaker_peer){
-            .address = breakers->peers[i]->probe.address,
-            .port = breakers->peers[i]->probe.port,
-            .is_breaker_open = breakers->policy_state.peers[i].state == BREAKER_OPEN,
-        };
+    for (size_t i = 0; i < breakers->peer_count; i++) {
+        const struct breaker_probe *probe = &breakers->peers[i]->probe;
+        const bool is_open = breakers->policy_state.peers[i].state == BREAKER_OPEN;
+
+        add_kernel_peer(&desired_state, &probe->address, probe->port, is_open);
+        for (size_t j = 0; j < STORE_KIND_PEER_PORTS_MAX; j++)
+            add_kernel_peer(&desired_state, &probe->address, probe->other_ports[j], is_open);
+    }
     if (channel_client_send_desired_state(client, &kernel_message_breaker_desired_state,
                                           &desired_state) < 0 ||
         channel_client_commit_desired_states(client, false) < 0)
@@ -520,6 +553,9 @@ static void rebuild_storage_peer_list(struct breakers *breakers,
             continue; /* Out of memory: the peer is not monitored. */
         if (old_peer_index < BREAKER_PEERS_MAX)
             old_peers[old_peer_index] = NULL;
+        peer->probe.store_kind = settings->monitored_peers[i].store_kind;
+        memcpy(peer->probe.other_ports, settings->monitored_peers[i].other_ports,
+               sizeof(peer->probe.other_ports));
         old_peer_indexes[breakers->peer_count] = old_peer_index;
         breakers->peers[breakers->peer_count++] = peer;
     }
@@ -555,6 +591,7 @@ static void rebuild_displayed_breaker_status(struct breakers *breakers)
 
         peer->address = breakers->peers[i]->probe.address;
         peer->port = breakers->peers[i]->probe.port;
+        memcpy(peer->other_ports, breakers->peers[i]->probe.other_ports, sizeof(peer->other_ports));
         peer->verdict.state = breakers->policy_state.peers[i].state;
         snprintf(peer->label, sizeof(peer->label), "%s%s%s:%u", is_ipv6 ? "[" : "",
                  address_format_host(&peer->address, text), is_ipv6 ? "]" : "", peer->port);
@@ -617,6 +654,39 @@ void breakers_handle_node_heartbeat_state(struct core *core, const struct vrrp_p
     }
 }
 
+static bool has_port(const struct breaker_view_peer *peer, uint16_t port)
+{
+    for (size_t i = 0; i < STORE_KIND_PEER_PORTS_MAX; i++)
+        if (peer->other_ports[i] == port)
+            return true;
+    return peer->port == port;
+}
+
+/* Sums regha-net's reports on all ports of the peer. */
+static void apply_kernel_status(struct breaker_view_peer *peer,
+                                const struct kernel_breaker_status *status)
+{
+    struct kernel_breaker_peer_status sum = {.address = peer->address, .port = peer->port};
+    bool is_reported = false;
+
+    for (size_t i = 0; i < status->peer_count; i++) {
+        const struct kernel_breaker_peer_status *report = &status->peers[i];
+
+        if (!has_port(peer, report->port) || !address_is_same(&peer->address, &report->address))
+            continue;
+        is_reported = true;
+        sum.is_breaker_open |= report->is_breaker_open;
+        sum.socket_count = (uint16_t)MIN(sum.socket_count + report->socket_count, UINT16_MAX);
+        sum.has_forwarded_traffic |= report->has_forwarded_traffic;
+        sum.destroyed_socket_count += report->destroyed_socket_count;
+    }
+    if (!is_reported)
+        return;
+    peer->kernel_status = sum;
+    peer->has_kernel_status = true;
+    peer->has_seen_connection |= sum.socket_count > 0 || sum.has_forwarded_traffic;
+}
+
 void breakers_handle_kernel_status(struct core *core, const struct kernel_breaker_status *status)
 {
     struct breaker_view *display_status = &core->world.breakers;
@@ -624,17 +694,8 @@ void breakers_handle_kernel_status(struct core *core, const struct kernel_breake
     display_status->has_kernel_status = true;
     display_status->is_supported = status->is_supported;
     display_status->error = status->error;
-    for (size_t i = 0; i < status->peer_count; i++)
-        for (size_t j = 0; j < display_status->peer_count; j++) {
-            struct breaker_view_peer *peer = &display_status->peers[j];
-            if (peer->port != status->peers[i].port ||
-                !address_is_same(&peer->address, &status->peers[i].address))
-                continue;
-            peer->kernel_status = status->peers[i];
-            peer->has_kernel_status = true;
-            peer->has_seen_connection |=
-                peer->kernel_status.socket_count > 0 || peer->kernel_status.has_forwarded_traffic;
-        }
+    for (size_t i = 0; i < display_status->peer_count; i++)
+        apply_kernel_status(&display_status->peers[i], status);
 }
 
 void breakers_handle_ipc_connection_change(struct core *core, enum world_process_kind kind,

@@ -6,10 +6,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/*
- * MinIO answers this request without touching a drive, and any other server also sends some reply.
- */
-static const char minio_liveness_request[] = "GET /minio/health/live HTTP/1.0\r\n\r\n";
+static int connect_attempt(struct breaker_probe_attempt *attempt, uint16_t port);
 
 static void close_attempt(struct breaker_probe_attempt *attempt)
 {
@@ -82,6 +79,14 @@ static bool is_local_error(int error)
 static void handle_socket_error(struct breaker_probe_attempt *attempt, int error,
                                 struct monotime now)
 {
+    const uint16_t *other_ports = attempt->probe->other_ports;
+
+    while (error == ECONNREFUSED && attempt->other_ports_tried < STORE_KIND_PEER_PORTS_MAX &&
+           other_ports[attempt->other_ports_tried] != 0) {
+        close_attempt(attempt);
+        if (connect_attempt(attempt, other_ports[attempt->other_ports_tried++]) == 0)
+            return;
+    }
     if (is_reset_by_peer(error))
         record_connection_refused(attempt, now);
     else
@@ -91,13 +96,14 @@ static void handle_socket_error(struct breaker_probe_attempt *attempt, int error
 static void send_liveness_request(struct breaker_probe_attempt *attempt, struct monotime now)
 {
     struct breaker_probe *probe = attempt->probe;
+    const char *request = store_kind_get(probe->store_kind)->liveness_request;
 
     attempt->is_connected = true;
     if (probe->results.connected_at.ns == 0)
         probe->results.connected_at = now;
     /* The request is short enough to fit into an empty socket buffer. */
-    if (send(attempt->io.fd, minio_liveness_request, strlen(minio_liveness_request),
-             MSG_NOSIGNAL | MSG_DONTWAIT) < 0) {
+    if (request ? send(attempt->io.fd, request, strlen(request), MSG_NOSIGNAL | MSG_DONTWAIT) < 0
+                : shutdown(attempt->io.fd, SHUT_WR) < 0) {
         handle_socket_error(attempt, errno, now);
         return;
     }
@@ -127,11 +133,11 @@ static void handle_socket_event(struct loop_io *io, unsigned events, struct mono
         handle_socket_error(attempt, errno, now);
 }
 
-static socklen_t build_socket_address(const struct breaker_probe *probe,
+static socklen_t build_socket_address(const struct breaker_probe *probe, uint16_t port,
                                       struct sockaddr_storage *ret_address)
 {
-    struct sockaddr_in ipv4 = {.sin_family = AF_INET, .sin_port = htons(probe->port)};
-    struct sockaddr_in6 ipv6 = {.sin6_family = AF_INET6, .sin6_port = htons(probe->port)};
+    struct sockaddr_in ipv4 = {.sin_family = AF_INET, .sin_port = htons(port)};
+    struct sockaddr_in6 ipv6 = {.sin6_family = AF_INET6, .sin6_port = htons(port)};
 
     memset(ret_address, 0, sizeof(*ret_address));
     if (probe->address.family == AF_INET6) {
@@ -182,30 +188,39 @@ static void count_unanswered_attempt(struct breaker_probe *probe, struct monotim
         probe->results.second_attempt_at = now;
 }
 
+/* Starts to connect. On failure the attempt has no socket. */
+static int connect_attempt(struct breaker_probe_attempt *attempt, uint16_t port)
+{
+    struct sockaddr_storage address;
+    const socklen_t address_bytes = build_socket_address(attempt->probe, port, &address);
+    const int fd = socket(address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+
+    if (fd < 0)
+        return -ENOBUFS; /* Whatever the cause is, it is local. */
+    attempt->io = (struct loop_io){
+        .name = "breaker", .fd = fd, .handler = handle_socket_event, .owner = attempt};
+    const int r =
+        connect(fd, (const struct sockaddr *)&address, address_bytes) < 0 && errno != EINPROGRESS
+            ? -errno
+            : loop_io_start(attempt->probe->loop, &attempt->io, LOOP_WRITE);
+    if (r < 0) {
+        close(fd);
+        attempt->io.fd = -1;
+    }
+    return r;
+}
+
 void breaker_probe_start_attempt(struct breaker_probe *probe, struct monotime now)
 {
     struct breaker_probe_attempt *attempt = acquire_attempt_slot(probe);
-    struct sockaddr_storage peer_address;
-    const socklen_t peer_address_bytes = build_socket_address(probe, &peer_address);
-    const int fd = socket(peer_address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
-    if (fd < 0)
-        return; /* A local error: nothing was sent, so it does not count against the peer. */
-    attempt->io = (struct loop_io){
-        .name = "breaker", .fd = fd, .handler = handle_socket_event, .owner = attempt};
     attempt->started_at = now;
-    const int error = connect(fd, (const struct sockaddr *)&peer_address, peer_address_bytes) < 0 &&
-                              errno != EINPROGRESS
-                          ? errno
-                          : 0;
-    if (!is_local_error(error))
+    attempt->other_ports_tried = 0;
+    const int r = connect_attempt(attempt, probe->port);
+    if (!is_local_error(-r))
         count_unanswered_attempt(probe, now);
-    if (error == 0 && loop_io_start(probe->loop, &attempt->io, LOOP_WRITE) == 0)
-        return;
-    close(fd);
-    attempt->io.fd = -1;
-    if (is_reset_by_peer(error))
-        record_connection_refused(attempt, now);
+    if (r < 0)
+        handle_socket_error(attempt, -r, now);
 }
 
 void breaker_probe_restart(struct breaker_probe *probe, struct monotime now)

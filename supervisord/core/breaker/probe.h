@@ -7,12 +7,17 @@
  * byte, EOF or reset counts as a response; the content does not matter. The circuit breaker's
  * kernel rules exempt reghad's user, so the attempts also reach a peer that is cut off. Never
  * blocks.
+ *
+ * The S3 port is probed even if the store uses other ports between nodes, because Garage logs an
+ * error for each foreign connection to its RPC port. The other ports are tried only if the S3 port
+ * refuses the connection, for example because it listens on loopback.
  */
 #ifndef SUPERVISORD_CORE_BREAKER_PROBE_H
 #define SUPERVISORD_CORE_BREAKER_PROBE_H
 
 #include "base/loop.h"
 #include "base/net/address.h"
+#include "base/store_kind.h"
 
 /*
  * Maximum number of concurrent connection attempts. A further attempt replaces the second oldest.
@@ -25,6 +30,7 @@ struct breaker_probe_attempt {
     struct loop_io io; /* An fd of -1 marks a free slot. */
     struct breaker_probe *probe;
     struct monotime started_at;
+    size_t other_ports_tried;
     bool is_connected;
 };
 
@@ -44,6 +50,8 @@ struct breaker_probe {
     struct loop *loop;
     struct address address;
     uint16_t port;
+    uint16_t other_ports[STORE_KIND_PEER_PORTS_MAX]; /* Unused entries are 0. */
+    enum store_kind store_kind;
     /* Called when the storage peer replies or refuses the connection. */
     void (*on_response)(void *owner, struct monotime now);
     void *owner;

@@ -212,6 +212,22 @@ is_required_probe_listed(const struct collected_failover_inputs *collected_failo
     return false;
 }
 
+/*
+ * A registry that lacks the probe's image counts as a local storage failure. That lowers the node's
+ * priority but does not restart the registry, which would not help.
+ */
+static void apply_missing_image(const struct collected_failover_inputs *collected_failover_inputs,
+                                struct required_probe_status *required)
+{
+    if (required->health == PROBE_HEALTH_UP && required->registry_index != FAILOVER_NO_REGISTRY &&
+        collected_failover_inputs->registries[required->registry_index]
+            ->image_comparison.is_missing_locally)
+        *required = (struct required_probe_status){.health = PROBE_HEALTH_DOWN,
+                                                   .scope = PROBE_FAILURE_SCOPE_LOCAL,
+                                                   .is_storage_probe = true,
+                                                   .registry_index = FAILOVER_NO_REGISTRY};
+}
+
 static void gather_required_probes(const struct core *core, const struct world_router *router,
                                    struct collected_failover_inputs *collected_failover_inputs,
                                    struct monotime now)
@@ -236,6 +252,8 @@ static void gather_required_probes(const struct core *core, const struct world_r
             .cluster_wide_state = collect_cluster_wide_probe_state(core, state, now),
             .failure_origin = state->failure_origin,
         };
+        apply_missing_image(collected_failover_inputs,
+                            &inputs->required_probes[inputs->required_probe_count - 1]);
     }
 }
 

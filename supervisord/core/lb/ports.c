@@ -82,6 +82,7 @@ static bool matches_active_node_readonly_mode(const struct world_lb_port *lb_por
  * Whether this node should get new connections only as a fallback, when no other node can accept
  * them. This applies if:
  * - it has a problem that would cause a failover;
+ * - its storage lacks an image that other nodes have;
  * - its read-only mode differs from the Active node's;
  * - its registry does not run the current configuration yet, because clients must see only one
  *   configuration.
@@ -93,6 +94,7 @@ static bool should_be_last_resort_lb_node(const struct world_lb_port *lb_port, s
     return registry &&
            ((lb_port->router->eligibility_verdict.may_become_active &&
              !lb_port->router->is_eligible) ||
+            registry->image_comparison.is_missing_locally ||
             !matches_active_node_readonly_mode(lb_port, now) ||
             (registry->bundle.digest[0] != '\0' &&
              strcmp(registry->bundle.digest, registry->status.running_config_digest) != 0));

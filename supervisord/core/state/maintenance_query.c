@@ -7,6 +7,7 @@
 #include "base/net/url.h"
 #include "probes/message.h"
 #include "supervisord/settings/model/probe_retarget.h"
+#include "supervisord/world/spare_nodes.h"
 
 /*
  * MinIO itself waits up to 10 s for an unresponsive storage node, so a much later reply is
@@ -22,26 +23,36 @@ static void set_query_result(struct maintenance_query *query, enum storage_maint
     snprintf(query->result->text, sizeof(query->result->text), "%.60s: %.90s", server, text);
 }
 
-static void handle_minio_probe_result(void *owner, const struct probe_state *state,
-                                      bool health_changed, struct monotime now)
+static enum storage_maintenance_result classify_reply(const struct maintenance_query *query,
+                                                      const struct probe_state *state)
+{
+    if (state->outcome == PROBE_OUTCOME_SUCCESS)
+        return state->has_offline_storage_nodes ? STORAGE_MAINTENANCE_WOULD_LOSE_QUORUM
+                                                : STORAGE_MAINTENANCE_ALLOWED;
+    if (state->outcome == PROBE_OUTCOME_FAILURE && state->reason == PROBE_REASON_BAD_STATUS)
+        return state->healing_drive_count > 0 ? STORAGE_MAINTENANCE_DRIVES_HEALING
+                                              : STORAGE_MAINTENANCE_WOULD_LOSE_QUORUM;
+    if (state->params.type == PROBE_TYPE_MINIO && query->uses_node_address &&
+        state->reason == PROBE_REASON_CONNECTION_REFUSED)
+        return STORAGE_MAINTENANCE_NO_LOCAL_SERVER;
+    return STORAGE_MAINTENANCE_INCONCLUSIVE;
+}
+
+/* The first reply that forbids maintenance decides; otherwise the last reply does. */
+static void handle_probe_result(void *owner, const struct probe_state *state, bool health_changed,
+                                struct monotime now)
 {
     struct maintenance_query *query = owner;
+    const enum storage_maintenance_result kind = classify_reply(query, state);
 
     (void)health_changed;
     if (query->result->kind != STORAGE_MAINTENANCE_PENDING)
         return;
-    if (state->outcome == PROBE_OUTCOME_SUCCESS)
-        set_query_result(query, STORAGE_MAINTENANCE_ALLOWED, state->params.url, state->text);
-    else if (state->outcome == PROBE_OUTCOME_FAILURE && state->reason == PROBE_REASON_BAD_STATUS)
-        set_query_result(query,
-                         state->healing_drive_count > 0 ? STORAGE_MAINTENANCE_DRIVES_HEALING
-                                                        : STORAGE_MAINTENANCE_WOULD_LOSE_QUORUM,
-                         state->params.url, state->text);
-    else if (query->uses_node_address && state->reason == PROBE_REASON_CONNECTION_REFUSED)
-        set_query_result(query, STORAGE_MAINTENANCE_NO_LOCAL_SERVER, state->params.url,
-                         state->text);
-    else
-        set_query_result(query, STORAGE_MAINTENANCE_INCONCLUSIVE, state->params.url, state->text);
+    if (--query->pending_reply_count > 0 &&
+        (kind == STORAGE_MAINTENANCE_ALLOWED || kind == STORAGE_MAINTENANCE_NO_LOCAL_SERVER))
+        return;
+    set_query_result(query, kind, state->params.url, state->text);
+    query->result->store_kind = state->store_kind;
     (void)loop_timer_set(query->loop, &query->cleanup_timer, now);
 }
 
@@ -131,37 +142,64 @@ static bool build_local_minio_probe_params(struct maintenance_query *query,
     return true;
 }
 
+/* Returns a probe of a Garage that runs on the nodes, or NULL. */
+static const struct probe_params *find_garage_probe(const struct settings *settings)
+{
+    for (size_t i = 0; i < settings->registry_count; i++) {
+        const struct settings_store *store = &settings->registries[i].store;
+
+        for (size_t j = 0; j < settings->probe_count && store->is_on_nodes; j++)
+            if (settings->probes[j].type == PROBE_TYPE_GARAGE &&
+                strcmp(settings->probes[j].url, store->health_url) == 0)
+                return &settings->probes[j];
+    }
+    return NULL;
+}
+
+static void send_queries(struct maintenance_query *query, struct probe_params *params, size_t count)
+{
+    struct err err;
+
+    for (size_t i = 0; i < count; i++) {
+        snprintf(params[i].name, sizeof(params[i].name), "maintenance%zu", i);
+        params[i].interval_ns = ONE_SHOT_PROBE_INTERVAL_NS;
+        params[i].timeout_ns = QUERY_TIMEOUT_NS;
+    }
+    query->result->kind = STORAGE_MAINTENANCE_PENDING;
+    query->pending_reply_count = count;
+    int r = probe_set_new(query->loop, handle_probe_result, query, &query->probes, &err);
+    if (r == 0)
+        r = probe_set_reconfigure(query->probes, params, count, &err);
+    if (r < 0)
+        set_query_result(query, STORAGE_MAINTENANCE_INCONCLUSIVE, "cannot send the query",
+                         err.text);
+}
+
 void maintenance_query_start(struct maintenance_query *query, const struct world *world,
                              struct monotime now)
 {
-    const struct settings *settings = world->settings;
-    const struct probe_params *minio_probe = find_minio_probe(settings);
-    struct probe_params params;
-    struct err err;
+    const struct probe_params *minio_probe = find_minio_probe(world->settings);
+    const struct probe_params *garage_probe = find_garage_probe(world->settings);
+    struct probe_params params[2];
+    size_t count = 0;
 
     if (query->result->kind == STORAGE_MAINTENANCE_PENDING)
         return;
     loop_timer_cancel(query->loop, &query->cleanup_timer);
     handle_cleanup_timer(&query->cleanup_timer, now);
-    if (!minio_probe) {
-        *query->result =
-            (struct storage_maintenance_check){.kind = STORAGE_MAINTENANCE_NO_SERVER_CONFIGURED};
+    *query->result = world_spare_nodes_check(world, minio_probe != NULL);
+    if (query->result->kind == STORAGE_MAINTENANCE_WOULD_LOSE_QUORUM)
         return;
+    if (minio_probe) {
+        if (!build_local_minio_probe_params(query, world->settings, minio_probe, &params[count])) {
+            set_query_result(query, STORAGE_MAINTENANCE_INCONCLUSIVE, minio_probe->url,
+                             "this node's own address is not known");
+            return;
+        }
+        params[count++].minio_check = PROBE_MINIO_CHECK_MAINTENANCE;
     }
-    if (!build_local_minio_probe_params(query, settings, minio_probe, &params)) {
-        set_query_result(query, STORAGE_MAINTENANCE_INCONCLUSIVE, minio_probe->url,
-                         "this node's own address is not known");
-        return;
-    }
-    snprintf(params.name, sizeof(params.name), "maintenance");
-    params.minio_check = PROBE_MINIO_CHECK_MAINTENANCE;
-    params.interval_ns = ONE_SHOT_PROBE_INTERVAL_NS;
-    params.timeout_ns = QUERY_TIMEOUT_NS;
-    query->result->kind = STORAGE_MAINTENANCE_PENDING;
-    int r = probe_set_new(query->loop, handle_minio_probe_result, query, &query->probes, &err);
-    if (r == 0)
-        r = probe_set_reconfigure(query->probes, &params, 1, &err);
-    if (r < 0)
-        set_query_result(query, STORAGE_MAINTENANCE_INCONCLUSIVE, "it could not be asked",
-                         err.text);
+    if (garage_probe)
+        params[count++] = *garage_probe;
+    if (count > 0)
+        send_queries(query, params, count);
 }

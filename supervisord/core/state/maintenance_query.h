@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * state/maintenance_query - queries the local MinIO once whether this node may go down for
- * maintenance.
+ * state/maintenance_query - finds out once whether the storage can spare this node.
  *
- * The query uses a temporary probe set. MinIO's health check with maintenance=true reports whether
- * the cluster would work without the server that answers, so only the local server can be queried.
+ * MinIO's health check with maintenance=true reports whether the cluster would work without the
+ * server that answers, so only the local server can be queried. For other stores regha counts the
+ * unavailable nodes (world/spare_nodes.h), and Garage must also report that all nodes are online.
+ * The queries use a temporary probe set.
  */
 #ifndef SUPERVISORD_CORE_STATE_MAINTENANCE_QUERY_H
 #define SUPERVISORD_CORE_STATE_MAINTENANCE_QUERY_H
@@ -16,6 +17,7 @@
 struct maintenance_query {
     struct loop *loop;
     struct probe_set *probes; /* NULL unless a query is in progress. */
+    size_t pending_reply_count;
     /* No probe targets a local MinIO, so the query goes to this node's own address. */
     bool uses_node_address;
     /* Frees `probes` later, because a probe set cannot be freed in its own callback. */
@@ -28,7 +30,7 @@ void maintenance_query_init(struct maintenance_query *query, struct loop *loop,
 void maintenance_query_fini(struct maintenance_query *query);
 
 /*
- * Starts the MinIO maintenance query unless one is in progress. `query->result` stays pending until
+ * Starts the query unless one is in progress. `query->result` stays pending until
  * the reply arrives.
  */
 void maintenance_query_start(struct maintenance_query *query, const struct world *world,

@@ -30,14 +30,65 @@ static bool is_peer_monitored(const struct settings_circuit_breaker *breaker,
     return false;
 }
 
+static size_t count_ports(const struct settings_breaker_peer *peer)
+{
+    size_t count = 1;
+
+    for (size_t i = 0; i < STORE_KIND_PEER_PORTS_MAX; i++)
+        count += peer->other_ports[i] != 0;
+    return count;
+}
+
 static void add_monitored_peer(struct defaults_context *defaults,
                                const struct settings_breaker_peer *peer)
 {
     struct settings_circuit_breaker *breaker = &defaults->settings->breaker;
+    size_t port_count = count_ports(peer);
+    char text[ADDRESS_TEXT_BYTES];
 
-    if (breaker->monitored_peer_count < SETTINGS_BREAKER_PEERS_MAX &&
-        !is_local_address(defaults, &peer->address) && !is_peer_monitored(breaker, peer))
+    if (is_local_address(defaults, &peer->address) || is_peer_monitored(breaker, peer))
+        return;
+    for (size_t i = 0; i < breaker->monitored_peer_count; i++)
+        port_count += count_ports(&breaker->monitored_peers[i]);
+    if (port_count <= SETTINGS_BREAKER_PEERS_MAX)
         breaker->monitored_peers[breaker->monitored_peer_count++] = *peer;
+    else
+        report_config_warning(defaults, breaker->peers,
+                              "storage peer %s is not monitored: the limit is %d ports in total",
+                              address_format_host(&peer->address, text),
+                              SETTINGS_BREAKER_PEERS_MAX);
+}
+
+/* Gives the peer the store's kind and its ports between nodes. */
+static void apply_store(const struct settings_store *store, struct settings_breaker_peer *peer)
+{
+    size_t count = 0;
+
+    peer->store_kind = (enum store_kind)store->kind;
+    for (size_t i = 0; i < store->peer_port_count; i++) {
+        bool is_duplicate = store->peer_ports[i] == peer->port;
+
+        for (size_t j = 0; j < count; j++)
+            is_duplicate |= store->peer_ports[i] == peer->other_ports[j];
+        if (!is_duplicate)
+            peer->other_ports[count++] = store->peer_ports[i];
+    }
+}
+
+/* A peer that breaker.peers lists belongs to the first registry that configures a store. */
+static void add_listed_peer(struct defaults_context *defaults, struct settings_breaker_peer *peer)
+{
+    const struct settings *settings = defaults->settings;
+
+    for (size_t i = 0; i < settings->registry_count; i++) {
+        const struct settings_store *store = &settings->registries[i].store;
+
+        if (store->kind != STORE_KIND_AUTO || store->peer_port_count > 0) {
+            apply_store(store, peer);
+            break;
+        }
+    }
+    add_monitored_peer(defaults, peer);
 }
 
 static bool parse_peer(const char *text, struct settings_breaker_peer *ret_peer)
@@ -72,12 +123,7 @@ static bool is_name_of_node(const struct settings *settings, const char *host)
     return false;
 }
 
-/*
- * Returns true if the storage endpoint `host` is one of the cluster's nodes or VIPs. Only then can
- * regha assume that the nodes are the storage servers. Names are not resolved, because DNS may be
- * down or change later.
- */
-static bool is_storage_hosted_on_nodes(const struct defaults_context *defaults, const char *host)
+bool settings_breaker_is_storage_on_nodes(const struct defaults_context *defaults, const char *host)
 {
     struct address address;
 
@@ -87,12 +133,15 @@ static bool is_storage_hosted_on_nodes(const struct defaults_context *defaults, 
            defaults_find_router_by_vip(defaults, &address) != NULL;
 }
 
-static void add_nodes_as_storage_peers(struct defaults_context *defaults, uint16_t port)
+static void add_nodes_as_storage_peers(struct defaults_context *defaults,
+                                       const struct settings_store *store, uint16_t port)
 {
     const struct settings *settings = defaults->settings;
 
     for (size_t i = 0; i < settings->node_count; i++) {
-        const struct settings_breaker_peer peer = {settings->nodes[i].address, port};
+        struct settings_breaker_peer peer = {.address = settings->nodes[i].address, .port = port};
+
+        apply_store(store, &peer);
         if (!settings->nodes[i].is_witness && peer.address.family != 0)
             add_monitored_peer(defaults, &peer);
     }
@@ -132,10 +181,10 @@ static void add_peers_from_s3_endpoints(struct defaults_context *defaults)
             defaults->host->get_registry_info(defaults->host->owner, params, &info) < 0 ||
             info->s3_url[0] == '\0' || url_parse(info->s3_url, &url) != URL_OK)
             continue;
-        if (!is_storage_hosted_on_nodes(defaults, url.host))
+        if (!settings_breaker_is_storage_on_nodes(defaults, url.host))
             warn_storage_hostname(defaults, path, &url);
         else if (url.port != 0)
-            add_nodes_as_storage_peers(defaults, url.port);
+            add_nodes_as_storage_peers(defaults, &settings->registries[i].store, url.port);
     }
 }
 
@@ -150,7 +199,7 @@ void settings_breaker_resolve_peers(struct defaults_context *defaults)
         if (strcmp(breaker->peers[i], SETTINGS_BREAKER_ALL_NODES_KEYWORD) == 0)
             add_peers_from_s3_endpoints(defaults);
         else if (parse_peer(breaker->peers[i], &peer))
-            add_monitored_peer(defaults, &peer);
+            add_listed_peer(defaults, &peer);
         else
             report_config_error(defaults, breaker->peers[i],
                                 "must be address:port, as in \"10.0.0.11:9000\", or \"%s\"",

@@ -77,9 +77,9 @@ void settings_files_check_readable(struct defaults_context *defaults,
  * types. If such a server is reached at a VIP, a node may own that VIP only while its local server
  * passes the probe.
  */
-void settings_probes_add_minio_and_redis(struct defaults_context *defaults,
-                                         struct settings_registry *registry,
-                                         const struct registry_config_info *info);
+void settings_probes_add_for_backends(struct defaults_context *defaults,
+                                      struct settings_registry *registry,
+                                      const struct registry_config_info *info);
 /*
  * Adds the registry's default readiness probe and makes its virtual router require that probe. The
  * probe reads a manifest, because /v2/ returns 200 even while the storage hangs. Call this after
@@ -150,6 +150,18 @@ void settings_lb_add_configured_ports(struct defaults_context *defaults);
  * cluster's nodes if the storage runs on them.
  */
 void settings_breaker_resolve_peers(struct defaults_context *defaults);
+
+/*
+ * Returns true if the storage endpoint `host` is one of the cluster's nodes or VIPs. Only then can
+ * regha assume that the nodes are the storage servers. Names are not resolved, because DNS may be
+ * down or change later.
+ */
+bool settings_breaker_is_storage_on_nodes(const struct defaults_context *defaults,
+                                          const char *host);
+
+void settings_store_fill_defaults(struct defaults_context *defaults,
+                                  struct settings_registry *registry,
+                                  const struct registry_config_info *info);
 
 /*
  * Warns about interfaces and programs that the configuration names but this host lacks. They may

@@ -11,7 +11,7 @@
 #define REGISTRY_PROBE_TIMEOUT_NS       (2 * NS_PER_S)
 #define MINIO_CLUSTER_PROBE_INTERVAL_NS (15 * NS_PER_S)
 #define MINIO_CLUSTER_PROBE_TIMEOUT_NS  (12 * NS_PER_S)
-#define HARBOR_PROBE_INTERVAL_NS        (5 * NS_PER_S)
+#define HEALTH_API_PROBE_INTERVAL_NS    (5 * NS_PER_S)
 #define S3_PROBE_INTERVAL_NS            (10 * NS_PER_S)
 #define S3_PROBE_TIMEOUT_NS             (5 * NS_PER_S)
 #define DEFAULT_HTTP_STATUS_MIN         200
@@ -51,7 +51,9 @@ static int64_t default_interval_ns(const struct probe_params *probe)
         return MINIO_CLUSTER_PROBE_INTERVAL_NS;
     if (probe->type == PROBE_TYPE_S3)
         return S3_PROBE_INTERVAL_NS;
-    return probe->type == PROBE_TYPE_HARBOR ? HARBOR_PROBE_INTERVAL_NS : DEFAULT_PROBE_INTERVAL_NS;
+    return probe->type == PROBE_TYPE_HARBOR || probe->type == PROBE_TYPE_GARAGE
+               ? HEALTH_API_PROBE_INTERVAL_NS
+               : DEFAULT_PROBE_INTERVAL_NS;
 }
 
 static int64_t default_timeout_ns(const struct probe_params *probe)
@@ -60,7 +62,8 @@ static int64_t default_timeout_ns(const struct probe_params *probe)
         return MINIO_CLUSTER_PROBE_TIMEOUT_NS;
     if (probe->type == PROBE_TYPE_S3)
         return S3_PROBE_TIMEOUT_NS;
-    return probe->type == PROBE_TYPE_HARBOR || probe->type == PROBE_TYPE_REGISTRY
+    return probe->type == PROBE_TYPE_HARBOR || probe->type == PROBE_TYPE_GARAGE ||
+                   probe->type == PROBE_TYPE_REGISTRY
                ? REGISTRY_PROBE_TIMEOUT_NS
                : DEFAULT_PROBE_TIMEOUT_NS;
 }

@@ -8,15 +8,20 @@
 #include "base/net/url.h"
 #include "supervisord/settings/keys.h"
 
+#define STORE_HEALTH_PROBE_NAME       "store"
 #define MINIO_LIVENESS_PROBE_NAME     "minio"
 #define MINIO_CLUSTER_PROBE_NAME      "cluster"
 #define MINIO_CLUSTER_READ_PROBE_NAME "cluster-read"
+#define UPSTREAM_PROBE_NAME           "upstream"
 #define GATEWAY_PROBE_NAME            "gateway"
 #define TOKEN_PROBE_NAME              "token"
 #define REDIS_PROBE_NAME              "redis"
 /* Maximum number of Redis servers that are probed per registry. */
 #define REDIS_PROBES_MAX       4
 #define READ_PROBE_NAME_SUFFIX "-read"
+
+#define UPSTREAM_PROBE_INTERVAL_NS (10 * NS_PER_S)
+#define UPSTREAM_PROBE_TIMEOUT_NS  (5 * NS_PER_S)
 
 #define DEFAULT_RISE_COUNT 2
 #define DEFAULT_FALL_COUNT 3
@@ -65,7 +70,8 @@ static bool is_storage_or_redis_probe_name(const char *name)
     static const char *const base_names[] = {
         MINIO_LIVENESS_PROBE_NAME, MINIO_CLUSTER_PROBE_NAME, MINIO_CLUSTER_READ_PROBE_NAME,
         REDIS_PROBE_NAME,          BUCKET_READ_PROBE_NAME,   BUCKET_WRITE_PROBE_NAME,
-        STORAGE_DIR_PROBE_NAME,    TOKEN_PROBE_NAME};
+        STORAGE_DIR_PROBE_NAME,    STORE_HEALTH_PROBE_NAME,  UPSTREAM_PROBE_NAME,
+        TOKEN_PROBE_NAME};
 
     for (size_t i = 0; i < ARRAY_SIZE(base_names); i++) {
         const size_t length_bytes = strlen(base_names[i]);
@@ -223,7 +229,7 @@ struct probe_params *settings_probes_add_for_registry(struct defaults_context *d
 }
 
 /*
- * Makes a MinIO health probe trust the CA file that the registry uses for S3. If that file is
+ * Makes a storage health probe trust the CA file that the registry uses for S3. If that file is
  * unreadable, disables certificate verification. The health requests contain no secret, and a
  * working storage must not be reported as down.
  */
@@ -298,12 +304,13 @@ static bool has_configured_redis_probe(const struct defaults_context *defaults)
     return false;
 }
 
-static bool is_url_probed(const struct settings *settings, const char *url)
+static const struct probe_params *find_probe_by_url(const struct settings *settings,
+                                                    const char *url)
 {
     for (size_t i = 0; i < settings->probe_count; i++)
         if (strcmp(settings->probes[i].url, url) == 0)
-            return true;
-    return false;
+            return &settings->probes[i];
+    return NULL;
 }
 
 /*
@@ -334,7 +341,7 @@ static void add_redis_probe(const struct registry_probe_context *context,
              redis->host, is_ipv6 ? "]" : "", redis->port);
     if ((location == SERVER_AT_VIP &&
          !format_local_node_url(defaults->settings, &endpoint, probe.url)) ||
-        redis->port == 0 || is_url_probed(defaults->settings, probe.url))
+        redis->port == 0 || find_probe_by_url(defaults->settings, probe.url))
         return;
     make_unique_name(defaults, REDIS_PROBE_NAME, probe.name);
     const struct probe_params *added_probe = add_registry_probe(context, &probe);
@@ -377,7 +384,7 @@ static void add_token_server_probe(const struct registry_probe_context *context,
              context->info->token_server_uses_tls ? "s" : "");
     if (classify_server_location(defaults, server->host, &router) != SERVER_AT_VIP ||
         !format_local_node_url(defaults->settings, &endpoint, probe.url) ||
-        is_url_probed(defaults->settings, probe.url))
+        find_probe_by_url(defaults->settings, probe.url))
         return;
     make_unique_name(defaults, TOKEN_PROBE_NAME, probe.name);
     add_required_probe(defaults, router, add_registry_probe(context, &probe)->name);
@@ -439,6 +446,69 @@ static void add_minio_probes(const struct registry_probe_context *context)
     add_minio_liveness_probe(context, &url);
     add_minio_cluster_probe(context, PROBE_MINIO_CHECK_CLUSTER, MINIO_CLUSTER_PROBE_NAME);
     add_minio_cluster_probe(context, PROBE_MINIO_CHECK_CLUSTER_READ, MINIO_CLUSTER_READ_PROBE_NAME);
+}
+
+/* Adds a probe of the store's own health endpoint, unless one has this URL already. */
+static void add_health_url_probe(const struct registry_probe_context *context,
+                                 const struct store_kind_info *kind)
+{
+    const struct settings_store *store = &context->registry->store;
+    const bool is_garage = kind->health_api == STORE_HEALTH_API_GARAGE;
+    struct probe_params probe = {.type = is_garage ? PROBE_TYPE_GARAGE : PROBE_TYPE_HTTP,
+                                 .failure_scope = PROBE_FAILURE_SCOPE_SHARED,
+                                 .tls_verify = context->info->s3_tls_verify};
+
+    snprintf(probe.url, sizeof(probe.url), "%.200s%s", store->health_url,
+             is_garage ? "" : kind->health_path);
+    if (store->health_url[0] == '\0' || find_probe_by_url(context->defaults->settings, probe.url))
+        return;
+    use_registry_ca_file(context, &probe);
+    make_unique_name(context->defaults, STORE_HEALTH_PROBE_NAME, probe.name);
+    (void)add_registry_probe(context, &probe);
+}
+
+static void add_store_health_probes(const struct registry_probe_context *context)
+{
+    const struct store_kind_info *kind = store_kind_get(context->registry->store.kind);
+
+    if (kind->health_api == STORE_HEALTH_API_MINIO)
+        add_minio_probes(context);
+    else if (kind->health_api != STORE_HEALTH_API_NONE)
+        add_health_url_probe(context, kind);
+}
+
+/* Adds a probe that connects to the upstream registry of a pull-through cache. */
+static void add_upstream_probe(const struct registry_probe_context *context,
+                               char ret_name[PROBE_NAME_BYTES])
+{
+    const struct registry_config_info *info = context->info;
+
+    for (size_t i = 0; i < info->endpoint_count; i++) {
+        const struct registry_endpoint *upstream = &info->endpoints[i];
+        const bool is_ipv6 = strchr(upstream->host, ':');
+        struct probe_params probe = {.type = PROBE_TYPE_TCP,
+                                     .failure_scope = PROBE_FAILURE_SCOPE_SHARED,
+                                     .tls_verify = true,
+                                     .interval_ns = UPSTREAM_PROBE_INTERVAL_NS,
+                                     .timeout_ns = UPSTREAM_PROBE_TIMEOUT_NS};
+
+        snprintf(probe.url, sizeof(probe.url), "tcp://%s%.200s%s:%u", is_ipv6 ? "[" : "",
+                 upstream->host, is_ipv6 ? "]" : "",
+                 upstream->port != 0 ? upstream->port : upstream->default_port);
+        if (upstream->kind != REGISTRY_ENDPOINT_UPSTREAM_REGISTRY ||
+            probe_request_validate_url(&probe) != NULL)
+            continue;
+        const struct probe_params *found =
+            find_probe_by_url(context->defaults->settings, probe.url);
+        if (!found) {
+            make_unique_name(context->defaults, UPSTREAM_PROBE_NAME, probe.name);
+            found = add_registry_probe(context, &probe);
+            defaults_record_origin(context->defaults, found, "interval", "its remote target");
+            defaults_record_origin(context->defaults, found, "timeout", "its remote target");
+        }
+        memcpy(ret_name, found->name, PROBE_NAME_BYTES);
+        return;
+    }
 }
 
 static const struct probe_params *find_s3_probe(const struct settings *settings)
@@ -599,13 +669,14 @@ void settings_probes_add_gateway_ping(struct defaults_context *defaults)
     defaults_record_origin(defaults, added_probe, "tls_verify", NULL);
 }
 
-void settings_probes_add_minio_and_redis(struct defaults_context *defaults,
-                                         struct settings_registry *registry,
-                                         const struct registry_config_info *info)
+void settings_probes_add_for_backends(struct defaults_context *defaults,
+                                      struct settings_registry *registry,
+                                      const struct registry_config_info *info)
 {
     struct registry_probe_context context = {defaults, registry, info, ""};
 
-    add_minio_probes(&context);
+    add_store_health_probes(&context);
+    add_upstream_probe(&context, registry->upstream_probe_name);
     add_redis_probes(&context);
 }
 

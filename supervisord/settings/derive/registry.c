@@ -363,6 +363,17 @@ static void set_default_credentials(struct defaults_context *defaults,
     defaults_record_origin(defaults, registry, "credentials", "what exists here");
 }
 
+static void warn_about_standby_cache(struct defaults_context *defaults,
+                                     const struct settings_registry *registry)
+{
+    if (registry->is_pull_through_cache && registry->mode == RUN_MODE_ACTIVE_STANDBY &&
+        defaults->settings->node_count > 1)
+        report_config_warning(defaults, registry->params.config_path,
+                              "%s is a pull-through cache, which cannot start after a failover "
+                              "while its upstream is down: set mode = \"active-active\"",
+                              registry->params.config_path);
+}
+
 static void apply_registry_info(struct defaults_context *defaults,
                                 struct settings_registry *registry,
                                 const struct registry_config_info *info)
@@ -387,7 +398,9 @@ static void apply_registry_info(struct defaults_context *defaults,
     warn_local_storage(defaults, registry, info);
     warn_duplicate_config_path(defaults, registry);
     set_default_credentials(defaults, registry, info);
-    settings_probes_add_minio_and_redis(defaults, registry, info);
+    warn_about_standby_cache(defaults, registry);
+    settings_store_fill_defaults(defaults, registry, info);
+    settings_probes_add_for_backends(defaults, registry, info);
     settings_probes_add_readiness_probe(defaults, registry, info,
                                         settings_storage_probes_generate(defaults, registry, info));
     settings_lb_add_registry_port(defaults, registry, info);

@@ -16,6 +16,7 @@
 #include "registry-launcher/params.h"
 #include "supervisord/policy/run_policy.h"
 #include "supervisord/settings/model/gc.h"
+#include "supervisord/settings/model/store.h"
 #include "vrrp/params.h"
 
 #define SETTINGS_NAME_BYTES         32
@@ -81,37 +82,6 @@ struct settings_lb_port {
      */
     char registry[SETTINGS_NAME_BYTES];
     char probe[PROBE_NAME_BYTES];
-};
-
-#define SETTINGS_BREAKER_PEERS_MAX  64
-#define SETTINGS_BREAKER_PEER_BYTES 64
-/*
- * Keyword in breaker.peers. It means that each node is a storage server, at the port of the
- * registries' S3 endpoint.
- */
-#define SETTINGS_BREAKER_ALL_NODES_KEYWORD "storage"
-
-struct settings_breaker_peer {
-    struct address address;
-    uint16_t port;
-};
-
-struct settings_circuit_breaker {
-    size_t peer_count;
-    /* The entries of breaker.peers as written in regha.conf. */
-    char peers[SETTINGS_BREAKER_PEERS_MAX][SETTINGS_BREAKER_PEER_BYTES];
-    int64_t connect_timeout_ns;
-    int64_t response_timeout_ns;
-    int64_t min_host_unreachable_ns;
-    int max_blocked_peers;
-    /* Drives of one MinIO erasure set, per node and in total; 0 if unknown. */
-    int drives_per_node, drives_per_set;
-    /*
-     * The storage servers to monitor, computed from `peers`. This host's own addresses are
-     * excluded.
-     */
-    size_t monitored_peer_count;
-    struct settings_breaker_peer monitored_peers[SETTINGS_BREAKER_PEERS_MAX];
 };
 
 #define SETTINGS_HOOK_PATHS_BYTES 1024 /* Capacity for consecutive NUL-terminated paths. */
@@ -231,12 +201,15 @@ struct settings_registry {
     char readiness_probe[PROBE_NAME_BYTES];
     /* Name of the probe that uses the virtual address as clients do, or "". */
     char vip_probe_name[PROBE_NAME_BYTES];
+    /* Name of the probe of a pull-through cache's upstream registry, or "". */
+    char upstream_probe_name[PROBE_NAME_BYTES];
     /* Secret file with the credentials for the default readiness probe, or "". */
     char credential_name[PROBE_NAME_BYTES];
     int64_t start_timeout_ns;
     unsigned publish_mode;
     int64_t bundle_quorum_wait_ns;
     struct settings_gc gc;
+    struct settings_store store;
     uint16_t local_files_bytes;
     /* Files that are specific to this node and are not replicated to other nodes. */
     char local_files[REGISTRY_STRING_LIST_BYTES];

@@ -510,27 +510,31 @@ static void test_maint_checks_minio_quorum_first(void **state)
     expect("maint", COMMAND_RESULT_PENDING, "");
     expect(NULL, COMMAND_RESULT_PENDING, "");
     assert_int_equal(world->overrides.mode, OPERATOR_MODE_READY);
-    *minio_reply =
-        (struct storage_maintenance_check){STORAGE_MAINTENANCE_WOULD_LOSE_QUORUM, "m: 412"};
+    *minio_reply = (struct storage_maintenance_check){STORAGE_MAINTENANCE_WOULD_LOSE_QUORUM,
+                                                      "m: 412", STORE_KIND_MINIO};
     expect(NULL, WORLD_COMMAND_PRECONDITION_UNMET,
-           "MinIO needs this node for its quorum (m: 412); --force goes on\n");
+           "MinIO needs this node for its quorum (m: 412); --force overrides this\n");
     expect("maint", COMMAND_RESULT_PENDING, "");
-    *minio_reply =
-        (struct storage_maintenance_check){STORAGE_MAINTENANCE_INCONCLUSIVE, "m: timeout"};
-    expect(NULL, WORLD_COMMAND_PRECONDITION_UNMET,
-           "MinIO did not say whether it may do without this node (m: timeout); --force goes on\n");
+    *minio_reply = (struct storage_maintenance_check){STORAGE_MAINTENANCE_INCONCLUSIVE,
+                                                      "m: timeout", STORE_KIND_AUTO};
+    expect(
+        NULL, WORLD_COMMAND_PRECONDITION_UNMET,
+        "unknown whether the storage can spare this node (m: timeout); --force overrides this\n");
     expect("maint", COMMAND_RESULT_PENDING, "");
     call.pending_state.deadline = fixture->now;
-    expect(NULL, WORLD_COMMAND_PRECONDITION_UNMET,
-           "MinIO did not say whether it may do without this node (m: timeout); --force goes on\n");
+    expect(
+        NULL, WORLD_COMMAND_PRECONDITION_UNMET,
+        "unknown whether the storage can spare this node (m: timeout); --force overrides this\n");
     assert_int_equal(world->overrides.mode, OPERATOR_MODE_READY);
     expect("maint", COMMAND_RESULT_PENDING, "");
-    *minio_reply = (struct storage_maintenance_check){STORAGE_MAINTENANCE_ALLOWED, "m: 200"};
+    *minio_reply = (struct storage_maintenance_check){STORAGE_MAINTENANCE_ALLOWED, "m: 200",
+                                                      STORE_KIND_GARAGE};
     expect(NULL, COMMAND_RESULT_PENDING, "");
     assert_int_equal(world->overrides.mode, OPERATOR_MODE_MAINTENANCE);
     simulate_drained();
-    expect_output_contains(NULL, "MinIO may do without this node (m: 200)\n");
-    *minio_reply = (struct storage_maintenance_check){STORAGE_MAINTENANCE_NOT_CHECKED, ""};
+    expect_output_contains(NULL, "Garage can spare this node (m: 200)\n");
+    *minio_reply =
+        (struct storage_maintenance_check){STORAGE_MAINTENANCE_NOT_CHECKED, "", STORE_KIND_AUTO};
     expect("maint --force", COMMAND_RESULT_PENDING, ""); /* With --force MinIO is not queried. */
     assert_int_equal(minio_reply->kind, STORAGE_MAINTENANCE_NOT_CHECKED);
 }
@@ -542,10 +546,10 @@ static void test_maint_proceeds_without_minio(void **state)
         struct storage_maintenance_check answer;
         const char *expected_output;
     } rows[] = {
-        {{STORAGE_MAINTENANCE_NO_SERVER_CONFIGURED, ""},
-         "MinIO was not asked: no probe of it is configured\n"},
-        {{STORAGE_MAINTENANCE_NO_LOCAL_SERVER, "m: connection refused"},
-         "MinIO was not asked: it is not on this node (m: connection refused)\n"},
+        {{STORAGE_MAINTENANCE_NO_SERVER_CONFIGURED, "", STORE_KIND_AUTO},
+         "the storage was not queried: no probe of a server on this node is configured\n"},
+        {{STORAGE_MAINTENANCE_NO_LOCAL_SERVER, "m: connection refused", STORE_KIND_AUTO},
+         "the storage has no server on this node (m: connection refused)\n"},
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {

@@ -121,7 +121,7 @@ static void queries_only_the_local_minio(void **unused)
 
 static void skips_query_without_minio_probe(void **unused)
 {
-    struct settings settings = {.probe_count = 0};
+    struct settings settings = {.self_index = SETTINGS_NO_NODE};
     struct storage_maintenance_check answer = {.kind = STORAGE_MAINTENANCE_NOT_CHECKED};
     struct maintenance_query query;
     struct loop *loop;
@@ -136,10 +136,70 @@ static void skips_query_without_minio_probe(void **unused)
     loop_free(loop);
 }
 
+/* Runs the query on n1 of three nodes, for a store that has no health API. */
+static enum storage_maintenance_result query_spare_nodes(struct settings_store store,
+                                                         bool is_n2_reachable, bool is_n3_refusing)
+{
+    struct settings_registry registry = {.store = store};
+    struct settings settings = {
+        .self_index = SETTINGS_NO_NODE, .registries = &registry, .registry_count = 1};
+    struct world_node n1 = {.is_local = true},
+                      n2 = {.settings.name = "n2", .is_reachable = is_n2_reachable},
+                      n3 = {.settings.name = "n3", .is_reachable = true};
+    const struct world world = {
+        .settings = &settings,
+        .nodes = (struct world_node *[]){&n1, &n2, &n3},
+        .node_count = 3,
+        .breakers = {.peer_count = 1,
+                     .peers = {{.node_name = "n3", .is_refusing_connections = is_n3_refusing}}}};
+    struct storage_maintenance_check answer = {.kind = STORAGE_MAINTENANCE_NOT_CHECKED};
+    struct maintenance_query query;
+    struct loop *loop;
+    struct err err;
+
+    assert_int_equal(loop_new(NS_PER_S, &loop, &err), 0);
+    maintenance_query_init(&query, loop, &answer);
+    maintenance_query_start(&query, &world, monotime_now());
+    maintenance_query_fini(&query);
+    loop_free(loop);
+    return answer.kind;
+}
+
+static void counts_unavailable_nodes_of_other_stores(void **unused)
+{
+    static const struct {
+        enum store_kind kind;
+        int spare_count;
+        bool is_on_nodes, is_n2_reachable, is_n3_refusing;
+        enum storage_maintenance_result expected;
+    } cases[] = {
+        {STORE_KIND_OTHER_S3, 1, true, true, false, STORAGE_MAINTENANCE_ALLOWED},
+        {STORE_KIND_OTHER_S3, 0, true, true, false, STORAGE_MAINTENANCE_WOULD_LOSE_QUORUM},
+        {STORE_KIND_OTHER_S3, 1, true, false, false, STORAGE_MAINTENANCE_WOULD_LOSE_QUORUM},
+        {STORE_KIND_OTHER_S3, 1, true, true, true, STORAGE_MAINTENANCE_WOULD_LOSE_QUORUM},
+        {STORE_KIND_OTHER_S3, 2, true, true, true, STORAGE_MAINTENANCE_ALLOWED},
+        {STORE_KIND_OTHER_S3, 0, false, false, true, STORAGE_MAINTENANCE_NO_SERVER_CONFIGURED},
+        {STORE_KIND_AUTO, 0, true, true, false, STORAGE_MAINTENANCE_NO_SERVER_CONFIGURED},
+        {STORE_KIND_AUTO, 0, true, true, true, STORAGE_MAINTENANCE_WOULD_LOSE_QUORUM},
+    };
+
+    (void)unused;
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        const struct settings_store store = {.kind = cases[i].kind,
+                                             .spare_node_count = cases[i].spare_count,
+                                             .is_on_nodes = cases[i].is_on_nodes};
+
+        if (query_spare_nodes(store, cases[i].is_n2_reachable, cases[i].is_n3_refusing) !=
+            cases[i].expected)
+            fail_msg("case %zu", i);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(skips_query_without_minio_probe),
+        cmocka_unit_test(counts_unavailable_nodes_of_other_stores),
         cmocka_unit_test(queries_only_the_local_minio),
     };
 

@@ -43,6 +43,7 @@ struct row {
     /* If set, they describe the third peer, whose last answer is then old. */
     int64_t third_probed, third_connected, third_refused;
     bool is_excluded, is_off;
+    bool is_third_on_same_host;
     enum breaker_state state;           /* State before the evaluation. */
     int64_t since, renewed, barred_for; /* Timing of that state. */
     int64_t late;                       /* How late the evaluation runs. */
@@ -172,6 +173,9 @@ static const struct row rows[] = {
     {"without a key never", SILENT_HOST, .is_off = true, .reason = BREAKER_REASON_DISABLED},
     {"one more is refusing: the store may not spare two", SILENT_HOST, .third_refused = 100 * MS,
      .reason = BREAKER_REASON_TOO_MANY_PEERS_UNAVAILABLE},
+    {"two silent ports of one host count as one loss", SILENT_HOST, .third_probed = 160 * MS,
+     .is_third_on_same_host = true, .expected_state = BREAKER_OPEN,
+     .reason = BREAKER_REASON_HOST_SILENT},
     {"one more is silent: the store may not spare two", SILENT_HOST, .third_probed = 160 * MS,
      .reason = BREAKER_REASON_TOO_MANY_PEERS_UNAVAILABLE},
     {"one more is busy: it makes connections", SILENT_HOST, .third_probed = 160 * MS,
@@ -289,6 +293,7 @@ static struct breaker_inputs make_inputs(const struct row *row)
             .refused_at = ago(row->third_refused),
             .refused_probe_started_at = ago(row->third_refused ? row->third_refused + MS : 0),
         };
+    inputs.peers[0].host_id = inputs.peers[2].host_id = row->is_third_on_same_host;
     return inputs;
 }
 

@@ -219,7 +219,7 @@ def configtest(stage):
     """reghad -t warns of what setup refuses."""
     def says(text=""):
         told = stage.machine.run("reghad", "-t", *text.split()).stderr
-        return "answers already" in told, "is MinIO started here?" in told
+        return "answers already" in told, "is the storage server running?" in told
     assert says() == (False, False), says()
     path = stage.folder / "etc/regha/taken.conf"
     path.write_text(stage.read(FILES[0]).replace(ADDRESS, TAKEN))

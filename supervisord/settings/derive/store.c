@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Validates a registry's `store` group and fills in its defaults from the table of store kinds. */
+#include <string.h>
+
+#include "base/net/url.h"
+#include "base/strbuf.h"
+#include "supervisord/settings/derive/defaults.h"
+
+static void check_keys_match_kind(struct defaults_context *defaults,
+                                  const struct settings_store *store)
+{
+    const struct store_kind_info *kind = store_kind_get(store->kind);
+    const bool needs_confirmation = kind->listing == STORE_LISTING_CONSISTENT_IF_CONFIRMED;
+
+    if (needs_confirmation && !store->is_consistent)
+        report_config_error(defaults, &store->kind,
+                            "%s loses images unless every node has consistency_mode = "
+                            "\"consistent\": check that, then set store.consistent = true",
+                            kind->product);
+    if (!needs_confirmation && store->is_consistent)
+        report_config_error(defaults, &store->is_consistent,
+                            "has no effect with kind \"%s\"; see gc.consistent_listing",
+                            store_kind_names[store->kind]);
+    if (!kind->health_path && store->health_url[0] != '\0')
+        report_config_error(defaults, store->health_url, "has no effect with kind \"%s\"",
+                            store_kind_names[store->kind]);
+    if (kind->health_api == STORE_HEALTH_API_MINIO && store->spare_node_count > 0)
+        report_config_error(defaults, &store->spare_node_count, "has no effect with kind \"%s\"",
+                            store_kind_names[store->kind]);
+}
+
+static void check_kind_matches_driver(struct defaults_context *defaults,
+                                      const struct settings_registry *registry,
+                                      const struct registry_config_info *info)
+{
+    const bool is_directory = registry->store.kind == STORE_KIND_DIRECTORY;
+
+    if (registry->store.kind != STORE_KIND_AUTO &&
+        !string_has_prefix(info->storage_driver, is_directory ? "filesystem" : "s3"))
+        report_config_error(defaults, &registry->store.kind,
+                            "does not match the storage driver \"%s\" of %s", info->storage_driver,
+                            registry->params.config_path);
+}
+
+static void set_default_health_url(struct defaults_context *defaults, struct settings_store *store,
+                                   const char *s3_url)
+{
+    const struct store_kind_info *kind = store_kind_get(store->kind);
+    const struct url_substring host = url_split(s3_url).host;
+    struct url url;
+
+    if (store->health_url[0] != '\0') {
+        if (url_parse(store->health_url, &url) != URL_OK || url.has_path || url.scheme[0] != 'h') {
+            report_config_error(defaults, store->health_url,
+                                "must be http://host:port or https://host:port");
+            store->health_url[0] = '\0'; /* No probe is derived, which would repeat the error. */
+        }
+        return;
+    }
+    if (!kind->health_path || url_parse(s3_url, &url) != URL_OK || url.has_path)
+        return;
+    if (kind->health_port == 0)
+        snprintf(store->health_url, sizeof(store->health_url), "%s", s3_url);
+    else if (store->is_on_nodes) /* An admin API often listens only on loopback. */
+        snprintf(store->health_url, sizeof(store->health_url), "http://127.0.0.1:%u",
+                 kind->health_port);
+    else
+        snprintf(store->health_url, sizeof(store->health_url), "http://%.*s:%u", (int)host.length,
+                 host.start, kind->health_port);
+}
+
+static void set_default_peer_ports(const struct defaults_context *defaults,
+                                   struct settings_store *store)
+{
+    const uint16_t *ports = store_kind_get(store->kind)->peer_ports;
+
+    if (defaults_is_field_set(defaults, store->peer_ports))
+        return;
+    for (size_t i = 0; i < STORE_KIND_PEER_PORTS_MAX && ports[i] != 0; i++)
+        store->peer_ports[store->peer_port_count++] = ports[i];
+}
+
+void settings_store_fill_defaults(struct defaults_context *defaults,
+                                  struct settings_registry *registry,
+                                  const struct registry_config_info *info)
+{
+    struct settings_store *store = &registry->store;
+    struct url url;
+
+    check_keys_match_kind(defaults, store);
+    check_kind_matches_driver(defaults, registry, info);
+    store->is_on_nodes = url_parse(info->s3_url, &url) == URL_OK &&
+                         settings_breaker_is_storage_on_nodes(defaults, url.host);
+    set_default_health_url(defaults, store, info->s3_url);
+    set_default_peer_ports(defaults, store);
+    if (store->is_consistent && !value_origin_is_set_in_file(defaults->settings->origins,
+                                                             &registry->gc.has_consistent_listing))
+        registry->gc.has_consistent_listing = true;
+}

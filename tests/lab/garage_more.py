@@ -1,0 +1,55 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""
+Long runs on Garage, for tests/lab/long.
+
+--only power-off: each node in turn, --repeat times, under reads and pushes, with and without the breaker.
+--only harmless: the situations of breaker_harmless.py.
+"""
+import breaker_harmless
+import garage
+import scenario
+import store_faults
+from scenario import require
+
+SUCCESS_RATE_MIN = 0.99
+
+
+def power_off_each(cluster, repeat):
+    requests = []
+    for node in cluster.nodes * repeat:
+        store_faults.push_image(cluster)
+        store_faults.wait_healthy(cluster)
+        requests += store_faults.power_off_under_traffic(cluster, node)
+        cluster.revive(node)
+    return requests
+
+
+def with_breaker(cluster, repeat):
+    requests = power_off_each(cluster, repeat)
+    text = f"{3 * repeat} power-offs: {store_faults.summarize(requests)}"
+    require(sum(request.is_ok for request in requests) >= SUCCESS_RATE_MIN * len(requests), text)
+    return text
+
+
+def reconfigure(cluster, extra):
+    cluster.configure(extra=extra)
+    for node in cluster.nodes:
+        node.ctl("reload")
+
+
+def without_breaker(cluster, repeat):
+    """For comparison; it has no pass mark."""
+    reconfigure(cluster, "breaker = { max_open = 0; };\n")
+    try:
+        return f"{3 * repeat} power-offs: {store_faults.summarize(power_off_each(cluster, repeat))}"
+    finally:
+        reconfigure(cluster, "")
+
+
+PARTS = [("lab/garage power-off with the breaker", with_breaker), ("lab/garage power-off without the breaker", without_breaker),
+         *((name.replace("breaker", "garage").replace("MinIO", "restart"), part) for name, part in breaker_harmless.PARTS)]
+
+if __name__ == "__main__":
+    garage.find_or_skip("lab/garage", 0)
+    scenario.main(PARTS, make=garage.GarageCluster)
