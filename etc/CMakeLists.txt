@@ -2,7 +2,8 @@
 # What systemd, polkit and the kernel find only in their own folders goes there, whatever the prefix
 # of the programs is; DESTDIR goes before all of it.
 set(units reghad.service regha-vrrp.service regha-net.service regha-launcher.service
-  regha-orphan.service regha-drain.service regha-registry@.service)
+  regha-orphan.service regha-drain.service regha-registry@.service
+  regha-renew.service regha-renew.timer)
 # Where the programs are is known when they are installed: cmake --install --prefix.
 configure_file(install_units.cmake install_units.cmake @ONLY)
 install(SCRIPT ${CMAKE_CURRENT_BINARY_DIR}/install_units.cmake)

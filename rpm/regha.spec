@@ -24,6 +24,8 @@ BuildRequires:  pkgconfig(libnftables)
 BuildRequires:  pkgconfig(libnl-3.0)
 BuildRequires:  pkgconfig(libmd)
 BuildRequires:  pkgconfig(libsodium)
+BuildRequires:  pkgconfig(libcrypto)
+BuildRequires:  pkgconfig(libxcrypt)
 BuildRequires:  pkgconfig(libsystemd)
 BuildRequires:  pkgconfig(yaml-0.1)
 Requires:       polkit

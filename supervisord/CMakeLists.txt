@@ -55,7 +55,7 @@ regha_program(regha-import import/main.c)
 target_link_libraries(regha-import PRIVATE import)
 
 # The commands that change the configuration as root.
-regha_layer(admin bundle PkgConfig::JSON)
+regha_layer(admin bundle PkgConfig::CRYPTO PkgConfig::CRYPT PkgConfig::JSON)
 regha_program(regha-admin admin/main.c)
 target_link_libraries(regha-admin PRIVATE admin)
 

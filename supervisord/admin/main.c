@@ -11,6 +11,8 @@
 
 #include "base/macro.h"
 #include "supervisord/admin/apply.h"
+#include "supervisord/admin/certificate_command.h"
+#include "supervisord/admin/user.h"
 
 #define EXIT_USAGE        2
 #define EXIT_DENIED       4
@@ -23,6 +25,10 @@ static const struct command {
     admin_call_handler *run;
 } commands[] = {
     {"apply", "apply [--force]", admin_apply_run},
+    {"certificate",
+     "certificate show | ca | renew [--if-due [--if-active]] | install CERT KEY | install --own-ca",
+     admin_certificate_command_run},
+    {"user", "user add NAME [--password-stdin | --force] | remove NAME | list", admin_user_run},
 };
 
 static void print_usage(const struct command *only, FILE *out)

@@ -299,6 +299,8 @@ static void extract_http_host(struct extractor *extractor)
                                 "http.host: says nothing without http:// or https:// before it");
     else
         add_endpoint(extractor, node, REGISTRY_ENDPOINT_EXTERNAL_URL);
+    if (strlen(node->text) < sizeof(extractor->info.external_url) && !strchr(node->text, '@'))
+        memcpy(extractor->info.external_url, node->text, strlen(node->text) + 1);
     if (strncmp(node->text, "http://", strlen("http://")) == 0 &&
         find_setting_value(extractor, REGISTRY_SETTING_TLS_CERTIFICATE))
         registry_validator_warn(&extractor->validator, node,

@@ -35,6 +35,7 @@ struct registry_config_info {
     uint16_t debug_port;
     /* http.prefix without a trailing slash, such as "/registry". */
     char url_prefix[REGISTRY_LISTEN_ADDRESS_BYTES];
+    char external_url[REGISTRY_PATH_BYTES]; /* http.host; "" if unset or if it has a user. */
     bool uses_tls;
     /* http.tls.letsencrypt is set, so clients must send a TLS server name (SNI). */
     bool uses_letsencrypt;

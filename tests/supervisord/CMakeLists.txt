@@ -47,6 +47,11 @@ set_tests_properties(lab/registry_storage PROPERTIES TIMEOUT 1200 SKIP_RETURN_CO
 add_test(NAME supervisord/import/program COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/import/program_test.py ${CMAKE_BINARY_DIR}/bin ${CMAKE_SOURCE_DIR}/tests/golden/import)
 set_tests_properties(supervisord/import/program PROPERTIES LABELS unit)
+regha_test(supervisord/admin/ca admin)
+regha_test(supervisord/admin/htpasswd admin)
+add_test(NAME supervisord/admin/tls COMMAND Python3::Interpreter
+  ${CMAKE_CURRENT_SOURCE_DIR}/admin/tls_test.py ${CMAKE_BINARY_DIR}/bin)
+set_tests_properties(supervisord/admin/tls PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS "root;sanitized")
 regha_test(supervisord/admin/join_file admin)
 regha_test(supervisord/admin/ticket admin)
 regha_test(supervisord/setup/setup settings supervisord_pure)

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* client - the shell commands that make docker, podman and containerd use the registry. */
+#ifndef SUPERVISORD_ADMIN_CLIENT_H
+#define SUPERVISORD_ADMIN_CLIENT_H
+
+#include <stdbool.h>
+#include <stdio.h>
+
+struct admin_client_registry {
+    const char *host; /* DNS name or IP address, without brackets. */
+    unsigned port;
+    bool uses_tls;
+    /* Content of the CA's file if the cluster's own CA issued the certificate, or NULL. */
+    const char *ca_certificate;
+    bool requires_login;
+    const char *user; /* The user to show in the login commands, or NULL. */
+};
+
+#define ADMIN_CLIENT_AUTHORITY_BYTES 272
+
+/* Formats host and port as they appear in an image name. */
+const char *admin_client_format_authority(const struct admin_client_registry *registry,
+                                          char text[ADMIN_CLIENT_AUTHORITY_BYTES]);
+
+/* Prints the current certificate of the CA's file as PEM. */
+void admin_client_print_ca(const char *ca_certificate, FILE *out);
+
+/*
+ * Prints what to paste into a shell on each client: the trust in the CA or the permission for plain
+ * HTTP, and the login. Lines that are not commands are shell comments.
+ */
+void admin_client_print_instructions(const struct admin_client_registry *registry, FILE *out);
+
+#endif

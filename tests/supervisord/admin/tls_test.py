@@ -1,0 +1,271 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""`reghactl certificate` and `reghactl user` on one machine without reghad, checked with the real
+registries, curl, skopeo and podman. Usage: tls_test.py BIN (as root).
+"""
+import contextlib
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+sys.path.insert(0, str(ROOT / "tests/lab"))
+import golang
+import images
+import lab
+from machine import Machine, wait_for
+
+VIP = "192.0.2.100"
+DIRECTORY = "/etc/docker/registry"
+YAML = f"{DIRECTORY}/config.yml"
+REGHA_CONF = f"""nodes = ( {{ name = "n1"; address = "192.0.2.11"; }} );
+virtual_routers = ( {{ vrid = 51; addresses = ( "{VIP}" ); }} );
+registries = ( {{ config = "{YAML}"; }} );
+"""
+CONFIG = "version: 0.1\nstorage: {inmemory: {}}\nhttp:\n  addr: :5000 # keep this\n  secret: s\n"
+EC = "-newkey ec -pkeyopt ec_paramgen_curve:P-256"
+SERVER = f"-addext subjectAltName=IP:{VIP} -addext basicConstraints=CA:FALSE"
+
+
+def expect(condition, message):
+    if not condition:
+        raise AssertionError(message)
+
+
+class Stage:
+    def __init__(self, directory, programs):
+        self.directory = directory
+        subprocess.run(["cp", "-a", "/etc", directory / "etc"], check=True)
+        lab.add_users(directory, ROOT / "etc/sysusers.d")
+        (directory / "state").mkdir()
+        self.machine = Machine("tls", [["bind", str(directory / "etc"), "/etc"], ["tmpfs", "/run", "mode=755"],
+                                       ["bind", str(programs), "/usr/local/sbin"],
+                                       ["bind", str(directory / "state"), "/var/lib"]])
+
+    def start(self):
+        self.machine.switch_on()
+        self.sh("ip link set lo up; ip link add lan type veth peer name far; ip link set lan up; ip link set far up;"
+                f"ip address add 192.0.2.11/24 dev lan; ip address add {VIP}/24 dev lan")
+
+    def path(self, name):
+        return self.directory / name.lstrip("/")
+
+    def reset(self, config=CONFIG):
+        for name in ("etc/regha", "etc/docker"):
+            shutil.rmtree(self.path(name), ignore_errors=True)
+        self.path(DIRECTORY).mkdir(parents=True)
+        self.path("etc/regha").mkdir()
+        self.path("etc/regha/regha.conf").write_text(REGHA_CONF)
+        self.path(YAML).write_text(config)
+
+    def sh(self, line, status=0, stdin=""):
+        done = self.machine.run("sh", "-c", f"cd {self.directory}; {line}", check=False, seconds=120, text_in=stdin)
+        expect(status is None or done.returncode == status, f"{line}: {done.returncode}: {done.stdout}{done.stderr}")
+        return done
+
+    def ctl(self, line, stdin=""):
+        return json.loads(self.sh(f"reghactl -j {line}", stdin=stdin).stdout)
+
+    def files(self):
+        return {path: path.read_bytes() for name in ("etc/regha", DIRECTORY)
+                for path in self.path(name).rglob("*") if path.is_file() and not path.name.startswith(".")}
+
+    def refuses(self, line, cause, status=1, stdin=""):
+        before = self.files()
+        message = self.sh(f"reghactl {line}", status, stdin).stderr
+        expect(cause in message, f"{line}: {message}")
+        expect(self.files() == before, f"{line} changed a file")
+
+    def status(self, options="", scheme="https"):
+        return self.sh(f"curl -s -m 30 -o /dev/null -w '%{{http_code}}' {options} {scheme}://{VIP}:5000/v2/", None).stdout
+
+    @contextlib.contextmanager
+    def serving(self, program="/usr/bin/docker-registry"):
+        registry = self.machine.spawn("sh", "-c", f"echo $$ >/run/registry.pid; exec {program} serve {YAML}",
+                                      log=self.path("registry.log"), environment={"OTEL_TRACES_EXPORTER": "none"})
+        try:
+            wait_for("the registry", lambda: self.status(scheme="http") != "000", 30, every=0.05)
+            yield
+        finally:
+            self.sh("kill -KILL $(cat /run/registry.pid)", None)
+            registry.wait(30)
+
+    def issue(self, name, options, issuer=None):
+        signer = f"-CA {issuer}.crt -CAkey {issuer}.key" if issuer else ""
+        self.sh(f"openssl req -x509 -nodes -days 30 -subj /CN={name} {options} {signer} -keyout {name}.key -out {name}.crt")
+
+
+def registries():
+    return ["/usr/bin/docker-registry", *filter(None, [golang.cached("registry")])]
+
+
+def clients_work_after_pasting_the_instructions(stage):
+    stage.reset(CONFIG + f"  host: http://{VIP}:5000\n")
+    expect(stage.ctl("certificate install --own-ca --dry-run")["changed"] and len(stage.files()) == 2, "dry run")
+    expect(stage.ctl("certificate install --own-ca")["names"] == [VIP], "the names")
+    password = stage.ctl("user add alice")["password"]
+    expect("# keep this" in stage.path(YAML).read_text(), "a comment was lost")
+    expect(stage.path("etc/regha/ca.key").stat().st_mode & 0o777 == 0o600, "the mode of the CA's key")
+    image = images.make(stage.directory, "small", [1000])
+    target = f"{VIP}:5000/small:latest"
+    podman = f"podman --storage-driver vfs --root {stage.directory}/podman --cgroup-manager cgroupfs --events-backend none"
+    for program in registries():
+        with stage.serving(program):
+            stage.sh("rm -rf /etc/containers/certs.d /etc/docker/certs.d")
+            login = f"skopeo login --authfile auth.json --username alice --password-stdin {VIP}:5000"
+            refusal = stage.sh(login, None, password)
+            expect("x509" in refusal.stderr, f"without the CA: {refusal.stdout}{refusal.stderr}")
+            *commands, last = stage.ctl("certificate ca")["instructions"].splitlines()
+            expect(last == f"docker login --username USER {VIP}:5000", last)
+            stage.sh("\n".join(commands))
+            stage.sh(login, stdin=password)
+            stage.sh(f"skopeo copy --authfile auth.json oci:{image.folder} docker://{target}")
+            stage.sh(f"{podman} pull --authfile auth.json {target}")
+            stage.sh("reghactl certificate ca >ca.crt")
+            expect(stage.status("--cacert ca.crt") == "401", "anonymous access")
+            expect(stage.status('--cacert ca.crt -u "$(cat /etc/regha/credentials/registry-probe)"') == "200", "probe")
+
+
+def renews_only_its_own_certificate(stage):
+    stage.reset()
+    expect(not stage.ctl("certificate renew --if-due")["changed"], "renewed without TLS")
+    stage.refuses("certificate renew", "plain HTTP", 6)
+    first = stage.ctl("certificate install --own-ca")
+    expect(not stage.ctl("certificate renew --if-due")["changed"], "renewed too early")
+    second = stage.ctl("certificate renew")
+    expect(second["sha256"] != first["sha256"] and second["ca_sha256"] == first["ca_sha256"], second)
+    stage.path("etc/regha/regha.conf").write_text(REGHA_CONF.replace(VIP, "192.0.2.101"))
+    expect(not stage.ctl("certificate renew --if-due --if-active")["changed"], "renewed on a Backup")
+    expect(stage.ctl("certificate renew --if-due")["changed"], "the new VIP was ignored")
+    expect(stage.ctl("certificate show")["names"] == ["192.0.2.101"], "the names after a change of the VIP")
+    stage.ctl("certificate install leaf.crt leaf.key")
+    expect(not stage.ctl("certificate renew --if-due")["changed"], "a user's certificate was replaced")
+    stage.refuses("certificate renew", "did not issue", 6)
+    expect(stage.ctl("certificate install --own-ca")["ca_sha256"] == first["ca_sha256"], "the CA was replaced")
+
+
+def accepts_ordinary_variants(stage):
+    stage.reset()
+    stage.sh("cat leaf.crt middle.crt >chain.crt")
+    stage.ctl("certificate install chain.crt leaf.key")
+    with stage.serving():
+        expect(stage.status("--cacert root.crt") == "200", "the chain does not verify")
+    chain, key, leaf, middle = (stage.path(name).read_text() for name in ("chain.crt", "leaf.key", "leaf.crt", "middle.crt"))
+    variants = {"BOM": ("\ufeff" + chain).encode(), "CRLF": chain.replace("\n", "\r\n").encode(),
+                "UTF-16": chain.encode("utf-16"), "reversed": (middle + leaf).encode(),
+                "no line ends between files": (leaf.strip() + middle.strip()).encode(),
+                "indented, with text": ("Bag Attributes\n" + re.sub("(?m)^", "  ", chain)).encode(),
+                "leaf twice": (leaf + chain).encode()}
+    for name, content in variants.items():
+        stage.path("variant.crt").write_bytes(content)
+        expect(not stage.ctl("certificate install variant.crt leaf.key")["changed"], name)
+    stage.path("both.pem").write_text(key + middle + leaf)
+    stage.sh("openssl ec -in leaf.key -out sec1.key; openssl pkey -in leaf.key -outform DER -out der.key")
+    for pair in ("both.pem both.pem", "chain.crt sec1.key", "chain.crt der.key"):
+        expect(not stage.ctl(f"certificate install {pair}")["changed"], pair)
+    for name in ("rsa", "ed25519"):
+        stage.ctl(f"certificate install {name}.crt {name}.key")
+        stage.sh("reghad -t")
+        for program in registries():
+            with stage.serving(program):
+                expect(stage.status(f"--cacert {name}.crt") == "200", name)
+
+
+def refuses_broken_pairs(stage):
+    stage.reset()
+    stage.ctl("certificate install leaf.crt leaf.key")
+    stage.issue("other", f"{EC} {SERVER}")
+    stage.issue("nameless", EC)
+    stage.issue("client", f"{EC} {SERVER} -addext extendedKeyUsage=clientAuth")
+    stage.issue("curve", f"-newkey ec -pkeyopt ec_paramgen_curve:secp256k1 {SERVER}")
+    stage.sh("openssl pkey -in leaf.key -aes128 -passout pass:abcd -out encrypted.key;"
+             "openssl ec -in leaf.key -aes128 -passout pass:abcd -out legacy.key; head -c 200 leaf.crt >cut.crt;"
+             "openssl x509 -in leaf.crt -key leaf.key -days -1 -out expired.crt; cat middle.crt leaf.crt >reversed.crt;"
+             "openssl pkcs12 -export -in leaf.crt -inkey leaf.key -passout pass: -out leaf.p12;"
+             "printf '\\357\\273\\277' | cat - leaf.crt >bom.crt; openssl rsa -in rsa.key -traditional -out pkcs1.key")
+    for pair, cause in {"leaf.crt other.key": "does not match", "leaf.crt encrypted.key": "encrypted",
+                        "leaf.crt legacy.key": "encrypted", "cut.crt leaf.key": "truncated",
+                        "expired.crt leaf.key": "expired at", "leaf.crt leaf.crt": "no private key",
+                        "leaf.p12 leaf.p12": "PKCS #12", "missing leaf.key": "No such file",
+                        "nameless.crt nameless.key": "subjectAltName", "client.crt client.key": "serverAuth",
+                        "curve.crt curve.key": "unsupported key"}.items():
+        stage.refuses(f"certificate install {pair}", cause)
+    for pair, cause in {"leaf.crt other.key": "does not match", "leaf.crt rsa.key": "does not match",
+                        "rsa.crt leaf.key": "does not match", "leaf.crt pkcs1.key": "does not match",
+                        "reversed.crt leaf.key": "does not match", "leaf.crt encrypted.key": "encrypted",
+                        "leaf.crt legacy.key": "encrypted", "cut.crt leaf.key": "truncated",
+                        "bom.crt leaf.key": "byte order mark", "rsa.crt pkcs1.key": "", "leaf.crt leaf.key": ""}.items():
+        certificate, key = pair.split()
+        done = stage.sh(f"cp {certificate} {DIRECTORY}/tls.crt; cp {key} {DIRECTORY}/tls.key; reghad -t", None)
+        expect(cause in done.stderr and bool(done.returncode) == bool(cause), f"reghad -t, {pair}: {done.stderr}")
+
+
+def last_user_leaves_the_registry_closed(stage):
+    stage.reset()
+    stage.refuses("user remove alice", "requires no login", 6)
+    expect("password" not in stage.ctl("user add alice --dry-run") and len(stage.files()) == 2, "dry run")
+    password = stage.ctl("user add alice")["password"]
+    expect(stage.ctl("user add alice") == {"changed": False}, "a repeated add changed the password")
+    expect(stage.ctl("user add bob --password-stdin", "p\u00e4ss word\n") == {"changed": True}, "add bob")
+    expect(not stage.ctl("user add bob --password-stdin", "p\u00e4ss word")["changed"], "the same password")
+    stage.refuses("user add eve --password-stdin", "empty")
+    stage.refuses("user remove regha-probe", "probes log in", 6)
+    for program in registries():
+        with stage.serving(program):
+            seen = [stage.status(login, "http") for login in (f"-u alice:{password}", "-u 'bob:p\u00e4ss word'", "-u bob:x")]
+            expect(seen == ["200", "200", "401"], seen)
+    stage.ctl("user remove bob")
+    expect("No user is left" in stage.sh("reghactl user remove alice").stdout, "no hint after the last user")
+    expect(not stage.ctl("user remove alice")["changed"], "a repeated remove")
+    with stage.serving():
+        expect([stage.status(login, "http") for login in ("", f"-u alice:{password}")] == ["401", "401"], "open")
+
+
+def keeps_foreign_authentication(stage):
+    foreign = "# ours\r\ncarol:$apr1$x$y\r\n"
+    for path in (f"{DIRECTORY}/users", "/etc/web-users"):
+        stage.reset(CONFIG + f"auth: {{htpasswd: {{realm: ours, path: {path}}}}}\n")
+        stage.path(path).write_bytes(foreign.encode())
+        password = stage.ctl("user add alice")["password"]
+        users = {user["name"]: user["bcrypt"] for user in stage.ctl("user list")["users"]}
+        expect(users == {"carol": False, "alice": True, "regha-probe": True}, users)
+        expect(stage.path(path).read_bytes().startswith(foreign.encode()), "the foreign lines changed")
+        with stage.serving():
+            expect(stage.status(f"-u alice:{password}", "http") == "200", path)
+    stage.reset(CONFIG + f"auth: {{htpasswd: {{realm: basic-realm, path: {DIRECTORY}}}}}\n")  # Debian's sample
+    expect(stage.ctl("user add alice")["changed"] and stage.path(f"{DIRECTORY}/htpasswd").is_file(), "a directory")
+    stage.reset(CONFIG + "auth: {token: {realm: 'https://a', service: s, issuer: i, rootcertbundle: /etc/hosts}}\n")
+    stage.refuses("user add alice", "token authentication", 6)
+
+
+def main():
+    if os.geteuid() != 0:
+        print("skipped: needs root")
+        return 77
+    with tempfile.TemporaryDirectory(prefix="regha-tls-") as name:
+        os.chmod(name, 0o755)
+        stage = Stage(pathlib.Path(name), pathlib.Path(sys.argv[1]).resolve())
+        try:
+            stage.start()
+            stage.issue("root", EC)
+            stage.issue("middle", EC, "root")
+            stage.issue("leaf", f"{EC} {SERVER}", "middle")
+            stage.issue("rsa", f"-newkey rsa:2048 {SERVER}")
+            stage.issue("ed25519", f"-newkey ed25519 {SERVER}")
+            for case in (renews_only_its_own_certificate, accepts_ordinary_variants, refuses_broken_pairs,
+                         last_user_leaves_the_registry_closed, keeps_foreign_authentication,
+                         clients_work_after_pasting_the_instructions):
+                case(stage)
+                print(f"ok {case.__name__}", flush=True)
+        finally:
+            stage.machine.switch_off()
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
