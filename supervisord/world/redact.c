@@ -2,6 +2,7 @@
 #include "supervisord/world/redact.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/macro.h"
@@ -81,6 +82,18 @@ static size_t measure_url_userinfo(const char *authority)
     return at_sign ? (size_t)(at_sign - authority) : 0;
 }
 
+/* Returns the length of a value, which ends at an unescaped quotation mark or with the line. */
+static size_t measure_value(const char *value)
+{
+    size_t length = strcspn(value, "\"\n\\");
+
+    while (value[length] == '\\') {
+        length += value[length + 1] == '"' || value[length + 1] == '\\' ? 2 : 1;
+        length += strcspn(value + length, "\"\n\\");
+    }
+    return length;
+}
+
 /*
  * Returns the length of the next token in `text`. `ret_visible_bytes` receives how many of its
  * leading bytes may be shown; the rest is secret.
@@ -104,7 +117,7 @@ static size_t scan_token(const char *text, size_t *ret_visible_bytes)
     if (value_offset_bytes == 0)
         return *ret_visible_bytes;
     *ret_visible_bytes = name_bytes + value_offset_bytes;
-    return *ret_visible_bytes + strcspn(text + *ret_visible_bytes, "\"\n");
+    return *ret_visible_bytes + measure_value(text + *ret_visible_bytes);
 }
 
 void redact_write(const char *text, FILE *out)
@@ -118,4 +131,19 @@ void redact_write(const char *text, FILE *out)
             fputs(REDACT_REPLACEMENT_TEXT, out);
         text += token_bytes;
     }
+}
+
+char *redact_copy(const char *text)
+{
+    char *copy = NULL;
+    size_t bytes = 0;
+    FILE *out = open_memstream(&copy, &bytes);
+
+    if (!out)
+        return NULL;
+    redact_write(text, out);
+    if (fclose(out) == 0)
+        return copy;
+    free(copy);
+    return NULL;
 }

@@ -20,8 +20,11 @@ bool redact_is_secret_name(const char *name, size_t length_bytes);
 /*
  * Writes `text`, hiding the values of secret names ("SECRET=x", "password: x", "--password x"), the
  * user part of URLs, and the arguments of probe programs. A hidden value extends to the next
- * quotation mark or the end of the line.
+ * unescaped quotation mark or the end of the line.
  */
 void redact_write(const char *text, FILE *out);
+
+/* Returns what redact_write() would write, or NULL if out of memory. The caller frees it. */
+char *redact_copy(const char *text);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include "supervisord/console/fields/fields.h"
 #include "supervisord/world/readiness.h"
+#include "supervisord/world/redact.h"
 
 static void visit_probes(struct field_iterator *iterator)
 {
@@ -61,6 +62,13 @@ static void write_probe_attempt_history(const struct field_context *ctx, FILE *o
 
         fputc(outcome_symbols[probe->outcome_history[slot % PROBE_HISTORY_LENGTH]], out);
     }
+}
+
+static void write_url(const struct field_context *ctx, FILE *out)
+{
+    const struct probe_state *probe = ctx->object;
+
+    redact_write(probe->params.url, out);
 }
 
 static void write_read_test_object_name(const struct field_context *ctx, FILE *out)
@@ -190,7 +198,8 @@ static const struct field probe_fields[] = {
     {"shallow", "SHALLOW", "shallow", PROBE_FIELD(FLAG, storage_test_skipped),
      FIELD_GAUGE_METRIC("regha_probe_shallow"),
      .help = "Whether the registry demanded credentials, so that nothing was read."},
-    {"url", NULL, "url", PROBE_FIELD(STRING, params.url), .help = "URL that the probe asks."},
+    {"url", NULL, "url", FIELD_FROM_TEXT_WRITER(STRING, write_url),
+     .help = "URL of the probe, without secrets."},
     {"read", NULL, "reads", FIELD_FROM_TEXT_WRITER(OPTIONAL_STRING, write_read_test_object_name),
      .help = "Image or object that the probe reads."},
     {"write", NULL, "writes",
