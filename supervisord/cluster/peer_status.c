@@ -175,6 +175,9 @@ enum tag {
     TLV_IMAGE_PULL_ERROR = 12,
     /* Has no value; its presence means that the node cannot report its load-balanced ports yet. */
     TLV_LB_PORTS_NOT_READY = 13,
+    /* Level (1 byte), storage (1), spare (1), requests_spare_check (1), number of issues (2). */
+    TLV_HEALTH = 32,
+    TLV_HEALTH_ISSUE = 33, /* ID of the issue (4 bytes) and its text. */
 };
 
 #define DIGEST_BINARY_BYTES (PEER_STATUS_DIGEST_PREFIX_BYTES / 2)
@@ -386,6 +389,30 @@ static void encode_image_pull_error(struct writer *writer, const struct peer_sta
         append_tlv(writer, TLV_IMAGE_PULL_ERROR, &tlv);
 }
 
+static void encode_health(struct writer *writer, const struct peer_status_health *health)
+{
+    uint8_t bytes[6];
+    struct tlv tlv = {.write_buffer = bytes, .size_bytes = sizeof(bytes)};
+
+    tlv_put_number(&tlv, health->level, 1);
+    tlv_put_number(&tlv, health->storage, 1);
+    tlv_put_number(&tlv, health->spare, 1);
+    tlv_put_number(&tlv, health->requests_spare_check, 1);
+    tlv_put_number(&tlv, health->total_issue_count, 2);
+    if (health->level != PEER_STATUS_HEALTH_UNKNOWN)
+        append_tlv(writer, TLV_HEALTH, &tlv);
+}
+
+static void encode_health_issue(struct writer *writer, const struct peer_status_issue *issue)
+{
+    uint8_t bytes[sizeof(*issue)];
+    struct tlv tlv = {.write_buffer = bytes, .size_bytes = sizeof(bytes)};
+
+    tlv_put_number(&tlv, issue->id, 4);
+    tlv_put_text(&tlv, issue->text);
+    append_tlv(writer, TLV_HEALTH_ISSUE, &tlv);
+}
+
 size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size_t size_bytes)
 {
     struct writer writer = {.bytes = bytes, .size_bytes = size_bytes};
@@ -412,6 +439,10 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
     encode_wall_clock(&writer, status);
     for (size_t i = 0; i < status->probe_count; i++)
         encode_image_pull_error(&writer, &status->probes[i]);
+    encode_health(&writer, &status->health);
+    /* The texts come last, so that they never displace an item that a decision depends on. */
+    for (size_t i = 0; i < status->health.issue_count; i++)
+        encode_health_issue(&writer, &status->health.issues[i]);
     return writer.used_bytes;
 }
 
@@ -510,6 +541,36 @@ static void parse_lb_port(struct tlv *tlv, struct peer_status *status)
         status->lb_ports[status->lb_port_count++] = lb_port;
 }
 
+/* Reads a one-byte enum. A value that only a later release defines becomes 0, which is unknown. */
+static uint8_t parse_enum(struct tlv *tlv, uint32_t value_count)
+{
+    const uint32_t value = tlv_get_number(tlv, 1);
+
+    return value < value_count ? (uint8_t)value : 0;
+}
+
+static void parse_health(struct tlv *tlv, struct peer_status_health *health)
+{
+    const uint8_t level = parse_enum(tlv, PEER_STATUS_HEALTH_COUNT);
+
+    if (level == PEER_STATUS_HEALTH_UNKNOWN)
+        return;
+    health->level = level;
+    health->storage = parse_enum(tlv, PEER_STATUS_STORAGE_COUNT);
+    health->spare = parse_enum(tlv, PEER_STATUS_SPARE_COUNT);
+    health->requests_spare_check = tlv_get_number(tlv, 1) != 0;
+    health->total_issue_count = (uint16_t)tlv_get_number(tlv, 2);
+}
+
+static void parse_health_issue(struct tlv *tlv, struct peer_status_health *health)
+{
+    if (health->issue_count == PEER_STATUS_ISSUES_MAX)
+        return;
+    struct peer_status_issue *issue = &health->issues[health->issue_count++];
+    issue->id = tlv_get_number(tlv, 4);
+    tlv_get_text(tlv, issue->text, sizeof(issue->text));
+}
+
 static void parse_tlv(uint8_t tag, struct tlv *tlv, struct peer_status *status)
 {
     if (tag == TLV_NODE_STATUS)
@@ -536,6 +597,10 @@ static void parse_tlv(uint8_t tag, struct tlv *tlv, struct peer_status *status)
         parse_lb_port(tlv, status);
     else if (tag == TLV_IMAGE_PULL_ERROR)
         parse_image_pull_error(tlv, status);
+    else if (tag == TLV_HEALTH)
+        parse_health(tlv, &status->health);
+    else if (tag == TLV_HEALTH_ISSUE)
+        parse_health_issue(tlv, &status->health);
     else if (tag == TLV_WALL_CLOCK)
         status->wall_clock_s = tlv_get_number(tlv, 4);
 }

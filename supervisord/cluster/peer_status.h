@@ -29,6 +29,8 @@
 #define PEER_STATUS_VRID_COUNT          256
 #define PEER_STATUS_ADVERT_SOURCES_MAX  8
 #define PEER_STATUS_LB_PORTS_MAX        8
+#define PEER_STATUS_ISSUES_MAX          3
+#define PEER_STATUS_ISSUE_TEXT_BYTES    176
 #define PEER_STATUS_AGE_NEVER           (-1)
 
 enum peer_status_flag {
@@ -103,6 +105,51 @@ struct peer_status_lb_port {
     uint32_t vips_hash; /* Hash of the virtual IP addresses on which the port is load-balanced. */
 };
 
+/* The values of the next three enums are sent between nodes. */
+enum peer_status_health_level {
+    PEER_STATUS_HEALTH_UNKNOWN, /* The node runs a release that does not report its health. */
+    PEER_STATUS_HEALTH_WELL,
+    PEER_STATUS_HEALTH_DEGRADED,
+    PEER_STATUS_HEALTH_DOWN,
+    PEER_STATUS_HEALTH_COUNT,
+};
+
+/* The combined result of a node's storage probes, from best to worst. */
+enum peer_status_storage {
+    PEER_STATUS_STORAGE_UNKNOWN,
+    PEER_STATUS_STORAGE_UP,
+    PEER_STATUS_STORAGE_HEALING,
+    PEER_STATUS_STORAGE_DOWN,
+    PEER_STATUS_STORAGE_COUNT,
+};
+
+/* Whether the storage keeps working without the reporting node. */
+enum peer_status_spare {
+    PEER_STATUS_SPARE_UNKNOWN, /* The storage has not been queried yet. */
+    PEER_STATUS_SPARE_YES,
+    PEER_STATUS_SPARE_NOT_APPLICABLE, /* The node runs no storage server that can be queried. */
+    PEER_STATUS_SPARE_NO_QUORUM,
+    PEER_STATUS_SPARE_HEALING,
+    PEER_STATUS_SPARE_NO_REPLY,
+    PEER_STATUS_SPARE_COUNT,
+};
+
+struct peer_status_issue {
+    uint32_t id;                             /* See health_issue.id. */
+    char text[PEER_STATUS_ISSUE_TEXT_BYTES]; /* Untrusted; sanitize it before display. */
+};
+
+/* A node's health, for display and `reghactl wait`. Failover decisions must not use it. */
+struct peer_status_health {
+    uint8_t level;   /* An enum peer_status_health_level. Problems of other hosts do not count. */
+    uint8_t storage; /* An enum peer_status_storage. */
+    uint8_t spare;   /* An enum peer_status_spare. */
+    bool requests_spare_check;  /* All nodes are to query their storage and report `spare`. */
+    uint16_t total_issue_count; /* Includes the issues that are not in `issues`. */
+    uint16_t issue_count;
+    struct peer_status_issue issues[PEER_STATUS_ISSUES_MAX]; /* The most severe ones. */
+};
+
 struct peer_status {
     /*
      * Sequence number that changes with each update of the status. The *_age_ns fields are relative
@@ -135,6 +182,7 @@ struct peer_status {
      * VRID.
      */
     struct peer_status_router routers[PEER_STATUS_VRID_COUNT];
+    struct peer_status_health health;
 };
 
 /* Whether the probe is UP and its last attempt succeeded. */

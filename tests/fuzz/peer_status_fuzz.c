@@ -24,6 +24,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
         assert(memchr(status.registries[i].digest, '\0', sizeof(status.registries[i].digest)));
     for (size_t i = 0; i < status.probe_count; i++)
         assert(status.probes[i].last_success_age_ns >= PEER_STATUS_AGE_NEVER);
+    assert(status.health.issue_count <= PEER_STATUS_ISSUES_MAX &&
+           status.health.level < PEER_STATUS_HEALTH_COUNT);
+    for (size_t i = 0; i < status.health.issue_count; i++)
+        assert(memchr(status.health.issues[i].text, '\0', PEER_STATUS_ISSUE_TEXT_BYTES));
     const size_t length = peer_status_encode(&status, encoded, sizeof(encoded));
     assert(peer_status_decode(encoded, length, &decoded_again));
     assert(memcmp(&status, &decoded_again, sizeof(status)) == 0);

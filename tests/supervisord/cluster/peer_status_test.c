@@ -228,6 +228,28 @@ static void finds_probe_and_registry_by_name(void **unused)
     assert_false(peer_status_config_digest_differs(&status.registries[1], ""));
 }
 
+static void health_round_trips_and_long_text_is_cut(void **unused)
+{
+    struct peer_status status = {.health = {PEER_STATUS_HEALTH_DOWN,
+                                            PEER_STATUS_STORAGE_HEALING,
+                                            PEER_STATUS_SPARE_NO_QUORUM,
+                                            true,
+                                            300,
+                                            1,
+                                            {{7, "text"}}}};
+    struct peer_status decoded;
+    uint8_t bytes[FRAME_BYTES];
+    const size_t length = peer_status_encode(&status, bytes, sizeof(bytes));
+
+    (void)unused;
+    assert_true(peer_status_decode(bytes, length, &decoded));
+    assert_memory_equal(&decoded.health, &status.health, sizeof(status.health));
+    memset(bytes + length, 'x', 512);
+    bytes[length - strlen("text") - 4 - 1] = 2; /* The high byte of the last item's length. */
+    assert_true(peer_status_decode(bytes, length + 512, &decoded));
+    assert_int_equal(strlen(decoded.health.issues[0].text), PEER_STATUS_ISSUE_TEXT_BYTES - 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -238,6 +260,7 @@ int main(void)
         cmocka_unit_test(decodes_status_of_older_version),
         cmocka_unit_test(truncated_status_keeps_complete_items),
         cmocka_unit_test(finds_probe_and_registry_by_name),
+        cmocka_unit_test(health_round_trips_and_long_text_is_cut),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
