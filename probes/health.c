@@ -46,6 +46,7 @@ static void store_attempt_result(struct probe_state *state, const struct probe_v
                                  struct monotime started_at, struct monotime ended_at)
 {
     state->outcome = verdict->outcome;
+    state->is_arp_only = verdict->is_arp_only;
     state->reason = verdict->reason;
     memcpy(state->text, verdict->text, sizeof(state->text));
     state->cause_text_offset = verdict->cause_text_offset;

@@ -179,6 +179,7 @@ struct probe_state {
     enum store_kind store_kind;
     bool has_offline_storage_nodes; /* Garage works, but not all of its nodes are connected. */
     enum probe_image_presence image_presence; /* Registry probes: result of the last attempt. */
+    bool is_arp_only; /* Ping probes: the last attempt succeeded without an echo reply. */
     /*
      * Ring buffer of recent outcomes. The latest is at history_next_index - 1 (modulo
      * PROBE_HISTORY_LENGTH).

@@ -55,6 +55,15 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is degraded"
           description: "reghactl show health on it says what is wrong."
+      # Every node lists the problems of the others. This rule fires once per cluster, and only for a
+      # problem that the two rules above do not report.
+      - alert: ReghaClusterDegraded
+        expr: max by (cluster) (regha_cluster_health{state="degraded"}) == 1 unless on (cluster) regha_health{state!="well"} == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The nodes{{ with $labels.cluster }} of cluster {{ . }}{{ end }} see a problem on another node"
+          description: "Run reghactl show cluster and reghactl show health on any node."
       - alert: ReghaProcessAway
         expr: regha_process_up == 0
         for: 30s

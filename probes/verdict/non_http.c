@@ -16,6 +16,7 @@ bool probe_verdict_non_http_evaluate_tcp(const struct probe_observation *observa
 bool probe_verdict_non_http_evaluate_ping(const struct probe_observation *observation,
                                           struct probe_verdict *verdict)
 {
+    verdict->is_arp_only = observation->has_arp_entry;
     if (observation->has_arp_entry)
         return probe_outcome_set_success(verdict, "no echo, but it answers ARP");
     return probe_outcome_set_success(verdict, "echo in %s",

@@ -158,6 +158,7 @@ struct probe_verdict {
     enum store_kind store_kind;
     bool has_offline_storage_nodes;
     enum probe_image_presence image_presence;
+    bool is_arp_only; /* Ping probes: the target has an ARP entry, but sent no echo reply. */
 };
 
 /*

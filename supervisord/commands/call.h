@@ -88,7 +88,7 @@ struct command_pending_state {
     /* Called repeatedly until it returns a result; NULL unless the command is pending. */
     command_handler *poll_handler;
     struct monotime deadline;
-    char description[128]; /* What the command waits for; shown as progress and on timeout. */
+    char description[192]; /* What the command waits for; shown as progress and on timeout. */
 };
 
 #define COMMAND_LINE_TEXT_BYTES 128

@@ -34,6 +34,9 @@ static size_t match_command_name(const char *command_name, const struct parsed_c
             ((require_full_words || length <= 2) && input_length < length) ||
             strncmp(command_name, command->args[count], input_length) != 0)
             return 0;
+        /* "show c" meant "show config" before there was "show cluster". */
+        if (input_length == 1 && strcmp(command_name, "cluster") == 0)
+            return 0;
         count++;
         command_name += length;
         command_name += *command_name == ' ';

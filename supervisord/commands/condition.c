@@ -3,7 +3,9 @@
 
 #include "base/duration.h"
 #include "supervisord/commands/table.h"
+#include "supervisord/core/spare_check.h"
 #include "supervisord/world/readiness.h"
+#include "supervisord/world/redundancy.h"
 
 /*
  * Longest timeout that the "wait" command accepts. It also limits how long the connection of a
@@ -124,16 +126,54 @@ static int poll_wait_condition(struct command_call *call)
     return COMMAND_RESULT_PENDING;
 }
 
+/* Lists the nodes for which a successful wait proves nothing about the storage. */
+static void write_unchecked_storage(const struct world *world, FILE *out)
+{
+    for (size_t i = 0; i < world->node_count && world->registry_count > 0; i++) {
+        const struct world_node *node = world->nodes[i];
+
+        if (node->status.health.level == PEER_STATUS_HEALTH_UNKNOWN)
+            fprintf(out, "note: node %s runs an older release, so its storage was not queried\n",
+                    node->settings.name);
+        else if (node->status.health.spare == PEER_STATUS_SPARE_NOT_APPLICABLE &&
+                 !node->settings.is_witness)
+            fprintf(out, "note: node %s has no storage server that can be queried\n",
+                    node->settings.name);
+    }
+}
+
+static int poll_redundancy(struct command_call *call)
+{
+    struct core *core = call->context->core;
+    char duration[DISPLAY_DURATION_TEXT_BYTES];
+    struct err err;
+
+    spare_check_request(&core->spare_check, call->now);
+    if (world_redundancy_check(&core->world, call->now, &err) < 0) {
+        snprintf(call->pending_state.description, sizeof(call->pending_state.description), "%.*s",
+                 (int)sizeof(call->pending_state.description) - 1, err.text);
+        return COMMAND_RESULT_PENDING;
+    }
+    write_unchecked_storage(&core->world, call->out);
+    return command_call_finish(call, WORLD_COMMAND_DONE, "the cluster can lose a node, after %s",
+                               command_call_format_elapsed(call, duration));
+}
+
 int command_condition_wait(struct command_call *call)
 {
     const char *const timeout_text = call->arguments[0];
+    const bool is_redundancy = strcmp(call->arguments[1], "redundant") == 0;
+    command_handler *const poll = is_redundancy ? poll_redundancy : poll_wait_condition;
     int64_t timeout_ns = 0;
 
+    if (call->argument_count != (is_redundancy ? 2 : 3))
+        return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR, "usage: %s %s",
+                                   call->definition->name, call->definition->argument_synopsis);
     if (duration_parse(timeout_text, &timeout_ns) < 0 || timeout_ns < 0 ||
         timeout_ns > WAIT_COMMAND_MAX_TIMEOUT_NS)
         return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
                                    "\"%.40s\" is no span up to 10m; write it as in 30s",
                                    timeout_text);
-    (void)command_call_set_pending(call, poll_wait_condition, timeout_ns, "%s", "");
-    return poll_wait_condition(call);
+    (void)command_call_set_pending(call, poll, timeout_ns, "%s", "");
+    return poll(call);
 }

@@ -14,6 +14,7 @@ int command_table_run_show_command(struct command_call *call)
         .world = &call->context->core->world,
         .now = call->now,
         .argument = call->argument_count > 0 ? call->arguments[0] : NULL,
+        .may_show_secrets = call->permission_level == COMMAND_PERMISSION_ADMIN,
         .error_counts_at_last_clear = call->context->error_counts_at_last_clear,
     };
     struct err err;
@@ -119,6 +120,9 @@ static int run_nagios_check(struct command_call *call)
     size_t active_count = 0;
 
     health_for_each_issue(world, call->now, store_worst_issue, &worst_issue);
+    /* Nagios reads everything after the first '|' as performance data. */
+    for (char *bar = worst_issue.message; (bar = strchr(bar, '|'));)
+        *bar = '/';
     for (size_t i = 0; i < world->router_count; i++)
         active_count +=
             world->routers[i]->has_vrrp_status && world->routers[i]->status.state == VRRP_ACTIVE;
@@ -192,6 +196,8 @@ static int run_support_dump(struct command_call *call)
 const struct command_definition command_table_entries[] = {
     {"show info", SHOW_COMMAND_ENTRY(SHOW_TOPIC_NODE_INFO), "this node at a glance"},
     {"show health", SHOW_COMMAND_ENTRY(SHOW_TOPIC_HEALTH), "all that is not as it should be"},
+    {"show cluster", SHOW_COMMAND_ENTRY(SHOW_TOPIC_CLUSTER),
+     "one row per node: role, health, registry, storage"},
     {"show nodes", SHOW_COMMAND_ENTRY(SHOW_TOPIC_NODES), "the nodes, and when they were heard"},
     {"show routers", SHOW_COMMAND_ENTRY(SHOW_TOPIC_ROUTERS), "virtual routers and their states"},
     {"show vips", SHOW_COMMAND_ENTRY(SHOW_TOPIC_VIPS), "virtual addresses in the kernel"},
@@ -280,8 +286,8 @@ const struct command_definition command_table_entries[] = {
      MUTATING_COMMAND("[NAME]", 0, 1, COMMAND_PERMISSION_OPERATOR, command_registry_clear_failures),
      "let registries that failed here be tried again"},
     {"wait",
-     READ_ONLY_COMMAND("DELAY active|backup|ready|up|heard NAME", 3, 3, COMMAND_PERMISSION_USER,
-                       command_condition_wait),
+     READ_ONLY_COMMAND("DELAY active|backup|ready|up|heard NAME | DELAY redundant", 2, 3,
+                       COMMAND_PERMISSION_USER, command_condition_wait),
      "wait until that is so here, or DELAY is over"},
     {"nagios", READ_ONLY_COMMAND("", 0, 0, COMMAND_PERMISSION_USER, run_nagios_check),
      "one line, and 0, 1 or 2 as result"},

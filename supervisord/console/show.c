@@ -12,6 +12,7 @@
 #include "supervisord/console/format/display.h"
 #include "supervisord/console/format/field_table.h"
 #include "supervisord/console/health/health.h"
+#include "supervisord/world/redact.h"
 
 #define DEFAULT_HISTORY_LINE_COUNT 20
 #define DEFAULT_EVENT_LINE_COUNT   50
@@ -21,24 +22,38 @@ static int set_no_memory_error(struct err *err)
     return err_set(err, ENOMEM, "out of memory");
 }
 
-static int write_config(const struct show_request *request, bool as_json, FILE *out,
-                        struct err *err)
+/* Returns the configuration as text, which the caller frees, or NULL if out of memory. */
+static char *dump_config(const struct show_request *request)
 {
     char *text = NULL;
     size_t bytes = 0;
-    FILE *dump_stream;
+    FILE *stream = open_memstream(&text, &bytes);
 
-    if (!as_json) {
-        settings_dump(request->world->settings, out);
-        return 0;
-    }
-    dump_stream = open_memstream(&text, &bytes);
-    if (!dump_stream)
-        return set_no_memory_error(err);
-    settings_dump(request->world->settings, dump_stream);
-    if (fclose(dump_stream) != 0) {
+    if (!stream)
+        return NULL;
+    settings_dump(request->world->settings, stream);
+    if (fclose(stream) != 0) {
         free(text);
+        return NULL;
+    }
+    if (request->may_show_secrets)
+        return text;
+    char *redacted_text = redact_copy(text);
+    free(text);
+    return redacted_text;
+}
+
+static int write_config(const struct show_request *request, bool as_json, FILE *out,
+                        struct err *err)
+{
+    char *text = dump_config(request);
+
+    if (!text)
         return set_no_memory_error(err);
+    if (!as_json) {
+        fputs(text, out);
+        free(text);
+        return 0;
     }
     fputs("{\"config\":[", out);
     for (char *line = text, *end; *line != '\0'; line = end) {
@@ -57,7 +72,7 @@ static void write_health(const struct show_request *request, FILE *out)
 {
     static const char *const health_summaries[] = {
         "well: this node does what it is for\n",
-        "degraded: this node serves, or could, with the troubles above\n",
+        "degraded: this node serves, or could, with the problems above\n",
         "down: what this node ought to serve is not served\n",
     };
     const int worst_level = health_write_issues(request->world, request->now, out);
@@ -111,6 +126,7 @@ static int parse_event_count(const char *text, uint64_t default_count, uint64_t 
 static const struct field_table *const tables_by_topic[SHOW_TOPIC_COUNT] = {
     [SHOW_TOPIC_NODE_INFO] = &node_info_field_table,
     [SHOW_TOPIC_HEALTH] = &health_issue_field_table,
+    [SHOW_TOPIC_CLUSTER] = &cluster_field_table,
     [SHOW_TOPIC_NODES] = &node_field_table,
     [SHOW_TOPIC_ROUTERS] = &router_field_table,
     [SHOW_TOPIC_SELF_FENCING] = &self_fencing_field_table,
@@ -176,15 +192,16 @@ int show_write_topic(const struct show_request *request, enum show_topic topic, 
         is_single_object ? FIELD_TABLE_FORMAT_TEXT_DETAIL : FIELD_TABLE_FORMAT_TEXT_ROWS, out, err);
 }
 
+const char *show_topic_title(enum show_topic topic)
+{
+    return tables_by_topic[topic]->title;
+}
+
 int show_write_html(const struct show_request *request, enum show_topic topic, FILE *out)
 {
     struct err err;
 
-    fprintf(out, "<section>\n<h2>%s</h2>\n", tables_by_topic[topic]->title);
-    if (write_table(request, topic, FIELD_TABLE_FORMAT_HTML, out, &err) < 0)
-        return -ENOMEM;
-    fputs("</section>\n", out);
-    return 0;
+    return write_table(request, topic, FIELD_TABLE_FORMAT_HTML, out, &err) < 0 ? -ENOMEM : 0;
 }
 
 int show_write_status_json(const struct world *world, struct monotime now, FILE *out)
@@ -205,6 +222,7 @@ int show_write_status_json(const struct world *world, struct monotime now, FILE 
         {"processes", SHOW_TOPIC_PROCESSES},
         {"history", SHOW_TOPIC_STATE_CHANGES},
         {"shares", SHOW_TOPIC_LB_PORTS},
+        {"cluster", SHOW_TOPIC_CLUSTER},
     };
     const struct show_request request = {.world = world, .now = now};
     struct err err;

@@ -17,6 +17,7 @@
 enum show_topic {
     SHOW_TOPIC_NODE_INFO,
     SHOW_TOPIC_HEALTH,
+    SHOW_TOPIC_CLUSTER,
     SHOW_TOPIC_NODES,
     SHOW_TOPIC_ROUTERS,
     SHOW_TOPIC_VIPS,
@@ -44,7 +45,8 @@ struct error_count_snapshot;
 struct show_request {
     const struct world *world;
     struct monotime now;
-    const char *argument; /* Argument of the command, or NULL. */
+    const char *argument;  /* Argument of the command, or NULL. */
+    bool may_show_secrets; /* `show config` includes values that may contain a secret. */
     /*
      * Error counts saved by `clear counters`, which `show errors` subtracts; NULL if the counters
      * were never cleared.
@@ -60,7 +62,10 @@ struct show_request {
 int show_write_topic(const struct show_request *request, enum show_topic topic, bool as_json,
                      FILE *out, struct err *err);
 
-/* Writes one table as a section of the status page. Returns 0 or -ENOMEM. */
+/* Returns the heading of the topic's table. */
+const char *show_topic_title(enum show_topic topic);
+
+/* Writes one table of the status page. Returns 0 or -ENOMEM. */
 int show_write_html(const struct show_request *request, enum show_topic topic, FILE *out);
 
 /* Writes the combined JSON object for /api/v1/status. Returns 0 or -ENOMEM. */

@@ -10,6 +10,7 @@
 #include "base/wall_clock.h"
 #include "supervisord/bundle/replication.h"
 #include "supervisord/bundle/server.h"
+#include "supervisord/console/health/health.h"
 #include "supervisord/core/breaker/breakers.h"
 #include "supervisord/core/exec_probes.h"
 #include "supervisord/core/gc/coordinator.h"
@@ -22,6 +23,7 @@
 #include "supervisord/core/reconcile.h"
 #include "supervisord/core/reports.h"
 #include "supervisord/core/runtime_state.h"
+#include "supervisord/core/vip_ping.h"
 #include "supervisord/settings/allowlist.h"
 #include "supervisord/world/journal.h"
 
@@ -276,6 +278,9 @@ static void run_periodic_tasks(struct loop_timer *timer, struct monotime now)
     other_vrrp_daemon_poll(core, now);
     boot_ruleset_poll(&core->world.boot_ruleset, now);
     reports_expire_stale_vrrp_states(core, now);
+    vip_ping_update(core);
+    health_summarize(&core->world, now, &core->health_summary);
+    spare_check_run(&core->spare_check, &core->world, now, &core->health_summary);
     /*
      * Recompute the desired state once per second even if nothing changed. This also refreshes the
      * status sent to the other nodes.
@@ -472,6 +477,7 @@ int core_open(struct core *core, struct loop *loop, const char *path, FILE *erro
         return r;
     }
     maintenance_query_init(&core->maintenance_query, loop, &core->world.storage_maintenance_check);
+    spare_check_init(&core->spare_check, loop);
     boot_ruleset_init(&core->world.boot_ruleset, loop);
     core_operator_load_overrides(core, PROCESS_STATE_DIR "/operator");
     peers_read_cluster_key(core);
@@ -504,6 +510,8 @@ void core_close(struct core *core)
         probe_set_free(core->world.probes);
     core_operator_fini(core);
     maintenance_query_fini(&core->maintenance_query);
+    spare_check_fini(&core->spare_check);
+    vip_ping_stop(core);
     boot_ruleset_fini(&core->world.boot_ruleset);
     runtime_state_free(core);
     explicit_bzero(core->heartbeat_keys, sizeof(core->heartbeat_keys));

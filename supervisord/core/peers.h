@@ -7,7 +7,8 @@
  * - the regha version and the operator mode;
  * - each registry's state and configuration digest;
  * - the results of the health probes that all nodes run;
- * - the virtual routers that this node could take over.
+ * - the virtual routers that this node could take over;
+ * - a summary of this node's health, which is only displayed.
  *
  * Each node can thus detect whether another node would run a different configuration, and whether a
  * failure is local or cluster-wide.

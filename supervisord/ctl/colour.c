@@ -26,11 +26,12 @@ static const char *find_state_colour(const char *word, size_t length)
     static const struct {
         const char *word, *colour;
     } state_colours[] = {
-        {"active", ANSI_GREEN},    {"up", ANSI_GREEN},        {"running", ANSI_GREEN},
-        {"well", ANSI_GREEN},      {"well:", ANSI_GREEN},     {"down", ANSI_RED},
-        {"down:", ANSI_RED},       {"failed", ANSI_RED},      {"unknown", ANSI_YELLOW},
-        {"back-off", ANSI_YELLOW}, {"degraded", ANSI_YELLOW}, {"degraded:", ANSI_YELLOW},
-        {"starting", ANSI_YELLOW}, {"stopping", ANSI_YELLOW}, {"initialize", ANSI_YELLOW},
+        {"active", ANSI_GREEN},    {"up", ANSI_GREEN},          {"running", ANSI_GREEN},
+        {"well", ANSI_GREEN},      {"well:", ANSI_GREEN},       {"down", ANSI_RED},
+        {"down:", ANSI_RED},       {"failed", ANSI_RED},        {"unknown", ANSI_YELLOW},
+        {"back-off", ANSI_YELLOW}, {"degraded", ANSI_YELLOW},   {"degraded:", ANSI_YELLOW},
+        {"unreachable", ANSI_RED}, {"healing", ANSI_YELLOW},    {"starting", ANSI_YELLOW},
+        {"stopping", ANSI_YELLOW}, {"initialize", ANSI_YELLOW},
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(state_colours); i++) {

@@ -31,6 +31,12 @@ const char *world_router_interface_issue(const struct world_router *router,
         snprintf(text, REASON_TEXT_BYTES,
                  "%s has no %s address of its own, which adverts come from", link->interface,
                  describe_source_family(router));
+    /* This host is no longer a configured node, and regha-vrrp still reports the former source. */
+    else if (params->source.family == 0 && router->status.source.family != 0 &&
+             router->status.state == VRRP_INITIALIZE &&
+             !address_is_same(&router->status.source, address))
+        snprintf(text, REASON_TEXT_BYTES, "%s does not have %s any more, which adverts come from",
+                 link->interface, address_format_host(&router->status.source, source));
     else
         return NULL;
     return text;

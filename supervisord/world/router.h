@@ -38,6 +38,13 @@ struct world_hook_tracker {
     struct registry_hook_desired_state last_desired_state;
 };
 
+/* What a Backup has found by pinging the VIP of a virtual router that has no registry. */
+struct world_vip_ping {
+    /* Consecutive pings of the VIP that got no reply while the Active node's own address did. */
+    unsigned miss_count;
+    bool has_replied; /* The VIP has replied before, so pings to it are not filtered. */
+};
+
 struct world_router {
     /*
      * Settings for one address family. A dual-stack virtual router has two of these structs with
@@ -77,6 +84,7 @@ struct world_router {
      * NULL.
      */
     struct probe_set *handover_probes;
+    struct world_vip_ping vip_ping;
     /* Failover durations, from the previous Active node's last advert until this node was ready. */
     struct histogram failover_durations;
 

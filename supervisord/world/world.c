@@ -140,6 +140,14 @@ void world_update_router_counters(struct world_router *router, const struct vrrp
     router->counters = *counters;
 }
 
+bool world_has_storage_server_stopped(const struct breaker_view_peer *peer, struct monotime now)
+{
+    const int64_t restart_grace_ns = 2 * NS_PER_S;
+
+    return peer->is_refusing_connections && peer->last_reply_at.ns != 0 &&
+           monotime_since(peer->last_reply_at, now) >= restart_grace_ns;
+}
+
 bool world_would_breaker_affect_peer(const struct breaker_view *view,
                                      const struct breaker_view_peer *peer)
 {

@@ -89,6 +89,9 @@ struct breaker_view {
 bool world_would_breaker_affect_peer(const struct breaker_view *view,
                                      const struct breaker_view_peer *peer);
 
+/* Whether the storage peer answered earlier and has refused connections for some seconds now. */
+bool world_has_storage_server_stopped(const struct breaker_view_peer *peer, struct monotime now);
+
 /* The result of the query whether the storage can spare this node. */
 
 enum storage_maintenance_result {

@@ -27,7 +27,7 @@ WELL = dict(
         each("regha_vrrp_state", {"n1": "1x100", "n2": "0x100", "n3": "0x100"}, **R6, state="active"),
         each("regha_vrrp_eligible", "1x100", **R), each("regha_vrrp_eligible", "1x100", **R6),
         each("regha_health", "1x100", state="well"), each("regha_health", "0x100", state="degraded"),
-        each("regha_health", "0x100", state="down"),
+        each("regha_health", "0x100", state="down"), each("regha_cluster_health", "0x100", state="degraded"),
         each("regha_process_up", "1x100", process="regha-net"),
         each("regha_process_restarts_total", "2x100", process="regha-net"),
         each("regha_vip_settled", "1x100", **R), each("regha_address_restored_total", "3x100", **R),
@@ -63,7 +63,9 @@ ROWS = {
     "ReghaClustersMixed": (dict(each("regha_peers_expected", "1x100")), 1),
     "ReghaNodeAway": (only("up", "n1", "0x100"), 1),
     "ReghaNodeDown": (only("regha_health", "n1", "1x100", state="down"), 1),
-    "ReghaNodeDegraded": (only("regha_health", "n3", "1x100", state="degraded"), 1),
+    "ReghaNodeDegraded": ({**only("regha_health", "n3", "1x100", state="degraded"),
+                           **dict(each("regha_cluster_health", "1x100", state="degraded"))}, 1),
+    "ReghaClusterDegraded": (dict(each("regha_cluster_health", "1x100", state="degraded")), 1),
     "ReghaProcessAway": (only("regha_process_up", "n2", "0x100", process="regha-net"), 1),
     "ReghaProcessRestarts": (only("regha_process_restarts_total", "n2", "0+0.1x100", process="regha-net"), 1),
     "ReghaAddressUnsettled": (only("regha_vip_settled", "n1", "0x100", **R), 1),
@@ -98,7 +100,7 @@ def of(cluster, series):
 
 # Rules that look at a cluster as a whole.
 WHOLE = ("ReghaAllAway", "ReghaNobodyActive", "ReghaTwoActive", "ReghaNoSuccessor", "ReghaStoreUnreadable",
-         "ReghaConfigurationDiffers")
+         "ReghaConfigurationDiffers", "ReghaClusterDegraded")
 
 def count_test(changes, wanted, well=WELL):
     series = [{"series": name, "values": values} for name, values in {**well, **changes}.items()]

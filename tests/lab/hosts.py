@@ -151,7 +151,7 @@ def other_password(pair):
     wait_said(node, "show health", "adverts for VRID 51 had another password")
     require("well: " not in node.ctl("show", "health", check=False).stdout, "health is well while two hold the address")
     keepalived.stop()
-    wait_said(node, "show health", "well: ")
+    wait_for("the split brain to end", lambda: "adverts are refused" not in node.ctl("show", "health").stdout, SECONDS)
 
 
 def dropped_mac(pair):

@@ -491,6 +491,36 @@ void world_fixture_set_vip_probe(struct world_fixture *fixture, size_t node_inde
         (struct peer_status_probe){peer_status_hash_name("registry-vip"), (uint8_t)health, 0, 0, 0};
 }
 
+void world_fixture_report_healthy_nodes(struct world_fixture *fixture)
+{
+    for (size_t i = 0; i < fixture->world.node_count; i++) {
+        struct peer_status *status = &fixture->peers[i].status;
+
+        fixture->peers[i].status_received_at = fixture->now;
+        status->health = (struct peer_status_health){.level = PEER_STATUS_HEALTH_WELL,
+                                                     .storage = PEER_STATUS_STORAGE_UP,
+                                                     .spare = PEER_STATUS_SPARE_YES};
+        status->registry_count = 1;
+        status->registries[0].name_hash = peer_status_hash_name("registry");
+        status->registries[0].flags = PEER_STATUS_REGISTRY_READY;
+        for (size_t j = 0; j < fixture->world.router_count; j++)
+            status->routers[fixture->routers[j].settings.params.vrid].flags =
+                PEER_STATUS_MAY_BECOME_ACTIVE;
+    }
+}
+
+void world_fixture_add_peer_issue(struct world_fixture *fixture, size_t node_index, uint32_t id,
+                                  const char *text)
+{
+    struct peer_status_health *health = &fixture->peers[node_index].status.health;
+    struct peer_status_issue *issue = &health->issues[health->issue_count++];
+
+    health->level = PEER_STATUS_HEALTH_DEGRADED;
+    health->total_issue_count++;
+    issue->id = id;
+    SET_TEXT(issue->text, text);
+}
+
 /* Replaces every `from` in `text` with `to`. The caller frees the result. */
 static char *replace_all(const char *text, const char *from, const char *to)
 {

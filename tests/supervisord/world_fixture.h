@@ -53,6 +53,13 @@ void world_fixture_init_down(struct world_fixture *fixture);
 void world_fixture_set_vip_probe(struct world_fixture *fixture, size_t node_index,
                                  enum probe_health health);
 
+/* Gives every node the recent status of a healthy node of this release that could take over. */
+void world_fixture_report_healthy_nodes(struct world_fixture *fixture);
+
+/* Adds an issue to the status of a peer, and makes that peer degraded. */
+void world_fixture_add_peer_issue(struct world_fixture *fixture, size_t node_index, uint32_t id,
+                                  const char *text);
+
 struct world_event *world_fixture_event(struct world_fixture *fixture, enum world_event_kind kind,
                                         const char *object, const char *text);
 

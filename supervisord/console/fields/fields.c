@@ -3,11 +3,25 @@
 
 #include "base/macro.h"
 
+void fields_write_status_page_url(const struct world *world, const struct world_node *node,
+                                  FILE *out)
+{
+    const bool is_ipv6 = node->settings.address.family == AF_INET6;
+    char address[ADDRESS_TEXT_BYTES];
+
+    /* All nodes use the same port. */
+    if (world->settings->metrics.port != 0)
+        fprintf(out, "http://%s%s%s:%d/", is_ipv6 ? "[" : "",
+                address_format_host(&node->settings.address, address), is_ipv6 ? "]" : "",
+                world->settings->metrics.port);
+}
+
 const struct field_table *fields_get_table_by_index(size_t i)
 {
     static const struct field_table *const tables[] = {
         &node_info_field_table,
         &health_issue_field_table,
+        &cluster_field_table,
         &node_field_table,
         &router_field_table,
         &address_field_table,

@@ -22,7 +22,7 @@ static const struct field health_issue_fields[] = {
     {"object", "NAME", FIELD_FROM_MEMBER(OPTIONAL_STRING, health_issue, object_name),
      .help = "Name of the object; absent for this node."},
     {"what", "WHAT", FIELD_FROM_MEMBER(STRING, health_issue, message),
-     .help = "The trouble in words."},
+     .help = "Description of the problem."},
     {"look_at", "LOOK AT", FIELD_FROM_MEMBER(OPTIONAL_STRING, health_issue, hint),
      .help = "Command or place to look at next."},
     {.help = NULL},
@@ -33,9 +33,9 @@ static const struct field health_issue_fields[] = {
  * health_write_issues() instead.
  */
 const struct field_table health_issue_field_table = {
-    .title = "Troubles",
+    .title = "Problems",
     .show_command = "show health",
-    .empty_message = "no troubles",
+    .empty_message = "no problems",
     .fields = health_issue_fields,
     .for_each_object = visit_all_health_issues,
 };

@@ -31,6 +31,7 @@ FIELD_DEFINE_TEXT_WRITER(write_reload_result, world,
                                                                  : "refused")
 FIELD_DEFINE_NUMBER_GETTER(get_node_health_level, world,
                            health_write_issues(object, ctx->now, NULL))
+FIELD_DEFINE_NUMBER_GETTER(get_own_health_level, world, health_evaluate_own(object, ctx->now))
 FIELD_DEFINE_ENUM_NAME_FN(get_health_status_name, health_status_name, health_level)
 FIELD_DEFINE_ENUM_NAME_FN(get_operator_mode_name, operator_mode_name, operator_mode)
 FIELD_DEFINE_ENUM_NAME_FN(get_request_drop_reason_name, request_frame_drop_reason_name,
@@ -153,8 +154,12 @@ static const struct field node_info_fields[] = {
      .help = "State that all virtual routers here have, or mixed."},
     {"health", "health", FIELD_FROM_GETTER(STATE, get_node_health_level),
      .get_enum_name = get_health_status_name, .enum_end = HEALTH_DOWN + 1,
+     FIELD_GAUGE_METRIC("regha_cluster_health", "state"),
+     .help = "Health as in reghactl show health, which includes the problems of other nodes."},
+    {"own_health", NULL, FIELD_FROM_GETTER(STATE, get_own_health_level),
+     .get_enum_name = get_health_status_name, .enum_end = HEALTH_DOWN + 1,
      FIELD_GAUGE_METRIC("regha_health", "state"),
-     .help = "Health of this node, as in reghactl show health."},
+     .help = "Health of this node, without the problems that other nodes report."},
     {FIELD_FROM_GETTER(NUMBER, count_configured_peers), FIELD_GAUGE_METRIC("regha_peers_expected"),
      .help = "Other nodes in the configuration."},
     {FIELD_FROM_GETTER(NUMBER, count_reachable_peers), FIELD_GAUGE_METRIC("regha_peers_reachable"),

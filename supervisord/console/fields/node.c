@@ -56,17 +56,9 @@ static void write_rejected_heartbeat_samples(const struct metric *metric,
                 node->rejected_heartbeat_counts[drop_reason]);
 }
 
-/* Writes the URL of the node's status page. All nodes use the same port. */
 static void write_status_page_url(const struct field_context *ctx, FILE *out)
 {
-    const struct world_node *node = ctx->object;
-    const bool is_ipv6 = node->settings.address.family == AF_INET6;
-    char address[ADDRESS_TEXT_BYTES];
-
-    if (ctx->world->settings->metrics.port != 0)
-        fprintf(out, "http://%s%s%s:%d/", is_ipv6 ? "[" : "",
-                address_format_host(&node->settings.address, address), is_ipv6 ? "]" : "",
-                ctx->world->settings->metrics.port);
+    fields_write_status_page_url(ctx->world, ctx->object, out);
 }
 
 static const struct field node_fields[] = {

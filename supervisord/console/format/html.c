@@ -41,18 +41,20 @@ const char *html_get_css_class_for_state(const char *state)
     static const struct {
         const char *state, *class;
     } classes_by_state[] = {
-        {"active", "good"},   {"up", "good"},
-        {"running", "good"},  {"well", "good"},
-        {"backup", "calm"},   {"stopped", "calm"},
-        {"mixed", "calm"},    {"not-applicable", "calm"},
-        {"starting", "fair"}, {"stopping", "fair"},
-        {"back-off", "fair"}, {"unknown", "fair"},
-        {"degraded", "fair"}, {"initialize", "fair"},
-        {"failed", "bad"},    {"down", "bad"},
-        {"note", "calm"},     {"disabled", "calm"},
-        {"serves", "good"},   {"rests", "calm"},
-        {"doubted", "fair"},  {"absent", "fair"},
-        {"lost", "bad"},      {"unreached", "bad"},
+        {"active", "good"},     {"up", "good"},
+        {"running", "good"},    {"well", "good"},
+        {"backup", "calm"},     {"stopped", "calm"},
+        {"mixed", "calm"},      {"not-applicable", "calm"},
+        {"starting", "fair"},   {"stopping", "fair"},
+        {"back-off", "fair"},   {"unknown", "fair"},
+        {"degraded", "fair"},   {"initialize", "fair"},
+        {"failed", "bad"},      {"down", "bad"},
+        {"note", "calm"},       {"disabled", "calm"},
+        {"serves", "good"},     {"rests", "calm"},
+        {"doubted", "fair"},    {"absent", "fair"},
+        {"lost", "bad"},        {"unreached", "bad"},
+        {"unreachable", "bad"}, {"healing", "fair"},
+        {"drained", "fair"},    {"maintenance", "fair"},
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(classes_by_state); i++) {

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "supervisord/console/health/peer_issues.h"
 #include "supervisord/console/health/registry.h"
 #include "supervisord/console/health/router.h"
 #include "supervisord/world/readiness.h"
@@ -97,6 +98,22 @@ static void check_for_missing_cluster_key(struct health_report *report)
             "heard by them; copy the key of another node, and restart reghad");
 }
 
+static void check_for_missing_node_address(struct health_report *report)
+{
+    const struct settings *settings = report->world->settings;
+    char list[HEALTH_TEXT_BYTES / 2] = "", address[ADDRESS_TEXT_BYTES];
+
+    if (!report->world->is_waiting_for_node_address)
+        return;
+    for (size_t i = 0; i < settings->node_count; i++)
+        snprintf(list + strlen(list), sizeof(list) - strlen(list), "%s%s", i > 0 ? ", " : "",
+                 address_format_host(&settings->nodes[i].address, address));
+    health_report_add_issue(
+        report, HEALTH_DOWN, "ip address; DHCP; nodes in the configuration",
+        "this host has none of the addresses in nodes (%s), so it does not know which node it is",
+        list);
+}
+
 static void check_local_node_health(struct health_report *report)
 {
     const struct world *world = report->world;
@@ -105,10 +122,7 @@ static void check_local_node_health(struct health_report *report)
     health_report_set_current_object(report, "node", "");
     if (world->is_stopping)
         health_report_add_issue(report, HEALTH_DOWN, "journalctl -u reghad", "reghad is stopping");
-    if (world->is_waiting_for_node_address)
-        health_report_add_issue(
-            report, HEALTH_DOWN, "ip address; nodes in the configuration",
-            "this host has none of the addresses in nodes, so it does not know which node it is");
+    check_for_missing_node_address(report);
     if (world->reload_stats.attempt_count > 0 && !world->reload_stats.last_succeeded)
         health_report_add_issue(
             report, HEALTH_DEGRADED, "reghactl configcheck",
@@ -271,6 +285,18 @@ static void report_unreachable_peer(struct health_report *report, const struct w
         health_report_format_time_since(node->last_seen_at.ns, report->now, duration_text));
 }
 
+/* Reports a peer whose regha-vrrp still sends heartbeats while its reghad supplies no status. */
+static void check_peer_status_is_recent(struct health_report *report, const struct world_node *node)
+{
+    if (world_node_has_recent_status(node, report->now) || node->reachability_changed_at.ns == 0 ||
+        monotime_since(node->reachability_changed_at, report->now) < PEER_STARTUP_GRACE_NS)
+        return;
+    health_report_set_peer_object(report, "node", node->settings.name);
+    health_report_add_issue(report, HEALTH_DEGRADED, "systemctl status reghad on that node",
+                            "node %s is reachable, but its reghad reports no status",
+                            node->settings.name);
+}
+
 static void check_peer_health(struct health_report *report, const struct world_node *node)
 {
     const struct settings_cluster *cluster = &report->world->settings->cluster;
@@ -283,6 +309,7 @@ static void check_peer_health(struct health_report *report, const struct world_n
     if (!node->is_local && node->is_reachable) {
         check_peer_config_matches(report, node);
         check_peer_clock_skew(report, node);
+        check_peer_status_is_recent(report, node);
     }
     if (node->is_local || node->is_reachable)
         return;
@@ -316,7 +343,7 @@ static void check_all_peers_health(struct health_report *report)
             !world->nodes[i]->is_local && (world->nodes[i]->last_seen_at.ns != 0 ||
                                            has_different_cluster_key(report, world->nodes[i]));
     }
-    if (peer_count == 0 || world->lacks_cluster_key ||
+    if (peer_count == 0 || world->lacks_cluster_key || world->is_waiting_for_node_address ||
         monotime_since(world->started_at, report->now) < PEER_STARTUP_GRACE_NS)
         return;
     health_report_set_current_object(report, "node", "");
@@ -324,8 +351,9 @@ static void check_all_peers_health(struct health_report *report)
         health_report_add_issue(
             report, HEALTH_NOTICE,
             "journalctl -u reghad -u regha-vrrp; the cluster key; UDP between the nodes",
-            "no other node has been heard: plain VRRP goes on, but configurations are not compared");
-    for (size_t i = 0; seen_peer_count > 0 && i < world->node_count; i++)
+            "no heartbeat has arrived from any other node: VRRP continues, but configurations are not "
+            "compared");
+    for (size_t i = 0; i < world->node_count; i++)
         check_peer_health(report, world->nodes[i]);
 }
 
@@ -345,16 +373,102 @@ static void run_all_health_checks(struct health_report *report)
     health_registry_report_breaker_issues(report);
 }
 
+/* Runs the checks once per level, for the "down" and then the "degraded" issues. */
+static void find_problems(const struct world *world, struct monotime now,
+                          void (*on_issue)(void *owner, const struct health_issue *issue),
+                          void *owner)
+{
+    struct health_report report = {
+        .world = world, .now = now, .on_issue = on_issue, .owner = owner};
+
+    report.level = HEALTH_DOWN;
+    run_all_health_checks(&report);
+    report.level = HEALTH_DEGRADED;
+    run_all_health_checks(&report);
+}
+
+/* Whether the issue describes another node or a storage server on another host. */
+static bool is_about_other_host(const struct health_issue *issue)
+{
+    return issue->is_peer_problem ||
+           (issue->object_name[0] != '\0' && (strcmp(issue->object_kind, "node") == 0 ||
+                                              strcmp(issue->object_kind, "breaker") == 0));
+}
+
+struct listing {
+    struct health_report report;
+    struct health_peer_issues peer_issues;
+};
+
+static void list_issue(void *owner, const struct health_issue *issue)
+{
+    struct listing *listing = owner;
+
+    if (is_about_other_host(issue))
+        health_peer_issues_remove(&listing->peer_issues, issue->id);
+    listing->report.on_issue(listing->report.owner, issue);
+}
+
 void health_for_each_issue(const struct world *world, struct monotime now,
                            void (*on_issue)(void *owner, const struct health_issue *issue),
                            void *owner)
 {
-    for (int level = HEALTH_DOWN; level >= HEALTH_NOTICE; level--) {
-        struct health_report report = {
-            .world = world, .now = now, .level = (enum health_level)level, on_issue, owner};
+    struct listing listing = {.report = {.world = world,
+                                         .now = now,
+                                         .level = HEALTH_DEGRADED,
+                                         .on_issue = on_issue,
+                                         .owner = owner}};
 
-        run_all_health_checks(&report);
-    }
+    health_peer_issues_collect(world, now, &listing.peer_issues);
+    find_problems(world, now, list_issue, &listing);
+    health_peer_issues_report(&listing.peer_issues, &listing.report);
+    listing.report.level = HEALTH_NOTICE;
+    run_all_health_checks(&listing.report);
+}
+
+static void raise_own_level(void *owner, const struct health_issue *issue)
+{
+    enum health_level *level = owner;
+
+    if (!issue->is_peer_problem && issue->level > *level)
+        *level = issue->level;
+}
+
+enum health_level health_evaluate_own(const struct world *world, struct monotime now)
+{
+    enum health_level level = HEALTH_NOTICE;
+
+    find_problems(world, now, raise_own_level, &level);
+    return level;
+}
+
+static void add_issue_to_summary(void *owner, const struct health_issue *issue)
+{
+    struct peer_status_health *summary = owner;
+    const uint8_t level =
+        issue->level == HEALTH_DOWN ? PEER_STATUS_HEALTH_DOWN : PEER_STATUS_HEALTH_DEGRADED;
+
+    if (!is_about_other_host(issue) && level > summary->level)
+        summary->level = level;
+    if (summary->total_issue_count < UINT16_MAX)
+        summary->total_issue_count++;
+    if (summary->issue_count == PEER_STATUS_ISSUES_MAX)
+        return;
+    struct peer_status_issue *entry = &summary->issues[summary->issue_count++];
+    const int max_length = (int)(sizeof(entry->text) - sizeof("..."));
+    entry->id = issue->id;
+    snprintf(entry->text, sizeof(entry->text), "%.*s%s", max_length, issue->message,
+             strlen(issue->message) > (size_t)max_length ? "..." : "");
+}
+
+void health_summarize(const struct world *world, struct monotime now,
+                      struct peer_status_health *ret_summary)
+{
+    *ret_summary = (struct peer_status_health){
+        .level = PEER_STATUS_HEALTH_WELL,
+        .storage = (uint8_t)health_registry_summarize_storage(world),
+    };
+    find_problems(world, now, add_issue_to_summary, ret_summary);
 }
 
 const char *health_level_name(enum health_level level)

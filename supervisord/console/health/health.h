@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * health/health - lists the health issues of this node.
+ * health/health - lists the health issues of this node and those that the other nodes report.
  *
  * Each call of health_for_each_issue() inspects all of reghad's state: this node, its processes,
  * virtual routers, registries and probes, the other nodes and the storage servers. An issue has a
@@ -26,6 +26,16 @@ void health_for_each_issue(const struct world *world, struct monotime now,
  * NULL. Returns 0 if healthy, 1 if degraded and 2 if down.
  */
 int health_write_issues(const struct world *world, struct monotime now, FILE *out);
+
+/* Returns the health without the problems of peers; see health_report_set_peer_object(). */
+enum health_level health_evaluate_own(const struct world *world, struct monotime now);
+
+/*
+ * Summarizes what this node has found itself, for its heartbeats. Issues received from other nodes
+ * are left out, so that they cannot circulate. The members for the spare check stay zero.
+ */
+void health_summarize(const struct world *world, struct monotime now,
+                      struct peer_status_health *ret_summary);
 
 /* Returns the node's overall health for its most severe issue: "well", "degraded" or "down". */
 const char *health_status_name(enum health_level worst_level);

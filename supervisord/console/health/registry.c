@@ -7,12 +7,7 @@
 #include "supervisord/world/readiness.h"
 #include "supervisord/world/vip_health.h"
 
-/*
- * Missing connections from this host to a storage server are not reported during this time after
- * startup.
- */
-#define STORAGE_CONNECTION_STARTUP_GRACE_NS (60 * NS_PER_S)
-#define INCONCLUSIVE_PROBE_STARTUP_GRACE_S  30
+#define INCONCLUSIVE_PROBE_STARTUP_GRACE_S 30
 
 /*
  * Returns true if the peers confirm the probe's failure: none reports it as up and at least one
@@ -98,6 +93,15 @@ static void check_upstream_health(struct health_report *report, const struct pro
                                 probe->params.url, probe->text);
 }
 
+static void report_offline_storage_nodes(struct health_report *report,
+                                         const struct probe_state *probe, const char *hint)
+{
+    health_report_set_peer_object(report, "probe", probe->params.name);
+    health_report_add_issue(report, HEALTH_DEGRADED, hint, "%s has offline nodes: probe %s: %s",
+                            store_kind_get(probe->store_kind)->product, probe->params.name,
+                            probe->text);
+}
+
 static void check_probe_health(struct health_report *report, const struct probe_state *probe)
 {
     char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8], hint[64];
@@ -138,9 +142,7 @@ static void check_probe_health(struct health_report *report, const struct probe_
                                             duration_text),
             probe->text);
     else if (probe->has_offline_storage_nodes)
-        health_report_add_issue(report, HEALTH_DEGRADED, hint, "%s has offline nodes: probe %s: %s",
-                                store_kind_get(probe->store_kind)->product, probe->params.name,
-                                probe->text);
+        report_offline_storage_nodes(report, probe, hint);
     else if (probe->pull_error != PROBE_PULL_ERROR_NONE)
         health_report_add_issue(report, HEALTH_DEGRADED, hint, "pulls may fail: probe %s: %s",
                                 probe->params.name, probe->text);
@@ -164,6 +166,31 @@ void health_registry_report_probe_issues(struct health_report *report)
 
     for (size_t i = 0; probes && i < probe_set_count(probes); i++)
         check_probe_health(report, probe_set_get_state(probes, i));
+}
+
+static enum peer_status_storage get_storage_state(const struct probe_state *probe)
+{
+    if (!probe_params_is_storage_probe(&probe->params) && probe->params.type != PROBE_TYPE_GARAGE)
+        return PEER_STATUS_STORAGE_UNKNOWN;
+    if (probe->health == PROBE_HEALTH_DOWN)
+        return PEER_STATUS_STORAGE_DOWN;
+    if (probe->health != PROBE_HEALTH_UP)
+        return PEER_STATUS_STORAGE_UNKNOWN;
+    return probe->healing_drive_count > 0 ? PEER_STATUS_STORAGE_HEALING : PEER_STATUS_STORAGE_UP;
+}
+
+enum peer_status_storage health_registry_summarize_storage(const struct world *world)
+{
+    enum peer_status_storage worst_state = PEER_STATUS_STORAGE_UNKNOWN;
+
+    for (size_t i = 0; world->probes && i < probe_set_count(world->probes); i++) {
+        const enum peer_status_storage state =
+            get_storage_state(probe_set_get_state(world->probes, i));
+
+        if (state > worst_state)
+            worst_state = state;
+    }
+    return worst_state;
 }
 
 /* A registry in state STARTING already counts as running once its readiness probe passes. */
@@ -476,6 +503,12 @@ static void check_registry_health(struct health_report *report,
     check_vip_reachability(report, registry);
     check_certificate_expiry(report, registry);
     check_garbage_collection(report, registry);
+    if (registry->settings.is_open)
+        health_report_add_issue(
+            report, HEALTH_NOTICE, "reghactl user add; regha-security(7)",
+            "registry %s is open: it requires no login, so anyone who reaches "
+            "it can %s",
+            name, registry->settings.is_pull_through_cache ? "pull" : "pull and push");
     if (registry->has_launcher_status && status->config_read_error[0])
         health_report_add_issue(report, HEALTH_DEGRADED, hint,
                                 "what registry %s would start with cannot be read: %s", name,
@@ -504,15 +537,32 @@ void health_registry_report_issues(struct health_report *report)
 }
 
 /*
- * Reports the health issues of one storage server and its circuit breaker. Missing connections to
- * the server are ignored shortly after startup.
+ * Reports a storage server whose host refuses connections. A server that has never answered is only
+ * a note, because by default every node is assumed to run one.
  */
+static void check_for_stopped_storage_server(struct health_report *report,
+                                             const struct breaker_view_peer *peer)
+{
+    const char *host = peer->node_name[0] != '\0' ? peer->node_name : "its host";
+
+    if (!peer->is_refusing_connections)
+        return;
+    health_report_set_peer_object(report, "breaker", peer->label);
+    if (peer->last_reply_at.ns == 0)
+        health_report_add_issue(
+            report, HEALTH_NOTICE, "the storage service there, or breaker.peers if it has none",
+            "no storage server runs on %s: %s refuses connections", host, peer->label);
+    else if (world_has_storage_server_stopped(peer, report->now))
+        health_report_add_issue(report, HEALTH_DEGRADED, "the storage service there",
+                                "the storage server on %s has stopped: %s refuses connections",
+                                host, peer->label);
+}
+
+/* Reports the health issues of one storage server and its circuit breaker. */
 static void check_storage_peer_health(struct health_report *report,
                                       const struct breaker_view_peer *peer)
 {
     const struct breaker_view *breakers = &report->world->breakers;
-    const bool is_in_startup_grace = monotime_since(report->world->started_at, report->now) <
-                                     STORAGE_CONNECTION_STARTUP_GRACE_NS;
     char text[DISPLAY_DURATION_TEXT_BYTES + 8];
 
     health_report_set_current_object(report, "breaker", peer->label);
@@ -529,13 +579,15 @@ static void check_storage_peer_health(struct health_report *report,
             peer->node_name,
             health_report_format_time_since(peer->unanswered_since.ns, report->now, text),
             breaker_reason_name(peer->verdict.reason));
-    if (breakers->has_kernel_status && breakers->is_supported && !is_in_startup_grace &&
-        peer->last_reply_at.ns != 0 && !world_would_breaker_affect_peer(breakers, peer))
+    /* An idle storage may have no connections, so their absence matters only during an outage. */
+    if (peer->verdict.state == BREAKER_OPEN && breakers->has_kernel_status &&
+        breakers->is_supported && !world_would_breaker_affect_peer(breakers, peer))
         health_report_add_issue(
             report, HEALTH_NOTICE, "reghactl show breakers",
-            "no connection from here to storage peer %s is seen: cutting it off would have no "
+            "no connection from here to storage peer %s was seen, so cutting it off has no "
             "effect here",
             peer->label);
+    check_for_stopped_storage_server(report, peer);
 }
 
 void health_registry_report_breaker_issues(struct health_report *report)

@@ -3,12 +3,23 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
+
+#include "base/fnv.h"
 
 void health_report_set_current_object(struct health_report *report, const char *kind,
                                       const char *object)
 {
     report->object_kind = kind;
     report->object_name = object;
+    report->is_peer_problem = false;
+}
+
+void health_report_set_peer_object(struct health_report *report, const char *kind,
+                                   const char *object)
+{
+    health_report_set_current_object(report, kind, object);
+    report->is_peer_problem = true;
 }
 
 void health_report_add_issue(const struct health_report *report, enum health_level level,
@@ -19,6 +30,9 @@ void health_report_add_issue(const struct health_report *report, enum health_lev
 
     if (level != report->level)
         return;
+    issue.is_peer_problem = report->is_peer_problem;
+    issue.id = fnv32_add(fnv32_add(FNV32_INIT, format, strlen(format)), report->object_name,
+                         strlen(report->object_name));
     snprintf(issue.object_name, sizeof(issue.object_name), "%s", report->object_name);
     snprintf(issue.hint, sizeof(issue.hint), "%s", hint);
     va_start(args, format);

@@ -31,6 +31,9 @@ struct health_issue {
     char object_name[64];            /* Name of the object; "" for this node. */
     char message[HEALTH_TEXT_BYTES]; /* Describes the problem. */
     char hint[HEALTH_TEXT_BYTES];    /* Where to look next; may be "". */
+    /* Hash of the object and the message's format; equal on all nodes that find the same issue. */
+    uint32_t id;
+    bool is_peer_problem; /* See health_report_set_peer_object(). */
 };
 
 /* A difference between desired and actual state is reported only if it lasts longer than this. */
@@ -44,6 +47,7 @@ struct health_report {
     void (*on_issue)(void *owner, const struct health_issue *issue);
     void *owner;
     const char *object_kind, *object_name; /* The object that subsequent issues refer to. */
+    bool is_peer_problem;
 };
 
 /*
@@ -52,6 +56,13 @@ struct health_report {
  */
 void health_report_set_current_object(struct health_report *report, const char *kind,
                                       const char *object);
+
+/*
+ * Like health_report_set_current_object(), for a fault that is on another node and that every node
+ * reports. The metric regha_health ignores these issues, so that one fault raises one alert.
+ */
+void health_report_set_peer_object(struct health_report *report, const char *kind,
+                                   const char *object);
 
 /* Adds an issue. `hint` suggests where the operator should look next. */
 __attribute__((format(printf, 4, 5))) void

@@ -300,6 +300,25 @@ static void check_eligibility_to_be_active(struct health_report *report,
             name, router->ineligible_reason);
 }
 
+/* A VIP is reported after this many pings in a row got no reply. */
+#define VIP_PING_MISS_THRESHOLD 3
+
+/* A VIP that has never replied is only a note, because a firewall may drop pings to it alone. */
+static void check_vip_ping(struct health_report *report, const struct world_router *router)
+{
+    const struct vrrp_params *params = &router->settings.params;
+    char address[ADDRESS_TEXT_BYTES];
+
+    if (router->vip_ping.miss_count < VIP_PING_MISS_THRESHOLD)
+        return;
+    health_report_set_peer_object(report, "router", params->name);
+    health_report_add_issue(
+        report, router->vip_ping.has_replied ? HEALTH_DEGRADED : HEALTH_NOTICE,
+        "address filters in switches or the cloud; the Active node's firewall",
+        "VIP %s of virtual router %s does not answer pings, although the Active node does",
+        address_format_host(vrrp_params_client_facing_address(params), address), params->name);
+}
+
 void health_router_report_issues(struct health_report *report, const struct world_router *router)
 {
     const struct vrrp_status *status = &router->status;
@@ -351,6 +370,7 @@ void health_router_report_issues(struct health_report *report, const struct worl
     check_kernel_addresses(report, router);
     check_for_missing_self_fencing(report, router);
     check_discarded_adverts(report, router);
+    check_vip_ping(report, router);
 }
 
 /* Health checks for load-balanced ports. */

@@ -96,7 +96,8 @@ static struct MHD_Response *make_microhttpd_response(const struct http_page_resp
     add_header(response, "X-Content-Type-Options", "nosniff");
     add_header(response, "Referrer-Policy", "no-referrer");
     add_header(response, "Content-Security-Policy",
-               "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; "
+               "default-src 'none'; style-src 'unsafe-inline'; script-src 'self'; "
+               "connect-src 'self'; base-uri 'none'; "
                "form-action 'none'; frame-ancestors 'none'");
     if (page_response->allowed_methods)
         add_header(response, "Allow", page_response->allowed_methods);

@@ -15,6 +15,7 @@
 #include "base/monotime.h"
 #include "base/os/systemd_notify.h"
 #include "supervisord/cluster/request_transport.h"
+#include "supervisord/core/spare_check.h"
 #include "supervisord/core/state/maintenance_query.h"
 #include "supervisord/core/state/override_file.h"
 #include "supervisord/policy/failover.h"
@@ -79,6 +80,11 @@ struct core {
     struct override_file override_file;
     struct monotime storage_probe_failed_at; /* When a storage probe last failed; 0 means never. */
     struct maintenance_query maintenance_query;
+    struct spare_check spare_check;
+    struct probe_set *vip_ping_probes; /* See vip_ping.h; NULL until one is needed. */
+    uint32_t vip_ping_targets_hash;
+    /* This node's health for the heartbeats; updated once per second. */
+    struct peer_status_health health_summary;
     /*
      * State of the request to delay new connections (SYN hold) during a handover or garbage
      * collection.

@@ -11,6 +11,7 @@
 #include "supervisord/commands/table.h"
 #include "supervisord/console/fields/error_counters.h"
 #include "supervisord/core/operator.h"
+#include "supervisord/policy/run_policy.h"
 #include "tests/supervisord/core_fixture.h"
 
 static struct world_fixture *const fixture = &core_fixture.world;
@@ -83,6 +84,8 @@ static void test_resolves_abbreviations_and_typos(void **state)
 {
     (void)state;
     assert_int_equal(run_command("show g"), WORLD_COMMAND_DONE);
+    expect_same_output("show c", "show config");
+    expect_same_output("show cl", "show cluster");
     expect_same_output("show ro", "show routers");
     expect_same_output("sh rout", "show routers");
     expect_same_output("show reg", "show registries");
@@ -95,7 +98,7 @@ static void test_resolves_abbreviations_and_typos(void **state)
            "write it out, for it changes something: registry\n");
     expect(
         "show", WORLD_COMMAND_USAGE_ERROR,
-        "incomplete; it goes on with: info, health, nodes, routers, vips, shares, guard, timers, probes, breakers, bundle, registries, gc, "
+        "incomplete; it goes on with: info, health, cluster, nodes, routers, vips, shares, guard, timers, probes, breakers, bundle, registries, gc, "
         "processes, history, events, errors, config, env, version\n");
     expect("show rooters", WORLD_COMMAND_USAGE_ERROR,
            "unknown command \"show rooters\", the nearest one is: show routers\n");
@@ -182,7 +185,7 @@ static void test_every_command_enforces_its_level(void **state)
             "show info show health show nodes show routers show vips show shares show guard show timers "
             "show probes show breakers show bundle bundle show bundle history show registries show processes show history "
             "show events show errors show config show version nagios "
-            "wait show gc "
+            "wait show gc show cluster "
             "show env dump support configcheck registry switchover failover drain maint ready pause resume "
             "disable probe enable probe "
             "bundle admin clear counters clear failures reload bundle diff bundle publish bundle rollback bundle forget",
@@ -685,7 +688,8 @@ static void test_wait_rejects_invalid_arguments(void **state)
            "there is no registry \"registri\"; see show registries\n");
     assert_null(call.pending_state.poll_handler);
     expect("wait 30s ready", WORLD_COMMAND_USAGE_ERROR,
-           "usage: wait DELAY active|backup|ready|up|heard NAME\n");
+           "usage: wait DELAY active|backup|ready|up|heard NAME | DELAY redundant\n");
+    assert_int_equal(run_command("wait 30s redundant n1"), WORLD_COMMAND_USAGE_ERROR);
 }
 
 /* If its readiness probe is disabled, a running registry counts as ready. */
@@ -777,6 +781,77 @@ static void test_manual_matches_command_table(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+static void make_cluster_redundant(void)
+{
+    world_fixture_init_healthy(fixture);
+    world_fixture_report_healthy_nodes(fixture);
+    fixture->registries[0].settings.mode = RUN_MODE_ACTIVE_ACTIVE;
+    fixture->registries[0].bundle.node_count = fixture->registries[0].bundle.reachable_count = 4;
+    *world = fixture->world;
+}
+
+static void expect_not_redundant(const char *reason)
+{
+    assert_int_equal(run_command("wait 0s redundant"), WORLD_COMMAND_TIMEOUT);
+    if (!strstr(call.output_text, reason))
+        fail_msg("%s", call.output_text);
+    make_cluster_redundant();
+}
+
+static void test_wait_redundant_names_what_is_missing(void **state)
+{
+    struct peer_status *status = &fixture->peers[3].status;
+
+    (void)state;
+    make_cluster_redundant();
+    expect("wait 10m redundant", WORLD_COMMAND_DONE, "the cluster can lose a node, after 0 s\n");
+    fixture->peers[3].is_reachable = false;
+    expect_not_redundant("node n4 is unreachable");
+    fixture->peers[3].status_received_at.ns = 1;
+    expect_not_redundant("reghad on node n4 reports no status");
+    status->operator_mode = OPERATOR_MODE_DRAINED;
+    expect_not_redundant("reghactl ready n4");
+    status->registries[0].flags = 0;
+    expect_not_redundant("registry registry is not ready on node n4");
+    memset(status->routers, 0, sizeof(status->routers));
+    expect_not_redundant("node n4 cannot take over virtual router registry");
+    fixture->registries[0].bundle.reachable_count = 3;
+    expect_not_redundant("quorum cannot spare a node: it needs 3, and 3 of 4 take part");
+    world->breakers.peers[1].is_refusing_connections = true;
+    expect_not_redundant("storage server 10.0.0.13:9000 is not available");
+    status->health.spare = PEER_STATUS_SPARE_NO_QUORUM;
+    expect_not_redundant("the storage on node n4 would lose its quorum");
+    status->health.spare = PEER_STATUS_SPARE_HEALING;
+    expect("wait 10m redundant", COMMAND_RESULT_PENDING, "");
+    assert_string_equal(call.pending_state.description, "the storage on node n4 is still healing");
+    status->health = (struct peer_status_health){0};
+    expect(NULL, WORLD_COMMAND_DONE,
+           "note: node n4 runs an older release, so its storage was not queried\n"
+           "the cluster can lose a node, after 0 s\n");
+}
+
+static void test_peer_text_is_not_nagios_performance_data(void **state)
+{
+    (void)state;
+    make_cluster_redundant();
+    world_fixture_add_peer_issue(fixture, 0, 7, "a|b=1");
+    expect("nagios", 1, "REGHA WARNING - mixed: n1 reports: a/b=1|active=1;;;0;2\n");
+}
+
+static void test_only_root_sees_secrets_in_the_configuration(void **state)
+{
+    (void)state;
+    snprintf(fixture->settings.cluster.name, sizeof(fixture->settings.cluster.name),
+             "token=a\\\"CANARY");
+    snprintf(fixture->probes.states[1].params.url, PROBE_URL_BYTES, "http://h/x?token=CANARY");
+    expect_output_contains("show config", "CANARY");
+    call.permission_level = COMMAND_PERMISSION_USER;
+    expect("show config", WORLD_COMMAND_DONE,
+           "cluster = { name = \"token=(not shown)\"; };  # regha.conf:1\n");
+    expect_output_contains("show config -j", "token=(not shown)");
+    expect_output_contains("show probes minio-write", "http://h/x?token=(not shown)\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -809,6 +884,9 @@ int main(void)
         TEST(test_wait_rejects_invalid_arguments),
         TEST(test_registry_is_ready_if_probe_disabled),
         cmocka_unit_test(test_manual_matches_command_table),
+        TEST(test_wait_redundant_names_what_is_missing),
+        TEST(test_peer_text_is_not_nagios_performance_data),
+        TEST(test_only_root_sees_secrets_in_the_configuration),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

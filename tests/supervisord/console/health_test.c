@@ -471,6 +471,9 @@ static void test_explains_why_router_cannot_advertise(void **state)
     expect_issue(2, ": eth9 has no IPv4 address of its own, which adverts come from");
     assert_string_equal(world_router_ineligible_reason(router, why),
                         "eth9 has no IPv4 address of its own, which adverts come from");
+    router->status.source = fixture.peers[1].settings.address;
+    link->ipv4 = fixture.peers[3].settings.address; /* DHCP has replaced the node's address. */
+    expect_issue(2, ": eth9 does not have 10.0.0.12 any more");
     router->settings.params.source = fixture.peers[1].settings.address;
     router->status.source.family = 0;
     expect_issue(2, ": eth9 does not have 10.0.0.12, which adverts come from");
@@ -538,7 +541,8 @@ static void test_reports_unreachable_or_mismatched_peers(void **state)
         fixture.peers[i].is_reachable = false;
         fixture.peers[i].last_seen_at.ns = 0;
     }
-    expect_issue(0, "no other node has been heard");
+    expect_issue(1, "no heartbeat has arrived from any other node"); /* The last node, rebooted. */
+    expect_issue(1, "degraded: node n3 (10.0.0.13) is silent since reghad started");
     fixture.peers[0].wrong_key_seen_at = fixture.now; /* It is this node's key that is wrong. */
     expect_issue(1, "node n1 (10.0.0.11) has another cluster key");
 }
@@ -676,6 +680,123 @@ static void test_reports_own_rules_in_nftables_conf(void **state)
     expect_issue(1, "look at: sed -i '/^table [a-z0-9]* regha/,/^}/d' /etc/nftables.conf");
 }
 
+static void init_healthy_cluster(void)
+{
+    world_fixture_init_healthy(&fixture);
+    world_fixture_report_healthy_nodes(&fixture);
+}
+
+static struct peer_status_health summarize(void)
+{
+    struct peer_status_health summary;
+
+    health_summarize(&fixture.world, fixture.now, &summary);
+    return summary;
+}
+
+static void test_peer_problem_degrades_but_is_not_passed_on(void **state)
+{
+    (void)state;
+    init_healthy_cluster();
+    world_fixture_add_peer_issue(&fixture, 2, 7, "disk\n\033[2Jfull %s");
+    fixture.peers[2].status.health.level = PEER_STATUS_HEALTH_DOWN;
+    expect_issue(1,
+                 "degraded: n3 reports: disk??[2Jfull %s; look at: reghactl show health on n3\n");
+    assert_int_equal(health_evaluate_own(&fixture.world, fixture.now), HEALTH_NOTICE);
+    assert_int_equal(summarize().level, PEER_STATUS_HEALTH_WELL);
+    assert_int_equal(summarize().total_issue_count, 0);
+    fixture.peers[2].status.health.total_issue_count = 3;
+    expect_issue(1, "n3 reports: 2 more problems;");
+}
+
+static void test_problem_of_several_nodes_is_listed_once(void **state)
+{
+    (void)state;
+    init_healthy_cluster();
+    world_fixture_add_peer_issue(&fixture, 0, 7, "disk full");
+    world_fixture_add_peer_issue(&fixture, 3, 7, "disk full");
+    expect_issue(1, NULL);
+    assert_string_equal(
+        last_report, "degraded: n1, n4 report: disk full; look at: reghactl show health on n1\n");
+    init_healthy_cluster();
+    fixture.peers[2].is_reachable = false;
+    const struct peer_status_health summary = summarize();
+    assert_int_equal(summary.level, PEER_STATUS_HEALTH_WELL); /* The fault is on n3. */
+    fixture.peers[0].status.health = summary;
+    expect_issue(1, "node n3 (10.0.0.13) is silent");
+    assert_null(strstr(last_report, "n1 reports"));
+}
+
+static void test_outdated_peer_problems_are_dropped(void **state)
+{
+    (void)state;
+    init_healthy_cluster();
+    world_fixture_add_peer_issue(&fixture, 2, 7, "disk full");
+    fixture.peers[2].reachability_changed_at = fixture.world.started_at;
+    fixture.peers[2].status_received_at = monotime_add(fixture.now, -11 * NS_PER_S);
+    expect_issue(1, "node n3 is reachable, but its reghad reports no status");
+    assert_null(strstr(last_report, "disk full"));
+}
+
+static void test_summary_has_the_worst_problems(void **state)
+{
+    (void)state;
+    world_fixture_init_down(&fixture);
+    const struct peer_status_health summary = summarize();
+    assert_int_equal(summary.level, PEER_STATUS_HEALTH_DOWN);
+    assert_int_equal(summary.issue_count, PEER_STATUS_ISSUES_MAX);
+    assert_true(summary.total_issue_count > PEER_STATUS_ISSUES_MAX);
+    assert_string_equal(summary.issues[0].text, "reghad is stopping");
+}
+
+static void test_older_peer_and_open_registry_stay_well(void **state)
+{
+    (void)state;
+    init_healthy_cluster();
+    fixture.peers[0].status.health = (struct peer_status_health){0};
+    fixture.registries[0].settings.is_open = true;
+    expect_issue(0, "note: registry registry is open");
+    assert_int_equal(summarize().total_issue_count, 0);
+}
+
+static void test_reports_stopped_or_missing_storage_server(void **state)
+{
+    struct breaker_view_peer *peer = &fixture.world.breakers.peers[1];
+
+    (void)state;
+    init_healthy_cluster();
+    peer->is_refusing_connections = true;
+    expect_issue(1, "degraded: the storage server on n3 has stopped: 10.0.0.13:9000 refuses");
+    assert_int_equal(health_evaluate_own(&fixture.world, fixture.now), HEALTH_NOTICE);
+    peer->last_reply_at.ns = 0;
+    expect_issue(0, "note: no storage server runs on n3");
+}
+
+static void test_idle_storage_peer_is_no_issue(void **state)
+{
+    struct breaker_view_peer *peer = &fixture.world.breakers.peers[0];
+
+    (void)state;
+    init_healthy_cluster();
+    peer->has_seen_connection = false;
+    expect_issue(0, NULL);
+    assert_string_equal(last_report, "");
+    peer->verdict.state = BREAKER_OPEN;
+    expect_issue(1, "no connection from here to storage peer 10.0.0.11:9000 was seen");
+}
+
+static void test_reports_vip_that_does_not_answer_pings(void **state)
+{
+    (void)state;
+    init_healthy_cluster();
+    fixture.routers[1].vip_ping = (struct world_vip_ping){.miss_count = 2, .has_replied = true};
+    expect_issue(0, NULL);
+    fixture.routers[1].vip_ping.miss_count = 3;
+    expect_issue(1, "degraded: VIP 10.0.0.101 of virtual router storage does not answer pings");
+    fixture.routers[1].vip_ping.has_replied = false;
+    expect_issue(0, "note: VIP 10.0.0.101");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -707,6 +828,14 @@ int main(void)
         cmocka_unit_test(test_reports_split_brain),
         cmocka_unit_test(test_reports_address_conflict),
         cmocka_unit_test(test_reports_own_rules_in_nftables_conf),
+        cmocka_unit_test(test_peer_problem_degrades_but_is_not_passed_on),
+        cmocka_unit_test(test_problem_of_several_nodes_is_listed_once),
+        cmocka_unit_test(test_outdated_peer_problems_are_dropped),
+        cmocka_unit_test(test_summary_has_the_worst_problems),
+        cmocka_unit_test(test_older_peer_and_open_registry_stay_well),
+        cmocka_unit_test(test_reports_stopped_or_missing_storage_server),
+        cmocka_unit_test(test_idle_storage_peer_is_no_issue),
+        cmocka_unit_test(test_reports_vip_that_does_not_answer_pings),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

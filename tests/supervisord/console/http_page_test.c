@@ -156,11 +156,20 @@ static void test_status_page_matches_golden_file(void **state)
 
     (void)state;
     world_fixture_init(&fixture);
+    world_fixture_report_healthy_nodes(&fixture);
     world_fixture_set_vip_probe(&fixture, 0, PROBE_HEALTH_DOWN);
     world_fixture_set_vip_probe(&fixture, 3, PROBE_HEALTH_UP);
     response = request_page("GET", "/", NULL);
     assert_int_equal(response.status, 200);
     golden_check("page.html", response.body);
+    free(response.body);
+    world_fixture_init_healthy(&fixture);
+    world_fixture_report_healthy_nodes(&fixture);
+    response = request_page("GET", "/", NULL);
+    golden_check("page_well.html", response.body);
+    free(response.body);
+    response = request_page("GET", "/status.js", NULL);
+    golden_check("status.js", response.body);
     free(response.body);
 }
 
@@ -183,8 +192,11 @@ static void test_escapes_html(void **state)
     snprintf(fixture.events[0].text, sizeof(fixture.events[0].text), "%s", evil);
     snprintf(fixture.registries[0].run_decision_reason,
              sizeof(fixture.registries[0].run_decision_reason), "%s", evil);
+    world_fixture_report_healthy_nodes(&fixture);
+    world_fixture_add_peer_issue(&fixture, 0, 7, evil);
+    snprintf(fixture.peers[0].version, sizeof(fixture.peers[0].version), "%s", evil);
     response = request_page("GET", "/", NULL);
-    assert_null(strstr(response.body, "<script"));
+    assert_null(strstr(response.body, "<script>"));
     assert_non_null(strstr(response.body, "&lt;script&gt;"));
     free(response.body);
 }

@@ -250,6 +250,8 @@ static const struct {
     {"regha_breaker_peer_answering", change_breaker_refusing,
      "regha_breaker_peer_answering" STORAGE_PEER_LABELS "} 1",
      "regha_breaker_peer_answering" STORAGE_PEER_LABELS "} 0"},
+    {"regha_cluster_health", change_lost_vrrp, "regha_cluster_health{state=\"down\"} 0",
+     "regha_cluster_health{state=\"down\"} 1"},
     {"regha_health", change_lost_vrrp, "regha_health{state=\"down\"} 0",
      "regha_health{state=\"down\"} 1"},
     {"regha_vrrp_state", change_state, "regha_vrrp_state" VROUTER_LABELS ",state=\"active\"} 1",

@@ -142,7 +142,8 @@ static void test_rejects_invalid_arguments(void **state)
     (void)state;
     world_fixture_init(&fixture);
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        const struct show_request show = {&fixture.world, fixture.now, rows[i].argument, NULL};
+        const struct show_request show = {
+            .world = &fixture.world, .now = fixture.now, .argument = rows[i].argument};
         char *message = render_show(&show, rows[i].what, false, rows[i].want);
 
         assert_string_equal(message, rows[i].message);
@@ -152,7 +153,7 @@ static void test_rejects_invalid_arguments(void **state)
 
 static void test_limits_output_to_last_events(void **state)
 {
-    const struct show_request show = {&fixture.world, fixture.now, "1", NULL};
+    const struct show_request show = {.world = &fixture.world, .now = fixture.now, .argument = "1"};
     char *text;
 
     (void)state;
@@ -197,7 +198,7 @@ static void test_errors_count_from_baseline(void **state)
 
 static void test_environment_hides_secrets(void **state)
 {
-    const struct show_request show = {&fixture.world, fixture.now, NULL, NULL};
+    const struct show_request show = {.world = &fixture.world, .now = fixture.now};
     char *text;
 
     (void)state;
@@ -225,9 +226,21 @@ static void test_status_json_matches_golden_file(void **state)
     fclose(out);
     golden_check("status.json", text);
     parsed = json_tokener_parse(text);
-    assert_int_equal(json_object_object_length(parsed), 12);
+    assert_int_equal(json_object_object_length(parsed), 13);
     json_object_put(parsed);
     free(text);
+}
+
+/* n1 has a problem, n3 is unreachable, and n4 runs an older release. */
+static void test_cluster_matches_golden_files(void **state)
+{
+    (void)state;
+    world_fixture_init(&fixture);
+    world_fixture_report_healthy_nodes(&fixture);
+    world_fixture_add_peer_issue(&fixture, 0, 7, "disk full");
+    fixture.peers[3].status.health = (struct peer_status_health){0};
+    check_golden(&(struct show_request){.world = &fixture.world, .now = fixture.now},
+                 SHOW_TOPIC_CLUSTER, "cluster");
 }
 
 int main(void)
@@ -240,6 +253,7 @@ int main(void)
         cmocka_unit_test(test_errors_count_from_baseline),
         cmocka_unit_test(test_environment_hides_secrets),
         cmocka_unit_test(test_status_json_matches_golden_file),
+        cmocka_unit_test(test_cluster_matches_golden_files),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

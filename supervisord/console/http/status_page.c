@@ -1,0 +1,270 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/console/http/status_page.h"
+
+#include "base/macro.h"
+#include "supervisord/console/format/display.h"
+#include "supervisord/console/format/html.h"
+#include "supervisord/console/health/health.h"
+#include "supervisord/console/show.h"
+
+#define REFRESH_INTERVAL_S 5
+
+/*
+ * CSS for tables that do not fit the screen. It shows each row as a grid of cells, each below its
+ * column title, so that nothing is cut off. '$' is a placeholder for the table's selector.
+ */
+static const char grid_layout_css[] =
+    "$,$ tbody{display:block}\n"
+    "$ tr{display:grid;grid-template-columns:repeat(auto-fill,minmax(7.2rem,1fr));gap:.3rem .9rem;"
+    "padding:.5rem 0;border-top:1px solid var(--line)}\n"
+    "$ tr:first-child{display:none}\n"
+    "$ td{display:block;padding:0;border:0;text-align:left;min-width:0;overflow-wrap:anywhere}\n"
+    "$ td::before{content:attr(data-title);display:block;font-size:.68rem;font-weight:600;"
+    "color:var(--dim)}\n"
+    "$ td.long{grid-column:span 2}\n"
+    "$ td.long:last-child{grid-column:1/-1}\n"
+    "$ td.none:last-child{display:none}\n";
+
+static const char page_css[] =
+    ":root{color-scheme:light dark;--ink:#1d2733;--dim:#5c6875;--paper:#f5f7f9;--card:#fff;"
+    "--line:#dfe5ea;--good:#1a7f4b;--fair:#965a00;--bad:#c02b2b;--calm:#4a6785;--alarm:#fdeaea}\n"
+    "@media(prefers-color-scheme:dark){:root{--ink:#e4e9ee;--dim:#8d99a6;--paper:#12171d;"
+    "--card:#1a2129;--line:#2b3540;--good:#4cc38a;--fair:#e2a336;--bad:#ff7b72;--calm:#8fb2d6;"
+    "--alarm:#3a1d1f}}\n"
+    "*{box-sizing:border-box}\n"
+    "body{margin:0;padding:1.2rem 1rem;background:var(--paper);color:var(--ink);"
+    "font:15px/1.5 system-ui,sans-serif}\n"
+    "main{max-width:76rem;margin:auto}\n"
+    "header{margin-bottom:.8rem}\n"
+    "h1{font-size:1.5rem;line-height:1.25;margin:0}\n"
+    "h1,header p,li{overflow-wrap:anywhere}\n"
+    "section,.more{background:var(--card);border:1px solid var(--line);border-radius:.6rem;"
+    "padding:.5rem 1rem;margin-bottom:.8rem}\n"
+    "section:empty{display:none}\n"
+    "summary{cursor:pointer;padding:.3rem 0;font-weight:600}\n"
+    "details+details{border-top:1px solid var(--line)}\n"
+    "details>div{padding-bottom:.6rem}\n"
+    "ul{list-style:none;margin:0;padding:0}\n"
+    "li{padding:.3rem 0}\n"
+    "li .dim{display:block}\n"
+    "table{border-collapse:collapse;width:100%;font-variant-numeric:tabular-nums}\n"
+    "th{font-size:.72rem;letter-spacing:.04em;color:var(--dim);font-weight:600}\n"
+    "th,td{text-align:left;padding:.3rem .9rem .3rem 0;vertical-align:top}\n"
+    "td.long,#cluster td:first-child,#cluster td:last-child{overflow-wrap:anywhere}\n"
+    "a{color:inherit}\n"
+    "td{border-top:1px solid var(--line)}\n"
+    ".number{text-align:right}\n"
+    ".good{color:var(--good)}.fair{color:var(--fair)}.bad{color:var(--bad)}"
+    ".calm{color:var(--calm)}\n"
+    "td.good,td.fair,td.bad,td.calm{font-weight:600}\n"
+    "p{margin:0}\n"
+    "footer,.dim{color:var(--dim);font-size:.85rem}\n"
+    /* A failure is marked by a symbol and a bar as well, because not everybody sees colours. */
+    "h1.good::before{content:'\\2713  '}h1.fair::before{content:'\\25b2  '}\n"
+    "h1.bad::before,#cluster td.bad::before{content:'\\2715\\a0'}\n"
+    "#cluster tr>:first-child{padding-left:.6rem}\n"
+    "#cluster tr:has(.bad){background:var(--alarm);box-shadow:inset 4px 0 var(--bad);"
+    "font-weight:700}\n"
+    "#stale{padding:.5rem 1rem;margin-bottom:.8rem;border:2px solid;border-radius:.6rem}\n"
+    "#stale:not([hidden])~*{opacity:.5}\n";
+
+/* On a phone the cluster table keeps one row per node, without the traffic and version columns. */
+static const char phone_css[] =
+    "@media(max-width:50rem){details td.none{display:none}}\n"
+    "@media(max-width:40rem){body{padding:.7rem .5rem}h1{font-size:1.25rem}"
+    "section,.more{padding:.3rem .5rem}#cluster{font-size:.8rem;overflow-x:auto}"
+    "#cluster td{font-weight:inherit}#cluster td:first-child{min-width:2.5rem}"
+    "#cluster th{font-size:.62rem;letter-spacing:0}#cluster tr>*{padding-right:.3rem}"
+    "#cluster tr>:nth-child(n+6){display:none}}\n";
+
+/* Replaces the content of each element of class "live" with that of a newly fetched page. */
+static const char refresh_script[] =
+    "async function refresh() {\n"
+    "  const stale = document.getElementById('stale');\n"
+    "  try {\n"
+    "    const response = await fetch(location.href, {signal: AbortSignal.timeout(interval)});\n"
+    "    if (!response.ok) throw new Error(response.statusText);\n"
+    "    const page = new DOMParser().parseFromString(await response.text(), 'text/html');\n"
+    "    document.title = page.title;\n"
+    "    for (const part of page.querySelectorAll('.live')) {\n"
+    "      const shown = document.getElementById(part.id);\n"
+    "      if (shown && shown.innerHTML !== part.innerHTML)\n"
+    "        shown.replaceChildren(...part.childNodes);\n"
+    "    }\n"
+    "    stale.hidden = true;\n"
+    "  } catch {\n"
+    "    stale.hidden = false;\n"
+    "    document.title = 'no answer from reghad';\n"
+    "  }\n"
+    "  setTimeout(refresh, interval);\n"
+    "}\n"
+    "setTimeout(refresh, interval);\n";
+
+void status_page_write_script(FILE *out)
+{
+    fprintf(out, "const interval = %d;\n%s", REFRESH_INTERVAL_S * 1000, refresh_script);
+}
+
+static const char *get_local_node_name(const struct world *world)
+{
+    const struct settings *settings = world->settings;
+
+    return settings->self_index == SETTINGS_NO_NODE ? "this node"
+                                                    : settings->nodes[settings->self_index].name;
+}
+
+static void write_grid_layout_css(const char *selector, FILE *out)
+{
+    for (const char *cursor = grid_layout_css; *cursor != '\0'; cursor++)
+        if (*cursor == '$')
+            fputs(selector, out);
+        else
+            fputc(*cursor, out);
+}
+
+static void write_head(const struct world *world, enum health_level level, FILE *out)
+{
+    fprintf(out,
+            "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n"
+            "<noscript><meta http-equiv=\"refresh\" content=\"%d\"></noscript>\n"
+            "<script defer src=\"." STATUS_PAGE_SCRIPT_PATH "\"></script>\n"
+            "<meta name=\"viewport\" content=\"width=device-width,initial-scale=1\">\n<title>",
+            REFRESH_INTERVAL_S);
+    html_write_escaped(get_local_node_name(world), out);
+    fprintf(out, " %s, %s</title>\n<style>\n%s", world_overall_vrrp_state_name(world),
+            health_status_name(level), page_css);
+    write_grid_layout_css("details .wide", out);
+    fputs("@media(max-width:50rem){\n", out);
+    write_grid_layout_css("details table", out);
+    fprintf(out, "}\n%s</style>\n</head>\n", phone_css);
+}
+
+static void write_verdict(const struct world *world, enum health_level level, FILE *out)
+{
+    static const char *const verdicts[] = {"All is well", "The cluster is degraded",
+                                           "This node is down"};
+    size_t reachable_count = 0;
+
+    for (size_t i = 0; i < world->node_count; i++)
+        reachable_count += world->nodes[i]->is_local || world->nodes[i]->is_reachable;
+    fprintf(
+        out,
+        "<header id=\"verdict\" class=\"live\">\n<h1 class=\"%s\">%s</h1>\n<p class=\"dim\">Cluster ",
+        html_get_css_class_for_state(health_status_name(level)), verdicts[level]);
+    html_write_escaped(world->settings->cluster.name, out);
+    fputs(" as seen from ", out);
+    html_write_escaped(get_local_node_name(world), out);
+    fprintf(out, ": %zu of %zu nodes reachable</p>\n</header>\n", reachable_count,
+            world->node_count);
+}
+
+/* A list of either the problems or the notes. */
+struct issue_list {
+    FILE *out;
+    bool lists_notes;
+    size_t count;
+};
+
+static void write_issue(void *owner, const struct health_issue *issue)
+{
+    struct issue_list *list = owner;
+    const char *level = health_level_name(issue->level);
+
+    if ((issue->level == HEALTH_NOTICE) != list->lists_notes)
+        return;
+    fprintf(list->out, "%s<li><b class=\"%s\">%s:</b> ", list->count++ == 0 ? "<ul>\n" : "",
+            html_get_css_class_for_state(level), level);
+    html_write_escaped(issue->message, list->out);
+    fprintf(list->out, "<span class=\"dim\">%s", issue->hint[0] != '\0' ? "Look at: " : "");
+    html_write_escaped(issue->hint, list->out);
+    fputs("</span></li>\n", list->out);
+}
+
+static size_t write_issues(const struct show_request *request, bool lists_notes, FILE *out)
+{
+    struct issue_list list = {out, lists_notes, 0};
+
+    health_for_each_issue(request->world, request->now, write_issue, &list);
+    fputs(list.count > 0 ? "</ul>\n" : "", out);
+    return list.count;
+}
+
+static void count_note(void *owner, const struct health_issue *issue)
+{
+    *(size_t *)owner += issue->level == HEALTH_NOTICE;
+}
+
+static void write_notes(const struct show_request *request, FILE *out)
+{
+    size_t count = 0;
+
+    health_for_each_issue(request->world, request->now, count_note, &count);
+    fprintf(out,
+            "<details><summary id=\"note-count\" class=\"live\">Notes (%zu)</summary>\n"
+            "<div id=\"notes\" class=\"live\">",
+            count);
+    if (write_issues(request, true, out) == 0)
+        fputs("<p class=\"calm\">no notes</p>", out);
+    fputs("</div></details>\n", out);
+}
+
+static int write_details(const struct show_request *request, FILE *out)
+{
+    static const enum show_topic topics[] = {
+        SHOW_TOPIC_ROUTERS, SHOW_TOPIC_VIPS,  SHOW_TOPIC_LB_PORTS,  SHOW_TOPIC_REGISTRIES,
+        SHOW_TOPIC_PROBES,  SHOW_TOPIC_NODES, SHOW_TOPIC_PROCESSES, SHOW_TOPIC_STATE_CHANGES,
+    };
+
+    fputs("<div class=\"more\">\n", out);
+    write_notes(request, out);
+    for (size_t i = 0; i < ARRAY_SIZE(topics); i++) {
+        if (topics[i] == SHOW_TOPIC_LB_PORTS && request->world->lb_port_count == 0)
+            continue;
+        fprintf(out, "<details><summary>%s</summary>\n<div id=\"table-%zu\" class=\"live\">",
+                show_topic_title(topics[i]), i);
+        const int r = show_write_html(request, topics[i], out);
+        if (r < 0)
+            return r;
+        fputs("</div></details>\n", out);
+    }
+    fputs("</div>\n", out);
+    return 0;
+}
+
+static void write_footer(const struct show_request *request, int64_t wall_ns, FILE *out)
+{
+    char time[DISPLAY_TIME_TEXT_BYTES], uptime[DISPLAY_DURATION_TEXT_BYTES];
+
+    fprintf(
+        out,
+        "<footer id=\"footer\" class=\"live\">Updated %s by reghad %s, up for %s. "
+        "For programs: <a href=\"/metrics\">/metrics</a>, "
+        "<a href=\"/api/v1/status\">/api/v1/status</a>.</footer>\n",
+        display_format_local_time(wall_ns, time), REGHA_VERSION,
+        display_format_duration(monotime_since(request->world->started_at, request->now), uptime));
+}
+
+int status_page_write(const struct world *world, struct monotime now, int64_t wall_ns, FILE *out)
+{
+    const struct show_request request = {.world = world, .now = now};
+    const enum health_level level = (enum health_level)health_write_issues(world, now, NULL);
+
+    write_head(world, level, out);
+    fputs("<body>\n<main>\n<p id=\"stale\" class=\"bad\" role=\"alert\" hidden>"
+          "reghad does not answer. This page is out of date.</p>\n",
+          out);
+    write_verdict(world, level, out);
+    fputs("<section id=\"cluster\" class=\"live\" aria-label=\"Nodes\">\n", out);
+    int r = show_write_html(&request, SHOW_TOPIC_CLUSTER, out);
+    if (r < 0)
+        return r;
+    fputs("</section>\n<section id=\"problems\" class=\"live\" aria-label=\"Problems\">", out);
+    (void)write_issues(&request, false, out);
+    fputs("</section>\n", out);
+    r = write_details(&request, out);
+    if (r < 0)
+        return r;
+    write_footer(&request, wall_ns, out);
+    fputs("</main>\n</body>\n</html>\n", out);
+    return 0;
+}

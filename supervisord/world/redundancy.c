@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/world/redundancy.h"
+
+#include <errno.h>
+
+#include "supervisord/policy/run_policy.h"
+#include "supervisord/world/sync_group.h"
+
+static int check_node_is_in_service(const struct world_node *node, struct monotime now,
+                                    struct err *err)
+{
+    const char *name = node->settings.name;
+
+    if (!node->is_reachable)
+        return err_set(err, EBUSY, "node %s is unreachable", name);
+    if (!world_node_has_recent_status(node, now))
+        return err_set(err, EBUSY, "reghad on node %s reports no status", name);
+    if (node->status.operator_mode != OPERATOR_MODE_READY)
+        return err_set(err, EBUSY, "node %s is in mode %s; reghactl ready %s ends that", name,
+                       operator_mode_name((enum operator_mode)node->status.operator_mode), name);
+    if (node->status.is_paused)
+        return err_set(err, EBUSY, "node %s is paused; reghactl resume %s ends that", name, name);
+    return 0;
+}
+
+static int check_node_serves(const struct world *world, const struct world_node *node,
+                             struct err *err)
+{
+    const char *name = node->settings.name;
+
+    if (node->status.health.storage == PEER_STATUS_STORAGE_DOWN)
+        return err_set(err, EBUSY, "a storage probe fails on node %s", name);
+    if (node->status.health.level == PEER_STATUS_HEALTH_DOWN)
+        return err_set(err, EBUSY, "the health of node %s is down", name);
+    for (size_t i = 0; i < world->registry_count; i++) {
+        const struct settings_registry *settings = &world->registries[i]->settings;
+        const struct peer_status_registry *registry =
+            peer_status_registry(&node->status, settings->params.name);
+
+        if (settings->mode == RUN_MODE_ACTIVE_ACTIVE &&
+            (!registry || !(registry->flags & PEER_STATUS_REGISTRY_READY)))
+            return err_set(err, EBUSY, "registry %s is not ready on node %s", settings->params.name,
+                           name);
+    }
+    for (size_t i = 0; i < world->router_count; i++) {
+        const struct world_router *router = world->routers[i];
+
+        if (!(node->status.routers[world_sync_group_router_id(router)].flags &
+              PEER_STATUS_MAY_BECOME_ACTIVE))
+            return err_set(err, EBUSY, "node %s cannot take over virtual router %s", name,
+                           router->settings.params.name);
+    }
+    if (world->lb_port_count > 0 && node->status.lb_ports_not_ready)
+        return err_set(err, EBUSY, "node %s has not joined the load balancing yet", name);
+    return 0;
+}
+
+static int check_nodes(const struct world *world, struct monotime now, struct err *err)
+{
+    size_t serving_count = 0;
+
+    for (size_t i = 0; i < world->node_count; i++) {
+        const int r = check_node_is_in_service(world->nodes[i], now, err);
+
+        if (r < 0)
+            return r;
+    }
+    for (size_t i = 0; i < world->node_count; i++) {
+        if (world->nodes[i]->settings.is_witness)
+            continue;
+        const int r = check_node_serves(world, world->nodes[i], err);
+        if (r < 0)
+            return r;
+        serving_count++;
+    }
+    return serving_count >= 2 ? 0
+                              : err_set(err, EBUSY, "the cluster has no second node that serves");
+}
+
+static int check_config_quorum(const struct world *world, struct err *err)
+{
+    for (size_t i = 0; i < world->registry_count; i++) {
+        const struct world_bundle *bundle = &world->registries[i]->bundle;
+        const size_t quorum = bundle->node_count / 2 + 1;
+
+        if (bundle->reachable_count <= quorum)
+            return err_set(err, EBUSY,
+                           "the configuration quorum cannot spare a node: it needs %zu, and %zu of "
+                           "%zu take part",
+                           quorum, bundle->reachable_count, bundle->node_count);
+    }
+    return 0;
+}
+
+static int check_storage(const struct world *world, struct monotime now, struct err *err)
+{
+    static const char *const reasons[PEER_STATUS_SPARE_COUNT] = {
+        [PEER_STATUS_SPARE_UNKNOWN] = "is being queried",
+        [PEER_STATUS_SPARE_NO_QUORUM] = "would lose its quorum without that node",
+        [PEER_STATUS_SPARE_HEALING] = "is still healing",
+        [PEER_STATUS_SPARE_NO_REPLY] = "does not report whether it can spare that node",
+    };
+
+    for (size_t i = 0; i < world->breakers.peer_count; i++) {
+        const struct breaker_view_peer *peer = &world->breakers.peers[i];
+
+        if (peer->verdict.state != BREAKER_CLOSED || world_has_storage_server_stopped(peer, now))
+            return err_set(err, EBUSY, "storage server %s is not available", peer->label);
+    }
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct peer_status_health *health = &world->nodes[i]->status.health;
+
+        if (health->level != PEER_STATUS_HEALTH_UNKNOWN && reasons[health->spare])
+            return err_set(err, EBUSY, "the storage on node %s %s", world->nodes[i]->settings.name,
+                           reasons[health->spare]);
+    }
+    return 0;
+}
+
+int world_redundancy_check(const struct world *world, struct monotime now, struct err *err)
+{
+    int r = check_nodes(world, now, err);
+
+    if (r == 0)
+        r = check_config_quorum(world, err);
+    return r < 0 ? r : check_storage(world, now, err);
+}

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * redundancy - whether the cluster and its storage can lose any one node.
+ *
+ * This is the condition of `reghactl wait DELAY redundant`. Nodes of an older release report
+ * neither their health nor their storage, so only their other status is checked.
+ */
+#ifndef SUPERVISORD_WORLD_REDUNDANCY_H
+#define SUPERVISORD_WORLD_REDUNDANCY_H
+
+#include "base/err.h"
+#include "supervisord/world/world.h"
+
+/* Returns 0 if any node may be lost, or else -EBUSY with the first reason in `err`. */
+int world_redundancy_check(const struct world *world, struct monotime now, struct err *err);
+
+#endif
