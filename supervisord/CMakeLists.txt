@@ -5,7 +5,8 @@ regha_pure(supervisord policy/bundle_consensus policy/bundle_step policy/bundle_
   distribution/registry_schema distribution/registry_endpoint settings/model/router_family
   distribution/yaml_value policy/breaker policy/handover policy/run_policy policy/failover
   policy/storage_policy policy/operator policy/lb policy/hook_state settings/check/check
-  settings/check/environment settings/check/probe import/token setup/answers setup/config gc/key
+  settings/check/environment settings/check/probe import/token setup/answers setup/store_garage
+  setup/config gc/key
   gc/manifest gc/plan)
 target_link_libraries(supervisord_pure PUBLIC probes_pure)
 

@@ -3,10 +3,13 @@
 
 #include <string.h>
 
+#include "base/cleanup.h"
+#include "base/file.h"
 #include "base/loop.h"
 #include "base/net/url.h"
 #include "probes/message.h"
 #include "supervisord/settings/host.h"
+#include "supervisord/setup/store_garage.h"
 #include "supervisord/setup/tcp_probe.h"
 
 static int get_s3_credentials(void *owner, const char *config, struct s3_config *ret_s3_config)
@@ -102,4 +105,23 @@ void configtest_storage_check(const struct settings *settings, const struct sett
 {
     for (size_t i = 0; i < settings->registry_count; i++)
         check_local_s3_storage(settings, &settings->registries[i], host, err);
+}
+
+bool configtest_storage_check_consistency(const struct settings *settings, FILE *err)
+{
+    CLEANUP(file_free) struct file file = {.bytes = NULL};
+    struct err ignored_err;
+    bool has_local_garage = false;
+
+    for (size_t i = 0; i < settings->registry_count; i++)
+        has_local_garage |= settings->registries[i].store.kind == STORE_KIND_GARAGE &&
+                            settings->registries[i].store.is_on_nodes;
+    if (!has_local_garage ||
+        file_read(SETUP_STORE_GARAGE_PATH, SETUP_STORE_GARAGE_BYTES_MAX, &file, &ignored_err) < 0 ||
+        setup_store_garage_parse(file.bytes).is_consistent)
+        return true;
+    fputs(SETUP_STORE_GARAGE_PATH ": consistency_mode must be \"consistent\", because Garage can "
+                                  "lose images in any other mode\n",
+          err);
+    return false;
 }

@@ -16,4 +16,10 @@
 void configtest_storage_check(const struct settings *settings, const struct settings_host_ops *host,
                               FILE *err);
 
+/*
+ * Returns false, after printing an error, if a registry stores in a local Garage whose garage.toml
+ * no longer selects the consistent mode. A file that cannot be read is not checked.
+ */
+bool configtest_storage_check_consistency(const struct settings *settings, FILE *err);
+
 #endif

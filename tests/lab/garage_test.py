@@ -35,7 +35,17 @@ def power_off(cluster, _):
     return "RPC connections reset in both directions; pull and push work; health and maint report the offline node"
 
 
+def inconsistent_mode(cluster, _):
+    node = cluster.nodes[0]
+    node.run("/usr/local/sbin/reghad", "-t")
+    node.write("/etc/garage.toml", garage.configuration("/srv", node.address, 3, mode="degraded"), 0o600)
+    done = node.run("/usr/local/sbin/reghad", "-t", check=False)
+    require(done.returncode != 0 and "consistency_mode must be" in done.stderr, f"reghad -t: {done.stderr}")
+    return "reghad -t refuses the degraded mode"
+
+
 if __name__ == "__main__":
     garage.find_or_skip("lab/garage", 0)
-    scenario.main([("lab/garage maint", store_faults.health_and_maint), ("lab/garage power-off", power_off)],
+    scenario.main([("lab/garage maint", store_faults.health_and_maint), ("lab/garage mode", inconsistent_mode),
+                   ("lab/garage power-off", power_off)],
                   make=garage.GarageCluster)
