@@ -192,7 +192,8 @@ def lab():
     """All of hosts.py and edges.py is in tests/lab/long."""
     return [*(scenario(path, 600, REGHA_LAB_SECONDS="30") for path in files("tests/lab/*_test.py")),
             *(scenario(ROOT / "tests/lab" / name, 300, words=("--only", part))
-              for name, part in (("hosts.py", "renamed"), ("edges.py", "damaged_words")))]
+              for name, part in (("hosts.py", "renamed"), ("edges.py", "damaged_words"),
+                                 ("health_hosts.py", "vip_dropped")))]
 
 
 def distribution_lab():

@@ -142,6 +142,18 @@ static void write_unchecked_storage(const struct world *world, FILE *out)
     }
 }
 
+/* Progress is shown only on a terminal, so each new reason is also added to the output. */
+static void record_wait_reason(struct command_call *call, const char *reason)
+{
+    char *const description = call->pending_state.description;
+    const size_t max_length = sizeof(call->pending_state.description) - 1;
+
+    if (strncmp(description, reason, max_length) == 0)
+        return;
+    snprintf(description, max_length + 1, "%.*s", (int)max_length, reason);
+    fprintf(call->out, "waiting: %s\n", description);
+}
+
 static int poll_redundancy(struct command_call *call)
 {
     struct core *core = call->context->core;
@@ -150,8 +162,7 @@ static int poll_redundancy(struct command_call *call)
 
     spare_check_request(&core->spare_check, call->now);
     if (world_redundancy_check(&core->world, call->now, &err) < 0) {
-        snprintf(call->pending_state.description, sizeof(call->pending_state.description), "%.*s",
-                 (int)sizeof(call->pending_state.description) - 1, err.text);
+        record_wait_reason(call, err.text);
         return COMMAND_RESULT_PENDING;
     }
     write_unchecked_storage(&core->world, call->out);

@@ -95,11 +95,11 @@ static int check_config_quorum(const struct world *world, struct err *err)
 static int check_storage(const struct world *world, struct monotime now, struct err *err)
 {
     static const char *const reasons[PEER_STATUS_SPARE_COUNT] = {
-        [PEER_STATUS_SPARE_UNKNOWN] = "is being queried",
         [PEER_STATUS_SPARE_NO_QUORUM] = "would lose its quorum without that node",
         [PEER_STATUS_SPARE_HEALING] = "is still healing",
         [PEER_STATUS_SPARE_NO_REPLY] = "does not report whether it can spare that node",
     };
+    bool is_pending = false;
 
     for (size_t i = 0; i < world->breakers.peer_count; i++) {
         const struct breaker_view_peer *peer = &world->breakers.peers[i];
@@ -113,8 +113,10 @@ static int check_storage(const struct world *world, struct monotime now, struct 
         if (health->level != PEER_STATUS_HEALTH_UNKNOWN && reasons[health->spare])
             return err_set(err, EBUSY, "the storage on node %s %s", world->nodes[i]->settings.name,
                            reasons[health->spare]);
+        is_pending |= health->level != PEER_STATUS_HEALTH_UNKNOWN &&
+                      health->spare == PEER_STATUS_SPARE_UNKNOWN;
     }
-    return 0;
+    return is_pending ? err_set(err, EBUSY, "the storage is being queried on all nodes") : 0;
 }
 
 int world_redundancy_check(const struct world *world, struct monotime now, struct err *err)

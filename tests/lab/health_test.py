@@ -30,9 +30,9 @@ def wait_well(cluster):
 
 
 def wait_redundant(node):
-    answer = node.ctl("wait", "2m", "redundant", seconds=130).stdout.strip()
-    require(answer.startswith("the cluster can lose a node"), answer)
-    return answer
+    answer = node.ctl("wait", "2m", "redundant", seconds=130).stdout
+    require("the cluster can lose a node" in answer and "note:" not in answer, answer)
+    return answer.splitlines()[-1]
 
 
 def healthy(cluster, _):
@@ -61,7 +61,7 @@ def stopped_storage(cluster, _):
     for node in cluster.nodes:
         require(cluster.minio.is_well(node, "/minio/health/cluster?maintenance=true"), f"MinIO still needs {node.name}")
     wait_well(cluster)
-    return f"{refused.stderr.strip()}; then {answer}"
+    return f"{refused.stderr.splitlines()[-1]}; then {answer}"
 
 
 def page(cluster, _):
@@ -70,8 +70,8 @@ def page(cluster, _):
     url, pictures = f"http://{node.address}:9651/", os.environ.get("REGHA_SCREENSHOTS")
     image = cluster.make_images({"page": [1 << 20]})[0]
     cluster.push(image)
+    cluster.pull(image)
     wait_well(cluster)
-    print(node.ctl("show", "cluster").stdout, file=sys.stderr)
     with cluster.client.inside_network():
         browser = page_test.Browser(cluster.work / "profile")
         try:

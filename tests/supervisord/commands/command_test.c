@@ -819,6 +819,8 @@ static void test_wait_redundant_names_what_is_missing(void **state)
     expect_not_redundant("quorum cannot spare a node: it needs 3, and 3 of 4 take part");
     world->breakers.peers[1].is_refusing_connections = true;
     expect_not_redundant("storage server 10.0.0.13:9000 is not available");
+    status->health.spare = PEER_STATUS_SPARE_UNKNOWN;
+    expect_not_redundant("the storage is being queried");
     status->health.spare = PEER_STATUS_SPARE_NO_QUORUM;
     expect_not_redundant("the storage on node n4 would lose its quorum");
     status->health.spare = PEER_STATUS_SPARE_HEALING;
@@ -826,6 +828,7 @@ static void test_wait_redundant_names_what_is_missing(void **state)
     assert_string_equal(call.pending_state.description, "the storage on node n4 is still healing");
     status->health = (struct peer_status_health){0};
     expect(NULL, WORLD_COMMAND_DONE,
+           "waiting: the storage on node n4 is still healing\n"
            "note: node n4 runs an older release, so its storage was not queried\n"
            "the cluster can lose a node, after 0 s\n");
 }
