@@ -404,7 +404,7 @@ static void list_issue(void *owner, const struct health_issue *issue)
 {
     struct listing *listing = owner;
 
-    if (is_about_other_host(issue))
+    if (issue->is_cluster_wide || is_about_other_host(issue))
         health_peer_issues_remove(&listing->peer_issues, issue->id);
     listing->report.on_issue(listing->report.owner, issue);
 }

@@ -500,7 +500,9 @@ static void check_registry_health(struct health_report *report,
                                 "registry %s returns 404 for its probe's image, which other nodes "
                                 "read: this node has different storage and gets no clients",
                                 name);
+    report->is_cluster_wide = true;
     check_vip_reachability(report, registry);
+    report->is_cluster_wide = false;
     check_certificate_expiry(report, registry);
     check_garbage_collection(report, registry);
     if (registry->settings.is_open)

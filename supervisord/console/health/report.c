@@ -31,6 +31,7 @@ void health_report_add_issue(const struct health_report *report, enum health_lev
     if (level != report->level)
         return;
     issue.is_peer_problem = report->is_peer_problem;
+    issue.is_cluster_wide = report->is_cluster_wide;
     issue.id = fnv32_add(fnv32_add(FNV32_INIT, format, strlen(format)), report->object_name,
                          strlen(report->object_name));
     snprintf(issue.object_name, sizeof(issue.object_name), "%s", report->object_name);

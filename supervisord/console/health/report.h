@@ -34,6 +34,7 @@ struct health_issue {
     /* Hash of the object and the message's format; equal on all nodes that find the same issue. */
     uint32_t id;
     bool is_peer_problem; /* See health_report_set_peer_object(). */
+    bool is_cluster_wide; /* See struct health_report. */
 };
 
 /* A difference between desired and actual state is reported only if it lasts longer than this. */
@@ -48,6 +49,8 @@ struct health_report {
     void *owner;
     const char *object_kind, *object_name; /* The object that subsequent issues refer to. */
     bool is_peer_problem;
+    /* All nodes derive the next issues from the same results, so peers' copies are not listed. */
+    bool is_cluster_wide;
 };
 
 /*

@@ -725,6 +725,11 @@ static void test_problem_of_several_nodes_is_listed_once(void **state)
     fixture.peers[0].status.health = summary;
     expect_issue(1, "node n3 (10.0.0.13) is silent");
     assert_null(strstr(last_report, "n1 reports"));
+    init_healthy_cluster();
+    world_fixture_set_vip_probe(&fixture, 0, PROBE_HEALTH_DOWN);
+    fixture.peers[0].status.health = summarize();
+    expect_issue(2, "does not answer at its virtual address");
+    assert_null(strstr(last_report, "n1 reports"));
 }
 
 static void test_outdated_peer_problems_are_dropped(void **state)
