@@ -1,159 +1,162 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Four nodes, one address, a real registry on a real MinIO; then its primary dies in five ways, for people to watch."""
-import signal
+"""Runs a regha cluster in network namespaces, injects faults, and prints what the clients see."""
+import argparse
+import shutil
 import sys
 import time
 
+import engines
+import garage
+import golang
 import kernel
-from cluster import REGISTRY, Cluster
-from lab import ADDRESSES, CLIENT, VIP
-from machine import LabError
+import minio
+from cluster import REGISTRY
+from lab import VIP
+from machine import LabError, wait_for
+from pullers import Everywhere
+from scenario import require
+from shared_directory import DirectoryCluster
+from sharing import states
 
-IMAGES = {"small": [200_000, 3_000], "medium": [30_000_000, 12_000_000], "large": [210 * 1024 * 1024]}
-HEADS = ("what happened", "primary", "/v2/ outage", "failed", "manifest outage", "failed", "slowest read", "three pulls", "sha256")
-
-
-class Show:
-    def __init__(self):
-        self.begun = time.monotonic()
-        self.rows = []
-
-    def say(self, text):
-        print(f"[{time.monotonic() - self.begun:6.1f} s] {text}", flush=True)
-
-    def table(self):
-        widths = [max(len(str(row[at])) for row in (HEADS, *self.rows)) for at in range(len(HEADS))]
-        for row in (HEADS, ["-" * width for width in widths], *self.rows):
-            print("  ".join(str(cell).ljust(width) for cell, width in zip(row, widths)).rstrip())
+MB = 1_000_000
+LAYER_BYTES = 50 * MB  # takes 4 s at the rate of the nodes' links
+STORES = {"minio": Everywhere, "garage": garage.GarageCluster, "folder": DirectoryCluster}
 
 
-def unit(milliseconds):
-    return f"{milliseconds:.0f} ms" if milliseconds < 3000 else f"{milliseconds / 1000:.1f} s"
+def installed_stores():
+    """The stores that need no download or build, in the order of preference."""
+    if shutil.which("minio") or golang.cached("minio"):
+        yield "minio"
+    if garage.installed("garage", "garage"):
+        yield "garage"
+    yield "folder"
 
 
-def span(outage):
-    """What a client saw; a gap that is no longer than its own pace is none."""
-    return unit(outage.gap_ms) if outage.failed or outage.gap_ms > 1200 else f"none (gap {unit(outage.gap_ms)})"
+class Demo:
+    def __init__(self, cluster, started):
+        self.cluster, self.started, self.results = cluster, started, []
 
+    def log(self, text):
+        print(f"[{time.monotonic() - self.started:5.1f} s] {text}", flush=True)
 
-class Fault:
-    """Meters around one fault, pulls after it, one row of the table."""
+    def reghactl(self, node, *words):
+        self.log(f"{node.name}# reghactl {' '.join(words)}")
+        for line in node.ctl(*words, seconds=120).stdout.splitlines():
+            print(f"          {line}")
 
-    def __init__(self, show, cluster, images, title):
-        self.show, self.cluster, self.images, self.title = show, cluster, images, title
-        self.before = cluster.wait_primary()
-        cluster.wait_serving(30)
-        show.say("")
-        show.say(f"--- {title}")
-        self.api = cluster.meter_api()
-        self.manifest = cluster.meter_manifest(images[0])
-        self.api.wait_good(0, 10, count=100)
-        self.manifest.wait_good(0, 30, count=5)
+    def wait_until_all_serve(self):
+        serving = {node.name: {"serves"} for node in self.cluster.nodes}
+        for node in self.cluster.nodes:
+            wait_for(f"all nodes to serve, as seen by {node.name}", lambda node=node: states(node) == serving, 120, 0.2)
 
-    def happened(self, instant, text):
-        self.instant = instant
-        self.show.say(text)
+    def start(self):
+        cluster = self.cluster
+        self.log(f"{len(cluster.nodes)} nodes share {cluster.minio.name}; starting regha on each")
+        cluster.start_and_wait()
+        self.wait_until_all_serve()
+        self.small, self.large = cluster.make_images({"small": [3_000], "large": [LAYER_BYTES]})
+        for image in (self.small, self.large):
+            cluster.push(image)
+            self.log(f"skopeo pushed {REGISTRY}/lab/{image.name}")
+        self.containerd = engines.start_containerd(cluster)
+        self.reghactl(cluster.primary(), "show", "cluster")
 
-    def watch(self):
-        self.api.wait_good(self.instant + 20_000_000, 60, count=100)
-        holder = self.cluster.wait_primary(10)
-        moved = f"the address is on {holder.name}" if holder is not self.before else f"the address stayed on {holder.name}"
-        seen = self.api.outage(self.instant)
-        self.show.say(f"{moved}; GET /v2/: {span(seen)}" + (f", {seen.failed} requests failed" if seen.failed else ""))
-        begun = time.monotonic()
-        cuts = 0
-        for image in self.images:
-            cuts += self.cluster.pull(image)
-            self.show.say(f"pulled {image.name} ({image.size_bytes / 1e6:.0f} MB) by digest, every sha256 is right")
-        pulls = time.monotonic() - begun
-        self.manifest.wait_good(kernel.now_ns(), 90, count=3)
-        reads = self.manifest.outage(self.instant)
-        slowest = unit(self.manifest.slowest_ms(self.instant))
-        self.show.say(f"manifest reader: {span(reads)}, slowest read {slowest}" +
-                      (f", {reads.failed} requests failed" if reads.failed else ""))
-        self.api.stop()
-        self.manifest.stop()
-        again = f" ({cuts} repeated)" if cuts else ""
-        path = f"{self.before.name} -> {holder.name}" if holder is not self.before else f"{holder.name} stays"
-        self.show.rows.append((self.title, path, span(seen), seen.failed, span(reads), reads.failed, slowest,
-                               f"{pulls:.0f} s{again}", "equal"))
+    def begin(self, title):
+        print(f"\n== {title}", flush=True)
+        self.title = title
 
+    def end(self, result):
+        self.log(result)
+        self.results.append((self.title, result))
 
-def graceful_stop(show, cluster, images):
-    fault = Fault(show, cluster, images, "primary stopped in good order")
-    fault.happened(fault.before.stop(), f"regha on {fault.before.name} was stopped: it gave the address away first")
-    fault.watch()
-    cluster.start([fault.before])
-    show.say(f"regha on {fault.before.name} started again")
+    def start_reader(self):
+        reader = self.cluster.meter_manifest(self.small, every_ms=100)
+        reader.wait_good(0, 30, count=3)
+        return reader
 
+    def restore_power(self, node):
+        self.cluster.revive(node)
+        self.wait_until_all_serve()
+        self.log(f"{node.name} has power again and serves")
 
-def power_off(show, cluster, images):
-    fault = Fault(show, cluster, images, "primary lost its power")
-    fault.happened(fault.before.power_off(), f"{fault.before.name} is dark: link and all processes at the same instant, "
-                   "its MinIO node too")
-    if cluster.minio.real:
-        show.say("MinIO would wait for the silent node, 20 s and more for every read: the circuit breaker cuts it off")
-    fault.watch()
-    cluster.revive(fault.before)
-    show.say(f"{fault.before.name} has power again; MinIO is whole, regha is a Backup there")
+    def pull_halfway(self, sender):
+        """Returns a running pull, or None if another node has served it, as happens after a late heartbeat."""
+        client = self.containerd
+        client.forget()
+        client.aim_at(sender)
+        pull = client.pull(self.large)
+        wait_for("half of the layer", lambda: pull.poll() is not None or client.bytes_from(sender) > LAYER_BYTES // 2, 60)
+        return pull if pull.poll() is None else None
 
+    def power_off_during_pull(self):
+        self.begin("The node that sends a pull loses power")
+        cluster, client = self.cluster, self.containerd
+        sender = next(node for node in cluster.nodes if node is not cluster.primary())
+        for node in cluster.nodes:
+            node.run(*"tc qdisc replace dev eth0 root tbf rate 100mbit burst 128kb latency 50ms".split())
+        self.log(f"containerd pulls an image of {LAYER_BYTES // MB} MB from {VIP}")
+        pull = wait_for(f"a pull from {sender.name}", lambda: self.pull_halfway(sender), 120)
+        received = client.bytes_from(sender)
+        fault_ns = sender.power_off()
+        self.log(f"{sender.name} had sent {received // MB} MB and is now powered off, with its registry and storage")
+        require(pull.wait(120) == 0, f"the pull failed: {client.log.read_text()[-300:]}")
+        self.end(f"containerd resumed on another node and finished {(kernel.now_ns() - fault_ns) / 1e9:.1f} s later")
+        self.reghactl(cluster.primary(), "show", "cluster")
+        self.restore_power(sender)
 
-def kill_registry(show, cluster, images):
-    fault = Fault(show, cluster, images, "registry process killed")
-    instant, pid = fault.before.kill("docker-registry")
-    fault.happened(instant, f"docker-registry on {fault.before.name} was killed with -9 (pid {pid})")
-    fault.watch()
+    def power_off_active_node(self):
+        self.begin("The Active node loses power")
+        cluster, active = self.cluster, self.cluster.primary()
+        pings = cluster.meter_address()
+        fault_ns = active.power_off()
+        self.log(f"{active.name} had the VIP and is now powered off")
+        successor = cluster.wait_primary(30, other_than=active)
+        pings.wait_good(kernel.now_ns(), 30, count=5)
+        outage_ms = pings.outage(fault_ns).gap_ms
+        pings.stop()
+        cluster.pull(self.large)
+        self.log("skopeo pulled the image and verified every digest")
+        self.end(f"{successor.name} took over the VIP after {outage_ms:.0f} ms")
+        self.restore_power(active)
 
+    def planned_maintenance(self):
+        self.begin("The Active node goes into maintenance")
+        active, reader = self.cluster.primary(), self.start_reader()
+        self.reghactl(active, "drain")
+        self.reghactl(active, "ready")
+        reader.wait_good(kernel.now_ns(), 30, count=5)
+        reader.stop()
+        self.end(f"{len(reader.failures(0))} of {len(reader.records())} requests failed")
 
-def kill_vrrp(show, cluster, images):
-    fault = Fault(show, cluster, images, "regha-vrrp killed with -9")
-    instant, pid = fault.before.kill("regha-vrrp")
-    fault.happened(instant, f"regha-vrrp on {fault.before.name} was killed with -9 (pid {pid})")
-    fault.watch()
-
-
-def kill_minio(show, cluster, images):
-    fault = Fault(show, cluster, images, "one MinIO node killed")
-    victim = next(node for node in cluster.nodes if node is not fault.before)
-    instant = kernel.now_ns()
-    cluster.minio.server(victim).send(signal.SIGKILL)
-    fault.happened(instant, f"MinIO on {victim.name} was killed; three of four are left")
-    fault.watch()
-    cluster.minio.start(victim)
+    def print_summary(self):
+        width = max(len(title) for title, _ in self.results)
+        print("\n== Summary")
+        for title, result in self.results:
+            print(f"{title.ljust(width)}  {result}")
 
 
 def main():
-    show = Show()
-    show.say(f"four nodes {', '.join(f'{name} {address}' for name, address in ADDRESSES.items())}, "
-             f"one address {VIP}, a client {CLIENT}")
-    with Cluster() as cluster:
-        if not cluster.minio.real:
-            show.say("NOTE: a small stand-in keeps the objects, no MinIO could be had")
-        show.say(f"{cluster.minio.name} serves on four nodes, erasure-coded; the bucket is made")
-        primary = cluster.start_and_wait()
-        show.say(f"regha runs on four nodes; {primary.name} holds {VIP} and runs docker-registry on it")
-        images = cluster.make_images(IMAGES)
-        for image in images:
-            cluster.push(image)
-            show.say(f"pushed {image.name}, {image.size_bytes / 1e6:.0f} MB, through {REGISTRY}")
-        for fault in (graceful_stop, power_off, kill_registry, kill_vrrp, kill_minio):
-            fault(show, cluster, images)
-        print()
-        show.table()
-        print("\nOutage: longest time without a good answer, for a client that asks GET /v2/ every 10 ms (deadline 150 ms)\n"
-              "and for one that reads a manifest every 500 ms and waits for it as long as container clients do (60 s).")
-        if cluster.minio.real:
-            print("While one of its nodes is silent, MinIO lets every read of the whole cluster wait, 18 to 38 s and more, whoever\n"
-                  "holds the address: after the power-off the slowest read tells how soon the circuit breaker ended that.")
-        else:
-            print("The storage was a stand-in: the manifest column says nothing about MinIO.")
-    show.say("everything is cleaned up")
+    parser = argparse.ArgumentParser(prog="tests/demo", description=__doc__)
+    parser.add_argument("--store", choices=STORES, default=next(installed_stores()),
+                        help="default: MinIO or Garage if installed, otherwise a shared directory")
+    store, started = parser.parse_args().store, time.monotonic()
+    if store == "minio" and not minio.find():
+        raise LabError("MinIO is not in PATH, and building it needs Go 1.24; try --store folder")
+    with STORES[store]() as cluster:
+        demo = Demo(cluster, started)
+        demo.start()
+        demo.power_off_during_pull()
+        demo.power_off_active_node()
+        demo.planned_maintenance()
+        demo.print_summary()
+    print("\nAll namespaces and processes have been removed.")
 
 
-try:
-    main()
-except LabError as error:
-    sys.exit(f"demo: {error}")
-except KeyboardInterrupt:
-    sys.exit("demo: interrupted, everything is cleaned up")
+if __name__ == "__main__":
+    try:
+        main()
+    except LabError as error:
+        sys.exit(f"demo: {error}")
+    except KeyboardInterrupt:
+        sys.exit("demo: interrupted; all namespaces and processes have been removed")

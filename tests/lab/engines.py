@@ -4,6 +4,7 @@
 Debian's packages are unpacked into the cache, not installed: their services would change this host's firewall.
 """
 import os
+import re
 import shutil
 import socket
 import struct
@@ -21,17 +22,23 @@ ENVIRONMENT = {"PATH": f"{UNPACKED}/usr/sbin:{UNPACKED}/usr/bin:{PATH}"}
 PORTS = range(40000, 40400)
 
 
-def prepare():
+def unpack(package, program):
+    if shutil.which(program, path=f"{UNPACKED}/usr/sbin:{UNPACKED}/usr/bin"):
+        return
+    say(f"fetching {package}, once")
+    UNPACKED.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory() as folder:
+        subprocess.run(["apt-get", "download", "-qq", "-o", "APT::Sandbox::User=root", package], cwd=folder, check=True)
+        subprocess.run(["dpkg-deb", "-x", *os.listdir(folder), UNPACKED], cwd=folder, check=True)
+
+
+def build_podman_pull():
     if golang.cached("podman_pull"):
         return
-    say("fetching docker and containerd, building podman's library: some minutes, once")
-    UNPACKED.mkdir(parents=True, exist_ok=True)
+    say("building podman's library: some minutes, once")
     with tempfile.TemporaryDirectory() as folder:
         def run(*words):
             subprocess.run(words, cwd=folder, check=True, env={**os.environ, "CGO_ENABLED": "0"})
-        run("apt-get", "download", "-qq", "docker.io", "containerd", "runc")
-        for package in os.listdir(folder):
-            run("dpkg-deb", "-x", package, UNPACKED)
         shutil.copy(FOLDER / "podman_pull/main.go", folder)
         run("go", "mod", "init", "podman_pull")
         run("go", "get", LIBRARY)
@@ -61,6 +68,10 @@ class Engine(Machine):
     def connections_at(self, node):
         return node.run("ss", "-HtniO", "state", "established", "dst", self.address).stdout.splitlines()
 
+    def bytes_from(self, node):
+        """The most that it has received on one connection to this node."""
+        return max(map(int, re.findall(r"bytes_acked:(\d+)", "".join(self.connections_at(node)))), default=0)
+
     def _ports_at(self, node):
         """None if the node did not serve all the while."""
         with self.inside_network():
@@ -86,14 +97,22 @@ class Engine(Machine):
                  f"net.ipv4.ip_local_reserved_ports={others}")
 
 
+def start_containerd(cluster):
+    unpack("containerd", "containerd")
+    return Engine(cluster, "containerd", "192.0.2.202", "containerd", "ctr content fetch --plain-http {}",
+                  "ctr version && ctr images ls -q | xargs -r ctr images rm --sync")
+
+
 def start(cluster):
-    prepare()
+    containerd = start_containerd(cluster)  # dockerd needs its programs, too
+    unpack("docker.io", "dockerd")
+    unpack("runc", "runc")
+    build_podman_pull()
     return [
         Engine(cluster, "docker", "192.0.2.201",
                "dockerd --storage-driver=vfs --bridge=none --iptables=false --ip6tables=false --ip-forward=false "
                f"--insecure-registry {REGISTRY}", "docker pull {}", "docker image prune -af"),
-        Engine(cluster, "containerd", "192.0.2.202", "containerd", "ctr content fetch --plain-http {}",
-               "ctr version && ctr images ls -q | xargs -r ctr images rm --sync"),
+        containerd,
         Engine(cluster, "podman", "192.0.2.203", None, f"{golang.FOLDER}/podman_pull {{}} /run/image",
                "rm -rf /run/image"),
     ]

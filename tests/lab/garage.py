@@ -25,10 +25,15 @@ MISSING = "Garage is not in PATH, and micromamba could not install it from conda
 SKIPPED = 77  # the exit status that ctest counts as a skip
 
 
+def installed(package, program):
+    """Path of `program` in PATH or in the lab's cache, or None."""
+    return shutil.which(program) or shutil.which(program, path=golang.FOLDER / f"{package}-env/bin")
+
+
 def from_conda_forge(package, program):
     """Path of `program` from PATH, else from the lab's cache, where it is installed once. None if that fails."""
     prefix = golang.FOLDER / f"{package}-env"
-    found = shutil.which(program) or shutil.which(program, path=prefix / "bin")
+    found = installed(package, program)
     if found or not shutil.which("micromamba") or os.geteuid() != 0:
         return found
     golang.FOLDER.mkdir(parents=True, exist_ok=True)

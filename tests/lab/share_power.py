@@ -8,7 +8,6 @@ three at the node that loses power. --repeat: so many of the holder, and of anot
 import dataclasses
 import functools
 import itertools
-import re
 import time
 
 import engines
@@ -48,7 +47,7 @@ def pull_all(clients, image, meanwhile=lambda processes: None):
 
 
 def receives(client, node):
-    return any(int(count) > MB // 4 for count in re.findall(r"bytes_acked:(\d+)", "".join(client.connections_at(node))))
+    return client.bytes_from(node) > MB // 4
 
 
 def run_once(cluster, clients, pullers, victim, has_fault):
