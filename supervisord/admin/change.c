@@ -7,21 +7,37 @@
 
 #include "base/cleanup.h"
 #include "base/os/process.h"
+#include "base/string_list.h"
 #include "supervisord/admin/config/disk.h"
 #include "supervisord/admin/config/report.h"
 #include "supervisord/admin/config/stage.h"
 #include "supervisord/admin/local.h"
+#include "supervisord/admin/shared/commit.h"
+#include "supervisord/admin/shared/edits.h"
+
+/* Covers a restart of reghad on this node or on another one. */
+#define MAJORITY_TIMEOUT_NS (3 * NS_PER_S)
 
 static int load_base(struct admin_change *change, struct err *err)
 {
+    FILE *out = change->call->out;
+
     change->lock_fd = admin_disk_lock(err);
-    if (change->lock_fd < 0)
-        return change->lock_fd;
-    const int r = admin_disk_read_all(&change->base, change->arena, change->call->out, err);
+    int r = change->lock_fd < 0 ? change->lock_fd : admin_state_load(out, &change->state, err);
+    if (r < 0)
+        return r;
+    change->is_shared = change->state->generation.serial > 0;
+    if (change->is_shared) {
+        change->catch_up_result = admin_writer_catch_up(&change->writer, change->state,
+                                                        MAJORITY_TIMEOUT_NS, &change->catch_up_err);
+        change->base = *admin_generation_get_proven(&change->state->generation);
+    } else {
+        r = admin_disk_read_all(&change->base, change->arena, out, err);
+    }
     change->files = change->base;
     if (r < 0 || !admin_snapshot_find(&change->base, ADMIN_REGHA_CONF))
         return r;
-    return admin_stage_parse(&change->base, change->call->out, &change->settings, err);
+    return admin_stage_parse(&change->base, out, &change->settings, err);
 }
 
 int admin_change_begin(struct admin_call *call, struct admin_change **ret_change, struct err *err)
@@ -48,6 +64,8 @@ void admin_change_free(struct admin_change *change)
         return;
     cleanup_close(&change->lock_fd);
     settings_free(change->settings);
+    admin_writer_free(&change->writer);
+    admin_state_free(&change->state);
     arena_free(change->arena);
     free(change);
 }
@@ -95,13 +113,23 @@ void admin_change_remove(struct admin_change *change, const char *path)
 int admin_change_take_local_edits(struct admin_change *change, struct err *err)
 {
     change->has_local_edits = true;
-    return change->settings ? 0 : err_set(err, ENOENT, ADMIN_REGHA_CONF " does not exist");
+    if (!change->settings)
+        return err_set(err, ENOENT, ADMIN_REGHA_CONF " does not exist");
+    if (!change->is_shared)
+        return 0;
+    if (change->state->saved_edit_count > 0)
+        return err_set(err, EPERM,
+                       "the files were changed on another node; repeat the edit in the new files");
+    admin_edits_print_saved(&change->base, change->call->out);
+    change->files.count = 0;
+    return admin_edits_read(&change->files, &change->base, change->arena, change->call->out, err);
 }
 
 void admin_change_excuse_node(struct admin_change *change, const char *name)
 {
-    if (change->excused_count < SETTINGS_NODES_MAX)
-        snprintf(change->excused_nodes[change->excused_count++], SETTINGS_NAME_BYTES, "%s", name);
+    /* The list has room for all nodes. */
+    (void)string_list_add(change->excused_nodes, &change->excused_nodes_bytes,
+                          sizeof(change->excused_nodes), name);
 }
 
 static int check_paths(const struct admin_change *change, const struct settings *settings,
@@ -120,6 +148,67 @@ static int check_paths(const struct admin_change *change, const struct settings 
     return 0;
 }
 
+static int prepare_shared_files(struct admin_change *change, const struct settings *settings,
+                                struct err *err)
+{
+    const char *node = admin_state_get_node_name(settings);
+    int r = admin_edits_check_vanished(&change->files, &change->base, settings, err);
+
+    if (r == 0 && change->has_local_edits && !change->call->is_forced)
+        r = admin_edits_check_undo(&change->files, &change->base, node, change->call->out, err);
+    if (r == 0)
+        r = admin_edits_build_bundles(&change->files, change->arena, settings, err);
+    admin_edits_record_author(&change->files, &change->base, node);
+    return r;
+}
+
+static int check_cluster(const struct admin_change *change, struct err *err)
+{
+    const char *text = change->catch_up_err.text;
+
+    if (change->catch_up_result == -EPERM)
+        return err_set(err, EPERM, "%.150s (each node must have joined or opted in once)", text);
+    if (change->catch_up_result == -EBADMSG)
+        return change->call->is_forced && change->has_local_edits
+                   ? 0
+                   : err_set(err, EPERM, "%.150s; reghactl apply --force replaces it", text);
+    return change->catch_up_result < 0 ? err_set(err, -change->catch_up_result, "%s", text) : 0;
+}
+
+static int commit_shared(struct admin_change *change, const struct settings *settings,
+                         struct err *err)
+{
+    struct admin_call *call = change->call;
+    const struct admin_commit commit = {.call = call,
+                                        .state = change->state,
+                                        .writer = &change->writer,
+                                        .files = &change->files,
+                                        .settings = settings,
+                                        .has_local_edits = change->has_local_edits,
+                                        .excused_nodes = change->excused_nodes,
+                                        .excused_nodes_bytes = change->excused_nodes_bytes};
+    int r = prepare_shared_files(change, settings, err);
+
+    if (r < 0)
+        return r;
+    const bool differs = admin_snapshot_differs(&change->base, &change->files, "");
+    /* Without a majority this node may be outdated, so equal files prove nothing to `apply`. */
+    if (!differs && (!change->has_local_edits || change->catch_up_result == 0))
+        return 0;
+    admin_report_differences(&change->base, &change->files, settings, call->out);
+    if (change->without_majority) {
+        r = admin_commit_force(&commit, err);
+    } else {
+        r = check_cluster(change, err);
+        if (r == 0)
+            r = admin_commit_check(&commit, err);
+        if (r == 0 && !call->is_dry_run)
+            r = admin_commit_run(&commit, err);
+    }
+    call->is_changed |= r == 0;
+    return r;
+}
+
 int admin_change_commit(struct admin_change *change, struct err *err)
 {
     CLEANUP(admin_stage_free_settings) struct settings *settings = NULL;
@@ -130,6 +219,8 @@ int admin_change_commit(struct admin_change *change, struct err *err)
         r = check_paths(change, settings, err);
     if (r < 0)
         return r;
+    if (change->is_shared)
+        return commit_shared(change, settings, err);
     const struct admin_local_change local = {call, &change->base, &change->files, settings};
     if (change->has_local_edits)
         return call->is_dry_run ? 0 : admin_local_apply_edits(&local, err);

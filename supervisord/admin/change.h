@@ -11,7 +11,7 @@
 
 #include "supervisord/admin/call.h"
 #include "supervisord/admin/config/snapshot.h"
-#include "supervisord/settings/settings.h"
+#include "supervisord/admin/shared/writer.h"
 
 enum admin_access {
     ADMIN_ACCESS_PUBLIC,   /* root, 0644: regha.conf, the CA's certificate. */
@@ -33,8 +33,13 @@ struct admin_change {
     int lock_fd;
     bool has_local_edits;
     struct admin_snapshot base, files;
-    size_t excused_count;
-    char excused_nodes[SETTINGS_NODES_MAX][SETTINGS_NAME_BYTES];
+    uint16_t excused_nodes_bytes;
+    char excused_nodes[SETTINGS_NODES_MAX * SETTINGS_NAME_BYTES];
+    struct admin_state *state;
+    struct admin_writer writer;
+    /* Why this node could not catch up with the cluster. Only a commit fails because of that. */
+    int catch_up_result;
+    struct err catch_up_err;
 };
 
 /* Takes this node's lock and loads the current files. */

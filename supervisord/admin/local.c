@@ -34,14 +34,14 @@ static int publish_bundles(const struct admin_local_change *change, struct err *
     for (size_t i = 0; i < settings->registry_count; i++) {
         char *output = NULL;
 
-        snprintf(line, sizeof(line), "bundle publish %s", settings->registries[i].params.name);
+        snprintf(line, sizeof(line), "bundle retry %s", settings->registries[i].params.name);
         const int r = admin_daemon_command(settings, line, &output, err);
         if (r < 0)
             return r;
         change->call->is_changed |= !strstr(output, "nothing to publish");
         free(output);
     }
-    return admin_trial_wait(settings, err);
+    return admin_trial_wait(settings, "bundle admin outcome", err);
 }
 
 static void print_files_to_copy(const struct admin_local_change *change)

@@ -12,12 +12,21 @@
 #include "base/macro.h"
 #include "supervisord/admin/apply.h"
 #include "supervisord/admin/certificate_command.h"
+#include "supervisord/admin/key.h"
+#include "supervisord/admin/shared.h"
+#include "supervisord/admin/shared/writer.h"
 #include "supervisord/admin/user.h"
 
 #define EXIT_USAGE        2
 #define EXIT_DENIED       4
 #define EXIT_TIMEOUT      5
 #define EXIT_PRECONDITION 6
+
+static int run_init(struct admin_call *call, int argc, char **argv, struct err *err)
+{
+    (void)argv;
+    return argc > 0 ? ADMIN_CALL_USAGE_ERROR : admin_shared_create(call, err);
+}
 
 static const struct command {
     const char *name;
@@ -29,6 +38,9 @@ static const struct command {
      "certificate show | ca | renew [--if-due [--if-active]] | install CERT KEY | install --own-ca",
      admin_certificate_command_run},
     {"user", "user add NAME [--password-stdin | --force] | remove NAME | list", admin_user_run},
+    {"key", "key rotate", admin_key_run},
+    {"init", "init                 (internal: the first step of setup --shared-config)", run_init},
+    {"sync", "sync [--offline]     (internal: run by systemd or regha-init)", admin_writer_run},
 };
 
 static void print_usage(const struct command *only, FILE *out)

@@ -51,11 +51,30 @@ void bundle_agreement_free(struct agreement *agreement)
 struct agreement *bundle_agreement_find_by_registry(const struct bundle_replication *replication,
                                                     const char *name)
 {
-    const struct world_registry *registry = world_find_registry(replication->world, name);
+    struct agreement *agreement;
 
-    return registry && registry->bundle_consensus && registry->bundle_consensus->replication
-               ? registry->bundle_consensus
-               : NULL;
+    for (size_t i = 0; (agreement = bundle_agreement_get(replication, i)); i++)
+        if (strcmp(agreement->registry->settings.params.name, name) == 0)
+            return agreement->replication ? agreement : NULL;
+    return NULL;
+}
+
+struct agreement *bundle_agreement_get(const struct bundle_replication *replication, size_t index)
+{
+    const struct world *world = replication->world;
+
+    if (index < world->registry_count)
+        return world->registries[index]->bundle_consensus;
+    return index == world->registry_count ? replication->shared.agreement : NULL;
+}
+
+bool bundle_agreement_has_node_restarted(const struct agreement *agreement, size_t node)
+{
+    const struct bundle_consensus_node_report *report = &agreement->state.consensus.reports[node];
+
+    return report->has_registry_restarted &&
+           strcmp(report->current_version.digest,
+                  agreement->state.own_report.current_version.digest) == 0;
 }
 
 struct bundle_buffer *bundle_agreement_find_by_digest(const struct agreement *agreement,
@@ -80,6 +99,7 @@ static void apply_saved_state(struct agreement *agreement,
     struct world_bundle *bundle_status = &agreement->registry->bundle;
 
     *saved_report = saved_state->own_report;
+    saved_report->has_registry_restarted = false; /* Until the next evaluation. */
     memcpy(saved_report->config_files_digest, agreement->state.own_report.config_files_digest,
            sizeof(saved_report->config_files_digest));
     bundle_status->history_count = saved_state->history_count;
@@ -318,6 +338,7 @@ void bundle_agreement_begin_proposal(struct agreement *agreement,
     bundle_consensus_begin_ballot(&state->proposal_ballot, state->consensus.node_count, version);
     state->is_proposing_version = true;
     state->is_offer_sent = false;
+    agreement->proposal_base_generation = state->own_report.current_version.generation;
     state->proposal_deadline = monotime_add(now, PROPOSAL_TIMEOUT_NS);
     agreement->proposer_uid = uid == BUNDLE_AGREEMENT_AUTO_PUBLISH_UID ? getuid() : uid;
     agreement->last_refusal_reason[0] = '\0';

@@ -28,13 +28,26 @@ struct peer_poll_state {
     struct monotime last_reply_at; /* When the peer last replied to a poll; 0 means never. */
 };
 
+/* The replication of the shared configuration; see shared.h. */
+struct bundle_shared_state {
+    struct agreement *agreement; /* NULL unless this node has opted in. */
+    uint64_t stable_generation;
+    char digest[DIGEST_TEXT_BYTES]; /* The current generation at the last evaluation. */
+    struct monotime changed_at;     /* When `digest` last changed. */
+    struct monotime stable_at;      /* When the generation last needed no new proposal. */
+    struct monotime in_order_at;    /* When the registries' bundles last needed no publishing. */
+    struct monotime woken_at;       /* When the root writer was last triggered. */
+    int64_t wake_interval_ns;
+};
+
 /* State of the configuration replication that is common to all registries. */
 struct bundle_replication {
     struct loop *loop;
     struct world *world;
     struct request_transport *request_transport;
     struct registry_cache *registry_cache;
-    const char *store_dir;
+    const char *store_dir, *shared_config_dir;
+    struct bundle_shared_state shared;
     /*
      * A changed registry configuration is published automatically once all nodes have had identical
      * files for this long.
@@ -95,6 +108,9 @@ struct agreement {
     struct bundle_consensus_version last_logged_proposal;
     /* This node's vote on the last logged proposal, or a negative errno. */
     int last_logged_vote;
+    uint64_t proposal_base_generation; /* The current generation when our proposal began. */
+    /* The registry's generation when the shared configuration last changed. */
+    uint64_t generation_before_change;
     uid_t proposer_uid; /* User who requested our proposal. */
     /* Why a peer last refused our proposal, prefixed with the peer's name. */
     char last_refusal_reason[160];
@@ -122,6 +138,12 @@ void bundle_agreement_save_to_disk(struct agreement *agreement, struct monotime 
  */
 struct agreement *bundle_agreement_find_by_registry(const struct bundle_replication *replication,
                                                     const char *name);
+
+/* Iterates over the registries' agreements and then the shared one. Returns NULL after the last. */
+struct agreement *bundle_agreement_get(const struct bundle_replication *replication, size_t index);
+
+/* Whether a node's registry has restarted with this node's current bundle, or does not run. */
+bool bundle_agreement_has_node_restarted(const struct agreement *agreement, size_t node);
 
 /* Returns the bundle with this digest, or NULL if it is not in memory. */
 struct bundle_buffer *bundle_agreement_find_by_digest(const struct agreement *agreement,

@@ -219,3 +219,16 @@ void bundle_diff_summarize(const struct bundle *local_bundle, const struct bundl
         snprintf(summary, size_bytes, "%s%s%.40s%s", get_item_kind_name(item->kind),
                  item->name[0] != '\0' ? " " : "", item->name, remaining_count_text);
 }
+
+const char *bundle_diff_find_vanished_file(const struct bundle *local_bundle,
+                                           const struct bundle *current_bundle)
+{
+    for (size_t i = 0; i < local_bundle->count; i++) {
+        const struct bundle_item *item = &local_bundle->items[i];
+        const struct bundle_item *current = find_matching_item(local_bundle, i, current_bundle);
+
+        if (item->kind == BUNDLE_ITEM_MISSING_FILE && current && current->kind == BUNDLE_ITEM_FILE)
+            return item->name;
+    }
+    return NULL;
+}

@@ -28,4 +28,8 @@ size_t bundle_diff_write(const struct bundle *local_bundle, const struct bundle 
 void bundle_diff_summarize(const struct bundle *local_bundle, const struct bundle *current_bundle,
                            const char *config_path, char *summary, size_t size_bytes);
 
+/* Returns the path of a file of `current_bundle` that `local_bundle` records as missing, or NULL. */
+const char *bundle_diff_find_vanished_file(const struct bundle *local_bundle,
+                                           const struct bundle *current_bundle);
+
 #endif

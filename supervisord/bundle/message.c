@@ -31,6 +31,8 @@ static const struct wire_field config_trial_fields[] = {
 static const struct wire_field state_message_fields[] = {
     WIRE_TEXT_FIELD(bundle_state_message, node_list_digest),
     WIRE_ARRAY_FIELD(bundle_state_message, registries, count, registry_entry_fields),
+    WIRE_INT_FIELD(bundle_state_message, restarted_mask),
+    WIRE_INT_FIELD(bundle_state_message, ready_mask),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
@@ -51,6 +53,7 @@ static const struct wire_field version_message_fields[] = {
     WIRE_TEXT_FIELD(bundle_version_message, version.digest),
     WIRE_INT_FIELD(bundle_version_message, vote_record_id),
     WIRE_TEXT_FIELD(bundle_version_message, node_list_digest),
+    WIRE_INT_FIELD(bundle_version_message, base_generation),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 

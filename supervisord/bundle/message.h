@@ -40,6 +40,8 @@ struct bundle_state_message {
     char node_list_digest[DIGEST_TEXT_BYTES]; /* Digest of the sender's node list. */
     uint8_t count;
     struct bundle_state_message_entry registries[BUNDLE_MESSAGE_REGISTRIES_MAX];
+    /* Bit i is has_registry_restarted and is_registry_ready of entry i. */
+    uint16_t restarted_mask, ready_mask;
 };
 
 /* The encoders return the encoded length or a negative errno. */
@@ -64,6 +66,7 @@ struct bundle_version_message {
      */
     uint64_t vote_record_id;
     char node_list_digest[DIGEST_TEXT_BYTES]; /* Digest of the sender's node list. */
+    uint64_t base_generation;                 /* The current generation when the proposal began. */
 };
 
 int bundle_message_encode_version(const struct bundle_version_message *version,

@@ -27,7 +27,7 @@ static int check_majority_reachable(const struct bundle_consensus *consensus, st
                          reachable_count, consensus->node_count, majority_size);
 }
 
-static int check_can_publish(const struct agreement *agreement, struct err *err)
+int bundle_publish_check_ready(const struct agreement *agreement, struct err *err)
 {
     const struct bundle_step_state *state = &agreement->state;
     const struct bundle_consensus *consensus = &state->consensus;
@@ -46,11 +46,18 @@ static int check_can_publish(const struct agreement *agreement, struct err *err)
                        (unsigned long long)state->proposal_ballot.version.generation);
     if (bundle_status_describe_lost_votes(agreement, err->text, sizeof(err->text)))
         return -EPERM;
-    const int r = check_majority_reachable(consensus, err);
-    if (r == 0 && bundle_consensus_undecided_version(consensus).generation > 0)
-        return err_set(
-            err, EAGAIN, "generation %llu is being settled first, try again",
-            (unsigned long long)bundle_consensus_undecided_version(consensus).generation);
+    return check_majority_reachable(consensus, err);
+}
+
+static int check_can_publish(const struct agreement *agreement, struct err *err)
+{
+    const uint64_t undecided =
+        bundle_consensus_undecided_version(&agreement->state.consensus).generation;
+    const int r = bundle_publish_check_ready(agreement, err);
+
+    if (r == 0 && undecided > 0)
+        return err_set(err, EAGAIN, "generation %llu is being settled first, try again",
+                       (unsigned long long)undecided);
     return r;
 }
 
@@ -75,59 +82,87 @@ static struct bundle_buffer *load_bundle_of_generation(const struct agreement *a
     return files;
 }
 
-int bundle_publish_begin(struct world_registry *registry, uint64_t generation, uid_t uid,
-                         struct err *err)
+int bundle_publish_buffer(struct agreement *agreement, struct bundle_buffer *bundle_data,
+                          enum bundle_publish_cause cause, uid_t uid, struct err *err)
 {
-    struct agreement *agreement = registry->bundle_consensus;
     struct bundle_step_state *state = &agreement->state;
-    const struct bundle_consensus_version current_version =
+    const struct bundle_consensus_version current =
         bundle_consensus_current_version(&state->consensus);
-    const enum bundle_publish_cause config_trial_cause =
-        generation > 0 ? BUNDLE_PUBLISH_CAUSE_MANUAL_ROLLBACK : BUNDLE_PUBLISH_CAUSE_MANUAL;
     struct bundle_consensus_version version = {bundle_consensus_next_generation(&state->consensus),
                                                ""};
-
-    if (state->is_proposing_version && generation == 0 &&
-        strcmp(state->proposal_ballot.version.digest, state->own_report.config_files_digest) == 0)
-        return 0; /* These files are already being published; the caller waits for that outcome. */
     const int r = check_can_publish(agreement, err);
+
     if (r < 0)
         return r;
-    struct bundle_buffer *bundle_data = load_bundle_of_generation(agreement, generation, err);
-    if (!bundle_data)
-        return -ENOENT;
     memcpy(version.digest, bundle_data->digest, sizeof(version.digest));
     /*
      * Publishing the current bundle again is normally refused. It is allowed while the registry has
      * not yet proved to work with that bundle: the operator thereby accepts the bundle and prevents
      * an automatic rollback.
      */
-    const bool is_already_current =
-        strcmp(version.digest, current_version.digest) == 0 &&
-        !bundle_consensus_has_version_conflict(&state->consensus, &current_version) &&
-        !bundle_trial_is_in_progress(&state->own_report);
-    if (!is_already_current)
-        state->proposed_trial =
-            bundle_trial_begin(&state->own_report, &version, config_trial_cause);
-    if (!is_already_current)
-        bundle_agreement_begin_proposal(agreement, &version, bundle_data, uid, monotime_now());
-    bundle_buffer_unref(bundle_data);
-    return is_already_current ? err_set(err, EALREADY, "generation %llu is current, and the same",
-                                        (unsigned long long)current_version.generation)
-                              : 0;
+    if (strcmp(version.digest, current.digest) == 0 &&
+        !bundle_consensus_has_version_conflict(&state->consensus, &current) &&
+        (cause == BUNDLE_PUBLISH_CAUSE_RETRY || !bundle_trial_is_in_progress(&state->own_report)))
+        return err_set(err, EALREADY, "generation %llu is current, and the same",
+                       (unsigned long long)current.generation);
+    state->proposed_trial = bundle_trial_begin(&state->own_report, &version, cause);
+    agreement->registry->bundle.publish_attempt.has_skipped_trial =
+        cause == BUNDLE_PUBLISH_CAUSE_MANUAL && current.generation > 0 &&
+        state->proposed_trial.state == BUNDLE_CONFIG_TRIAL_ACCEPTED;
+    bundle_agreement_begin_proposal(agreement, &version, bundle_data, uid, monotime_now());
+    return 0;
 }
 
-int bundle_publish_resume_after_lost_votes(struct world_registry *registry, uid_t uid,
-                                           struct err *err)
+/* Refuses local files that still name a file of the current bundle, but do not have it. */
+static int check_no_file_vanished(const struct agreement *agreement, struct err *err)
+{
+    const struct bundle_buffer *local_data = agreement->local_bundle,
+                               *current_data = agreement->current_bundle;
+    struct bundle local, current;
+
+    if (!local_data || !current_data ||
+        bundle_decode(local_data->bytes, local_data->length_bytes, &local) < 0 ||
+        bundle_decode(current_data->bytes, current_data->length_bytes, &current) < 0)
+        return 0;
+    const char *path = bundle_diff_find_vanished_file(&local, &current);
+    return path ? err_set(err, ENOENT,
+                          "%.120s is in the current bundle but missing on this node: copy it from "
+                          "another node, or remove it from the configuration",
+                          path)
+                : 0;
+}
+
+int bundle_publish_begin(struct world_registry *registry, uint64_t generation,
+                         enum bundle_publish_cause cause, uid_t uid, struct err *err)
 {
     struct agreement *agreement = registry->bundle_consensus;
+    const struct bundle_step_state *state = &agreement->state;
+
+    if (state->is_proposing_version && generation == 0 &&
+        strcmp(state->proposal_ballot.version.digest, state->own_report.config_files_digest) == 0)
+        return 0; /* These files are already being published; the caller waits for that outcome. */
+    int r = check_can_publish(agreement, err);
+    if (r == 0 && generation == 0)
+        r = check_no_file_vanished(agreement, err);
+    if (r < 0)
+        return r;
+    struct bundle_buffer *bundle_data = load_bundle_of_generation(agreement, generation, err);
+    if (!bundle_data)
+        return -ENOENT;
+    r = bundle_publish_buffer(agreement, bundle_data, cause, uid, err);
+    bundle_buffer_unref(bundle_data);
+    return r;
+}
+
+static int resume_voting(struct agreement *agreement, uid_t uid, struct err *err)
+{
     const struct bundle_consensus *consensus = &agreement->state.consensus;
     const struct monotime now = monotime_now();
 
     if (!agreement->state.own_report.lacks_vote_record)
         return err_set(err, EALREADY, "this node knows what it acknowledged");
     if (agreement->replication->disabled_reason || agreement->state.has_save_failed)
-        return err_set(err, EPERM, "%s", registry->bundle.replication_issue);
+        return err_set(err, EPERM, "%s", agreement->registry->bundle.replication_issue);
     const int r = check_majority_reachable(consensus, err);
     if (r < 0)
         return r;
@@ -141,6 +176,18 @@ int bundle_publish_resume_after_lost_votes(struct world_registry *registry, uid_
                                        GENERATIONS_SKIPPED_AFTER_LOST_VOTES,
                                    now);
     return 0;
+}
+
+int bundle_publish_resume_after_lost_votes(struct world_registry *registry, uid_t uid,
+                                           struct err *err)
+{
+    struct agreement *agreement = registry->bundle_consensus;
+    struct agreement *shared = agreement->replication->shared.agreement;
+    const int r = resume_voting(agreement, uid, err);
+
+    return shared && shared->state.own_report.lacks_vote_record && (r == 0 || r == -EALREADY)
+               ? resume_voting(shared, uid, err)
+               : r;
 }
 
 int bundle_publish_write_diff(const struct world_registry *registry, FILE *out, struct err *err)
@@ -163,9 +210,8 @@ int bundle_publish_write_diff(const struct world_registry *registry, FILE *out, 
     return 0;
 }
 
-/* Returns false and writes nothing if the registry serves with the bundle `digest`. */
-static bool write_unfinished_outcome(const struct agreement *agreement, const char *digest,
-                                     FILE *out)
+bool bundle_publish_write_trial_outcome(const struct agreement *agreement, const char *digest,
+                                        FILE *out)
 {
     const struct bundle_consensus_node_report *report = &agreement->state.own_report;
     const enum bundle_config_trial_state state = bundle_trial_state(report);
@@ -190,8 +236,8 @@ void bundle_publish_write_outcome(const struct world *world, FILE *out)
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct agreement *agreement = world->registries[i]->bundle_consensus;
 
-        if (write_unfinished_outcome(agreement, agreement->state.own_report.config_files_digest,
-                                     out))
+        if (bundle_publish_write_trial_outcome(
+                agreement, agreement->state.own_report.config_files_digest, out))
             return;
     }
     fputs("serving\n", out);

@@ -8,15 +8,22 @@
 
 #include <stdio.h>
 
-#include "supervisord/world/world.h"
+#include "supervisord/bundle/agreement.h"
 
 /*
  * Starts publishing the bundle of an earlier `generation`, or this node's local files if
  * `generation` is 0. The outcome appears in registry->bundle.publish_attempt. Returns -EALREADY if
  * the bundle is already current.
  */
-int bundle_publish_begin(struct world_registry *registry, uint64_t generation, uid_t uid,
-                         struct err *err);
+int bundle_publish_begin(struct world_registry *registry, uint64_t generation,
+                         enum bundle_publish_cause cause, uid_t uid, struct err *err);
+
+/* Like bundle_publish_begin(), for any bundle. */
+int bundle_publish_buffer(struct agreement *agreement, struct bundle_buffer *bundle_data,
+                          enum bundle_publish_cause cause, uid_t uid, struct err *err);
+
+/* Checks that this node can make a proposal and that a majority can vote on it. */
+int bundle_publish_check_ready(const struct agreement *agreement, struct err *err);
 
 /*
  * Implements the command "bundle forget". A node that has lost its saved votes normally votes again
@@ -37,5 +44,9 @@ int bundle_publish_write_diff(const struct world_registry *registry, FILE *out, 
  * "pending: REASON" or "failed: REASON".
  */
 void bundle_publish_write_outcome(const struct world *world, FILE *out);
+
+/* Writes that line for one bundle. Returns false and writes nothing if the registry serves with it. */
+bool bundle_publish_write_trial_outcome(const struct agreement *agreement, const char *digest,
+                                        FILE *out);
 
 #endif

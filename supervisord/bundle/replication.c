@@ -16,7 +16,9 @@
 #include "supervisord/bundle/message.h"
 #include "supervisord/bundle/rollback.h"
 #include "supervisord/bundle/server.h"
+#include "supervisord/bundle/shared.h"
 #include "supervisord/bundle/status.h"
+#include "supervisord/world/readiness.h"
 
 /*
  * Sends requests about configuration bundles to the other nodes and handles their replies.
@@ -36,11 +38,9 @@
 static void set_peer_reachable(struct bundle_replication *replication, size_t node,
                                bool is_reachable)
 {
-    const struct world *world = replication->world;
+    struct agreement *agreement;
 
-    for (size_t i = 0; i < world->registry_count; i++) {
-        struct agreement *agreement = world->registries[i]->bundle_consensus;
-
+    for (size_t i = 0; (agreement = bundle_agreement_get(replication, i)); i++) {
         agreement->needs_evaluation |=
             agreement->state.consensus.reports[node].is_reachable != is_reachable;
         agreement->state.consensus.reports[node].is_reachable = is_reachable;
@@ -50,6 +50,9 @@ static void set_peer_reachable(struct bundle_replication *replication, size_t no
 static void apply_peer_reports(struct bundle_replication *replication, size_t node,
                                const struct bundle_state_message *state)
 {
+    /* A peer that has not opted in sends no report on the shared configuration. */
+    if (replication->shared.agreement)
+        replication->shared.agreement->state.consensus.reports[node].is_reachable = false;
     for (size_t i = 0; i < state->count; i++) {
         const struct bundle_state_message_entry *peer_entry = &state->registries[i];
         struct agreement *agreement =
@@ -62,6 +65,9 @@ static void apply_peer_reports(struct bundle_replication *replication, size_t no
         *report = peer_entry->report;
         report->is_reachable = true;
         report->has_config_files = has_config_files;
+        report->is_current_version_saved = true;
+        report->has_registry_restarted = (state->restarted_mask >> i) & 1;
+        report->is_registry_ready = (state->ready_mask >> i) & 1;
         report->has_received_our_vote_record_id =
             peer_entry->requester_vote_record_id == agreement->state.own_report.vote_record_id;
         agreement->needs_evaluation = true;
@@ -161,7 +167,9 @@ static bool send_bundle_version_request(const struct agreement *agreement,
 {
     const struct bundle_replication *replication = agreement->replication;
     struct bundle_version_message message = {
-        .version = *version, .vote_record_id = agreement->state.own_report.vote_record_id};
+        .version = *version,
+        .vote_record_id = agreement->state.own_report.vote_record_id,
+        .base_generation = agreement->proposal_base_generation};
     struct reply_callback_data *reply_callback_data = calloc(1, sizeof(*reply_callback_data));
     const size_t bundle_buffer_bytes = bundle_data ? bundle_data->length_bytes : 0;
     uint8_t *body = malloc(BUNDLE_VERSION_MESSAGE_BYTES_MAX + bundle_buffer_bytes);
@@ -385,6 +393,53 @@ static bool lacks_referenced_file(const struct agreement *agreement)
     return false;
 }
 
+/*
+ * Nodes that all serve restart one after another. With a shared configuration, a command waits for
+ * the last one, so a node proceeds as soon as the nodes before it are ready again.
+ */
+static int64_t get_restart_stagger_ns(const struct agreement *agreement)
+{
+    const struct bundle_consensus *consensus = &agreement->state.consensus;
+    const struct settings_registry *settings = &agreement->registry->settings;
+    bool must_wait = !bundle_shared_is_in_force(agreement->replication);
+
+    for (size_t node = 0; node < consensus->self_index; node++) {
+        const struct bundle_consensus_node_report *report = &consensus->reports[node];
+
+        must_wait |=
+            report->is_reachable && (!bundle_agreement_has_node_restarted(agreement, node) ||
+                                     (report->is_registry_ready &&
+                                      bundle_trial_is_in_progress(&agreement->state.own_report)));
+    }
+    return must_wait && settings->mode == RUN_MODE_ACTIVE_ACTIVE
+               ? (int64_t)consensus->self_index * settings->start_timeout_ns
+               : 0;
+}
+
+/* Sets what this node reports on its registry's process. */
+static void update_restart_report(struct agreement *agreement, struct monotime now)
+{
+    struct bundle_consensus *consensus = &agreement->state.consensus;
+    struct bundle_consensus_node_report *report = &consensus->reports[consensus->self_index];
+    const struct world_registry *registry = agreement->registry;
+    const struct registry_status *status = &registry->status;
+    const bool is_overdue = monotime_since((struct monotime){status->started_ns}, now) >
+                            registry->settings.start_timeout_ns;
+
+    report->is_registry_ready =
+        status->pid != 0 && world_readiness_is_registry_alive(registry) &&
+        world_readiness_has_passed_probe(agreement->replication->world, registry);
+    if (status->pid != 0)
+        report->has_registry_restarted =
+            strcmp(status->running_config_digest, report->current_version.digest) == 0 &&
+            (report->is_registry_ready ||
+             (is_overdue && !bundle_trial_is_in_progress(&agreement->state.own_report)));
+    else
+        report->has_registry_restarted =
+            !registry->should_run || (status->state == REGISTRY_FAILED &&
+                                      !bundle_trial_is_in_progress(&agreement->state.own_report));
+}
+
 static struct bundle_step_inputs gather_consensus_inputs(const struct agreement *agreement,
                                                          struct monotime now)
 {
@@ -396,10 +451,13 @@ static struct bundle_step_inputs gather_consensus_inputs(const struct agreement 
         .majority_wait_expired = monotime_is_deadline_reached(
             monotime_add(replication->world->started_at, settings->bundle_quorum_wait_ns), now),
         .is_standalone = replication->disabled_reason != NULL,
+        /* An undecided vote on the shared configuration is not completed; see shared.h. */
         .has_files_of_last_vote =
+            agreement != replication->shared.agreement &&
             bundle_agreement_find_by_digest(
                 agreement, agreement->state.own_report.last_voted_version.digest) != NULL,
         .is_auto_publish_enabled = settings->publish_mode == SETTINGS_PUBLISH_WHEN_ALL_AGREE &&
+                                   !bundle_shared_is_in_force(replication) &&
                                    !lacks_referenced_file(agreement),
         .is_paused =
             operator_is_paused(&replication->world->overrides, replication->world->wall_ns),
@@ -408,10 +466,7 @@ static struct bundle_step_inputs gather_consensus_inputs(const struct agreement 
         .running_bundle_digest =
             registry->status.pid != 0 ? registry->status.running_config_digest : "",
         .auto_publish_delay_ns = replication->auto_publish_delay_ns,
-        .restart_stagger_ns =
-            settings->mode == RUN_MODE_ACTIVE_ACTIVE
-                ? (int64_t)agreement->state.consensus.self_index * settings->start_timeout_ns
-                : 0,
+        .restart_stagger_ns = get_restart_stagger_ns(agreement),
         .trial_inputs = bundle_rollback_gather_registry_health(agreement, now),
     };
 }
@@ -581,6 +636,11 @@ static void evaluate_agreement(struct agreement *agreement,
     }
     bundle_rollback_log_config_trial_passed(agreement, &previous_config_trial, now);
     agreement->needs_evaluation = false;
+    if (agreement == agreement->replication->shared.agreement) {
+        bundle_shared_evaluate(agreement->replication, now);
+        return;
+    }
+    update_restart_report(agreement, now);
     agreement->delay_reason = bundle_step_get_delay_reason(&agreement->state, &inputs, now);
     changes->must_resend_desired_state |=
         has_active_bundle_changed(agreement, now) ||
@@ -599,6 +659,8 @@ static int64_t choose_poll_interval_ns(const struct bundle_replication *replicat
     const struct world *world = replication->world;
     bool is_idle = true;
 
+    if (bundle_shared_is_changing(replication))
+        return POLL_INTERVAL_NO_MAJORITY_NS;
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct agreement *agreement = world->registries[i]->bundle_consensus;
 
@@ -616,10 +678,9 @@ bundle_replication_evaluate(struct bundle_replication *replication, struct monot
 {
     struct bundle_replication_changes changes = {false, false};
     bool was_any_evaluated = false;
+    struct agreement *agreement;
 
-    for (size_t i = 0; i < replication->world->registry_count; i++) {
-        struct agreement *agreement = replication->world->registries[i]->bundle_consensus;
-
+    for (size_t i = 0; (agreement = bundle_agreement_get(replication, i)); i++) {
         if (!has_registry_state_changed(agreement) && !agreement->needs_evaluation)
             continue;
         was_any_evaluated = true;
@@ -635,11 +696,12 @@ bundle_replication_evaluate(struct bundle_replication *replication, struct monot
 static void handle_poll_timer(struct loop_timer *timer, struct monotime now)
 {
     struct bundle_replication *replication = timer->owner;
+    struct agreement *agreement;
 
     replication->last_poll_at = now;
     poll_peer_states(replication, now);
-    for (size_t i = 0; i < replication->world->registry_count; i++)
-        replication->world->registries[i]->bundle_consensus->needs_evaluation = true;
+    for (size_t i = 0; (agreement = bundle_agreement_get(replication, i)); i++)
+        agreement->needs_evaluation = true;
 }
 
 /* Applying the settings. */
@@ -714,8 +776,9 @@ void bundle_replication_apply_settings(struct bundle_replication *replication, b
                                                         : NULL;
     if (nodes_changed)
         memset(replication->peers, 0, sizeof(replication->peers));
-    for (size_t i = 0; i < world->registry_count; i++) {
-        struct agreement *agreement = world->registries[i]->bundle_consensus;
+    bundle_shared_apply_settings(replication);
+    struct agreement *agreement;
+    for (size_t i = 0; (agreement = bundle_agreement_get(replication, i)); i++) {
         struct bundle_consensus *consensus = &agreement->state.consensus;
 
         if (!agreement->replication)
@@ -745,6 +808,7 @@ struct bundle_replication *bundle_replication_new(struct loop *loop, struct worl
     replication->request_transport = request_transport;
     replication->registry_cache = registry_cache;
     replication->store_dir = PROCESS_STATE_DIR "/bundles";
+    replication->shared_config_dir = PROCESS_SHARED_CONFIG_DIR;
     replication->auto_publish_delay_ns = AUTO_PUBLISH_DELAY_NS;
     loop_timer_init(&replication->poll_timer, "bundles", handle_poll_timer, replication);
     return replication;
@@ -752,8 +816,10 @@ struct bundle_replication *bundle_replication_new(struct loop *loop, struct worl
 
 void bundle_replication_free(struct bundle_replication *replication)
 {
-    if (replication)
-        loop_timer_cancel(replication->loop, &replication->poll_timer);
+    if (!replication)
+        return;
+    loop_timer_cancel(replication->loop, &replication->poll_timer);
+    bundle_shared_free(replication);
     free(replication);
 }
 

@@ -21,6 +21,7 @@
  * by core/.
  *
  *     replication  runs the consensus steps, sends requests    called by core
+ *     shared       the generations of the shared configuration
  *     publish      operator commands                           called by commands
  *     status       fills struct world_bundle                   read by console
  *     rollback     detects a failing bundle and rolls it back

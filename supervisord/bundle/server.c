@@ -6,26 +6,28 @@
 
 #include "base/bundle.h"
 #include "supervisord/bundle/message.h"
+#include "supervisord/bundle/shared.h"
 
 static void send_bundle_state_reply(const struct bundle_replication *replication,
                                     const struct incoming_request *request)
 {
-    const struct world *world = replication->world;
+    const struct agreement *agreement;
     struct bundle_state_message state = {.count = 0};
     uint8_t bytes[BUNDLE_STATE_MESSAGE_BYTES_MAX + BUNDLE_CONFIG_TRIAL_MESSAGE_BYTES_MAX];
 
     memcpy(state.node_list_digest, replication->node_list_digest, sizeof(state.node_list_digest));
-    for (size_t i = 0; i < world->registry_count; i++) {
-        const struct agreement *agreement = world->registries[i]->bundle_consensus;
+    for (size_t i = 0; (agreement = bundle_agreement_get(replication, i)); i++) {
         const struct bundle_consensus *consensus = &agreement->state.consensus;
         struct bundle_state_message_entry *registry = &state.registries[state.count++];
 
-        memcpy(registry->name, world->registries[i]->settings.params.name, sizeof(registry->name));
+        memcpy(registry->name, agreement->registry->settings.params.name, sizeof(registry->name));
         registry->report = consensus->reports[consensus->self_index];
         registry->report.highest_seen_generation =
             bundle_step_highest_generation(&agreement->state);
-        memcpy(registry->report.registry_binary_digest, world->registries[i]->status.binary_digest,
+        memcpy(registry->report.registry_binary_digest, agreement->registry->status.binary_digest,
                sizeof(registry->report.registry_binary_digest));
+        state.restarted_mask |= (uint16_t)(registry->report.has_registry_restarted << i);
+        state.ready_mask |= (uint16_t)(registry->report.is_registry_ready << i);
         registry->requester_vote_record_id = request->node < consensus->node_count
                                                  ? consensus->reports[request->node].vote_record_id
                                                  : 0;
@@ -95,6 +97,11 @@ static int validate_bundle_offer(struct agreement *agreement, size_t node,
         (consensus->reports[node].vote_record_id != 0 &&
          consensus->reports[node].vote_record_id != offered_version->vote_record_id))
         return BUNDLE_CONSENSUS_VOTE_STALE_PROPOSAL;
+    if (agreement == agreement->replication->shared.agreement &&
+        offered_version->base_generation < agreement->state.own_report.current_version.generation)
+        return BUNDLE_CONSENSUS_VOTE_GENERATION_TOO_OLD;
+    if (!bundle_shared_allows_vote(agreement, bundle_data->digest))
+        return -EPERM;
     return (int)bundle_step_check_offer(&agreement->state, &offered_version->version);
 }
 
@@ -160,8 +167,11 @@ static int handle_commit_request(struct agreement *agreement, size_t node,
     if (strcmp(message->node_list_digest, agreement->replication->node_list_digest) != 0)
         return BUNDLE_CONSENSUS_VOTE_NODE_LIST_DIFFERS;
     if (node < consensus->node_count &&
-        message->version.generation > consensus->reports[node].current_version.generation)
+        message->version.generation > consensus->reports[node].current_version.generation) {
         consensus->reports[node].current_version = message->version;
+        consensus->reports[node].is_current_version_saved = false;
+        consensus->reports[node].has_registry_restarted = false;
+    }
     agreement->needs_evaluation = true;
     return 0;
 }

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "supervisord/bundle/publish.h"
+#include "supervisord/bundle/shared.h"
 #include "supervisord/commands/table.h"
 #include "supervisord/core/state/launcher.h"
 
@@ -85,6 +86,8 @@ static int poll_config_publish_result(struct command_call *call)
         return command_call_finish(call, WORLD_COMMAND_FAILED,
                                    "generation %llu is not published: %s", generation,
                                    publish_attempt->message);
+    if (publish_attempt->has_skipped_trial)
+        fputs("automatic rollback is off for this bundle; bundle retry keeps it on\n", call->out);
     return command_call_finish(call, WORLD_COMMAND_DONE, "generation %llu is current", generation);
 }
 
@@ -92,8 +95,16 @@ static int start_publishing_config(struct command_call *call, struct world_regis
                                    uint64_t generation)
 {
     struct err err;
-    const int r = bundle_publish_begin(registry, generation, call->uid, &err);
+    const enum bundle_publish_cause cause = generation > 0 ? BUNDLE_PUBLISH_CAUSE_MANUAL_ROLLBACK
+                                            : call->definition->handler == command_bundle_retry
+                                                ? BUNDLE_PUBLISH_CAUSE_RETRY
+                                                : BUNDLE_PUBLISH_CAUSE_MANUAL;
 
+    if (bundle_shared_is_in_force(call->context->core->bundles))
+        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
+                                   "not published: the configuration is shared; edit the files and "
+                                   "run reghactl apply");
+    const int r = bundle_publish_begin(registry, generation, cause, call->uid, &err);
     if (r == -EALREADY)
         return command_call_finish(call, WORLD_COMMAND_DONE, "nothing to publish: %s", err.text);
     if (r < 0)
@@ -145,6 +156,11 @@ int command_bundle_diff(struct command_call *call)
 int command_bundle_publish(struct command_call *call)
 {
     return request_config_file_read(call, reread_config_files_then_publish);
+}
+
+int command_bundle_retry(struct command_call *call)
+{
+    return command_bundle_publish(call);
 }
 
 int command_bundle_rollback(struct command_call *call)

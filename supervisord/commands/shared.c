@@ -1,13 +1,127 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <stdlib.h>
 #include <string.h>
 
+#include <json.h>
+#include <sodium.h>
+
 #include "supervisord/bundle/publish.h"
+#include "supervisord/bundle/shared.h"
 #include "supervisord/commands/table.h"
+
+#define OFFER_TIMEOUT_NS (20 * NS_PER_S)
+
+static struct json_object *describe_nodes(const struct agreement *agreement)
+{
+    const struct bundle_consensus *consensus = &agreement->state.consensus;
+    const char *digest = agreement->state.own_report.current_version.digest;
+    struct json_object *nodes = json_object_new_object();
+
+    for (size_t i = 0; nodes && i < consensus->node_count; i++) {
+        const struct bundle_consensus_node_report *report = &consensus->reports[i];
+
+        /* The value is whether the node has installed the generation. */
+        if (report->is_reachable)
+            json_object_object_add(
+                nodes, agreement->replication->world->nodes[i]->settings.name,
+                json_object_new_boolean(strcmp(report->config_files_digest, digest) == 0));
+    }
+    return nodes;
+}
+
+static struct json_object *encode_generation(const struct bundle_buffer *buffer)
+{
+    const size_t size_bytes = buffer ? 2 * buffer->length_bytes + 1 : 0;
+    char *hex = buffer ? malloc(size_bytes) : NULL;
+    struct json_object *text = hex ? json_object_new_string(sodium_bin2hex(
+                                         hex, size_bytes, buffer->bytes, buffer->length_bytes))
+                                   : NULL;
+
+    free(hex);
+    return text;
+}
+
+/* The reader is admin/shared/cluster.c. */
+static int write_status(struct command_call *call, const struct bundle_replication *replication)
+{
+    const struct agreement *agreement = replication->shared.agreement;
+    struct json_object *status = json_object_new_object();
+
+    if (!status)
+        return command_call_finish(call, WORLD_COMMAND_FAILED, "out of memory");
+    json_object_object_add(
+        status, "majority",
+        json_object_new_boolean(bundle_consensus_has_majority(&agreement->state.consensus)));
+    json_object_object_add(status, "stable",
+                           json_object_new_boolean(bundle_shared_is_stable(replication)));
+    json_object_object_add(status, "serving",
+                           json_object_new_boolean(bundle_shared_is_serving(replication)));
+    json_object_object_add(status, "nodes", describe_nodes(agreement));
+    json_object_object_add(status, "generation", encode_generation(agreement->current_bundle));
+    fprintf(call->out, "%s\n", json_object_to_json_string_ext(status, JSON_C_TO_STRING_PLAIN));
+    json_object_put(status);
+    return WORLD_COMMAND_DONE;
+}
+
+static int poll_offer(struct command_call *call)
+{
+    const struct agreement *agreement = call->context->core->bundles->shared.agreement;
+
+    if (!agreement)
+        return WORLD_COMMAND_FAILED;
+    const struct world_bundle_publish_attempt *attempt =
+        &agreement->registry->bundle.publish_attempt;
+    if (attempt->is_running)
+        return COMMAND_RESULT_PENDING;
+    return attempt->succeeded
+               ? WORLD_COMMAND_DONE
+               : command_call_finish(call, WORLD_COMMAND_FAILED, "%s", attempt->message);
+}
+
+static int begin_offer(struct command_call *call, const char *base_digest)
+{
+    struct err err;
+
+    if (bundle_shared_offer(call->context->core->bundles, base_digest, call->uid, &err) < 0)
+        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET, "%s", err.text);
+    return command_call_set_pending(call, poll_offer, OFFER_TIMEOUT_NS, "the nodes vote");
+}
+
+static bool has_outdated_files(const struct world *world)
+{
+    for (size_t i = 0; i < world->registry_count; i++)
+        if (world->registries[i]->bundle.differs_from_local_files)
+            return true;
+    return false;
+}
 
 int command_shared_run(struct command_call *call)
 {
-    if (strcmp(call->arguments[0], "outcome") != 0)
+    struct bundle_replication *replication = call->context->core->bundles;
+    const char *action = call->arguments[0];
+    const char *digest = call->argument_count > 1 ? call->arguments[1] : "";
+
+    if (strcmp(action, "outcome") == 0) {
+        bundle_publish_write_outcome(replication->world, call->out);
+        return WORLD_COMMAND_DONE;
+    }
+    if (strcmp(action, "outdated") == 0)
+        return command_call_finish(call, WORLD_COMMAND_DONE,
+                                   has_outdated_files(replication->world) ? "yes" : "no");
+    if (!replication->shared.agreement)
+        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
+                                   "reghad has not loaded a shared configuration");
+    if (strcmp(action, "status") == 0)
+        return write_status(call, replication);
+    if (strcmp(action, "offer") == 0)
+        return begin_offer(call, digest);
+    if (strcmp(action, "installed") == 0) {
+        bundle_shared_set_installed(replication, digest);
+    } else if (strcmp(action, "publish") == 0) {
+        bundle_shared_publish(replication, call->uid);
+        bundle_shared_write_outcome(replication, call->out);
+    } else {
         return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR, "unknown action");
-    bundle_publish_write_outcome(&call->context->core->world, call->out);
+    }
     return WORLD_COMMAND_DONE;
 }

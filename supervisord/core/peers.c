@@ -76,6 +76,9 @@ void peers_read_cluster_key(struct core *core)
         load_cluster_key_file(core, cluster->key_file, is_warning_logged, &keys);
         if (cluster->old_key_file[0] != '\0')
             load_cluster_key_file(core, cluster->old_key_file, is_warning_logged, &keys);
+        else if (keys.count == 1 &&
+                 host_read_cluster_key(PROCESS_ROTATION_KEY_PATH, keys.keys[1]) == 0)
+            keys.count++;
     }
     core->world.lacks_cluster_key = core->world.settings->node_count >= 2 && keys.count == 0;
     derive_heartbeat_keys(core, &keys);

@@ -208,12 +208,16 @@ int main(int argc, char **argv)
                                           .idle_timeout_ns = DEFAULT_IDLE_TIMEOUT_NS}};
     const int early_exit_status = parse_options(argc, argv, &options);
     const int arg_count = argc - optind;
-    char **args = argv + optind;
+    char **args = argv + optind, apply[] = "apply";
 
     if (early_exit_status >= 0)
         return early_exit_status;
     if (arg_count == 0)
         return ctl_session_run_stdin(&options.session);
+    /* With a shared configuration, only root can publish, because it must sign the files. */
+    if (arg_count >= 2 && arg_count <= 3 && strcmp(args[0], "bundle") == 0 &&
+        strcmp(args[1], "publish") == 0 && access(PROCESS_SHARED_CONFIG_DIR, F_OK) == 0)
+        return exec_root_program("regha-admin", (char *[]){apply}, 1, options.session.use_json);
     if (is_admin_command(arg_count, args))
         return exec_root_program("regha-admin", args, arg_count, options.session.use_json);
     if (strcmp(args[0], "key") == 0)

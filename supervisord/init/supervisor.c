@@ -157,6 +157,7 @@ static void begin_shutdown(struct init_supervisor *supervisor, int status, struc
     supervisor->is_stopping = true;
     supervisor->exit_status = status;
     supervisor->stop_phase = 0;
+    init_admin_stop(&supervisor->admin);
     systemd_notify_stopping(&supervisor->systemd_notifier);
     for (size_t i = 0; i < INIT_PROGRAM_COUNT; i++)
         loop_timer_cancel(supervisor->loop, &supervisor->programs[i].restart_timer);
@@ -188,6 +189,8 @@ static void start_programs(struct init_supervisor *supervisor, struct monotime n
     for (size_t i = 0; i < INIT_PROGRAM_COUNT; i++)
         if (supervisor->is_program_selected[i])
             init_program_start(&supervisor->programs[i], now);
+    if (supervisor->is_program_selected[REGHAD_PROGRAM_INDEX])
+        init_admin_start(&supervisor->admin, now);
     systemd_notify_ready(&supervisor->systemd_notifier);
 }
 
@@ -256,7 +259,8 @@ static void handle_child_exit(struct init_supervisor *supervisor, pid_t pid, int
             handle_program_exit(supervisor, &supervisor->programs[i], wait_status, now);
             return;
         }
-    if (!init_launcher_policy_handle_child_exit(&supervisor->policy_generator, pid, wait_status,
+    if (!init_admin_handle_child_exit(&supervisor->admin, pid, wait_status, now) &&
+        !init_launcher_policy_handle_child_exit(&supervisor->policy_generator, pid, wait_status,
                                                 now))
         log_debug("an orphan ended", "pid=%d", (int)pid);
 }
@@ -346,6 +350,7 @@ int init_supervisor_start(struct init_supervisor *supervisor, struct loop *loop,
                                  supervisor->reghad_path, err);
     if (r < 0)
         return r;
+    init_admin_prepare(&supervisor->admin, loop, params->libexec_dir);
     r = loop_watch_signals(loop, signals, handle_signal, supervisor);
     if (r < 0)
         return err_set(err, -r, "cannot take signals: %s", strerror(-r));

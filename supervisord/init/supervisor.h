@@ -14,6 +14,7 @@
 
 #include "base/loop.h"
 #include "base/os/systemd_notify.h"
+#include "supervisord/init/admin.h"
 #include "supervisord/init/launcher_policy.h"
 #include "supervisord/init/program.h"
 
@@ -34,6 +35,7 @@ struct init_supervisor {
     struct init_program programs[INIT_PROGRAM_COUNT];
     bool is_program_selected[INIT_PROGRAM_COUNT];
     struct init_launcher_policy_generator policy_generator;
+    struct init_admin admin;
     char reghad_path[PATH_MAX];
     int pidfile_fd; /* The locked PID file that lists the running programs. */
     pid_t pids_in_pidfile[INIT_PROGRAM_COUNT];

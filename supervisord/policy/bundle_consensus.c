@@ -208,6 +208,22 @@ bundle_consensus_version_to_propose_again(const struct bundle_consensus *consens
     return version;
 }
 
+bool bundle_consensus_is_stable(const struct bundle_consensus *consensus,
+                                const struct bundle_consensus_version *version)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < consensus->node_count; i++) {
+        const struct bundle_consensus_node_report *report = &consensus->reports[i];
+
+        count += report->is_reachable && !report->lacks_vote_record &&
+                 (report->is_current_version_saved || i == consensus->self_index) &&
+                 bundle_consensus_is_same_version(&report->current_version, version) &&
+                 report->last_voted_version.generation <= version->generation;
+    }
+    return count >= bundle_consensus_majority_size(consensus->node_count);
+}
+
 uint64_t bundle_consensus_next_generation(const struct bundle_consensus *consensus)
 {
     return get_highest_reachable_generation(consensus) + 1;

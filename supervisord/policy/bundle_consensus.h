@@ -123,6 +123,11 @@ struct bundle_consensus_node_report {
      * rolled back.
      */
     struct bundle_config_trial config_trial;
+    /* The node sent `current_version` in a report, so it is on disk; a commit message precedes that. */
+    bool is_current_version_saved;
+    /* The node's registry has restarted with `current_version`, or does not run. */
+    bool has_registry_restarted;
+    bool is_registry_ready;
 };
 
 struct bundle_consensus {
@@ -187,6 +192,10 @@ bundle_consensus_undecided_version(const struct bundle_consensus *consensus);
  */
 struct bundle_consensus_version
 bundle_consensus_version_to_propose_again(const struct bundle_consensus *consensus);
+
+/* Whether a majority has saved `version` as current and has not voted for a newer one. */
+bool bundle_consensus_is_stable(const struct bundle_consensus *consensus,
+                                const struct bundle_consensus_version *version);
 
 /* Returns the generation to publish next. */
 uint64_t bundle_consensus_next_generation(const struct bundle_consensus *consensus);

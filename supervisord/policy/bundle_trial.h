@@ -30,6 +30,8 @@ enum bundle_publish_cause {
     BUNDLE_PUBLISH_CAUSE_AUTOMATIC,
     BUNDLE_PUBLISH_CAUSE_MANUAL, /* An operator ran "bundle publish". */
     BUNDLE_PUBLISH_CAUSE_MANUAL_ROLLBACK,
+    /* Like an automatic publication: a bundle that failed before gets a new trial. */
+    BUNDLE_PUBLISH_CAUSE_RETRY,
 };
 
 /*

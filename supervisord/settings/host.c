@@ -431,6 +431,7 @@ struct settings_host_ops host_get_callbacks(struct host *host)
                                       .get_registry_info = get_registry_info,
                                       .get_registry_error = get_registry_error,
                                       .read_cluster_key = read_cluster_key,
+                                      .read_http_secret = read_cluster_key,
                                       .check_credential_file = check_credential_file,
                                       .check_file_readable = check_file_readable,
                                       .read_password = read_password,

@@ -117,7 +117,8 @@ struct storage_maintenance_check {
 
 /* This node's last attempt to publish a configuration bundle to the cluster. */
 struct world_bundle_publish_attempt {
-    uint64_t number; /* Sequence number; 0 if there was no attempt yet. */
+    bool has_skipped_trial; /* An operator insisted on the bundle, so it is not rolled back. */
+    uint64_t number;        /* Sequence number; 0 if there was no attempt yet. */
     bool is_running;
     bool succeeded;
     uint64_t generation;
@@ -181,6 +182,12 @@ struct world_bundle {
     uint64_t corrupt_bundle_counts[WORLD_BUNDLE_CORRUPTION_SOURCE_COUNT];
     size_t history_count;
     struct world_bundle_history_entry history[WORLD_BUNDLE_HISTORY_MAX];
+};
+
+struct world_shared_config {
+    bool is_enabled; /* This node has opted in to the shared configuration. */
+    /* Since when root has not installed the current generation on this node; 0 if it has. */
+    struct monotime outdated_since;
 };
 
 /* The processes of regha. Their names, from world_process_name(), are metric label values. */
@@ -324,6 +331,7 @@ struct world {
     struct vrrp_unmatched_counters unmatched_counters[8];
     uint64_t event_count;       /* Total number of events since startup. */
     struct world_event *events; /* The retained events; see world/event.h. */
+    struct world_shared_config shared_config;
     struct world_reload_stats reload_stats;
     /* Number of commands that succeeded (index 0) and that did not (index 1). */
     uint64_t command_counts[2];

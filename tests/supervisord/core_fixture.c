@@ -92,9 +92,10 @@ int __wrap_launcher_request_config_reread(struct core *core, struct world_regist
     return 0;
 }
 
-int __wrap_bundle_publish_begin(struct world_registry *registry, uint64_t generation, uid_t uid,
-                                struct err *err)
+int __wrap_bundle_publish_begin(struct world_registry *registry, uint64_t generation,
+                                enum bundle_publish_cause cause, uid_t uid, struct err *err)
 {
+    (void)cause;
     (void)uid;
     if (core_fixture.published++ > 0)
         return err_set(err, EALREADY, "generation 7 is current, and the same");

@@ -132,7 +132,7 @@ int admin_daemon_reload(const struct settings *settings, bool have_secrets_chang
         return restart_unit(err);
     if (process_find_program("", "regha-init", init, err) < 0 ||
         run_program(write_policy, NULL, err) < 0)
-        return -EIO;
+        return admin_daemon_is_running(settings) ? -EIO : -ECONNREFUSED;
     return admin_daemon_command(settings, "reload", NULL, err);
 }
 

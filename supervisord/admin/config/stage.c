@@ -153,7 +153,7 @@ static struct settings_host_ops get_callbacks(const struct stage *stage, bool is
 
     ops.get_registry_info = is_full_check ? get_registry_info : host_get_registry_info_stub;
     ops.get_registry_error = get_registry_error;
-    ops.read_cluster_key = read_cluster_key;
+    ops.read_cluster_key = ops.read_http_secret = read_cluster_key;
     ops.read_password = read_password;
     ops.check_credential_file = is_full_check ? check_credential_file : NULL;
     ops.check_file_readable = is_full_check ? check_file_readable : NULL;

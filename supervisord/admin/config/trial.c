@@ -20,10 +20,10 @@ int64_t admin_trial_get_timeout_ns(const struct settings *settings)
     return TRIAL_TIMEOUT_MIN_NS + (int64_t)(settings->node_count + 2) * start_timeout_ns;
 }
 
-static int check_trials(const struct settings *settings, struct err *err)
+int admin_trial_check(const struct settings *settings, const char *command, struct err *err)
 {
     char *output = NULL;
-    int r = admin_daemon_command(settings, "bundle admin outcome", &output, err);
+    int r = admin_daemon_command(settings, command, &output, err);
 
     if (r < 0)
         return r == -ECONNREFUSED ? -EINPROGRESS : r;
@@ -34,13 +34,13 @@ static int check_trials(const struct settings *settings, struct err *err)
     return r;
 }
 
-int admin_trial_wait(const struct settings *settings, struct err *err)
+int admin_trial_wait(const struct settings *settings, const char *command, struct err *err)
 {
     const struct monotime deadline =
         monotime_add(monotime_now(), admin_trial_get_timeout_ns(settings));
     int r;
 
-    while ((r = check_trials(settings, err)) == -EINPROGRESS) {
+    while ((r = admin_trial_check(settings, command, err)) == -EINPROGRESS) {
         if (monotime_is_deadline_reached(deadline, monotime_now()))
             return -ETIMEDOUT;
         admin_daemon_pause();

@@ -8,7 +8,13 @@
 /* The longest time that the registries may need to restart and to pass or fail a trial. */
 int64_t admin_trial_get_timeout_ns(const struct settings *settings);
 
-/* Returns 0 if all registries serve with the new bundles, -EIO after a rollback, or -ETIMEDOUT. */
-int admin_trial_wait(const struct settings *settings, struct err *err);
+/*
+ * Sends `command`, which must print an outcome (bundle/publish.h). Returns 0 if all registries serve
+ * with the new bundles, -EINPROGRESS, or -EIO after a rollback.
+ */
+int admin_trial_check(const struct settings *settings, const char *command, struct err *err);
+
+/* Repeats admin_trial_check() while it returns -EINPROGRESS. Returns its result or -ETIMEDOUT. */
+int admin_trial_wait(const struct settings *settings, const char *command, struct err *err);
 
 #endif

@@ -18,7 +18,13 @@
 #define PROCESS_CONFIG_BUNDLE_DIR "/run/regha/bundle"
 #define PROCESS_STATE_DIR         "/var/lib/regha" /* reghad's persistent state. */
 /* Root's record of the shared configuration. A node has opted in if this directory exists. */
-#define PROCESS_SHARED_CONFIG_DIR  "/etc/regha/shared"
+#define PROCESS_SHARED_CONFIG_DIR "/etc/regha/shared"
+/* A second cluster key that is accepted while `reghactl key rotate` runs. */
+#define PROCESS_ROTATION_KEY_PATH "/etc/regha/rotation.key"
+/* The http.secret derived from the first cluster key, kept so that a rotation breaks no upload. */
+#define PROCESS_HTTP_SECRET_PATH "/etc/regha/http.secret"
+/* reghad writes this file when the root writer has work to do. */
+#define PROCESS_SYNC_TRIGGER       "/run/regha/reghad/sync"
 #define PROCESS_VRRP_DAEMON_SOCKET "/run/regha/vrrp/goals.sock"
 #define PROCESS_NET_DAEMON_SOCKET  "/run/regha/net/goals.sock"
 #define PROCESS_LAUNCHER_SOCKET    "/run/regha/launcher/goals.sock"

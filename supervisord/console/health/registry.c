@@ -353,7 +353,8 @@ static void check_for_failed_config_trial(struct health_report *report,
 
     if (is_rolled_back && registry->bundle.differs_from_local_files)
         health_report_add_issue(
-            report, HEALTH_DEGRADED, "reghactl bundle diff; bundle publish tries it again",
+            report, HEALTH_DEGRADED,
+            "reghactl bundle diff; bundle retry tries it again; bundle publish turns rollback off",
             "registry %s did not serve with generation %llu of its configuration, and "
             "has the former one back: %s",
             name, (unsigned long long)config_trial->other_version.generation,

@@ -6,6 +6,7 @@
 
 #include <sodium.h>
 
+#include "base/os/process.h"
 #include "base/string_list.h"
 
 #define SECRET_HEX_BYTES          (2 * CLUSTER_SECRET_KEY_BYTES + 1)
@@ -261,8 +262,11 @@ static void generate_http_secret(struct defaults_context *defaults,
             params->config_path);
         return;
     }
-    (void)crypto_kdf_derive_from_key(secret, sizeof(secret), HTTP_SECRET_KDF_SUBKEY_ID, "registry",
-                                     defaults->cluster_key);
+    if (!defaults->host->read_http_secret ||
+        defaults->host->read_http_secret(defaults->host->owner, PROCESS_HTTP_SECRET_PATH, secret) <
+            0)
+        (void)crypto_kdf_derive_from_key(secret, sizeof(secret), HTTP_SECRET_KDF_SUBKEY_ID,
+                                         "registry", defaults->cluster_key);
     sodium_bin2hex(hex, sizeof(hex), secret, sizeof(secret));
     snprintf(variable, sizeof(variable), "REGISTRY_HTTP_SECRET=%s", hex);
     registry->has_generated_secret = string_list_add(

@@ -329,6 +329,8 @@ struct settings_host_ops {
      * it, -EPERM if it is readable by others, or -EINVAL if it is malformed.
      */
     int (*read_cluster_key)(void *owner, const char *path, uint8_t key[32]);
+    /* Reads PROCESS_HTTP_SECRET_PATH, which has the format of a cluster key. Optional. */
+    int (*read_http_secret)(void *owner, const char *path, uint8_t secret[32]);
     /* Reads a password of 1 to 8 characters from a file, or sets `err`. Optional. */
     int (*read_password)(void *owner, const char *path,
                          char password[VRRP_PARAMS_PASSWORD_BYTES + 1], struct err *err);

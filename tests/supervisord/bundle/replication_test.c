@@ -75,7 +75,10 @@ static struct agreement *agreement_of(const struct fixture *fixture, int node_in
 
 static int publish(struct fixture *fixture, int node_index, uint64_t generation, struct err *err)
 {
-    return bundle_publish_begin(&fixture->nodes[node_index].world_registry, generation, 1000, err);
+    return bundle_publish_begin(&fixture->nodes[node_index].world_registry, generation,
+                                generation > 0 ? BUNDLE_PUBLISH_CAUSE_MANUAL_ROLLBACK
+                                               : BUNDLE_PUBLISH_CAUSE_MANUAL,
+                                1000, err);
 }
 
 static const struct world_bundle *bundle_status(const struct fixture *fixture, int node_index)

@@ -188,7 +188,7 @@ static void test_every_command_enforces_its_level(void **state)
             "wait show gc show cluster "
             "show env dump support configcheck registry switchover failover drain maint ready pause resume "
             "disable probe enable probe "
-            "bundle admin clear counters clear failures reload bundle diff bundle publish bundle rollback bundle forget",
+            "bundle admin clear counters clear failures reload bundle diff bundle publish bundle retry bundle rollback bundle forget",
             entry.name));
     }
 }

@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/admin/shared.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <sodium.h>
+
+#include "base/cleanup.h"
+#include "base/os/process.h"
+#include "supervisord/admin/config/daemon.h"
+#include "supervisord/admin/config/disk.h"
+#include "supervisord/admin/config/stage.h"
+#include "supervisord/admin/shared/edits.h"
+#include "supervisord/admin/shared/state.h"
+
+bool admin_shared_is_enabled(void)
+{
+    return access(PROCESS_SHARED_CONFIG_DIR, F_OK) == 0;
+}
+
+/* Files that are older than the running bundle would undo the changes published since. */
+static int check_files_are_current(const struct settings *settings, struct err *err)
+{
+    char *output = NULL;
+    struct err ignored_err;
+
+    if (admin_daemon_command(settings, "bundle admin outdated", &output, &ignored_err) < 0)
+        return 0;
+    const bool is_outdated = strcmp(output, "yes\n") == 0;
+    free(output);
+    return is_outdated ? err_set(err, EPERM,
+                                 "this node's files differ from those that the registry runs with "
+                                 "(see reghactl bundle diff); publish them, or use another node")
+                       : 0;
+}
+
+static int build_first_snapshot(struct admin_state *state, struct admin_snapshot *files,
+                                struct settings **ret_settings, struct err *err)
+{
+    char key[ADMIN_GENERATION_KEY_BYTES];
+    const struct admin_file keys = {
+        .path = ADMIN_GENERATION_KEYS_ENTRY, .data = key, .length = sizeof(key)};
+    int r = admin_edits_read(files, &state->generation.files, state->arena, state->out, err);
+
+    randombytes_buf(key, sizeof(key));
+    if (r == 0)
+        r = admin_snapshot_put(files, state->arena, &keys, err);
+    if (r == 0)
+        r = admin_stage_validate(files, state->out, ret_settings, err);
+    if (r == 0 && (*ret_settings)->registry_count == SETTINGS_REGISTRIES_MAX)
+        return err_set(err, E2BIG, "a shared configuration can have at most %d registries",
+                       SETTINGS_REGISTRIES_MAX - 1);
+    return r < 0 ? r : admin_edits_build_bundles(files, state->arena, *ret_settings, err);
+}
+
+int admin_shared_create(struct admin_call *call, struct err *err)
+{
+    CLEANUP(cleanup_close) const int lock_fd = admin_disk_lock(err);
+    CLEANUP(admin_state_free) struct admin_state *state = NULL;
+    CLEANUP(admin_stage_free_settings) struct settings *settings = NULL;
+    struct admin_generation generation = {.serial = 1, .failure = ""};
+    int r = lock_fd < 0 ? lock_fd : admin_state_load(call->out, &state, err);
+
+    if (r < 0 || state->generation.serial > 0)
+        return r < 0 ? r : admin_state_finish_install(state, err);
+    r = build_first_snapshot(state, &generation.files, &settings, err);
+    if (r == 0)
+        r = check_files_are_current(settings, err);
+    if (r < 0)
+        return r;
+    generation.origin = admin_state_get_node_name(settings);
+    call->is_changed = true;
+    return call->is_dry_run ? 0 : admin_state_install(state, &generation, err);
+}
+
+int admin_shared_export(char **ret_bytes, size_t *ret_length, struct err *err)
+{
+    CLEANUP(cleanup_close) const int lock_fd = admin_disk_lock(err);
+    CLEANUP(admin_state_free) struct admin_state *state = NULL;
+    const int r = lock_fd < 0 ? lock_fd : admin_state_load(stderr, &state, err);
+
+    if (r < 0)
+        return r;
+    struct admin_generation *generation = &state->generation;
+    if (generation->serial == 0)
+        return err_set(err, EPERM, "this node has no shared configuration");
+    if (generation->flags & ADMIN_GENERATION_TRIAL)
+        return err_set(err, EAGAIN, "a change is on trial; repeat the command when it has ended");
+    generation->flags = 0;
+    generation->failure = "";
+    generation->replaced.count = 0;
+    return admin_generation_encode(generation, ret_bytes, ret_length, err);
+}
+
+int admin_shared_list(const char *bytes, size_t length, struct admin_snapshot *ret_files,
+                      struct err *err)
+{
+    struct admin_generation generation;
+    const int r = admin_generation_decode(bytes, length, &generation, err);
+
+    if (r == 0)
+        *ret_files = generation.files;
+    return r;
+}
+
+int admin_shared_import(struct admin_call *call, const char *bytes, size_t length, struct err *err)
+{
+    CLEANUP(cleanup_close) const int lock_fd = admin_disk_lock(err);
+    CLEANUP(admin_state_free) struct admin_state *state = NULL;
+    struct admin_generation generation;
+    int r = lock_fd < 0 ? lock_fd : admin_state_load(call->out, &state, err);
+
+    if (r == 0)
+        r = admin_generation_decode(bytes, length, &generation, err);
+    if (r < 0)
+        return r;
+    if (generation.serial <= state->generation.serial &&
+        !admin_snapshot_differs(&generation.files, &state->generation.files,
+                                ADMIN_GENERATION_KEYS_ENTRY))
+        return call->is_dry_run ? 0 : admin_state_finish_install(state, err);
+    call->is_changed = true;
+    return call->is_dry_run ? 0 : admin_state_install(state, &generation, err);
+}

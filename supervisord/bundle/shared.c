@@ -1,0 +1,364 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/bundle/shared.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/bundle.h"
+#include "base/cleanup.h"
+#include "base/file.h"
+#include "supervisord/bundle/message.h"
+#include "supervisord/bundle/publish.h"
+
+/* The agreement's name. No registry can have it, because regha.conf allows no '@' in names. */
+#define AGREEMENT_NAME "@cluster"
+
+#define WAKE_INTERVAL_MIN_NS (500 * NS_PER_MS)
+#define WAKE_INTERVAL_MAX_NS (30 * NS_PER_S)
+/* Nodes act one after another, so that their proposals do not collide. */
+#define STAGGER_NS     NS_PER_S
+#define RESTABILIZE_NS (2 * NS_PER_S)
+/* Longer than a peer's report can be stale, so that an outdated generation is never enforced. */
+#define REPUBLISH_DELAY_NS (8 * NS_PER_S)
+
+void bundle_shared_free(struct bundle_replication *replication)
+{
+    struct agreement *agreement = replication->shared.agreement;
+    struct world_registry *registry = agreement ? agreement->registry : NULL;
+
+    bundle_agreement_free(agreement);
+    free(registry);
+    replication->shared = (struct bundle_shared_state){.agreement = NULL};
+    replication->world->shared_config = (struct world_shared_config){.is_enabled = false};
+}
+
+void bundle_shared_apply_settings(struct bundle_replication *replication)
+{
+    if (access(replication->shared_config_dir, F_OK) < 0 ||
+        replication->world->registry_count == BUNDLE_MESSAGE_REGISTRIES_MAX) {
+        bundle_shared_free(replication);
+        return;
+    }
+    if (replication->shared.agreement)
+        return;
+    /* An agreement keeps its name and status in a registry. This one is not part of the world. */
+    struct world_registry *registry = calloc(1, sizeof(*registry));
+    replication->shared.agreement = registry ? bundle_agreement_new(registry) : NULL;
+    if (!replication->shared.agreement) {
+        free(registry);
+        return;
+    }
+    snprintf(registry->settings.params.name, REGISTRY_NAME_BYTES, AGREEMENT_NAME);
+    registry->settings.publish_mode = SETTINGS_PUBLISH_MANUAL;
+    replication->world->shared_config.is_enabled = true;
+}
+
+bool bundle_shared_is_in_force(const struct bundle_replication *replication)
+{
+    return replication && replication->shared.agreement &&
+           replication->shared.agreement->current_bundle;
+}
+
+/* Returns an item of the current generation, which points into the agreement's buffer. */
+static bool find_item(const struct bundle_replication *replication, enum bundle_item_kind kind,
+                      const char *name, struct bundle_item *ret_item)
+{
+    struct bundle bundle;
+
+    if (!bundle_shared_is_in_force(replication))
+        return false;
+    const struct bundle_buffer *buffer = replication->shared.agreement->current_bundle;
+    (void)bundle_decode(buffer->bytes, buffer->length_bytes, &bundle);
+    for (size_t i = 0; i < bundle.count; i++)
+        if (bundle.items[i].kind == kind && strcmp(bundle.items[i].name, name) == 0) {
+            *ret_item = bundle.items[i];
+            return true;
+        }
+    return false;
+}
+
+static bool is_final(const struct bundle_replication *replication)
+{
+    struct bundle_item item;
+
+    return find_item(replication, BUNDLE_ITEM_ARGUMENT, "", &item) &&
+           strcmp(item.data, BUNDLE_SHARED_FINAL) == 0;
+}
+
+/* Returns a new reference to the bundle that the generation has for a registry, or NULL. */
+static struct bundle_buffer *get_registry_bundle(const struct agreement *agreement)
+{
+    char name[REGISTRY_NAME_BYTES + 1];
+    struct bundle_item item;
+    struct bundle bundle;
+
+    snprintf(name, sizeof(name), "/%s", agreement->registry->settings.params.name);
+    if (!find_item(agreement->replication, BUNDLE_ITEM_FILE, name, &item) ||
+        bundle_decode((const uint8_t *)item.data, item.data_bytes, &bundle) < 0)
+        return NULL;
+    return bundle_buffer_new(item.data, item.data_bytes);
+}
+
+static void unref_buffer(struct bundle_buffer **buffer)
+{
+    bundle_buffer_unref(*buffer);
+}
+
+bool bundle_shared_is_stable(const struct bundle_replication *replication)
+{
+    const struct agreement *agreement = replication->shared.agreement;
+    const struct bundle_consensus *consensus = &agreement->state.consensus;
+    const struct bundle_consensus_version current = bundle_consensus_current_version(consensus);
+
+    return bundle_consensus_is_same_version(&current,
+                                            &agreement->state.own_report.current_version) &&
+           (current.generation == 0 ? bundle_consensus_has_majority(consensus)
+                                    : current.generation == replication->shared.stable_generation);
+}
+
+static bool is_installed(const struct bundle_consensus_node_report *report, const char *digest)
+{
+    return strcmp(report->config_files_digest, digest) == 0;
+}
+
+bool bundle_shared_is_changing(const struct bundle_replication *replication)
+{
+    if (!bundle_shared_is_in_force(replication))
+        return false;
+    return !bundle_shared_is_stable(replication) || !is_final(replication) ||
+           monotime_since(replication->shared.changed_at, monotime_now()) < REPUBLISH_DELAY_NS;
+}
+
+bool bundle_shared_allows_vote(const struct agreement *agreement, const char *digest)
+{
+    CLEANUP(unref_buffer) struct bundle_buffer *wanted = get_registry_bundle(agreement);
+    const struct bundle_consensus_version undecided =
+        bundle_consensus_undecided_version(&agreement->state.consensus);
+
+    /* A trial may be rolled back, and an undecided vote blocks all others until it is completed. */
+    return !wanted || !is_final(agreement->replication) || strcmp(wanted->digest, digest) == 0 ||
+           strcmp(undecided.digest, digest) == 0;
+}
+
+static void propose(struct agreement *agreement, struct bundle_buffer *buffer, uid_t uid)
+{
+    struct bundle_consensus_version version = {
+        bundle_step_highest_generation(&agreement->state) + 1, ""};
+
+    memcpy(version.digest, buffer->digest, sizeof(version.digest));
+    bundle_agreement_begin_proposal(agreement, &version, buffer, uid, monotime_now());
+}
+
+int bundle_shared_offer(struct bundle_replication *replication, const char *base_digest, uid_t uid,
+                        struct err *err)
+{
+    struct agreement *agreement = replication->shared.agreement;
+    const char *digest = agreement->current_bundle ? agreement->current_bundle->digest : "-";
+    CLEANUP(file_free) struct file file = {.bytes = NULL};
+    struct bundle bundle;
+    int r = bundle_publish_check_ready(agreement, err);
+
+    if (r < 0)
+        return r;
+    if (!bundle_shared_is_stable(replication) || strcmp(base_digest, digest) != 0)
+        return err_set(err, EAGAIN, "another change was made at the same time");
+    r = file_read(BUNDLE_SHARED_OFFER_PATH, BUNDLE_BYTES_MAX, &file, err);
+    if (r < 0)
+        return r;
+    CLEANUP(unref_buffer)
+    struct bundle_buffer *buffer = bundle_buffer_new(file.bytes, file.length_bytes);
+    if (!buffer || bundle_decode(buffer->bytes, buffer->length_bytes, &bundle) < 0)
+        return err_set(err, EPROTO, BUNDLE_SHARED_OFFER_PATH " is not a generation");
+    propose(agreement, buffer, uid);
+    return 0;
+}
+
+void bundle_shared_set_installed(struct bundle_replication *replication, const char *digest)
+{
+    struct agreement *agreement = replication->shared.agreement;
+
+    if (agreement->current_bundle && strcmp(agreement->current_bundle->digest, digest) == 0)
+        bundle_agreement_set_local_files(agreement, agreement->current_bundle);
+}
+
+/* Whether the bundle failed its trial under the current generation, and not in an earlier one. */
+static bool has_just_failed(const struct agreement *agreement, const char *digest)
+{
+    const struct bundle_consensus_node_report *report = &agreement->state.own_report;
+
+    return !is_final(agreement->replication) && bundle_trial_has_failed(report, digest) &&
+           report->config_trial.other_version.generation > agreement->generation_before_change;
+}
+
+static bool needs_publishing(const struct agreement *agreement, const struct bundle_buffer *wanted)
+{
+    return wanted && !has_just_failed(agreement, wanted->digest) &&
+           strcmp(bundle_consensus_current_version(&agreement->state.consensus).digest,
+                  wanted->digest) != 0;
+}
+
+void bundle_shared_publish(struct bundle_replication *replication, uid_t uid)
+{
+    /* A final generation has passed its trial, or restores one that had. */
+    const enum bundle_publish_cause cause =
+        is_final(replication) ? BUNDLE_PUBLISH_CAUSE_MANUAL_ROLLBACK : BUNDLE_PUBLISH_CAUSE_RETRY;
+    struct err ignored_err; /* The callers repeat the attempt. */
+
+    for (size_t i = 0; i < replication->world->registry_count; i++) {
+        struct agreement *agreement = replication->world->registries[i]->bundle_consensus;
+        CLEANUP(unref_buffer) struct bundle_buffer *wanted = get_registry_bundle(agreement);
+
+        if (bundle_shared_is_stable(replication) && needs_publishing(agreement, wanted))
+            (void)bundle_publish_buffer(agreement, wanted, cause, uid, &ignored_err);
+    }
+}
+
+/* Returns the name of a reachable node that has not restarted the registry yet, or NULL. */
+static const char *find_restarting_node(const struct agreement *agreement)
+{
+    const struct bundle_consensus *consensus = &agreement->state.consensus;
+
+    for (size_t node = 0; node < consensus->node_count; node++)
+        if (consensus->reports[node].is_reachable &&
+            !bundle_agreement_has_node_restarted(agreement, node))
+            return agreement->replication->world->nodes[node]->settings.name;
+    return NULL;
+}
+
+/* Returns false and writes nothing if the registry runs with its bundle everywhere. */
+static bool write_unfinished_outcome(const struct agreement *agreement, FILE *out)
+{
+    CLEANUP(unref_buffer) struct bundle_buffer *wanted = get_registry_bundle(agreement);
+    const char *name = agreement->registry->settings.params.name;
+    const char *node = find_restarting_node(agreement);
+
+    if (needs_publishing(agreement, wanted))
+        fprintf(out, "pending: the bundle of registry %s is not published yet\n", name);
+    else if (wanted && bundle_publish_write_trial_outcome(agreement, wanted->digest, out))
+        return true;
+    else if (node)
+        fprintf(out, "pending: registry %s has not restarted on %s yet\n", name, node);
+    else
+        return false;
+    return true;
+}
+
+void bundle_shared_write_outcome(const struct bundle_replication *replication, FILE *out)
+{
+    for (size_t i = 0; i < replication->world->registry_count; i++)
+        if (write_unfinished_outcome(replication->world->registries[i]->bundle_consensus, out))
+            return;
+    fputs("serving\n", out);
+}
+
+bool bundle_shared_is_serving(const struct bundle_replication *replication)
+{
+    for (size_t i = 0; i < replication->world->registry_count; i++) {
+        const struct bundle_consensus *consensus =
+            &replication->world->registries[i]->bundle_consensus->state.consensus;
+        bool is_serving = false;
+
+        for (size_t node = 0; node < consensus->node_count; node++)
+            is_serving |=
+                consensus->reports[node].is_reachable && consensus->reports[node].is_registry_ready;
+        if (!is_serving)
+            return false;
+    }
+    return true;
+}
+
+/* The periodic evaluation. */
+
+static void note_new_generation(struct bundle_replication *replication, struct monotime now)
+{
+    struct bundle_shared_state *shared = &replication->shared;
+    const char *digest = shared->agreement->state.own_report.current_version.digest;
+
+    if (strcmp(shared->digest, digest) == 0)
+        return;
+    memcpy(shared->digest, digest, sizeof(shared->digest));
+    shared->changed_at = shared->in_order_at = now;
+    shared->wake_interval_ns = 0;
+    for (size_t i = 0; i < replication->world->registry_count; i++) {
+        struct agreement *agreement = replication->world->registries[i]->bundle_consensus;
+
+        agreement->generation_before_change =
+            agreement->state.own_report.current_version.generation;
+    }
+}
+
+/* Proposes the current generation again if lost proposals have left too many newer votes. */
+static void keep_stable(struct bundle_replication *replication, struct monotime now)
+{
+    struct bundle_shared_state *shared = &replication->shared;
+    struct agreement *agreement = shared->agreement;
+    const struct bundle_consensus *consensus = &agreement->state.consensus;
+    const struct bundle_consensus_version *current = &agreement->state.own_report.current_version;
+    struct err ignored_err;
+
+    if (bundle_consensus_is_stable(consensus, current))
+        shared->stable_generation = current->generation;
+    if (bundle_shared_is_stable(replication) || !agreement->current_bundle ||
+        bundle_consensus_current_version(consensus).generation != current->generation ||
+        bundle_publish_check_ready(agreement, &ignored_err) < 0)
+        shared->stable_at = now;
+    else if (monotime_since(shared->stable_at, now) >
+             RESTABILIZE_NS + (int64_t)consensus->self_index * STAGGER_NS)
+        propose(agreement, agreement->current_bundle, BUNDLE_AGREEMENT_AUTO_PUBLISH_UID);
+}
+
+/* Restores the registries' bundles if the node that made the change has not published them. */
+static void enforce_bundles(struct bundle_replication *replication, struct monotime now)
+{
+    struct bundle_shared_state *shared = &replication->shared;
+    const struct bundle_consensus *consensus = &shared->agreement->state.consensus;
+    bool is_due = false;
+
+    for (size_t i = 0; i < replication->world->registry_count; i++) {
+        const struct agreement *agreement = replication->world->registries[i]->bundle_consensus;
+        CLEANUP(unref_buffer) struct bundle_buffer *wanted = get_registry_bundle(agreement);
+
+        is_due |= needs_publishing(agreement, wanted);
+    }
+    if (!is_due || !is_final(replication) || !bundle_consensus_has_majority(consensus)) {
+        shared->in_order_at = now;
+    } else if (monotime_since(shared->in_order_at, now) >
+               REPUBLISH_DELAY_NS + (int64_t)consensus->self_index * STAGGER_NS) {
+        shared->in_order_at = now;
+        bundle_shared_publish(replication, BUNDLE_AGREEMENT_AUTO_PUBLISH_UID);
+    }
+}
+
+/* Writes the file that systemd or regha-init watches, until the root writer has done its work. */
+static void wake_writer(struct bundle_replication *replication, struct monotime now)
+{
+    struct bundle_shared_state *shared = &replication->shared;
+    struct world_shared_config *status = &replication->world->shared_config;
+    const bool is_done =
+        is_final(replication) && is_installed(&shared->agreement->state.own_report, shared->digest);
+
+    if (is_done || !bundle_shared_is_stable(replication)) {
+        status->outdated_since = (struct monotime){0};
+        shared->wake_interval_ns = 0;
+        return;
+    }
+    if (status->outdated_since.ns == 0 || !is_final(replication))
+        status->outdated_since = now;
+    if (monotime_since(shared->woken_at, now) < shared->wake_interval_ns)
+        return;
+    shared->woken_at = now;
+    shared->wake_interval_ns =
+        MIN(MAX(2 * shared->wake_interval_ns, WAKE_INTERVAL_MIN_NS), WAKE_INTERVAL_MAX_NS);
+    CLEANUP(cleanup_close)
+    const int fd = open(PROCESS_SYNC_TRIGGER, O_WRONLY | O_CREAT | O_NONBLOCK | O_CLOEXEC, 0600);
+}
+
+void bundle_shared_evaluate(struct bundle_replication *replication, struct monotime now)
+{
+    note_new_generation(replication, now);
+    keep_stable(replication, now);
+    enforce_bundles(replication, now);
+    wake_writer(replication, now);
+}
