@@ -558,7 +558,9 @@ static void (*const step_handlers[BUNDLE_STEP_NONE])(struct agreement *agreement
 
 /*
  * Makes reghad read settings such as the listen address from the registry's active bundle instead
- * of from the local files. Returns whether they have changed.
+ * of from the local files. Returns whether they have changed. The bundle is used even while it
+ * equals the files, because they may change at any time, and the probes must keep the port and
+ * scheme of the running registry until its restart.
  */
 static bool read_settings_from_active_bundle(const struct agreement *agreement,
                                              const char *running_bundle_digest)
@@ -568,9 +570,7 @@ static bool read_settings_from_active_bundle(const struct agreement *agreement,
         bundle_agreement_find_by_digest(agreement, state->active_version.digest);
     const struct world_registry *registry = agreement->registry;
     const bool use_active_bundle =
-        bundle_data && (registry->is_config_read ? strcmp(state->own_report.config_files_digest,
-                                                          state->active_version.digest) != 0
-                                                 : world_has_bad_registry_config(registry));
+        bundle_data && (registry->is_config_read || world_has_bad_registry_config(registry));
 
     return !bundle_step_is_restart_pending(state, running_bundle_digest) &&
            registry_cache_set_active_bundle(

@@ -208,9 +208,12 @@ bool registry_cache_set_active_bundle(struct registry_cache *cache, const char *
     const bool has_bundle_info =
         bytes && parse_bundle(bytes, length_bytes, &parsed_config, &err) == 0;
     const bool has_changed =
-        has_bundle_info != entry->has_bundle_info ||
-        memcmp(&parsed_config.info, &entry->bundle_info, sizeof(parsed_config.info)) != 0 ||
-        memcmp(&parsed_config.storage.s3, &entry->bundle_s3, sizeof(parsed_config.storage.s3)) != 0;
+        memcmp(has_bundle_info ? &parsed_config.info : &entry->local_file_info,
+               entry->has_bundle_info ? &entry->bundle_info : &entry->local_file_info,
+               sizeof(parsed_config.info)) != 0 ||
+        memcmp(has_bundle_info ? &parsed_config.storage.s3 : &entry->local_s3,
+               entry->has_bundle_info ? &entry->bundle_s3 : &entry->local_s3,
+               sizeof(parsed_config.storage.s3)) != 0;
     entry->has_bundle_info = has_bundle_info;
     snprintf(entry->bundle_digest, sizeof(entry->bundle_digest), "%s", digest);
     memcpy(&entry->bundle_info, &parsed_config.info, sizeof(parsed_config.info));
