@@ -44,7 +44,9 @@ static void print_ca_commands(const char *authority, const char *ca_certificate,
             "%sinstall -D -m 644 /dev/stdin \"/etc/$tool/certs.d/%s/ca.crt\" <<EOF\n",
             get_sudo_prefix(), authority);
     admin_client_print_ca(ca_certificate, out);
-    fputs("EOF\ndone\n", out);
+    fputs("EOF\ndone\n"
+          "# Remove a hosts.toml that allowed plain HTTP from that directory of containerd.\n",
+          out);
 }
 
 static void print_plain_http_commands(const char *authority, FILE *out)
