@@ -5,11 +5,15 @@ Long runs on Garage, for tests/lab/long.
 
 --only power-off: each node in turn, --repeat times, under reads and pushes, with and without the breaker.
 --only harmless: the situations of breaker_harmless.py.
+--only frozen: a Garage process that does not run.
 """
+import signal
+
 import breaker_harmless
 import garage
 import scenario
 import store_faults
+from machine import wait_for
 from scenario import require
 
 SUCCESS_RATE_MIN = 0.99
@@ -47,8 +51,25 @@ def without_breaker(cluster, repeat):
         reconfigure(cluster, "")
 
 
+def frozen(cluster, _):
+    """A frozen Garage is cut off although its host still sends heartbeats."""
+    store_faults.push_image(cluster)
+    store_faults.wait_healthy(cluster)
+    victim, *others = [*breaker_harmless.others(cluster), cluster.primary()]
+    cluster.minio.server(victim).send(signal.SIGSTOP)
+    try:
+        for node in others:
+            wait_for(f"an open breaker on {node.name}", lambda: node.metric("regha_breaker_state", state="open") == 1, 30,
+                     every=0.1)
+    finally:
+        cluster.minio.server(victim).send(signal.SIGCONT)
+    cluster.wait_whole()
+    return "both other nodes cut it off, and the cluster recovers"
+
+
 PARTS = [("lab/garage power-off with the breaker", with_breaker), ("lab/garage power-off without the breaker", without_breaker),
-         *((name.replace("breaker", "garage").replace("MinIO", "restart"), part) for name, part in breaker_harmless.PARTS)]
+         *((name.replace("breaker", "garage").replace("MinIO", "restart"), part) for name, part in breaker_harmless.PARTS),
+         ("lab/garage frozen", frozen)]
 
 if __name__ == "__main__":
     garage.find_or_skip("lab/garage", 0)

@@ -6,6 +6,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+/* Unanswered attempts at a connected S3 port after which the other ports are probed instead. */
+#define S3_PORT_ATTEMPTS_MAX 3
+
 static int connect_attempt(struct breaker_probe_attempt *attempt, uint16_t port);
 
 static void close_attempt(struct breaker_probe_attempt *attempt)
@@ -213,10 +216,16 @@ static int connect_attempt(struct breaker_probe_attempt *attempt, uint16_t port)
 void breaker_probe_start_attempt(struct breaker_probe *probe, struct monotime now)
 {
     struct breaker_probe_attempt *attempt = acquire_attempt_slot(probe);
+    /*
+     * A stopping Garage keeps its S3 port open for up to 10 s without answering, but closes its RPC
+     * port at once. A frozen one keeps both open.
+     */
+    const bool skips_s3_port = probe->other_ports[0] != 0 && probe->results.connected_at.ns != 0 &&
+                               probe->results.unanswered_attempt_count >= S3_PORT_ATTEMPTS_MAX;
 
     attempt->started_at = now;
-    attempt->other_ports_tried = 0;
-    const int r = connect_attempt(attempt, probe->port);
+    attempt->other_ports_tried = skips_s3_port ? 1 : 0;
+    const int r = connect_attempt(attempt, skips_s3_port ? probe->other_ports[0] : probe->port);
     if (!is_local_error(-r))
         count_unanswered_attempt(probe, now);
     if (r < 0)

@@ -10,7 +10,7 @@
  *
  * The S3 port is probed even if the store uses other ports between nodes, because Garage logs an
  * error for each foreign connection to its RPC port. The other ports are tried only if the S3 port
- * refuses the connection, for example because it listens on loopback.
+ * refuses the connection, for example because it listens on loopback, or keeps accepting connections without answering.
  */
 #ifndef SUPERVISORD_CORE_BREAKER_PROBE_H
 #define SUPERVISORD_CORE_BREAKER_PROBE_H

@@ -170,23 +170,51 @@ static void test_records_refused_connection(void **state)
     fixture_fini(&fixture);
 }
 
-static void test_tries_other_ports_after_refusal(void **state)
+/* Returns a socket that reserves a loopback port on which connections are refused. */
+static int bind_closed_port(uint16_t *ret_port)
 {
-    struct fixture fixture;
     struct sockaddr_in closed = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
-    (void)state;
     assert_int_equal(bind(fd, (const struct sockaddr *)&closed, sizeof(closed)), 0);
     assert_int_equal(getsockname(fd, (struct sockaddr *)&closed, &(socklen_t){sizeof(closed)}), 0);
+    *ret_port = ntohs(closed.sin_port);
+    return fd;
+}
+
+static void test_tries_other_ports_after_refusal(void **state)
+{
+    struct fixture fixture;
+
+    (void)state;
     fixture_init(&fixture, "");
     fixture.prober.store_kind = STORE_KIND_GARAGE;
     fixture.prober.other_ports[1] = fixture.prober.port;
-    fixture.prober.port = fixture.prober.other_ports[0] = ntohs(closed.sin_port);
+    const int fd = bind_closed_port(&fixture.prober.port);
+    fixture.prober.other_ports[0] = fixture.prober.port;
     breaker_probe_start_attempt(&fixture.prober, monotime_now());
     assert_int_equal(loop_run(fixture.loop), 0);
     assert_true(fixture.prober.results.answered_at.ns > 0);
     assert_int_equal(fixture.prober.results.refused_at.ns, 0);
+    fixture_fini(&fixture);
+    close(fd);
+}
+
+static void test_stopping_server_counts_as_refusing(void **state)
+{
+    struct fixture fixture;
+
+    (void)state;
+    fixture_init(&fixture, NULL);
+    const int fd = bind_closed_port(&fixture.prober.other_ports[0]);
+    for (unsigned i = 0; i < 4; i++) {
+        breaker_probe_start_attempt(&fixture.prober, monotime_now());
+        while (fixture.changes == 0 &&
+               (fixture.accepted <= i || fixture.prober.results.connected_at.ns == 0))
+            run_briefly(&fixture);
+    }
+    assert_true(fixture.prober.results.refused_at.ns > 0);
+    assert_int_equal(fixture.prober.results.unanswered_since.ns, 0);
     fixture_fini(&fixture);
     close(fd);
 }
@@ -261,6 +289,7 @@ int main(void)
         cmocka_unit_test(test_any_data_or_eof_counts_as_answer),
         cmocka_unit_test(test_records_refused_connection),
         cmocka_unit_test(test_tries_other_ports_after_refusal),
+        cmocka_unit_test(test_stopping_server_counts_as_refusing),
         cmocka_unit_test(test_silent_peer_is_timed_from_first_probe),
         cmocka_unit_test(test_local_error_does_not_count_against_peer),
     };
