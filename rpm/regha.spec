@@ -30,6 +30,12 @@ BuildRequires:  pkgconfig(libsystemd)
 BuildRequires:  pkgconfig(yaml-0.1)
 Requires:       polkit
 Requires:       systemd
+Requires(post): coreutils
+Requires(post): systemd
+Requires(post): (policycoreutils-python-utils if selinux-policy)
+Requires(preun): systemd
+Requires(postun): systemd
+Requires(posttrans): systemd
 
 %description
 A few nodes run a distributed MinIO and a container registry on top of it.
@@ -46,11 +52,17 @@ registry with the same configuration on the node that takes over.
 
 %install
 %cmake_install
+install -d %{buildroot}%{_sysconfdir}/regha/credentials
 
 # Not the macros of systemd: theirs restart all units in one go, and stop regha-drain.service, which
 # gives the addresses away.
 %post
 %{_exec_prefix}/lib/regha/after-install
+# The default label lib_t does not let systemd start these programs as services.
+if selinuxenabled 2>/dev/null; then
+    semanage fcontext --add --type bin_t '%{_exec_prefix}/lib/regha(/.*)?' 2>/dev/null || :
+    restorecon -R %{_exec_prefix}/lib/regha || :
+fi
 
 %preun
 if [ $1 -eq 0 ] && [ -d /run/systemd/system ]; then
@@ -63,6 +75,9 @@ fi
 %{_exec_prefix}/lib/regha/after-install --restart
 
 %postun
+if [ $1 -eq 0 ] && selinuxenabled 2>/dev/null; then
+    semanage fcontext --delete '%{_exec_prefix}/lib/regha(/.*)?' 2>/dev/null || :
+fi
 if [ -d /run/systemd/system ]; then
     systemctl daemon-reload
 fi
@@ -71,6 +86,8 @@ fi
 %license LICENSE
 %doc README.md ARCHITECTURE.md
 %{_docdir}/regha/examples
+%dir %{_sysconfdir}/regha
+%dir %attr(0700,root,root) %{_sysconfdir}/regha/credentials
 %{_sbindir}/reghad
 %{_bindir}/reghactl
 %{_exec_prefix}/lib/regha

@@ -21,7 +21,7 @@ import time
 sys.dont_write_bytecode = True
 import first_pull
 from asker import Asker, newer
-from machine import Machine, MachineError, codename, run, wait_for
+from machine import Machine, MachineError, codename, in_root, run, wait_for, without_services
 from run import (BUILD, CONFIG, REGISTRY, ROOT, UNITS, VIP, AddressWatch, answers, expect, has_address,
                  interrupt, left_processes, pids, registry_pid, run_case, say, wait_serving)
 
@@ -132,6 +132,24 @@ def an_upgrade_moves_nothing(machine):
     expect(machine.show("regha-drain", "ActiveState") == "active", "regha-drain was stopped")
 
 
+def policy_rc_d_prevents_restarts(machine):
+    before = pids(machine)
+    with without_services(machine.root):
+        machine.run("sh", "-c", "/var/lib/dpkg/info/regha.postinst configure 2>&1")
+    expect(pids(machine) == before, "programs were restarted")
+
+
+def installs_in_a_chroot_without_proc(machine):
+    image = Machine(lambda text: say("   " + text))
+    try:
+        image.open()
+        shutil.copy(machine.package, image.root / "root/regha.deb")
+        in_root(image.root, "dpkg", "-i", "/root/regha.deb")
+        in_root(image.root, "id", "regha")
+    finally:
+        image.close()
+
+
 def the_system_knows_it(machine):
     """Explanations of the journal, and a setting that probes need."""
     out = machine.run("journalctl", "--list-catalog")
@@ -196,6 +214,7 @@ def an_upgrade_from_a_former_package(machine):
 
 
 CASES = (lintian_finds_nothing, over_an_installation_by_cmake, an_upgrade_moves_nothing, the_system_knows_it,
+         policy_rc_d_prevents_restarts, installs_in_a_chroot_without_proc,
          a_reload_with_a_mistake_fails, removed_it_leaves_what_is_yours, purged_it_leaves_the_key,
          configured_after_it_was_started)
 

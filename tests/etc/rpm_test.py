@@ -57,6 +57,9 @@ def main():
         files = {re.sub(r"(/man/.*)\.gz$", r"\1", line) for line in run("rpm", "-qpl", package).splitlines()}
         settings = run("rpm", "-qpc", package).split()
         scripts = run("rpm", "-qp", "--scripts", package)
+        requires = run("rpm", "-qp", "--requires", "--verbose", package)
+    if "/etc/regha" not in files or not re.search(r"^post: systemd", requires, re.MULTILINE):
+        sys.exit(f"the package must own /etc/regha and require systemd for %post:\n{requires}")
     if wanted - files:
         sys.exit(f"not in the package: {sorted(wanted - files)}")
     if settings:
