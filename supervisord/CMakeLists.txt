@@ -6,7 +6,7 @@ regha_pure(supervisord policy/bundle_consensus policy/bundle_step policy/bundle_
   distribution/yaml_value policy/breaker policy/handover policy/run_policy policy/failover
   policy/storage_policy policy/operator policy/lb policy/hook_state settings/check/check
   settings/check/environment settings/check/probe import/token setup/answers setup/store_garage
-  setup/config gc/key
+  setup/config setup/minio_volumes gc/key
   gc/manifest gc/plan)
 target_link_libraries(supervisord_pure PUBLIC probes_pure)
 
@@ -61,7 +61,7 @@ regha_program(regha-admin admin/main.c)
 target_link_libraries(regha-admin PRIVATE admin)
 
 # reghactl setup.
-regha_layer(setup settings setup_reach s3)
+regha_layer(setup admin setup_reach s3)
 regha_program(regha-setup setup/main.c)
 target_link_libraries(regha-setup PRIVATE setup)
 

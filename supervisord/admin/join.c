@@ -17,7 +17,6 @@
 #include "supervisord/admin/ticket.h"
 
 #define SHARED_ENTRY "shared" /* In a join file, the export of a shared configuration. */
-#define BACKUPS_MAX  100
 
 /* Loading the cluster's configuration. */
 
@@ -207,23 +206,6 @@ size_t admin_join_print_plan(const struct admin_join *join, FILE *out)
     return count + 1;
 }
 
-static int keep_copy(const char *path, FILE *out, struct err *err)
-{
-    char copy_path[PATH_MAX];
-
-    for (int number = 1; number < BACKUPS_MAX; number++) {
-        snprintf(copy_path, sizeof(copy_path), "%s.before-setup%.0d", path,
-                 number > 1 ? number : 0);
-        if (link(path, copy_path) == 0) {
-            fprintf(out, "  kept the former file as %s\n", copy_path);
-            return 0;
-        }
-        if (errno != EEXIST)
-            break;
-    }
-    return err_set_from_errno(err, "cannot keep a copy of %.160s", path);
-}
-
 static int install_files(const struct admin_join *join, struct admin_call *call, struct err *err)
 {
     bool is_changed = false;
@@ -234,7 +216,7 @@ static int install_files(const struct admin_join *join, struct admin_call *call,
 
         if (action != FILE_WRITE && action != FILE_REPLACE)
             continue;
-        int r = action == FILE_REPLACE ? keep_copy(file->path, call->out, err) : 0;
+        int r = action == FILE_REPLACE ? admin_disk_keep_copy(file->path, call->out, err) : 0;
         if (r == 0)
             r = admin_disk_write_file(join->settings, file, err);
         if (r < 0)

@@ -12,7 +12,7 @@
 #include <stddef.h>
 
 #define SETUP_ANSWERS_NODES_MAX    32
-#define SETUP_ANSWERS_S3_KEY_BYTES 129
+#define SETUP_ANSWERS_S3_KEY_BYTES 512
 
 struct setup_answers {
     size_t node_count;
@@ -24,26 +24,27 @@ struct setup_answers {
     char vrid[4];
     char port[6];
     char minio_url[256]; /* MinIO's URL, such as "http://127.0.0.1:9000". */
-    char region[32];
+    char region[64];
     char bucket[64];
     char access_key[SETUP_ANSWERS_S3_KEY_BYTES];
     char secret_key[SETUP_ANSWERS_S3_KEY_BYTES];
-    /* Paths of the registry's TLS files; "" for plain HTTP. */
-    char certificate_path[256], private_key_path[256];
+    /* Where setup can read the CA that the storage's certificate must have; "" for the system's. */
+    char storage_ca_path[1024];
+    bool skips_storage_verification; /* storage.s3.skipverify */
 };
 
 /* Copies each value that is still empty in `answers` from `defaults`. */
 void setup_answers_fill_missing(struct setup_answers *answers,
                                 const struct setup_answers *defaults);
 
-/*
- * These two functions compare the values that go into one generated file: regha.conf or the
- * registry's config.yml.
- */
-bool setup_answers_have_same_regha_config(const struct setup_answers *a,
-                                          const struct setup_answers *b);
-bool setup_answers_have_same_registry_config(const struct setup_answers *a,
-                                             const struct setup_answers *b);
+bool setup_answers_have_same_nodes(const struct setup_answers *a, const struct setup_answers *b);
+
+/* Returns the node with this name, or NULL. */
+const struct setup_answers_node *setup_answers_find_node(const struct setup_answers *answers,
+                                                         const char *name);
+
+/* Removes slashes from the end of the storage's URL. */
+void setup_answers_normalize_url(struct setup_answers *answers);
 
 /*
  * Returns what is wrong with a bucket name, or NULL. Source: Amazon S3, "General purpose bucket
@@ -51,15 +52,9 @@ bool setup_answers_have_same_registry_config(const struct setup_answers *a,
  */
 const char *setup_answers_validate_bucket(const char *name);
 
-/* Returns what is wrong with an access key or secret key, or NULL. */
-const char *setup_answers_validate_s3_key(const char *key);
-
-/*
- * Extracts up to `max_count` hosts from the value of MINIO_VOLUMES, expanding ranges. For example,
- * "http://10.0.0.{11...14}:9000/srv/d{1...4}" yields four hosts. Returns the number of hosts, which
- * may be 0.
- */
-size_t setup_answers_expand_minio_hosts(const char *minio_volumes, char hosts[][64],
-                                        size_t max_count);
+/* These return what is wrong with the value, or NULL. */
+const char *setup_answers_validate_region(const char *region);
+const char *setup_answers_validate_access_key(const char *key);
+const char *setup_answers_validate_secret_key(const char *key);
 
 #endif

@@ -8,6 +8,9 @@
 #include "base/macro.h"
 #include "base/net/curl_options.h"
 #include "base/net/s3.h"
+#include "base/net/url.h"
+#include "base/strbuf.h"
+#include "supervisord/distribution/registry_endpoint.h"
 
 #define REQUEST_TIMEOUT_S 20L
 #define CONNECT_TIMEOUT_S 5L
@@ -45,6 +48,8 @@ struct request {
      */
     const struct s3_request *s3_request;
     const char *extra_header; /* Extra header; set only for registry requests. */
+    const char *login;        /* "user:password" for the registry, or NULL. */
+    bool ignores_host_name;   /* Verify the certificate's issuer, but not its names. */
 };
 
 struct reply {
@@ -102,6 +107,8 @@ static int prepare_signed_request(CURL *curl, const struct request *request,
     snprintf(config.bucket, sizeof(config.bucket), "%s", answers->bucket);
     snprintf(config.access_key, sizeof(config.access_key), "%s", answers->access_key);
     snprintf(config.secret_key, sizeof(config.secret_key), "%s", answers->secret_key);
+    snprintf(config.ca_file, sizeof(config.ca_file), "%s", answers->storage_ca_path);
+    config.skip_tls_verify = answers->skips_storage_verification;
     const int r = s3_prepare_request(curl, &config, request->s3_request, headers, err);
     explicit_bzero(&config, sizeof(config));
     return r;
@@ -120,11 +127,15 @@ static int prepare_unsigned_request(CURL *curl, const struct request *request,
     }
     curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, request->method);
     curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
+    if (request->answers->storage_ca_path[0] != '\0')
+        curl_easy_setopt(curl, CURLOPT_CAINFO, request->answers->storage_ca_path);
+    if (request->answers->skips_storage_verification)
+        curl_easy_setopt(curl, CURLOPT_SSL_VERIFYPEER, 0L);
+    if (request->answers->skips_storage_verification || request->ignores_host_name)
+        curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 0L);
+    curl_easy_setopt(curl, CURLOPT_USERPWD, request->login);
     if (!request->extra_header)
         return 0;
-    /* Skip certificate verification for the registry, because these requests carry no secret. */
-    curl_easy_setopt(curl, CURLOPT_SSL_VERIFYPEER, 0L);
-    curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 0L);
     *headers = curl_slist_append(NULL, request->extra_header);
     curl_easy_setopt(curl, CURLOPT_HTTPHEADER, *headers);
     return *headers ? 0 : err_set(err, ENOMEM, "out of memory");
@@ -149,8 +160,14 @@ static int run_transfer(CURL *curl, const char *endpoint, struct reply *reply, s
     curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &reply->status);
     if (curl_result == CURLE_OK)
         return 0;
-    return err_set(err, EHOSTUNREACH, "no MinIO answers at %s: %.120s", endpoint,
-                   curl_error[0] ? curl_error : curl_easy_strerror(curl_result));
+    const char *reason = curl_error[0] ? curl_error : curl_easy_strerror(curl_result);
+    if (curl_result == CURLE_PEER_FAILED_VERIFICATION)
+        return err_set(
+            err, EKEYREJECTED,
+            "cannot verify the certificate of %.60s: %.110s; for a private CA, use --storage-ca FILE",
+            endpoint, reason);
+    return err_set(err, EHOSTUNREACH, "cannot connect to the storage at %s: %.120s", endpoint,
+                   reason);
 }
 
 static int perform_request(const struct request *request, struct reply *ret_reply, struct err *err)
@@ -184,43 +201,64 @@ static int set_s3_error(const struct request *request, const struct reply *reply
     const struct setup_answers *answers = request->answers;
 
     if (has_s3_error_code(reply, "SignatureDoesNotMatch"))
-        return err_set(err, EACCES, "the secret key is wrong: it is not that of access key %s",
+        return err_set(err, EACCES, "the secret key is wrong for access key %.128s",
                        answers->access_key);
     if (has_s3_error_code(reply, "InvalidAccessKeyId"))
-        return err_set(err, EACCES, "MinIO at %s knows no access key %s", answers->minio_url,
-                       answers->access_key);
+        return err_set(err, EACCES, "the storage at %s has no access key %.128s",
+                       answers->minio_url, answers->access_key);
     if (has_s3_error_code(reply, "AccessDenied"))
-        return err_set(err, EACCES,
-                       "access key %s may not do this in MinIO: %s of %s; it needs a policy as "
-                       "readwrite for the bucket",
-                       answers->access_key, request->method, request->path);
-    if (has_s3_error_code(reply, "RequestTimeTooSkewed"))
         return err_set(
             err, EACCES,
-            "the clocks of this host and of MinIO differ by more than 15 minutes: set them");
+            "access key %.128s is denied %s %s; it needs read and write access to the bucket",
+            answers->access_key, request->method, request->path);
+    if (has_s3_error_code(reply, "RequestTimeTooSkewed"))
+        return err_set(err, EACCES,
+                       "the clocks of this host and the storage differ by more than 15 minutes");
     if (has_s3_error_code(reply, "AuthorizationHeaderMalformed"))
-        return err_set(err, EACCES, "MinIO has another region than %s: say it with --region",
+        return err_set(err, EACCES, "the storage's region is not %s; use --region",
                        answers->region);
     if (reply->status == 503)
-        return err_set(
-            err, EAGAIN,
-            "MinIO at %s is there and cannot serve yet: are enough of its nodes started?",
-            answers->minio_url);
-    return err_set(err, EIO, "MinIO at %s answers %s of %s with status %ld", answers->minio_url,
-                   request->method, request->path, reply->status);
+        return err_set(err, EAGAIN,
+                       "the storage at %s is not ready; check that enough of its nodes are running",
+                       answers->minio_url);
+    return err_set(err, EIO, "the storage at %s returned status %ld for %s %s", answers->minio_url,
+                   reply->status, request->method, request->path);
+}
+
+int setup_http_negotiate_tls(struct setup_answers *answers, struct err *err)
+{
+    struct request request = {answers, "GET", .path = ""};
+    struct reply reply;
+    struct url url;
+    int r = perform_request(&request, &reply, err);
+
+    /* This is how a Go server responds to plain HTTP on its TLS port. */
+    if (r == 0 && reply.status == 400 && strstr(reply.body, "HTTPS server") &&
+        string_has_prefix(answers->minio_url, "http:")) {
+        char *const rest = answers->minio_url + strlen("http");
+        memmove(rest + 1, rest, sizeof(answers->minio_url) - sizeof("https"));
+        *rest = 's';
+        r = perform_request(&request, &reply, err);
+    }
+    if (r != -EKEYREJECTED || url_parse(answers->minio_url, &url) != URL_OK ||
+        !registry_endpoint_is_loopback(url.host))
+        return r;
+    request.ignores_host_name = true;
+    r = perform_request(&request, &reply, err);
+    answers->skips_storage_verification = r == 0;
+    return r;
 }
 
 int setup_http_check_minio_alive(const struct setup_answers *answers, struct err *err)
 {
-    const struct request request = {answers, "GET", "minio/health/live", NULL, NULL, NULL};
+    const struct request request = {answers, "GET", .path = "minio/health/live"};
     struct reply reply;
     const int r = perform_request(&request, &reply, err);
 
     if (r < 0 || reply.status == 200)
         return r;
     return err_set(err, EPROTO,
-                   "the server at %s is no MinIO, or not its API's port: status %ld for "
-                   "/minio/health/live",
+                   "%s is not MinIO's API port: /minio/health/live returned status %ld",
                    answers->minio_url, reply.status);
 }
 
@@ -280,7 +318,8 @@ int setup_http_check_bucket_writable(const struct setup_answers *answers, struct
 /* Returns the status code of the response from the registry at `url`, or 0 if there was none. */
 static long send_registry_request(const char *url, struct request request, struct reply *ret_reply)
 {
-    struct setup_answers answers = {.node_count = 0};
+    /* The certificate is not verified, because a password is sent only over loopback. */
+    struct setup_answers answers = {.skips_storage_verification = true};
     struct err ignored_err;
 
     request.answers = &answers;
@@ -297,35 +336,41 @@ bool setup_http_is_registry_responding(const char *url)
                &reply) > 0;
 }
 
-static bool push_image_config_blob(const char *url)
+static bool push_image_config_blob(const char *url, const char *login)
 {
     struct reply start_reply = {.status = 0}, finish_reply;
     const struct request start_request = {.method = "POST",
                                           .path = BLOB_UPLOAD_PATH,
                                           .body = "",
-                                          .extra_header = BLOB_CONTENT_TYPE_HEADER};
+                                          .extra_header = BLOB_CONTENT_TYPE_HEADER,
+                                          .login = login};
     const struct request finish_request = {.method = "PUT",
                                            .path = start_reply.upload_path,
                                            .body = PROBE_IMAGE_CONFIG,
-                                           .extra_header = BLOB_CONTENT_TYPE_HEADER};
+                                           .extra_header = BLOB_CONTENT_TYPE_HEADER,
+                                           .login = login};
 
     return send_registry_request(url, start_request, &start_reply) == 202 &&
            send_registry_request(url, finish_request, &finish_reply) == 201;
 }
 
-int setup_http_push_probe_image(const char *url)
+int setup_http_push_probe_image(const char *url, const char *login)
 {
-    const struct request get_request = {
-        .method = "GET", .path = PROBE_MANIFEST_PATH, .extra_header = ACCEPT_HEADER};
+    const struct request get_request = {.method = "GET",
+                                        .path = PROBE_MANIFEST_PATH,
+                                        .extra_header = ACCEPT_HEADER,
+                                        .login = login};
     const struct request put_request = {.method = "PUT",
                                         .path = PROBE_MANIFEST_PATH,
                                         .body = PROBE_IMAGE_MANIFEST,
-                                        .extra_header = "Content-Type: " OCI_MANIFEST_TYPE};
+                                        .extra_header = "Content-Type: " OCI_MANIFEST_TYPE,
+                                        .login = login};
     struct reply reply;
 
     if (send_registry_request(url, get_request, &reply) == 200)
         return 0;
-    return push_image_config_blob(url) && send_registry_request(url, put_request, &reply) == 201
+    return push_image_config_blob(url, login) &&
+                   send_registry_request(url, put_request, &reply) == 201
                ? 1
                : -EACCES;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * http - regha-setup's blocking HTTP requests to MinIO and to the new registry. The endpoint and
+ * http - regha-setup's blocking HTTP requests to the storage and to the new registry. The endpoint and
  * credentials come from struct setup_answers.
  *
  * Unless noted otherwise, the functions return 0, or a negative errno with the cause in `err`.
@@ -11,6 +11,15 @@
 
 #include "base/err.h"
 #include "supervisord/setup/answers.h"
+
+/*
+ * Changes the storage's URL to https if the storage requires TLS, and verifies its certificate.
+ *
+ * All nodes share one config.yml, so only a loopback URL lets each node use its own storage server.
+ * Few certificates name that address. If only the name is wrong, this function therefore sets
+ * `skips_storage_verification`; the connection never leaves the machine.
+ */
+int setup_http_negotiate_tls(struct setup_answers *answers, struct err *err);
 
 /* Checks that MinIO responds at the endpoint. Needs no credentials. */
 int setup_http_check_minio_alive(const struct setup_answers *answers, struct err *err);
@@ -31,7 +40,8 @@ bool setup_http_is_registry_responding(const char *url);
 /*
  * Pushes an empty image for regha's probe to read; without it the registry logs an error for every
  * probe. Returns 1 if pushed, 0 if the image already exists, or a negative errno if it was refused.
+ * `url` must be a loopback URL, and `login` is "user:password" or NULL.
  */
-int setup_http_push_probe_image(const char *url);
+int setup_http_push_probe_image(const char *url, const char *login);
 
 #endif

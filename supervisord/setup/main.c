@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* regha-setup - the program behind `reghactl setup`; see reghactl(1). */
 #include <errno.h>
+#include <fcntl.h>
 #include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,7 +9,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <json.h>
+#include <sodium.h>
+
+#include "base/cleanup.h"
 #include "base/file.h"
+#include "supervisord/distribution/text_splice.h"
 #include "supervisord/setup/nodes.h"
 #include "supervisord/setup/setup.h"
 
@@ -19,28 +25,40 @@
 static const char usage[] =
     "usage: reghactl setup [OPTION...]\n"
     "\n"
-    "Brings a registry on MinIO under one address: asks what it cannot find, lists what it would\n"
-    "change, and asks before it does.\n"
+    "Sets up a highly available registry, or changes the given settings of an existing one.\n"
+    "Prompts for missing values, lists the changes, and makes them after confirmation.\n"
     "\n"
-    "  -a, --address ADDRESS   a free one of the nodes' network, for clients\n"
-    "  -n, --nodes LIST        addresses of all nodes: \"10.0.0.11 10.0.0.12\"; or NAME=ADDRESS\n"
-    "  -k, --access-key KEY    of MinIO\n"
-    "  -f, --secret-file FILE  its secret key is the first line there; -: of standard input\n"
-    "  -m, --minio URL         http://127.0.0.1:9000\n"
-    "  -b, --bucket NAME       registry\n"
-    "      --region NAME       us-east-1\n"
-    "  -p, --port PORT         of the registry, 5000\n"
-    "      --vrid N            number of the virtual router, free in this network, 51\n"
-    "      --certificate FILE  for TLS, PEM, with those above it; else clients speak plain HTTP\n"
-    "      --certificate-key FILE  its private key, PEM\n"
-    "      --join FILE         what setup has made on another node: as there, and asks nothing else\n"
-    "  -y, --yes               ask nothing: for scripts\n"
-    "      --dry-run           only list what would be changed\n"
-    "  -h, --help              this\n"
-    "  -V, --version           the version\n"
+    "Cluster:\n"
+    "  -a, --address ADDRESS   virtual IP for clients, unused and in the nodes' network\n"
+    "  -n, --nodes LIST        all nodes, as \"10.0.0.11 10.0.0.12\" or NAME=ADDRESS\n"
+    "  -p, --port PORT         the registry's port (5000)\n"
+    "      --vrid N            VRRP virtual router ID, unique in the network (51)\n"
+    "      --shared-config     share the configuration, so that any node can change it\n"
+    "      --join FILE         join a cluster; with -, read a token from standard input\n"
+    "      --keep-join-file    do not remove FILE after the join\n"
+    "      --open-firewall     add the missing rules to ufw or firewalld\n"
+    "Storage:\n"
+    "  -k, --access-key KEY    S3 access key\n"
+    "  -f, --secret-file FILE  read the S3 secret key from FILE, or - for standard input\n"
+    "  -m, --minio URL         S3 endpoint (http://127.0.0.1:9000)\n"
+    "  -b, --bucket NAME       bucket (registry)\n"
+    "      --region NAME       region (us-east-1)\n"
+    "      --storage-ca FILE   CA certificate of an endpoint that uses TLS\n"
+    "Security:\n"
+    "      --tls               serve TLS with a certificate from the cluster's own CA\n"
+    "      --dns-name NAME     add NAME to that certificate; may be repeated\n"
+    "      --certificate FILE  serve TLS with this certificate chain instead\n"
+    "      --certificate-key FILE  its private key\n"
+    "      --login USER        require a login, and add USER with a generated password\n"
+    "General:\n"
+    "  -y, --yes               do not prompt\n"
+    "      --dry-run           only list the changes\n"
+    "  -j, --json              print the result as JSON\n"
+    "  -h, --help              print this help\n"
+    "  -V, --version           print the version\n"
     "\n"
-    "Without a terminal the secret key may also be in $" SECRET_KEY_ENV_VAR
-    ", which is less safe.\n";
+    "An interactive first setup offers --shared-config, --tls and --login; --yes implies none.\n"
+    "The secret key may also be in $" SECRET_KEY_ENV_VAR ", which is less safe.\n";
 
 enum long_option {
     OPTION_REGION = 256,
@@ -49,6 +67,13 @@ enum long_option {
     OPTION_CERTIFICATE,
     OPTION_PRIVATE_KEY,
     OPTION_JOIN,
+    OPTION_KEEP_JOIN_FILE,
+    OPTION_SHARED_CONFIG,
+    OPTION_TLS,
+    OPTION_DNS_NAME,
+    OPTION_LOGIN,
+    OPTION_STORAGE_CA,
+    OPTION_OPEN_FIREWALL,
 };
 
 static int report_usage_error(const char *text)
@@ -68,6 +93,7 @@ static int copy_argument(const char *value, char *destination, size_t size_bytes
 
 static int store_secret_key(const char *text, struct setup_answers *answers)
 {
+    text += text_splice_bom_bytes(text);
     const size_t length = strcspn(text, "\r\n");
 
     if (length == 0 || length >= sizeof(answers->secret_key))
@@ -91,7 +117,7 @@ static int read_secret_key(const char *path, struct setup_answers *answers)
     }
     if (file.stat.st_mode & (S_IRWXG | S_IRWXO))
         status =
-            report_usage_error("others may read the file of the secret key: chmod 600 it first");
+            report_usage_error("others may read the secret file; run chmod 600 on it");
     else
         status = store_secret_key(file.bytes, answers);
     file_free(&file);
@@ -105,23 +131,65 @@ static int parse_nodes(const char *value, struct setup_answers *answers)
     return setup_nodes_parse(value, answers, &err) < 0 ? report_usage_error(err.text) : 0;
 }
 
-/* Handles the options that name files. */
-static int handle_file_option(int option, struct setup_options *options)
+static int handle_flag(int option, struct setup_options *options)
+{
+    switch (option) {
+    case OPTION_DRY_RUN:
+        options->dry_run = true;
+        return 0;
+    case 'y':
+        options->assume_yes = true;
+        return 0;
+    case 'j':
+        options->prints_json = true;
+        return 0;
+    case OPTION_TLS:
+        options->enables_tls = true;
+        return 0;
+    case OPTION_SHARED_CONFIG:
+        options->enables_shared_config = true;
+        return 0;
+    case OPTION_OPEN_FIREWALL:
+        options->opens_firewall = true;
+        return 0;
+    case OPTION_KEEP_JOIN_FILE:
+        options->keeps_join_file = true;
+        return 0;
+    case 'h':
+    case 'V':
+        fputs(option == 'h' ? usage : "regha-setup " REGHA_VERSION "\n", stdout);
+        return -1;
+    default:
+        return report_usage_error("see --help");
+    }
+}
+
+static int handle_security_option(int option, struct setup_options *options)
 {
     switch (option) {
     case 'f':
         return read_secret_key(optarg, &options->answers);
     case OPTION_CERTIFICATE:
         options->certificate_path = optarg;
-        return 0;
+        return handle_flag(OPTION_TLS, options);
     case OPTION_PRIVATE_KEY:
         options->private_key_path = optarg;
         return 0;
+    case OPTION_DNS_NAME:
+        if (options->dns_name_count == SETUP_OPTIONS_DNS_NAMES_MAX)
+            return report_usage_error("too many DNS names");
+        options->dns_names[options->dns_name_count++] = optarg;
+        return handle_flag(OPTION_TLS, options);
+    case OPTION_LOGIN:
+        return copy_argument(optarg, options->login_user, sizeof(options->login_user));
+    case OPTION_STORAGE_CA:
+        options->storage_ca_path = optarg;
+        return copy_argument(optarg, options->answers.storage_ca_path, sizeof(options->answers.storage_ca_path));
     case OPTION_JOIN:
-        options->join_path = optarg;
+        options->join_source = optarg;
         return 0;
     default:
-        return report_usage_error("see --help");
+        return handle_flag(option, options);
     }
 }
 
@@ -147,18 +215,8 @@ static int handle_option(int option, struct setup_options *options)
         return copy_argument(optarg, answers->region, sizeof(answers->region));
     case OPTION_VRID:
         return copy_argument(optarg, answers->vrid, sizeof(answers->vrid));
-    case OPTION_DRY_RUN:
-        options->dry_run = true;
-        return 0;
-    case 'y':
-        options->assume_yes = true;
-        return 0;
-    case 'h':
-    case 'V':
-        fputs(option == 'h' ? usage : "regha-setup " REGHA_VERSION "\n", stdout);
-        return -1;
     default:
-        return handle_file_option(option, options);
+        return handle_security_option(option, options);
     }
 }
 
@@ -177,6 +235,14 @@ static int parse_options(int argc, char **argv, struct setup_options *options)
         {"certificate", required_argument, NULL, OPTION_CERTIFICATE},
         {"certificate-key", required_argument, NULL, OPTION_PRIVATE_KEY},
         {"join", required_argument, NULL, OPTION_JOIN},
+        {"keep-join-file", no_argument, NULL, OPTION_KEEP_JOIN_FILE},
+        {"shared-config", no_argument, NULL, OPTION_SHARED_CONFIG},
+        {"tls", no_argument, NULL, OPTION_TLS},
+        {"dns-name", required_argument, NULL, OPTION_DNS_NAME},
+        {"login", required_argument, NULL, OPTION_LOGIN},
+        {"storage-ca", required_argument, NULL, OPTION_STORAGE_CA},
+        {"open-firewall", no_argument, NULL, OPTION_OPEN_FIREWALL},
+        {"json", no_argument, NULL, 'j'},
         {"yes", no_argument, NULL, 'y'},
         {"dry-run", no_argument, NULL, OPTION_DRY_RUN},
         {"help", no_argument, NULL, 'h'},
@@ -186,11 +252,45 @@ static int parse_options(int argc, char **argv, struct setup_options *options)
     int option, status = 0;
 
     while (status == 0 &&
-           (option = getopt_long(argc, argv, "a:n:k:f:m:b:p:yhV", long_options, NULL)) >= 0)
+           (option = getopt_long(argc, argv, "a:n:k:f:m:b:p:yjhV", long_options, NULL)) >= 0)
         status = handle_option(option, options);
     if (status == 0 && optind < argc)
-        status = report_usage_error("it takes options alone; see --help");
+        status = report_usage_error("unexpected argument; see --help");
     return status;
+}
+
+/* With -j, standard output gets only the result, and all other text goes to standard error. */
+static int run_with_json(struct setup_options *options, struct admin_call *call, struct err *err)
+{
+    CLEANUP(cleanup_close) const int stdout_fd = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0);
+
+    if (stdout_fd < 0 || dup2(STDERR_FILENO, STDOUT_FILENO) < 0)
+        return err_set_from_errno(err, "cannot redirect standard output");
+    call->json = json_object_new_object();
+    if (!call->json)
+        return err_set(err, ENOMEM, "out of memory");
+    int r = setup_run(options, call, err);
+    json_object_object_add(call->json, "changed", json_object_new_boolean(call->is_changed));
+    if (r < 0)
+        json_object_object_add(call->json, "error", json_object_new_string(err->text));
+    const char *text = json_object_to_json_string_ext(call->json, JSON_C_TO_STRING_NOSLASHESCAPE);
+    if (dprintf(stdout_fd, "%s\n", text) < 0 && r == 0)
+        r = err_set_from_errno(err, "cannot print the result");
+    json_object_put(call->json);
+    return r;
+}
+
+static int run(struct setup_options *options, struct err *err)
+{
+    struct admin_call call = {.is_dry_run = options->dry_run, .out = stdout};
+
+    if (geteuid() != 0)
+        return err_set(err, EPERM, "this command must run as root");
+    if (sodium_init() < 0)
+        return err_set(err, EIO, "cannot initialize libsodium");
+    umask(022);
+    setvbuf(stdout, NULL, _IOLBF, 0); /* Progress must appear in order with errors. */
+    return options->prints_json ? run_with_json(options, &call, err) : setup_run(options, &call, err);
 }
 
 int main(int argc, char **argv)
@@ -205,12 +305,8 @@ int main(int argc, char **argv)
     unsetenv(SECRET_KEY_ENV_VAR); /* Keep the secret out of the environment of child processes. */
     if (status != 0)
         return status < 0 ? EXIT_SUCCESS : status;
-    if (geteuid() != 0)
-        return report_usage_error("be root: it writes to /etc, and reads secrets there") - 1;
-    umask(022);
-    if (setup_run(&options, &err) == 0)
+    if (run(&options, &err) == 0)
         return fflush(stdout) == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
-    fflush(stdout);
     fprintf(stderr, "reghactl setup: %s\n", err.text);
     return EXIT_FAILURE;
 }

@@ -25,7 +25,7 @@ static int parse_node(const char *token, size_t length, struct setup_answers_nod
         memcpy(text, host, host_length);
     if (address_parse(text, &address) < 0)
         return err_set(err, EINVAL,
-                       "node \"%.*s\" must be an address as in 10.0.0.11, or n1=10.0.0.11",
+                       "node \"%.*s\" must be an IP address, such as 10.0.0.11 or n1=10.0.0.11",
                        (int)MIN(length, 80), token);
     snprintf(node->name, sizeof(node->name), "%.*s", (int)name_length, token);
     address_format_host(&address, node->address);
@@ -48,7 +48,7 @@ int setup_nodes_parse(const char *text, struct setup_answers *answers, struct er
         p += length;
     }
     if (count == 0)
-        return err_set(err, EINVAL, "there must be a node at least");
+        return err_set(err, EINVAL, "the list of nodes is empty");
     memcpy(answers->nodes, nodes, sizeof(nodes));
     answers->node_count = count;
     return 0;
@@ -81,7 +81,13 @@ void setup_nodes_assign_names(struct setup_answers *answers,
         if (node->name[0] == '\0')
             snprintf(node->name, sizeof(node->name), "%s",
                      find_configured_name(configured_values, node->address));
-        if (node->name[0] == '\0')
-            snprintf(node->name, sizeof(node->name), "n%zu", i + 1);
+    }
+    for (size_t i = 0; i < answers->node_count; i++) {
+        char name[sizeof(answers->nodes[i].name)];
+        for (size_t number = i + 1; answers->nodes[i].name[0] == '\0'; number++) {
+            snprintf(name, sizeof(name), "n%zu", number);
+            if (!setup_answers_find_node(answers, name))
+                memcpy(answers->nodes[i].name, name, sizeof(name));
+        }
     }
 }

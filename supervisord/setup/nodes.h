@@ -17,7 +17,7 @@ void setup_nodes_format(const struct setup_answers *answers, char *text, size_t 
 
 /*
  * Names each unnamed node. It gets the name that `configured_values` has for its address, or else
- * n1, n2, ... by position.
+ * the first unused one of n1, n2, ..., starting at its position.
  */
 void setup_nodes_assign_names(struct setup_answers *answers,
                               const struct setup_answers *configured_values);

@@ -1,54 +1,43 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* plan - the changes to make on this machine. They are listed first and then applied. */
+/* plan - the changes that setup makes. They are validated and listed first, and then applied. */
 #ifndef SUPERVISORD_SETUP_PLAN_H
 #define SUPERVISORD_SETUP_PLAN_H
 
-#include <stdio.h>
-
-#include "supervisord/setup/config.h"
-#include "supervisord/setup/machine.h"
+#include "supervisord/setup/edits.h"
+#include "supervisord/setup/firewall.h"
 
 struct setup_plan {
-    bool create_bucket, create_cluster_key;
-    struct setup_plan_file {
-        const char *text; /* Content of the file; NULL if setup does not manage it. */
-        /*
-         * Whether to write the file, and whether that replaces an existing file with other content.
-         */
-        bool must_write, replaces_existing;
-    } files[SETUP_FILE_KIND_COUNT];
-    /* Disable the registry's own systemd service, which would occupy the port. */
-    bool disable_registry_unit;
-    /* Systemctl verb for reghad: "enable --now", "restart" or "reload"; NULL for none. */
-    const char *reghad_systemctl_verb;
-    bool publish_registry_config; /* Publish the new registry configuration to all nodes. */
-    /* Once the registry responds, push an empty image for the health probe to pull. */
-    bool push_probe_image;
-    char registry_config[SETUP_CONFIG_TEXT_BYTES],
-        /* Generated contents of the two configuration files. */
-        regha_config[SETUP_CONFIG_TEXT_BYTES];
+    const struct setup_machine *machine;
+    const struct setup_options *options;
+
+    /* regha.conf and the first registry's config.yml as they will be. */
+    struct settings *settings;
+    struct registry_config_info registry;
+
+    bool creates_bucket, tests_bucket;
+    bool changes_files;
+    char *file_changes;     /* Describes the changes of files, in lines. */
+    bool lowers_port_limit; /* The registry, which is unprivileged, needs a port below the limit. */
+    struct setup_firewall firewall;
+    bool opens_firewall;
+    bool creates_shared_config;
+    bool disables_registry_unit; /* The registry's own systemd service would occupy the port. */
+    bool starts_reghad, enables_drain_unit;
+
+    struct admin_htpasswd_password password; /* Of the user that was added; empty if none was. */
 };
 
 /*
- * Builds the list of changes. Returns 0, or a negative errno if reghad would reject the resulting
- * files or setup cannot edit them.
+ * Completes `plan`, in which only `machine` and `options` are set, and changes nothing. Fails if the
+ * files cannot be edited, or if reghad would reject them. Free the plan even after a failure.
  */
-int setup_plan_build(const struct setup_machine *machine, const struct setup_answers *answers,
-                     bool has_bucket, struct setup_plan *ret_plan, struct err *err);
+int setup_plan_build(struct setup_plan *plan, bool has_bucket, struct err *err);
+void setup_plan_free(struct setup_plan *plan);
 
-/*
- * Decides whether reghad is started, restarted or reloaded, and whether the registry's
- * configuration is published to the other nodes.
- */
-void setup_plan_choose_reghad_action(struct setup_plan *plan, bool is_reghad_active,
-                                     bool uses_join_file);
+bool setup_plan_has_changes(const struct setup_plan *plan);
+void setup_plan_print(const struct setup_plan *plan, FILE *out);
 
-/* Prints one line per change and returns the number of changes. */
-size_t setup_plan_print(const struct setup_plan *plan, const struct setup_machine *machine,
-                        const struct setup_answers *answers, FILE *out);
-
-/* Applies the changes, printing each one when it is done. Stops at the first failure. */
-int setup_plan_apply(const struct setup_plan *plan, const struct setup_answers *answers, FILE *out,
-                     struct err *err);
+/* Stops at the first failure. */
+int setup_plan_apply(struct setup_plan *plan, struct admin_call *call, struct err *err);
 
 #endif

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/setup/prompt.h"
 
+#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <termios.h>
 #include <unistd.h>
+
+#include "base/cleanup.h"
 
 bool setup_prompt_has_terminal(void)
 {
@@ -76,10 +79,25 @@ bool setup_prompt_secret(const char *prompt, char *answer, size_t size_bytes)
     return has_read_line;
 }
 
-bool setup_prompt_confirm(const char *prompt)
+bool setup_prompt_confirm(const char *question, bool is_default_yes)
 {
-    char answer[8] = "";
+    char line[64];
 
-    return setup_prompt_text(prompt, answer, sizeof(answer)) &&
-           (strcmp(answer, "y") == 0 || strcmp(answer, "yes") == 0);
+    for (;;) {
+        printf("%s [%s] ", question, is_default_yes ? "Y/n" : "y/N");
+        fflush(stdout);
+        if (!read_line(line, sizeof(line)) || strcasecmp(line, "n") == 0 || strcasecmp(line, "no") == 0)
+            return false;
+        if (strcasecmp(line, "y") == 0 || strcasecmp(line, "yes") == 0)
+            return true;
+        if (line[0] == '\0')
+            return is_default_yes;
+    }
+}
+
+bool setup_prompt_reopen_terminal(void)
+{
+    CLEANUP(cleanup_close) const int fd = open("/dev/tty", O_RDONLY | O_CLOEXEC);
+
+    return isatty(STDOUT_FILENO) && fd >= 0 && dup2(fd, STDIN_FILENO) >= 0;
 }

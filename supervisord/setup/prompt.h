@@ -18,7 +18,10 @@ bool setup_prompt_text(const char *prompt, char *answer, size_t size_bytes);
 /* Prompts for a secret, without echo and without a default. */
 bool setup_prompt_secret(const char *prompt, char *answer, size_t size_bytes);
 
-/* Returns true if the user enters "y" or "yes". */
-bool setup_prompt_confirm(const char *prompt);
+/* Asks a yes-or-no question. An empty line selects `is_default_yes`, and the end of input "no". */
+bool setup_prompt_confirm(const char *question, bool is_default_yes);
+
+/* Makes the terminal standard input again after a redirection. Returns false if there is none. */
+bool setup_prompt_reopen_terminal(void);
 
 #endif

@@ -7,23 +7,13 @@
 #ifndef SUPERVISORD_SETUP_H
 #define SUPERVISORD_SETUP_H
 
-#include "base/err.h"
-#include "supervisord/setup/answers.h"
-
-struct setup_options {
-    struct setup_answers answers; /* The values given as command-line options. */
-    const char
-        *join_path; /* Join file from another node, which supplies all values; otherwise NULL. */
-    /* Paths of the registry's TLS files; NULL keeps the current TLS configuration. */
-    const char *certificate_path, *private_key_path;
-    bool assume_yes; /* Never prompt. */
-    bool dry_run;    /* Only list the changes. */
-};
+#include "supervisord/admin/call.h"
+#include "supervisord/setup/options.h"
 
 /*
  * Returns 0, or a negative errno with `err` set. Changes made before a failure have already been
  * printed.
  */
-int setup_run(struct setup_options *options, struct err *err);
+int setup_run(struct setup_options *options, struct admin_call *call, struct err *err);
 
 #endif

@@ -10,8 +10,9 @@ import time
 from machine import run
 from run import expect
 
-ASK = """import http.client, signal, sys, time
-asked, failed, longest = 0, [], 0
+ASK = """import http.client, signal, ssl, sys, time
+asked, failed, longest, wanted = 0, [], 0, 401 if sys.argv[2:] else 200
+tls = {"context": ssl.create_default_context(cafile=sys.argv[2])} if sys.argv[2:] else {}
 def end(*_):
     print(asked, f"{longest:.2f}", *failed, flush=True)
     sys.exit()
@@ -19,10 +20,10 @@ signal.signal(signal.SIGTERM, end)
 while True:
     begun = time.monotonic()
     try:
-        connection = http.client.HTTPConnection(sys.argv[1], 5000, timeout=10)
+        connection = (http.client.HTTPSConnection if tls else http.client.HTTPConnection)(sys.argv[1], 5000, timeout=10, **tls)
         connection.request("GET", "/v2/")
         status = connection.getresponse().status
-        if status != 200:
+        if status != wanted:
             failed.append(f"status-{status}")
         connection.close()
     except OSError as error:
@@ -35,8 +36,9 @@ while True:
 class Asker:
     """Asks the registry at this address, from a network namespace; until `undo` is closed at the latest."""
 
-    def __init__(self, undo: contextlib.ExitStack, namespace: str, address: str) -> None:
-        self._process = subprocess.Popen(["ip", "netns", "exec", namespace, sys.executable, "-c", ASK, address],
+    def __init__(self, undo: contextlib.ExitStack, namespace: str, address: str, *ca_file: pathlib.Path) -> None:
+        """With `ca_file`, the registry must serve TLS and require a login."""
+        self._process = subprocess.Popen(["ip", "netns", "exec", namespace, sys.executable, "-c", ASK, address, *ca_file],
                                          stdout=subprocess.PIPE, text=True)
         undo.enter_context(self._process)
         undo.callback(self._process.kill)

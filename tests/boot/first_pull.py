@@ -30,12 +30,13 @@ from run import ROOT, expect, interrupt, say
 ADDRESSES, VIP, CLIENT = [f"10.0.0.{number}" for number in (11, 12, 13)], "10.0.0.100", "10.0.0.200"
 REGISTRY = f"{VIP}:5000"
 USER, PASSWORD, KEY, SECRET = "me", "well-kept", "registry", "a-long-secret-key"
-KEYS_A_SECOND, PASTE_S, LIMIT_S = 5, 3, 120
+KEYS_A_SECOND, PASTE_S, LIMIT_S = 5, 3, 150
 PATIENCE_S = 600  # of a command; a busy machine may need it
 # apt 3, of Debian 13, begins its question with a capital letter.
 ANSWERS = {"[sudo] password for me:": PASSWORD, "ontinue? [Y/n]": "", "continue connecting (yes/no": "yes",
            "'s password:": PASSWORD, "Addresses of all nodes": "", "Address that clients use": VIP,
-           "Access key of MinIO": KEY, "secret key (not shown)": SECRET, "? y or n": "y"}
+           "Access key of": KEY, "secret key (not shown)": SECRET, "change it for all? [Y/n]": "",
+           "for this cluster? [Y/n]": "", "login? [Y/n]": "", "first user [admin]": "", "changes? [y/N]": "y"}
 MINIO_SETTINGS = f"""MINIO_VOLUMES="http://10.0.0.{{11...13}}:9000/srv/minio"
 MINIO_ROOT_USER={KEY}
 MINIO_ROOT_PASSWORD={SECRET}
@@ -187,22 +188,35 @@ class Client:
     another, so that nothing is there before it was pulled."""
 
     def __init__(self, namespace, folder):
-        self.namespace, self.folder, self.settings = namespace, folder, folder / "containers"
+        self.namespace, self.folder, self.settings = namespace, folder, folder / "etc/containers"
         (folder / "bin").mkdir(parents=True)
-        shutil.copytree("/etc/containers", self.settings)
-        for name in ("certs.d", "registries.conf.d"):
-            (self.settings / name).mkdir(exist_ok=True)
+        run("cp", "-a", "/etc", folder / "etc")
         (folder / "bin/docker").write_text('#!/bin/sh\n[ "$1" = pull ] && store=/mnt/pull || store=/mnt/push\n'
+                                           '[ "$1" = login ] && set -- "$@" --password-stdin\n'
+                                           'export REGISTRY_AUTH_FILE=/mnt/auth.json\n'
                                            'exec podman --storage-driver=vfs --root=$store --runroot=$store.run "$@"\n')
-        (folder / "bin/docker").chmod(0o755)
+        (folder / "bin/sudo").write_text('#!/bin/sh\nexec "$@"\n')
+        for name in ("docker", "sudo"):
+            (folder / "bin" / name).chmod(0o755)
         (folder / "hello").write_text("hello\n")
         run("tar", "-C", folder, "-cf", folder / "image.tar", "hello")
         self.run("docker import /mnt/image.tar debian")
 
     def run(self, line, seconds=PATIENCE_S):
-        """With files of its own in /mnt and /etc/containers, which nobody else sees."""
+        """With files of its own in /mnt and /etc, which nobody else sees."""
         return run("ip", "netns", "exec", self.namespace, "sh", "-c", f"mount --bind {self.folder} /mnt && mount --bind "
-                   f"/mnt/containers /etc/containers && PATH=/mnt/bin:$PATH && {line}", seconds=seconds)
+                   f"/mnt/etc /etc && PATH=/mnt/bin:$PATH && {line}", seconds=seconds)
+
+    def paste(self, told, hands):
+        """Runs the commands that setup printed for clients, and enters the password if there is one."""
+        commands = re.search(r"On each client, paste:\n\n(.*?)\n\n", told, re.S)[1]
+        password = re.search(r"shown only now:\n\n  (\S+)", told)
+        (self.folder / "paste").write_text(hands.paste(commands) + "\n")
+        (self.folder / "password").write_text(hands.paste(password[1]) if password else "")
+        self.run("sh -e /mnt/paste < /mnt/password")
+
+    def anonymous_push(self, scheme):
+        return self.run(f"curl -sk -o /dev/null -w '%{{http_code}}' -X POST {scheme}://{REGISTRY}/v2/a/blobs/uploads/")
 
 
 # -- what is shown ---------------------------------------------------------------------------------
@@ -222,21 +236,21 @@ def from_readme_to_the_first_pull(cluster):
     cluster.all(lambda terminal: terminal.run(hands.type(install)), cluster.terminals)
     lap("installed")
     told = cluster.terminals[0].run(hands.type(setup))
-    expect(f"The registry answers at http://{REGISTRY}" in told, told[-900:])
+    expect(f"The registry answers at https://{REGISTRY}" in told and "could not" not in told, told[-3000:])
     lap("set up")
-    join = re.search(r"^  (scp .*)$", told, re.M)[1]
+    join = re.search(r"^  (sudo reghactl setup --join .*)$", told, re.M)[1]
     cluster.all(lambda terminal: terminal.run(hands.paste(join)), cluster.terminals[1:])
     lap("joined")
-    lines = re.search(r"in /etc/containers/registries.conf.d/(\S+)\n((?: {4}.*\n)+)", told)
-    (cluster.client.settings / "registries.conf.d" / lines[1]).write_text(hands.paste(lines[2]))
+    cluster.client.paste(told, hands)
     for line in docker:
         cluster.client.run(hands.type(line))
     lap("pushed and pulled")
     cluster.span = hands.seconds() + time.monotonic() - begun
     cluster.notes.append(", ".join(f"{name} {span:.1f} s" for name, span in spans.items()))
+    expect(cluster.client.anonymous_push("https") == "401", "anyone can push")
 
 
-def it_took_less_than_two_minutes(cluster):
+def it_took_less_than_the_limit(cluster):
     """Three nodes share this machine's processors; where others kept them busy before, more proves nothing."""
     hands, is_late = cluster.hands, cluster.span >= LIMIT_S
     cluster.notes.append(f"{cluster.span:.0f} s, of them {hands.typed / KEYS_A_SECOND:.0f} s for {hands.typed} characters "
@@ -254,6 +268,8 @@ def all_take_part(cluster):
             wait_for(f"{unit} on {node.address}", lambda: node.show(unit, "SubState") == "running")
         state = node.show("docker-registry", "ActiveState", "UnitFileState")
         expect(state == {"ActiveState": "inactive", "UnitFileState": "disabled"}, f"docker-registry on {node.address}: {state}")
+        state = node.show("regha-drain", "ActiveState", "UnitFileState")
+        expect(state == {"ActiveState": "active", "UnitFileState": "enabled"}, f"regha-drain on {node.address}: {state}")
         wait_for(f"a well {node.address}", lambda: node.status("reghactl", "nagios") == 0)
         wait_for(f"all to serve, as {node.address} sees it", lambda: [
             row["state"] for row in json.loads(node.run("reghactl", "-j", "show", "shares"))] == ["serves"] * len(ADDRESSES))
@@ -263,7 +279,7 @@ def all_take_part(cluster):
 
 def again_it_changes_nothing(cluster):
     told = cluster.terminals[0].run("sudo reghactl setup")
-    expect("nothing, all is as it should be" in told, told[-900:])
+    expect("Nothing to change" in told, told[-900:])
 
 
 def the_registry_logs_no_errors(cluster):
@@ -276,7 +292,7 @@ def the_registry_logs_no_errors(cluster):
 def an_upgrade_loses_no_request(cluster):
     """Of each node, the holder last, with a client that asks all the time."""
     package, last = newer(cluster.package, cluster.folder), holder(cluster)
-    asker = Asker(cluster.undo, cluster.client.namespace, VIP)
+    asker = Asker(cluster.undo, cluster.client.namespace, VIP, cluster.client.settings / "certs.d" / REGISTRY / "ca.crt")
     for node in sorted(cluster.nodes, key=lambda node: node is last):
         shutil.copy(package, node.root / "root/newer.deb")
         node.run("sh", "-c", "DEBIAN_FRONTEND=noninteractive apt-get install -q -y /root/newer.deb 2>&1", seconds=300)
@@ -300,11 +316,7 @@ def with_a_certificate(cluster):
         shutil.copy(folder / name, cluster.nodes[0].root / "root" / name)
     told = cluster.terminals[0].run("sudo reghactl setup --certificate /root/crt --certificate-key /root/key")
     expect(f"The registry answers at https://{REGISTRY}" in told, told[-900:])
-    join = re.search(r"^  (scp .*)$", told, re.M)[1]
-    cluster.all(lambda terminal: terminal.run(join), cluster.terminals[1:])
-    (cluster.client.settings / "registries.conf.d/regha.conf").unlink()
     trusted = cluster.client.settings / "certs.d" / REGISTRY
-    trusted.mkdir()
     shutil.copy(folder / "crt", trusted / "ca.crt")
     pull = readme("The first pull")[-1]
     cluster.client.run(pull)
@@ -315,12 +327,33 @@ def with_a_certificate(cluster):
     cluster.client.run(pull)
 
 
+def start_again(node, package):
+    node.run("sh", "-c", "export DEBIAN_FRONTEND=noninteractive; systemctl disable --now reghad && apt-get purge -q -y regha && "
+             f"rm -r /etc/regha /etc/docker/registry/* && apt-get install -q -y /home/{USER}/{package.name}", seconds=300)
+
+
+def with_yes_and_a_join_file(cluster):
+    """--yes alone keeps plain HTTP, no login and /run/regha/join."""
+    cluster.all(lambda node: start_again(node, pathlib.Path(cluster.package)))
+    cluster.nodes[0].write("/root/secret", SECRET, 0o600)
+    told = cluster.terminals[0].run(f"sudo reghactl setup --yes --address {VIP} --access-key {KEY} --secret-file /root/secret")
+    expect(f"The registry answers at http://{REGISTRY}" in told and "the registry is open" in told, told[-3000:])
+    join = re.search(r"^  (scp .*)$", told, re.M)[1]
+    cluster.all(lambda terminal: terminal.run(join), cluster.terminals[1:])
+    cluster.client.paste(told, Hands())
+    cluster.client.run(readme("The first pull")[-1])
+    expect(cluster.client.anonymous_push("http") == "202", "a push needs a login")
+    expect(all(node.status("test", "-e", "/etc/regha/shared") != 0 for node in cluster.nodes), "the configuration is shared")
+    all_take_part(cluster)
+
+
 def holder(cluster):
     return next((node for node in cluster.nodes if VIP in run("ip", "-n", node.name, "-4", "address", "show", "eth0")), None)
 
 
-CASES = (three_fresh_machines, from_readme_to_the_first_pull, it_took_less_than_two_minutes, all_take_part,
-         the_registry_logs_no_errors, again_it_changes_nothing, an_upgrade_loses_no_request, with_a_certificate)
+CASES = (three_fresh_machines, from_readme_to_the_first_pull, it_took_less_than_the_limit, all_take_part,
+         the_registry_logs_no_errors, again_it_changes_nothing, an_upgrade_loses_no_request, with_a_certificate,
+         with_yes_and_a_join_file)
 
 
 def run_case(case, cluster):

@@ -29,7 +29,7 @@ ROWS = (
     ("reghactl drain ", {"n1", "n2", "n3", "n4"}),
     ("reghactl --", {"--json", "--socket", "--timeout", "--watch", "--help", "--version"}),
     ("reghactl key ", {"create", "check"}),
-    ("reghactl setup --d", {"--dry-run"}),
+    ("reghactl setup --d", {"--dry-run", "--dns-name"}),
     ("reghactl sta", {"status", "start"}),
     ("reghactl clear ", {"counters", "failures"}),
     ("reghactl clear failures ", {"registry"}),

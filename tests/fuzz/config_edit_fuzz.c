@@ -2,7 +2,7 @@
 /*
  * Fuzzes the editors of config.yml and regha.conf. The input is a path, a value and a file, of which
  * the first two are one line each. A refused edit must leave the text as it was, and an accepted
- * one must change nothing when it is repeated.
+ * one must change nothing when it is repeated. The file is also read as MinIO's environment file.
  */
 #include <assert.h>
 #include <stdint.h>
@@ -11,6 +11,7 @@
 
 #include "supervisord/distribution/yaml_edit.h"
 #include "supervisord/settings/syntax/edit.h"
+#include "supervisord/setup/minio_volumes.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 const char *__lsan_default_suppressions(void);
@@ -49,8 +50,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
     char *const input = strndup((const char *)bytes, size), *file = input;
     const char *path = strsep(&file, "\n"), *value = strsep(&file, "\n");
+    struct setup_minio_volumes volumes;
 
     if (file) {
+        (void)setup_minio_volumes_parse(file, &volumes);
         check(yaml_edit_set, file, path, value);
         check(yaml_edit_set, file, path, NULL);
         check(yaml_edit_set_string, file, path, value);

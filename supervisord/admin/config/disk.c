@@ -19,7 +19,8 @@
 #include "base/string_list.h"
 #include "supervisord/admin/config/stage.h"
 
-#define LOCK_PATH "/run/regha-admin.lock"
+#define COPIES_MAX 100
+#define LOCK_PATH  "/run/regha-admin.lock"
 
 int admin_disk_lock(struct err *err)
 {
@@ -225,4 +226,24 @@ int admin_disk_write_file(const struct settings *settings, const struct admin_fi
     if (r == 0)
         r = file_replace(AT_FDCWD, &params, file->data, file->length);
     return r < 0 ? err_set(err, -r, "cannot write %.180s: %s", file->path, strerror(-r)) : 0;
+}
+
+int admin_disk_keep_copy(const char *path, FILE *out, struct err *err)
+{
+    const bool is_key = fnmatch("*.key", path, 0) == 0;
+    char copy_path[PATH_MAX];
+
+    for (int number = 1; number < COPIES_MAX; number++) {
+        snprintf(copy_path, sizeof(copy_path), "%s.before-setup%.0d", path,
+                 number > 1 ? number : 0);
+        if (is_key)
+            (void)unlink(copy_path);
+        if (link(path, copy_path) == 0) {
+            fprintf(out, "  kept the former file as %s\n", copy_path);
+            return 0;
+        }
+        if (errno != EEXIST)
+            break;
+    }
+    return err_set_from_errno(err, "cannot keep a copy of %.160s", path);
 }

@@ -27,4 +27,10 @@ bool admin_disk_is_writable_path(const struct settings *settings, const char *pa
 int admin_disk_write_file(const struct settings *settings, const struct admin_file *file,
                           struct err *err);
 
+/*
+ * Links `path` to PATH.before-setup, or to the first free name with a number after that. Only one
+ * copy of a key is kept, so that old secrets do not accumulate.
+ */
+int admin_disk_keep_copy(const char *path, FILE *out, struct err *err);
+
 #endif

@@ -38,6 +38,10 @@ case "$*" in
 "enable --now reghad.service")
     touch /run/active
     setsid regha-init > /run/regha.log 2>&1 < /dev/null & ;;
+"restart reghad.service") reghactl reload ;;
+daemon-reload) ;;
+"is-enabled regha-drain.service") [ -e /run/drain ] ;;
+"enable --now regha-drain.service") touch /run/drain ;;
 *) exit 1 ;;
 esac
 """
@@ -106,17 +110,17 @@ def wrong_answers(stage):
     keys = ("--access-key", KEY, "--secret-file", stage.folder / "secret")
     usual = ("--nodes", NODE, "--address", ADDRESS)
     refuses(stage, "the secret key is wrong", *usual, "--access-key", KEY, "--secret-file", stage.folder / "wrong")
-    refuses(stage, "knows no access key nobody", *usual, "--access-key", "nobody", *keys[2:])
-    refuses(stage, "no MinIO answers at http://127.0.0.1:9009", *usual, *keys, "--minio", "http://127.0.0.1:9009")
-    refuses(stage, "is in no network of this machine", "--nodes", NODE, "--address", "198.51.100.7", *keys)
-    refuses(stage, "answers already", "--nodes", NODE, "--address", TAKEN, *keys)
+    refuses(stage, "has no access key nobody", *usual, "--access-key", "nobody", *keys[2:])
+    refuses(stage, "cannot connect to the storage at http://127.0.0.1:9009", *usual, *keys, "--minio", "http://127.0.0.1:9009")
+    refuses(stage, "is not in a network of this machine", "--nodes", NODE, "--address", "198.51.100.7", *keys)
+    refuses(stage, "another host uses", "--nodes", NODE, "--address", TAKEN, *keys)
     refuses(stage, "own address", "--nodes", NODE, "--address", NODE, *keys)
     refuses(stage, "none of the nodes is this machine", "--nodes", "192.0.2.12", "--address", ADDRESS, *keys)
     refuses(stage, "--secret-file", *usual, "--access-key", KEY)
     refuses(stage, "need each other", *usual, *keys, "--certificate", stage.folder / "secret")
-    refuses(stage, "it must be PEM", *usual, *keys, "--certificate", stage.folder / "secret",
+    refuses(stage, "certificate", *usual, *keys, "--certificate", stage.folder / "secret",
             "--certificate-key", stage.folder / "secret")
-    refuses(stage, "is not what reghactl setup has written", "--join", stage.folder / "wrong")
+    refuses(stage, "join file", "--join", stage.folder / "wrong")
     refuses(stage, "cannot be opened", "--join", stage.folder / "nowhere")
     (stage.folder / "wrong").chmod(0o644)
     refuses(stage, "others may read", *usual, "--access-key", KEY, "--secret-file", stage.folder / "wrong")
@@ -126,7 +130,7 @@ def dry_run(stage, words):
     before = stage.files()
     done = stage.setup("--dry-run", *words)
     assert done.returncode == 0, done.stderr
-    for text in ("make the bucket registry", "replace /etc/docker/registry/config.yml", "write /etc/regha/regha.conf",
+    for text in ("create the bucket registry", "change /etc/docker/registry/config.yml", "add /etc/regha/regha.conf",
                  "disable --now docker-registry", "enable --now reghad"):
         assert text in done.stdout, (text, done.stdout)
     assert stage.files() == before and not (stage.folder / "disk/registry").exists(), "--dry-run changed something"
@@ -158,7 +162,7 @@ def first_pull(stage, words):
 def again(stage):
     before, asked = stage.files(), len(stage.machine.run("cat", "/run/asked").stdout.splitlines())
     done = stage.setup("--yes")
-    assert done.returncode == 0 and "nothing, all is as it should be" in done.stdout, done.stdout + done.stderr
+    assert done.returncode == 0 and "Nothing to change" in done.stdout, done.stdout + done.stderr
     later = stage.machine.run("cat", "/run/asked").stdout.splitlines()[asked:]
     assert stage.files() == before and all(line.startswith("is-") for line in later), later
     print("  ok again, without an option: nothing is changed", flush=True)
@@ -172,13 +176,40 @@ def storage_in_environment(stage):
     paths[1].write_text(config.replace("    region: us-east-1\n", ""))
     before = stage.files()
     done = stage.setup("--yes")
-    assert done.returncode == 0 and "nothing, all is as it should be" in done.stdout, done.stdout + done.stderr
-    done = stage.setup("--yes", "--vrid", "77")
+    assert done.returncode == 0 and "Nothing to change" in done.stdout, done.stdout + done.stderr
+    done = stage.setup("--yes", "--region", "other")
     assert done.returncode != 0 and "edit the files by hand" in done.stderr, done.stdout + done.stderr
     assert stage.files() == before
     for path, text in zip(paths, originals):
         path.write_text(text)
     print("  ok storage settings in the environment are used, and never dropped", flush=True)
+
+
+def long_paths_survive_an_edit(stage):
+    """Without a running reghad, so that only the file changes."""
+    folder = stage.folder / ("d" * 150)
+    folder.mkdir(parents=True)
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj",
+                    "/CN=r", "-keyout", "key", "-out", "crt"], cwd=folder, check=True, capture_output=True)
+    config = stage.folder / FILES[2].lstrip("/")
+    original = config.read_text()
+    own = ("version: 0.1\nstorage: # local\n  filesystem:\n    rootdirectory: /srv\n"
+           f"http:\n  addr: 127.0.0.1:5000\n  tls: {{certificate: {folder}/crt, key: {folder}/key}}\n")
+    config.write_text(own.replace("/crt", "/" + "c" * 150))
+    refuses(stage, "too long", "--nodes", NODE, "--address", ADDRESS)
+    config.write_text(own)
+    stage.machine.run("mv", "/run/systemd", "/run/no-systemd")
+    done = stage.setup("--yes", "--nodes", NODE, "--address", ADDRESS, "--access-key", KEY, "--port", "5001",
+                       REGHA_SECRET_KEY=SECRET)
+    assert done.returncode == 0, done.stdout + done.stderr
+    edited = config.read_text()
+    assert own.splitlines()[-1] in edited and "# local" in edited and "127.0.0.1:5001" in edited, edited
+    assert "filesystem" not in edited and "bucket: 'registry'" in edited, edited
+    done = stage.setup("--yes", "--nodes", f"{NODE} 192.0.2.12", "--address", "192.0.2.101", "--vrid", "52")
+    assert all(text in stage.read(FILES[0]) for text in ('"192.0.2.12"', '"192.0.2.101"', "52")), done.stderr
+    stage.machine.run("sh", "-c", "mv /run/no-systemd /run/systemd && rm -r /etc/regha")
+    config.write_text(original)
+    print("  ok an existing configuration is edited, and keeps long paths", flush=True)
 
 
 def hear(terminal, heard, question):
@@ -203,8 +234,7 @@ def by_hand(stage):
         env={**ENVIRONMENT, "PATH": f"{stage.folder}/sbin:{PATH}"})
     os.close(terminal)
     heard = ""
-    for question, answer in (("Access key", ""), ("(not shown)", SECRET), ("Replace /etc/regha/regha.conf", "n"),
-                             ("Make these changes", "n")):
+    for question, answer in (("Access key", ""), ("(not shown)", SECRET), ("Make these changes", "n")):
         heard = hear(master, heard, question)
         os.write(master, (answer + "\n").encode())
     assert conversation.wait(60) == 1
@@ -251,6 +281,7 @@ def main(programs):
             wrong_answers(stage)
             words = ("--nodes", NODE, "--address", ADDRESS, "--access-key", KEY)
             dry_run(stage, (*words, "--secret-file", stage.folder / "secret"))
+            long_paths_survive_an_edit(stage)
             first_pull(stage, words)
             again(stage)
             storage_in_environment(stage)
@@ -262,4 +293,5 @@ def main(programs):
     return 0
 
 
-sys.exit(main(pathlib.Path(sys.argv[1]).resolve()))
+if __name__ == "__main__":
+    sys.exit(main(pathlib.Path(sys.argv[1]).resolve()))
