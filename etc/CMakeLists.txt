@@ -16,6 +16,7 @@ install(FILES polkit/regha.pkla DESTINATION lib/regha)
 install(PROGRAMS systemd/regha-credentials DESTINATION /usr/lib/systemd/system-generators)
 install(FILES journal/regha.catalog DESTINATION /usr/lib/systemd/catalog)
 install(FILES regha.conf regha-container.conf registry-minio.yml systemd/regha-container-unit.conf DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
+install(DIRECTORY ansible DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 
 set(SHARE ${CMAKE_INSTALL_DATADIR}/regha)
 install(FILES prometheus/alerts.yml prometheus/scrape.yml DESTINATION ${SHARE}/prometheus)

@@ -60,6 +60,11 @@ target_compile_definitions(supervisord_setup_setup_test PRIVATE
 add_test(NAME lab/setup COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/setup/program_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(lab/setup PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 60)
+foreach(case a_join_file ansible)
+  add_test(NAME lab/setup_with_${case} COMMAND Python3::Interpreter
+    ${CMAKE_CURRENT_SOURCE_DIR}/setup/cluster_test.py ${CMAKE_BINARY_DIR}/bin with_${case})
+  set_tests_properties(lab/setup_with_${case} PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;plain" COST 50)
+endforeach()
 
 add_test(NAME supervisord/gc/program COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/gc/program_test.py ${CMAKE_BINARY_DIR}/bin)

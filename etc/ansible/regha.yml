@@ -1,0 +1,100 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Sets up a registry with TLS, a login and a shared configuration:
+#
+#   ansible-playbook -i inventory.yml [--check] regha.yml
+#
+# A second run changes nothing, and a run with other S3 keys or another password changes only those. The first
+# host creates the cluster, so it must stay a member. Later changes of the nodes need `reghactl node`.
+- name: Set up regha
+  hosts: regha
+  gather_facts: false
+  any_errors_fatal: true
+  vars:
+    first_node: "{{ groups.regha[0] }}"
+    nodes: >-
+      {{ groups.regha | zip(groups.regha | map('extract', hostvars, 'ansible_host')) | map('join', '=') | join(',') }}
+    dry_run: "{{ ['--dry-run'] if ansible_check_mode else [] }}"
+
+  tasks:
+    - name: Copy the package
+      ansible.builtin.copy:
+        src: "{{ regha_package }}"
+        dest: /var/cache/regha.deb
+        mode: "0644"
+      register: package_file
+      when: regha_package is defined
+
+    - name: Install the package
+      ansible.builtin.apt:
+        deb: /var/cache/regha.deb
+      when: regha_package is defined and not (ansible_check_mode and package_file is changed)
+
+    - name: Look for reghactl
+      ansible.builtin.shell: command -v reghactl
+      register: reghactl
+      check_mode: false
+      changed_when: reghactl.rc != 0
+      failed_when: reghactl.rc != 0 and not ansible_check_mode
+
+    - name: End the check on a host without regha
+      ansible.builtin.meta: end_host
+      when: reghactl.rc != 0
+
+    - name: Find out whether the host is a member
+      ansible.builtin.stat:
+        path: /etc/regha/shared
+      register: membership
+
+    # Secrets go through standard input, because every user can read a command line.
+    - name: Set up the cluster on the first node
+      ansible.builtin.command:
+        argv: "{{ ['reghactl', '-j', 'setup', '--yes', '--open-firewall', '--shared-config', '--tls'] + options + dry_run }}"
+        stdin: "{{ regha_secret_key }}"
+      vars:
+        options:
+          - --nodes={{ nodes }}
+          - --address={{ regha_address }}
+          - --login={{ regha_user }}
+          - --access-key={{ regha_access_key }}
+          - --secret-file=-
+      register: cluster
+      check_mode: false
+      changed_when: cluster.rc == 0 and (cluster.stdout | from_json).changed
+      failed_when: false
+      no_log: true
+      when: inventory_hostname == first_node
+
+    - name: Join the other nodes
+      ansible.builtin.command:
+        argv: [reghactl, -j, setup, --yes, --open-firewall, "--join=-"]
+        stdin: "{{ (hostvars[first_node].cluster.stdout | from_json).token }}"
+      register: join
+      failed_when: false
+      no_log: true
+      when:
+        - inventory_hostname != first_node and not membership.stat.exists and not ansible_check_mode
+        - hostvars[first_node].cluster.rc == 0
+
+    # no_log also hides the error, and standard error contains no secret.
+    - name: Report a failed setup
+      ansible.builtin.fail:
+        msg: "{{ result.stderr }}"
+      vars:
+        result: "{{ cluster if inventory_hostname == first_node else join }}"
+      when: result.rc | default(0) != 0
+
+    - name: Report a host that would join
+      ansible.builtin.debug:
+        msg: This host would become a member.
+      changed_when: true
+      when: ansible_check_mode and not membership.stat.exists
+
+    - name: Set the password
+      ansible.builtin.command:
+        argv: "{{ ['reghactl', '-j', 'user', 'add', regha_user, '--password-stdin'] + dry_run }}"
+        stdin: "{{ regha_password }}"
+      register: user
+      check_mode: false
+      changed_when: user.rc == 0 and (user.stdout | from_json).changed
+      no_log: true
+      when: inventory_hostname == first_node and (membership.stat.exists or not ansible_check_mode)

@@ -1,0 +1,218 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""reghactl setup on two machines of the lab: storage with TLS, a firewall, joining, later changes, and Ansible.
+
+usage: cluster_test.py PROGRAMS [CASE]. Exit status 77: root or a program is missing.
+One MinIO runs on the first machine, and socat makes it local to the second.
+"""
+import contextlib
+import json
+import os
+import pathlib
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+import tempfile
+
+sys.dont_write_bytecode = True
+from program_test import ADDRESS, FILES, KEY, NODE, PATH, ROOT, Stage, minio, node, wait_for
+
+OTHER, SECRET = "192.0.2.12", "pass wörd 12"
+CONFIG = FILES[2]
+
+
+def ok(text):
+    print("  ok", text, flush=True)
+
+
+def write(stage, path, text):
+    file = stage.folder / path.lstrip("/")
+    file.parent.mkdir(parents=True, exist_ok=True)
+    file.write_text(text)
+
+
+def make_certificate(folder, name, *options):
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                    "-days", "90", "-subj", f"/CN={name}", "-keyout", f"{name}.key", "-out", f"{name}.crt", *options],
+                   cwd=folder, check=True, capture_output=True)
+    return folder / f"{name}.crt", folder / f"{name}.key"
+
+
+def make_server_certificate(folder, name, *addresses):
+    return make_certificate(folder, name, "-CA", "ca.crt", "-CAkey", "ca.key", "-addext", "basicConstraints=CA:FALSE",
+                            "-addext", "subjectAltName=" + ",".join(f"IP:{address}" for address in addresses))
+
+
+@contextlib.contextmanager
+def two_machines(programs, scheme, region):
+    with tempfile.TemporaryDirectory() as name, contextlib.ExitStack() as undo:
+        os.chmod(name, 0o755)
+        stages = []
+        for address in (NODE, OTHER):
+            pathlib.Path(name, address).mkdir()
+            stage = Stage(pathlib.Path(name, address), programs)
+            stages.append(stage)
+            write(stage, "secret", SECRET + "\n")
+            stage.machine.switch_on()
+            undo.callback(stage.machine.switch_off)
+            stage.machine.run("mkdir", "-p", "/run/systemd/system")
+            stage.machine.run("sh", "-c", "ip link add other type veth && ip address add 198.51.100.1/24 dev other")
+        first, second = stages
+        subprocess.run(f"ip link add lan netns {first.machine.pid} type veth peer lan netns {second.machine.pid}".split(),
+                       check=True)
+        for stage, address in zip(stages, (NODE, OTHER)):
+            stage.machine.run("sh", "-c", f"ip link set lo up && ip address add {address}/24 dev lan && ip link set lan up")
+        certificates = first.folder / "certs"
+        certificates.mkdir()
+        make_certificate(first.folder, "ca")
+        if scheme == "https":
+            for file, target in zip(make_server_certificate(first.folder, "minio", NODE, "127.0.0.1"),
+                                    ("public.crt", "private.key")):
+                file.rename(certificates / target)
+        first.machine.spawn(minio.find(), "server", "--quiet", "--certs-dir", certificates, first.folder / "disk",
+                            environment={"MINIO_ROOT_USER": KEY, "MINIO_ROOT_PASSWORD": SECRET, "HOME": name,
+                                         "MINIO_REGION": region, "MINIO_BROWSER": "off", "MINIO_UPDATE": "off"})
+        second.machine.spawn("socat", "TCP-LISTEN:9000,bind=127.0.0.1,fork,reuseaddr", f"TCP:{NODE}:9000")
+        wait_for("MinIO", lambda: second.machine.run("curl", "-skf", f"{scheme}://127.0.0.1:9000/minio/health/cluster",
+                                                     check=False).returncode == 0, 60, every=0.2)
+        yield first, second
+
+
+def expect(stage, status, text, *options):
+    done = stage.setup("--yes", *options)
+    output = done.stdout + done.stderr
+    assert done.returncode == status and text in output and SECRET not in output, (options, done.returncode, output)
+    if "-v" in sys.argv:
+        print(output)
+    return done
+
+
+def changed(stage, *options):
+    return json.loads(expect(stage, 0, "", "-j", *options).stdout)["changed"]
+
+
+def push_status(stage, url, *options):
+    return stage.machine.run("curl", "-sk", "-m", "10", "-o", "/dev/null", "-w", "%{http_code}", "-X", "POST", *options,
+                             f"{url}/v2/app/blobs/uploads/", check=False).stdout
+
+
+def storage_with_tls(stage, options):
+    expect(stage, 1, "--storage-ca", *options)
+    options += ("--storage-ca", stage.folder / "ca.crt", "--dry-run")
+    expect(stage, 0, "single point of failure", *options, "--minio", f"https://{NODE}:9000/")
+    expect(stage, 0, "skipverify", *options, "--minio", "https://localhost:9000")
+    expect(stage, 1, "the storage uses port 9000", *options, "--port", "9000")
+    expect(stage, 1, "broadcast", *options, "--address", "192.0.2.255")
+    ok("a private CA, and answers that cannot work")
+
+
+def firewall_and_join(first, second, options):
+    first.machine.run("sh", "-c", "ufw allow 9000/tcp && ufw --force enable")
+    done = expect(first, 0, f"ufw allow from {OTHER} to any port 9652", *options, "--port", "443",
+                  "--storage-ca", first.folder / "ca.crt")
+    assert "the registry is open" in done.stderr and "skipverify" not in first.read(CONFIG), done.stderr
+    assert re.findall(r'address = "(.*?)"', first.read(FILES[0])) == [NODE, OTHER]
+    assert push_status(first, f"http://{ADDRESS}:443") == "202"
+    assert "= 443" in first.read("/etc/sysctl.d/60-regha-port.conf")
+    first.machine.run("test", "-e", "/run/drain", "-a", "!", "-e", "/etc/regha/shared")
+    ok("host names in MINIO_VOLUMES, port 443, the drain unit, and both warnings")
+
+    assert changed(first, "--open-firewall") and not changed(first, "--open-firewall")
+    expect(second, 1, "join its cluster", "--nodes", f"{NODE} {OTHER}", *options[:2], "--port", "443")
+    join = second.folder / "join"
+    join.write_text(first.machine.run("cat", "/run/regha/join").stdout)
+    assert changed(second, "--join", join, "--dry-run") and not (second.folder / "etc/regha/regha.conf").exists()
+    first.machine.run(*f"ufw delete allow from {OTHER} to any port 9652".split())
+    done = expect(second, 1, "reaches no other node", "--join", join)
+    assert "The registry answers" not in done.stdout
+    assert changed(first, "--open-firewall")
+    assert not changed(second, "--join", join, "--keep-join-file") and join.exists()
+    expect(second, 0, "The registry answers", "--join", join)
+    assert not join.exists()
+    assert push_status(second, "http://127.0.0.1:443") == "202"
+    ok("a join waits for another node, and is idempotent")
+
+
+def changes_keep_the_rest(first, second):
+    config = first.read(CONFIG).replace("  level: warn\n", "  level: error # by hand\n")
+    write(first, CONFIG, config)
+    password = json.loads(expect(first, 0, "", "-j", "--login", "me").stdout)["password"]
+    for name in ("a", "b", "c"):
+        certificate, key = make_server_certificate(first.folder, name, ADDRESS)
+        done = expect(first, 0, "https://", "--certificate", certificate, "--certificate-key", key)
+        assert "registry is open" not in done.stderr
+        write(second, "join", first.machine.run("cat", "/run/regha/join").stdout)
+        expect(second, 0, "", "--join", second.folder / "join")
+    assert push_status(first, f"https://{ADDRESS}") == "401"
+    assert push_status(first, f"https://{ADDRESS}", "-u", f"me:{password}") == "202"
+    assert set(config.splitlines()) <= set(first.read(CONFIG).splitlines()), first.read(CONFIG)
+    for stage in (first, second):
+        assert len(list((stage.folder / "etc/docker/registry").glob("tls.key*"))) <= 2
+    ok("a certificate keeps the login and the comments, and old keys do not accumulate")
+
+
+def with_a_join_file(programs):
+    with two_machines(programs, "https", "DC1") as (first, second):
+        write(first, "/etc/hosts", f"127.0.0.1 localhost\n127.0.1.1 m1\n{OTHER} m2\n")
+        write(first, "/etc/default/minio", 'MINIO_VOLUMES="http://m{1...2}:9000/a \\\n  http://m{1...2}:9000/b"\n')
+        options = ("--address", ADDRESS, "--access-key", KEY, "--secret-file", first.folder / "secret", "--region", "DC1")
+        storage_with_tls(first, options)
+        firewall_and_join(first, second, options)
+        changes_keep_the_rest(first, second)
+
+
+def run_playbook(stages, *options, path=PATH):
+    """Returns the number of changed tasks for each host."""
+    folder, hosts = stages[0].folder, {}
+    for stage, name, address in zip(stages, ("n1", "n2"), (NODE, OTHER)):
+        environment = {**node.SANITIZER, "PATH": f"{stage.folder}/sbin:{path}"}
+        python = stage.machine.enter_words(["env", *map("=".join, environment.items()), "/usr/bin/python3"])
+        write(stage, "python", f'#!/bin/sh\nexec {shlex.join(python)} "$@"\n')
+        (stage.folder / "python").chmod(0o755)
+        hosts[name] = {"ansible_host": address, "ansible_python_interpreter": str(stage.folder / "python")}
+    variables = {"ansible_connection": "local", "regha_address": ADDRESS, "regha_access_key": KEY,
+                 "regha_secret_key": SECRET, "regha_user": "admin", "regha_password": "a long password"}
+    write(stages[0], "inventory.json", json.dumps({"regha": {"hosts": hosts, "vars": variables}}))
+    done = subprocess.run(["ansible-playbook", "-v", "-i", folder / "inventory.json", *options, ROOT / "etc/ansible/regha.yml"],
+                          stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=300, check=False,
+                          env={"PATH": PATH, "HOME": str(folder), "LC_ALL": "C.UTF-8", "ANSIBLE_PIPELINING": "1",
+                               "ANSIBLE_REMOTE_TEMP": str(folder / "ansible")})
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert SECRET not in done.stdout and "a long password" not in done.stdout, "a secret is shown"
+    return [int(count) for count in re.findall(r"^n\d +: ok=\d+ +changed=(\d+)", done.stdout, re.M)]
+
+
+def with_ansible(programs):
+    with two_machines(programs, "http", "") as stages:
+        before = [stage.files() for stage in stages]
+        assert run_playbook(stages, "--check", path="/nowhere") == [1, 1]
+        assert run_playbook(stages, "--check") == [2, 1]
+        assert [stage.files() for stage in stages] == before
+        ok("--check passes on fresh hosts, with and without regha")
+        assert run_playbook(stages) == [2, 1]
+        url = f"https://{ADDRESS}:5000"
+        assert push_status(stages[1], url) == "401"
+        assert push_status(stages[1], url, "-u", "admin:a long password") == "202"
+        assert run_playbook(stages) == [0, 0]
+        assert run_playbook(stages, "--check") == [0, 0]
+        ok("the playbook sets up TLS and a login, and then changes nothing")
+        expect(stages[1], 1, "reghactl node", "--nodes", f"{NODE} {OTHER} 192.0.2.13")
+        assert changed(stages[1], "--bucket", "other")
+        assert all("bucket: 'other'" in stage.read(CONFIG) for stage in stages)
+        ok("setup on one node changes the files of all")
+
+
+def main():
+    missing = [name for name in ("docker-registry", "ufw", "socat", "ansible-playbook") if not shutil.which(name, path=PATH)]
+    if os.geteuid() != 0 or missing or not minio.find():
+        print("skipped: needs root, MinIO", *missing)
+        return 77
+    for case in (with_a_join_file, with_ansible):
+        if sys.argv[2:3] in ([], [case.__name__]):
+            case(pathlib.Path(sys.argv[1]).resolve())
+    return 0
+
+
+sys.exit(main())
