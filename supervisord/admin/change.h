@@ -25,7 +25,7 @@ struct admin_change {
     bool is_shared; /* This node has a shared configuration. */
     /* regha.conf as it was at the beginning, without the values from config.yml; NULL if none. */
     struct settings *settings;
-    /* Set by the caller: commit on this node alone, because the majority is lost for good. */
+    /* Set by the caller: if no majority can vote, commit on this node alone. */
     bool without_majority;
 
     /* Private. */

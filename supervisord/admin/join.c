@@ -12,6 +12,7 @@
 #include "supervisord/admin/config/daemon.h"
 #include "supervisord/admin/config/disk.h"
 #include "supervisord/admin/config/stage.h"
+#include "supervisord/admin/invite.h"
 #include "supervisord/admin/join_file.h"
 #include "supervisord/admin/shared.h"
 #include "supervisord/admin/ticket.h"
@@ -108,6 +109,15 @@ static int check_paths(const struct admin_join *join, struct err *err)
     return 0;
 }
 
+static int check_if_installed(struct admin_join *join, struct err *err)
+{
+    struct admin_call dry_run = {.is_dry_run = true, .out = stderr};
+    const int r = admin_shared_import(&dry_run, join->shared, join->shared_length, err);
+
+    join->is_installed = !dry_run.is_changed;
+    return r;
+}
+
 static int load(struct admin_join *join, const char *source, struct err *err)
 {
     int r =
@@ -122,7 +132,7 @@ static int load(struct admin_join *join, const char *source, struct err *err)
     if (!join->shared && admin_shared_is_enabled())
         return err_set(err, EPERM,
                        "this node has a shared configuration, but the join file has none");
-    return join->shared ? 0 : check_paths(join, err);
+    return join->shared ? check_if_installed(join, err) : check_paths(join, err);
 }
 
 int admin_join_open(const char *source, struct admin_join **ret_join, struct err *err)
@@ -188,6 +198,8 @@ size_t admin_join_print_plan(const struct admin_join *join, FILE *out)
 {
     size_t count = 0;
 
+    if (join->is_installed)
+        return 0;
     for (size_t i = 0; i < join->files.count; i++) {
         const char *path = join->files.files[i].path;
         const enum file_action action = choose_action(join, &join->files.files[i]);
@@ -200,7 +212,7 @@ size_t admin_join_print_plan(const struct admin_join *join, FILE *out)
             fprintf(out, "  keep %s, although it differs on the other node\n", path);
         count += action == FILE_WRITE || action == FILE_REPLACE;
     }
-    if (!join->shared || admin_shared_is_enabled())
+    if (!join->shared)
         return count;
     fputs("  install the admin key: root on any node can then change these files\n", out);
     return count + 1;
@@ -229,10 +241,24 @@ static int install_files(const struct admin_join *join, struct admin_call *call,
                : 0;
 }
 
+/* `node remove` has drained a removed node, which must serve again when it rejoins. */
+static int install_shared(const struct admin_join *join, struct admin_call *call, struct err *err)
+{
+    CLEANUP(admin_stage_free_settings) struct settings *former = NULL;
+    struct err ignored_err;
+    const bool was_removed =
+        admin_shared_is_enabled() && admin_invite_read_settings(&former, &ignored_err) == -EPERM;
+    const int r = admin_shared_import(call, join->shared, join->shared_length, err);
+
+    if (r == 0 && was_removed && !call->is_dry_run)
+        (void)admin_daemon_command(join->settings, "ready", NULL, &ignored_err);
+    return r;
+}
+
 int admin_join_install(const struct admin_join *join, struct admin_call *call, struct err *err)
 {
     if (join->shared)
-        return admin_shared_import(call, join->shared, join->shared_length, err);
+        return install_shared(join, call, err);
     return call->is_dry_run ? 0 : install_files(join, call, err);
 }
 

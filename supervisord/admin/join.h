@@ -17,6 +17,7 @@ struct admin_join {
     /* The export of a shared configuration (shared.h), or NULL if the cluster has none. */
     const char *shared;
     size_t shared_length;
+    bool is_installed; /* This node has that configuration, or a later generation of it. */
     struct arena *arena;
 };
 

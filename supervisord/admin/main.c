@@ -13,6 +13,7 @@
 #include "supervisord/admin/apply.h"
 #include "supervisord/admin/certificate_command.h"
 #include "supervisord/admin/key.h"
+#include "supervisord/admin/node.h"
 #include "supervisord/admin/shared.h"
 #include "supervisord/admin/shared/writer.h"
 #include "supervisord/admin/user.h"
@@ -38,6 +39,8 @@ static const struct command {
      "certificate show | ca | renew [--if-due [--if-active]] | install CERT KEY | install --own-ca",
      admin_certificate_command_run},
     {"user", "user add NAME [--password-stdin | --force] | remove NAME | list", admin_user_run},
+    {"node", "node add NAME ADDRESS | replace NAME [ADDRESS] | remove NAME... [--force]",
+     admin_node_run},
     {"key", "key rotate", admin_key_run},
     {"init", "init                 (internal: the first step of setup --shared-config)", run_init},
     {"sync", "sync [--offline]     (internal: run by systemd or regha-init)", admin_writer_run},

@@ -29,7 +29,6 @@ struct node_change {
     bool is_leaving[SETTINGS_NODES_MAX]; /* This machine is removed or replaced. */
     bool is_reachable[SETTINGS_NODES_MAX];
     bool is_in_service[SETTINGS_NODES_MAX]; /* Reachable, and neither drained nor in maintenance. */
-    bool without_majority;
 };
 
 static int find_node(const struct settings *settings, const char *name)
@@ -73,22 +72,31 @@ static int query_node_states(struct node_change *change, struct err *err)
     return count > 0 ? 0 : err_set(err, EPROTO, "reghad did not list the nodes");
 }
 
-static int check_majority(struct node_change *change, struct err *err)
+static bool is_forced_removal(const struct node_change *change)
+{
+    return change->call->is_forced && !change->name;
+}
+
+/* Fails before any node is drained if the commit cannot succeed. */
+static int check_reachable_nodes(const struct node_change *change, struct err *err)
 {
     const size_t node_count = change->settings->node_count;
     size_t reachable_count = 0;
 
     for (size_t i = 0; i < node_count; i++)
         reachable_count += change->is_reachable[i];
-    if (reachable_count >= bundle_consensus_majority_size(node_count))
-        return 0;
-    change->without_majority = change->call->is_forced && !change->name;
-    if (change->without_majority)
-        return 0;
-    return err_set(err, EPERM,
-                   "only %zu of %zu nodes are reachable, which is no majority; if the others are "
-                   "lost for good, run `reghactl node remove NAME... --force`",
-                   reachable_count, node_count);
+    if (reachable_count < bundle_consensus_majority_size(node_count) && !is_forced_removal(change))
+        return err_set(err, EPERM,
+                       "only %zu of %zu nodes are reachable, which is no majority; if the others "
+                       "are lost for good, run `reghactl node remove NAME... --force`",
+                       reachable_count, node_count);
+    for (size_t i = 0; i < node_count; i++)
+        if (!change->is_reachable[i] && !change->is_leaving[i])
+            return err_set(err, EPERM,
+                           "node %s is not reachable, and a change of the node list needs every "
+                           "node that stays; start it, let it join, or remove it",
+                           change->settings->nodes[i].name);
+    return 0;
 }
 
 /* Sends `command` to each leaving node that was in service. Returns the last error. */
@@ -174,7 +182,7 @@ static int commit_node_list(const struct node_change *change, struct err *err)
 
     if (r < 0)
         return r;
-    files->without_majority = change->without_majority;
+    files->without_majority = is_forced_removal(change);
     r = edit_node_list(change, files, err);
     if (r == 0)
         r = admin_change_commit(files, err);
@@ -189,7 +197,7 @@ static int change_node_list(struct node_change *change, struct err *err)
     int r = query_node_states(change, err);
 
     if (r == 0)
-        r = check_majority(change, err);
+        r = check_reachable_nodes(change, err);
     if (r < 0)
         return r;
     r = command_leaving_nodes(change, "drain", " --once", err);
@@ -263,7 +271,11 @@ static int replace_node(struct node_change *change, const char *address, struct 
         r = take_address(change, address, err);
     if (r > 0)
         r = change_node_list(change, err);
-    return r < 0 ? r : admin_invite_nodes(change->call, change->name, err);
+    if (r < 0)
+        return r;
+    fprintf(change->call->out, "Keep regha stopped on the machine that was %s until now.\n",
+            change->name);
+    return admin_invite_nodes(change->call, change->name, err);
 }
 
 static void warn_about_unreachable_nodes(const struct node_change *change)
@@ -276,13 +288,34 @@ static void warn_about_unreachable_nodes(const struct node_change *change)
                     change->settings->nodes[i].name);
 }
 
-/* Runs after the new list is in effect, so that a removed node is never sent the new keys. */
-static int rotate_keys(struct admin_call *call, struct err *err)
+/* After a forced removal, the other remaining nodes still have the former list. */
+static bool lacks_majority(const struct settings *settings)
 {
+    char *output = NULL;
+    struct err ignored_err;
+
+    if (admin_daemon_command(settings, "bundle admin status", &output, &ignored_err) < 0)
+        return false;
+    struct json_object *status = json_tokener_parse(output);
+    const bool is_lacking = strcmp(get_string(status, "majority"), "false") == 0;
+    json_object_put(status);
+    free(output);
+    return is_lacking;
+}
+
+/* Runs after the new list is in effect, so that a removed node is never sent the new keys. */
+static int rotate_keys(const struct node_change *change, struct err *err)
+{
+    struct admin_call *call = change->call;
     struct err cause;
 
     if (call->is_dry_run) {
         fputs("rotate the cluster key and the admin key\n", call->out);
+        return 0;
+    }
+    if (call->is_forced && lacks_majority(change->settings)) {
+        fputs("Run the same command on each remaining node. The last one rotates the keys.\n",
+              call->out);
         return 0;
     }
     const int r = admin_key_rotate(call, &cause);
@@ -313,7 +346,7 @@ static int remove_nodes(struct node_change *change, int count, char **names, str
     if (r < 0)
         return r;
     warn_about_unreachable_nodes(change);
-    return rotate_keys(change->call, err);
+    return rotate_keys(change, err);
 }
 
 int admin_node_run(struct admin_call *call, int argc, char **argv, struct err *err)

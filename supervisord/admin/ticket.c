@@ -60,11 +60,11 @@ static int write_ticket(const struct admin_ticket_params *params, const struct a
         .group = params->reader_group,
     };
 
-    if ((mkdir(params->dir, 0700) < 0 && errno != EEXIST) ||
-        chown(params->dir, file.owner, file.group) < 0 || chmod(params->dir, 0750) < 0)
+    join_server_format_ticket_path(params->dir, &id, path);
+    (void)file_make_parent_dirs(path); /* After a failure, chown() fails too. */
+    if (chown(params->dir, file.owner, file.group) < 0 || chmod(params->dir, 0750) < 0)
         return err_set_from_errno(err, "cannot create %s", params->dir);
     remove_tickets_expired_at(params->dir, wall_clock_ns() / NS_PER_S);
-    join_server_format_ticket_path(params->dir, &id, path);
     const int r = file_replace(AT_FDCWD, &file, bytes, length);
     return r < 0 ? err_set(err, -r, "cannot write to %s: %s", params->dir, strerror(-r)) : 0;
 }

@@ -298,7 +298,9 @@ int admin_state_install(struct admin_state *state, const struct admin_generation
     /* A removed node never learns the outcome, and must not return to the cluster by its timer. */
     if (is_removed(state, settings))
         next.flags &= ~(unsigned)ADMIN_GENERATION_TRIAL;
-    if (admin_snapshot_differs(&next.replaced, files, ADMIN_GENERATION_KEYS_ENTRY))
+    /* A node that joined with the former keys or node list could not catch up. */
+    if ((next.flags & ADMIN_GENERATION_DISRUPTIVE) ||
+        admin_snapshot_differs(&next.replaced, files, ADMIN_GENERATION_KEYS_ENTRY))
         admin_ticket_revoke_all(JOIN_SERVER_TICKET_DIR);
     next.flags |= ADMIN_GENERATION_INSTALLING;
     r = save(state, &next, err);
