@@ -84,9 +84,9 @@ static void send_peer_states(struct vrrp_ipc_server *server, struct channel_peer
         send_peer_state(server, peer, i);
 }
 
-static void send_lb_port_state(void *owner, const struct vrrp_lb_state *state)
+static void send_lb_message(void *owner, const struct wire_layout *layout, const void *message)
 {
-    send_message(owner, NULL, &vrrp_message_lb_state, state);
+    send_message(owner, NULL, layout, message);
 }
 
 static void send_counters(struct vrrp_ipc_server *server, struct channel_peer *peer)
@@ -212,7 +212,7 @@ int vrrp_ipc_server_open(struct vrrp_ipc_server *server,
 
     server->forwarding_ring.loop = loop;
     server->forwarding_ring.peers = server->peers;
-    server->forwarding_ring.on_port_state_report = send_lb_port_state;
+    server->forwarding_ring.send_message = send_lb_message;
     server->forwarding_ring.owner = server;
     vrrp_forwarding_ring_init(&server->forwarding_ring);
     loop_timer_init(&server->report_timer, "counters", handle_report_timer, server);

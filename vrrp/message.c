@@ -219,6 +219,13 @@ static const struct wire_field lb_state_fields[] = {
 };
 DEFINE_LAYOUT(lb_state, VRRP_MESSAGE_LB_STATE, 1, lb_state_fields);
 
+static const struct wire_field lb_test_loss_fields[] = {
+    WIRE_INT_FIELD(vrrp_lb_test_loss, id),
+    WIRE_BOUNDED_INT_FIELD(vrrp_lb_test_loss, percent, 100),
+    WIRE_END_OF_FIELDS,
+};
+DEFINE_LAYOUT(lb_test_loss, VRRP_MESSAGE_LB_TEST_LOSS, 1, lb_test_loss_fields);
+
 const char *vrrp_message_state_name(enum vrrp_state state)
 {
     static const char *const names[] = {

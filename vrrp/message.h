@@ -50,6 +50,13 @@ struct vrrp_lb_state {
     struct vrrp_lb_node_path nodes[KERNEL_LB_NODES_MAX];
 };
 
+/* Sent once a second, if the port's desired state has `wants_measurements`. */
+struct vrrp_lb_test_loss {
+    uint32_t id;
+    /* Loss of test packets that this node has with nearly all peers; 0 if there is none. */
+    uint8_t percent;
+};
+
 /* States and counters of virtual routers and peer nodes. */
 
 /* The VRRP states of RFC 9568 section 6.3. */
@@ -266,6 +273,7 @@ enum vrrp_message_type {
     VRRP_MESSAGE_PEER_STATE,
     VRRP_MESSAGE_ADDRESS_CONFLICT,
     VRRP_MESSAGE_LB_STATE,
+    VRRP_MESSAGE_LB_TEST_LOSS,
 };
 
 extern const struct wire_layout vrrp_message_desired_state;
@@ -276,6 +284,7 @@ extern const struct wire_layout vrrp_message_unmatched_counters;
 extern const struct wire_layout vrrp_message_cluster;
 extern const struct wire_layout vrrp_message_peer;
 extern const struct wire_layout vrrp_message_address_conflict, vrrp_message_lb_state;
+extern const struct wire_layout vrrp_message_lb_test_loss;
 
 /* Returns "initialize", "backup" or "active". */
 const char *vrrp_message_state_name(enum vrrp_state state);

@@ -175,6 +175,12 @@ enum tag {
     TLV_IMAGE_PULL_ERROR = 12,
     /* Has no value; its presence means that the node cannot report its load-balanced ports yet. */
     TLV_LB_PORTS_NOT_READY = 13,
+    /*
+     * Outlier detection for a port whose TLV_LB_PORT_STATUS comes earlier: port ID (4 bytes), all,
+     * slow, retransmitting and refused transfers (4 each), MTU (2), handover block (2), test loss (1),
+     * suspension (1), number of outliers (1), and for each its node ID (4), cause (1) and trial (1).
+     */
+    TLV_LB_PORT_QUALITY = 20,
     /* Level (1 byte), storage (1), spare (1), requests_spare_check (1), number of issues (2). */
     TLV_HEALTH = 32,
     TLV_HEALTH_ISSUE = 33, /* ID of the issue (4 bytes) and its text. */
@@ -378,6 +384,32 @@ static void encode_lb_port(struct writer *writer, const struct peer_status_lb_po
     append_tlv(writer, TLV_LB_PORT_STATUS, &tlv);
 }
 
+static void encode_lb_quality(struct writer *writer, const struct peer_status_lb_port *lb_port)
+{
+    const struct peer_status_lb_quality *quality = &lb_port->quality;
+    uint8_t bytes[32 + 6 * PEER_STATUS_LB_OUTLIERS_MAX];
+    struct tlv tlv = {.write_buffer = bytes, .size_bytes = sizeof(bytes)};
+
+    if (quality->mtu == 0)
+        return;
+    tlv_put_number(&tlv, lb_port->id, 4);
+    tlv_put_number(&tlv, quality->transfer_count, 4);
+    tlv_put_number(&tlv, quality->slow_transfer_count, 4);
+    tlv_put_number(&tlv, quality->retransmitting_transfer_count, 4);
+    tlv_put_number(&tlv, quality->refused_count, 4);
+    tlv_put_number(&tlv, quality->mtu, 2);
+    tlv_put_number(&tlv, quality->handover_blocked_s, 2);
+    tlv_put_number(&tlv, quality->test_loss_percent, 1);
+    tlv_put_number(&tlv, quality->suspension_cause, 1);
+    tlv_put_number(&tlv, quality->outlier_count, 1);
+    for (size_t i = 0; i < quality->outlier_count; i++) {
+        tlv_put_number(&tlv, quality->outliers[i].node_id, 4);
+        tlv_put_number(&tlv, quality->outliers[i].cause, 1);
+        tlv_put_number(&tlv, quality->outliers[i].is_on_trial, 1);
+    }
+    append_tlv(writer, TLV_LB_PORT_QUALITY, &tlv);
+}
+
 static void encode_image_pull_error(struct writer *writer, const struct peer_status_probe *probe)
 {
     uint8_t bytes[5];
@@ -439,6 +471,8 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
     encode_wall_clock(&writer, status);
     for (size_t i = 0; i < status->probe_count; i++)
         encode_image_pull_error(&writer, &status->probes[i]);
+    for (size_t i = 0; i < status->lb_port_count; i++)
+        encode_lb_quality(&writer, &status->lb_ports[i]);
     encode_health(&writer, &status->health);
     /* The texts come last, so that they never displace an item that a decision depends on. */
     for (size_t i = 0; i < status->health.issue_count; i++)
@@ -541,6 +575,30 @@ static void parse_lb_port(struct tlv *tlv, struct peer_status *status)
         status->lb_ports[status->lb_port_count++] = lb_port;
 }
 
+static void parse_lb_quality(struct tlv *tlv, struct peer_status *status)
+{
+    const struct peer_status_lb_port *lb_port = peer_status_lb_port(status, tlv_get_number(tlv, 4));
+    struct peer_status_lb_quality quality = {.transfer_count = tlv_get_number(tlv, 4)};
+
+    quality.slow_transfer_count = tlv_get_number(tlv, 4);
+    quality.retransmitting_transfer_count = tlv_get_number(tlv, 4);
+    quality.refused_count = tlv_get_number(tlv, 4);
+    quality.mtu = (uint16_t)tlv_get_number(tlv, 2);
+    quality.handover_blocked_s = (uint16_t)tlv_get_number(tlv, 2);
+    quality.test_loss_percent = (uint8_t)tlv_get_number(tlv, 1);
+    quality.suspension_cause = (uint8_t)tlv_get_number(tlv, 1);
+    const uint32_t count = tlv_get_number(tlv, 1);
+    while (quality.outlier_count < count && quality.outlier_count < PEER_STATUS_LB_OUTLIERS_MAX) {
+        struct peer_status_lb_outlier *outlier = &quality.outliers[quality.outlier_count++];
+
+        outlier->node_id = tlv_get_number(tlv, 4);
+        outlier->cause = (uint16_t)tlv_get_number(tlv, 1);
+        outlier->is_on_trial = tlv_get_number(tlv, 1) != 0;
+    }
+    if (lb_port && quality.mtu != 0)
+        status->lb_ports[lb_port - status->lb_ports].quality = quality;
+}
+
 /* Reads a one-byte enum. A value that only a later release defines becomes 0, which is unknown. */
 static uint8_t parse_enum(struct tlv *tlv, uint32_t value_count)
 {
@@ -595,6 +653,8 @@ static void parse_tlv(uint8_t tag, struct tlv *tlv, struct peer_status *status)
         status->lb_ports_not_ready = true;
     else if (tag == TLV_LB_PORT_STATUS)
         parse_lb_port(tlv, status);
+    else if (tag == TLV_LB_PORT_QUALITY)
+        parse_lb_quality(tlv, status);
     else if (tag == TLV_IMAGE_PULL_ERROR)
         parse_image_pull_error(tlv, status);
     else if (tag == TLV_HEALTH)

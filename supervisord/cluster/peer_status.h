@@ -83,6 +83,25 @@ struct peer_status_router {
     uint8_t flags;
 };
 
+#define PEER_STATUS_LB_OUTLIERS_MAX 16
+
+/* The inputs and results of outlier detection for one load-balanced port. Has no padding. */
+struct peer_status_lb_quality {
+    /* Running totals, as in struct kernel_lb_transfers. */
+    uint32_t transfer_count, slow_transfer_count, retransmitting_transfer_count, refused_count;
+    uint16_t mtu; /* 0 if the node reports no quality, for example because it is older. */
+    /* Seconds for which no outlier may hand over, because this node has done so. */
+    uint16_t handover_blocked_s;
+    uint8_t test_loss_percent;
+    uint8_t suspension_cause; /* An enum lb_suspension_cause. */
+    uint16_t outlier_count;
+    struct peer_status_lb_outlier {
+        uint32_t node_id;
+        uint16_t cause; /* An enum lb_outlier_cause. */
+        uint16_t is_on_trial;
+    } outliers[PEER_STATUS_LB_OUTLIERS_MAX];
+};
+
 /*
  * Status of a load-balanced port on the reporting node. The struct has no padding, because statuses
  * are compared bytewise.
@@ -103,6 +122,7 @@ struct peer_status_lb_port {
      */
     bool is_fallback_only;
     uint32_t vips_hash; /* Hash of the virtual IP addresses on which the port is load-balanced. */
+    struct peer_status_lb_quality quality;
 };
 
 /* The values of the next three enums are sent between nodes. */

@@ -10,10 +10,12 @@
 #include "supervisord/core/advert_sources.h"
 #include "supervisord/core/exec_probes.h"
 #include "supervisord/core/handover/handover.h"
+#include "supervisord/core/handover/outlier.h"
 #include "supervisord/core/handover/preempt.h"
 #include "supervisord/core/handover/syn_hold.h"
 #include "supervisord/core/hooks.h"
 #include "supervisord/core/inputs/policy_inputs.h"
+#include "supervisord/core/lb/outliers.h"
 #include "supervisord/core/lb/ports.h"
 #include "supervisord/core/operator.h"
 #include "supervisord/core/peers.h"
@@ -43,7 +45,8 @@ static struct vrrp_desired_state build_router_desired_state(const struct core *c
     };
 
     desired_state.params.preempt =
-        desired_state.params.preempt && core_preempt_uses_plain_vrrp(core, router);
+        desired_state.params.preempt && core_preempt_uses_plain_vrrp(core, router) &&
+        !lb_outliers_is_outlier(&core->world, router, (size_t)core->world.settings->self_index);
     advert_sources_update_allowed_peers(&core->world, &desired_state.params);
     return desired_state;
 }
@@ -573,6 +576,7 @@ static void evaluate_router(struct core *core, struct world_router *router, stru
     policy_inputs_gather(core, router, now, &failover_inputs);
     adopt_existing_readonly_mode(router, &failover_inputs);
     core_preempt_start_handover_if_due(core, router, now);
+    core_outlier_start_handover_if_due(core, router, now);
     core_handover_advance(core, router, &failover_inputs, now);
     const struct failover_decision verdict =
         failover_evaluate(&failover_inputs.inputs, &router->eligibility_history, now);

@@ -36,13 +36,13 @@ const struct wire_layout *const reports_vrrp_message_layouts[] = {
     &vrrp_message_peer,
     &vrrp_message_address_conflict,
     &vrrp_message_lb_state,
+    &vrrp_message_lb_test_loss,
     NULL,
 };
 const struct wire_layout *const reports_net_message_layouts[] = {
-    &process_stats_layout,           &kernel_message_address_status,
-    &kernel_message_link_status,     &kernel_message_breaker_status,
-    &kernel_message_syn_hold_status, &kernel_message_mac_addresses,
-    &kernel_message_lb_status,       NULL,
+    &process_stats_layout,          &kernel_message_address_status,  &kernel_message_link_status,
+    &kernel_message_breaker_status, &kernel_message_syn_hold_status, &kernel_message_mac_addresses,
+    &kernel_message_lb_status,      &kernel_message_lb_measurements, NULL,
 };
 const struct wire_layout *const reports_launcher_message_layouts[] = {
     &process_stats_layout,
@@ -228,6 +228,8 @@ void reports_handle_vrrp_message(void *owner, struct channel_message *message, s
         handle_address_conflict(&core->world, message->value, now);
     } else if (message->layout == &vrrp_message_lb_state) {
         lb_ports_handle_forwarding_test_results(core, message->value);
+    } else if (message->layout == &vrrp_message_lb_test_loss) {
+        lb_ports_handle_test_loss(core, message->value);
     } else if (message->layout == &vrrp_message_unmatched_counters) {
         record_unknown_vrid_adverts(&core->world, message->value);
     } else if (message->layout == &vrrp_message_counters) {
@@ -298,6 +300,8 @@ void reports_handle_net_message(void *owner, struct channel_message *message, st
         syn_hold_handle_status(core, message->value);
     else if (message->layout == &kernel_message_lb_status)
         lb_ports_handle_kernel_status(core, message->value, now);
+    else if (message->layout == &kernel_message_lb_measurements)
+        lb_ports_handle_measurements(core, message->value, now);
     else if (message->layout == &kernel_message_link_status)
         handle_link_status(&core->world, message->value);
     else if (message->layout == &kernel_message_mac_addresses)

@@ -1,6 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/policy/lb.h"
 
+#include "base/macro.h"
+
+#define UNDAMPED_FLAPS         3
+#define FLAP_COUNT_MAX         7
+#define HOLD_PER_FLAP_NS       NS_PER_S
+#define FLAP_DECAY_INTERVAL_NS (5 * NS_PER_S)
+
 enum lb_node_state lb_evaluate_node(const struct lb_node_inputs *inputs)
 {
     if (!inputs->has_forwarding_address)
@@ -32,21 +39,19 @@ struct monotime lb_drain_deadline(const struct lb_drain_state *drain)
                         monotime_add(drain->started_at, drain->timeout_ns));
 }
 
-bool lb_syn_backoff_update(struct lb_syn_backoff *backoff, uint64_t unanswered_syns,
-                           struct monotime now)
+bool lb_flap_damping_update(struct lb_flap_damping *damping, bool is_late, struct monotime now)
 {
-    if (unanswered_syns < backoff->last_unanswered_syn_count)
-        *backoff = (struct lb_syn_backoff){.last_unanswered_syn_count = 0};
-    if (!monotime_is_deadline_reached(backoff->ends_at, now))
-        backoff->last_unanswered_syn_count = unanswered_syns;
-    if (unanswered_syns - backoff->last_unanswered_syn_count < LB_SYN_BACKOFF_THRESHOLD)
-        return false;
-    if (backoff->backoff_ns < LB_SYN_BACKOFF_MAX_NS)
-        backoff->backoff_ns =
-            backoff->backoff_ns == 0 ? LB_SYN_BACKOFF_INITIAL_NS : 2 * backoff->backoff_ns;
-    backoff->ends_at = monotime_add(now, backoff->backoff_ns);
-    backoff->last_unanswered_syn_count = unanswered_syns;
-    return true;
+    const int64_t decay_steps = monotime_since(damping->decayed_at, now) / FLAP_DECAY_INTERVAL_NS;
+
+    damping->flap_count -= (unsigned)MIN(decay_steps, (int64_t)damping->flap_count);
+    damping->decayed_at = monotime_add(damping->decayed_at, decay_steps * FLAP_DECAY_INTERVAL_NS);
+    if (is_late && !damping->was_late && damping->flap_count < FLAP_COUNT_MAX)
+        damping->flap_count++;
+    if (damping->was_late && damping->flap_count > UNDAMPED_FLAPS)
+        damping->held_until =
+            monotime_add(now, (damping->flap_count - UNDAMPED_FLAPS) * HOLD_PER_FLAP_NS);
+    damping->was_late = is_late;
+    return is_late || !monotime_is_deadline_reached(damping->held_until, now);
 }
 
 const char *lb_node_state_name(enum lb_node_state state)

@@ -48,8 +48,8 @@ struct lb_node_inputs {
     /* The node's last status reports that it accepts connections on the port. */
     bool is_reported_ready;
     /*
-     * The node gets no new connections, either because it is configured with different VIPs, or
-     * because it is only a fallback and a preferred node is available.
+     * The node gets no new connections, because it is configured with different VIPs, because
+     * it is an outlier, or because it is only a fallback and a preferred node is available.
      */
     bool is_excluded_from_new_connections;
     bool is_reachable;      /* The node's heartbeats arrive. */
@@ -101,30 +101,17 @@ struct lb_drain_state {
 struct monotime lb_drain_deadline(const struct lb_drain_state *drain);
 
 /*
- * Backoff for a node that does not answer forwarded SYNs, for example because its firewall drops
- * them. The periodic test of the forwarding path cannot detect this. The node gets no new
- * connections for a while, and the period doubles if the next SYNs also go unanswered.
+ * Flap damping. A node whose heartbeats or test replies are late again and again stays
+ * LB_NODE_SUSPECT for up to four seconds after each delay, instead of changing with every packet.
  */
-struct lb_syn_backoff {
-    uint64_t last_unanswered_syn_count; /* Unanswered SYNs already accounted for. */
-    struct monotime ends_at;
-    int64_t backoff_ns;
+struct lb_flap_damping {
+    bool was_late;
+    unsigned flap_count; /* Decreases by one every five seconds. */
+    struct monotime decayed_at, held_until;
 };
 
-/*
- * Number of unanswered SYNs that starts a backoff. A single client sends this many in three
- * seconds, counting its retransmissions.
- */
-#define LB_SYN_BACKOFF_THRESHOLD  3
-#define LB_SYN_BACKOFF_INITIAL_NS (60 * NS_PER_S)
-#define LB_SYN_BACKOFF_MAX_NS     (64 * LB_SYN_BACKOFF_INITIAL_NS)
-
-/*
- * Updates the backoff. `unanswered_syns` is the number of SYNs since the last answered SYN. Returns
- * whether a backoff period begins.
- */
-bool lb_syn_backoff_update(struct lb_syn_backoff *backoff, uint64_t unanswered_syns,
-                           struct monotime now);
+/* Returns whether the node must still be treated as late. */
+bool lb_flap_damping_update(struct lb_flap_damping *damping, bool is_late, struct monotime now);
 
 const char *lb_node_state_name(enum lb_node_state state);
 

@@ -9,6 +9,7 @@
 #define SUPERVISORD_WORLD_LB_H
 
 #include "supervisord/policy/lb.h"
+#include "supervisord/policy/lb_outlier.h"
 #include "supervisord/world/node.h"
 #include "supervisord/world/router.h"
 
@@ -25,6 +26,11 @@ struct world_lb_node {
     struct peer_status_lb_port port_status;
     struct monotime status_received_at; /* When `port_status` arrived; 0 means never. */
     enum vrrp_lb_path_state ring_path_state;
+    /* `port_status` at the previous sample of outlier detection; its ID is 0 if there was none. */
+    struct peer_status_lb_port sampled_status;
+    uint16_t mtu; /* The last MTU that the node reported; 0 if it never did. */
+    struct lb_flap_damping flap_damping;
+    bool is_late; /* A heartbeat or test reply is late, or flap damping treats it so. */
     enum lb_node_state state;
     struct monotime state_entered_at; /* When `state` was entered. */
     /* When the node last rejoined the load balancing; 0 means never. */
@@ -58,7 +64,12 @@ struct world_lb_port {
     struct address active_address; /* Address of the last known Active router. */
     uint8_t failover_count; /* Number of times active_address changed while a node was missing. */
     struct lb_drain_state drain_state;
-    struct lb_syn_backoff syn_backoff;
+    struct lb_outlier_detector outliers; /* Its nodes are indexed like `nodes`. */
+    struct lb_suspension suspension;
+    struct kernel_lb_transfers transfers; /* This node's totals, as reported by regha-net. */
+    uint8_t test_loss_percent;            /* As reported by regha-vrrp. */
+    /* No outlier hands over before these times, because this node or another one has done so. */
+    struct monotime own_handover_block_ends_at, peer_handover_block_ends_at;
     /* This node accepts no new connections but still has some to finish. */
     bool is_finishing_connections;
     size_t node_count;

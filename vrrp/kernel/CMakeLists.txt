@@ -10,7 +10,8 @@ add_library(kernel STATIC address/requester.c addresses.c address/announce.c bre
   breaker/rules.c clients/challenge_ack.c vmac/device.c ipc_server.c fencing/self_fencing.c
   clients/syn_hold.c address/link.c vmac/macvlan.c netlink/netlink.c netlink/nft.c
   netlink/nft_elements.c netlink/nft_query.c address/observer.c address/route.c
-  fencing/fencing_rules.c lb/lb.c lb/rules.c lb/table.c netlink/sockets.c clients/stale_clients.c
+  fencing/fencing_rules.c lb/counters.c lb/lb.c lb/membership.c lb/routes.c lb/rules.c lb/table.c
+  lb/transfers.c netlink/sockets.c netlink/tcp_statistics.c clients/stale_clients.c
   address/state.c vmac/saved_sysctls.c netlink/string_builder.c address/desired.c)
 target_link_libraries(kernel PUBLIC kernel_message vrrp_kernel_pure base PRIVATE PkgConfig::NL PkgConfig::NFTABLES)
 

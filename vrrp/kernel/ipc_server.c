@@ -79,12 +79,12 @@ static void send_breaker_status(void *owner, const struct kernel_breaker_status 
         (void)channel_send(server->reghad_connection, &kernel_message_breaker_status, status, -1);
 }
 
-static void send_lb_status(void *owner, const struct kernel_lb_status *status)
+static void send_lb_message(void *owner, const struct wire_layout *layout, const void *message)
 {
     const struct kernel_ipc_server *server = owner;
 
     if (server->reghad_connection != NULL)
-        (void)channel_send(server->reghad_connection, &kernel_message_lb_status, status, -1);
+        (void)channel_send(server->reghad_connection, layout, message, -1);
 }
 
 static void handle_connected(void *owner, struct channel_peer *peer)
@@ -340,7 +340,7 @@ static int open_load_balancer(struct kernel_ipc_server *server, struct err *err)
         .state = kernel_addresses_get_state(server->addresses),
         .health_probe_uid = server->params.reghad_uid,
         .owner = server,
-        .on_status = send_lb_status,
+        .send_message = send_lb_message,
     };
 
     return kernel_lb_open(server->loop, &params, &server->load_balancer, err);

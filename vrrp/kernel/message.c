@@ -123,6 +123,13 @@ static const struct wire_field lb_node_fields[] = {
     WIRE_END_OF_FIELDS,
 };
 
+static const struct wire_field lb_node_outlier_fields[] = {
+    WIRE_BOOL_FIELD(kernel_lb_node, is_ejected),
+    WIRE_BOOL_FIELD(kernel_lb_node, is_on_trial),
+    WIRE_END_OF_FIELDS,
+};
+
+/* Extensible, because during an upgrade the previous reghad sends it to the new processes. */
 static const struct wire_field lb_desired_state_fields[] = {
     WIRE_INT_FIELD(kernel_lb_desired_state, id),
     WIRE_TEXT_FIELD(kernel_lb_desired_state, interface),
@@ -133,6 +140,30 @@ static const struct wire_field lb_desired_state_fields[] = {
     WIRE_INT_FIELD(kernel_lb_desired_state, failover_count),
     WIRE_INT_FIELD(kernel_lb_desired_state, self_index),
     WIRE_ARRAY_FIELD(kernel_lb_desired_state, nodes, node_count, lb_node_fields),
+    WIRE_ARRAY_FIELD(kernel_lb_desired_state, nodes, node_count, lb_node_outlier_fields),
+    WIRE_INT_FIELD(kernel_lb_desired_state, smaller_peer_mtu),
+    WIRE_BOOL_FIELD(kernel_lb_desired_state, has_control_group),
+    WIRE_BOOL_FIELD(kernel_lb_desired_state, wants_measurements),
+    WIRE_END_OF_EXTENSIBLE_FIELDS,
+};
+
+static const struct wire_field lb_handshakes_fields[] = {
+    WIRE_INT_FIELD(kernel_lb_handshakes, started),
+    WIRE_INT_FIELD(kernel_lb_handshakes, completed),
+    WIRE_END_OF_FIELDS,
+};
+
+static const struct wire_field lb_measurements_fields[] = {
+    WIRE_INT_FIELD(kernel_lb_measurements, id),
+    WIRE_INT_FIELD(kernel_lb_measurements, mtu),
+    WIRE_INT_FIELD(kernel_lb_measurements, rewritten_ttl_count),
+    WIRE_INT_FIELD(kernel_lb_measurements, transfers.total),
+    WIRE_INT_FIELD(kernel_lb_measurements, transfers.slow),
+    WIRE_INT_FIELD(kernel_lb_measurements, transfers.retransmitting),
+    WIRE_INT_FIELD(kernel_lb_measurements, transfers.refused),
+    WIRE_INT_FIELD(kernel_lb_measurements, control_group.started),
+    WIRE_INT_FIELD(kernel_lb_measurements, control_group.completed),
+    WIRE_ARRAY_FIELD(kernel_lb_measurements, nodes, node_count, lb_handshakes_fields),
     WIRE_END_OF_FIELDS,
 };
 
@@ -141,7 +172,7 @@ static const struct wire_field lb_status_fields[] = {
     WIRE_BOUNDED_INT_FIELD(kernel_lb_status, state, KERNEL_LB_STATE_COUNT - 1),
     ADDRESS_FIELDS(kernel_lb_status, address),
     WIRE_INT_FIELD(kernel_lb_status, unacked_connections),
-    WIRE_INT_FIELD(kernel_lb_status, unanswered_syns),
+    WIRE_INT_FIELD(kernel_lb_status, reserved),
     WIRE_INT_FIELD(kernel_lb_status, counters.connections),
     WIRE_INT_FIELD(kernel_lb_status, counters.sent_bytes),
     WIRE_INT_FIELD(kernel_lb_status, counters.received_bytes),
@@ -203,6 +234,11 @@ const struct wire_layout kernel_message_lb_desired_state = {
 const struct wire_layout kernel_message_lb_status = {
     KERNEL_MESSAGE_LB_STATUS, 1, sizeof(struct kernel_lb_status), lb_status_fields,
     "kernel_share_status",
+};
+const struct wire_layout kernel_message_lb_measurements = {
+    KERNEL_MESSAGE_LB_MEASUREMENTS,        1,
+    sizeof(struct kernel_lb_measurements), lb_measurements_fields,
+    "kernel_share_measurements",
 };
 
 /*

@@ -17,6 +17,7 @@
 
 #include "base/ipc/wire.h"
 #include "base/net/address.h"
+#include "vrrp/kernel/params.h"
 
 /*
  * Messages for TCP ports of a virtual IP address that are load-balanced across all nodes.
@@ -24,36 +25,6 @@
  * reghad sends one kernel_lb_desired_state per port, all in one update, to both regha-net and
  * regha-vrrp. A single message with port 0 means that no port is load-balanced.
  */
-
-/* Maximum number of load-balanced ports; each address family counts separately. */
-#define KERNEL_LB_PORTS_MAX     8
-#define KERNEL_LB_NODES_MAX     32
-#define KERNEL_LB_ADDRESSES_MAX 20
-
-/*
- * Firewall mark of packets that the load-balancing rules copy to the loopback device, where
- * regha-vrrp reads them.
- */
-#define KERNEL_LB_FWMARK_COPIED_TO_LOOPBACK 0x72000400
-/*
- * Firewall mark of load-balanced packets that this node delivers locally, even if another node has
- * the virtual IP address.
- */
-#define KERNEL_LB_FWMARK_DELIVER_LOCALLY 0x72000401
-/* Firewall mark of replies from a load-balanced port. The self-fencing rules let them pass. */
-#define KERNEL_LB_FWMARK_REPLY 0x72000402
-
-/*
- * Test packets check that load-balanced traffic can reach a node. A test packet is a TCP reset to
- * the load-balanced port from a dummy address (RFC 7600, RFC 9780):
- * - The sequence number is the ID of the testing node.
- * - The acknowledgement number is the ID of the tested node.
- * - The source port marks the packet as a request or a reply.
- */
-#define KERNEL_LB_PATH_TEST_SOURCE_IPV4  "192.0.0.8"
-#define KERNEL_LB_PATH_TEST_SOURCE_IPV6  "100:0:0:1::8"
-#define KERNEL_LB_PATH_TEST_REQUEST_PORT 1
-#define KERNEL_LB_PATH_TEST_REPLY_PORT   2
 
 struct kernel_lb_node {
     uint32_t id; /* Node ID; all nodes compute the same ID for a given node. */
@@ -65,7 +36,10 @@ struct kernel_lb_node {
     uint8_t weight;
     /* The node may have open connections, so packets of unknown connections are passed to it. */
     bool is_in_forwarding_ring;
-    bool accepts_new_connections; /* The node receives new connections. */
+    bool accepts_new_connections; /* The node is ready for new connections. */
+    /* Outlier detection keeps remote clients away from the node although it is ready. */
+    bool is_ejected;
+    bool is_on_trial; /* The node gets only a small part of its share. */
 };
 
 struct kernel_lb_desired_state {
@@ -89,6 +63,15 @@ struct kernel_lb_desired_state {
     uint8_t node_count;
     /* In the order in which the nodes pass on packets of unknown connections. */
     struct kernel_lb_node nodes[KERNEL_LB_NODES_MAX];
+    /* The smallest MTU of all nodes if it is below this node's, otherwise 0. */
+    uint16_t smaller_peer_mtu;
+    /* Some new connections bypass the rules, to find out whether the rules make the others fail. */
+    bool has_control_group;
+    /*
+     * reghad accepts kernel_lb_measurements and vrrp_lb_test_loss. The reghad of an earlier release
+     * does not, and an upgrade replaces reghad last.
+     */
+    bool wants_measurements;
 };
 
 struct kernel_lb_desired_states {
@@ -113,8 +96,7 @@ struct kernel_lb_counters {
 };
 
 /*
- * Status of one load-balanced port. regha-net sends it in reply to each struct
- * kernel_lb_desired_state, and once a second.
+ * Status of one load-balanced port. regha-net sends it when the rules change, and once a second.
  */
 struct kernel_lb_status {
     uint32_t id;
@@ -125,9 +107,35 @@ struct kernel_lb_status {
      * acknowledged.
      */
     uint32_t unacked_connections;
-    /* Number of SYNs received from the link since the last SYN that was answered. */
-    uint64_t unanswered_syns;
+    uint64_t reserved; /* Always 0; keeps the layout that the reghad of earlier releases expects. */
     struct kernel_lb_counters counters;
+};
+
+/* TCP handshakes since the previous message, as seen by the node that distributes the packets. */
+struct kernel_lb_handshakes {
+    uint32_t started;
+    uint32_t completed; /* The client acknowledged the SYN-ACK before any retransmission was due. */
+};
+
+/* Running totals of the connections of remote clients that have a socket on this node. */
+struct kernel_lb_transfers {
+    uint32_t total;
+    uint32_t slow; /* The network, not the client or the service, kept the delivery rate low. */
+    uint32_t retransmitting;
+    uint32_t refused; /* Resets from behind a port mapping; they are not part of `total`. */
+};
+
+/* The inputs of outlier detection for one port. regha-net sends them once a second. */
+struct kernel_lb_measurements {
+    uint32_t id;
+    uint16_t mtu;
+    /* Packets since the previous message whose TTL the host's own rules have changed. */
+    uint32_t rewritten_ttl_count;
+    struct kernel_lb_transfers transfers;
+    struct kernel_lb_handshakes control_group;
+    uint8_t node_count;
+    /* Indexed like the nodes of the desired state. */
+    struct kernel_lb_handshakes nodes[KERNEL_LB_NODES_MAX];
 };
 
 static inline bool
@@ -342,6 +350,7 @@ enum kernel_message_type {
     KERNEL_MESSAGE_SYN_HOLD_DESIRED_STATE,
     KERNEL_MESSAGE_SYN_HOLD_STATUS,
     KERNEL_MESSAGE_LB_STATUS,
+    KERNEL_MESSAGE_LB_MEASUREMENTS,
     /* Also sent to regha-vrrp, so the value must differ from its message types. */
     KERNEL_MESSAGE_LB_DESIRED_STATE = 64,
 };
@@ -355,6 +364,7 @@ extern const struct wire_layout kernel_message_breaker_status;
 extern const struct wire_layout kernel_message_syn_hold_desired_state;
 extern const struct wire_layout kernel_message_syn_hold_status;
 extern const struct wire_layout kernel_message_lb_desired_state, kernel_message_lb_status;
+extern const struct wire_layout kernel_message_lb_measurements;
 
 /*
  * Returns 00-00-5E-00-01-{VRID} for IPv4 or 00-00-5E-00-02-{VRID} for IPv6 (RFC 9568 section 7.3).

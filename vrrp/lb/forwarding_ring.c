@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/macro.h"
+#include "vrrp/lb/test_loss.h"
 
 #define PATH_TEST_INTERVAL_NS               (100 * NS_PER_MS)
 #define PATH_TEST_ROUNDS_PER_REPORT         10
@@ -18,6 +19,8 @@
  * packets to a dead host wait for ARP and fill the socket buffer.
  */
 #define BROKEN_PATH_RETEST_EVERY_N_ROUNDS 5
+/* At most this many of the nodes that reply are tested in one round. */
+#define WORKING_PATH_TESTS_PER_ROUND_MAX 4
 /* Maximum packets per read, so that a flood cannot starve the timers. */
 #define PACKETS_PER_READ_MAX 32
 /* The loopback interface has this index in every network namespace. */
@@ -42,7 +45,7 @@ static void set_path_state(struct vrrp_forwarding_ring *ring,
     if (port->state.nodes[node_index].ring_path_state == ring_path_state)
         return;
     port->state.nodes[node_index].ring_path_state = (uint8_t)ring_path_state;
-    ring->on_port_state_report(ring->owner, &port->state);
+    ring->send_message(ring->owner, &vrrp_message_lb_state, &port->state);
 }
 
 /* Marks the node that reflected this test packet as reachable. */
@@ -211,7 +214,8 @@ static void send_path_test_packet(struct vrrp_forwarding_ring *ring,
          * Test each virtual address in turn, because the other node may not have a newly added
          * address yet.
          */
-        .to = desired_state->addresses[ring->path_test_round_count % desired_state->address_count],
+        .to = desired_state
+                  ->addresses[port->sent_path_tests[node_index] % desired_state->address_count],
         .from_port = KERNEL_LB_PATH_TEST_REQUEST_PORT,
         .to_port = desired_state->port,
         .sequence_number = desired_state->nodes[desired_state->self_index].id,
@@ -225,6 +229,8 @@ static void send_path_test_packet(struct vrrp_forwarding_ring *ring,
     const bool is_path_broken =
         port->unanswered_path_tests[node_index] >= UNANSWERED_TESTS_UNTIL_PATH_BROKEN;
 
+    port->loss_histories[node_index] =
+        port->loss_histories[node_index] << 1 | (port->unanswered_path_tests[node_index] > 0);
     if (port->unanswered_path_tests[node_index] >= UNANSWERED_TESTS_UNTIL_PATH_OVERDUE)
         set_path_state(ring, port, node_index,
                        is_path_broken ? VRRP_LB_PATH_BROKEN : VRRP_LB_PATH_REPLY_OVERDUE);
@@ -236,7 +242,40 @@ static void send_path_test_packet(struct vrrp_forwarding_ring *ring,
      */
     const int r = raw_sockets_send(&ring->raw_sockets, &test_packet,
                                    &desired_state->nodes[node_index].address);
+    port->sent_path_tests[node_index]++;
     port->unanswered_path_tests[node_index] += !is_path_broken && r != -EAGAIN && r != -ENOBUFS;
+}
+
+static bool is_path_test_due(const struct vrrp_forwarding_ring *ring,
+                             const struct vrrp_forwarding_ring_port *port, size_t node_index)
+{
+    const struct kernel_lb_desired_state *desired_state = &port->desired_state;
+    const unsigned period_rounds =
+        (desired_state->node_count - 1U) / WORKING_PATH_TESTS_PER_ROUND_MAX + 1;
+
+    if (desired_state->nodes[node_index].address.family == 0 ||
+        desired_state->is_node_list_incomplete)
+        return false;
+    return port->state.nodes[node_index].ring_path_state != VRRP_LB_PATH_WORKING ||
+           port->unanswered_path_tests[node_index] > 0 ||
+           (ring->path_test_round_count + node_index) % period_rounds == 0;
+}
+
+static void report_port(struct vrrp_forwarding_ring *ring,
+                        const struct vrrp_forwarding_ring_port *port)
+{
+    uint64_t histories[KERNEL_LB_NODES_MAX] = {0};
+    size_t count = 0;
+
+    ring->send_message(ring->owner, &vrrp_message_lb_state, &port->state);
+    for (size_t i = 0; i < port->desired_state.node_count; i++)
+        if (port->desired_state.nodes[i].address.family != 0 &&
+            port->state.nodes[i].ring_path_state != VRRP_LB_PATH_BROKEN)
+            histories[count++] = port->loss_histories[i];
+    const struct vrrp_lb_test_loss loss = {port->state.id,
+                                           vrrp_test_loss_percent(histories, count)};
+    if (port->desired_state.wants_measurements)
+        ring->send_message(ring->owner, &vrrp_message_lb_test_loss, &loss);
 }
 
 static void handle_path_test_timer(struct loop_timer *timer, struct monotime now)
@@ -251,11 +290,10 @@ static void handle_path_test_timer(struct loop_timer *timer, struct monotime now
         struct vrrp_forwarding_ring_port *port = &ring->ports[port_index];
 
         for (size_t i = 0; i < port->desired_state.node_count; i++)
-            if (port->desired_state.nodes[i].address.family != 0 &&
-                !port->desired_state.is_node_list_incomplete)
+            if (is_path_test_due(ring, port, i))
                 send_path_test_packet(ring, port, i);
         if (ring->path_test_round_count % PATH_TEST_ROUNDS_PER_REPORT == 0)
-            ring->on_port_state_report(ring->owner, &port->state);
+            report_port(ring, port);
     }
 }
 
@@ -275,6 +313,8 @@ static void copy_path_test_results(const struct vrrp_forwarding_ring_port *previ
         port->state.nodes[node_index].ring_path_state =
             previous_port->state.nodes[i].ring_path_state;
         port->unanswered_path_tests[node_index] = previous_port->unanswered_path_tests[i];
+        port->sent_path_tests[node_index] = previous_port->sent_path_tests[i];
+        port->loss_histories[node_index] = previous_port->loss_histories[i];
     }
 }
 
@@ -310,7 +350,7 @@ void vrrp_forwarding_ring_set_desired_states(struct vrrp_forwarding_ring *ring,
         build_port_state(ring, desired_states->items[i], &ports[i]);
     for (size_t i = 0; i < desired_states->count; i++) {
         ring->ports[i] = ports[i];
-        ring->on_port_state_report(ring->owner, &ports[i].state);
+        ring->send_message(ring->owner, &vrrp_message_lb_state, &ports[i].state);
     }
     ring->port_count = desired_states->count;
 }

@@ -12,7 +12,7 @@
  *   load-balanced, with a source address that is not this host's. The node's rules reflect it. A
  *   reply proves that the host is up, that its rules are installed, and that no switch or firewall
  *   drops such packets. Unanswered packets are counted instead of time, so that a stalled host does
- *   not mark other nodes as failed.
+ *   not mark other nodes as failed. In a large cluster the nodes that reply take turns.
  * - Segments that visited every node without finding their connection. lb/orphan.c builds the
  *   reply.
  *
@@ -34,16 +34,18 @@ struct vrrp_forwarding_ring_port {
     struct vrrp_lb_state state;
     /* Consecutive test packets without a reply, per node. */
     unsigned unanswered_path_tests[KERNEL_LB_NODES_MAX];
+    unsigned sent_path_tests[KERNEL_LB_NODES_MAX];
+    uint64_t loss_histories[KERNEL_LB_NODES_MAX]; /* See lb/test_loss.h. */
 };
 
 struct vrrp_forwarding_ring {
     /*
-     * The caller sets `loop`, `peers`, `on_port_state_report` and `owner` before
+     * The caller sets `loop`, `peers`, `send_message` and `owner` before
      * vrrp_forwarding_ring_init().
      */
     struct loop *loop;
     const struct vrrp_peers *peers;
-    void (*on_port_state_report)(void *owner, const struct vrrp_lb_state *state);
+    void (*send_message)(void *owner, const struct wire_layout *layout, const void *message);
     void *owner;
 
     size_t port_count;

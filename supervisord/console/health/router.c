@@ -386,6 +386,7 @@ void health_router_report_issues(struct health_report *report, const struct worl
  * skipped, because they are reported separately.
  */
 static void check_lb_forwarding_to_peer(const struct health_report *report,
+                                        const struct world_router *router,
                                         const struct world_lb_node *node, const char *port)
 {
     const struct world_node *peer = node->node;
@@ -393,6 +394,13 @@ static void check_lb_forwarding_to_peer(const struct health_report *report,
     if (peer->is_local || peer->settings.is_witness || !peer->is_reachable ||
         monotime_since(peer->reachability_changed_at, report->now) < LB_PEER_STARTUP_GRACE_NS)
         return;
+    if (node->state == LB_NODE_FORWARDING_PATH_DOWN && router->status.state != VRRP_ACTIVE &&
+        world_node_has_source_address(peer, &router->status.active_address))
+        health_report_add_issue(
+            report, HEALTH_DEGRADED,
+            "that node's link and input firewall; with policy.gateway in regha.conf, a node that receives nothing releases the address",
+            "%s is Active but answers no test packet of %s: it may send without receiving",
+            peer->settings.name, port);
     if (node->state == LB_NODE_FORWARDING_PATH_DOWN)
         health_report_add_issue(
             report, HEALTH_DEGRADED,
@@ -401,11 +409,37 @@ static void check_lb_forwarding_to_peer(const struct health_report *report,
             "%s gets no connections of %s: packets with a client's source address do "
             "not get there and back",
             peer->settings.name, port);
-    if (node->state == LB_NODE_NOT_PARTICIPATING &&
-        monotime_since(node->state_entered_at, report->now) >= LB_PEER_STARTUP_GRACE_NS)
+    if (node->port_status.quality.suspension_cause != LB_SUSPENSION_NONE)
+        health_report_add_issue(
+            report, HEALTH_NOTICE, "reghactl show health on that node",
+            "%s has suspended load balancing of %s: %s", peer->settings.name, port,
+            lb_outlier_suspension_text(node->port_status.quality.suspension_cause));
+    else if (node->state == LB_NODE_NOT_PARTICIPATING &&
+             monotime_since(node->state_entered_at, report->now) >= LB_PEER_STARTUP_GRACE_NS)
         health_report_add_issue(report, HEALTH_NOTICE, "its version, configuration and health",
                                 "%s gets no connections of %s: it does not share that port",
                                 peer->settings.name, port);
+}
+
+static void check_lb_outlier(const struct health_report *report,
+                             const struct world_lb_port *lb_port, size_t node_index,
+                             const char *port)
+{
+    static const char *const hints[LB_OUTLIER_CAUSE_COUNT] = {
+        [LB_OUTLIER_NO_SYN_ACK] =
+            "that node's firewall and its route to the clients; SHARED PORTS in reghad(8)",
+        [LB_OUTLIER_HANDSHAKES] = "that node's route to the clients, its firewall and its link",
+    };
+    const struct lb_outlier_verdict verdict = lb_port->outliers.nodes[node_index].verdict;
+    const char *hint = verdict.cause < LB_OUTLIER_CAUSE_COUNT ? hints[verdict.cause] : NULL;
+
+    if (verdict.cause != LB_OUTLIER_NONE)
+        health_report_add_issue(
+            report, HEALTH_DEGRADED,
+            hint ? hint : "that node's link: ip -s link, ethtool, tc qdisc, the switch port",
+            "%s gets %s of %s: %s", lb_port->nodes[node_index].node->settings.name,
+            verdict.is_on_trial ? "only a trial share" : "no connections", port,
+            lb_outlier_cause_text(verdict.cause));
 }
 
 void health_router_report_lb_port_issues(struct health_report *report,
@@ -428,13 +462,16 @@ void health_router_report_lb_port_issues(struct health_report *report,
             "%s is not shared out here, so this node serves it only while it is "
             "Active, and alone: %s",
             port, failure_reason);
-    if (!monotime_is_deadline_reached(lb_port->syn_backoff.ends_at, report->now))
+    if (lb_port->suspension.cause != LB_SUSPENSION_NONE) {
         health_report_add_issue(
-            report, HEALTH_NOTICE,
-            "the firewall here; SHARED PORTS in reghad(8); then reghactl reload",
-            "this node takes no connections of %s for a while: the last %llu that it "
-            "was handed got no answer",
-            port, (unsigned long long)lb_port->status.unanswered_syns);
+            report, HEALTH_DEGRADED,
+            "the firewall and routes; SHARED PORTS in reghad(8); reghactl reload retries at once",
+            "load balancing of %s is suspended on this node, which serves it only while it is Active, and alone: %s",
+            port, lb_outlier_suspension_text(lb_port->suspension.cause));
+        return;
+    }
+    for (size_t i = 0; i < lb_port->node_count; i++)
+        check_lb_outlier(report, lb_port, i, port);
     for (size_t i = 0; i < lb_port->node_count && !failure_reason; i++)
-        check_lb_forwarding_to_peer(report, &lb_port->nodes[i], port);
+        check_lb_forwarding_to_peer(report, lb_port->router, &lb_port->nodes[i], port);
 }

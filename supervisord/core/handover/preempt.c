@@ -2,6 +2,7 @@
 #include "supervisord/core/handover/preempt.h"
 
 #include "supervisord/core/handover/handover.h"
+#include "supervisord/core/lb/outliers.h"
 #include "supervisord/settings/model/router_family.h"
 #include "supervisord/world/journal.h"
 #include "supervisord/world/sync_group.h"
@@ -79,7 +80,7 @@ static bool may_start_preemption_handover(const struct core *core,
 /*
  * Returns the index of the best successor if its priority is higher than this node's; otherwise -1.
  * The successor must have the same regha.conf, because nodes that disagree on the priorities could
- * hand the router back and forth.
+ * hand the router back and forth. An outlier of load balancing does not take the router back.
  */
 static int find_higher_priority_node(const struct core *core, const struct world_router *router,
                                      struct monotime now)
@@ -87,7 +88,7 @@ static int find_higher_priority_node(const struct core *core, const struct world
     const struct settings_router *settings = &router->settings;
     const int node = core_handover_choose_successor(core, router, HANDOVER_ANY_NODE, now);
 
-    return node >= 0 &&
+    return node >= 0 && !lb_outliers_is_outlier(&core->world, router, (size_t)node) &&
                    core->world.nodes[node]->status.settings_hash ==
                        core->world.settings->config_text_hash &&
                    *router_family_get_node_priority(settings, &core->world.nodes[node]->settings) >

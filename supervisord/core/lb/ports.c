@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "base/log.h"
+#include "supervisord/core/lb/outliers.h"
 #include "supervisord/world/journal.h"
 #include "supervisord/world/readiness.h"
 #include "supervisord/world/sync_group.h"
@@ -122,9 +122,7 @@ static struct peer_status_lb_port build_local_port_report(const struct world *wo
             lb_port->status.state == KERNEL_LB_RULES_INSTALLED && lb_port->router->link.is_up &&
             (net_process->is_connected || monotime_since(net_process->connection_changed_at, now) <
                                               REGHA_NET_RESTART_DURATION_MAX_NS) &&
-            world->overrides.mode == OPERATOR_MODE_READY &&
-            can_accept_connections(world, lb_port) &&
-            monotime_is_deadline_reached(lb_port->syn_backoff.ends_at, now),
+            world->overrides.mode == OPERATOR_MODE_READY && can_accept_connections(world, lb_port),
         .address = lb_port->status.state <= KERNEL_LB_RULES_INSTALLED ? lb_port->status.address
                                                                       : (struct address){0},
         .is_fallback_only = should_be_last_resort_lb_node(lb_port, now),
@@ -133,6 +131,7 @@ static struct peer_status_lb_port build_local_port_report(const struct world *wo
         .connection_count = lb_port->status.counters.connections,
         .sent_bytes = lb_port->status.counters.sent_bytes,
         .received_bytes = lb_port->status.counters.received_bytes,
+        .quality = lb_outliers_build_report(world, lb_port, now),
     };
 }
 
@@ -208,9 +207,13 @@ static enum lb_node_state evaluate_node_lb_state(const struct world *world,
 {
     const bool is_self = node->node->is_local;
     const struct lb_node_inputs inputs = {
-        .has_forwarding_address = node->port_status.address.family != 0,
+        .has_forwarding_address =
+            node->port_status.address.family != 0 &&
+            node->port_status.quality.suspension_cause == LB_SUSPENSION_NONE &&
+            lb_port->suspension.cause == LB_SUSPENSION_NONE,
         .is_reported_ready = node->port_status.is_serving && node->node->settings.lb_weight > 0,
         .is_excluded_from_new_connections =
+            lb_outlier_is_ejected(lb_port->outliers.nodes[node - lb_port->nodes].verdict) ||
             (node->port_status.is_fallback_only && has_non_fallback_lb_node(lb_port)) ||
             node->port_status.vips_hash !=
                 hash_virtual_addresses(&lb_port->router->settings.params),
@@ -219,8 +222,7 @@ static enum lb_node_state evaluate_node_lb_state(const struct world *world,
             (!lb_is_forwarding_target(node->state) ||
              monotime_since(node->rejoined_at, now) < FORWARDING_TEST_AFTER_REJOIN_NS),
         .is_reachable = node->node->is_reachable,
-        .is_heartbeat_late = !is_self && (node->node->is_heartbeat_overdue ||
-                                          !world_node_has_recent_status(node->node, now)),
+        .is_heartbeat_late = node->is_late,
         .is_supervisor_down = is_peer_daemon_down_too_long(world, node->node, now),
         .is_local_daemon_starting =
             lb_port->startup_completed_at.ns == 0 ||
@@ -303,6 +305,20 @@ static void update_failover_count(struct world_lb_port *lb_port)
     lb_port->active_address = *active_address;
 }
 
+static void update_lateness(const struct world_lb_port *lb_port, struct world_lb_node *node,
+                            struct monotime now)
+{
+    const bool is_late =
+        !node->node->is_local &&
+        (node->node->is_heartbeat_overdue || !world_node_has_recent_status(node->node, now) ||
+         node->ring_path_state == VRRP_LB_PATH_REPLY_OVERDUE);
+
+    node->is_late = lb_flap_damping_update(&node->flap_damping, is_late, now);
+    /* No path is tested during a suspension, so an earlier result would be outdated afterwards. */
+    if (lb_port->suspension.cause != LB_SUSPENSION_NONE)
+        node->ring_path_state = VRRP_LB_PATH_UNTESTED;
+}
+
 /*
  * Updates the state of each node of a load-balanced port from the nodes' reports, and records when
  * the startup wait ends.
@@ -320,6 +336,7 @@ static void evaluate_lb_port_nodes(struct world *world, struct world_lb_port *lb
                                    ? &local_report
                                    : peer_status_lb_port(&node->node->status, lb_port->id),
                                now);
+        update_lateness(lb_port, node, now);
         if (!node->port_status.is_fallback_only)
             set_node_lb_state(world, lb_port, node,
                               evaluate_node_lb_state(world, lb_port, node, now), now);
@@ -401,8 +418,9 @@ static void build_lb_port(struct core *core, const struct settings_lb_port *sett
     lb_port->id = router ? compute_lb_port_id(router, settings) : 0;
     lb_port->settings = *settings;
     lb_port->router = router;
-    lb_port->syn_backoff =
-        (struct lb_syn_backoff){.last_unanswered_syn_count = lb_port->status.unanswered_syns};
+    /* A reload gives all nodes a new chance, because the operator may have removed the cause. */
+    memset(&lb_port->outliers, 0, sizeof(lb_port->outliers));
+    lb_port->suspension = (struct lb_suspension){.cause = LB_SUSPENSION_NONE};
     lb_port->registry = world_find_registry(world, settings->registry);
     lb_port->node_count = world->node_count;
     for (size_t i = 0; i < world->node_count; i++) {
@@ -447,7 +465,7 @@ void lb_ports_handle_kernel_status(struct core *core, const struct kernel_lb_sta
 {
     struct world_lb_port *lb_port = find_lb_port(&core->world, status->id);
 
-    if (!lb_port)
+    if (!lb_port || lb_port->suspension.cause != LB_SUSPENSION_NONE)
         return;
     const struct kernel_lb_counters *previous_counters = &lb_port->status.counters;
     const uint64_t total_bytes = status->counters.sent_bytes + status->counters.received_bytes;
@@ -458,12 +476,24 @@ void lb_ports_handle_kernel_status(struct core *core, const struct kernel_lb_sta
     core->needs_reconcile |= status->state != lb_port->status.state ||
                              !address_is_same(&status->address, &lb_port->status.address);
     lb_port->status = *status;
-    if (!lb_syn_backoff_update(&lb_port->syn_backoff, status->unanswered_syns, now))
-        return;
-    core->needs_reconcile = true;
-    log_warning("connections to a shared port are not answered, a firewall may drop them",
-                "vrouter=%s port=%u rest_seconds=%lld", lb_port->settings.router,
-                lb_port->settings.port, (long long)(lb_port->syn_backoff.backoff_ns / NS_PER_S));
+}
+
+void lb_ports_handle_measurements(struct core *core,
+                                  const struct kernel_lb_measurements *measurements,
+                                  struct monotime now)
+{
+    struct world_lb_port *lb_port = find_lb_port(&core->world, measurements->id);
+
+    if (lb_port)
+        lb_outliers_handle_measurements(core, lb_port, measurements, now);
+}
+
+void lb_ports_handle_test_loss(struct core *core, const struct vrrp_lb_test_loss *loss)
+{
+    struct world_lb_port *lb_port = find_lb_port(&core->world, loss->id);
+
+    if (lb_port)
+        lb_port->test_loss_percent = loss->percent;
 }
 
 /*
@@ -519,6 +549,39 @@ void lb_ports_update_drain_state(struct core *core, struct monotime now)
 
 /* Sending the desired state of the load-balanced ports. */
 
+static uint16_t find_smaller_peer_mtu(const struct world_lb_port *lb_port, size_t self_index)
+{
+    const uint16_t own_mtu = lb_port->nodes[self_index].mtu;
+    uint16_t smallest_mtu = own_mtu;
+
+    for (size_t i = 0; i < lb_port->node_count; i++)
+        if (lb_port->nodes[i].mtu != 0 && lb_port->nodes[i].mtu < smallest_mtu)
+            smallest_mtu = lb_port->nodes[i].mtu;
+    return smallest_mtu < own_mtu ? smallest_mtu : 0;
+}
+
+static void build_node_desired_state(const struct world_lb_node *node,
+                                     struct lb_outlier_verdict verdict,
+                                     struct kernel_lb_node *desired_node)
+{
+    /* An ejected node still serves its local clients, and is ready when its trial begins. */
+    const bool is_ejected_self = node->node->is_local && node->state == LB_NODE_STANDBY &&
+                                 lb_outlier_is_ejected(verdict) && node->port_status.is_serving &&
+                                 !node->port_status.is_fallback_only &&
+                                 node->node->settings.lb_weight > 0;
+
+    if (!node->node->is_local)
+        desired_node->address = node->port_status.address;
+    desired_node->id = node->id;
+    desired_node->weight = (uint8_t)node->node->settings.lb_weight;
+    desired_node->is_in_forwarding_ring = lb_is_forwarding_target(node->state);
+    desired_node->accepts_new_connections =
+        node->state == LB_NODE_TAKING_CONNECTIONS || is_ejected_self;
+    desired_node->is_ejected = is_ejected_self;
+    desired_node->is_on_trial = verdict.is_on_trial;
+}
+
+/* The desired state of a suspended port is all zero, which regha-net and regha-vrrp skip. */
 static void build_lb_port_desired_state(const struct world_lb_port *lb_port,
                                         struct kernel_lb_desired_state *desired_state)
 {
@@ -526,6 +589,8 @@ static void build_lb_port_desired_state(const struct world_lb_port *lb_port,
 
     /* Zero the padding too, because the struct is compared with memcmp(). */
     memset(desired_state, 0, sizeof(*desired_state));
+    if (lb_port->suspension.cause != LB_SUSPENSION_NONE)
+        return;
     desired_state->id = lb_port->id;
     memcpy(desired_state->interface, params->interface, sizeof(desired_state->interface));
     desired_state->port = lb_port->settings.port;
@@ -537,17 +602,15 @@ static void build_lb_port_desired_state(const struct world_lb_port *lb_port,
     desired_state->is_draining = lb_port->is_finishing_connections;
     desired_state->node_count = (uint8_t)lb_port->node_count;
     for (size_t i = 0; i < lb_port->node_count; i++) {
-        const struct world_lb_node *node = &lb_port->nodes[i];
-
-        if (node->node->is_local)
+        if (lb_port->nodes[i].node->is_local)
             desired_state->self_index = (uint8_t)i;
-        else
-            desired_state->nodes[i].address = node->port_status.address;
-        desired_state->nodes[i].id = node->id;
-        desired_state->nodes[i].weight = (uint8_t)node->node->settings.lb_weight;
-        desired_state->nodes[i].is_in_forwarding_ring = lb_is_forwarding_target(node->state);
-        desired_state->nodes[i].accepts_new_connections = node->state == LB_NODE_TAKING_CONNECTIONS;
+        build_node_desired_state(&lb_port->nodes[i], lb_port->outliers.nodes[i].verdict,
+                                 &desired_state->nodes[i]);
     }
+    desired_state->smaller_peer_mtu = find_smaller_peer_mtu(lb_port, desired_state->self_index);
+    desired_state->has_control_group =
+        lb_port->outliers.has_control_group && lb_port->router->status.state == VRRP_ACTIVE;
+    desired_state->wants_measurements = true;
 }
 
 /*
@@ -591,6 +654,19 @@ static bool are_all_listen_ports_known(const struct core *core, struct monotime 
     return true;
 }
 
+static void schedule_port_timeouts(struct core *core, const struct world_lb_port *lb_port,
+                                   struct monotime now)
+{
+    if (lb_port->startup_completed_at.ns == 0)
+        schedule_reevaluation(
+            core, monotime_add(now, core->world.settings->cluster.heartbeat_interval_ns));
+    if (lb_port->suspension.cause != LB_SUSPENSION_NONE)
+        schedule_reevaluation(core, lb_port->suspension.ends_at);
+    for (size_t i = 0; i < lb_port->node_count; i++)
+        if (!monotime_is_deadline_reached(lb_port->nodes[i].flap_damping.held_until, now))
+            schedule_reevaluation(core, lb_port->nodes[i].flap_damping.held_until);
+}
+
 void lb_ports_reconcile(struct core *core, struct monotime now)
 {
     struct kernel_lb_desired_state desired_state;
@@ -598,10 +674,9 @@ void lb_ports_reconcile(struct core *core, struct monotime now)
     for (size_t i = 0; i < core->world.lb_port_count; i++) {
         struct world_lb_port *lb_port = &core->world.lb_ports[i];
 
+        lb_outliers_update(core, lb_port, now);
         evaluate_lb_port_nodes(&core->world, lb_port, now);
-        if (lb_port->startup_completed_at.ns == 0)
-            schedule_reevaluation(
-                core, monotime_add(now, core->world.settings->cluster.heartbeat_interval_ns));
+        schedule_port_timeouts(core, lb_port, now);
         build_lb_port_desired_state(lb_port, &desired_state);
         core->is_sent_lb_state_current &=
             memcmp(&desired_state, &lb_port->last_desired_state, sizeof(desired_state)) == 0;

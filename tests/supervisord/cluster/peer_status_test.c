@@ -72,7 +72,10 @@ static void all_fields_round_trip(void **unused)
                                          status.advert_source_addresses[i % 2],
                                          i % 3 == 0,
                                          i == 1,
-                                         0xabcdef01};
+                                         0xabcdef01,
+                                         {0}};
+    status.lb_ports[1].quality = (struct peer_status_lb_quality){
+        900, 80, 7, 6, 9000, 599, 30, 1, 2, {{0x11223344, 3, 0}, {5, 1, 1}}};
     status.probes[1].image_pull_error = 2;
     status.lb_ports_not_ready = true;
     const size_t length = peer_status_encode(&status, bytes, sizeof(bytes));

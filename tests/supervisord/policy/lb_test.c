@@ -91,30 +91,35 @@ static void test_leave_ends_when_idle_or_at_limit(void **state)
     assert_int_equal(lb_drain_deadline(&leave).ns, 160 * NS_PER_S);
 }
 
-static void test_unanswered_syns_cause_backoff(void **state)
+/* Makes the node late for 100 ms, and returns whether it is still treated so afterwards. */
+static bool flap(struct lb_flap_damping *damping, struct monotime *now)
 {
-    struct lb_syn_backoff backoff = {.last_unanswered_syn_count = 0};
-    const struct monotime first = {NS_PER_S},
-                          second = monotime_add(first, LB_SYN_BACKOFF_INITIAL_NS);
+    assert_true(lb_flap_damping_update(damping, true, *now));
+    *now = monotime_add(*now, 100 * NS_PER_MS);
+    return lb_flap_damping_update(damping, false, *now);
+}
+
+static void test_only_repeated_delays_are_damped(void **state)
+{
+    struct lb_flap_damping damping = {.was_late = false};
+    struct monotime now = {1000 * NS_PER_S};
 
     (void)state;
-    assert_false(lb_syn_backoff_update(&backoff, 2, first));
-    assert_true(lb_syn_backoff_update(&backoff, 3, first));
-    /* These SYNs were already in flight. */
-    assert_false(lb_syn_backoff_update(&backoff, 9, first));
-    assert_int_equal(backoff.ends_at.ns, second.ns);
-    assert_false(lb_syn_backoff_update(&backoff, 9, second));
-    assert_true(lb_syn_backoff_update(&backoff, 12, second));
-    assert_int_equal(backoff.ends_at.ns, second.ns + 2 * LB_SYN_BACKOFF_INITIAL_NS);
-    assert_false(lb_syn_backoff_update(&backoff, 0, second)); /* A SYN was answered. */
-    assert_int_equal(backoff.ends_at.ns, 0);
+    for (int i = 0; i < 3; i++)
+        assert_false(flap(&damping, &now));
+    for (int i = 0; i < 100; i++)
+        assert_true(flap(&damping, &now));
+    assert_true(lb_flap_damping_update(&damping, false, monotime_add(now, 2 * NS_PER_S)));
+    assert_false(lb_flap_damping_update(&damping, false, monotime_add(now, 4 * NS_PER_S)));
+    now = monotime_add(now, 60 * NS_PER_S);
+    assert_false(flap(&damping, &now));
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_lb_state_follows_inputs),
                                        cmocka_unit_test(test_leave_ends_when_idle_or_at_limit),
-                                       cmocka_unit_test(test_unanswered_syns_cause_backoff)};
+                                       cmocka_unit_test(test_only_repeated_delays_are_damped)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,7 +4,7 @@
 
 share_test.py REGHA_NET [lapse]. With lapse it also waits for the rules of a killed regha-net to end. Needs root.
 """
-import pathlib, signal, socket, struct, sys
+import pathlib, select, signal, socket, struct, sys
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
 import stage
 from stage import Client, Ear, Net, find, in_peer, nft, run, share_goal, wait_for
@@ -18,7 +18,7 @@ def want(reghad, here):
     reghad.shares.clear()
     reghad.want(*(share_goal(vip, PORT, peer, here) for vip, (_, peer, _, _) in FAMILIES.items()))
     assert reghad.until(lambda: list(reghad.shares.values()) == [stage.SHARE_IN_FORCE] * 2), reghad.shares
-    assert wait_for(lambda: ("accept" in nft("list chain ip6 regha_share begin_00000006")) == here) is not None
+    assert wait_for(lambda: ("0x00000040" in nft("list set ip6 regha_share flags_00000006")) == here) is not None
 
 
 def talk(pairs):
@@ -44,6 +44,14 @@ def comes_back(vip, send, ttl):
 
 def send_syn(family, vip):
     client = socket.socket(family)
+    client.setblocking(False)
+    client.connect_ex((vip, PORT))
+    return client
+
+
+def send_forwarded_syn(vip):
+    client = socket.socket(socket.AF_INET6 if ":" in vip else socket.AF_INET)
+    client.setsockopt(*((socket.IPPROTO_IPV6, socket.IPV6_UNICAST_HOPS) if ":" in vip else (socket.IPPROTO_IP, socket.IP_TTL)), 151)
     client.setblocking(False)
     client.connect_ex((vip, PORT))
     return client
@@ -90,13 +98,17 @@ def main():
     talk(pairs)
     print("  ok   each copy of the table does alone")
     if "lapse" in sys.argv:
-        assert wait_for(lambda: not find("10.9.0.100") and "10.9" not in nft("list set ip regha_share addresses"),
+        assert wait_for(lambda: not find("10.9.0.100") and "10.9" not in nft("list set ip regha_share addresses") and
+                        "fd09" not in nft("list set ip6 regha_share addresses"),
                         60) is not None
+        for vip in FAMILIES:
+            with in_peer(lambda: send_forwarded_syn(vip)) as client:
+                assert not select.select([], [client], [], 0.5)[1], f"{vip}: a forwarded packet reached TCP"
         print("  ok   rules and address end by themselves")
     net, reghad = Net(sys.argv[1], LOG), Client(stage.USERS["regha"])
     reghad.want(share_goal("10.9.0.100", 0, "10.9.0.2", True))
     assert wait_for(lambda: not nft("list tables") and not find("10.9.0.100") and
-                    "fwmark" not in run("ip", "rule").stdout + run("ip", "-6", "rule").stdout) is not None
+                    "lookup 19" not in run("ip", "rule").stdout + run("ip", "-6", "rule").stdout) is not None
     print("  ok   the next regha-net removes what is no longer wanted")
     net.kill(signal.SIGTERM)
     assert net.wait() == 0

@@ -186,7 +186,9 @@ static void write_interface_rules(FILE *file, const struct kernel_link_entry *li
     fprintf(file, "%s out_%u meta oif . meta mark vmap @adverts\n", rule_prefix, ifindex);
     fprintf(file, "%s out_%u meta oif != @guarding accept\n", rule_prefix, ifindex);
     fprintf(file, "%s out_%u meta mark 0x%08x accept\n", rule_prefix, ifindex,
-            KERNEL_LB_FWMARK_REPLY);
+            KERNEL_LB_FWMARK_LEGACY_REPLY);
+    fprintf(file, "%s out_%u meta mark & 0x%08x == 0x%08x meta l4proto tcp accept\n", rule_prefix,
+            ifindex, KERNEL_LB_FWMARK_MASK, KERNEL_LB_FWMARK_OUTGOING);
     fprintf(file, "%s out_%u ip protocol 112 fib saddr type local jump unmarked_4\n", rule_prefix,
             ifindex);
     fprintf(file, "%s out_%u ip6 nexthdr 112 fib saddr type local jump unmarked_6\n", rule_prefix,

@@ -2,190 +2,20 @@
 #include "vrrp/kernel/lb/lb.h"
 
 #include <errno.h>
-#include <linux/fib_rules.h>
 #include <linux/rtnetlink.h>
-#include <stdio.h>
 #include <stdlib.h>
-
-#include <netlink/attr.h>
-#include <netlink/msg.h>
 
 #include "base/log.h"
 #include "base/net/address.h"
 #include "base/net/raw_sockets.h"
-#include "vrrp/kernel/address/route.h"
 #include "vrrp/kernel/clients/challenge_ack.h"
+#include "vrrp/kernel/lb/counters.h"
+#include "vrrp/kernel/lb/routes.h"
 #include "vrrp/kernel/lb/table.h"
+#include "vrrp/kernel/lb/transfers.h"
 #include "vrrp/kernel/message.h"
 #include "vrrp/kernel/netlink/netlink.h"
 #include "vrrp/kernel/netlink/sockets.h"
-
-/*
- * Routes that let a node accept and reply to packets for a virtual address that another node has.
- *
- * A policy rule sends packets with the firewall mark KERNEL_LB_FWMARK_DELIVER_LOCALLY to a private
- * routing table, in which the address is local. For all other traffic the address stays remote: the
- * node does not use it in ARP or Neighbor Discovery, and reaches its other ports on the Active
- * node. No sysctl needs changing. Unless the nftables rules set that mark, the policy rule and the
- * route have no effect.
- *
- * IPv4 can send only from addresses that some interface has. The address is therefore also added to
- * lo, with host scope and a lifetime. The route that the kernel then adds to table `local` is
- * removed.
- *
- * Requests are synchronous. Source: rtnetlink(7), ip-rule(8); Linux's net/ipv4/route.c.
- */
-
-struct nl_sock; /* A NETLINK_ROUTE socket. */
-
-/* ID of the private routing table; no other program uses this number. */
-#define ROUTING_TABLE_ID     KERNEL_ADDRESS_TAG_METRIC
-#define POLICY_RULE_PRIORITY 1
-#define LOOPBACK_IFINDEX     1 /* lo has this index in every network namespace. */
-
-/*
- * systemd-networkd removes rules and routes that it did not create, except those with this
- * protocol.
- */
-#define ROUTE_PROTOCOL RTPROT_KERNEL
-
-static int send_policy_rule_request(struct nl_sock *socket, int type, uint8_t family)
-{
-    struct fib_rule_hdr header = {.family = family, .action = FR_ACT_TO_TBL};
-    struct nl_msg *message = kernel_netlink_new_request(
-        type, type == RTM_NEWRULE ? NLM_F_CREATE | NLM_F_EXCL : 0, &header, sizeof(header));
-    const bool is_complete =
-        message != NULL && nla_put_u32(message, FRA_PRIORITY, POLICY_RULE_PRIORITY) == 0 &&
-        nla_put_u32(message, FRA_FWMARK, KERNEL_LB_FWMARK_DELIVER_LOCALLY) == 0 &&
-        nla_put_u32(message, FRA_TABLE, ROUTING_TABLE_ID) == 0 &&
-        nla_put_u8(message, FRA_PROTOCOL, ROUTE_PROTOCOL) == 0;
-
-    return kernel_netlink_send_and_wait(socket, message, is_complete);
-}
-
-static int send_route_request(struct nl_sock *socket, int type, const struct address *address,
-                              uint32_t table)
-{
-    const size_t length = address_size_bytes(address);
-    struct rtmsg header = {.rtm_family = address->family,
-                           .rtm_dst_len = (uint8_t)(8 * length),
-                           .rtm_protocol = ROUTE_PROTOCOL,
-                           .rtm_scope = RT_SCOPE_HOST,
-                           .rtm_type = RTN_LOCAL};
-    struct nl_msg *message = kernel_netlink_new_request(
-        type, type == RTM_NEWROUTE ? NLM_F_CREATE | NLM_F_EXCL : 0, &header, sizeof(header));
-    const bool is_complete = message != NULL &&
-                             nla_put(message, RTA_DST, (int)length, address->bytes) == 0 &&
-                             nla_put_u32(message, RTA_OIF, LOOPBACK_IFINDEX) == 0 &&
-                             nla_put_u32(message, RTA_TABLE, table) == 0;
-
-    return kernel_netlink_send_and_wait(socket, message, is_complete);
-}
-
-/*
- * Adds or removes the virtual address on lo. It lacks the metric and protocol number of regha's
- * other addresses, because the address reconciler would then remove it. The label "lo:regha"
- * identifies it for operators.
- */
-static int send_loopback_address_request(struct nl_sock *socket, int type,
-                                         const struct address *address, uint32_t lifetime_s)
-{
-    const struct ifa_cacheinfo lifetime = {.ifa_prefered = lifetime_s, .ifa_valid = lifetime_s};
-    struct ifaddrmsg header = {.ifa_family = AF_INET,
-                               .ifa_prefixlen = 32,
-                               .ifa_scope = RT_SCOPE_HOST,
-                               .ifa_index = LOOPBACK_IFINDEX};
-    struct nl_msg *message = kernel_netlink_new_request(
-        type, type == RTM_NEWADDR ? NLM_F_CREATE | NLM_F_REPLACE : 0, &header, sizeof(header));
-    const bool is_complete = message != NULL &&
-                             nla_put(message, IFA_LOCAL, ADDRESS_IPV4_BYTES, address->bytes) == 0 &&
-                             nla_put_string(message, IFA_LABEL, "lo:regha") == 0 &&
-                             nla_put(message, IFA_CACHEINFO, sizeof(lifetime), &lifetime) == 0;
-
-    return kernel_netlink_send_and_wait(socket, message, is_complete);
-}
-
-static int ignore_errno(int r, int ignored_errno)
-{
-    return r == -ignored_errno ? 0 : r;
-}
-
-/*
- * Installs the policy rule, the route and the address on lo for one virtual address, and renews its
- * lifetime. Returns 0 or a negative errno.
- */
-/*
- * The policy rule is added first: without any policy rule, the kernel rejects packets whose source
- * address is on lo.
- */
-static int install_address_route(struct nl_sock *socket, const struct address *address,
-                                 uint32_t lifetime_s)
-{
-    int r = ignore_errno(send_policy_rule_request(socket, RTM_NEWRULE, address->family), EEXIST);
-
-    if (r == 0)
-        r = ignore_errno(send_route_request(socket, RTM_NEWROUTE, address, ROUTING_TABLE_ID),
-                         EEXIST);
-    if (r < 0 || address->family != AF_INET)
-        return r;
-    r = send_loopback_address_request(socket, RTM_NEWADDR, address, lifetime_s);
-    return r < 0 ? r
-                 : ignore_errno(send_route_request(socket, RTM_DELROUTE, address, RT_TABLE_LOCAL),
-                                ESRCH);
-}
-
-/* State of a scan that removes unused routes. */
-struct route_cleanup_state {
-    struct nl_sock *socket;
-    bool (*is_address_in_use)(void *owner, const struct address *address);
-    void *owner;
-    size_t kept_count, removed_count;
-};
-
-/*
- * Removes one route, and its address on lo, if they are no longer needed. A failure is harmless:
- * the address expires, and the route is unused.
- */
-static void remove_route_if_unused(void *owner, struct nlmsghdr *message)
-{
-    struct route_cleanup_state *route_cleanup_state = owner;
-    const struct rtmsg *route = nlmsg_data(message);
-    const struct nlattr *destination = nlmsg_find_attr(message, sizeof(*route), RTA_DST);
-    struct address address = {.family = route->rtm_family};
-
-    if (destination == NULL || nla_len(destination) != (int)address_size_bytes(&address))
-        return;
-    address = address_from_bytes(address.family, nla_data(destination));
-    if (route_cleanup_state->is_address_in_use(route_cleanup_state->owner, &address)) {
-        route_cleanup_state->kept_count++;
-        return;
-    }
-    if (send_route_request(route_cleanup_state->socket, RTM_DELROUTE, &address, ROUTING_TABLE_ID) <
-        0)
-        return;
-    route_cleanup_state->removed_count++;
-    if (address.family == AF_INET)
-        (void)send_loopback_address_request(route_cleanup_state->socket, RTM_DELADDR, &address, 0);
-}
-
-/*
- * Removes the routes and lo addresses of a family that are no longer needed, including those of a
- * previous regha-net. The policy rule is removed together with the last route.
- */
-static void remove_unused_routes(struct nl_sock *socket, uint8_t family,
-                                 bool (*is_address_in_use)(void *owner,
-                                                           const struct address *address),
-                                 void *owner)
-{
-    const struct kernel_route_filter regha_route_filter = {family, ROUTE_PROTOCOL,
-                                                           ROUTING_TABLE_ID};
-    struct route_cleanup_state route_cleanup_state = {socket, is_address_in_use, owner, 0, 0};
-
-    if (kernel_route_for_each(&regha_route_filter, remove_route_if_unused, &route_cleanup_state) ==
-            0 &&
-        route_cleanup_state.kept_count == 0 && route_cleanup_state.removed_count > 0)
-        (void)send_policy_rule_request(socket, RTM_DELRULE, family);
-}
 
 /*
  * Making the clients of a dead node reconnect.
@@ -295,6 +125,12 @@ static size_t send_syn_acks_to_recorded_clients(const struct kernel_lb_table *ta
 #define RECONCILE_INTERVAL_NS   NS_PER_S
 #define RULES_RENEW_INTERVAL_NS (3 * NS_PER_S)
 #define ADDRESS_FAMILY_COUNT    2
+/* Pause after loading a table, in which the event loop renews the virtual addresses. */
+#define PAUSE_AFTER_TABLE_LOAD_NS NS_PER_MS
+/* Measurements are skipped in a pass that comes sooner than this after the previous ones. */
+#define MEASUREMENT_INTERVAL_MIN_NS (900 * NS_PER_MS)
+/* The sockets' statistics are read only above this traffic, because a scan takes milliseconds. */
+#define SOCKET_SCAN_SENT_BYTES_MIN 16384
 /*
  * Delay before a dead node's clients are prompted to send an ACK. It gives the other nodes time to
  * stop forwarding to the dead node.
@@ -317,9 +153,10 @@ static const uint8_t families[ADDRESS_FAMILY_COUNT] = {AF_INET, AF_INET6};
 /* State of one load-balanced port that survives updates from reghad. */
 struct port {
     struct kernel_lb_status status;
-    struct kernel_lb_counters last_counters; /* The kernel's counter values at the last read. */
-    /* Values of the nftables counters of received and answered SYNs at the last read. */
-    uint64_t last_received_syn_count, last_answered_syn_count;
+    struct kernel_lb_counter_values last_counters[KERNEL_LB_TABLE_KIND_COUNT];
+    bool has_counter_baseline;
+    struct kernel_lb_transfers transfers;
+    uint64_t sent_bytes_at_last_measurement;
     int route_errno;
     /*
      * Remaining attempts to provoke an ACK from this port's clients, so that they notice dead
@@ -337,13 +174,16 @@ struct kernel_load_balancer {
     struct kernel_lb_port_binding port_bindings[KERNEL_LB_PORTS_MAX];
     struct port ports[KERNEL_LB_PORTS_MAX]; /* Has the same indices as `port_bindings`. */
     struct kernel_lb_table tables[ADDRESS_FAMILY_COUNT][KERNEL_LB_TABLE_KIND_COUNT];
-    struct monotime renew_rules_at;
+    struct kernel_lb_counted_sockets counted_sockets;
+    struct monotime renew_rules_at, measure_at;
+    /* Ports or addresses may have been removed since the unused routes were last removed. */
+    bool has_unused_routes;
     /*
      * Earliest time to provoke ACKs from clients again, because clients rate-limit such ACKs (RFC
      * 5961).
      */
     struct monotime next_spoofed_syn_ack_at;
-    struct loop_timer reconcile_timer, spoofed_syn_ack_timer;
+    struct loop_timer reconcile_timer, update_timer, spoofed_syn_ack_timer;
 };
 
 /* Looking up each port's interface and local address. */
@@ -390,6 +230,24 @@ static struct address find_non_virtual_address(const struct kernel_state *state,
                : (struct address){0};
 }
 
+static void find_sibling_links(const struct kernel_state *state,
+                               struct kernel_lb_port_binding *binding)
+{
+    size_t count = 0;
+
+    memset(binding->sibling_ifindexes, 0, sizeof(binding->sibling_ifindexes));
+    for (size_t i = 0;
+         i < state->observed_addresses.slot_count && count < KERNEL_LB_SIBLING_LINKS_MAX; i++) {
+        const struct kernel_observed_address *entry = &state->observed_addresses.entries[i];
+
+        if (entry->ifindex != 0 && entry->ifindex != binding->ifindex &&
+            !entry->is_added_by_regha && entry->scope < RT_SCOPE_LINK &&
+            entry->address.family == binding->own_address.family &&
+            address_network_contains(&entry->address, &binding->own_address))
+            binding->sibling_ifindexes[count++] = entry->ifindex;
+    }
+}
+
 static void update_interface_and_address(const struct kernel_state *state,
                                          struct kernel_lb_port_binding *binding)
 {
@@ -397,10 +255,12 @@ static void update_interface_and_address(const struct kernel_state *state,
         kernel_link_find(&state->links, binding->desired_state.interface);
 
     binding->ifindex = link != NULL ? link->link.ifindex : 0;
+    binding->mtu = link != NULL ? link->link.mtu : 0;
     if (link != NULL)
         memcpy(binding->mac, link->link.mac, sizeof(binding->mac));
     binding->own_address =
         find_non_virtual_address(state, binding->ifindex, &binding->desired_state);
+    find_sibling_links(state, binding);
 }
 
 /* Returns the first installed copy of the load-balancing table for this port's family, or NULL. */
@@ -411,7 +271,7 @@ find_installed_table(const struct kernel_load_balancer *lb,
     const struct kernel_lb_table *tables = lb->tables[binding->own_address.family == AF_INET6];
 
     for (int kind = KERNEL_LB_TABLE_PROCESS_OWNED; kind < KERNEL_LB_TABLE_KIND_COUNT; kind++)
-        if (binding->own_address.family != 0 && tables[kind].installed_rules != NULL)
+        if (binding->own_address.family != 0 && tables[kind].installed_hash != 0)
             return &tables[kind];
     return NULL;
 }
@@ -419,13 +279,14 @@ find_installed_table(const struct kernel_load_balancer *lb,
 /* Installing routes and tables. */
 
 static void install_routes(struct kernel_load_balancer *lb,
-                           const struct kernel_lb_desired_state *desired_state, struct port *port)
+                           const struct kernel_lb_port_binding *binding, struct port *port)
 {
-    int r = 0;
+    const struct kernel_lb_desired_state *desired_state = &binding->desired_state;
+    const struct kernel_lb_table *table = find_installed_table(lb, binding);
+    const int r = kernel_lb_routes_install(
+        lb->route_socket, desired_state,
+        table != NULL && table->installed_hash == kernel_lb_rules_hash(&table->rules));
 
-    for (size_t i = 0; i < desired_state->address_count && r == 0; i++)
-        r = install_address_route(lb->route_socket, &desired_state->addresses[i],
-                                  KERNEL_LB_RULES_LIFETIME_S);
     if (r < 0 && port->route_errno != -r)
         log_err("the routes for a shared port were refused", "port=%u error=\"%s\"",
                 desired_state->port, strerror(-r));
@@ -433,82 +294,108 @@ static void install_routes(struct kernel_load_balancer *lb,
 }
 
 /*
- * Updates the load-balancing tables. The redundant copies are updated one after the other, so that
- * one of them is always complete.
+ * Updates the tables of one family, and returns true as soon as one had to be loaded. The redundant
+ * copies are updated one after the other, so that one of them is always complete.
  */
-static void install_tables(struct kernel_load_balancer *lb, bool is_node_list_incomplete,
-                           struct monotime now)
+static bool load_next_table(struct kernel_lb_table *tables, size_t port_count, struct monotime now)
 {
-    const bool is_renewal_due = monotime_is_deadline_reached(lb->renew_rules_at, now);
+    struct kernel_lb_table *owned_table = &tables[KERNEL_LB_TABLE_PROCESS_OWNED];
 
-    for (size_t i = 0; i < ADDRESS_FAMILY_COUNT; i++) {
-        struct kernel_lb_table *tables = lb->tables[i];
-        struct kernel_lb_table *process_owned_table = &tables[KERNEL_LB_TABLE_PROCESS_OWNED];
-        struct kernel_lb_table *persistent_table = &tables[KERNEL_LB_TABLE_PERSISTENT];
+    if (kernel_lb_table_update(owned_table, now))
+        return true;
+    /* The ingress table only distributes packets, so it is useless without the owned table. */
+    tables[KERNEL_LB_TABLE_INGRESS].rules.port_count =
+        owned_table->installed_hash != 0 ? port_count : 0;
+    return kernel_lb_table_update(&tables[KERNEL_LB_TABLE_INGRESS], now) ||
+           kernel_lb_table_update(&tables[KERNEL_LB_TABLE_PERSISTENT], now);
+}
 
-        process_owned_table->rules.port_count = persistent_table->rules.port_count = lb->port_count;
-        if (!is_node_list_incomplete) {
-            kernel_lb_table_update(process_owned_table, now);
-            /*
-             * Install the ingress table only if the process-owned table is installed. The ingress
-             * table only distributes packets to the nodes; all other load-balancing rules are in
-             * the process-owned table.
-             */
-            tables[KERNEL_LB_TABLE_INGRESS].rules.port_count =
-                process_owned_table->installed_rules ? lb->port_count : 0;
-            kernel_lb_table_update(&tables[KERNEL_LB_TABLE_INGRESS], now);
-            kernel_lb_table_update(persistent_table, now);
-        }
-        if (is_renewal_due)
-            kernel_lb_table_renew_lifetime(persistent_table);
-    }
-    if (is_renewal_due)
-        lb->renew_rules_at = monotime_add(now, RULES_RENEW_INTERVAL_NS);
+/* Returns true if a table was loaded; others may then still be outdated. */
+static bool load_next_outdated_table(struct kernel_load_balancer *lb, struct monotime now)
+{
+    for (size_t i = 0; i < ADDRESS_FAMILY_COUNT; i++)
+        if (load_next_table(lb->tables[i], lb->port_count, now))
+            return true;
+    return false;
+}
+
+static void renew_rules_if_due(struct kernel_load_balancer *lb, struct monotime now)
+{
+    if (!monotime_is_deadline_reached(lb->renew_rules_at, now))
+        return;
+    for (size_t i = 0; i < ADDRESS_FAMILY_COUNT; i++)
+        kernel_lb_table_renew_lifetime(&lb->tables[i][KERNEL_LB_TABLE_PERSISTENT]);
+    lb->renew_rules_at = monotime_add(now, RULES_RENEW_INTERVAL_NS);
 }
 
 /* Counters and status reports. */
 
-/*
- * Adds a counter's increase to `total`. If the value decreased, the table was recreated and the
- * counter restarted at 0.
- */
-static void add_counter_increase(uint64_t value, uint64_t *last_value, uint64_t *total)
+static void count_transfer(void *owner, const struct kernel_socket *socket)
 {
-    *total += value >= *last_value ? value - *last_value : value;
-    *last_value = value;
+    struct kernel_load_balancer *lb = owner;
+
+    for (size_t i = 0; i < lb->port_count; i++)
+        if (kernel_lb_desired_state_has_endpoint(&lb->port_bindings[i].desired_state,
+                                                 &socket->local_address, socket->local_port))
+            kernel_lb_transfers_count_socket(socket, &lb->counted_sockets, &lb->ports[i].transfers);
 }
 
-static bool read_counter(const struct kernel_lb_table *table, const char *name_prefix,
-                         uint32_t port_id, struct kernel_nft_query_counter *ret_counter)
+static void count_transfers(struct kernel_load_balancer *lb)
 {
-    char name[32];
+    bool has_traffic = false;
 
-    snprintf(name, sizeof(name), "%s_%08x", name_prefix, port_id);
-    const struct kernel_nft_object_id counter_id = kernel_lb_table_object_id(table, name);
-    return kernel_nft_query_counter(table->query_socket, &counter_id, ret_counter) == 0;
-}
+    for (size_t i = 0; i < lb->port_count; i++) {
+        struct port *port = &lb->ports[i];
 
-static void read_counters(const struct kernel_lb_table *table, struct port *port)
-{
-    struct kernel_lb_counters *total = &port->status.counters;
-    struct kernel_nft_query_counter counter;
-
-    if (read_counter(table, "connections", port->status.id, &counter))
-        add_counter_increase(counter.packets, &port->last_counters.connections,
-                             &total->connections);
-    if (read_counter(table, "sent", port->status.id, &counter))
-        add_counter_increase(counter.bytes, &port->last_counters.sent_bytes, &total->sent_bytes);
-    if (read_counter(table, "received", port->status.id, &counter))
-        add_counter_increase(counter.bytes, &port->last_counters.received_bytes,
-                             &total->received_bytes);
-    if (read_counter(table, "offered", port->status.id, &counter))
-        add_counter_increase(counter.packets, &port->last_received_syn_count,
-                             &port->status.unanswered_syns);
-    if (read_counter(table, "answered", port->status.id, &counter) &&
-        counter.packets != port->last_answered_syn_count) {
-        port->last_answered_syn_count = counter.packets;
-        port->status.unanswered_syns = 0;
+        has_traffic |= port->status.counters.sent_bytes - port->sent_bytes_at_last_measurement >=
+                       SOCKET_SCAN_SENT_BYTES_MIN;
+        port->sent_bytes_at_last_measurement = port->status.counters.sent_bytes;
     }
+    if (!has_traffic)
+        return;
+    /* After an error, the sockets that were missed are counted by the next scan. */
+    (void)kernel_sockets_for_each(KERNEL_SOCKETS_WITH_STATISTICS, count_transfer, lb);
+    kernel_lb_transfers_finish_scan(&lb->counted_sockets);
+}
+
+static void report_measurements(struct kernel_load_balancer *lb, size_t port_index)
+{
+    const struct kernel_lb_port_binding *binding = &lb->port_bindings[port_index];
+    const struct kernel_lb_table *table = find_installed_table(lb, binding);
+    const struct kernel_lb_table *ingress_table =
+        &lb->tables[binding->own_address.family == AF_INET6][KERNEL_LB_TABLE_INGRESS];
+    struct port *port = &lb->ports[port_index];
+    struct kernel_lb_measurements measurements = {
+        .id = binding->desired_state.id,
+        .mtu = (uint16_t)MIN(binding->mtu, UINT16_MAX),
+        .transfers = port->transfers,
+        .node_count = binding->desired_state.node_count,
+    };
+
+    if (table == NULL || !binding->desired_state.wants_measurements)
+        return;
+    kernel_lb_counters_add_measurements(table, &port->last_counters[table->rules.kind],
+                                        &measurements);
+    if (ingress_table->installed_hash != 0)
+        kernel_lb_counters_add_measurements(
+            ingress_table, &port->last_counters[KERNEL_LB_TABLE_INGRESS], &measurements);
+    /* A port that was suspended finds its former counters in a table that another port has kept. */
+    if (!port->has_counter_baseline)
+        measurements =
+            (struct kernel_lb_measurements){.id = measurements.id, .mtu = measurements.mtu};
+    port->has_counter_baseline = true;
+    port->transfers = measurements.transfers;
+    lb->params.send_message(lb->params.owner, &kernel_message_lb_measurements, &measurements);
+}
+
+static void measure_if_due(struct kernel_load_balancer *lb, struct monotime now)
+{
+    if (!monotime_is_deadline_reached(lb->measure_at, now))
+        return;
+    lb->measure_at = monotime_add(now, MEASUREMENT_INTERVAL_MIN_NS);
+    count_transfers(lb);
+    for (size_t i = 0; i < lb->port_count; i++)
+        report_measurements(lb, i);
 }
 
 static void count_unacked_socket(void *owner, const struct kernel_socket *socket)
@@ -561,33 +448,70 @@ static void report_status(struct kernel_load_balancer *lb, size_t port_index,
                                                             : KERNEL_LB_RULES_REJECTED;
     if (table != NULL) {
         installed_lb_ports->items[installed_lb_ports->count++] = &binding->desired_state;
-        read_counters(table, port);
+        kernel_lb_counters_add_traffic(table, port->status.id,
+                                       &port->last_counters[table->rules.kind],
+                                       &port->status.counters);
     }
-    lb->params.on_status(lb->params.owner, &port->status);
+    lb->params.send_message(lb->params.owner, &kernel_message_lb_status, &port->status);
+}
+
+static bool is_any_node_list_incomplete(const struct kernel_load_balancer *lb)
+{
+    for (size_t i = 0; i < lb->port_count; i++)
+        if (lb->port_bindings[i].desired_state.is_node_list_incomplete)
+            return true;
+    return false;
 }
 
 static void reconcile_ports(struct kernel_load_balancer *lb, struct monotime now)
 {
-    bool is_node_list_incomplete = false;
+    const bool is_node_list_incomplete = is_any_node_list_incomplete(lb);
 
     for (size_t i = 0; i < lb->port_count; i++) {
         struct kernel_lb_port_binding *binding = &lb->port_bindings[i];
 
         update_interface_and_address(lb->params.state, binding);
-        install_routes(lb, &binding->desired_state, &lb->ports[i]);
+        install_routes(lb, binding, &lb->ports[i]);
         if (lb->ports[i].route_errno != 0)
             binding->own_address = (struct address){0};
-        is_node_list_incomplete |= binding->desired_state.is_node_list_incomplete;
     }
-    install_tables(lb, is_node_list_incomplete, now);
+    /* A route is removed before its nft rules, and added after them; see lb/routes.h. */
+    if (lb->has_unused_routes && !is_node_list_incomplete) {
+        kernel_lb_routes_remove_unused(lb->route_socket, lb->port_bindings, lb->port_count);
+        lb->has_unused_routes = false;
+    }
+    renew_rules_if_due(lb, now);
+    /* If a timer cannot be set (-ENOMEM), the rules expire unless reghad sends an update. */
+    if (!is_node_list_incomplete && load_next_outdated_table(lb, now)) {
+        (void)loop_timer_set(lb->loop, &lb->reconcile_timer,
+                             monotime_add(monotime_now(), PAUSE_AFTER_TABLE_LOAD_NS));
+        return;
+    }
     count_unacked_connections(lb);
     lb->params.state->lb_ports.count = 0;
     for (size_t i = 0; i < lb->port_count; i++)
         report_status(lb, i, is_node_list_incomplete);
-    /* If the timer cannot be set (-ENOMEM), the rules expire unless reghad sends an update. */
+    measure_if_due(lb, now);
     if (lb->port_count > 0)
         (void)loop_timer_set(lb->loop, &lb->reconcile_timer,
                              monotime_add(now, RECONCILE_INTERVAL_NS));
+}
+
+/* Applies the newest desired state, which in most cases changes only the membership. */
+static void handle_update_timer(struct loop_timer *timer, struct monotime now)
+{
+    struct kernel_load_balancer *lb = timer->owner;
+    bool is_complete = !is_any_node_list_incomplete(lb);
+
+    for (size_t i = 0; i < lb->port_count; i++)
+        is_complete &= lb->ports[i].status.state == KERNEL_LB_RULES_INSTALLED;
+    for (size_t i = 0; i < ADDRESS_FAMILY_COUNT; i++)
+        for (unsigned kind = 0; kind < KERNEL_LB_TABLE_KIND_COUNT && is_complete; kind++)
+            is_complete = kernel_lb_table_update_membership(&lb->tables[i][kind]);
+    if (is_complete)
+        return;
+    lb->has_unused_routes = true;
+    reconcile_ports(lb, now);
 }
 
 static void handle_reconcile_timer(struct loop_timer *timer, struct monotime now)
@@ -710,17 +634,6 @@ static struct port carry_over_port_state(struct kernel_load_balancer *lb,
     return (struct port){.status.id = desired_state->id};
 }
 
-static bool is_address_in_use(void *owner, const struct address *address)
-{
-    const struct kernel_load_balancer *lb = owner;
-
-    for (size_t i = 0; i < lb->port_count; i++)
-        if (kernel_lb_desired_state_has_endpoint(&lb->port_bindings[i].desired_state, address,
-                                                 lb->port_bindings[i].desired_state.port))
-            return true;
-    return false;
-}
-
 void kernel_lb_set_desired_states(struct kernel_load_balancer *lb,
                                   const struct kernel_lb_desired_states *desired_states,
                                   struct monotime now)
@@ -734,9 +647,17 @@ void kernel_lb_set_desired_states(struct kernel_load_balancer *lb,
         lb->ports[i] = ports[i];
     }
     lb->port_count = desired_states->count;
+    for (size_t i = 0; i < ADDRESS_FAMILY_COUNT; i++) {
+        struct kernel_lb_table *tables = lb->tables[i];
+
+        tables[KERNEL_LB_TABLE_PROCESS_OWNED].rules.port_count = lb->port_count;
+        tables[KERNEL_LB_TABLE_PERSISTENT].rules.port_count = lb->port_count;
+    }
+    /* The removal of all ports is not deferred, because the process may be about to exit. */
+    if (lb->port_count > 0 && loop_timer_set(lb->loop, &lb->update_timer, now) == 0)
+        return;
+    lb->has_unused_routes = true;
     reconcile_ports(lb, now);
-    for (size_t i = 0; i < ADDRESS_FAMILY_COUNT; i++)
-        remove_unused_routes(lb->route_socket, families[i], is_address_in_use, lb);
 }
 
 static void init_tables(struct kernel_load_balancer *lb)
@@ -763,6 +684,7 @@ int kernel_lb_open(struct loop *loop, const struct kernel_lb_params *params,
     lb->params = *params;
     lb->loop = loop;
     loop_timer_init(&lb->reconcile_timer, "shared ports", handle_reconcile_timer, lb);
+    loop_timer_init(&lb->update_timer, "shared port update", handle_update_timer, lb);
     loop_timer_init(&lb->spoofed_syn_ack_timer, "clients of a lost node",
                     handle_spoofed_syn_ack_timer, lb);
     raw_sockets_open(&lb->raw_sockets);
@@ -783,6 +705,7 @@ void kernel_lb_close(struct kernel_load_balancer *lb)
         return;
     lb->params.state->lb_ports.count = 0;
     loop_timer_cancel(lb->loop, &lb->reconcile_timer);
+    loop_timer_cancel(lb->loop, &lb->update_timer);
     loop_timer_cancel(lb->loop, &lb->spoofed_syn_ack_timer);
     for (size_t i = 0; i < ADDRESS_FAMILY_COUNT; i++) {
         for (unsigned kind = 0; kind < KERNEL_LB_TABLE_KIND_COUNT; kind++)

@@ -7,15 +7,20 @@
  * decides which nodes accept connections; its last decision stays in effect while it is not
  * running.
  *
- *     lb/rules.c   generates the nft rules that define a packet's path
- *     lb/table.c   keeps those rules installed, in two copies
- *     lb/lb.c      installs the routes, and makes the clients of a dead node reconnect
- *     vrrp/lb/     in regha-vrrp: tests the path to each node, and terminates
- *                  connections that no node owns
+ *     lb/rules.c       generates the nft rules that define a packet's path
+ *     lb/membership.c  builds the set elements that name the nodes' current roles
+ *     lb/table.c       keeps rules and elements installed, in two copies
+ *     lb/routes.c      makes the address local for the port
+ *     lb/counters.c, lb/transfers.c  measure for outlier detection
+ *     lb/lb.c          runs all of these, and makes the clients of a dead node reconnect
+ *     vrrp/lb/         in regha-vrrp: tests the path to each node, and terminates
+ *                      connections that no node owns
  *
- * reconcile_ports() runs for a new desired state, when another program removes a table, and every
- * second. It looks up each port's interface and address, installs routes and tables, reads the
- * counters and reports the status.
+ * A desired state is applied after all queued messages were read, so only the newest one counts. If
+ * it changes more than the membership, reconcile_ports() runs, as it does every second and when
+ * another program removes a table. It looks up each port's interface and address, installs routes
+ * and tables, reads the counters and reports the status. It returns to the event loop after each
+ * table that it loads, so that the virtual addresses are renewed in time.
  */
 #ifndef VRRP_KERNEL_LB_LB_H
 #define VRRP_KERNEL_LB_LB_H
@@ -31,7 +36,8 @@ struct kernel_lb_params {
     struct kernel_state *state; /* This module writes the `lb_ports` member. */
     uid_t health_probe_uid;     /* reghad's user, which runs the probes. */
     void *owner;
-    void (*on_status)(void *owner, const struct kernel_lb_status *status);
+    /* Sends a kernel_lb_status or kernel_lb_measurements to reghad. */
+    void (*send_message)(void *owner, const struct wire_layout *layout, const void *message);
 };
 
 /* Needs CAP_NET_RAW. */

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/log.h"
+#include "vrrp/kernel/lb/membership.h"
 #include "vrrp/kernel/netlink/nft_elements.h"
 #include "vrrp/kernel/netlink/string_builder.h"
 
@@ -29,17 +30,11 @@ struct kernel_nft_object_id kernel_lb_table_object_id(const struct kernel_lb_tab
                                          kernel_lb_rules_table_name(&table->rules), name};
 }
 
-static void free_installed_rules(struct kernel_lb_table *table)
-{
-    free(table->installed_rules);
-    table->installed_rules = NULL;
-}
-
 void kernel_lb_table_close(struct kernel_lb_table *table)
 {
     kernel_nft_close(table->nft);
     table->nft = NULL;
-    free_installed_rules(table);
+    table->installed_hash = 0;
 }
 
 static int open_nft(struct kernel_lb_table *table)
@@ -86,7 +81,7 @@ static int replace_table(struct kernel_lb_table *table, const char *rules_text, 
         return r;
     if (table_exists(table))
         snprintf(flush_or_delete_command, sizeof(flush_or_delete_command), "%s table %s %s\n",
-                 table->installed_rules != NULL && rules_text[0] != '\0' ? "flush" : "delete",
+                 table->installed_hash != 0 && rules_text[0] != '\0' ? "flush" : "delete",
                  nft_family(table) == NFPROTO_NETDEV ? "netdev"
                  : nft_family(table) == NFPROTO_IPV6 ? "ip6"
                                                      : "ip",
@@ -97,19 +92,30 @@ static int replace_table(struct kernel_lb_table *table, const char *rules_text, 
     return r;
 }
 
-/* Takes ownership of `rules_text`. */
-static void install_table(struct kernel_lb_table *table, char *rules_text, struct monotime now)
+static void record_installed_rules(struct kernel_lb_table *table)
 {
-    const int r = replace_table(table, rules_text, now);
+    struct kernel_lb_membership membership;
 
-    free_installed_rules(table);
+    table->installed_hash = kernel_lb_rules_hash(&table->rules);
+    for (size_t i = 0; i < table->rules.port_count; i++) {
+        kernel_lb_membership_build(&table->rules.port_bindings[i].desired_state, &membership);
+        table->membership_hashes[i] = kernel_lb_membership_hash(&membership);
+    }
+}
+
+static void install_table(struct kernel_lb_table *table, struct monotime now)
+{
+    char *rules_text = kernel_lb_rules_format_table(&table->rules);
+    const int r = rules_text == NULL ? -ENOMEM : replace_table(table, rules_text, now);
+
+    free(rules_text);
     if (r == 0) {
-        table->installed_rules = rules_text;
+        record_installed_rules(table);
         table->retry_delay_ns = 0;
         kernel_nft_rearm_rejection_logging(table->nft);
         return;
     }
-    free(rules_text);
+    table->installed_hash = 0;
     /*
      * The update failed, so delete the ingress table. It sees packets first, and its outdated rules
      * would override the other tables.
@@ -128,34 +134,67 @@ static void check_for_table_loss(struct kernel_lb_table *table)
 
     if (table->nft == NULL ||
         !kernel_nft_check_and_clear_table_loss(table->nft, &was_removal_seen) ||
-        table->installed_rules == NULL || (!was_removal_seen && table_exists(table)))
+        table->installed_hash == 0 || (!was_removal_seen && table_exists(table)))
         return;
     log_info("another program removed the rules for shared ports, they are restored", "");
-    free_installed_rules(table);
+    table->installed_hash = 0;
 }
 
-void kernel_lb_table_update(struct kernel_lb_table *table, struct monotime now)
+static int update_port_membership(struct kernel_lb_table *table, size_t port_index)
 {
-    char *rules_text = kernel_lb_rules_format_table(&table->rules);
+    struct kernel_lb_membership membership;
 
-    if (rules_text == NULL)
-        return; /* Out of memory; the rules stay unchanged until the next call. */
+    kernel_lb_membership_build(&table->rules.port_bindings[port_index].desired_state, &membership);
+    const uint64_t hash = kernel_lb_membership_hash(&membership);
+    if (hash == table->membership_hashes[port_index])
+        return 0;
+    const char *const set_names[] = {membership.flag_set_name, membership.peer_map_name};
+    const struct kernel_nft_set_update change = {
+        .family = nft_family(table),
+        .table = kernel_lb_rules_table_name(&table->rules),
+        .set_names = set_names,
+        .set_count = ARRAY_SIZE(set_names),
+        .elements = membership.elements,
+        .element_count = membership.count,
+    };
+    struct nl_sock *socket = table->rules.kind == KERNEL_LB_TABLE_PERSISTENT
+                                 ? table->query_socket
+                                 : kernel_nft_get_owner_socket(table->nft);
+    const int r = socket == NULL ? -EBADF : kernel_nft_elements_replace(socket, &change);
+    if (r == 0)
+        table->membership_hashes[port_index] = hash;
+    return r;
+}
+
+bool kernel_lb_table_update_membership(struct kernel_lb_table *table)
+{
+    if (table->installed_hash != kernel_lb_rules_hash(&table->rules))
+        return false;
+    for (size_t i = 0; i < table->rules.port_count; i++)
+        if (table->rules.port_bindings[i].own_address.family == table->rules.family &&
+            update_port_membership(table, i) < 0)
+            return false;
+    return true;
+}
+
+bool kernel_lb_table_update(struct kernel_lb_table *table, struct monotime now)
+{
     check_for_table_loss(table);
-    if (rules_text[0] == '\0') {
+    if (kernel_lb_rules_hash(&table->rules) == 0) {
         /*
          * A failure is already logged. Rules that remain in the kernel are harmless, because they
          * expire.
          */
         if (table_exists(table))
-            (void)replace_table(table, rules_text, now);
+            (void)replace_table(table, "", now);
         kernel_lb_table_close(table);
-    } else if (table->installed_rules != NULL
-                   ? strcmp(table->installed_rules, rules_text) != 0
-                   : monotime_is_deadline_reached(table->retry_at, now)) {
-        install_table(table, rules_text, now);
-        return;
+        return false;
     }
-    free(rules_text);
+    if (table->installed_hash != 0 ? kernel_lb_table_update_membership(table)
+                                   : !monotime_is_deadline_reached(table->retry_at, now))
+        return false;
+    install_table(table, now);
+    return true;
 }
 
 static size_t build_address_elements(const struct kernel_lb_rules_params *rules,
@@ -197,5 +236,5 @@ void kernel_lb_table_renew_lifetime(struct kernel_lb_table *table)
     };
     if (change.element_count > 0 && table_exists(table) &&
         kernel_nft_elements_replace(table->query_socket, &change) < 0)
-        free_installed_rules(table);
+        table->installed_hash = 0;
 }

@@ -7,8 +7,10 @@
  * - The process-owned table (`flags owner`) survives `nft flush ruleset`.
  * - The persistent table survives this process, and its rules expire unless they are renewed.
  *
- * An update replaces the rules in one transaction and keeps hooks, sets and counters. A third,
- * optional table only speeds up the Active node.
+ * A third, optional table only speeds up the Active node.
+ *
+ * A change of membership replaces only set elements, without libnftables. Any other update replaces
+ * the rules in one transaction and keeps hooks, sets and counters.
  */
 #ifndef VRRP_KERNEL_LB_TABLE_H
 #define VRRP_KERNEL_LB_TABLE_H
@@ -26,17 +28,25 @@ struct kernel_lb_table {
     void (*on_table_lost)(void *owner, struct monotime now);
     void *owner;
 
-    struct kernel_nft *nft;   /* NULL if this process has no table. */
-    char *installed_rules;    /* Text of the installed rules; NULL if there are none. */
+    struct kernel_nft *nft;  /* NULL if this process has no table. */
+    uint64_t installed_hash; /* kernel_lb_rules_hash() of the installed rules; 0 if none. */
+    /* Per port, the kernel_lb_membership_hash() of the installed elements. */
+    uint64_t membership_hashes[KERNEL_LB_PORTS_MAX];
     struct monotime retry_at; /* After a rejection, the earliest time to retry. */
     int64_t retry_delay_ns;
 };
 
 /*
  * Updates the table to match `rules`. If no port is load-balanced, the table is removed, even if a
- * previous regha-net created it.
+ * previous regha-net created it. Returns whether rules were loaded, which takes milliseconds.
  */
-void kernel_lb_table_update(struct kernel_lb_table *table, struct monotime now);
+bool kernel_lb_table_update(struct kernel_lb_table *table, struct monotime now);
+
+/*
+ * Updates only the membership. Returns false if that is not enough to match `rules`, so that
+ * kernel_lb_table_update() is needed.
+ */
+bool kernel_lb_table_update_membership(struct kernel_lb_table *table);
 
 /*
  * Extends the validity of the rules, including those of a previous regha-net. If that fails, the

@@ -2,9 +2,11 @@
 #include "vrrp/kernel/netlink/netlink.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <linux/netlink.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <netlink/errno.h>
 #include <netlink/msg.h>
@@ -46,6 +48,20 @@ struct nl_sock *kernel_netlink_open(int protocol, int receive_buffer_bytes, stru
     }
     set_socket_options(socket, receive_buffer_bytes);
     return socket;
+}
+
+struct nl_sock *kernel_netlink_duplicate(int fd, int protocol)
+{
+    const int copy = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+
+    if (copy < 0)
+        return NULL;
+    struct nl_sock *socket = nl_socket_alloc();
+    if (socket != NULL && nl_socket_set_fd(socket, protocol, copy) == 0)
+        return socket;
+    kernel_netlink_close(socket);
+    close(copy);
+    return NULL;
 }
 
 void kernel_netlink_close(struct nl_sock *socket)

@@ -23,6 +23,8 @@ struct nl_sock;
  * sets `err` on failure.
  */
 struct nl_sock *kernel_netlink_open(int protocol, int receive_buffer_bytes, struct err *err);
+/* Duplicates `fd`. Returns NULL unless it is a bound netlink socket of `protocol`. */
+struct nl_sock *kernel_netlink_duplicate(int fd, int protocol);
 void kernel_netlink_close(struct nl_sock *socket); /* Accepts NULL. */
 
 int kernel_netlink_fd(const struct nl_sock *socket);

@@ -2,6 +2,7 @@
 #include "vrrp/kernel/netlink/nft.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <malloc.h>
@@ -9,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <unistd.h>
 
 #include <netlink/attr.h>
 #include <netlink/msg.h>
@@ -43,7 +45,9 @@ struct kernel_nft {
     struct loop_timer idle_timer; /* Frees the context when it is idle. */
     struct nft_ctx
         *libnftables_context; /* The libnftables context; NULL while it is freed to save memory. */
-    bool is_replacing_table;  /* Set while this process is replacing the whole table. */
+    int libnftables_fd;       /* The descriptor that the context's socket is expected to have. */
+    struct nl_sock *owner_socket; /* A duplicate of that descriptor; NULL until it is needed. */
+    bool is_replacing_table;      /* Set while this process is replacing the whole table. */
     /*
      * Part of the table was removed, but the end-of-transaction event, which names the responsible
      * program, has not been read yet.
@@ -129,10 +133,24 @@ static bool read_events(struct kernel_nft *nft)
     return has_lost_events;
 }
 
+static int find_lowest_free_fd(int open_fd)
+{
+    const int fd = fcntl(open_fd, F_DUPFD_CLOEXEC, 0);
+
+    if (fd >= 0)
+        close(fd);
+    return fd;
+}
+
 static int open_libnftables_context(struct kernel_nft *nft)
 {
-    if (nft->libnftables_context == NULL)
+    if (nft->libnftables_context == NULL) {
+        /* libnftables does not export its socket, which is the only descriptor that it keeps. */
+        nft->libnftables_fd = find_lowest_free_fd(nft->io.fd);
         nft->libnftables_context = nft_ctx_new(NFT_CTX_DEFAULT);
+        if (fcntl(nft->libnftables_fd, F_GETFD) < 0)
+            nft->libnftables_fd = -1;
+    }
     if (nft->libnftables_context == NULL)
         return -ENOMEM;
     (void)nft_ctx_buffer_output(nft->libnftables_context);
@@ -204,6 +222,13 @@ int kernel_nft_replace_table(struct kernel_nft *nft, const char *commands, struc
     return r;
 }
 
+struct nl_sock *kernel_nft_get_owner_socket(struct kernel_nft *nft)
+{
+    if (nft->owner_socket == NULL && nft->libnftables_context != NULL)
+        nft->owner_socket = kernel_netlink_duplicate(nft->libnftables_fd, NETLINK_NETFILTER);
+    return nft->owner_socket;
+}
+
 void kernel_nft_rearm_rejection_logging(struct kernel_nft *nft)
 {
     nft->has_logged_rejection = false;
@@ -234,6 +259,8 @@ static void report_table_loss(struct loop_timer *timer, struct monotime now)
 
 static void free_libnftables_context(struct kernel_nft *nft)
 {
+    kernel_netlink_close(nft->owner_socket);
+    nft->owner_socket = NULL;
     if (nft->libnftables_context != NULL)
         nft_ctx_free(nft->libnftables_context);
     nft->libnftables_context = NULL;

@@ -16,6 +16,7 @@
 #include "base/loop.h"
 
 struct kernel_nft;
+struct nl_sock;
 
 struct kernel_nft_params {
     uint8_t family; /* NFPROTO_* */
@@ -47,6 +48,13 @@ int kernel_nft_run(struct kernel_nft *nft, const char *commands, struct monotime
  * made earlier are no longer reported, because the new table repairs them.
  */
 int kernel_nft_replace_table(struct kernel_nft *nft, const char *commands, struct monotime now);
+
+/*
+ * Returns the netlink socket that owns a table with `flags owner`, because the kernel accepts
+ * changes to such a table from no other socket. Call it only after the table was installed. Returns
+ * NULL if the socket is unknown; changes must then use kernel_nft_run().
+ */
+struct nl_sock *kernel_nft_get_owner_socket(struct kernel_nft *nft);
 
 /*
  * Records that the kernel accepted the table, so that the next rejection is logged again. Do not

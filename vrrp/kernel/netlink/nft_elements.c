@@ -22,6 +22,8 @@
 
 /* nftables pads each part of a concatenated key to a multiple of this size. */
 #define KEY_FIELD_ALIGNMENT_BYTES 4
+/* This many elements fit into libnl's default message size of one page. */
+#define ELEMENTS_PER_MESSAGE_MAX 48
 
 void kernel_nft_elements_set_key(struct kernel_nft_element *element, const struct address *address,
                                  uint16_t port)
@@ -48,29 +50,66 @@ static struct nl_msg *new_set_message(const struct kernel_nft_set_update *set_up
     return NULL;
 }
 
-static struct nl_msg *new_element_message(const struct kernel_nft_set_update *set_update,
-                                          const struct kernel_nft_element *element)
+static bool put_data(struct nl_msg *message, int type, const void *bytes, size_t length)
 {
-    struct nl_msg *message =
-        new_set_message(set_update, NFT_MSG_NEWSETELEM, NLM_F_CREATE, element->set_name);
+    struct nlattr *data = nla_nest_start(message, type | NLA_F_NESTED);
+
+    return data != NULL && nla_put(message, NFTA_DATA_VALUE, (int)length, bytes) == 0 &&
+           nla_nest_end(message, data) == 0;
+}
+
+static bool put_element(struct nl_msg *message, const struct kernel_nft_element *element)
+{
     const uint64_t timeout = htobe64((uint64_t)element->timeout_ms);
+    struct nlattr *element_attr = nla_nest_start(message, NFTA_LIST_ELEM | NLA_F_NESTED);
+
+    return element_attr != NULL &&
+           put_data(message, NFTA_SET_ELEM_KEY, element->key, element->key_bytes) &&
+           (element->value.family == 0 ||
+            put_data(message, NFTA_SET_ELEM_DATA, element->value.bytes,
+                     address_size_bytes(&element->value))) &&
+           (timeout == 0 ||
+            nla_put(message, NFTA_SET_ELEM_TIMEOUT, sizeof(timeout), &timeout) == 0) &&
+           nla_nest_end(message, element_attr) == 0;
+}
+
+/* Returns the index after the elements that share a message with the element at `first`. */
+static size_t find_message_end(const struct kernel_nft_set_update *set_update, size_t first)
+{
+    size_t end = first + 1;
+
+    while (end < set_update->element_count && end - first < ELEMENTS_PER_MESSAGE_MAX &&
+           strcmp(set_update->elements[end].set_name, set_update->elements[first].set_name) == 0)
+        end++;
+    return end;
+}
+
+static size_t count_commands(const struct kernel_nft_set_update *set_update)
+{
+    size_t count = set_update->set_count;
+
+    for (size_t i = 0; i < set_update->element_count; i = find_message_end(set_update, i))
+        count++;
+    return count;
+}
+
+static struct nl_msg *new_element_message(const struct kernel_nft_set_update *set_update,
+                                          size_t first)
+{
+    const size_t end = find_message_end(set_update, first);
+    struct nl_msg *message = new_set_message(set_update, NFT_MSG_NEWSETELEM, NLM_F_CREATE,
+                                             set_update->elements[first].set_name);
 
     if (message == NULL)
         return NULL;
     struct nlattr *list_attr = nla_nest_start(message, NFTA_SET_ELEM_LIST_ELEMENTS | NLA_F_NESTED);
-    struct nlattr *element_attr =
-        list_attr ? nla_nest_start(message, NFTA_LIST_ELEM | NLA_F_NESTED) : NULL;
-    struct nlattr *key =
-        element_attr ? nla_nest_start(message, NFTA_SET_ELEM_KEY | NLA_F_NESTED) : NULL;
-    if (key == NULL ||
-        nla_put(message, NFTA_DATA_VALUE, (int)element->key_bytes, element->key) < 0 ||
-        nla_nest_end(message, key) < 0 ||
-        nla_put(message, NFTA_SET_ELEM_TIMEOUT, sizeof(timeout), &timeout) < 0 ||
-        nla_nest_end(message, element_attr) < 0 || nla_nest_end(message, list_attr) < 0) {
-        nlmsg_free(message);
-        return NULL;
-    }
-    return message;
+    bool is_complete = list_attr != NULL;
+    for (size_t i = first; i < end && is_complete; i++)
+        is_complete = put_element(message, &set_update->elements[i]);
+    if (is_complete && nla_nest_end(message, list_attr) == 0)
+        return message;
+    nlmsg_free(message);
+    return NULL;
 }
 
 /* Appends `message` and frees it. Returns false if it is NULL. */
@@ -110,9 +149,8 @@ uint8_t *kernel_nft_elements_encode_transaction(const struct kernel_nft_set_upda
         is_complete &= append_message(
             text.file, new_set_message(set_update, NFT_MSG_DELSETELEM, 0, set_update->set_names[i]),
             ++sequence);
-    for (size_t i = 0; i < set_update->element_count; i++)
-        is_complete &= append_message(
-            text.file, new_element_message(set_update, &set_update->elements[i]), ++sequence);
+    for (size_t i = 0; i < set_update->element_count; i = find_message_end(set_update, i))
+        is_complete &= append_message(text.file, new_element_message(set_update, i), ++sequence);
     is_complete &= append_message(text.file, new_batch_message(NFNL_MSG_BATCH_END), ++sequence);
     uint8_t *bytes = (uint8_t *)kernel_string_builder_finish(&text);
     if (bytes != NULL && is_complete) {
@@ -149,7 +187,7 @@ static void handle_ack(void *owner, struct nlmsghdr *message)
 int kernel_nft_elements_replace(struct nl_sock *socket,
                                 const struct kernel_nft_set_update *set_update)
 {
-    const size_t command_count = set_update->set_count + set_update->element_count;
+    const size_t command_count = count_commands(set_update);
     const uint32_t sequence = nl_socket_use_seq(socket);
     struct transaction_acks transaction_acks = {sequence, sequence + (uint32_t)command_count + 1, 0,
                                                 0};

@@ -24,7 +24,8 @@ struct kernel_nft_element {
     const char *set_name;
     uint8_t key[KERNEL_NFT_ELEMENTS_KEY_BYTES];
     size_t key_bytes;
-    int64_t timeout_ms;
+    struct address value; /* The value in a map; the family is 0 in a set. */
+    int64_t timeout_ms;   /* 0 means that the element does not expire. */
 };
 
 struct kernel_nft_set_update {
@@ -42,7 +43,8 @@ void kernel_nft_elements_set_key(struct kernel_nft_element *element, const struc
 
 /*
  * Applies the change atomically. Returns 0, or a negative errno with nothing changed. `socket`
- * comes from kernel_nft_query_open_socket().
+ * comes from kernel_nft_query_open_socket() or, for a table with `flags owner`, from
+ * kernel_nft_get_owner_socket().
  */
 int kernel_nft_elements_replace(struct nl_sock *socket,
                                 const struct kernel_nft_set_update *set_update);

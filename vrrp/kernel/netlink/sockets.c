@@ -7,6 +7,8 @@
 #include <netinet/tcp.h>
 #include <string.h>
 
+#include <netlink/attr.h>
+#include <netlink/msg.h>
 #include <netlink/socket.h>
 
 #include "vrrp/kernel/netlink/netlink.h"
@@ -57,14 +59,25 @@ static struct address read_address(uint8_t family, const __be32 bytes[4])
     return address_from_bytes(family, &ipv6);
 }
 
-static void handle_socket(const struct sock_diag_query *sock_diag_query,
-                          const struct inet_diag_msg *diag_message)
+static struct kernel_tcp_statistics read_statistics(struct nlmsghdr *message)
 {
+    const struct nlattr *attribute =
+        nlmsg_find_attr(message, sizeof(struct inet_diag_msg), INET_DIAG_INFO);
+
+    return attribute != NULL
+               ? kernel_tcp_statistics_parse(nla_data(attribute), (size_t)nla_len(attribute))
+               : (struct kernel_tcp_statistics){0};
+}
+
+static void handle_socket(const struct sock_diag_query *sock_diag_query, struct nlmsghdr *message)
+{
+    const struct inet_diag_msg *diag_message = NLMSG_DATA(message);
     const struct kernel_socket socket = {
         .local_address = read_address(diag_message->idiag_family, diag_message->id.idiag_src),
         .remote_address = read_address(diag_message->idiag_family, diag_message->id.idiag_dst),
         .unacked_bytes = diag_message->idiag_wqueue,
         .retransmits = diag_message->idiag_retrans,
+        .statistics = read_statistics(message),
         .remote_port = ntohs(diag_message->id.idiag_dport),
         .local_port = ntohs(diag_message->id.idiag_sport),
         .uid = diag_message->idiag_uid,
@@ -91,7 +104,7 @@ static void handle_message(void *owner, struct nlmsghdr *message)
         sock_diag_query->error = ((const struct nlmsgerr *)body)->error;
     } else if (message->nlmsg_type == TCPDIAG_GETSOCK && sock_diag_query->handle != NULL &&
                message->nlmsg_len >= NLMSG_LENGTH(sizeof(struct inet_diag_msg))) {
-        handle_socket(sock_diag_query, body);
+        handle_socket(sock_diag_query, message);
     }
 }
 
@@ -124,7 +137,10 @@ int kernel_sockets_for_each(enum kernel_sockets_state_filter state_filter,
                    .nlmsg_type = TCPDIAG_GETSOCK,
                    .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP},
         .body = {.idiag_states = state_filter == KERNEL_SOCKETS_OPEN ? OPEN_TCP_STATES
-                                                                     : OPEN_OR_CLOSING_TCP_STATES},
+                                                                     : OPEN_OR_CLOSING_TCP_STATES,
+                 .idiag_ext = state_filter == KERNEL_SOCKETS_WITH_STATISTICS
+                                  ? 1U << (INET_DIAG_INFO - 1)
+                                  : 0},
     };
     struct err err;
     struct sock_diag_query sock_diag_query = {

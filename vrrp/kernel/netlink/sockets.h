@@ -12,6 +12,7 @@
 #include <sys/types.h>
 
 #include "base/net/address.h"
+#include "vrrp/kernel/netlink/tcp_statistics.h"
 
 struct nl_sock;
 
@@ -22,6 +23,7 @@ struct kernel_socket {
     uint16_t local_port;
     uint32_t unacked_bytes; /* Bytes written but not acknowledged; a FIN counts as one. */
     uint8_t retransmits;    /* Consecutive retransmissions or window probes. */
+    struct kernel_tcp_statistics statistics; /* Zero unless they were requested. */
     uid_t uid;
     uint8_t family;                               /* Address family of the socket itself. */
     struct inet_diag_sockid id;                   /* Identifies the socket to the kernel. */
@@ -32,6 +34,7 @@ enum kernel_sockets_state_filter {
     KERNEL_SOCKETS_OPEN, /* Connected or connecting. */
     /* Connected, connecting, or closed locally with the FIN not yet acknowledged. */
     KERNEL_SOCKETS_OPEN_OR_CLOSING,
+    KERNEL_SOCKETS_WITH_STATISTICS, /* The same sockets, with their `statistics`. */
 };
 
 /*
