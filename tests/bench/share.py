@@ -1,9 +1,10 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Four links instead of one: share.py [pulls] [forwarding]. Needs root; prints, never judges.
+"""Four links instead of one: share.py [pulls] [forwarding] [former]. Needs root; prints, never judges.
 
 pulls: 48 pulls by skopeo of 8 images at once, on real MinIO, each node's link held to 100 Mbit/s; with every node serving,
 with one, and with HAProxy on the holder in front of all four registries.
+former: the median of those pulls with every node serving, for the commit in REGHA_FORMER and for this build.
 forwarding: the processor time of this whole machine for 1 Gbit/s of uploads that the holder hands on, beside those that it
 passes as a plain bridge; in packets of 64 KB, as GRO makes them, and of 1500 bytes.
 """
@@ -16,6 +17,7 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lab"))
 import images
+import upgrade
 from lab import ADDRESSES, VIP
 from machine import wait_for
 from pullers import Everywhere
@@ -64,6 +66,20 @@ def pulls():
         print(f"every node: {every / one:.2f} times one node, {every / proxy:.2f} times HAProxy")
 
 
+def former():
+    medians = []
+    for name, build in (("former release", upgrade.build(os.environ["REGHA_FORMER"])), ("this build", None)):
+        cluster = Everywhere()
+        cluster.build = build or cluster.build
+        with cluster:
+            cluster.start_and_wait()
+            stock = cluster.stock({f"image{at}": LAYERS for at in range(8)})
+            cluster.limit_links()
+            medians.append(statistics.median(pull(cluster, stock, name) for _ in range(3)))
+            ejections = sum(node.log_text().count("ejected") for node in cluster.nodes)
+    print(f"median {medians[1]:.1f} MB/s, {medians[1] / medians[0]:.2f} times the former release; {ejections} ejections")
+
+
 def idle_s():
     """Idle time is measured; busy time is sampled by the tick."""
     return sum(map(int, pathlib.Path("/proc/stat").read_text().split()[4:6])) / os.sysconf("SC_CLK_TCK")
@@ -105,6 +121,6 @@ def forwarding():
 
 
 if __name__ == "__main__":
-    for measure in (pulls, forwarding):
-        if len(sys.argv) == 1 or measure.__name__ in sys.argv:
+    for measure in (pulls, forwarding, former):
+        if len(sys.argv) == 1 and measure is not former or measure.__name__ in sys.argv:
             measure()

@@ -27,7 +27,9 @@ CACHE = pathlib.Path("/var/cache/regha-lab")
 
 
 def build(commit):
-    """The folder in which the programs of that commit are built."""
+    """The folder in which the programs of that commit are built. A build directory is returned as it is."""
+    if pathlib.Path(commit, "bin/reghad").exists():
+        return pathlib.Path(commit).resolve()
     name = subprocess.check_output(["git", "-C", ROOT, "rev-parse", "--short", f"{commit}^{{commit}}"], text=True).strip()
     source = CACHE / f"regha-{name}"
     if not (source / "build/bin/reghad").exists():
