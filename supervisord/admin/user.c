@@ -62,6 +62,10 @@ static int load_login(struct login *login, struct err *err)
     if (admin_target_copy_file(target, path, &login->htpasswd, err) < 0 ||
         admin_target_copy_file(target, login->credential_path, &login->credential, err) < 0)
         return -ENOMEM;
+    const struct admin_file *file = login->htpasswd ? admin_change_get(target->change, path) : NULL;
+    if (file && file->length != strlen(login->htpasswd))
+        return err_set(err, EINVAL, "%.150s contains NUL bytes: save it as UTF-8, not UTF-16",
+                       path);
     if (!login->htpasswd && is_login_on(login) && is_regular_file(path))
         return err_set(err, EPERM,
                        "%.120s is not part of the cluster's configuration: name it in config.yml "

@@ -237,6 +237,8 @@ def keeps_foreign_authentication(stage):
         expect(stage.path(path).read_bytes().startswith(foreign.encode()), "the foreign lines changed")
         with stage.serving():
             expect(stage.status(f"-u alice:{password}", "http") == "200", path)
+    stage.path(f"{DIRECTORY}/htpasswd").write_bytes(foreign.encode("utf-16"))
+    stage.refuses("user add bob", "UTF-16")
     stage.reset(CONFIG + f"auth: {{htpasswd: {{realm: basic-realm, path: {DIRECTORY}}}}}\n")  # Debian's sample
     expect(stage.ctl("user add alice")["changed"] and stage.path(f"{DIRECTORY}/htpasswd").is_file(), "a directory")
     stage.reset(CONFIG + "auth: {token: {realm: 'https://a', service: s, issuer: i, rootcertbundle: /etc/hosts}}\n")
