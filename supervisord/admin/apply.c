@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#include "supervisord/admin/change.h"
+#include "supervisord/admin/certificate.h"
 
 /* Configuration management may run the command on all nodes at once. One of them wins. */
 #define ATTEMPTS_MAX 5
@@ -15,7 +15,10 @@ static int apply_edits(struct admin_call *call, struct err *err)
 
     if (r == 0)
         r = admin_change_take_local_edits(change, err);
-    if (r == 0)
+    /* An edit may have changed the VIPs, which the own CA's certificate must list. */
+    if (r == 0 && change->is_shared)
+        r = admin_certificate_renew_due(change, false, err);
+    if (r >= 0)
         r = admin_change_commit(change, err);
     if (r == 0 && change->is_shared && !call->is_changed)
         fputs("The cluster already has these files\n", call->out);

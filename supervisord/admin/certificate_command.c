@@ -77,7 +77,7 @@ static void show_own_ca(const struct admin_call *call, const struct admin_pem_pa
     show_fingerprint(call, "ca_sha256", "CA SHA-256", ca.certificates[0]);
 }
 
-static int show(struct admin_target *target, struct err *err)
+static int show(struct admin_target *target, const void *unused, struct err *err)
 {
     CLEANUP(admin_certificate_free)
     struct admin_certificate_files files = {.is_from_own_ca = false};
@@ -85,6 +85,7 @@ static int show(struct admin_target *target, struct err *err)
     const struct admin_call *call = target->change->call;
     char issuer[256] = "";
 
+    (void)unused;
     if (admin_certificate_load(target, &files, err) < 0)
         return -ENOMEM;
     if (call->json) {
@@ -140,12 +141,13 @@ static int add_ca_to_json(const struct admin_target *target, const char *ca_cert
 }
 
 /* A terminal gets the commands for clients, which include the certificate; a file gets only PEM. */
-static int print_ca(struct admin_target *target, struct err *err)
+static int print_ca(struct admin_target *target, const void *unused, struct err *err)
 {
     const struct admin_call *call = target->change->call;
     CLEANUP(admin_certificate_free)
     struct admin_certificate_files files = {.is_from_own_ca = false};
 
+    (void)unused;
     if (admin_certificate_load(target, &files, err) < 0)
         return -ENOMEM;
     if (!target->info.uses_tls)
@@ -162,29 +164,16 @@ static int print_ca(struct admin_target *target, struct err *err)
     return 0;
 }
 
-static int set_and_commit(struct admin_target *target,
-                          const struct admin_certificate_options *options, struct err *err)
+static int set_and_commit(struct admin_target *target, const void *argument, struct err *err)
 {
-    int r = admin_certificate_set(target, options, err);
+    const struct admin_certificate_options *options = argument;
 
+    if (options->renews_early && !target->info.uses_tls)
+        return err_set(err, EPERM, NO_TLS_MESSAGE);
+    int r = admin_certificate_set(target, options, err);
     if (r >= 0)
         r = admin_change_commit(target->change, err);
-    return r < 0 ? r : show(target, err);
-}
-
-static int renew_now(struct admin_target *target, struct err *err)
-{
-    const struct admin_certificate_options options = {.renews_early = true};
-
-    return target->info.uses_tls ? set_and_commit(target, &options, err)
-                                 : err_set(err, EPERM, NO_TLS_MESSAGE);
-}
-
-static int install_own_ca(struct admin_target *target, struct err *err)
-{
-    const struct admin_certificate_options options = {.replaces_user_certificate = true};
-
-    return set_and_commit(target, &options, err);
+    return r < 0 ? r : show(target, NULL, err);
 }
 
 /* Prints nothing unless it renews, because a timer runs it on every node. */
@@ -204,31 +193,28 @@ static int renew_due(struct admin_call *call, bool only_if_active, struct err *e
 
 int admin_certificate_command_run(struct admin_call *call, int argc, char **argv, struct err *err)
 {
-    CLEANUP(admin_target_end) struct admin_target target = {.change = NULL};
     const char *registry = admin_target_take_option(&argc, argv);
     const bool if_due = admin_target_take_flag(&argc, argv, "--if-due");
     const bool if_active = if_due && admin_target_take_flag(&argc, argv, "--if-active");
     const char *verb = argc > 0 ? argv[0] : "";
-    int (*run)(struct admin_target *, struct err *) = NULL;
+    const bool is_install = strcmp(verb, "install") == 0;
+    struct admin_certificate_options options = {.renews_early =
+                                                    argc == 1 && strcmp(verb, "renew") == 0};
 
     if (if_due)
-        return argc == 1 && strcmp(verb, "renew") == 0 && !registry
-                   ? renew_due(call, if_active, err)
-                   : ADMIN_CALL_USAGE_ERROR;
+        return options.renews_early && !registry ? renew_due(call, if_active, err)
+                                                 : ADMIN_CALL_USAGE_ERROR;
     if (argc == 1 && strcmp(verb, "show") == 0)
-        run = show;
-    else if (argc == 1 && strcmp(verb, "ca") == 0)
-        run = print_ca;
-    else if (argc == 1 && strcmp(verb, "renew") == 0)
-        run = renew_now;
-    else if (argc == 2 && strcmp(verb, "install") == 0 && strcmp(argv[1], "--own-ca") == 0)
-        run = install_own_ca;
-    else if (argc != 3 || strcmp(verb, "install") != 0 || argv[1][0] == '-' || argv[2][0] == '-')
+        return admin_target_run(call, registry, show, NULL, err);
+    if (argc == 1 && strcmp(verb, "ca") == 0)
+        return admin_target_run(call, registry, print_ca, NULL, err);
+    if (is_install && argc == 2 && strcmp(argv[1], "--own-ca") == 0) {
+        options.replaces_user_certificate = true;
+    } else if (is_install && argc == 3 && argv[1][0] != '-' && argv[2][0] != '-') {
+        options.certificate_path = argv[1];
+        options.key_path = argv[2];
+    } else if (!options.renews_early) {
         return ADMIN_CALL_USAGE_ERROR;
-    const int r = admin_target_begin(call, registry, &target, err);
-    if (r < 0 || run)
-        return r < 0 ? r : run(&target, err);
-    const struct admin_certificate_options options = {.certificate_path = argv[1],
-                                                      .key_path = argv[2]};
-    return set_and_commit(&target, &options, err);
+    }
+    return admin_target_run(call, registry, set_and_commit, &options, err);
 }

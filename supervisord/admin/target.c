@@ -8,6 +8,8 @@
 #include "supervisord/admin/config/stage.h"
 #include "supervisord/distribution/yaml_edit.h"
 
+#define ATTEMPTS_MAX 5
+
 const char *admin_target_take_option(int *argc, char **argv)
 {
     for (int i = 0; i + 1 < *argc; i++) {
@@ -67,24 +69,26 @@ void admin_target_close(struct admin_target *target)
     target->registry = NULL;
 }
 
-int admin_target_begin(struct admin_call *call, const char *name, struct admin_target *target,
-                       struct err *err)
+int admin_target_run(struct admin_call *call, const char *name, admin_target_handler *handler,
+                     const void *argument, struct err *err)
 {
-    int r = admin_change_begin(call, &target->change, err);
+    int r = -EAGAIN;
 
-    if (r == 0)
-        r = admin_target_open(target->change, name, target, err);
-    if (r == 0 && !name && target->settings->registry_count > 1)
-        return err_set(err, EINVAL,
-                       "there are several registries: select one with --registry NAME");
+    for (int attempt = 0; r == -EAGAIN && attempt < ATTEMPTS_MAX; attempt++) {
+        struct admin_target target = {.change = NULL};
+
+        r = admin_change_begin(call, &target.change, err);
+        if (r == 0)
+            r = admin_target_open(target.change, name, &target, err);
+        if (r == 0 && !name && target.settings->registry_count > 1)
+            r = err_set(err, EINVAL,
+                        "there are several registries: select one with --registry NAME");
+        if (r == 0)
+            r = handler(&target, argument, err);
+        admin_target_close(&target);
+        admin_change_free(target.change);
+    }
     return r;
-}
-
-void admin_target_end(struct admin_target *target)
-{
-    admin_target_close(target);
-    admin_change_free(target->change);
-    target->change = NULL;
 }
 
 int admin_target_copy_file(const struct admin_target *target, const char *path, char **ret_text,

@@ -29,12 +29,15 @@ int admin_target_open(struct admin_change *change, const char *name, struct admi
                       struct err *err);
 void admin_target_close(struct admin_target *target);
 
-/* Begins a change and opens its target. `name` may be NULL only if there is a single registry. */
-int admin_target_begin(struct admin_call *call, const char *name, struct admin_target *target,
-                       struct err *err);
+typedef int admin_target_handler(struct admin_target *target, const void *argument,
+                                 struct err *err);
 
-/* Closes the target and frees its change. */
-void admin_target_end(struct admin_target *target);
+/*
+ * Calls `handler` with the target in a new change, and again if another node's change came first.
+ * `name` may be NULL only if there is a single registry.
+ */
+int admin_target_run(struct admin_call *call, const char *name, admin_target_handler *handler,
+                     const void *argument, struct err *err);
 
 struct admin_target_key {
     const char *path, *value;

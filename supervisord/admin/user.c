@@ -193,22 +193,29 @@ static void print_password(const struct admin_call *call, const char *name, cons
         fprintf(call->out, "Password of %s (shown only once): %s\n", name, password);
 }
 
-static int run_add(struct admin_target *target, const char *name,
-                   struct admin_htpasswd_password *password, struct err *err)
+struct user_arguments {
+    const char *name;
+    struct admin_htpasswd_password password; /* From standard input, or "". */
+};
+
+static int run_add(struct admin_target *target, const void *argument, struct err *err)
 {
+    const struct user_arguments *arguments = argument;
+    const char *name = arguments->name;
+    struct admin_htpasswd_password password = arguments->password;
     const struct admin_call *call = target->change->call;
     const bool was_open = target->info.auth_backend[0] == '\0';
-    int r = add_user(target, name, password, call->is_forced, err);
+    int r = add_user(target, name, &password, call->is_forced, err);
 
     if (r < 0)
         return r;
     r = admin_change_commit(target->change, err);
     /* After a timeout the change may still take effect, and the password cannot be shown later. */
-    if (password->is_generated && !call->is_dry_run && (r == 0 || r == -ETIMEDOUT))
-        print_password(call, name, password->text);
+    if (password.is_generated && !call->is_dry_run && (r == 0 || r == -ETIMEDOUT))
+        print_password(call, name, password.text);
     if (r < 0)
         return r;
-    if (password->text[0] == '\0')
+    if (password.text[0] == '\0')
         fprintf(call->out,
                 "The user %s exists. To change its password, add --force or "
                 "--password-stdin.\n",
@@ -232,9 +239,10 @@ static size_t count_users(const struct login *login)
     return count;
 }
 
-static int run_remove(struct admin_target *target, const char *name, struct err *err)
+static int run_remove(struct admin_target *target, const void *argument, struct err *err)
 {
     CLEANUP(free_login) struct login login = {.target = target};
+    const char *name = ((const struct user_arguments *)argument)->name;
     FILE *out = target->change->call->out;
     int r = load_login(&login, err);
 
@@ -280,13 +288,14 @@ static void print_user(const struct login *login, const struct admin_htpasswd_en
     json_object_array_add(users, user);
 }
 
-static int run_list(struct admin_target *target, struct err *err)
+static int run_list(struct admin_target *target, const void *unused, struct err *err)
 {
     CLEANUP(free_login) struct login login = {.target = target};
     const struct admin_call *call = target->change->call;
     const int r = load_login(&login, err);
     struct admin_htpasswd_entry entry;
 
+    (void)unused;
     if (r < 0)
         return r;
     struct json_object *users = call->json ? json_object_new_array() : NULL;
@@ -305,24 +314,19 @@ static int run_list(struct admin_target *target, struct err *err)
 
 int admin_user_run(struct admin_call *call, int argc, char **argv, struct err *err)
 {
-    CLEANUP(admin_target_end) struct admin_target target = {.change = NULL};
-    struct admin_htpasswd_password password = {.is_generated = false};
     const char *registry = admin_target_take_option(&argc, argv);
     const bool reads_password = admin_target_take_flag(&argc, argv, "--password-stdin");
-    const bool has_name = argc == 2 && argv[1][0] != '-';
-    const bool is_add = has_name && strcmp(argv[0], "add") == 0;
-    const bool is_remove = has_name && strcmp(argv[0], "remove") == 0;
-    const bool is_list = argc == 1 && strcmp(argv[0], "list") == 0;
+    struct user_arguments arguments = {.name = argc == 2 && argv[1][0] != '-' ? argv[1] : NULL};
+    admin_target_handler *handler = NULL;
 
-    if (!is_add && (reads_password || !(is_remove || is_list)))
+    if (arguments.name && strcmp(argv[0], "add") == 0)
+        handler = run_add;
+    else if (arguments.name && strcmp(argv[0], "remove") == 0)
+        handler = run_remove;
+    else if (argc == 1 && strcmp(argv[0], "list") == 0)
+        handler = run_list;
+    if (!handler || (reads_password && handler != run_add))
         return ADMIN_CALL_USAGE_ERROR;
-    int r = reads_password ? read_password(&password, err) : 0;
-    if (r == 0)
-        r = admin_target_begin(call, registry, &target, err);
-    if (r == 0 && is_add)
-        r = run_add(&target, argv[1], &password, err);
-    else if (r == 0)
-        r = is_remove ? run_remove(&target, argv[1], err) : run_list(&target, err);
-    explicit_bzero(&password, sizeof(password));
-    return r;
+    const int r = reads_password ? read_password(&arguments.password, err) : 0;
+    return r < 0 ? r : admin_target_run(call, registry, handler, &arguments, err);
 }

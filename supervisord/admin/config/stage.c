@@ -12,6 +12,7 @@
 #include "base/bundle.h"
 #include "base/cleanup.h"
 #include "base/file.h"
+#include "base/net/certificate.h"
 #include "base/registry_environment_file.h"
 #include "supervisord/settings/host.h"
 
@@ -268,10 +269,35 @@ int admin_stage_parse(const struct admin_snapshot *snapshot, FILE *out,
     return read_settings(snapshot, false, out, ret_settings, err);
 }
 
+static int check_tls_pair(const struct admin_snapshot *snapshot,
+                          const struct registry_params *params, struct err *err)
+{
+    struct registry_config_info info;
+
+    if (admin_stage_parse_registry(snapshot, params, &info, err) < 0)
+        return 0;
+    const struct admin_file *certificate = admin_snapshot_find(snapshot, info.certificate_path);
+    const struct admin_file *key = admin_snapshot_find(snapshot, info.key_path);
+    const char *problem =
+        certificate && key ? certificate_find_pair_problem(certificate->data, key->data) : NULL;
+    return problem ? err_set(err, EINVAL, "the registry cannot start with %.70s and %.70s: %s",
+                             certificate->path, key->path, problem)
+                   : 0;
+}
+
 int admin_stage_validate(const struct admin_snapshot *snapshot, FILE *out,
                          struct settings **ret_settings, struct err *err)
 {
-    return read_settings(snapshot, true, out, ret_settings, err);
+    CLEANUP(admin_stage_free_settings) struct settings *settings = NULL;
+    int r = read_settings(snapshot, true, out, &settings, err);
+
+    for (size_t i = 0; r == 0 && settings && i < settings->registry_count; i++)
+        r = check_tls_pair(snapshot, &settings->registries[i].params, err);
+    if (r == 0) {
+        *ret_settings = settings;
+        settings = NULL;
+    }
+    return r;
 }
 
 /* Building a registry's bundle. The counterpart is registry-launcher/bundle/config_capture.c. */

@@ -203,6 +203,8 @@ def refuses_broken_pairs(stage):
         certificate, key = pair.split()
         done = stage.sh(f"cp {certificate} {DIRECTORY}/tls.crt; cp {key} {DIRECTORY}/tls.key; reghad -t", None)
         expect(cause in done.stderr and bool(done.returncode) == bool(cause), f"reghad -t, {pair}: {done.stderr}")
+        if cause:
+            stage.refuses("apply", cause)
 
 
 def last_user_leaves_the_registry_closed(stage):
