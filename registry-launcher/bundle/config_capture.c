@@ -78,15 +78,26 @@ static int add_file_to_bundle(const struct registry_config_capture *capture, str
     return add_bundle_item(bundle, &item, err);
 }
 
+/*
+ * reghad derives the list of files from the last bundle. If an unreadable file is removed from the
+ * configuration, a bundle must therefore be built without it, or the list would never change.
+ */
 static int add_files_to_bundle(const struct registry_config_capture *capture, struct bundle *bundle,
-                               struct err *err)
+                               struct registry_config_capture_result *result, struct err *err)
 {
     const char *paths[REGISTRY_STRING_LIST_ITEMS_MAX + 1];
     const size_t count = registry_validation_split_string_list(capture->params->files,
                                                                capture->params->files_bytes, paths);
 
     for (size_t i = 0; i < count; i++) {
-        const int r = add_file_to_bundle(capture, bundle, paths[i], err);
+        const bool is_named = strstr(bundle_get_config_file(bundle)->data, paths[i]);
+        int r = add_file_to_bundle(capture, bundle, paths[i], err);
+
+        if (r < 0 && (is_named || capture->last_result.has_named_unreadable_file))
+            result->has_named_unreadable_file = true;
+        if (r < 0 && !is_named && result->has_named_unreadable_file)
+            r = add_bundle_item(
+                bundle, &(struct bundle_item){BUNDLE_ITEM_MISSING_FILE, paths[i], "", 0}, err);
         if (r < 0)
             return r;
     }
@@ -148,8 +159,10 @@ static int build_bundle(const struct registry_config_capture *capture,
     struct bundle bundle = {.count = 0};
     int r = add_config_to_bundle(capture, &bundle, err);
 
+    /* An editor may have removed the configuration for a moment. */
+    result->has_named_unreadable_file = r < 0 && capture->last_result.has_named_unreadable_file;
     if (r == 0)
-        r = add_files_to_bundle(capture, &bundle, err);
+        r = add_files_to_bundle(capture, &bundle, result, err);
     if (r == 0)
         r = add_arguments_to_bundle(capture, &bundle, err);
     if (r == 0)

@@ -46,7 +46,9 @@ struct registry_config_capture_result {
     struct registry_binary_info binary;
     /* Certificate expiry as Unix time; 0 if there is no certificate. */
     int64_t certificate_expiry_s;
-    int bundle_fd; /* Sealed memfd, owned by the caller; -1 on error. */
+    /* The configuration has named a file that is still unreadable and still in `params->files`. */
+    uint8_t has_named_unreadable_file; /* Not a bool, because the helper is not trusted. */
+    int bundle_fd;                     /* Sealed memfd, owned by the caller; -1 on error. */
 };
 
 struct registry_config_capture {
