@@ -80,6 +80,7 @@ static void store_attempt_result(struct probe_state *state, const struct probe_v
     if (!verdict->server_responded)
         return;
     state->storage_test_skipped = verdict->storage_test_skipped;
+    state->are_credentials_rejected = verdict->are_credentials_rejected;
     state->write_quorum = verdict->write_quorum;
     state->read_quorum = verdict->read_quorum;
     state->healing_drive_count = verdict->healing_drive_count;

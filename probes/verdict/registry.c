@@ -344,6 +344,7 @@ static bool evaluate_auth_failure(const struct probe_observation *observation,
         return set_next_step(verdict, PROBE_STEP_GET_TOKEN);
     probe_outcome_append_message(verdict, "%d in %s", observation->reply->status,
                                  probe_outcome_format_duration(observation->elapsed_ns).text);
+    verdict->are_credentials_rejected = http->credential_state == PROBE_HTTP_CREDENTIALS_LOADED;
     return succeed_without_storage_test(verdict,
                                         http->credential_state == PROBE_HTTP_CREDENTIALS_LOADED
                                             ? ", refuses the credentials"

@@ -2,11 +2,40 @@
 #include "supervisord/admin/apply.h"
 
 #include <errno.h>
+#include <string.h>
 
 #include "supervisord/admin/certificate.h"
 
 /* Configuration management may run the command on all nodes at once. One of them wins. */
 #define ATTEMPTS_MAX 5
+
+/* Another node's change may have replaced the edits that the operator wants to apply. */
+static int report_result(struct admin_call *call, struct err *err)
+{
+    const bool were_edits_displaced = admin_state_has_displaced_edits();
+
+    if (!call->is_dry_run)
+        admin_state_clear_displaced_edits();
+    if (call->is_changed)
+        return 0;
+    if (were_edits_displaced)
+        return err_set(
+            err, EPERM,
+            "another change came first, and this node's edits were saved aside; repeat them in the new files");
+    fputs("The cluster already has these files\n", call->out);
+    return 0;
+}
+
+static int discard_edits(struct admin_call *call, struct err *err)
+{
+    struct admin_change *change = NULL;
+    int r = admin_change_begin(call, &change, err);
+
+    if (r == 0)
+        r = admin_change_discard_local_edits(change, err);
+    admin_change_free(change);
+    return r;
+}
 
 static int apply_edits(struct admin_call *call, struct err *err)
 {
@@ -20,8 +49,8 @@ static int apply_edits(struct admin_call *call, struct err *err)
         r = admin_certificate_renew_due(change, false, err);
     if (r >= 0)
         r = admin_change_commit(change, err);
-    if (r == 0 && change->is_shared && !call->is_changed)
-        fputs("The cluster already has these files\n", call->out);
+    if (r == 0 && change->is_shared)
+        r = report_result(call, err);
     admin_change_free(change);
     return r;
 }
@@ -30,7 +59,8 @@ int admin_apply_run(struct admin_call *call, int argc, char **argv, struct err *
 {
     int r = argc > 0 ? ADMIN_CALL_USAGE_ERROR : -EAGAIN;
 
-    (void)argv;
+    if (argc == 1 && strcmp(argv[0], "--discard") == 0)
+        return discard_edits(call, err);
     for (int attempt = 0; r == -EAGAIN && attempt < ATTEMPTS_MAX; attempt++)
         r = apply_edits(call, err);
     return r;

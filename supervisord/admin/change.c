@@ -117,12 +117,30 @@ int admin_change_take_local_edits(struct admin_change *change, struct err *err)
         return err_set(err, ENOENT, ADMIN_REGHA_CONF " does not exist");
     if (!change->is_shared)
         return 0;
-    if (change->state->saved_edit_count > 0)
-        return err_set(err, EPERM,
-                       "the files were changed on another node; repeat the edit in the new files");
     admin_edits_print_saved(&change->base, change->call->out);
     change->files.count = 0;
     return admin_edits_read(&change->files, &change->base, change->arena, change->call->out, err);
+}
+
+int admin_change_discard_local_edits(struct admin_change *change, struct err *err)
+{
+    int r = change->is_shared
+                ? 0
+                : err_set(err, EPERM, "this node has no shared configuration to restore");
+
+    for (size_t i = 0; r == 0 && i < change->base.count; i++) {
+        const struct admin_file *file = &change->base.files[i];
+
+        if (file->path[0] != '/' || admin_state_is_on_disk(file->path, file))
+            continue;
+        fprintf(change->call->out, "restore %s\n", file->path);
+        change->call->is_changed = true;
+    }
+    if (r < 0 || !change->call->is_changed || change->call->is_dry_run)
+        return r;
+    r = admin_state_discard_edits(change->state, err);
+    admin_state_clear_displaced_edits();
+    return r;
 }
 
 void admin_change_excuse_node(struct admin_change *change, const char *name)
@@ -223,7 +241,7 @@ int admin_change_commit(struct admin_change *change, struct err *err)
         return commit_shared(change, settings, err);
     const struct admin_local_change local = {call, &change->base, &change->files, settings};
     if (change->has_local_edits)
-        return call->is_dry_run ? 0 : admin_local_apply_edits(&local, err);
+        return admin_local_apply_edits(&local, err);
     if (!admin_snapshot_differs(&change->base, &change->files, ""))
         return 0;
     call->is_changed = true;

@@ -57,6 +57,9 @@ void admin_change_remove(struct admin_change *change, const char *path);
 /* Replaces the change's files with those on this node's disk. */
 int admin_change_take_local_edits(struct admin_change *change, struct err *err);
 
+/* Saves the edits on this node's disk aside, and restores the shared files. Replaces the commit. */
+int admin_change_discard_local_edits(struct admin_change *change, struct err *err);
+
 /* The node `name` need not be reachable, and may leave the node list. */
 void admin_change_excuse_node(struct admin_change *change, const char *name);
 

@@ -92,8 +92,42 @@ int admin_local_commit(const struct admin_local_change *change, struct err *err)
     return r;
 }
 
+static void print_bundle_differences(const struct admin_local_change *change)
+{
+    struct err ignored_err; /* The publication reports a registry whose files are unreadable. */
+    char line[64];
+
+    for (size_t i = 0; i < change->settings->registry_count; i++) {
+        char *output = NULL;
+
+        snprintf(line, sizeof(line), "bundle diff %s", change->settings->registries[i].params.name);
+        if (admin_daemon_command(change->settings, line, &output, &ignored_err) == 0)
+            fputs(output, change->call->out);
+        free(output);
+    }
+}
+
+/* Whether reghad or a registry runs with other files than those on disk. */
+static bool has_edits(const struct admin_local_change *change)
+{
+    char line[64], *output = NULL;
+    struct err ignored_err;
+
+    snprintf(line, sizeof(line), "bundle admin outdated %u",
+             (unsigned)change->settings->config_text_hash);
+    const bool is_outdated =
+        admin_daemon_command(change->settings, line, &output, &ignored_err) == 0 &&
+        strcmp(output, "yes\n") == 0;
+    free(output);
+    return is_outdated;
+}
+
 int admin_local_apply_edits(const struct admin_local_change *change, struct err *err)
 {
+    print_bundle_differences(change);
+    change->call->is_changed |= has_edits(change);
+    if (change->call->is_dry_run)
+        return 0;
     int r = admin_daemon_reload(change->settings, false, err);
 
     if (r == 0)

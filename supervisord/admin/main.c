@@ -34,7 +34,7 @@ static const struct command {
     const char *synopsis;
     admin_call_handler *run;
 } commands[] = {
-    {"apply", "apply [--force]", admin_apply_run},
+    {"apply", "apply [--force | --discard]", admin_apply_run},
     {"certificate",
      "certificate show | ca | renew [--if-due [--if-active]] | install CERT KEY | install --own-ca",
      admin_certificate_command_run},

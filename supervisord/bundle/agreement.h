@@ -111,6 +111,8 @@ struct agreement {
     uint64_t proposal_base_generation; /* The current generation when our proposal began. */
     /* The registry's generation when the shared configuration last changed. */
     uint64_t generation_before_change;
+    /* Before the trial, the registry accepted the credentials of its readiness probe. */
+    bool were_credentials_accepted;
     uid_t proposer_uid; /* User who requested our proposal. */
     /* Why a peer last refused our proposal, prefixed with the peer's name. */
     char last_refusal_reason[160];

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/bundle/diff.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "supervisord/world/redact.h"
@@ -94,7 +95,7 @@ static size_t get_yaml_key_length(const char *line)
 static bool is_free_of_secrets(const char *line, size_t length)
 {
     return !redact_is_secret_name(line, length) && !memchr(line, '@', length) &&
-           !memchr(line, '{', length);
+           !memchr(line, '{', length) && !memchr(line, '$', length);
 }
 
 /* Writes one line, hiding its value if that may be a secret. */
@@ -110,9 +111,19 @@ static void write_redacted_line(char diff_marker, size_t line_number, const char
             may_show_value ? "" : REDACT_REPLACEMENT_TEXT);
 }
 
+static void write_regha_conf_line(char diff_marker, size_t line_number, const char *line, FILE *out)
+{
+    char *copy = strndup(line, get_line_length(line));
+
+    fprintf(out, "  %c line %zu: ", diff_marker, line_number);
+    redact_write(copy ? copy : "", out);
+    fputc('\n', out);
+    free(copy);
+}
+
 /* Writes the lines that occur more often in `text` than in `other`, and returns their number. */
 static size_t write_lines_missing_in_other(char diff_marker, const char *text, const char *other,
-                                           FILE *out)
+                                           bool is_regha_conf, FILE *out)
 {
     size_t line_number = 0, count = 0;
 
@@ -121,7 +132,8 @@ static size_t write_lines_missing_in_other(char diff_marker, const char *text, c
         if (count_line_occurrences(text, line) <= count_line_occurrences(other, line))
             continue;
         if (count++ < SHOWN_DIFF_LINES_MAX)
-            write_redacted_line(diff_marker, line_number, line, out);
+            (is_regha_conf ? write_regha_conf_line : write_redacted_line)(diff_marker, line_number,
+                                                                          line, out);
     }
     if (count > SHOWN_DIFF_LINES_MAX)
         fprintf(out, "  %c %zu more\n", diff_marker, count - SHOWN_DIFF_LINES_MAX);
@@ -132,12 +144,15 @@ static size_t write_lines_missing_in_other(char diff_marker, const char *text, c
  * Writes the differing lines. Large files are skipped, because the search is quadratic; a
  * configuration has only a few hundred lines.
  */
-void bundle_diff_write_lines(const char *old_text, const char *new_text, FILE *out)
+void bundle_diff_write_lines(const char *old_text, const char *new_text, bool is_regha_conf,
+                             FILE *out)
 {
     if (strlen(new_text) > LINE_DIFF_FILE_BYTES_MAX || strlen(old_text) > LINE_DIFF_FILE_BYTES_MAX)
         return;
-    const size_t removed_count = write_lines_missing_in_other('-', old_text, new_text, out);
-    if (removed_count + write_lines_missing_in_other('+', new_text, old_text, out) == 0)
+    const size_t removed_count =
+        write_lines_missing_in_other('-', old_text, new_text, is_regha_conf, out);
+    if (removed_count + write_lines_missing_in_other('+', new_text, old_text, is_regha_conf, out) ==
+        0)
         fprintf(out, "  the same lines in another order\n");
 }
 
@@ -162,7 +177,7 @@ static size_t write_differing_items(const struct bundle *from, const struct bund
             fprintf(out, ", were %zu", other->data_bytes);
         fprintf(out, "\n");
         if (other && item->kind == BUNDLE_ITEM_CONFIG_FILE)
-            bundle_diff_write_lines(other->data, item->data, out);
+            bundle_diff_write_lines(other->data, item->data, false, out);
         count++;
     }
     return count;

@@ -15,7 +15,8 @@
 #include "base/bundle.h"
 
 /* Writes the lines that only one of two configurations has. */
-void bundle_diff_write_lines(const char *old_text, const char *new_text, FILE *out);
+void bundle_diff_write_lines(const char *old_text, const char *new_text, bool is_regha_conf,
+                             FILE *out);
 
 /* Writes the differences and returns the number of differing items. */
 size_t bundle_diff_write(const struct bundle *local_bundle, const struct bundle *current_bundle,

@@ -393,6 +393,35 @@ static bool lacks_referenced_file(const struct agreement *agreement)
     return false;
 }
 
+static bool bundle_has_variable(const struct bundle *bundle, const char *assignment)
+{
+    const size_t length = strcspn(assignment, "=");
+
+    for (size_t i = 0; i < bundle->count; i++)
+        if (bundle->items[i].kind == BUNDLE_ITEM_ENV_VARIABLE &&
+            strlen(bundle->items[i].name) == length &&
+            strncmp(bundle->items[i].name, assignment, length) == 0)
+            return true;
+    return false;
+}
+
+/* Likewise for the variables that reghad derives from the configuration, such as http.secret. */
+static bool lacks_derived_variable(const struct agreement *agreement)
+{
+    const struct world_registry *registry = agreement->registry;
+    const struct registry_params *params = &registry->settings.params;
+    const struct bundle_buffer *local_bundle = agreement->local_bundle;
+    struct bundle bundle;
+
+    if (!registry->is_config_read || !local_bundle ||
+        bundle_decode(local_bundle->bytes, local_bundle->length_bytes, &bundle) < 0)
+        return false;
+    for (size_t i = 0; i < params->environment_bytes; i += strlen(params->environment + i) + 1)
+        if (!bundle_has_variable(&bundle, params->environment + i))
+            return true;
+    return !registry->settings.is_config_parsed;
+}
+
 /*
  * Nodes that all serve restart one after another. With a shared configuration, a command waits for
  * the last one, so a node proceeds as soon as the nodes before it are ready again.
@@ -458,7 +487,8 @@ static struct bundle_step_inputs gather_consensus_inputs(const struct agreement 
                 agreement, agreement->state.own_report.last_voted_version.digest) != NULL,
         .is_auto_publish_enabled = settings->publish_mode == SETTINGS_PUBLISH_WHEN_ALL_AGREE &&
                                    !bundle_shared_is_in_force(replication) &&
-                                   !lacks_referenced_file(agreement),
+                                   !lacks_referenced_file(agreement) &&
+                                   !lacks_derived_variable(agreement),
         .is_paused =
             operator_is_paused(&replication->world->overrides, replication->world->wall_ns),
         .has_config_error = registry->config_error[0] != '\0',
@@ -516,7 +546,11 @@ static void restart_registry(struct agreement *agreement, struct monotime now)
                                         registry->settings.params.name, "", "restarted"};
 
     agreement->state.last_restart_version = *active_version;
-    registry->restart_serial++;
+    if (bundle_shared_is_in_force(agreement->replication))
+        registry->restart_hold =
+            (struct world_restart_hold){WORLD_RESTART_HOLD_BEFORE_RESTART, now, 0};
+    else
+        registry->restart_serial++;
     journal_add(agreement->replication->world, now, &entry,
                 "it runs %.12s, generation %llu is %.12s", registry->status.running_config_digest,
                 (unsigned long long)active_version->generation, active_version->digest);
@@ -641,6 +675,7 @@ static void evaluate_agreement(struct agreement *agreement,
         return;
     }
     update_restart_report(agreement, now);
+    bundle_rollback_note_credentials(agreement);
     agreement->delay_reason = bundle_step_get_delay_reason(&agreement->state, &inputs, now);
     changes->must_resend_desired_state |=
         has_active_bundle_changed(agreement, now) ||

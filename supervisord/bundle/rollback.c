@@ -61,6 +61,25 @@ static void add_bucket_probe_result(const struct probe_state *bucket_probe,
     inputs->is_probe_down |= bucket_probe_failed && bucket_probe->health == PROBE_HEALTH_DOWN;
 }
 
+static bool has_lost_login(const struct agreement *agreement, const struct probe_state *probe)
+{
+    return probe && probe->are_credentials_rejected && agreement->were_credentials_accepted &&
+           bundle_trial_state(&agreement->state.own_report) == BUNDLE_CONFIG_TRIAL_IN_PROGRESS;
+}
+
+void bundle_rollback_note_credentials(struct agreement *agreement)
+{
+    const struct world_registry *registry = agreement->registry;
+    const struct probe_state *probe =
+        world_readiness_find_probe(agreement->replication->world, registry);
+
+    if (probe && probe->outcome == PROBE_OUTCOME_SUCCESS &&
+        !bundle_trial_is_in_progress(&agreement->state.own_report) &&
+        strcmp(registry->status.running_config_digest,
+               agreement->state.own_report.current_version.digest) == 0)
+        agreement->were_credentials_accepted = !probe->storage_test_skipped;
+}
+
 struct bundle_trial_inputs bundle_rollback_gather_registry_health(const struct agreement *agreement,
                                                                   struct monotime now)
 {
@@ -85,6 +104,11 @@ struct bundle_trial_inputs bundle_rollback_gather_registry_health(const struct a
         .start_timeout_ns = registry->settings.start_timeout_ns,
     };
 
+    /* The probe succeeds even so, but the clients are probably locked out too. */
+    if (was_probed_since_start && has_lost_login(agreement, probe)) {
+        inputs.has_registry_become_ready = false;
+        inputs.has_probe_error = true;
+    }
     if (bucket_probe && inputs.has_registry_become_ready)
         add_bucket_probe_result(bucket_probe, status, &inputs);
     return inputs;
@@ -95,10 +119,12 @@ static const struct probe_state *find_failing_probe(const struct world *world,
                                                     const struct world_registry *registry)
 {
     const struct probe_state *bucket_probe = world_readiness_find_bucket_probe(world, registry);
+    const struct probe_state *probe = world_readiness_find_probe(world, registry);
 
-    return bucket_probe && world_readiness_has_passed_probe(world, registry)
+    return bucket_probe && world_readiness_has_passed_probe(world, registry) &&
+                   !has_lost_login(registry->bundle_consensus, probe)
                ? bucket_probe
-               : world_readiness_find_probe(world, registry);
+               : probe;
 }
 
 /*

@@ -11,6 +11,9 @@
 struct bundle_trial_inputs bundle_rollback_gather_registry_health(const struct agreement *agreement,
                                                                   struct monotime now);
 
+/* Records, outside a trial, whether the registry accepts the credentials of its readiness probe. */
+void bundle_rollback_note_credentials(struct agreement *agreement);
+
 /* Starts publishing the previous bundle, with the reason why the current one has failed. */
 void bundle_rollback_begin(struct agreement *agreement,
                            const struct bundle_consensus_version *version, struct monotime now);

@@ -87,8 +87,11 @@ static int begin_offer(struct command_call *call, const char *base_digest)
     return command_call_set_pending(call, poll_offer, OFFER_TIMEOUT_NS, "the nodes vote");
 }
 
-static bool has_outdated_files(const struct world *world)
+/* `text_hash` is that of regha.conf on disk, or "" to compare only the registries' files. */
+static bool has_outdated_files(const struct world *world, const char *text_hash)
 {
+    if (text_hash[0] != '\0' && strtoul(text_hash, NULL, 10) != world->settings->config_text_hash)
+        return true;
     for (size_t i = 0; i < world->registry_count; i++)
         if (world->registries[i]->bundle.differs_from_local_files)
             return true;
@@ -107,7 +110,7 @@ int command_shared_run(struct command_call *call)
     }
     if (strcmp(action, "outdated") == 0)
         return command_call_finish(call, WORLD_COMMAND_DONE,
-                                   has_outdated_files(replication->world) ? "yes" : "no");
+                                   has_outdated_files(replication->world, digest) ? "yes" : "no");
     if (!replication->shared.agreement)
         return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
                                    "reghad has not loaded a shared configuration");

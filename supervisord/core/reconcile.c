@@ -12,6 +12,7 @@
 #include "supervisord/core/handover/handover.h"
 #include "supervisord/core/handover/outlier.h"
 #include "supervisord/core/handover/preempt.h"
+#include "supervisord/core/handover/restart_hold.h"
 #include "supervisord/core/handover/syn_hold.h"
 #include "supervisord/core/hooks.h"
 #include "supervisord/core/inputs/policy_inputs.h"
@@ -656,6 +657,7 @@ void reconcile_run(struct core *core, struct monotime now)
         evaluate_router(core, core->world.routers[i], now);
     update_probe_schedules(core, now);
     lb_ports_reconcile(core, now);
+    restart_hold_update(core, now);
     syn_hold_send_request(core, now);
     (void)loop_timer_set(
         core->loop, &core->evaluation_timer,

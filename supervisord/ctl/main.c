@@ -33,6 +33,7 @@ static const char usage[] =
     "  reghactl status | start | stop | restart     reghad.service, by systemctl\n"
     "  reghactl key create FILE | key check FILE    the cluster key\n"
     "  reghactl apply     put the files that were edited on this node into effect\n"
+    "  reghactl key rotate                          replace the keys on all nodes\n"
     "  reghactl setup     from installed programs to the first pull; see reghactl setup --help\n"
     "\n"
     "Without words: lines of standard input, with a prompt on a terminal.\n"

@@ -15,10 +15,10 @@
 #include "registry-launcher/message.h"
 #include "supervisord/import/other_daemon.h"
 #include "supervisord/policy/breaker.h"
-#include "supervisord/policy/bundle_consensus.h"
 #include "supervisord/policy/operator.h"
 #include "supervisord/settings/settings.h"
 #include "supervisord/world/boot_ruleset.h"
+#include "supervisord/world/bundle.h"
 #include "supervisord/world/gc.h"
 #include "supervisord/world/lb.h"
 #include "supervisord/world/node.h"
@@ -111,85 +111,6 @@ struct storage_maintenance_check {
     enum store_kind store_kind;
 };
 
-/* Number of configuration bundles kept in a registry's history, for rollbacks. */
-
-#define WORLD_BUNDLE_HISTORY_MAX 3
-
-/* This node's last attempt to publish a configuration bundle to the cluster. */
-struct world_bundle_publish_attempt {
-    bool has_skipped_trial; /* An operator insisted on the bundle, so it is not rolled back. */
-    uint64_t number;        /* Sequence number; 0 if there was no attempt yet. */
-    bool is_running;
-    bool succeeded;
-    uint64_t generation;
-    char message[160];
-};
-
-/*
- * Indexes for counting this node's replies when another node proposes a configuration bundle: one
- * per enum bundle_consensus_vote, and one for errors.
- */
-#define WORLD_BUNDLE_OFFER_FAILED       BUNDLE_CONSENSUS_VOTE_COUNT
-#define WORLD_BUNDLE_OFFER_RESULT_COUNT (BUNDLE_CONSENSUS_VOTE_COUNT + 1)
-
-/* Where a corrupt configuration bundle, whose content did not match its digest, came from. */
-enum world_bundle_corruption_source {
-    WORLD_BUNDLE_CORRUPT_IN_OFFER, /* Offered by another node. */
-    WORLD_BUNDLE_CORRUPT_IN_FETCH, /* Fetched from another node. */
-    WORLD_BUNDLE_CORRUPT_ON_DISK,  /* Read from this node's disk. */
-    WORLD_BUNDLE_CORRUPTION_SOURCE_COUNT,
-};
-
-/* A configuration bundle that is or was in effect. */
-struct world_bundle_history_entry {
-    uint64_t generation;
-    char digest[DIGEST_TEXT_BYTES];
-    int64_t wall_ns; /* When this node learned of the bundle. */
-    char node[32];   /* The node from which this node learned of the bundle. */
-};
-
-struct world_bundle {
-    bool is_consensus_possible; /* There is a cluster key, or only one node. */
-    /* It is known which configuration bundle the registry starts with. */
-    bool is_startup_bundle_known;
-    bool is_confirmed_by_majority; /* A majority of the nodes confirms the active bundle. */
-    uint64_t generation;
-    /* Digest of the active bundle; empty if this node's local files are used. */
-    char digest[DIGEST_TEXT_BYTES];
-    /* Digest of the local configuration files; empty while unknown. */
-    char local_files_digest[DIGEST_TEXT_BYTES];
-    bool lacks_vote_record;        /* This node has no saved record of how it voted on bundles. */
-    bool differs_from_local_files; /* A bundle is active and differs from the local files. */
-    /* Digest of the local registry binary; empty while unknown. */
-    char binary_digest[DIGEST_TEXT_BYTES];
-    size_t binary_mismatch_count;  /* Number of reachable nodes with a different registry binary. */
-    char binary_mismatch_node[32]; /* Name of one node with a different registry binary. */
-    /*
-     * Generation of a proposed configuration bundle for which the outcome of the nodes' vote is
-     * unknown; 0 if none.
-     */
-    uint64_t unresolved_vote_generation;
-    size_t reachable_count, node_count;
-    /* Nodes with a different node list. They count as unreachable. */
-    size_t node_list_mismatch_count;
-    bool is_dir_unwritable; /* The bundle directory is not writable; see `replication_issue`. */
-    /* Why replication is impaired or delayed, for example a disk error; empty if it is not. */
-    char replication_issue[160];
-    /* Whether the registry has proven to work with the current bundle. */
-    struct bundle_config_trial config_trial;
-    struct world_bundle_publish_attempt publish_attempt;
-    uint64_t offer_result_counts[WORLD_BUNDLE_OFFER_RESULT_COUNT];
-    uint64_t corrupt_bundle_counts[WORLD_BUNDLE_CORRUPTION_SOURCE_COUNT];
-    size_t history_count;
-    struct world_bundle_history_entry history[WORLD_BUNDLE_HISTORY_MAX];
-};
-
-struct world_shared_config {
-    bool is_enabled; /* This node has opted in to the shared configuration. */
-    /* Since when root has not installed the current generation on this node; 0 if it has. */
-    struct monotime outdated_since;
-};
-
 /* The processes of regha. Their names, from world_process_name(), are metric label values. */
 enum world_process_kind {
     WORLD_PROCESS_REGHAD,
@@ -248,6 +169,7 @@ struct world_registry {
     /* When the registry was last retried or restarted after a failure. */
     struct registry_recovery_attempts recovery_attempts;
     uint32_t restart_serial;
+    struct world_restart_hold restart_hold;
     /* PID of the registry that is being restarted to switch its blob descriptor cache on or off. */
     int64_t cache_switch_pid;
     /*

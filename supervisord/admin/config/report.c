@@ -23,7 +23,8 @@ void admin_report_differences(const struct admin_snapshot *old, const struct adm
             continue;
         fprintf(out, "%s %s\n", old_file ? "change" : "add", file->path);
         if (old_file && is_config_file(settings, file->path))
-            bundle_diff_write_lines(old_file->data, file->data, out);
+            bundle_diff_write_lines(old_file->data, file->data,
+                                    strcmp(file->path, ADMIN_REGHA_CONF) == 0, out);
     }
     for (const struct admin_file *file = old->files; file < old->files + old->count; file++)
         if (file->path[0] == '/' && !admin_snapshot_find(new, file->path))

@@ -11,9 +11,9 @@
 #include "supervisord/policy/bundle_consensus.h"
 
 /* A changed regha.conf takes effect after the reload, so its trial lasts at least this long. */
-#define OBSERVATION_NS    (2 * NS_PER_S)
-#define SETTLE_TIMEOUT_NS (60 * NS_PER_S)
-#define FORCED_TIMEOUT_NS (5 * NS_PER_S)
+#define OBSERVATION_NS      (2 * NS_PER_S)
+#define SETTLE_TIMEOUT_NS   (60 * NS_PER_S)
+#define MAJORITY_TIMEOUT_NS (5 * NS_PER_S)
 /* A forced generation must be newer than any that the lost nodes may have committed. */
 #define FORCED_SERIAL_STEP 1000
 
@@ -22,6 +22,8 @@ struct trial {
     char digest[DIGEST_TEXT_BYTES];
     bool is_node_needed[SETTINGS_NODES_MAX]; /* By the index in the new settings. */
     size_t needed_count;
+    /* reghad's files are unchanged, so the change is not the reason if a node disappears. */
+    bool may_lose_nodes;
     bool was_serving;
     int64_t observation_ns;
 };
@@ -107,9 +109,12 @@ int admin_commit_check(const struct admin_commit *commit, struct err *err)
 
 static struct trial plan_trial(const struct admin_commit *commit)
 {
-    struct trial trial = {.was_serving = commit->writer->cluster.is_serving,
-                          .observation_ns =
-                              is_same_file(commit, ADMIN_REGHA_CONF) ? 0 : OBSERVATION_NS};
+    struct trial trial = {
+        .was_serving = commit->writer->cluster.is_serving,
+        .may_lose_nodes =
+            !is_disruptive(commit) && !admin_snapshot_differs(&commit->state->generation.files,
+                                                              commit->files, ADMIN_REGHA_DIR "/"),
+        .observation_ns = is_same_file(commit, ADMIN_REGHA_CONF) ? 0 : OBSERVATION_NS};
 
     for (size_t i = 0; i < commit->settings->node_count; i++) {
         trial.is_node_needed[i] = is_needed(commit, commit->settings->nodes[i].name);
@@ -137,6 +142,8 @@ static int check_installed(const struct admin_commit *commit, const struct trial
     for (size_t i = 0; i < commit->settings->node_count; i++) {
         const char *name = commit->settings->nodes[i].name;
 
+        if (trial->may_lose_nodes && !admin_cluster_is_reachable(cluster, name))
+            continue;
         if (trial->is_node_needed[i] && !admin_cluster_has_installed(cluster, name))
             return err_set(err, EINPROGRESS, "node %s %s", name,
                            admin_cluster_is_reachable(cluster, name)
@@ -219,32 +226,35 @@ static void restore_registries(const struct admin_commit *commit)
         (void)admin_trial_wait(commit->state->settings, "bundle admin publish", &ignored_err);
 }
 
-/* Undoes a change that has failed for the reason in `err`, unless it was confirmed after all. */
-static int settle(const struct admin_commit *commit, uint64_t trial_serial, struct err *err)
+/* Makes the writer undo this node's trial, for the reason in `failure`. */
+static void fail_trial(struct admin_writer *writer, uint64_t serial, const struct err *failure)
+{
+    writer->trial_serial = serial;
+    writer->failure = *failure;
+    /* The trial has already waited for the majority, so revert at once without one. */
+    writer->majority_seen_at = writer->cluster.has_majority ? monotime_now() : (struct monotime){0};
+}
+
+/* Waits for the final generation after the error in `err`. It may have the new files after all. */
+static int settle(const struct admin_commit *commit, bool was_on_trial, struct err *err)
 {
     struct admin_state *state = commit->state;
-    struct admin_writer *writer = commit->writer;
     const struct admin_generation *final = &state->generation;
-    struct err cause;
-
-    writer->trial_serial = trial_serial;
-    writer->failure = *err;
-    writer->majority_seen_at = (struct monotime){0}; /* Without a majority, revert at once. */
-    if ((final->flags & ADMIN_GENERATION_TRIAL) && writer->cluster.has_majority)
-        writer->majority_seen_at = monotime_now();
     const struct err failure = *err;
-    if (admin_writer_catch_up(writer, state, SETTLE_TIMEOUT_NS, &cause) < 0)
+
+    if (admin_writer_catch_up(commit->writer, state,
+                              was_on_trial ? SETTLE_TIMEOUT_NS : MAJORITY_TIMEOUT_NS, err) < 0)
         return err_set(err, ETIMEDOUT,
                        "%.120s; the outcome is open until a majority is reachable: repeat the "
                        "command then",
                        failure.text);
     if (!admin_snapshot_differs(&final->files, commit->files, ""))
         return 0;
-    if (final->failure[0] == '\0')
+    if (!was_on_trial)
         return err_set(err, state->saved_edit_count > 0 ? EPERM : EAGAIN, "%s", failure.text);
     restore_registries(commit);
-    return err_set(err, EIO, "the change was undone by %.32s: %.190s", final->origin,
-                   final->failure);
+    return err_set(err, EIO, "the change was undone: %.220s",
+                   final->failure[0] != '\0' ? final->failure : failure.text);
 }
 
 /* A node that has yet to join would be needed to confirm, so the change cannot have a trial. */
@@ -274,10 +284,13 @@ int admin_commit_run(const struct admin_commit *commit, struct err *err)
         ADMIN_GENERATION_TRIAL | (commit->has_local_edits ? ADMIN_GENERATION_EDITED : 0);
     generation.fallback = base->files;
     int r = admin_cluster_commit(commit->state, &commit->writer->cluster, &generation, err);
-    if (r == 0)
-        r = run_trial(commit, &trial, &generation, err);
     if (r < 0)
-        r = settle(commit, serial, err);
+        return r == -EAGAIN || r == -ETIMEDOUT ? settle(commit, false, err) : r;
+    r = run_trial(commit, &trial, &generation, err);
+    if (r < 0) {
+        fail_trial(commit->writer, serial, err);
+        r = settle(commit, true, err);
+    }
     if (r == 0)
         fprintf(commit->call->out, "Generation %llu is in effect\n",
                 (unsigned long long)serial + 1);
@@ -299,7 +312,7 @@ int admin_commit_force(const struct admin_commit *commit, struct err *err)
         .failure = "",
         .files = *commit->files};
     r = admin_state_install(state, &generation, err);
-    if (r == 0 && admin_writer_catch_up(commit->writer, state, FORCED_TIMEOUT_NS, err) < 0)
+    if (r == 0 && admin_writer_catch_up(commit->writer, state, MAJORITY_TIMEOUT_NS, err) < 0)
         fputs("This node uses the new node list, but no majority of that list is reachable yet\n",
               commit->call->out);
     return r;

@@ -205,7 +205,8 @@ int admin_edits_check_undo(const struct admin_snapshot *files, const struct admi
             continue;
         fprintf(out, "This change of %s, made on %s, would be lost:\n", file->path,
                 file->changed_by);
-        bundle_diff_write_lines(file->former_text, file->data, out);
+        bundle_diff_write_lines(file->former_text, file->data,
+                                strcmp(file->path, ADMIN_REGHA_CONF) == 0, out);
         r = err_set(err, EPERM,
                     "%.120s would undo a change made on %.32s; use --force if that is intended",
                     file->path, file->changed_by);

@@ -18,6 +18,7 @@
 
 #define STATE_NAME       "state"
 #define STATE_PATH       PROCESS_SHARED_CONFIG_DIR "/" STATE_NAME
+#define DISPLACED_PATH   PROCESS_SHARED_CONFIG_DIR "/displaced"
 #define NEW_STATE_DIR    PROCESS_SHARED_CONFIG_DIR ".new"
 #define SAVED_COPIES_MAX 1000
 #define DURABLE          (FILE_REPLACE_FSYNC_FILE | FILE_REPLACE_FSYNC_DIRECTORY)
@@ -114,7 +115,7 @@ static bool has_data(const struct file *on_disk, const struct admin_file *file)
            memcmp(file->data, on_disk->bytes, file->length) == 0;
 }
 
-static bool is_on_disk(const char *path, const struct admin_file *file)
+bool admin_state_is_on_disk(const char *path, const struct admin_file *file)
 {
     CLEANUP(file_free) struct file on_disk = {.bytes = NULL};
     struct err ignored_err;
@@ -135,7 +136,7 @@ static int save_aside(struct admin_state *state, const char *path, const struct 
         snprintf(copy, sizeof(copy), "%s.unpublished%.0d", path, number);
         if (access(copy, F_OK) < 0)
             r = file_replace(AT_FDCWD, &params, edit->bytes, edit->length_bytes);
-        else if (is_on_disk(copy, &file))
+        else if (admin_state_is_on_disk(copy, &file))
             r = 0;
     }
     if (r < 0)
@@ -159,7 +160,21 @@ static int keep_local_edit(struct admin_state *state, const char *path, struct e
     if (has_data(&on_disk, admin_snapshot_find(admin_generation_get_active(generation), path)) ||
         has_data(&on_disk, admin_snapshot_find(&generation->replaced, path)))
         return 0;
+    /* The files that a node had before it joined are not edits of the shared ones. */
+    if (generation->replaced.count > 0)
+        (void)file_replace(
+            AT_FDCWD, &(struct file_replace_params){.path = DISPLACED_PATH, .mode = 0600}, "", 0);
     return save_aside(state, path, &on_disk, err);
+}
+
+bool admin_state_has_displaced_edits(void)
+{
+    return access(DISPLACED_PATH, F_OK) == 0;
+}
+
+void admin_state_clear_displaced_edits(void)
+{
+    (void)unlink(DISPLACED_PATH);
 }
 
 /* A failed trial takes the operator's edits off the disk of the node on which they were made. */
@@ -201,7 +216,7 @@ static int write_files(struct admin_state *state, struct err *err)
         r = keep_local_edit(state, file->path, err);
         /* A changed file is written even if the disk has it, to set its owner and mode. */
         if (r == 0 &&
-            (!is_on_disk(file->path, file) ||
+            (!admin_state_is_on_disk(file->path, file) ||
              !admin_snapshot_is_same_data(file, admin_snapshot_find(replaced, file->path))))
             r = admin_disk_write_file(state->settings, file, err);
     }
@@ -249,6 +264,15 @@ int admin_state_finish_install(struct admin_state *state, struct err *err)
 {
     return state->generation.flags & ADMIN_GENERATION_INSTALLING ? finish_install(state, true, err)
                                                                  : 0;
+}
+
+int admin_state_discard_edits(struct admin_state *state, struct err *err)
+{
+    struct admin_generation *generation = &state->generation;
+
+    if (!(generation->flags & ADMIN_GENERATION_INSTALLING))
+        generation->replaced = *admin_generation_get_active(generation);
+    return finish_install(state, false, err);
 }
 
 static int validate(const struct admin_state *state, const struct admin_snapshot *files,

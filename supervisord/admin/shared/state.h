@@ -36,6 +36,16 @@ int admin_state_install(struct admin_state *state, const struct admin_generation
 /* Completes an installation that was interrupted or has failed. Does nothing otherwise. */
 int admin_state_finish_install(struct admin_state *state, struct err *err);
 
+/* Whether the file at `path` has the data of `file`. */
+bool admin_state_is_on_disk(const char *path, const struct admin_file *file);
+
+/* Saves the local edits aside and writes the installed files again. */
+int admin_state_discard_edits(struct admin_state *state, struct err *err);
+
+/* Whether an installation has saved local edits aside since admin_state_clear_displaced_edits(). */
+bool admin_state_has_displaced_edits(void);
+void admin_state_clear_displaced_edits(void);
+
 /* Switches between the files on trial and the former ones. */
 int admin_state_set_reverted(struct admin_state *state, bool is_reverted, struct err *err);
 

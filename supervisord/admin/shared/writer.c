@@ -48,7 +48,8 @@ static int install_newer(struct admin_writer *writer, struct admin_state *state,
                 generation->failure);
     if (r == 0 || !(generation->flags & ADMIN_GENERATION_TRIAL))
         return r;
-    writer->failure = *err;
+    (void)err_set(&writer->failure, EINVAL, "%.32s: %.200s",
+                  admin_state_get_node_name(state->settings), err->text);
     writer->trial_serial = generation->serial;
     writer->majority_seen_at = monotime_now();
     generation->flags |= ADMIN_GENERATION_REVERTED;

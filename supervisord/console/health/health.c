@@ -98,6 +98,15 @@ static void check_for_missing_cluster_key(struct health_report *report)
             "heard by them; copy the key of another node, and restart reghad");
 }
 
+static void check_for_outdated_shared_config(struct health_report *report)
+{
+    const struct monotime since = report->world->shared_config.outdated_since;
+
+    if (since.ns != 0 && monotime_since(since, report->now) > 30 * NS_PER_S)
+        health_report_add_issue(report, HEALTH_DEGRADED, "journalctl -u regha-sync",
+                                "this node has not installed the cluster's current configuration");
+}
+
 static void check_for_missing_node_address(struct health_report *report)
 {
     const struct settings *settings = report->world->settings;
@@ -129,6 +138,7 @@ static void check_local_node_health(struct health_report *report)
             "the reload of %s was refused, the former configuration runs on",
             display_format_local_time(world->reload_stats.last_attempt_wall_ns, text));
     check_for_missing_cluster_key(report);
+    check_for_outdated_shared_config(report);
     check_operator_overrides(report);
     check_for_saved_regha_nft_tables(report);
     if (world->router_count == 0 && world->registry_count == 0)

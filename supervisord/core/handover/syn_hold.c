@@ -94,12 +94,27 @@ static void add_endpoints_of_paused_registry(const struct world *world,
             add_endpoints(desired_state, &world->routers[i]->settings.params, port);
 }
 
+static void
+add_endpoints_of_restarting_registry(const struct world *world,
+                                     const struct world_registry *registry,
+                                     struct kernel_syn_hold_desired_state *desired_state)
+{
+    for (size_t i = 0; i < world->router_count; i++)
+        if (is_registry_bound_to_router(registry, world->routers[i]) &&
+            !should_drop_syns_for_handover(world->routers[i]))
+            add_endpoints(desired_state, &world->routers[i]->settings.params,
+                          parse_listen_port(&registry->settings));
+}
+
 void syn_hold_collect_endpoints(const struct world *world,
                                 struct kernel_syn_hold_desired_state *ret_desired_state)
 {
     memset(ret_desired_state, 0, sizeof(*ret_desired_state));
     if (world->gc_pause.effect_mask & WORLD_GC_PAUSE_DELAYS_SYNS)
         add_endpoints_of_paused_registry(world, ret_desired_state);
+    for (size_t i = 0; i < world->registry_count; i++)
+        if (world->registries[i]->restart_hold.phase != WORLD_RESTART_HOLD_NONE)
+            add_endpoints_of_restarting_registry(world, world->registries[i], ret_desired_state);
     for (size_t router = 0; router < world->router_count; router++)
         for (size_t i = 0;
              i < world->registry_count && should_drop_syns_for_handover(world->routers[router]);
