@@ -28,7 +28,7 @@ ROWS = (
     ("reghactl switchover registry to n", {"n1", "n2", "n3", "n4"}),
     ("reghactl drain ", {"n1", "n2", "n3", "n4"}),
     ("reghactl --", {"--json", "--socket", "--timeout", "--watch", "--help", "--version"}),
-    ("reghactl key ", {"create", "check"}),
+    ("reghactl key ", {"create", "check", "rotate"}),
     ("reghactl setup --d", {"--dry-run", "--dns-name"}),
     ("reghactl sta", {"status", "start"}),
     ("reghactl clear ", {"counters", "failures"}),

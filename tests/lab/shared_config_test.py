@@ -54,6 +54,7 @@ def changes_under_load(cluster, _):
         require(everywhere(cluster, CONFIG, "X-Lab") and everywhere(cluster, REGHA_CONF, "6m"), "files differ")
         for node in cluster.nodes:
             require(node.http("GET", 5000, "/v2/").headers.get("X-Lab") == "one", f"{node.name} serves the old files")
+        require("saved aside" in run(n3, "apply", status=6), "n3 was not informed that its edit was replaced")
         require("# not published" in take_saved_edit(n3, REGHA_CONF), "the edit on n3 is lost")
         require(json.loads(n1.ctl("-j", "apply", seconds=COMMAND_S).stdout) == {"changed": False}, "changed twice")
         key, pids = path_of(n1, "/etc/regha/cluster.key").read_text(), [node.registry_pid() for node in cluster.nodes]
@@ -65,7 +66,7 @@ def changes_under_load(cluster, _):
         require(pids == [node.registry_pid() for node in cluster.nodes], "the rotation restarted a registry")
     finally:
         load.stop()
-    require(not load.failed and len(load.results()) == 1, f"clients saw failures: {load.failed[:3]} {load.results()}")
+    require(not load.failed and set(load.results()) <= {"ok", "idle"}, f"clients saw failures: {load.failed[:3]} {load.results()}")
     return f"apply {apply_s:.1f} s, key rotate {rotate_s:.1f} s, {load.pulls} pulls and {load.pushes} pushes without a failure"
 
 
@@ -82,7 +83,8 @@ def refusals(cluster, _):
     for old, new, status, reason in (("vrid = 51", "vrid = 999", 1, f"{REGHA_CONF}:6"), ('"n3"', '"n9"', 6, "node remove")):
         edit(n1, REGHA_CONF, old, new)
         require(reason in run(n1, "apply", status=status), f"no mention of {reason}")
-        path_of(n1, REGHA_CONF).write_text(text)
+        run(n1, "apply", "--discard")
+        require(path_of(n1, REGHA_CONF).read_text() == text and new in take_saved_edit(n1, REGHA_CONF), "not discarded")
     key = path_of(n1, "/etc/regha/cluster.key")
     key.rename(key.with_name(".hidden"))
     require("cluster.key is missing" in run(n1, "apply", status=6), "a vanished file was not refused")
@@ -103,6 +105,7 @@ def broken_registry(cluster, _):
         require(files_of(n3) == before, "the files were not restored")
         require("/proc/self" in take_saved_edit(n3, CONFIG), "the rejected edit is lost")
     meter.stop()
+    require(cluster.serves(), "the registry does not serve")
     return f"undone in {time.monotonic() - started:.1f} s, {len(meter.failures(0))} of {len(meter.records())} requests failed"
 
 
@@ -213,6 +216,7 @@ def concurrent_changes(cluster, repeat):
                 require(done.returncode == 0 and everywhere(cluster, REGHA_CONF, mark), f"{node.name} lost its change: {done}")
             else:
                 require(mark in take_saved_edit(node, REGHA_CONF), f"{node.name} lost its edit")
+                node.ctl("apply", check=False, seconds=COMMAND_S)  # acknowledges the notice
 
 
 FAKE_REGHAD = """

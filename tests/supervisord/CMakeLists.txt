@@ -54,6 +54,7 @@ add_test(NAME supervisord/admin/tls COMMAND Python3::Interpreter
 set_tests_properties(supervisord/admin/tls PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS "root;sanitized")
 regha_test(supervisord/admin/join_file admin)
 regha_test(supervisord/admin/ticket admin)
+regha_test(supervisord/admin/shared admin)
 regha_test(supervisord/setup/setup settings supervisord_pure)
 target_compile_definitions(supervisord_setup_setup_test PRIVATE
   EXAMPLE="${CMAKE_SOURCE_DIR}/etc/registry-minio.yml" MANUAL="${CMAKE_SOURCE_DIR}/man/regha.conf.5.md")

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Fuzzes what root reads of a shared configuration. A generation that decodes must encode to the
+ * same bytes, and no input may pass as sealed, because the fuzzer does not have the admin key.
+ */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <sodium.h>
+
+#include "supervisord/admin/shared/seal.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
+
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
+{
+    static struct admin_generation generation;
+    static const struct admin_snapshot keys = {1,
+                                               {{.path = ADMIN_GENERATION_KEYS_ENTRY,
+                                                 .data = "an admin key of thirty-two bytes",
+                                                 .length = ADMIN_GENERATION_KEY_BYTES}}};
+    struct file input = {.bytes = malloc(size + !size), .length_bytes = size}, output = {0};
+    struct err err;
+
+    assert(input.bytes && sodium_init() >= 0);
+    memcpy(input.bytes, bytes, size);
+    assert(admin_seal_open(&input, &keys, &output, &err) < 0);
+    if (admin_generation_decode(input.bytes, size, &generation, &err) == 0) {
+        assert(admin_generation_encode(&generation, &output.bytes, &output.length_bytes, &err) ==
+               0);
+        assert(output.length_bytes == size && memcmp(output.bytes, bytes, size) == 0);
+        for (size_t i = 0; i < generation.files.count; i++)
+            assert(!admin_snapshot_is_below(generation.files.files[i].path, ADMIN_REGHA_DIR) ||
+                   !strstr(generation.files.files[i].path, "/../"));
+    }
+    file_free(&input);
+    file_free(&output);
+    return 0;
+}
