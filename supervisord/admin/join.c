@@ -46,15 +46,17 @@ static int put_shared_entry(struct admin_snapshot *files, struct arena *arena, c
 
 static int load_from_token(struct admin_join *join, struct err *err)
 {
-    char line[2 * ADMIN_TOKEN_TEXT_BYTES];
+    char line[LINE_MAX];
     struct admin_token token;
     uint8_t *payload;
     size_t length;
 
     if (isatty(STDIN_FILENO))
         fputs("Join token: ", stderr);
-    if (!fgets(line, sizeof(line), stdin))
-        return err_set(err, EINVAL, "standard input is empty; it must hold the join token");
+    do {
+        if (!fgets(line, sizeof(line), stdin))
+            return err_set(err, EINVAL, "standard input is empty; it must hold the join token");
+    } while (line[strspn(line, " \t\r\n")] == '\0');
     int r = admin_token_parse(line, &token, err);
     if (r == 0)
         r = admin_ticket_fetch(&token, &payload, &length, err);

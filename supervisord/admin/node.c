@@ -278,14 +278,19 @@ static int replace_node(struct node_change *change, const char *address, struct 
     return admin_invite_nodes(change->call, change->name, err);
 }
 
-static void warn_about_unreachable_nodes(const struct node_change *change)
+static void print_advice_for_removed_nodes(const struct node_change *change)
 {
-    for (size_t i = 0; i < change->settings->node_count; i++)
-        if (change->is_leaving[i] && !change->is_reachable[i])
+    for (size_t i = 0; i < change->settings->node_count; i++) {
+        const char *name = change->settings->nodes[i].name;
+
+        if (change->is_leaving[i] && change->is_reachable[i])
+            fprintf(change->call->out, "Afterwards, stop and disable reghad on %s.\n", name);
+        else if (change->is_leaving[i])
             fprintf(change->call->out,
                     "%s is unreachable and still has the old node list. Do not start regha there "
                     "again, because it would claim the virtual address.\n",
-                    change->settings->nodes[i].name);
+                    name);
+    }
 }
 
 /* After a forced removal, the other remaining nodes still have the former list. */
@@ -345,7 +350,7 @@ static int remove_nodes(struct node_change *change, int count, char **names, str
     const int r = change_node_list(change, err);
     if (r < 0)
         return r;
-    warn_about_unreachable_nodes(change);
+    print_advice_for_removed_nodes(change);
     return rotate_keys(change, err);
 }
 

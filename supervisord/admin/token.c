@@ -9,7 +9,7 @@
 #include "base/strbuf.h"
 
 #define PREFIX         "regha1-" /* The digit is the format version. */
-#define WHITESPACE     " \t\r\n"
+#define BASE64_DIGITS  "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 #define BASE64_VARIANT sodium_base64_VARIANT_URLSAFE_NO_PADDING
 #define CHECKSUM_BYTES 2
 
@@ -62,7 +62,7 @@ static uint64_t compute_checksum(const struct admin_token *token)
 
 struct join_frame_id admin_token_derive_ticket_id(const struct admin_token *token)
 {
-    struct join_frame_id id;
+    struct join_frame_id id = {{0}};
 
     hash_token(token, "regha join ticket", id.bytes);
     return id;
@@ -70,7 +70,7 @@ struct join_frame_id admin_token_derive_ticket_id(const struct admin_token *toke
 
 struct request_crypto_key admin_token_derive_key(const struct admin_token *token)
 {
-    struct request_crypto_key key;
+    struct request_crypto_key key = {{0}};
 
     hash_token(token, "regha join key", key.bytes);
     return key;
@@ -90,7 +90,7 @@ void admin_token_format(const struct admin_token *token, char ret_text[ADMIN_TOK
 
 bool admin_token_has_prefix(const char *text)
 {
-    return string_has_prefix(text + strspn(text, WHITESPACE), PREFIX);
+    return string_has_prefix(text, PREFIX);
 }
 
 static bool decode_fields(const uint8_t *bytes, size_t length, struct admin_token *ret_token)
@@ -111,11 +111,12 @@ int admin_token_parse(const char *text, struct admin_token *ret_token, struct er
     uint8_t bytes[TOKEN_BYTES_MAX];
     size_t length;
 
-    if (!admin_token_has_prefix(text))
+    text = strstr(text, PREFIX);
+    if (!text)
         return err_set(err, EINVAL, "the input is not a join token, which starts with " PREFIX);
-    text += strspn(text, WHITESPACE) + strlen(PREFIX);
-    const bool is_valid = sodium_base642bin(bytes, sizeof(bytes), text, strlen(text), WHITESPACE,
-                                            &length, NULL, BASE64_VARIANT) == 0 &&
+    text += strlen(PREFIX);
+    const bool is_valid = sodium_base642bin(bytes, sizeof(bytes), text, strspn(text, BASE64_DIGITS),
+                                            NULL, &length, NULL, BASE64_VARIANT) == 0 &&
                           decode_fields(bytes, length, ret_token);
     sodium_memzero(bytes, sizeof(bytes));
     return is_valid ? 0 : err_set(err, EINVAL, "the join token is incomplete or mistyped");

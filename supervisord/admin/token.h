@@ -26,7 +26,10 @@ struct admin_token {
 /* The text needs no quoting in a shell. It has 45 characters for IPv4 and 61 for IPv6. */
 void admin_token_format(const struct admin_token *token, char ret_text[ADMIN_TOKEN_TEXT_BYTES]);
 
-/* Ignores surrounding whitespace. Returns 0 or -EINVAL; the message never quotes `text`. */
+/*
+ * Finds the token in `text`, which may be the whole line to paste. Returns 0 or -EINVAL; the message
+ * never quotes `text`.
+ */
 int admin_token_parse(const char *text, struct admin_token *ret_token, struct err *err);
 
 /* Whether `text` starts like a token. */

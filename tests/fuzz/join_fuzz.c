@@ -67,7 +67,7 @@ static void check_server(struct loop *loop, const uint8_t *bytes, size_t size)
     const struct address source = {AF_INET, 32, {10, 0, 0, 1}};
     uint8_t reply[JOIN_FRAME_HEADER_BYTES_MAX];
     struct join_frame_header header;
-    struct join_server server;
+    struct join_server server = {.loop = NULL};
     struct loop_io *io = &server.connections[0].io;
     int fds[2], rejection_count = 0;
 

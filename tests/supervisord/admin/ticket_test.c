@@ -171,7 +171,7 @@ static void token_round_trips_and_detects_damage(void **state)
 {
     static const char *const servers[] = {"10.0.0.11", "fd00::11"};
     static const size_t lengths[] = {45, 61};
-    char text[ADMIN_TOKEN_TEXT_BYTES], padded[ADMIN_TOKEN_TEXT_BYTES + 3];
+    char text[ADMIN_TOKEN_TEXT_BYTES], padded[2 * ADMIN_TOKEN_TEXT_BYTES];
     struct admin_token parsed;
     struct err err;
 
@@ -181,7 +181,7 @@ static void token_round_trips_and_detects_damage(void **state)
 
         admin_token_format(&token, text);
         assert_int_equal(strlen(text), lengths[i]);
-        snprintf(padded, sizeof(padded), " %s\r\n", text);
+        snprintf(padded, sizeof(padded), "reghactl setup --join - <<<'%s'\r\n", text);
         assert_int_equal(admin_token_parse(padded, &parsed, &err), 0);
         assert_true(address_is_same(&parsed.server, &token.server));
         assert_int_equal(parsed.port, token.port);
