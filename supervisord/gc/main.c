@@ -20,9 +20,10 @@
 #include "base/registry_environment.h"
 #include "supervisord/distribution/registry_binary.h"
 #include "supervisord/distribution/registry_yaml.h"
-#include "supervisord/gc/bucket.h"
-#include "supervisord/gc/directory.h"
+#include "supervisord/gc/channel.h"
 #include "supervisord/gc/run.h"
+#include "supervisord/gc/store/bucket.h"
+#include "supervisord/gc/store/directory.h"
 
 #define PROGRAM_NAME "regha-gc"
 
@@ -98,7 +99,7 @@ static int run_gc_job(int argc, char **argv)
     report.phase = r < 0 ? GC_PHASE_FAILED : GC_PHASE_DONE;
     snprintf(report.reason, sizeof(report.reason), "%s", r < 0 ? err.text : "");
     gc_store_close(store);
-    if (gc_run_send_report(STDIN_FILENO, &report, &err) == 0)
+    if (gc_channel_send(STDIN_FILENO, &gc_message_report_layout, &report, &err) == 0)
         return EXIT_SUCCESS;
     fprintf(stderr, "%s; %llu blobs were deleted\n", err.text,
             (unsigned long long)report.deleted.blobs);

@@ -2,7 +2,6 @@
 #include "supervisord/gc/mark.h"
 
 #include <errno.h>
-#include <search.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,12 +10,6 @@
 
 #include "base/integer.h"
 #include "base/macro.h"
-
-/*
- * Maximum number of blobs, links and unsafe objects in the in-memory graph. A graph of this size
- * takes several gigabytes. The limit keeps an endless listing from exhausting the machine's memory.
- */
-#define GRAPH_NODES_MAX 20000000
 
 /*
  * A blob that may be a layer is read whole only up to this size. A larger one is read only if its
@@ -28,195 +21,6 @@
 #define REQUEST_COST_IN_LISTED_KEYS 16
 /* Number of list requests needed to scan one repository directory by directory. */
 #define LIST_REQUESTS_PER_REPOSITORY 3
-
-static int compare_strings(const void *a, const void *b)
-{
-    return strcmp(a, b);
-}
-
-/*
- * Compares two links or two repositories by their path string, which is the first member of both
- * structs.
- */
-static int compare_by_path(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
-static void free_nothing(void *node)
-{
-    (void)node;
-}
-
-static int fail_no_memory(const struct gc_mark_state *mark)
-{
-    return err_set(mark->store->err, ENOMEM, "out of memory, or more than %d keys",
-                   GRAPH_NODES_MAX);
-}
-
-static void *allocate_graph_node(const struct gc_mark_state *mark, size_t size_bytes)
-{
-    return mark->blob_count + mark->link_count + mark->unsafe_object_count < GRAPH_NODES_MAX
-               ? arena_allocate(mark->arena, 1, size_bytes)
-               : NULL;
-}
-
-struct gc_blob *gc_mark_find_blob(const struct gc_mark_state *mark, const char *digest)
-{
-    char *const *tree_node = tfind(digest, &mark->blob_tree, compare_strings);
-
-    return tree_node ? (void *)(*tree_node - offsetof(struct gc_blob, digest)) : NULL;
-}
-
-static void *find_by_key(void *const *tree, const char *key)
-{
-    void *const *tree_node = tfind(&key, tree, compare_by_path);
-
-    return tree_node ? *tree_node : NULL;
-}
-
-/*
- * The find_or_add_ functions find an object in the graph or create it. They return NULL if memory
- * runs out.
- */
-static struct gc_blob *find_or_add_blob(struct gc_mark_state *mark, const char *digest)
-{
-    struct gc_blob *blob = gc_mark_find_blob(mark, digest);
-    const size_t size_bytes = strlen(digest) + 1;
-
-    if (blob || !(blob = allocate_graph_node(mark, sizeof(*blob) + size_bytes)))
-        return blob;
-    memcpy(blob->digest, digest, size_bytes);
-    blob->next = mark->graph.blobs;
-    mark->graph.blobs = blob;
-    mark->blob_count++;
-    return tsearch(blob->digest, &mark->blob_tree, compare_strings) ? blob : NULL;
-}
-
-static struct gc_repository *find_or_add_repository(struct gc_mark_state *mark, const char *key,
-                                                    size_t length)
-{
-    char prefix[GC_KEY_BYTES];
-
-    snprintf(prefix, sizeof(prefix), "%.*s", (int)length, key);
-    struct gc_repository *repository = find_by_key(&mark->repository_tree, prefix);
-    if (repository)
-        return repository;
-    repository = allocate_graph_node(mark, sizeof(*repository));
-    mark->repository_count++;
-    return repository && (repository->prefix = arena_strdup(mark->arena, prefix)) &&
-                   tsearch(repository, &mark->repository_tree, compare_by_path)
-               ? repository
-               : NULL;
-}
-
-static struct gc_link_file *create_link(struct gc_mark_state *mark, const char *key,
-                                        const struct gc_parsed_key *parsed, enum gc_key_kind kind)
-{
-    struct gc_link_file *link = allocate_graph_node(
-        mark, kind == GC_KEY_TAG_CURRENT_LINK ? sizeof(struct gc_tag) : sizeof(*link));
-
-    if (!link || !(link->key = arena_strdup(mark->arena, key)) ||
-        !(link->repository = find_or_add_repository(mark, key, parsed->repo_prefix_length)))
-        return NULL;
-    link->kind = (uint8_t)kind;
-    if (kind == GC_KEY_REVISION_LINK && link->repository->revision_count++ == 0)
-        mark->nonempty_repository_count++;
-    mark->link_count++;
-    return tsearch(link, &mark->link_tree, compare_by_path) ? link : NULL;
-}
-
-/* Finds or creates a tag. `key` is the path of any file inside the tag's directory. */
-static struct gc_tag *find_or_add_tag(struct gc_mark_state *mark, const char *key,
-                                      const struct gc_parsed_key *parsed)
-{
-    char current_link_key[GC_KEY_BYTES], signed_digest[GC_KEY_DIGEST_BYTES];
-
-    snprintf(current_link_key, sizeof(current_link_key), "%.*s/current/link",
-             (int)(parsed->tag_offset + parsed->tag_length), key);
-    struct gc_tag *tag = find_by_key(&mark->link_tree, current_link_key);
-    if (tag || !(tag = (struct gc_tag *)create_link(mark, current_link_key, parsed,
-                                                    GC_KEY_TAG_CURRENT_LINK)))
-        return tag;
-    tag->next = mark->graph.tags;
-    mark->graph.tags = tag;
-    if (!gc_key_parse_signature_tag(key + parsed->tag_offset, parsed->tag_length, signed_digest))
-        return tag;
-    tag->signed_blob = find_or_add_blob(mark, signed_digest);
-    if (!tag->signed_blob)
-        return NULL;
-    tag->next_signature_tag = tag->signed_blob->signature_tags;
-    tag->signed_blob->signature_tags = tag;
-    return tag;
-}
-
-/* Moves a link to `blob`, so that the link is deleted together with that blob. */
-static void attach_link_to_blob(struct gc_link_file *link, struct gc_blob *blob)
-{
-    if (link->blob) {
-        struct gc_link_file **slot = &link->blob->links;
-
-        while (*slot != link)
-            slot = &(*slot)->next;
-        *slot = link->next;
-    }
-    link->blob = blob;
-    link->next = blob->links;
-    blob->links = link;
-}
-
-/*
- * Finds or creates a link. A new link is attached to the blob named in its path until its content
- * has been read.
- */
-static struct gc_link_file *find_or_add_link(struct gc_mark_state *mark, const char *key,
-                                             const struct gc_parsed_key *parsed)
-{
-    struct gc_link_file *link = find_by_key(&mark->link_tree, key);
-
-    if (link)
-        return link;
-    struct gc_blob *blob = find_or_add_blob(mark, parsed->digest);
-    if (!blob || !(link = create_link(mark, key, parsed, parsed->kind)))
-        return NULL;
-    attach_link_to_blob(link, blob);
-    if (parsed->kind != GC_KEY_TAG_HISTORY_LINK)
-        return link;
-    struct gc_tag *tag = find_or_add_tag(mark, key, parsed);
-    struct gc_tag_history_entry *history = allocate_graph_node(mark, sizeof(*history));
-    if (!tag || !history)
-        return NULL;
-    *history = (struct gc_tag_history_entry){link, tag->history};
-    tag->history = history;
-    return link;
-}
-
-static int add_reference(struct gc_mark_state *mark, struct gc_blob *from, struct gc_blob *to,
-                         enum gc_reference_kind kind)
-{
-    struct gc_reference *ref = allocate_graph_node(mark, sizeof(*ref));
-
-    if (!ref || !to)
-        return fail_no_memory(mark);
-    *ref = (struct gc_reference){from->references, to, kind};
-    from->references = ref;
-    return 0;
-}
-
-static int add_unsafe_object(struct gc_mark_state *mark, enum gc_unsafe_object_reason reason,
-                             const char *key, const char *version_id)
-{
-    struct gc_unsafe_object *unsafe_object = allocate_graph_node(mark, sizeof(*unsafe_object));
-
-    if (!unsafe_object || !(unsafe_object->key = arena_strdup(mark->arena, key)) ||
-        !(unsafe_object->version_id = arena_strdup(mark->arena, version_id)))
-        return fail_no_memory(mark);
-    unsafe_object->reason = reason;
-    unsafe_object->next = mark->unsafe_objects;
-    mark->unsafe_objects = unsafe_object;
-    mark->unsafe_object_count++;
-    return 0;
-}
 
 /*
  * Updates the link's fingerprint (a hash of write time and ETag) from a listing entry. Returns true
@@ -252,10 +56,10 @@ static int queue_link_read(const struct gc_mark_state *mark, struct gc_link_file
 static int record_tag(struct gc_mark_state *mark, const struct gc_store_listing_entry *entry,
                       const struct gc_parsed_key *parsed)
 {
-    struct gc_tag *tag = find_or_add_tag(mark, entry->key, parsed);
+    struct gc_tag *tag = gc_graph_add_tag(mark, entry->key, parsed);
 
     if (!tag)
-        return fail_no_memory(mark);
+        return gc_graph_fail_no_memory(mark);
     tag->is_written_during_gc |= update_link_fingerprint(mark, &tag->current_link, entry);
     tag->written_ns = MAX(tag->written_ns, entry->written_ns);
     return queue_link_read(mark, &tag->current_link);
@@ -264,10 +68,10 @@ static int record_tag(struct gc_mark_state *mark, const struct gc_store_listing_
 static int record_blob_data(struct gc_mark_state *mark, const struct gc_store_listing_entry *entry,
                             const struct gc_parsed_key *parsed)
 {
-    struct gc_blob *blob = find_or_add_blob(mark, parsed->digest);
+    struct gc_blob *blob = gc_graph_add_blob(mark, parsed->digest);
 
     if (!blob)
-        return fail_no_memory(mark);
+        return gc_graph_fail_no_memory(mark);
     blob->written_ns = MAX(blob->written_ns, entry->written_ns);
     blob->size_bytes = entry->size_bytes;
     blob->has_stored_data = true;
@@ -282,10 +86,10 @@ static int record_blob_data(struct gc_mark_state *mark, const struct gc_store_li
 static int record_link(struct gc_mark_state *mark, const struct gc_store_listing_entry *entry,
                        const struct gc_parsed_key *parsed)
 {
-    struct gc_link_file *link = find_or_add_link(mark, entry->key, parsed);
+    struct gc_link_file *link = gc_graph_add_link(mark, entry->key, parsed);
 
     if (!link)
-        return fail_no_memory(mark);
+        return gc_graph_fail_no_memory(mark);
     struct gc_blob *blob = link->blob;
     const bool is_written_during_gc = update_link_fingerprint(mark, link, entry),
                is_sha256 = gc_key_is_sha256(parsed->digest);
@@ -308,9 +112,9 @@ static int count_object_version(struct gc_mark_state *mark,
     if (mark->scan_number > 0 || parsed->repo_prefix_length == 0)
         return 0;
     mark->object_version_count++;
-    return find_or_add_repository(mark, entry->key, parsed->repo_prefix_length)
+    return gc_graph_add_repository(mark, entry->key, parsed->repo_prefix_length)
                ? 0
-               : fail_no_memory(mark);
+               : gc_graph_fail_no_memory(mark);
 }
 
 /* Queues a recursive listing of `directory`, including object versions if the storage needs it. */
@@ -335,16 +139,16 @@ static int visit_revision_directory(struct gc_mark_state *mark, const char *pare
     char key[GC_KEY_BYTES + sizeof("link")];
 
     snprintf(key, sizeof(key), "%slink", directory);
-    struct gc_link_file *link = find_by_key(&mark->link_tree, key);
+    struct gc_link_file *link = gc_graph_find_link(mark, key);
     if (link && link->fingerprint != 0 &&
         !(mark->is_registry_paused && link->blob->is_selected_for_deletion)) {
         link->last_seen_scan_number = mark->scan_number;
         return 0;
     }
     struct gc_repository *repository =
-        find_or_add_repository(mark, parent, (size_t)(strstr(parent, "/_") + 1 - parent));
+        gc_graph_add_repository(mark, parent, (size_t)(strstr(parent, "/_") + 1 - parent));
     if (!repository)
-        return fail_no_memory(mark);
+        return gc_graph_fail_no_memory(mark);
     if (repository->last_single_listing_scan != mark->scan_number)
         repository->single_listing_count = 0;
     repository->last_single_listing_scan = mark->scan_number;
@@ -411,7 +215,7 @@ static int handle_listing_entry(void *owner, const struct gc_store_request *requ
     struct gc_mark_state *mark = owner;
 
     if (entry->is_special_file)
-        return add_unsafe_object(mark, GC_UNSAFE_OBJECT_SPECIAL_FILE, entry->key, "");
+        return gc_graph_add_unsafe_object(mark, GC_UNSAFE_OBJECT_SPECIAL_FILE, entry->key, "");
     if (request->verb == GC_STORE_LIST_ONE_LEVEL && is_subdirectory(request->key, entry->key))
         return request->context ? 0 : visit_directory(mark, request->key, entry->key);
     /*
@@ -422,14 +226,14 @@ static int handle_listing_entry(void *owner, const struct gc_store_request *requ
         const int r = queue_parent_listing(mark, request->key);
 
         return r < 0 ? r
-                     : add_unsafe_object(mark, GC_UNSAFE_OBJECT_HIDES_DIRECTORY, entry->key,
-                                         entry->version_id);
+                     : gc_graph_add_unsafe_object(mark, GC_UNSAFE_OBJECT_HIDES_DIRECTORY,
+                                                  entry->key, entry->version_id);
     }
     const struct gc_parsed_key parsed = gc_key_parse(entry->key);
     if (parsed.kind == GC_KEY_DIRECTORY)
         return mark->store->may_hide_directories
-                   ? add_unsafe_object(mark, GC_UNSAFE_OBJECT_HIDES_DIRECTORY, entry->key,
-                                       entry->version_id)
+                   ? gc_graph_add_unsafe_object(mark, GC_UNSAFE_OBJECT_HIDES_DIRECTORY, entry->key,
+                                                entry->version_id)
                    : 0;
     if (request->verb == GC_STORE_LIST_VERSIONS)
         return count_object_version(mark, entry, &parsed);
@@ -467,17 +271,17 @@ static int handle_empty_listing(void *owner, const struct gc_store_request *requ
 static int record_link_target(struct gc_mark_state *mark, struct gc_link_file *link,
                               struct gc_blob *target)
 {
-    struct gc_blob *alias = gc_mark_find_blob(mark, gc_key_parse(link->key).digest);
+    struct gc_blob *alias = gc_graph_find_blob(mark, gc_key_parse(link->key).digest);
 
     target->written_ns = MAX(target->written_ns, link->blob->written_ns);
     target->is_written_during_gc |= link->blob->is_written_during_gc;
     target->is_manifest |= link->kind == GC_KEY_REVISION_LINK;
-    attach_link_to_blob(link, target);
+    gc_graph_attach_link(link, target);
     if (alias == target || alias->alias_target == target)
         return 0;
     if (!alias->alias_target)
         alias->alias_target = target;
-    return add_reference(mark, alias, target, GC_REFERENCE_DIGEST_ALIAS);
+    return gc_graph_add_reference(mark, alias, target, GC_REFERENCE_DIGEST_ALIAS);
 }
 
 /*
@@ -506,10 +310,10 @@ static int handle_link_content(void *owner, const struct gc_store_request *reque
         return 0; /* Ignore a missing or empty link: it is being written or is unusable. */
     link->is_content_read = true;
     if (!bytes || !gc_key_parse_digest(bytes, length, digest))
-        return add_unsafe_object(mark, GC_UNSAFE_OBJECT_INVALID_LINK, link->key, "");
-    struct gc_blob *target = find_or_add_blob(mark, digest);
+        return gc_graph_add_unsafe_object(mark, GC_UNSAFE_OBJECT_INVALID_LINK, link->key, "");
+    struct gc_blob *target = gc_graph_add_blob(mark, digest);
     if (!target)
-        return fail_no_memory(mark);
+        return gc_graph_fail_no_memory(mark);
     if (link->kind != GC_KEY_TAG_CURRENT_LINK)
         return record_link_target(mark, link, target);
     record_tag_target((struct gc_tag *)link, target);
@@ -543,7 +347,7 @@ static void propagate_alias_to_target(struct gc_blob *alias)
     target->written_ns = MAX(target->written_ns, alias->written_ns);
     target->is_written_during_gc |= alias->is_written_during_gc;
     while (alias->links)
-        attach_link_to_blob(alias->links, target);
+        gc_graph_attach_link(alias->links, target);
 }
 
 /*
@@ -579,8 +383,9 @@ struct manifest_context {
 static int record_reference(void *owner, const char *digest, enum gc_reference_kind kind)
 {
     const struct manifest_context *manifest_context = owner;
-    struct gc_blob *blob = find_or_add_blob(manifest_context->mark, digest);
-    const int r = add_reference(manifest_context->mark, manifest_context->manifest, blob, kind);
+    struct gc_blob *blob = gc_graph_add_blob(manifest_context->mark, digest);
+    const int r =
+        gc_graph_add_reference(manifest_context->mark, manifest_context->manifest, blob, kind);
 
     if (r < 0)
         return r;
@@ -720,7 +525,7 @@ static int queue_hidden_directory_check(struct gc_store *store, const char *dire
 static int check_root_directory_not_hidden(struct gc_mark_state *mark)
 {
     return mark->is_root_listing_empty && mark->blob_count > 0
-               ? add_unsafe_object(mark, GC_UNSAFE_OBJECT_HIDES_DIRECTORY, "", "")
+               ? gc_graph_add_unsafe_object(mark, GC_UNSAFE_OBJECT_HIDES_DIRECTORY, "", "")
                : 0;
 }
 
@@ -743,7 +548,7 @@ int gc_mark_scan_all(struct gc_mark_state *mark)
 {
     mark->arena = arena_new();
     int r = mark->arena ? queue_recursive_listing(mark->store, GC_KEY_REPOSITORIES_DIR)
-                        : fail_no_memory(mark);
+                        : gc_graph_fail_no_memory(mark);
     if (r == 0)
         r = queue_recursive_listing(mark->store, GC_KEY_BLOBS_DIR);
     if (r == 0)
@@ -931,12 +736,4 @@ int gc_mark_recheck_deleted_blobs(struct gc_mark_state *mark)
                                  GC_KEY_BLOBS_DIR "sha256/%.2s/%s/", hex, hex);
     }
     return r < 0 ? r : run_queued_requests(mark);
-}
-
-void gc_mark_fini(struct gc_mark_state *mark)
-{
-    tdestroy(mark->blob_tree, free_nothing);
-    tdestroy(mark->link_tree, free_nothing);
-    tdestroy(mark->repository_tree, free_nothing);
-    arena_free(mark->arena);
 }

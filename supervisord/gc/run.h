@@ -37,10 +37,9 @@
 
 #include "supervisord/distribution/registry_storage.h"
 #include "supervisord/gc/message.h"
-#include "supervisord/gc/store.h"
+#include "supervisord/gc/store/store.h"
 
 int gc_run_receive_job(int socket, struct gc_job *ret_job, struct err *err);
-int gc_run_send_report(int socket, const struct gc_report *report, struct err *err);
 
 /* Runs the garbage collection. On failure the message is in `store->err`. */
 int gc_run_execute(int socket, const struct gc_job *job, struct gc_store *store,

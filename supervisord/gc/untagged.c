@@ -24,7 +24,7 @@ void gc_untagged_parse_timestamps(const struct gc_mark_state *mark, const char *
         if (sscanf(line, "%64[0-9a-f] %19[0-9] %19[0-9]", digest + strlen(GC_KEY_SHA256_PREFIX),
                    write_time_text, untagged_since_text) != 3)
             return;
-        struct gc_blob *blob = gc_mark_find_blob(mark, digest);
+        struct gc_blob *blob = gc_graph_find_blob(mark, digest);
         const int64_t untagged_since_ns = strtoll(untagged_since_text, NULL, 10);
         if (blob && blob->written_ns == strtoll(write_time_text, NULL, 10) &&
             untagged_since_ns >= blob->written_ns)

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "supervisord/gc/mark.h"
-#include "supervisord/gc/page.h"
+#include "supervisord/gc/store/page.h"
 #include "supervisord/gc/untagged.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length);

@@ -6,10 +6,10 @@
  * listed as special files and block garbage collection, because the registry follows them, possibly
  * to another registry's blobs.
  */
-#ifndef SUPERVISORD_GC_DIRECTORY_H
-#define SUPERVISORD_GC_DIRECTORY_H
+#ifndef SUPERVISORD_GC_STORE_DIRECTORY_H
+#define SUPERVISORD_GC_STORE_DIRECTORY_H
 
-#include "supervisord/gc/store.h"
+#include "supervisord/gc/store/store.h"
 
 /*
  * Creates the driver and changes the working directory to `root`/docker/registry/v2. `err` must

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/gc/store.h"
+#include "supervisord/gc/store/store.h"
 
 #include <errno.h>
 #include <stdarg.h>

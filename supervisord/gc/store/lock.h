@@ -7,10 +7,10 @@
  * writing 0 seconds, because MinIO ignores the condition of a DELETE. Functions return 0, or a
  * negative errno with a message in `store->err`.
  */
-#ifndef SUPERVISORD_GC_LOCK_H
-#define SUPERVISORD_GC_LOCK_H
+#ifndef SUPERVISORD_GC_STORE_LOCK_H
+#define SUPERVISORD_GC_STORE_LOCK_H
 
-#include "supervisord/gc/http.h"
+#include "supervisord/gc/store/http.h"
 
 #define GC_LOCK_OWNER_NAME_BYTES       128
 #define GC_LOCK_CONDITION_HEADER_BYTES (GC_STORE_HEADER_VALUE_BYTES + 16)

@@ -5,11 +5,11 @@
  * It identifies the S3 product behind the endpoint, because products differ in whether their
  * listings are complete and up to date.
  */
-#ifndef SUPERVISORD_GC_BUCKET_H
-#define SUPERVISORD_GC_BUCKET_H
+#ifndef SUPERVISORD_GC_STORE_BUCKET_H
+#define SUPERVISORD_GC_STORE_BUCKET_H
 
 #include "base/net/s3.h"
-#include "supervisord/gc/store.h"
+#include "supervisord/gc/store/store.h"
 
 /* Creates the driver. `config` and `err` must outlive `*ret_store`. */
 int gc_bucket_open(const struct s3_config *config, struct gc_store **ret_store, struct err *err);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/gc/directory.h"
+#include "supervisord/gc/store/directory.h"
 
 #include <dirent.h>
 #include <errno.h>

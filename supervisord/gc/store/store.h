@@ -7,8 +7,8 @@
  * result of 0 means that every listing was read to its end. Functions block, and return 0 or a
  * negative errno with a message in `err`.
  */
-#ifndef SUPERVISORD_GC_STORE_H
-#define SUPERVISORD_GC_STORE_H
+#ifndef SUPERVISORD_GC_STORE_STORE_H
+#define SUPERVISORD_GC_STORE_STORE_H
 
 #include "base/err.h"
 #include "base/monotime.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/gc/bucket.h"
+#include "supervisord/gc/store/bucket.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -10,7 +10,7 @@
 #include <sodium.h>
 
 #include "base/macro.h"
-#include "supervisord/gc/lock.h"
+#include "supervisord/gc/store/lock.h"
 
 #define CONCURRENT_REQUESTS_MAX   8 /* Maximum number of concurrent S3 requests. */
 #define POLL_TIMEOUT_MS           100

@@ -4,12 +4,12 @@
  *
  * Functions return 0, or a negative errno with a message in `store->err`.
  */
-#ifndef SUPERVISORD_GC_HTTP_H
-#define SUPERVISORD_GC_HTTP_H
+#ifndef SUPERVISORD_GC_STORE_HTTP_H
+#define SUPERVISORD_GC_STORE_HTTP_H
 
 #include "base/net/curl_options.h"
 #include "base/net/s3.h"
-#include "supervisord/gc/page.h"
+#include "supervisord/gc/store/page.h"
 
 #define GC_HTTP_ATTEMPTS_MAX 4
 /* Delay before a retry, multiplied by the number of attempts so far. */

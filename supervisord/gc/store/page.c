@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/gc/page.h"
+#include "supervisord/gc/store/page.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -5,10 +5,10 @@
  * A missed object could cause an image's blobs to be deleted. A page must therefore be complete,
  * state whether another page follows, and contain as many entries as it announces.
  */
-#ifndef SUPERVISORD_GC_PAGE_H
-#define SUPERVISORD_GC_PAGE_H
+#ifndef SUPERVISORD_GC_STORE_PAGE_H
+#define SUPERVISORD_GC_STORE_PAGE_H
 
-#include "supervisord/gc/store.h"
+#include "supervisord/gc/store/store.h"
 
 #define GC_PAGE_TOKEN_BYTES 4096
 

@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * pause - the state of a run, and its coordination with the nodes: pauses, lock renewal and reports.
+ *
+ * run.h describes the protocol. Functions block, and return 0 or a negative errno with a message.
+ */
+#ifndef SUPERVISORD_GC_PAUSE_H
+#define SUPERVISORD_GC_PAUSE_H
+
+#include <time.h>
+
+#include "supervisord/distribution/registry_storage.h"
+#include "supervisord/gc/graph.h"
+
+#define GC_PAUSE_STORAGE_CLOCK_RESOLUTION_NS NS_PER_S
+
+struct gc_run {
+    int socket;
+    const struct gc_job *job;
+    const struct registry_storage_redis *redis;
+    struct gc_store *store;
+    struct gc_report *report;
+    struct err *err;
+    struct gc_mark_state mark;
+    int64_t start_ns; /* Start of the gc run on the storage's clock; all ages are relative to it. */
+    struct monotime next_report_at, next_lock_renewal_at;
+    timer_t self_kill_timer;
+    uint64_t removed_tag_count;
+    /*
+     * Number of manifests or tags, whichever is larger, that were deleted during the last registry
+     * pause.
+     */
+    uint64_t deletions_in_last_pause;
+    uint64_t pause_id; /* ID of the current registry pause; 0 while the registries are running. */
+    struct monotime pause_end_at; /* No deletion starts after this time. */
+    bool has_gc_lock;
+    /* The nodes have confirmed the pause, and nothing has been deleted since. */
+    bool is_pause_confirmed;
+};
+
+/* From now on, storage requests also renew the lock and send progress reports. */
+int gc_pause_init(struct gc_run *gc_run);
+void gc_pause_fini(struct gc_run *gc_run);
+
+/* Returns a lifetime that covers the longest pause that can follow a renewal of the lock. */
+int64_t gc_pause_get_lock_lifetime_ns(const struct settings_gc *settings);
+
+int gc_pause_send_progress(struct gc_run *gc_run);
+/* A gc_problem_callback whose `owner` is the struct gc_run. */
+int gc_pause_send_problem(void *owner, const struct gc_storage_problem *problem);
+
+/* Sends a request to all nodes through reghad. Returns -EAGAIN if one refused or did not reply. */
+int gc_pause_send_request(const struct gc_run *gc_run, enum gc_request_kind kind,
+                          int64_t duration_ns, struct err *err);
+
+int gc_pause_begin(struct gc_run *gc_run);
+/* Renews the gc lock and has every node extend its pause, so that deleting is safe until `end`. */
+int gc_pause_extend(struct gc_run *gc_run, struct monotime end);
+/* Fails unless all registries are still paused. Call before each batch of deletions. */
+int gc_pause_confirm(struct gc_run *gc_run);
+void gc_pause_end(struct gc_run *gc_run); /* Call even if gc_pause_begin() failed. */
+
+/* Sets the error for a pause that was too short. Returns -EAGAIN if another pause may succeed. */
+int gc_pause_fail_timeout(const struct gc_run *gc_run);
+
+/* Sleeps, and keeps renewing the lock meanwhile. */
+int gc_pause_sleep(struct gc_run *gc_run, int64_t duration_ns);
+
+#endif

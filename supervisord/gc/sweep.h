@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * sweep - deletes tags, links and blobs while the registries are paused.
+ *
+ * The order of the deletions leaves every tagged image complete, wherever the run stops.
+ */
+#ifndef SUPERVISORD_GC_SWEEP_H
+#define SUPERVISORD_GC_SWEEP_H
+
+#include "supervisord/gc/pause.h"
+
+/* Deletes what was selected for this pause, until the pause is over. */
+int gc_sweep_delete(struct gc_run *gc_run);
+
+int gc_sweep_report_dangling_tag(struct gc_run *gc_run, const struct gc_tag *tag,
+                                 const char *outcome);
+
+#endif
