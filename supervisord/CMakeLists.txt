@@ -8,7 +8,7 @@ regha_pure(supervisord policy/bundle_consensus policy/bundle_step policy/bundle_
   policy/hook_state settings/check/check
   settings/check/environment settings/check/probe import/token setup/answers setup/store_garage
   setup/config setup/minio_volumes gc/key
-  gc/manifest gc/plan)
+  gc/manifest gc/plan settings/check/retention)
 target_link_libraries(supervisord_pure PUBLIC probes_pure)
 
 # The part of import/ that reghad needs to parse keepalived.conf and find its VRIDs.

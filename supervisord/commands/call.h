@@ -119,6 +119,8 @@ struct command_call {
      * registry's configuration files.
      */
     uint32_t config_read_request_serial;
+    uint64_t
+        gc_run_serial; /* For "gc", "usage" and "verify": the job that the command waits for. */
     /* For "drain" and "maint": the node's mode and flags to restore if the command fails. */
     enum operator_mode previous_node_mode;
     unsigned previous_mode_flags;

@@ -240,9 +240,10 @@ static int validate_and_dispatch_command(struct command_call *call)
         return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR, "usage: %s%s%s",
                                    definition->name, definition->argument_synopsis[0] ? " " : "",
                                    definition->argument_synopsis);
-    if (call->wants_json && definition->handler && definition->handler != command_gc_run)
+    if (call->wants_json && definition->handler && definition->handler != command_gc_run &&
+        definition->handler != command_gc_usage && definition->handler != command_gc_verify)
         return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
-                                   "-j goes with show and gc only");
+                                   "-j works only with show, gc, usage and verify");
     return definition->handler ? definition->handler(call) : command_table_run_show_command(call);
 }
 

@@ -2,161 +2,184 @@
 #include <string.h>
 
 #include "base/duration.h"
-#include "base/macro.h"
+#include "supervisord/commands/gc_output.h"
 #include "supervisord/commands/table.h"
-#include "supervisord/console/format/field_table.h"
-#include "supervisord/core/gc/coordinator.h"
+#include "supervisord/console/format/display.h"
 
 #define GC_COMMAND_TIMEOUT_NS (7 * 24 * NS_PER_HOUR)
 
 struct gc_options {
     /* Name of the registry; NULL if omitted, which is allowed if there is only one. */
     const char *registry_name;
-    bool dry_run, readonly, remove_dangling_tags, should_abort_collection;
+    struct gc_job job;
+    bool should_stop;
     /* Minimum age of untagged manifests to delete (--untagged); 0 selects the configured value. */
     int64_t untagged_min_age_ns;
 };
 
-static bool parse_gc_options(const struct command_call *call, struct gc_options *options)
+/* Returns the flag that `argument` sets for this task, or NULL. */
+static bool *find_flag(struct gc_options *options, const char *argument)
 {
-    bool is_valid = true;
+    struct gc_job *job = &options->job;
+    const bool is_gc = job->task == GC_TASK_COLLECT, is_verify = job->task == GC_TASK_VERIFY;
+    const struct {
+        const char *name;
+        bool is_allowed, *flag;
+    } flags[] = {
+        {"--dry-run", is_gc || is_verify, &job->dry_run},
+        {"--readonly", is_gc || is_verify, &job->readonly},
+        {"--confirm", is_gc || is_verify, &job->is_confirmed},
+        {"--remove-dangling-tags", is_gc, &job->remove_dangling_tags},
+        {"--stop", is_gc, &options->should_stop},
+        {"--deep", is_verify, &job->is_deep},
+        {"--repair", is_verify, &job->should_repair},
+    };
 
-    for (size_t i = 0; i < call->argument_count && is_valid; i++) {
+    for (size_t i = 0; i < ARRAY_SIZE(flags); i++)
+        if (flags[i].is_allowed && strcmp(flags[i].name, argument) == 0)
+            return flags[i].flag;
+    return NULL;
+}
+
+static bool parse_option_with_value(struct gc_options *options, const char *name, const char *value)
+{
+    char *repository = options->job.repository_to_delete;
+
+    if (strcmp(name, "--untagged") == 0)
+        return duration_parse(value, &options->untagged_min_age_ns) == 0 &&
+               options->untagged_min_age_ns >= NS_PER_S;
+    if (strcmp(name, "--delete-repository") != 0 || repository[0] != '\0' || value[0] == '\0' ||
+        value[0] == '-' || strlen(value) >= GC_MESSAGE_REPOSITORY_BYTES)
+        return false;
+    memcpy(repository, value, strlen(value) + 1);
+    return true;
+}
+
+static bool parse_options(const struct command_call *call, struct gc_options *options)
+{
+    for (size_t i = 0; i < call->argument_count; i++) {
         const char *argument = call->arguments[i];
+        bool *flag = find_flag(options, argument);
 
-        if (strcmp(argument, "--dry-run") == 0)
-            options->dry_run = true;
-        else if (strcmp(argument, "--readonly") == 0)
-            options->readonly = true;
-        else if (strcmp(argument, "--remove-dangling-tags") == 0)
-            options->remove_dangling_tags = true;
-        else if (strcmp(argument, "--stop") == 0)
-            options->should_abort_collection = true;
-        else if (strcmp(argument, "--untagged") == 0)
-            is_valid = ++i < call->argument_count &&
-                       duration_parse(call->arguments[i], &options->untagged_min_age_ns) == 0 &&
-                       options->untagged_min_age_ns >= NS_PER_S;
+        if (flag)
+            *flag = true;
         else if (argument[0] != '-' && !options->registry_name)
             options->registry_name = argument;
-        else
-            is_valid = false;
+        else if (options->job.task != GC_TASK_COLLECT || ++i == call->argument_count ||
+                 !parse_option_with_value(options, argument, call->arguments[i]))
+            return false;
     }
-    return is_valid && !(options->should_abort_collection &&
-                         (options->dry_run || options->readonly || options->remove_dangling_tags ||
-                          options->untagged_min_age_ns));
+    return !options->should_stop || call->argument_count == (options->registry_name ? 2U : 1U);
 }
 
-static void write_storage_problems(const struct gc_coordinator_storage_problems *problems,
-                                   uint64_t count, FILE *out)
+/* Writes the reply of a command that has no job to report on. */
+static int write_refusal(struct command_call *call, const char *text)
 {
-    for (size_t i = 0; i < MIN(count, GC_COORDINATOR_STORAGE_PROBLEMS_MAX); i++) {
-        const struct gc_storage_problem *problem = &problems->entries[i];
-
-        fprintf(out, "  %s%s%s: %s\n    remedy: %s\n",
-                problem->repository[0] ? problem->repository : "storage",
-                problem->tag[0] ? ":" : "", problem->tag, problem->description, problem->remedy);
-    }
-    if (count > GC_COORDINATOR_STORAGE_PROBLEMS_MAX)
-        fprintf(out, "  and %llu more; the log of reghad has all %llu\n",
-                (unsigned long long)(count - GC_COORDINATOR_STORAGE_PROBLEMS_MAX),
-                (unsigned long long)count);
+    return gc_output_write(call, WORLD_COMMAND_PRECONDITION_UNMET, text,
+                           &(struct gc_coordinator_run){.serial = 0});
 }
 
-static void write_json_member(const char *prefix, const char *name, const char *value, FILE *out)
+/* Monitoring must be able to distinguish damage from a verification that did not complete. */
+static int get_exit_status(const struct gc_coordinator_run *run)
 {
-    fprintf(out, "%s\"%s\":", prefix, name);
-    field_table_write_json_string(value, out);
+    const struct gc_report *report = &run->result.report;
+
+    if (report->finding_count > 0)
+        return WORLD_COMMAND_FAILED;
+    if (report->phase == GC_PHASE_DONE)
+        return WORLD_COMMAND_DONE;
+    return run->job.task == GC_TASK_VERIFY ? WORLD_COMMAND_PRECONDITION_UNMET
+                                           : WORLD_COMMAND_FAILED;
 }
 
-static void write_storage_problems_json(const struct gc_coordinator_storage_problems *problems,
-                                        uint64_t count, FILE *out)
+static int poll_run(struct command_call *call, bool is_stopping)
 {
-    fprintf(out, ",\"offender_count\":%llu,\"offenders\":[", (unsigned long long)count);
-    for (size_t i = 0; i < MIN(count, GC_COORDINATOR_STORAGE_PROBLEMS_MAX); i++) {
-        write_json_member(i == 0 ? "{" : ",{", "repository", problems->entries[i].repository, out);
-        write_json_member(",", "tag", problems->entries[i].tag, out);
-        write_json_member(",", "problem", problems->entries[i].description, out);
-        write_json_member(",", "remedy", problems->entries[i].remedy, out);
-        fputc('}', out);
-    }
-    fputc(']', out);
-}
-
-/*
- * Writes the result of the gc command as text or JSON, and returns `result`. `problems` lists the
- * problems found in the storage and may be NULL.
- */
-static int write_gc_result(struct command_call *call, int result, const char *text,
-                           const struct gc_coordinator_storage_problems *problems)
-{
-    const uint64_t count = problems ? problems->count : 0;
-
-    if (!call->wants_json) {
-        fprintf(call->out, "%s\n", text);
-        write_storage_problems(problems, count, call->out);
-        return result;
-    }
-    write_json_member("{", "result", world_command_result_name((enum world_command_result)result),
-                      call->out);
-    write_json_member(",", "text", text, call->out);
-    write_storage_problems_json(problems, count, call->out);
-    return command_call_finish(call, result, "}");
-}
-
-static int poll_gc_result(struct command_call *call)
-{
-    struct gc_options options = {.registry_name = NULL};
+    const struct gc_coordinator_run *run = gc_coordinator_get_run(call->context->core);
     char summary[WORLD_GC_SUMMARY_BYTES];
 
-    (void)parse_gc_options(call, &options);
-    const struct world_registry *registry = command_call_find_registry(call, options.registry_name);
+    if (run->serial != call->gc_run_serial)
+        return write_refusal(call, "the next job has replaced the result; see show history");
+    if (run->job.task == GC_TASK_COLLECT)
+        world_gc_format_summary(
+            &(struct world_gc){.report = run->result.report, .dry_run = run->job.dry_run}, summary);
+    else
+        gc_output_format_summary(run, summary);
+    if (!run->is_running)
+        return gc_output_write(call, is_stopping ? WORLD_COMMAND_DONE : get_exit_status(run),
+                               summary, run);
+    snprintf(call->pending_state.description, sizeof(call->pending_state.description), "%.127s",
+             summary);
+    return COMMAND_RESULT_PENDING;
+}
+
+static int poll_started_run(struct command_call *call)
+{
+    return poll_run(call, false);
+}
+
+static int poll_stopped_run(struct command_call *call)
+{
+    return poll_run(call, true);
+}
+
+static int stop_run(struct command_call *call, const struct world_registry *registry)
+{
+    const struct gc_coordinator_run *run = gc_coordinator_get_run(call->context->core);
+
+    if (!run->is_running || strcmp(run->result.registry, registry->settings.params.name) != 0)
+        return write_refusal(call, "no collection runs on this node");
+    gc_coordinator_abort_collection(call->context->core);
+    call->gc_run_serial = run->serial;
+    return command_call_set_pending(call, poll_stopped_run, GC_COMMAND_TIMEOUT_NS,
+                                    "stopping regha-gc");
+}
+
+static int run_task(struct command_call *call, enum gc_task task)
+{
+    struct core *core = call->context->core;
+    struct gc_options options = {.job = {.task = (uint8_t)task}};
+    struct gc_job *job = &options.job;
+    char text[WORLD_GC_SUMMARY_BYTES];
+    struct err err;
+
+    if (!parse_options(call, &options))
+        return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR, "usage: %s %s%s",
+                                   call->definition->name, call->definition->argument_synopsis,
+                                   task == GC_TASK_COLLECT ? "; AGE is as 720h, at least 1s" : "");
+    if (job->should_repair && call->permission_level < COMMAND_PERMISSION_ADMIN)
+        return command_call_finish(call, WORLD_COMMAND_DENIED,
+                                   "permission denied: \"verify --repair\" is for root");
+    struct world_registry *registry = command_call_find_registry(call, options.registry_name);
     if (!registry)
-        return WORLD_COMMAND_FAILED;
-    world_gc_format_summary(&registry->gc, summary);
-    if (registry->gc.is_running) {
-        snprintf(call->pending_state.description, sizeof(call->pending_state.description), "%.127s",
-                 summary);
-        return COMMAND_RESULT_PENDING;
+        return WORLD_COMMAND_USAGE_ERROR;
+    if (options.should_stop)
+        return stop_run(call, registry);
+    job->settings = registry->settings.gc;
+    job->dry_run |= task != GC_TASK_COLLECT && !job->should_repair;
+    if (options.untagged_min_age_ns > 0)
+        job->settings.untagged_retention_ns = options.untagged_min_age_ns;
+    if (gc_coordinator_start_collection(core, registry, *job, call->now, &err) < 0) {
+        snprintf(text, sizeof(text), "%s: %s",
+                 task == GC_TASK_COLLECT ? "nothing was deleted" : "not started",
+                 display_sanitize_text(err.text));
+        return write_refusal(call, text);
     }
-    return write_gc_result(
-        call,
-        options.should_abort_collection || registry->gc.report.phase == GC_PHASE_DONE
-            ? WORLD_COMMAND_DONE
-            : WORLD_COMMAND_FAILED,
-        summary,
-        gc_coordinator_storage_problems(call->context->core, registry->settings.params.name));
+    call->gc_run_serial = gc_coordinator_get_run(core)->serial;
+    return command_call_set_pending(call, poll_started_run, GC_COMMAND_TIMEOUT_NS,
+                                    "starting regha-gc");
 }
 
 int command_gc_run(struct command_call *call)
 {
-    struct core *core = call->context->core;
-    struct gc_options options = {.registry_name = NULL};
-    struct err err;
+    return run_task(call, GC_TASK_COLLECT);
+}
 
-    if (!parse_gc_options(call, &options))
-        return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
-                                   "usage: gc %s; AGE is as 720h, at least 1s",
-                                   call->definition->argument_synopsis);
-    struct world_registry *registry = command_call_find_registry(call, options.registry_name);
-    if (!registry)
-        return WORLD_COMMAND_USAGE_ERROR;
-    struct gc_job job = {.settings = registry->settings.gc,
-                         .dry_run = options.dry_run,
-                         .readonly = options.readonly,
-                         .remove_dangling_tags = options.remove_dangling_tags};
-    if (options.untagged_min_age_ns > 0)
-        job.settings.untagged_retention_ns = options.untagged_min_age_ns;
-    if (options.should_abort_collection && !registry->gc.is_running)
-        return write_gc_result(call, WORLD_COMMAND_PRECONDITION_UNMET,
-                               "no collection runs on this node", NULL);
-    if (options.should_abort_collection) {
-        gc_coordinator_abort_collection(core);
-    } else if (gc_coordinator_start_collection(core, registry, job, call->now, &err) < 0) {
-        char text[WORLD_GC_SUMMARY_BYTES];
+int command_gc_usage(struct command_call *call)
+{
+    return run_task(call, GC_TASK_USAGE);
+}
 
-        snprintf(text, sizeof(text), "nothing was deleted: %s", display_sanitize_text(err.text));
-        return write_gc_result(call, WORLD_COMMAND_PRECONDITION_UNMET, text, NULL);
-    }
-    return command_call_set_pending(call, poll_gc_result, GC_COMMAND_TIMEOUT_NS,
-                                    "the collector is told");
+int command_gc_verify(struct command_call *call)
+{
+    return run_task(call, GC_TASK_VERIFY);
 }

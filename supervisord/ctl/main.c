@@ -22,7 +22,7 @@
 static const char usage[] =
     "usage: reghactl [-j] [-s SOCKET] [-t TIME] [-w TIME] [WORD...]\n"
     "\n"
-    "  -j, --json         JSON instead of tables, with show and gc\n"
+    "  -j, --json         JSON instead of tables, with show, gc, usage and verify\n"
     "  -s, --socket PATH  reghad's control socket, " DEFAULT_SOCKET_PATH "\n"
     "  -t, --timeout TIME give up after so long a silence, 10s\n"
     "  -w, --watch TIME   ask again and again, \"2s\"; a bare number is seconds\n"

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/macro.h"
+#include "base/monotime.h"
 #include "supervisord/distribution/registry_option.h"
 #include "supervisord/distribution/registry_section.h"
 #include "supervisord/distribution/yaml_value.h"
@@ -297,6 +298,17 @@ static bool is_s3_driver(const char *driver)
     return strcmp(driver, "s3") == 0 || strcmp(driver, "s3aws") == 0;
 }
 
+static int64_t get_upload_max_age_ns(const struct registry_validator *validator)
+{
+    const struct yaml_tree_node *maintenance = yaml_tree_find(
+        registry_validator_next_value(validator, REGISTRY_SETTING_STORAGE, NULL), "maintenance");
+    const struct yaml_tree_node *age =
+        yaml_tree_find(yaml_tree_find(maintenance, "uploadpurging"), "age");
+    int64_t age_ns;
+
+    return age && yaml_value_parse_duration(age->text, &age_ns) ? age_ns : 168 * NS_PER_HOUR;
+}
+
 static void extract_storage_for_version(const struct registry_validator *validator,
                                         const char *const *environment, bool is_version_3,
                                         struct registry_storage *storage)
@@ -306,6 +318,8 @@ static void extract_storage_for_version(const struct registry_validator *validat
     const struct yaml_tree_node *cache = registry_section_get_cache_type(validator);
 
     memset(storage, 0, sizeof(*storage));
+    storage->may_serve_layer_as_manifest = !is_version_3;
+    storage->upload_max_age_ns = get_upload_max_age_ns(validator);
     storage->is_pull_through_cache =
         *registry_validator_get_string(validator, REGISTRY_SETTING_PROXY_REMOTE_URL);
     if (strcmp(driver, "filesystem") == 0) {

@@ -18,8 +18,8 @@ static int compare_strings(const void *a, const void *b)
 }
 
 /*
- * Compares two links or two repositories by their path string, which is the first member of both
- * structs.
+ * Compares two links, repositories or uploads by their path string, which is the first member of
+ * these structs.
  */
 static int compare_by_path(const void *a, const void *b)
 {
@@ -39,7 +39,9 @@ int gc_graph_fail_no_memory(const struct gc_mark_state *mark)
 
 void *gc_graph_allocate(const struct gc_mark_state *mark, size_t size_bytes)
 {
-    return mark->blob_count + mark->link_count + mark->unsafe_object_count < GRAPH_NODES_MAX
+    return mark->blob_count + mark->link_count + mark->unsafe_object_count +
+                       mark->repository_count + mark->upload_count <
+                   GRAPH_NODES_MAX
                ? arena_allocate(mark->arena, 1, size_bytes)
                : NULL;
 }
@@ -87,11 +89,36 @@ struct gc_repository *gc_graph_add_repository(struct gc_mark_state *mark, const 
     if (repository)
         return repository;
     repository = gc_graph_allocate(mark, sizeof(*repository));
+    if (!repository || !(repository->prefix = arena_strdup(mark->arena, prefix)))
+        return NULL;
+    prefix[strlen(prefix) - 1] = '\0';
+    repository->name = arena_strdup(mark->arena, prefix + strlen(GC_KEY_REPOSITORIES_DIR));
+    repository->next = mark->graph.repositories;
+    mark->graph.repositories = repository;
     mark->repository_count++;
-    return repository && (repository->prefix = arena_strdup(mark->arena, prefix)) &&
-                   tsearch(repository, &mark->repository_tree, compare_by_path)
+    return repository->name && tsearch(repository, &mark->repository_tree, compare_by_path)
                ? repository
                : NULL;
+}
+
+struct gc_upload *gc_graph_add_upload(struct gc_mark_state *mark, struct gc_repository *repository,
+                                      const char *key, size_t length)
+{
+    char prefix[GC_KEY_BYTES];
+
+    snprintf(prefix, sizeof(prefix), "%.*s", (int)length, key);
+    struct gc_upload *upload = find_by_key(&mark->upload_tree, prefix);
+    if (upload)
+        return upload;
+    upload = gc_graph_allocate(mark, sizeof(*upload));
+    if (!upload || !(upload->prefix = arena_strdup(mark->arena, prefix)))
+        return NULL;
+    upload->repository = repository;
+    upload->next = mark->graph.uploads;
+    mark->graph.uploads = upload;
+    repository->upload_count++;
+    mark->upload_count++;
+    return tsearch(upload, &mark->upload_tree, compare_by_path) ? upload : NULL;
 }
 
 static struct gc_link_file *create_link(struct gc_mark_state *mark, const char *key,
@@ -104,6 +131,8 @@ static struct gc_link_file *create_link(struct gc_mark_state *mark, const char *
         !(link->repository = gc_graph_add_repository(mark, key, parsed->repo_prefix_length)))
         return NULL;
     link->kind = (uint8_t)kind;
+    link->next_in_repository = link->repository->links;
+    link->repository->links = link;
     if (kind == GC_KEY_REVISION_LINK && link->repository->revision_count++ == 0)
         mark->nonempty_repository_count++;
     mark->link_count++;
@@ -201,5 +230,6 @@ void gc_graph_fini(struct gc_mark_state *mark)
     tdestroy(mark->blob_tree, free_nothing);
     tdestroy(mark->link_tree, free_nothing);
     tdestroy(mark->repository_tree, free_nothing);
+    tdestroy(mark->upload_tree, free_nothing);
     arena_free(mark->arena);
 }

@@ -33,8 +33,8 @@ struct gc_mark_state {
     struct gc_blob_graph graph;
     /* Objects that block garbage collection; may contain duplicates. */
     struct gc_unsafe_object *unsafe_objects;
-    void *blob_tree, *link_tree, *repository_tree; /* Lookup trees for tsearch(3). */
-    uint64_t blob_count, link_count, manifest_count, unsafe_object_count;
+    void *blob_tree, *link_tree, *repository_tree, *upload_tree; /* Lookup trees for tsearch(3). */
+    uint64_t blob_count, link_count, manifest_count, upload_count, unsafe_object_count;
     /* All repositories, and those that contain at least one manifest revision link. */
     uint64_t repository_count, nonempty_repository_count;
     /* Number of S3 object versions and delete markers listed below repositories/. */
@@ -42,6 +42,8 @@ struct gc_mark_state {
     /* Number of gc_mark_rescan() calls so far; 0 during gc_mark_scan_all(). */
     uint32_t scan_number;
     bool is_registry_paused;
+    /* Record each manifest's dependencies, and continue if a manifest cannot be read. */
+    bool is_verifying;
     /*
      * This is the first gc_mark_rescan() call since the registries were paused. The deletions are
      * based on this scan. A second scan in the same pause only checks that nothing writes to the
@@ -70,6 +72,9 @@ struct gc_blob *gc_graph_add_blob(struct gc_mark_state *mark, const char *digest
 /* The first `length` bytes of `key` are "repositories/NAME/". */
 struct gc_repository *gc_graph_add_repository(struct gc_mark_state *mark, const char *key,
                                               size_t length);
+/* The first `length` bytes of `key` are the upload's directory. */
+struct gc_upload *gc_graph_add_upload(struct gc_mark_state *mark, struct gc_repository *repository,
+                                      const char *key, size_t length);
 /* `key` is the path of any file inside the tag's directory. */
 struct gc_tag *gc_graph_add_tag(struct gc_mark_state *mark, const char *key,
                                 const struct gc_parsed_key *parsed);

@@ -19,12 +19,13 @@
 #define GC_KEY_BLOBS_DIR        "blobs/"
 #define GC_KEY_REPOSITORIES_DIR "repositories/"
 #define GC_KEY_LAYERS_DIR       "_layers/"
+#define GC_KEY_UPLOADS_DIR      "_uploads/"
 #define GC_KEY_MANIFESTS_DIR    "_manifests/"
 #define GC_KEY_REVISIONS_DIR    GC_KEY_MANIFESTS_DIR "revisions/"
 #define GC_KEY_TAGS_DIR         GC_KEY_MANIFESTS_DIR "tags/"
 
 enum gc_key_kind {
-    GC_KEY_OTHER,     /* Uploads and stray files. They reference no blob and are never deleted. */
+    GC_KEY_OTHER,     /* Uploads and stray files. They reference no blob. */
     GC_KEY_DIRECTORY, /* The path of one of the registry's directories, without a trailing slash. */
     GC_KEY_BLOB_DATA, /* blobs/sha256/XX/HEX/data, where XX is the first two digits of HEX. */
     GC_KEY_LAYER_LINK,       /* repositories/NAME/_layers/ALGORITHM/HEX/link */

@@ -84,9 +84,10 @@ static int run_gc_job(int argc, char **argv)
     struct gc_report report = {.phase = GC_PHASE_STARTING};
     struct registry_storage config = {.driver = REGISTRY_STORAGE_OTHER_DRIVER};
     struct gc_store *store = NULL;
+    struct settings_retention_rule rules[SETTINGS_GC_RETENTION_RULES_MAX];
     struct gc_job job;
-    struct err err;
-    int r = gc_run_receive_job(STDIN_FILENO, &job, &err);
+    struct err err = {""};
+    int r = gc_run_receive_job(STDIN_FILENO, &job, rules, &err);
 
     if (r == 0)
         r = read_registry_storage_config(argc, argv, &config, &err);
@@ -95,7 +96,7 @@ static int run_gc_job(int argc, char **argv)
                 ? gc_directory_open(config.directory, &store, &err)
                 : gc_bucket_open(&config.s3, &store, &err);
     if (r == 0)
-        r = gc_run_execute(STDIN_FILENO, &job, store, &config.redis, &report);
+        r = gc_run_execute(STDIN_FILENO, &job, store, &config, &report);
     report.phase = r < 0 ? GC_PHASE_FAILED : GC_PHASE_DONE;
     snprintf(report.reason, sizeof(report.reason), "%s", r < 0 ? err.text : "");
     gc_store_close(store);

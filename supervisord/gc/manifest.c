@@ -17,6 +17,9 @@ enum manifest_part {
     MANIFEST_PART_ROOT_OBJECT,
     MANIFEST_PART_CHILD_LIST,
     MANIFEST_PART_CHILD_ENTRY,
+    MANIFEST_PART_LAYER_LIST,
+    MANIFEST_PART_BLOB_ENTRY, /* The config, or an element of the layer list. */
+    MANIFEST_PART_URL_LIST,
     MANIFEST_PART_SUBJECT,
     MANIFEST_PART_ANNOTATIONS
 };
@@ -33,7 +36,10 @@ struct json_scanner {
     const char *start, *cursor, *end;
     gc_manifest_reference_callback
         *callback; /* NULL during the first pass, which only validates. */
+    gc_manifest_descriptor_callback *descriptor_callback;
     void *owner;
+    struct gc_descriptor descriptor; /* The config, layer or index entry that is being read. */
+    bool has_urls;
     /* Name of the current JSON member in lower case; "" in an array. */
     char key[JSON_STRING_BYTES];
     bool is_schema1, is_schema2, has_known_media_type, has_unknown_media_type;
@@ -176,6 +182,11 @@ static struct json_container *get_current_container(struct json_scanner *json_sc
     return &json_scanner->containers[json_scanner->depth - 1];
 }
 
+static bool is_descriptor(enum manifest_part part)
+{
+    return part == MANIFEST_PART_CHILD_ENTRY || part == MANIFEST_PART_BLOB_ENTRY;
+}
+
 static int read_string_value(struct json_scanner *json_scanner)
 {
     struct json_container *container = get_current_container(json_scanner);
@@ -194,9 +205,14 @@ static int read_string_value(struct json_scanner *json_scanner)
         json_scanner->has_unknown_media_type |=
             container->manifest_part == MANIFEST_PART_ROOT_OBJECT && !is_known_type;
     }
-    if (!json_scanner->callback || container->manifest_part == MANIFEST_PART_ANNOTATIONS ||
+    json_scanner->has_urls |= container->manifest_part == MANIFEST_PART_URL_LIST;
+    if (container->manifest_part == MANIFEST_PART_ANNOTATIONS ||
         !(is_member_named(json_scanner, "digest") || is_member_named(json_scanner, "blobsum")) ||
         !gc_key_parse_digest(value, strlen(value), digest))
+        return 0;
+    if (is_descriptor(container->manifest_part))
+        memcpy(json_scanner->descriptor.digest, digest, strlen(digest) + 1);
+    if (!json_scanner->callback)
         return 0;
     if (container->manifest_part == MANIFEST_PART_SUBJECT)
         return json_scanner->callback(json_scanner->owner, digest, GC_REFERENCE_OCI_SUBJECT);
@@ -206,9 +222,22 @@ static int read_string_value(struct json_scanner *json_scanner)
     return json_scanner->callback(json_scanner->owner, digest, GC_REFERENCE_BLOB);
 }
 
+/* Returns 0 unless the characters are a plain decimal number of up to 18 digits. */
+static uint64_t parse_size(const char *digits, size_t length)
+{
+    uint64_t size = 0;
+
+    for (size_t i = 0; i < length; i++) {
+        if (digits[i] < '0' || digits[i] > '9' || i == 18)
+            return 0;
+        size = size * 10 + (uint64_t)(digits[i] - '0');
+    }
+    return size;
+}
+
 /*
- * Skips true, false, null or a number, and records the schemaVersion. Numbers are not converted, so
- * they may have any size.
+ * Skips true, false, null or a number of any size, and records the schemaVersion and a descriptor's
+ * size.
  */
 static int read_json_scalar(struct json_scanner *json_scanner)
 {
@@ -219,8 +248,11 @@ static int read_json_scalar(struct json_scanner *json_scanner)
         return 0;
     if (!next_char_is_in(json_scanner, "-0123456789"))
         return -EBADMSG;
-    if (skip_chars(json_scanner, "+-.eE0123456789") == 1 && json_scanner->depth == 1 &&
-        is_member_named(json_scanner, "schemaversion")) {
+    const size_t length = skip_chars(json_scanner, "+-.eE0123456789");
+    if (is_descriptor(get_current_container(json_scanner)->manifest_part) &&
+        is_member_named(json_scanner, "size"))
+        json_scanner->descriptor.size_bytes = parse_size(start, length);
+    if (length == 1 && json_scanner->depth == 1 && is_member_named(json_scanner, "schemaversion")) {
         json_scanner->is_schema1 |= *start == '1';
         json_scanner->is_schema2 |= *start == '2';
     }
@@ -239,11 +271,19 @@ static enum manifest_part classify_json_container(struct json_scanner *json_scan
         return MANIFEST_PART_ANNOTATIONS;
     if (parent == MANIFEST_PART_CHILD_LIST)
         return MANIFEST_PART_CHILD_ENTRY;
-    if (parent == MANIFEST_PART_ROOT_OBJECT && is_member_named(json_scanner, "manifests"))
+    if (parent == MANIFEST_PART_LAYER_LIST)
+        return MANIFEST_PART_BLOB_ENTRY;
+    if (parent == MANIFEST_PART_BLOB_ENTRY && is_member_named(json_scanner, "urls"))
+        return MANIFEST_PART_URL_LIST;
+    if (parent != MANIFEST_PART_ROOT_OBJECT)
+        return MANIFEST_PART_OTHER;
+    if (is_member_named(json_scanner, "manifests"))
         return MANIFEST_PART_CHILD_LIST;
-    return parent == MANIFEST_PART_ROOT_OBJECT && is_member_named(json_scanner, "subject")
-               ? MANIFEST_PART_SUBJECT
-               : MANIFEST_PART_OTHER;
+    if (is_member_named(json_scanner, "layers") || is_member_named(json_scanner, "fslayers"))
+        return MANIFEST_PART_LAYER_LIST;
+    if (is_member_named(json_scanner, "config"))
+        return MANIFEST_PART_BLOB_ENTRY;
+    return is_member_named(json_scanner, "subject") ? MANIFEST_PART_SUBJECT : MANIFEST_PART_OTHER;
 }
 
 static int enter_json_container(struct json_scanner *json_scanner, enum manifest_part part)
@@ -252,7 +292,28 @@ static int enter_json_container(struct json_scanner *json_scanner, enum manifest
         return -EBADMSG;
     json_scanner->containers[json_scanner->depth++] = (struct json_container){
         .manifest_part = (uint8_t)part, .is_object = *json_scanner->cursor++ == '{'};
+    if (is_descriptor(part)) {
+        json_scanner->descriptor.digest[0] = '\0';
+        json_scanner->descriptor.size_bytes = 0;
+        json_scanner->has_urls = false;
+    }
     return 0;
+}
+
+static int report_descriptor(struct json_scanner *json_scanner,
+                             const struct json_container *container)
+{
+    struct gc_descriptor *descriptor = &json_scanner->descriptor;
+
+    if (!is_descriptor(container->manifest_part) || descriptor->digest[0] == '\0' ||
+        json_scanner->has_urls)
+        return 0;
+    if (container->manifest_part == MANIFEST_PART_BLOB_ENTRY)
+        descriptor->kind = GC_DESCRIPTOR_BLOB;
+    else
+        descriptor->kind = container->has_manifest_media_type ? GC_DESCRIPTOR_MANIFEST
+                                                              : GC_DESCRIPTOR_OTHER_INDEX_ENTRY;
+    return json_scanner->descriptor_callback(json_scanner->owner, descriptor);
 }
 
 /*
@@ -266,6 +327,8 @@ static int leave_json_container(struct json_scanner *json_scanner)
     const char *cursor = json_scanner->cursor;
     char digest[JSON_STRING_BYTES];
 
+    if (json_scanner->descriptor_callback)
+        return report_descriptor(json_scanner, container);
     if (!container->has_manifest_media_type || container->digest_offset == 0)
         return 0;
     json_scanner->cursor = json_scanner->start + container->digest_offset;
@@ -341,6 +404,19 @@ int gc_manifest_parse(const char *bytes, size_t length, gc_manifest_reference_ca
          (json_scanner.has_unknown_media_type && !json_scanner.has_known_media_type)))
         return -ENOTSUP;
     json_scanner.callback = callback;
+    json_scanner.owner = owner;
+    return scan_json_document(&json_scanner);
+}
+
+int gc_manifest_list_descriptors(const char *bytes, size_t length,
+                                 gc_manifest_descriptor_callback *callback, void *owner)
+{
+    struct json_scanner json_scanner;
+
+    memset(&json_scanner, 0, offsetof(struct json_scanner, containers));
+    json_scanner.start = bytes;
+    json_scanner.end = bytes + length;
+    json_scanner.descriptor_callback = callback;
     json_scanner.owner = owner;
     return scan_json_document(&json_scanner);
 }

@@ -12,6 +12,9 @@
 #define SUPERVISORD_GC_MANIFEST_H
 
 #include <stddef.h>
+#include <stdint.h>
+
+#include "supervisord/gc/key.h"
 
 enum gc_reference_kind {
     GC_REFERENCE_BLOB,
@@ -43,5 +46,26 @@ typedef int gc_manifest_reference_callback(void *owner, const char *digest,
  */
 int gc_manifest_parse(const char *bytes, size_t length, gc_manifest_reference_callback *callback,
                       void *owner);
+
+enum gc_descriptor_kind {
+    GC_DESCRIPTOR_BLOB,              /* A config or a layer. */
+    GC_DESCRIPTOR_MANIFEST,          /* An index entry with the media type of a manifest. */
+    GC_DESCRIPTOR_OTHER_INDEX_ENTRY, /* Such as a layer in a BuildKit cache index. */
+};
+
+struct gc_descriptor {
+    char digest[GC_KEY_DIGEST_BYTES];
+    uint64_t size_bytes; /* 0 if the manifest has no valid size. */
+    enum gc_descriptor_kind kind;
+};
+
+typedef int gc_manifest_descriptor_callback(void *owner, const struct gc_descriptor *descriptor);
+
+/*
+ * Calls `callback` for the config, each layer and each index entry of a valid manifest. Foreign
+ * layers, which have `urls`, are omitted because the registry need not store them.
+ */
+int gc_manifest_list_descriptors(const char *bytes, size_t length,
+                                 gc_manifest_descriptor_callback *callback, void *owner);
 
 #endif

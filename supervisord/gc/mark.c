@@ -39,6 +39,11 @@ static bool update_link_fingerprint(struct gc_mark_state *mark, struct gc_link_f
         return false;
     link->fingerprint = fingerprint;
     link->is_content_read = false;
+    struct gc_repository *repository = link->repository;
+    repository->is_written_during_gc |= mark->scan_number > 0;
+    repository->written_ns = MAX(repository->written_ns, entry->written_ns);
+    if (link->kind == GC_KEY_REVISION_LINK || link->kind == GC_KEY_TAG_CURRENT_LINK)
+        repository->last_push_ns = MAX(repository->last_push_ns, entry->written_ns);
     if (entry->written_ns >= mark->newest_link_written_ns) {
         mark->newest_link_key = link->key;
         mark->newest_link_written_ns = entry->written_ns;
@@ -73,6 +78,7 @@ static int record_blob_data(struct gc_mark_state *mark, const struct gc_store_li
     if (!blob)
         return gc_graph_fail_no_memory(mark);
     blob->written_ns = MAX(blob->written_ns, entry->written_ns);
+    blob->data_written_ns = entry->written_ns;
     blob->size_bytes = entry->size_bytes;
     blob->has_stored_data = true;
     return 0;
@@ -95,6 +101,7 @@ static int record_link(struct gc_mark_state *mark, const struct gc_store_listing
                is_sha256 = gc_key_is_sha256(parsed->digest);
     blob->written_ns = MAX(blob->written_ns, entry->written_ns);
     blob->is_written_during_gc |= is_written_during_gc;
+    link->has_unexpected_size = is_sha256 && entry->size_bytes != strlen(parsed->digest);
     if (link->kind == GC_KEY_REVISION_LINK) {
         blob->is_manifest = true;
         mark->must_list_non_sha256_links |= !is_sha256;
@@ -102,6 +109,38 @@ static int record_link(struct gc_mark_state *mark, const struct gc_store_listing
             link->repository->last_change_scan_number = mark->scan_number;
     }
     return is_sha256 && strcmp(blob->digest, parsed->digest) == 0 ? 0 : queue_link_read(mark, link);
+}
+
+/* Records an entry inside a repository that is not a link: a directory, an upload or a stray file. */
+static int record_other_entry(struct gc_mark_state *mark,
+                              const struct gc_store_listing_entry *entry,
+                              const struct gc_parsed_key *parsed)
+{
+    if (mark->scan_number > 0 || parsed->repo_prefix_length == 0)
+        return 0;
+    struct gc_repository *repository =
+        gc_graph_add_repository(mark, entry->key, parsed->repo_prefix_length);
+    if (!repository)
+        return gc_graph_fail_no_memory(mark);
+    const char *path = entry->key + parsed->repo_prefix_length;
+    const bool is_upload = strncmp(path, GC_KEY_UPLOADS_DIR, strlen(GC_KEY_UPLOADS_DIR)) == 0;
+    const char *id_end = is_upload ? strchr(path + strlen(GC_KEY_UPLOADS_DIR), '/') : NULL;
+    if (entry->is_directory) {
+        repository->has_directories |= is_upload || strcmp(path, GC_KEY_LAYERS_DIR) == 0 ||
+                                       strcmp(path, GC_KEY_MANIFESTS_DIR) == 0;
+        return 0;
+    }
+    if (!id_end) {
+        repository->has_foreign_files = true;
+        return 0;
+    }
+    struct gc_upload *upload =
+        gc_graph_add_upload(mark, repository, entry->key, (size_t)(id_end + 1 - entry->key));
+    if (!upload)
+        return gc_graph_fail_no_memory(mark);
+    upload->size_bytes += entry->size_bytes;
+    upload->written_ns = MAX(upload->written_ns, entry->written_ns);
+    return 0;
 }
 
 /* Counts a listed S3 object version. The count is only used to estimate the cost of listings. */
@@ -237,8 +276,10 @@ static int handle_listing_entry(void *owner, const struct gc_store_request *requ
                    : 0;
     if (request->verb == GC_STORE_LIST_VERSIONS)
         return count_object_version(mark, entry, &parsed);
-    if (parsed.kind == GC_KEY_OTHER || request->verb != GC_STORE_LIST_RECURSIVE)
+    if (request->verb != GC_STORE_LIST_RECURSIVE)
         return 0;
+    if (parsed.kind == GC_KEY_OTHER)
+        return record_other_entry(mark, entry, &parsed);
     if (parsed.kind == GC_KEY_TAG_CURRENT_LINK)
         return record_tag(mark, entry, &parsed);
     return parsed.kind == GC_KEY_BLOB_DATA ? record_blob_data(mark, entry, &parsed)
@@ -320,11 +361,13 @@ static int handle_link_content(void *owner, const struct gc_store_request *reque
     return 0;
 }
 
-static int run_queued_requests(struct gc_mark_state *mark)
+int gc_mark_run_listings(struct gc_mark_state *mark)
 {
     return gc_store_run_requests(
-        mark->store, &(struct gc_store_handlers){mark, handle_listing_entry, handle_link_content,
-                                                 handle_empty_listing});
+        mark->store, &(struct gc_store_handlers){.owner = mark,
+                                                 .on_entry = handle_listing_entry,
+                                                 .on_read = handle_link_content,
+                                                 .on_empty_listing = handle_empty_listing});
 }
 
 /* Copies the flags and links of an alias (such as a sha512 digest) to the blobs that it names. */
@@ -366,7 +409,7 @@ static int resolve_digest_aliases(struct gc_mark_state *mark)
             r = link->fingerprint != 0 ? queue_link_read(mark, link) : 0;
     }
     if (r == 0)
-        r = run_queued_requests(mark);
+        r = gc_mark_run_listings(mark);
     for (struct gc_blob *blob = mark->graph.blobs; blob; blob = blob->next)
         if (blob->alias_target)
             propagate_alias_to_target(blob);
@@ -401,6 +444,20 @@ static int record_reference(void *owner, const char *digest, enum gc_reference_k
     return 0;
 }
 
+static int record_dependency(void *owner, const struct gc_descriptor *descriptor)
+{
+    const struct manifest_context *context = owner;
+    struct gc_blob *blob = gc_graph_add_blob(context->mark, descriptor->digest);
+    struct gc_pull_dependency *dependency = gc_graph_allocate(context->mark, sizeof(*dependency));
+
+    if (!blob || !dependency)
+        return gc_graph_fail_no_memory(context->mark);
+    *dependency = (struct gc_pull_dependency){context->manifest->dependencies, blob,
+                                              descriptor->size_bytes, descriptor->kind};
+    context->manifest->dependencies = dependency;
+    return 0;
+}
+
 static bool starts_like_json(const char *bytes, size_t length)
 {
     size_t i = 0;
@@ -430,6 +487,17 @@ static int parse_manifest(struct manifest_context *manifest_context, const char 
                                                 : r == -ENOTSUP ? GC_CONTENT_UNKNOWN_FORMAT
                                                                 : GC_CONTENT_NOT_JSON;
     manifest_context->mark->manifest_count += r == 0;
+    return r == 0 && manifest_context->mark->is_verifying
+               ? gc_manifest_list_descriptors(bytes, length, record_dependency, manifest_context)
+               : 0;
+}
+
+static int handle_unreadable_manifest(void *owner, const struct gc_store_request *request)
+{
+    struct gc_blob *blob = request->context;
+
+    (void)owner;
+    blob->content_state = GC_CONTENT_UNREADABLE;
     return 0;
 }
 
@@ -483,10 +551,8 @@ static int queue_manifest_reads(struct gc_mark_state *mark)
     return count;
 }
 
-/*
- * Reads all unread manifests. Each iteration follows one more level of index children and aliases.
- */
-static int read_manifests(struct gc_mark_state *mark)
+/* Each iteration follows one more level of index children and aliases. */
+int gc_mark_read_manifests(struct gc_mark_state *mark)
 {
     /*
      * Retry absent manifests: pushing one again restores its data without adding a revision
@@ -495,12 +561,14 @@ static int read_manifests(struct gc_mark_state *mark)
     for (struct gc_blob *blob = mark->graph.blobs; blob; blob = blob->next)
         if (blob->is_manifest && blob->content_state == GC_CONTENT_MISSING)
             blob->content_state = GC_CONTENT_UNREAD;
+    const struct gc_store_handlers handlers = {
+        .owner = mark,
+        .on_read = handle_manifest_content,
+        .on_read_error = mark->is_verifying ? handle_unreadable_manifest : NULL};
     int r = queue_manifest_reads(mark);
     do {
         if (r >= 0)
-            r = gc_store_run_requests(
-                mark->store,
-                &(struct gc_store_handlers){.owner = mark, .on_read = handle_manifest_content});
+            r = gc_store_run_requests(mark->store, &handlers);
         if (r == 0)
             r = resolve_digest_aliases(mark);
         if (r == 0)
@@ -556,29 +624,61 @@ int gc_mark_scan_all(struct gc_mark_state *mark)
     if (r == 0)
         r = queue_hidden_directory_check(mark->store, GC_KEY_BLOBS_DIR);
     if (r == 0)
-        r = run_queued_requests(mark);
+        r = gc_mark_run_listings(mark);
     if (r == 0)
         r = check_root_directory_not_hidden(mark);
     mark->use_recursive_listing = is_recursive_list_cheaper(mark);
     if (r == 0 && mark->blob_count > 0 && mark->link_count == 0 && !mark->unsafe_objects)
         return err_set(mark->store->err, EPROTO,
                        "the store lists blobs but no repository, as if a part of it were missing");
-    return r < 0 ? r : read_manifests(mark);
+    return r < 0 ? r : gc_mark_read_manifests(mark);
 }
 
-/* Queues a listing of the manifests and tags of each repository that contains this manifest. */
-static int queue_repository_listings(struct gc_mark_state *mark, const struct gc_blob *manifest)
+static int queue_manifests_and_tags_listing(struct gc_mark_state *mark,
+                                            struct gc_repository *repository)
+{
+    if (repository->last_full_listing_scan == mark->scan_number)
+        return 0;
+    repository->last_full_listing_scan = mark->scan_number;
+    return gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, NULL, "%s" GC_KEY_MANIFESTS_DIR,
+                            repository->prefix);
+}
+
+/* Queues a listing of each repository that has a garbage manifest or an expired tag. */
+static int queue_repository_listings(struct gc_mark_state *mark)
 {
     int r = 0;
 
-    for (const struct gc_link_file *link = manifest->links; link && r == 0; link = link->next) {
-        if (link->repository->last_full_listing_scan == mark->scan_number)
-            continue;
-        link->repository->last_full_listing_scan = mark->scan_number;
-        r = gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, NULL, "%s" GC_KEY_MANIFESTS_DIR,
-                             link->repository->prefix);
-    }
+    for (const struct gc_blob *blob = mark->graph.blobs; blob; blob = blob->next)
+        for (const struct gc_link_file *link = blob->links;
+             link && r == 0 && blob->is_manifest && blob->is_garbage; link = link->next)
+            r = queue_manifests_and_tags_listing(mark, link->repository);
+    for (const struct gc_tag *tag = mark->graph.tags; tag && r == 0; tag = tag->next)
+        if (gc_plan_is_expired_tag(tag))
+            r = queue_manifests_and_tags_listing(mark, tag->current_link.repository);
     return r;
+}
+
+int gc_mark_queue_link_listing(struct gc_mark_state *mark, const char *link_key)
+{
+    return gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, mark, "%.*s",
+                            (int)(strlen(link_key) - strlen("link")), link_key);
+}
+
+int gc_mark_queue_tag_listing(struct gc_mark_state *mark, const struct gc_tag *tag)
+{
+    const char *key = tag->current_link.key;
+
+    return gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, mark, "%.*s",
+                            (int)(strlen(key) - strlen("current/link")), key);
+}
+
+int gc_mark_queue_blob_listing(struct gc_mark_state *mark, const struct gc_blob *blob)
+{
+    const char *hex = strchr(blob->digest, ':') + 1;
+
+    return gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, mark,
+                            GC_KEY_BLOBS_DIR "sha256/%.2s/%s/", hex, hex);
 }
 
 static bool tag_may_be_removed(const struct gc_tag *tag)
@@ -614,13 +714,11 @@ static int list_tags_affected_by_deletion(struct gc_mark_state *mark)
 
     for (const struct gc_tag *tag = mark->graph.tags; tag && r == 0; tag = tag->next)
         if (tag_may_be_removed(tag))
-            r = gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, mark, "%.*s",
-                                 (int)(strlen(tag->current_link.key) - strlen("current/link")),
-                                 tag->current_link.key);
+            r = gc_mark_queue_tag_listing(mark, tag);
     for (const struct gc_blob *blob = mark->graph.blobs; blob && r == 0; blob = blob->next)
         if (blob->is_selected_for_deletion)
             r = queue_signature_tag_listings(mark, blob);
-    return r < 0 ? r : run_queued_requests(mark);
+    return r < 0 ? r : gc_mark_run_listings(mark);
 }
 
 static int handle_link_missing_from_listing(void *owner, const struct gc_store_request *request,
@@ -686,7 +784,7 @@ static int rescan_repositories(struct gc_mark_state *mark)
     if (r == 0)
         r = queue_hidden_directory_check(mark->store, GC_KEY_REPOSITORIES_DIR);
     if (r == 0)
-        r = run_queued_requests(mark);
+        r = gc_mark_run_listings(mark);
     if (r == 0 && mark->is_registry_paused)
         r = list_tags_affected_by_deletion(mark);
     if (r == 0)
@@ -697,7 +795,7 @@ static int rescan_repositories(struct gc_mark_state *mark)
      */
     if (r == 0 && !mark->unsafe_objects)
         r = check_links_missing_from_listing(mark);
-    return r < 0 ? r : read_manifests(mark);
+    return r < 0 ? r : gc_mark_read_manifests(mark);
 }
 
 int gc_mark_rescan(struct gc_mark_state *mark, bool is_registry_paused)
@@ -709,9 +807,8 @@ int gc_mark_rescan(struct gc_mark_state *mark, bool is_registry_paused)
     mark->is_registry_paused = is_registry_paused;
     mark->newest_link_key = NULL;
     mark->newest_link_written_ns = 0;
-    for (const struct gc_blob *blob = mark->graph.blobs; blob && r == 0; blob = blob->next)
-        if (!is_registry_paused && blob->is_manifest && blob->is_garbage)
-            r = queue_repository_listings(mark, blob);
+    if (!is_registry_paused)
+        r = queue_repository_listings(mark);
     if (r == 0)
         r = rescan_repositories(mark);
     if (r < 0 || mark->must_list_non_sha256_links || !has_unresolved_digest_alias(mark))
@@ -728,12 +825,8 @@ int gc_mark_recheck_deleted_blobs(struct gc_mark_state *mark)
 {
     int r = 0;
 
-    for (const struct gc_blob *blob = mark->graph.blobs; blob && r == 0; blob = blob->next) {
-        const char *hex = strchr(blob->digest, ':') + 1;
-
+    for (const struct gc_blob *blob = mark->graph.blobs; blob && r == 0; blob = blob->next)
         if (blob->is_deleted && blob->must_keep && !blob->has_stored_data)
-            r = gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, mark,
-                                 GC_KEY_BLOBS_DIR "sha256/%.2s/%s/", hex, hex);
-    }
-    return r < 0 ? r : run_queued_requests(mark);
+            r = gc_mark_queue_blob_listing(mark, blob);
+    return r < 0 ? r : gc_mark_run_listings(mark);
 }

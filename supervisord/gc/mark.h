@@ -20,7 +20,7 @@ int gc_mark_scan_all(struct gc_mark_state *mark);
 
 /*
  * Rescans the storage for manifests that were pushed since the last call, and reads them. Also
- * rereads the tags of repositories that contain garbage manifests.
+ * rereads the tags of repositories that contain garbage manifests or expired tags.
  *
  * If `is_paused`, no registry is writing, so every listed object must be readable. Listing all tags
  * would make the pause too long. Only the tags to be removed and the revision links of the
@@ -34,5 +34,14 @@ int gc_mark_rescan(struct gc_mark_state *mark, bool is_registry_paused);
  * a client has uploaded them again.
  */
 int gc_mark_recheck_deleted_blobs(struct gc_mark_state *mark);
+
+/* These queue a listing of one directory, which gc_mark_run_listings() adds to the graph. */
+int gc_mark_queue_link_listing(struct gc_mark_state *mark, const char *link_key);
+int gc_mark_queue_tag_listing(struct gc_mark_state *mark, const struct gc_tag *tag);
+int gc_mark_queue_blob_listing(struct gc_mark_state *mark, const struct gc_blob *blob);
+int gc_mark_run_listings(struct gc_mark_state *mark);
+
+/* Reads the manifests that are unread or were missing. */
+int gc_mark_read_manifests(struct gc_mark_state *mark);
 
 #endif

@@ -9,7 +9,10 @@ enum {
     MESSAGE_TYPE_REQUEST,
     MESSAGE_TYPE_REPLY,
     MESSAGE_TYPE_REPORT,
-    MESSAGE_TYPE_STORAGE_PROBLEM
+    MESSAGE_TYPE_STORAGE_PROBLEM,
+    MESSAGE_TYPE_RETENTION_RULE,
+    MESSAGE_TYPE_REMOVAL,
+    MESSAGE_TYPE_USAGE,
 };
 
 static const struct wire_field job_fields[] = {
@@ -26,6 +29,14 @@ static const struct wire_field job_fields[] = {
     WIRE_TEXT_FIELD(gc_job, node_list_digest),
     WIRE_BOOL_FIELD(gc_job, settings.has_consistent_listing),
     WIRE_BOOL_FIELD(gc_job, remove_dangling_tags),
+    WIRE_BOUNDED_INT_FIELD(gc_job, task, GC_TASK_VERIFY),
+    WIRE_BOOL_FIELD(gc_job, is_deep),
+    WIRE_BOOL_FIELD(gc_job, should_repair),
+    WIRE_BOOL_FIELD(gc_job, is_confirmed),
+    WIRE_BOOL_FIELD(gc_job, is_scheduled),
+    WIRE_INT_FIELD(gc_job, settings.verify_mib_per_s),
+    WIRE_BOUNDED_INT_FIELD(gc_job, settings.retention_rule_count, SETTINGS_GC_RETENTION_RULES_MAX),
+    WIRE_TEXT_FIELD(gc_job, repository_to_delete),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
@@ -60,6 +71,16 @@ static const struct wire_field report_fields[] = {
     WIRE_BOOL_FIELD(gc_report, may_have_deleted_objects),
     WIRE_BOOL_FIELD(gc_report, is_bucket_versioned),
     WIRE_TEXT_FIELD(gc_report, reason),
+    WIRE_INT_FIELD(gc_report, tag_count),
+    WIRE_INT_FIELD(gc_report, removed_tag_count),
+    WIRE_INT_FIELD(gc_report, removed_repository_count),
+    WIRE_INT_FIELD(gc_report, abandoned_upload_count),
+    WIRE_INT_FIELD(gc_report, abandoned_upload_bytes),
+    WIRE_INT_FIELD(gc_report, damaged_tag_count),
+    WIRE_INT_FIELD(gc_report, finding_count),
+    WIRE_INT_FIELD(gc_report, checksummed_bytes),
+    WIRE_INT_FIELD(gc_report, bytes_to_checksum),
+    WIRE_TEXT_FIELD(gc_report, retention_warning),
     WIRE_END_OF_FIELDS,
 };
 
@@ -71,6 +92,38 @@ static const struct wire_field storage_problem_fields[] = {
     WIRE_END_OF_FIELDS,
 };
 
+static const struct wire_field retention_rule_fields[] = {
+    WIRE_TEXT_FIELD(settings_retention_rule, repository_pattern),
+    WIRE_INT_FIELD(settings_retention_rule, keep_last),
+    WIRE_BOUNDED_INT_FIELD(settings_retention_rule, keep_younger_than_ns, INT64_MAX),
+    WIRE_VARIABLE_BYTES_FIELD(settings_retention_rule, tag_patterns, tag_patterns_bytes),
+    WIRE_END_OF_FIELDS,
+};
+
+static const struct wire_field removal_fields[] = {
+    WIRE_TEXT_FIELD(gc_removal, repository),
+    WIRE_TEXT_FIELD(gc_removal, tag),
+    WIRE_TEXT_FIELD(gc_removal, digest),
+    WIRE_TEXT_FIELD(gc_removal, reason),
+    WIRE_END_OF_FIELDS,
+};
+
+static const struct wire_field usage_fields[] = {
+    WIRE_TEXT_FIELD(gc_repository_usage, name),
+    WIRE_INT_FIELD(gc_repository_usage, tag_count),
+    WIRE_INT_FIELD(gc_repository_usage, bytes),
+    WIRE_INT_FIELD(gc_repository_usage, exclusive_bytes),
+    WIRE_BOUNDED_INT_FIELD(gc_repository_usage, last_push_ns, INT64_MAX),
+    WIRE_END_OF_FIELDS,
+};
+
+const struct wire_layout gc_message_retention_rule_layout = {
+    MESSAGE_TYPE_RETENTION_RULE, 1, sizeof(struct settings_retention_rule), retention_rule_fields,
+    "gc retention rule"};
+const struct wire_layout gc_message_removal_layout = {
+    MESSAGE_TYPE_REMOVAL, 1, sizeof(struct gc_removal), removal_fields, "gc removal"};
+const struct wire_layout gc_message_usage_layout = {
+    MESSAGE_TYPE_USAGE, 1, sizeof(struct gc_repository_usage), usage_fields, "gc usage"};
 const struct wire_layout gc_message_job_layout = {MESSAGE_TYPE_JOB, 1, sizeof(struct gc_job),
                                                   job_fields, "gc job"};
 const struct wire_layout gc_message_request_layout = {

@@ -2,8 +2,8 @@
 /*
  * message - the messages between regha-gc, reghad and the other nodes.
  *
- * reghad sends one gc_job to regha-gc. regha-gc may send gc_report and gc_storage_problem at any
- * time. To pause and resume the registries it sends a gc_request, which reghad forwards to every
+ * reghad sends one gc_job to regha-gc, followed by one message for each retention rule. regha-gc may
+ * send gc_report, gc_storage_problem, gc_removal and gc_repository_usage at any time. To pause and resume the registries it sends a gc_request, which reghad forwards to every
  * node and answers with one gc_reply. A pause is a period in which no registry can write to the
  * storage. Requests are sent between nodes, so their layout must stay compatible across versions.
  */
@@ -17,6 +17,7 @@
 #include "base/ipc/wire.h"
 #include "base/monotime.h"
 #include "registry-launcher/params.h"
+#include "supervisord/gc/key.h"
 #include "supervisord/settings/model/gc.h"
 
 #define GC_MESSAGE_NODE_NAME_BYTES 32
@@ -27,6 +28,11 @@
  */
 #define GC_MESSAGE_REPLY_TIMEOUT_NS (3 * NS_PER_S)
 
+#define GC_MESSAGE_REPOSITORY_BYTES 256
+#define GC_MESSAGE_TAG_BYTES        129
+
+enum gc_task { GC_TASK_COLLECT, GC_TASK_USAGE, GC_TASK_VERIFY };
+
 struct gc_job {
     struct settings_gc settings;
     bool dry_run, readonly;
@@ -35,6 +41,12 @@ struct gc_job {
     char node_name[GC_MESSAGE_NODE_NAME_BYTES];
     char node_list_digest[DIGEST_TEXT_BYTES];
     bool remove_dangling_tags;
+    uint8_t task; /* An enum gc_task. A task that only reads also sets `dry_run`. */
+    bool is_deep; /* Verification reads all blobs and links. */
+    bool should_repair;
+    bool is_confirmed; /* The operator has confirmed a removal that needs confirmation. */
+    bool is_scheduled;
+    char repository_to_delete[GC_MESSAGE_REPOSITORY_BYTES]; /* Empty if none. */
 };
 
 enum gc_request_kind {
@@ -93,6 +105,15 @@ struct gc_report {
     /* The S3 bucket has versioning, so it keeps deleted objects as old versions. */
     bool is_bucket_versioned;
     char reason[ERR_TEXT_BYTES]; /* Error message if `phase` is GC_PHASE_FAILED. */
+    uint64_t tag_count;
+    /* What the run has removed, or would remove if it is a dry run. */
+    uint64_t removed_tag_count, removed_repository_count;
+    uint64_t abandoned_upload_count, abandoned_upload_bytes;
+    /* Verification: tags that cannot be pulled whole, and all findings. */
+    uint64_t damaged_tag_count, finding_count;
+    uint64_t checksummed_bytes, bytes_to_checksum;
+    /* Why retention needs confirmation. A scheduled run has then skipped it. */
+    char retention_warning[ERR_TEXT_BYTES];
 };
 
 /*
@@ -100,12 +121,33 @@ struct gc_report {
  * a manifest) that is removed. Any string may be empty.
  */
 struct gc_storage_problem {
-    char repository[256];
-    char tag[129];
+    char repository[GC_MESSAGE_REPOSITORY_BYTES];
+    char tag[GC_MESSAGE_TAG_BYTES];
     char description[1280];
     char remedy[1536];
 };
 
+/*
+ * Announces the removal of a tag, of a repository (no tag and no digest) or of a damaged object (no
+ * tag). A tag is announced before its deletion, so that a crash leaves no removed tag unlogged.
+ */
+struct gc_removal {
+    char repository[GC_MESSAGE_REPOSITORY_BYTES];
+    char tag[GC_MESSAGE_TAG_BYTES];
+    char digest[GC_KEY_DIGEST_BYTES];
+    char reason[192];
+};
+
+struct gc_repository_usage {
+    char name[GC_MESSAGE_REPOSITORY_BYTES];
+    uint64_t tag_count;
+    uint64_t bytes; /* Size of its manifests and all that they reference, each counted once. */
+    uint64_t exclusive_bytes; /* The part of `bytes` that no other repository uses. */
+    int64_t last_push_ns;     /* By the storage's clock; 0 if the repository has no manifest. */
+};
+
+extern const struct wire_layout gc_message_retention_rule_layout, gc_message_removal_layout,
+    gc_message_usage_layout;
 extern const struct wire_layout gc_message_job_layout, gc_message_request_layout,
     gc_message_reply_layout, gc_message_report_layout, gc_message_storage_problem_layout;
 

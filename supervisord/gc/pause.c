@@ -3,6 +3,8 @@
 
 #include <errno.h>
 #include <signal.h>
+#include <stdio.h>
+#include <string.h>
 
 #include <sodium.h>
 
@@ -15,8 +17,14 @@
 #define LOCK_RENEW_INTERVAL_NS (2 * NS_PER_S)
 /* While the registries are read-only, each lock renewal extends the pause by this much. */
 #define READONLY_PAUSE_EXTENSION_NS (10 * NS_PER_S)
-#define STORAGE_RESPONSE_GRACE_NS   (2 * NS_PER_S)
-#define SELF_KILL_DELAY_NS          (1 * NS_PER_S)
+/*
+ * Between two pauses the registries run for this multiple of the longest pause, so that waiting
+ * clients are served. Even a short pause delays clients by a restart and a SYN retransmission.
+ */
+#define REGISTRY_UPTIME_TO_PAUSE_RATIO 3
+#define ASSUMED_PAUSE_MIN_NS           (2 * NS_PER_S)
+#define STORAGE_RESPONSE_GRACE_NS      (2 * NS_PER_S)
+#define SELF_KILL_DELAY_NS             (1 * NS_PER_S)
 
 int gc_pause_send_progress(struct gc_run *gc_run)
 {
@@ -37,6 +45,23 @@ int gc_pause_send_problem(void *owner, const struct gc_storage_problem *problem)
 
     return gc_channel_send(gc_run->socket, &gc_message_storage_problem_layout, problem,
                            gc_run->err);
+}
+
+int gc_pause_send_removal(const struct gc_run *gc_run, const char *key, const struct gc_blob *blob,
+                          const char *reason)
+{
+    const struct gc_parsed_key parsed = gc_key_parse(key);
+    const size_t start = strlen(GC_KEY_REPOSITORIES_DIR);
+    struct gc_removal removal = {.repository = ""};
+
+    if (parsed.repo_prefix_length > start)
+        snprintf(removal.repository, sizeof(removal.repository), "%.*s",
+                 (int)(parsed.repo_prefix_length - 1 - start), key + start);
+    snprintf(removal.tag, sizeof(removal.tag), "%.*s", (int)parsed.tag_length,
+             key + parsed.tag_offset);
+    snprintf(removal.digest, sizeof(removal.digest), "%.144s", blob ? blob->digest : "");
+    snprintf(removal.reason, sizeof(removal.reason), "%s", reason);
+    return gc_channel_send(gc_run->socket, &gc_message_removal_layout, &removal, gc_run->err);
 }
 
 int gc_pause_send_request(const struct gc_run *gc_run, enum gc_request_kind kind,
@@ -181,7 +206,12 @@ int gc_pause_confirm(struct gc_run *gc_run)
     gc_run->is_pause_confirmed = false;
     if (r == 0)
         r = store->driver->read_clock(store, &unused_ns);
-    return r < 0 ? r : gc_store_check_storage_deadline(store);
+    if (r == 0)
+        r = gc_store_check_storage_deadline(store);
+    if (r < 0 || gc_run->report->may_have_deleted_objects)
+        return r;
+    gc_run->report->may_have_deleted_objects = true;
+    return gc_pause_send_progress(gc_run);
 }
 
 int gc_pause_begin(struct gc_run *gc_run)
@@ -192,6 +222,7 @@ int gc_pause_begin(struct gc_run *gc_run)
 
     randombytes_buf(&gc_run->pause_id, sizeof(gc_run->pause_id));
     gc_run->pause_id |= 1;
+    gc_run->pause_start_at = monotime_now();
     gc_run->store->deadline = gc_run->pause_end_at = monotime_add(monotime_now(), duration_ns);
     gc_run->store->max_requests_per_s = 0;
     int r = gc_pause_send_request(gc_run, GC_REQUEST_PAUSE_REGISTRY, duration_ns, gc_run->err);
@@ -209,6 +240,9 @@ void gc_pause_end(struct gc_run *gc_run)
 {
     struct err ignored_err;
 
+    gc_run->report->pause_count++;
+    gc_run->report->longest_pause_ns = MAX(gc_run->report->longest_pause_ns,
+                                           monotime_since(gc_run->pause_start_at, monotime_now()));
     (void)arm_self_kill_timer(gc_run, (struct monotime){0});
     /* Errors are ignored, because each node also resumes at its own deadline. */
     if (gc_run->store->unanswered_delete_count == 0)
@@ -219,10 +253,46 @@ void gc_pause_end(struct gc_run *gc_run)
     gc_run->store->max_requests_per_s = gc_run->job->settings.max_requests_per_s;
 }
 
-int64_t gc_pause_get_lock_lifetime_ns(const struct settings_gc *settings)
+bool gc_pause_is_over(const struct gc_run *gc_run)
 {
-    return settings->registry_pause_duration_ns + READONLY_PAUSE_EXTENSION_NS +
-           STORAGE_RESPONSE_GRACE_NS + SELF_KILL_DELAY_NS + settings->unanswered_request_wait_ns;
+    return monotime_is_deadline_reached(gc_run->pause_end_at, monotime_now());
+}
+
+int gc_pause_wait_for_next(struct gc_run *gc_run)
+{
+    const int64_t pause_ns = MIN(gc_run->job->settings.registry_pause_duration_ns,
+                                 MAX(gc_run->report->longest_pause_ns, ASSUMED_PAUSE_MIN_NS));
+
+    return gc_run->job->readonly
+               ? 0
+               : gc_pause_sleep(gc_run, pause_ns * REGISTRY_UPTIME_TO_PAUSE_RATIO);
+}
+
+int gc_pause_acquire_lock(struct gc_run *gc_run)
+{
+    const struct gc_job *job = gc_run->job;
+    struct gc_store *store = gc_run->store;
+    /* The lifetime covers the longest pause that can follow a renewal. */
+    const int64_t lifetime_ns = job->settings.registry_pause_duration_ns +
+                                READONLY_PAUSE_EXTENSION_NS + STORAGE_RESPONSE_GRACE_NS +
+                                SELF_KILL_DELAY_NS + job->settings.unanswered_request_wait_ns;
+    char holder[GC_MESSAGE_NODE_NAME_BYTES + 32];
+
+    if (store->kind->listing == STORE_LISTING_CONSISTENT_IF_CONFIRMED &&
+        !job->settings.has_consistent_listing)
+        return err_set(
+            gc_run->err, ENOTSUP,
+            "%s lists consistently only in its consistent mode; if all its nodes use that mode, set store.consistent = true in regha.conf; see regha-gc(8)",
+            store->kind->product);
+    if (store->kind->listing == STORE_LISTING_NOT_GUARANTEED &&
+        !job->settings.has_consistent_listing)
+        return err_set(
+            gc_run->err, ENOTSUP,
+            "the store is not MinIO, Silo, Garage or Amazon S3, so its listings may lag behind writes; if they are strongly consistent across all endpoints, set gc.consistent_listing = true in regha.conf; see regha-gc(8)");
+    snprintf(holder, sizeof(holder), "%s in cluster %.12s", job->node_name, job->node_list_digest);
+    const int r = store->driver->acquire_lock(store, holder, lifetime_ns);
+    gc_run->has_gc_lock = r == 0;
+    return r < 0 ? r : store->driver->check_listing_consistency(store);
 }
 
 int gc_pause_init(struct gc_run *gc_run)

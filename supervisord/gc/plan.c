@@ -47,6 +47,20 @@ bool gc_plan_is_dangling_tag(const struct gc_tag *tag)
            !tag->is_written_during_gc;
 }
 
+bool gc_plan_is_expired_tag(const struct gc_tag *tag)
+{
+    const struct gc_repository *repository = tag->current_link.repository;
+
+    return tag->is_expired && tag->target && tag->current_link.fingerprint != 0 &&
+           !tag->is_written_during_gc &&
+           !(repository->is_being_deleted && repository->is_written_during_gc);
+}
+
+bool gc_plan_is_removable_tag(const struct gc_tag *tag)
+{
+    return gc_plan_is_dangling_tag(tag) || gc_plan_is_expired_tag(tag);
+}
+
 static bool is_blob_reachable_from(struct gc_blob *from, const struct gc_blob *to,
                                    bool follow_signatures)
 {
@@ -119,6 +133,52 @@ static void propagate_keep_marks(struct gc_blob *blobs)
     }
 }
 
+static bool release_blob(struct gc_blob *blob)
+{
+    const bool was_released = blob->is_released;
+
+    blob->is_released = true;
+    return !was_released;
+}
+
+/* Releases the children, signatures and referrers of a released manifest. */
+static bool propagate_release_from_blob(struct gc_blob *blob)
+{
+    bool has_changed = false;
+
+    for (const struct gc_reference *ref = blob->references; ref; ref = ref->next) {
+        if (ref->kind == GC_REFERENCE_OCI_SUBJECT)
+            has_changed |=
+                gc_plan_resolve_digest_alias(ref->blob)->is_released && release_blob(blob);
+        else if (ref->kind != GC_REFERENCE_BLOB && blob->is_released)
+            has_changed |= release_blob(ref->blob);
+    }
+    for (const struct gc_tag *tag = blob->signature_tags; tag; tag = tag->next_signature_tag)
+        has_changed |= blob->is_released && tag->is_signature && release_blob(tag->target);
+    return has_changed;
+}
+
+static void propagate_releases(struct gc_blob *blobs)
+{
+    for (bool has_changed = true; has_changed;) {
+        has_changed = false;
+        for (struct gc_blob *blob = blobs; blob; blob = blob->next)
+            has_changed |= propagate_release_from_blob(blob);
+    }
+}
+
+/* A repository without a retention rule keeps its copy of a released manifest. */
+static bool is_released_everywhere(const struct gc_blob *blob)
+{
+    if (!blob->is_released)
+        return false;
+    for (const struct gc_link_file *link = blob->links; link; link = link->next)
+        if (link->kind == GC_KEY_REVISION_LINK && link->fingerprint != 0 &&
+            !link->repository->allows_release)
+            return false;
+    return true;
+}
+
 static bool is_in_grace_period(const struct gc_blob *blob, const struct settings_gc *settings,
                                int64_t now_ns)
 {
@@ -137,7 +197,7 @@ static bool is_gc_root(const struct gc_blob *blob, const struct settings_gc *set
     if (!is_parsed_manifest(blob) || !blob->has_stored_data ||
         is_in_grace_period(blob, settings, now_ns))
         return true;
-    return blob->is_manifest &&
+    return blob->is_manifest && !is_released_everywhere(blob) &&
            (settings->untagged_retention_ns == 0 || blob->untagged_since_ns == 0 ||
             now_ns - blob->untagged_since_ns < settings->untagged_retention_ns);
 }
@@ -171,10 +231,11 @@ static void mark_tagged_blobs_to_keep(const struct gc_blob_graph *graph)
         blob->reference_count = 0;
     }
     for (struct gc_tag *tag = graph->tags; tag; tag = tag->next) {
-        tag->is_signature = is_signature(tag);
+        tag->is_signature =
+            is_signature(tag) && !(graph->is_preview && gc_plan_is_expired_tag(tag));
         if (tag->is_signature)
             tag->target->reference_count++;
-        else if (tag->target)
+        else if (tag->target && !(graph->is_preview && gc_plan_is_expired_tag(tag)))
             tag->target->must_keep = true;
     }
     propagate_keep_marks(graph->blobs);
@@ -184,6 +245,7 @@ void gc_plan_find_garbage(const struct gc_blob_graph *graph, const struct settin
                           int64_t now_ns, struct gc_report *report)
 {
     mark_tagged_blobs_to_keep(graph);
+    propagate_releases(graph->blobs);
     for (struct gc_blob *blob = graph->blobs; blob; blob = blob->next) {
         blob->is_untagged = blob->is_manifest && !blob->must_keep;
         blob->must_keep |= is_gc_root(blob, settings, now_ns);
@@ -248,7 +310,7 @@ void gc_plan_select_deletions(const struct gc_blob_graph *graph, uint64_t count)
     uint64_t manifests_left = count, tags_left = count;
 
     for (struct gc_tag *tag = graph->tags; tag; tag = tag->next) {
-        tag->is_selected_for_deletion = tags_left > 0 && gc_plan_is_dangling_tag(tag);
+        tag->is_selected_for_deletion = tags_left > 0 && gc_plan_is_removable_tag(tag);
         tags_left -= tag->is_selected_for_deletion;
     }
     for (struct gc_blob *blob = graph->blobs; blob; blob = blob->next) {
@@ -275,6 +337,7 @@ void gc_plan_record_blob_deleted(struct gc_blob *blob, struct gc_blob_totals *de
     blob->references = NULL;
     blob->content_state = GC_CONTENT_UNREAD;
     blob->has_stored_data = blob->is_manifest = blob->is_child_manifest = blob->is_garbage = false;
+    blob->is_released = false;
     blob->is_deleted = true;
 }
 
@@ -282,5 +345,5 @@ void gc_plan_record_tag_removed(struct gc_tag *tag)
 {
     tag->target->reference_count -= tag->is_signature;
     tag->target = NULL;
-    tag->is_signature = tag->is_selected_for_deletion = false;
+    tag->is_signature = tag->is_expired = tag->is_selected_for_deletion = false;
 }

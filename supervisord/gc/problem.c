@@ -40,11 +40,10 @@ static int report_problem(struct problem_check_context *context, struct gc_stora
     sanitize_problem(problem);
     if (context->problem_count++ == 0)
         context->first_problem = *problem;
-    return context->callback(context->owner, problem);
+    return context->callback ? context->callback(context->owner, problem) : 0;
 }
 
-/* Clears the description and fills in the repository and tag from the object key. */
-static void init_problem_from_key(const char *key, struct gc_storage_problem *ret_problem)
+void gc_problem_init_from_key(const char *key, struct gc_storage_problem *ret_problem)
 {
     const struct gc_parsed_key parsed = gc_key_parse(key);
     const size_t start = strlen(GC_KEY_REPOSITORIES_DIR);
@@ -90,7 +89,7 @@ static int report_unsafe_object(struct problem_check_context *context,
 {
     struct gc_storage_problem problem;
 
-    init_problem_from_key(unsafe_object->key, &problem);
+    gc_problem_init_from_key(unsafe_object->key, &problem);
     if (unsafe_object->reason == GC_UNSAFE_OBJECT_HIDES_DIRECTORY) {
         describe_directory_hiding_object(context->mark->store, unsafe_object, &problem);
     } else if (unsafe_object->reason == GC_UNSAFE_OBJECT_SPECIAL_FILE) {
@@ -125,7 +124,7 @@ static bool is_duplicate_object(const struct gc_unsafe_object *unsafe_object,
             strcmp(unsafe_object->version_id, previous->version_id) == 0);
 }
 
-static int report_unsafe_objects(struct problem_check_context *context)
+static int report_unsafe_objects(struct problem_check_context *context, bool include_links)
 {
     struct gc_unsafe_object *objects =
         calloc(context->mark->unsafe_object_count + 1, sizeof(*objects));
@@ -136,7 +135,8 @@ static int report_unsafe_objects(struct problem_check_context *context)
         return err_set(context->mark->store->err, ENOMEM, "out of memory");
     for (const struct gc_unsafe_object *unsafe_object = context->mark->unsafe_objects;
          unsafe_object; unsafe_object = unsafe_object->next)
-        objects[count++] = *unsafe_object;
+        if (include_links || unsafe_object->reason != GC_UNSAFE_OBJECT_INVALID_LINK)
+            objects[count++] = *unsafe_object;
     qsort(objects, count, sizeof(*objects), compare_unsafe_objects);
     for (size_t i = 0; i < count && r == 0; i++)
         if (i == 0 || !is_duplicate_object(&objects[i], &objects[i - 1]))
@@ -185,7 +185,7 @@ static void describe_manifest_defect(const char *key, const struct gc_blob *mani
 {
     char repository[sizeof(ret_problem->repository)];
 
-    init_problem_from_key(key, ret_problem);
+    gc_problem_init_from_key(key, ret_problem);
     memcpy(repository, ret_problem->repository, sizeof(repository));
     SNPRINTF_INTO_ARRAY(ret_problem->description, "manifest %s@%.144s %s", repository,
                         manifest->digest, defect);
@@ -271,7 +271,7 @@ int gc_problem_report_all(const struct gc_mark_state *mark, bool allow_dangling_
                           gc_problem_callback *callback, void *owner)
 {
     struct problem_check_context context = {.mark = mark, .callback = callback, .owner = owner};
-    int r = report_unsafe_objects(&context);
+    int r = report_unsafe_objects(&context, true);
 
     for (const struct gc_tag *tag = mark->graph.tags; tag && r == 0; tag = tag->next)
         r = tag->target ? check_tagged_manifests(&context, tag, allow_dangling_tags) : 0;
@@ -283,6 +283,15 @@ int gc_problem_report_all(const struct gc_mark_state *mark, bool allow_dangling_
         return err_set(mark->store->err, EPROTO, "%.250s", context.first_problem.description);
     return err_set(mark->store->err, EPROTO, "%llu problems in the storage, the first: %.200s",
                    context.problem_count, context.first_problem.description);
+}
+
+int gc_problem_report_hidden_content(const struct gc_mark_state *mark,
+                                     gc_problem_callback *callback, void *owner)
+{
+    struct problem_check_context context = {.mark = mark, .callback = callback, .owner = owner};
+    const int r = report_unsafe_objects(&context, false);
+
+    return r < 0 ? r : context.problem_count > 0;
 }
 
 static bool references_deleted_blob(const struct gc_blob *manifest)

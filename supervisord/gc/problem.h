@@ -24,6 +24,16 @@ typedef int gc_problem_callback(void *owner, const struct gc_storage_problem *pr
 int gc_problem_report_all(const struct gc_mark_state *mark, bool allow_dangling_tags,
                           gc_problem_callback *callback, void *owner);
 
+/*
+ * Reports only the objects that keep a part of the storage out of listings. Returns 1 if there is
+ * one, 0 if not, or a negative errno. `callback` may be NULL.
+ */
+int gc_problem_report_hidden_content(const struct gc_mark_state *mark,
+                                     gc_problem_callback *callback, void *owner);
+
+/* Clears `ret_problem`, and fills in the repository and tag that the object key contains. */
+void gc_problem_init_from_key(const char *key, struct gc_storage_problem *ret_problem);
+
 /* Fails if a new manifest references a blob that this gc run has deleted. */
 int gc_problem_check_deleted_blob_references(const struct gc_mark_state *mark);
 

@@ -39,10 +39,13 @@
 #include "supervisord/gc/message.h"
 #include "supervisord/gc/store/store.h"
 
-int gc_run_receive_job(int socket, struct gc_job *ret_job, struct err *err);
+/* Receives the job and its retention rules. The job then points to `ret_rules`. */
+int gc_run_receive_job(int socket, struct gc_job *ret_job,
+                       struct settings_retention_rule ret_rules[SETTINGS_GC_RETENTION_RULES_MAX],
+                       struct err *err);
 
-/* Runs the garbage collection. On failure the message is in `store->err`. */
+/* Runs the job's task. On failure the message is in `store->err`. */
 int gc_run_execute(int socket, const struct gc_job *job, struct gc_store *store,
-                   const struct registry_storage_redis *redis, struct gc_report *report);
+                   const struct registry_storage *config, struct gc_report *report);
 
 #endif

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/gc/sweep.h"
 
-#include <string.h>
+#include <stdio.h>
 
 #include "base/macro.h"
 #include "supervisord/gc/problem.h"
 #include "supervisord/gc/redis.h"
+#include "supervisord/gc/retention.h"
 
 #define BLOBS_PER_BATCH_MAX 16
 /* Maximum number of links deleted between two checks of the deadline. */
@@ -34,12 +35,28 @@ enum link_deletion_stage {
     DELETION_STAGE_TAG_CURRENT_LINK
 };
 
-int gc_sweep_report_dangling_tag(struct gc_run *gc_run, const struct gc_tag *tag,
-                                 const char *outcome)
+int gc_sweep_announce_tag(struct gc_run *gc_run, const struct gc_tag *tag)
 {
+    const bool is_dangling = gc_plan_is_dangling_tag(tag);
+    char reason[sizeof(((struct gc_removal *)0)->reason)];
     struct gc_storage_problem problem;
 
-    gc_problem_describe_dangling_tag(tag, outcome, &problem);
+    if (tag->current_link.repository->is_being_deleted)
+        snprintf(reason, sizeof(reason), "its repository is deleted");
+    else if (is_dangling || gc_run->job->task == GC_TASK_VERIFY)
+        snprintf(reason, sizeof(reason), "its manifest is lost");
+    else if (tag->is_signature)
+        snprintf(reason, sizeof(reason), "the signed image is deleted");
+    else
+        gc_retention_explain(&gc_run->job->settings, tag, reason, sizeof(reason));
+    gc_run->report->removed_tag_count++;
+    const int r = gc_pause_send_removal(gc_run, tag->current_link.key, tag->target, reason);
+    if (r < 0 || !is_dangling || gc_run->job->task != GC_TASK_COLLECT)
+        return r;
+    gc_problem_describe_dangling_tag(tag,
+                                     gc_run->job->dry_run ? "none needed, the tag would be removed"
+                                                          : "none needed, the tag was removed",
+                                     &problem);
     return gc_pause_send_problem(gc_run, &problem);
 }
 
@@ -80,7 +97,8 @@ static int queue_link_deletions(struct gc_store *store, const struct batch *batc
 
 /*
  * Deletes the links of one stage. Returns 1 if the registry pause ends first, which can happen if a
- * layer is linked from a thousand repositories.
+ * layer is linked from a thousand repositories. The few current links are always deleted, because
+ * their removal has been announced.
  */
 static int delete_links(struct gc_run *gc_run, const struct batch *batch,
                         enum link_deletion_stage stage)
@@ -88,13 +106,9 @@ static int delete_links(struct gc_run *gc_run, const struct batch *batch,
     int count = LINKS_PER_BATCH_MAX, r = 0;
 
     while (r == 0 && count == LINKS_PER_BATCH_MAX) {
-        if (monotime_is_deadline_reached(gc_run->pause_end_at, monotime_now()))
+        if (stage != DELETION_STAGE_TAG_CURRENT_LINK && gc_pause_is_over(gc_run))
             return 1;
         r = gc_pause_confirm(gc_run);
-        if (r == 0 && !gc_run->report->may_have_deleted_objects) {
-            gc_run->report->may_have_deleted_objects = true;
-            r = gc_pause_send_progress(gc_run);
-        }
         count = r < 0 ? r : queue_link_deletions(gc_run->store, batch, stage);
         r = count < 0 ? count : gc_store_run_requests(gc_run->store, NULL);
     }
@@ -105,21 +119,30 @@ static int remove_tags(struct gc_run *gc_run, const struct batch *batch)
 {
     int r = delete_links(gc_run, batch, DELETION_STAGE_TAG_HISTORY_LINKS);
 
+    if (r == 0 && gc_pause_is_over(gc_run))
+        return 1;
+    for (const struct gc_tag *tag = batch->tags; tag && r == 0; tag = tag->next_in_batch)
+        r = gc_sweep_announce_tag(gc_run, tag);
     if (r == 0)
         r = delete_links(gc_run, batch, DELETION_STAGE_TAG_CURRENT_LINK);
     for (struct gc_tag *tag = batch->tags; tag && r == 0; tag = tag->next_in_batch) {
-        if (!tag->is_signature)
-            r = gc_sweep_report_dangling_tag(gc_run, tag, "none needed, the tag was removed");
         gc_plan_record_tag_removed(tag);
-        gc_run->removed_tag_count++;
+        gc_run->deletion_count++;
     }
     return r;
 }
 
+int gc_sweep_remove_tags(struct gc_run *gc_run, struct gc_tag *tags)
+{
+    const int r = remove_tags(gc_run, &(struct batch){.tags = tags});
+
+    return MIN(r, 0);
+}
+
 static int delete_batch(struct gc_run *gc_run, const struct batch *batch)
 {
-    int r = gc_redis_evict_blobs(gc_run->redis, gc_run->job, batch->blobs, batch->blob_count,
-                                 gc_run->err);
+    int r = gc_redis_evict_blobs(&gc_run->config->redis, gc_run->job, batch->blobs,
+                                 batch->blob_count, gc_run->err);
 
     if (r == 0 && batch->blob_count > 0)
         r = delete_links(gc_run, batch, DELETION_STAGE_BLOB_LINKS);
@@ -132,6 +155,7 @@ static int delete_batch(struct gc_run *gc_run, const struct batch *batch)
         r = gc_store_run_requests(gc_run->store, NULL);
     for (size_t i = 0; i < batch->blob_count && r == 0; i++)
         gc_plan_record_blob_deleted(batch->blobs[i], &gc_run->report->deleted);
+    gc_run->deletion_count += r == 0 ? batch->blob_count : 0;
     return MIN(r, 0);
 }
 
@@ -151,11 +175,14 @@ static bool fill_deletion_batch(struct gc_blob_graph *remaining_graph, struct ba
     for (size_t count = 0; remaining_graph->tags && count < BLOBS_PER_BATCH_MAX;
          remaining_graph->tags = remaining_graph->tags->next) {
         if (!remaining_graph->tags->is_selected_for_deletion ||
-            !gc_plan_is_dangling_tag(remaining_graph->tags))
+            !gc_plan_is_removable_tag(remaining_graph->tags))
             continue;
         add_tag_to_batch(batch, remaining_graph->tags);
         count++;
     }
+    /* Blobs get a batch of their own, because a tag can also be a blob's signature tag. */
+    if (batch->tags)
+        return true;
     for (; remaining_graph->blobs && batch->blob_count < BLOBS_PER_BATCH_MAX;
          remaining_graph->blobs = remaining_graph->blobs->next) {
         if (!gc_plan_may_delete_blob(remaining_graph->blobs))
@@ -166,7 +193,7 @@ static bool fill_deletion_batch(struct gc_blob_graph *remaining_graph, struct ba
             if (tag->is_signature)
                 add_tag_to_batch(batch, tag);
     }
-    return batch->blob_count > 0 || batch->tags;
+    return batch->blob_count > 0;
 }
 
 /*

@@ -12,7 +12,10 @@
 /* Deletes what was selected for this pause, until the pause is over. */
 int gc_sweep_delete(struct gc_run *gc_run);
 
-int gc_sweep_report_dangling_tag(struct gc_run *gc_run, const struct gc_tag *tag,
-                                 const char *outcome);
+/* Removes the tags of a list linked by `next_in_batch`, unless the pause is over first. */
+int gc_sweep_remove_tags(struct gc_run *gc_run, struct gc_tag *tags);
+
+/* Counts the tag as removed, and reports it with its digest and the reason. */
+int gc_sweep_announce_tag(struct gc_run *gc_run, const struct gc_tag *tag);
 
 #endif

@@ -223,6 +223,24 @@ static const struct config_key restart_config_keys[] = {
 
 #define YEAR_NS (365 * 24 * NS_PER_HOUR)
 
+static const struct config_key retention_rule_keys[] = {
+    {"repositories", CONFIG_KEY_TEXT(settings_retention_rule, repository_pattern),
+     CONFIG_KEY_REQUIRED, CONFIG_KEY_HELP("pattern of the repositories that the rule applies to")},
+    {"keep_last", CONFIG_KEY_INT(settings_retention_rule, keep_last), CONFIG_KEY_RANGE(1, 1000000),
+     CONFIG_KEY_DEFAULT_DESCRIPTION("none"), CONFIG_KEY_OMIT_IF_UNSET,
+     CONFIG_KEY_HELP("keeps this many of the most recently pushed tags in each repository")},
+    {"keep_younger_than", CONFIG_KEY_DURATION(settings_retention_rule, keep_younger_than_ns),
+     CONFIG_KEY_RANGE(NS_PER_S, 100 * YEAR_NS), CONFIG_KEY_DEFAULT_DESCRIPTION("none"),
+     CONFIG_KEY_OMIT_IF_UNSET, CONFIG_KEY_HELP("keeps the tags that were pushed within this time")},
+    {"keep_tags",
+     CONFIG_KEY_PACKED_STRINGS(CONFIG_KEY_KIND_TEXT, settings_retention_rule, tag_patterns,
+                               tag_patterns_bytes),
+     CONFIG_KEY_LIST_LENGTH(0, 64), CONFIG_KEY_RANGE(1, SETTINGS_GC_PATTERN_BYTES - 1),
+     CONFIG_KEY_DEFAULT_DESCRIPTION("none"), CONFIG_KEY_OMIT_IF_UNSET,
+     CONFIG_KEY_HELP("keeps the tags that match one of these patterns")},
+    {.name = NULL},
+};
+
 static const struct config_key gc_config_keys[] = {
     {"every", CONFIG_KEY_DURATION(settings_gc, interval_ns), CONFIG_KEY_RANGE(0, YEAR_NS),
      CONFIG_KEY_DEFAULT("0s"),
@@ -249,6 +267,16 @@ static const struct config_key gc_config_keys[] = {
     {"consistent_listing", CONFIG_KEY_BOOL(settings_gc, has_consistent_listing),
      CONFIG_KEY_DEFAULT("false"),
      CONFIG_KEY_HELP("declares that the bucket lists strongly consistently across all endpoints")},
+    {"verify_rate", CONFIG_KEY_INT(settings_gc, verify_mib_per_s), CONFIG_KEY_RANGE(0, 100000),
+     CONFIG_KEY_DEFAULT("50"),
+     CONFIG_KEY_HELP("MiB per second at which verify reads blobs; 0: no limit")},
+    {"retention",
+     CONFIG_KEY_GROUP_LIST(settings_gc, retention_rules, retention_rule_count,
+                           settings_retention_rule, retention_rule_keys),
+     CONFIG_KEY_LIST_LENGTH(0, SETTINGS_GC_RETENTION_RULES_MAX),
+     CONFIG_KEY_DEFAULT_DESCRIPTION("none"), CONFIG_KEY_OMIT_IF_UNSET,
+     CONFIG_KEY_HELP(
+         "rules for the tags to keep; gc removes the other tags of their repositories")},
     {.name = NULL},
 };
 

@@ -16,16 +16,37 @@ static void write_count_with_noun(FILE *out, const char *prefix, uint64_t count,
     fprintf(out, "%s%" PRIu64 " %s%s", prefix, count, noun, count == 1 ? "" : "s");
 }
 
-static void write_blob_totals(FILE *out, const char *prefix, const struct gc_blob_totals *totals)
+const char *world_gc_format_size(uint64_t bytes, char text[WORLD_GC_SIZE_BYTES])
 {
-    static const char *const units[] = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
-    double size = (double)totals->bytes;
+    static const char units[][4] = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
+    double size = (double)bytes;
     size_t unit = 0;
 
     for (; size >= 1024; unit++)
         size /= 1024;
-    fprintf(out, "%s%.*f %s", prefix, unit > 0, size, units[unit]);
+    snprintf(text, WORLD_GC_SIZE_BYTES, "%.*f %s", unit > 0, size, units[unit]);
+    return text;
+}
+
+static void write_blob_totals(FILE *out, const char *prefix, const struct gc_blob_totals *totals)
+{
+    char size[WORLD_GC_SIZE_BYTES];
+
+    fprintf(out, "%s%s", prefix, world_gc_format_size(totals->bytes, size));
     write_count_with_noun(out, " in ", totals->blobs, "blob");
+}
+
+static void write_removals(FILE *out, const struct gc_report *report, bool dry_run)
+{
+    const char *prefix = dry_run ? "; would remove " : "; removed ";
+
+    if (report->removed_tag_count > 0)
+        write_count_with_noun(out, prefix, report->removed_tag_count, "tag");
+    if (report->removed_repository_count > 0)
+        fprintf(out, "%s%" PRIu64 " %s", prefix, report->removed_repository_count,
+                report->removed_repository_count == 1 ? "repository" : "repositories");
+    if (report->abandoned_upload_count > 0)
+        write_count_with_noun(out, prefix, report->abandoned_upload_count, "abandoned upload");
 }
 
 static void write_gc_result(FILE *out, const struct gc_report *report, bool dry_run)
@@ -36,6 +57,11 @@ static void write_gc_result(FILE *out, const struct gc_report *report, bool dry_
     if (freed_totals->manifests > 0)
         write_count_with_noun(out, " with ", freed_totals->manifests, "untagged manifest");
     write_blob_totals(out, ", of ", &report->stored);
+    write_removals(out, report, dry_run);
+    if (report->retention_warning[0] != '\0')
+        fprintf(out, "; %s gc --confirm: %s",
+                dry_run ? "a real run needs" : "retention was skipped and needs",
+                report->retention_warning);
     if (report->pause_count > 0) {
         write_count_with_noun(out, "; ", report->pause_count, "close");
         fprintf(out, " of at most %.1f s", (double)report->longest_pause_ns / (double)NS_PER_S);
@@ -61,10 +87,12 @@ static void write_summary(FILE *out, const struct world_gc *gc)
     } else if (report->phase == GC_PHASE_SWEEPING) {
         write_blob_totals(out, "to be freed: ", &report->garbage);
         write_blob_totals(out, "; so far ", &report->deleted);
+        write_removals(out, report, false);
     } else if (report->phase == GC_PHASE_DONE) {
         write_gc_result(out, report, gc->dry_run);
     } else if (report->phase == GC_PHASE_FAILED && report->may_have_deleted_objects) {
         write_blob_totals(out, "ended after freeing at least ", &report->deleted);
+        write_removals(out, report, false);
         fprintf(out, ": %s", report->reason);
     } else if (report->phase == GC_PHASE_FAILED) {
         fprintf(out, "nothing was deleted: %s", report->reason);

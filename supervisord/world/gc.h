@@ -8,7 +8,9 @@
 
 #include "supervisord/gc/message.h"
 
-#define WORLD_GC_SUMMARY_BYTES 512
+#define WORLD_GC_SUMMARY_BYTES    768
+#define WORLD_GC_SIZE_BYTES       16
+#define WORLD_GC_REPOSITORIES_MAX 20 /* Limits the number of series in the usage metrics. */
 
 /* Garbage collections of one registry: the current one, the totals and the schedule. */
 struct world_gc {
@@ -21,6 +23,12 @@ struct world_gc {
     int64_t next_run_wall_ns;     /* Time of the next scheduled collection; 0 if none. */
     /* Why the scheduled collection is postponed; empty if it is not. */
     char postponement_reason[ERR_TEXT_BYTES];
+    uint64_t removed_tag_count; /* Tags removed by all garbage collections together. */
+    /* The last successful collection skipped retention, because it needs confirmation. */
+    bool is_retention_skipped;
+    /* From the last collection or `usage`, largest first. */
+    struct gc_repository_usage largest_repositories[WORLD_GC_REPOSITORIES_MAX];
+    size_t largest_repository_count;
 };
 
 enum world_gc_pause_effect {
@@ -42,6 +50,9 @@ struct world_gc_pause {
 
 bool world_gc_pause_has_effect(const struct world_gc_pause *gc_pause, const char *registry,
                                unsigned effects);
+
+/* Formats like "512 B" or "1.5 GiB". */
+const char *world_gc_format_size(uint64_t bytes, char text[WORLD_GC_SIZE_BYTES]);
 
 /* Describes the collection's progress or result in one sentence. */
 const char *world_gc_format_summary(const struct world_gc *gc, char text[WORLD_GC_SUMMARY_BYTES]);

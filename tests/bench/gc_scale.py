@@ -5,7 +5,8 @@
 Usage: gc_scale.py [--peer BIN [--rounds N]] BIN folder|minio IMAGES... The store grows from one number to the next.
 MinIO is one server on loopback, and both are in memory. reghad is pretended, so a close lacks the time that a registry
 takes to end. With --peer, this build and the peer take turns on the same store, which gets the same garbage again before
-each turn, and the medians of both are printed with their ratio.
+each turn, and the medians of both are printed with their ratio. With --inspect, usage and verify are compared with a dry
+run instead; the exit status is 1 if one takes over 1.5 times as long, needs 256 MiB, or grows 1.5 times faster than the store.
 """
 import argparse
 import collections
@@ -61,6 +62,7 @@ class Minio(Store):
 
 
 RUNS = {"dry run": {"dry_run": True}, "collection": {"closed": 2}, "with --untagged": {"closed": 2, "untagged": 1e-9}}
+INSPECTIONS = {"dry run": {"dry_run": True}, "usage": {"task": "usage"}, "verify": {"task": "verify"}}
 
 
 def timed(argv, figures):
@@ -70,7 +72,7 @@ def timed(argv, figures):
 
 def measure(programs, config, name):
     figures = config.with_name("figures")
-    report = Reghad(timed([pathlib.Path(programs).resolve() / "regha-gc", "serve", config], figures)).run(**RUNS[name])
+    report = Reghad(timed([pathlib.Path(programs).resolve() / "regha-gc", "serve", config], figures)).run(**{**RUNS, **INSPECTIONS}[name])
     seconds, kibibytes = map(float, figures.read_text().split())
     print(f"  {programs} {name}: {seconds} s, {kibibytes:.0f} KiB, {report.requests} requests; {report.deleted} of {report.garbage} blobs and "
           f"{report.deleted_manifests} of {report.garbage_manifests} manifests deleted in {report.closes} closes of at most "
@@ -109,6 +111,20 @@ def compare(options, store, config):
     print(f"longest close of this build: {max(max(samples[name, 'longest close'][0]) for name in RUNS):.2f} s of 2 s", flush=True)
 
 
+def inspect(options, store, config, images, seconds_per_image):
+    """Returns whether usage and verify are within their limits."""
+    add_garbage(store)
+    rounds = [{name: measure(options.bin, config, name) for name in INSPECTIONS} for _ in range(options.rounds)]
+    seconds = {name: statistics.median(each[name]["seconds"] for each in rounds) for name in INSPECTIONS}
+    is_ok = True
+    for name in ("usage", "verify"):
+        ratio, mebibytes = seconds[name] / seconds["dry run"], max(each[name]["KiB"] for each in rounds) / 1024
+        growth = seconds[name] / images / seconds_per_image.setdefault(name, seconds[name] / images)
+        is_ok &= ratio <= 1.5 and mebibytes < 256 and growth <= 1.5
+        print(f"{name}: {seconds[name]} s, {ratio:.2f} times a dry run, {mebibytes:.0f} MiB, {growth:.2f} times the first time per image", flush=True)
+    return is_ok
+
+
 def measure_registry(config):
     figures = config.with_name("figures")
     subprocess.run(timed(["/usr/bin/docker-registry", "garbage-collect", "--dry-run", config], figures), env={}, capture_output=True, check=True)
@@ -118,11 +134,13 @@ def measure_registry(config):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--peer", metavar="BIN")
+    parser.add_argument("--inspect", action="store_true")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("bin")
     parser.add_argument("kind", choices=("folder", "minio"))
     parser.add_argument("images", type=int, nargs="+")
     options = parser.parse_args()
+    is_ok, seconds_per_image = True, {}
     with contextlib.ExitStack() as undo:
         folder = pathlib.Path(undo.enter_context(tempfile.TemporaryDirectory(dir="/dev/shm")))
         store, config = Minio(folder, undo) if options.kind == "minio" else Folder(folder), folder / "config.yml"
@@ -132,11 +150,14 @@ def main():
                 name = f"team/r{number % 100}"
                 store.image(*(store.layer(f"{number} {layer}", name) for layer in range(9)), tag=f"t{number}", repository=name)
             print(f"{end} images", flush=True)
-            if options.peer:
+            if options.inspect:
+                is_ok &= inspect(options, store, config, end, seconds_per_image)
+            elif options.peer:
                 compare(options, store, config)
             else:
                 take_turn(options.bin, store, config)
                 measure_registry(config)
+    return 0 if is_ok else 1
 
 
-main()
+sys.exit(main())

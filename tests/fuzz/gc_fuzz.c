@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "supervisord/gc/mark.h"
+#include "supervisord/gc/retention.h"
 #include "supervisord/gc/store/page.h"
 #include "supervisord/gc/untagged.h"
 
@@ -55,6 +56,13 @@ static int check_reference(void *owner, const char *digest, enum gc_reference_ki
     return 0;
 }
 
+static int check_descriptor(void *owner, const struct gc_descriptor *descriptor)
+{
+    (void)owner;
+    check_digest(descriptor->digest);
+    return 0;
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
 {
     const char *raw = (const char *)bytes;
@@ -73,6 +81,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
     (void)gc_page_parse(&(struct gc_listing_page){raw, length, true}, check_entry, NULL, &next);
     const int r = gc_manifest_parse(raw, length, check_reference, &has_references);
     assert(r == 0 || !has_references);
+    assert(r < 0 || gc_manifest_list_descriptors(raw, length, check_descriptor, NULL) == 0);
+    gc_retention_parse_file(&(struct gc_retention){.mark = &(struct gc_mark_state){.arena = arena}},
+                            raw, length);
     gc_untagged_parse_timestamps(&(struct gc_mark_state){.arena = arena}, raw, length);
     (void)wire_decode(&gc_message_storage_problem_layout, bytes, length, &offender,
                       sizeof(offender));

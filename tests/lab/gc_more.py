@@ -4,7 +4,7 @@
 
 --only load: a collection every 20 s, --repeat times. --only fault, --only flaky: each fault --repeat times.
 --only former: beside a node of commit 536d5bb, --only mixed: of 1039469.
-REGHA_LAB_REGISTRY and REGHA_LAB_MODE choose the registry.
+REGHA_LAB_REGISTRY and REGHA_LAB_MODE choose the registry. REGHA_LAB_STORE=garage runs load and fault on three Garage nodes.
 """
 import collections
 import contextlib

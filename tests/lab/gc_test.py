@@ -4,26 +4,30 @@
 import json
 import os
 
+import garage
 import minio
 import registry
 import scenario
 from cluster import Cluster
 from gc_clients import Client, digest_of
+from lab import say
 from machine import LabError, wait_for
 from scenario import require
 
 SECONDS = 150
 os.environ.setdefault("REGHA_LAB_MODE", "active-active")
+ON_GARAGE = os.environ.get("REGHA_LAB_STORE") == "garage"
 
 
-class Collected(Cluster):
+class Collected(garage.GarageCluster if ON_GARAGE else Cluster):
     """The registries have a cache, which would go on to offer a deleted blob."""
     endpoint = "http://127.0.0.1:9000"
     gc = 'grace = "1s"; closed = "8s"; settle = "1s";'  # a close that is long enough on a busy machine
 
     def configure(self, more=""):
         super().configure(registry_extra=f'gc = {{ {self.gc} {more} }}; ')
-        text = registry.configuration(self.endpoint).replace("  delete:", "  cache:\n    blobdescriptor: inmemory\n  delete:")
+        text = (self.nodes[0].etc / registry.PATH.removeprefix("/etc/")).read_text() if ON_GARAGE else registry.configuration(self.endpoint)
+        text = text.replace("  delete:", "  cache:\n    blobdescriptor: inmemory\n  delete:")
         self.write(registry.PATH, text, 0o640, "docker-registry")
 
     def reload(self, more=""):
@@ -163,6 +167,50 @@ def dangling(cluster, _):
     return text
 
 
+def rules(cluster, _):
+    """Retention from regha.conf: its preview, output and log, and the usage afterwards."""
+    client, node = Client(cluster), cluster.nodes[0]
+    gone, pinned, newest = (patiently("a push", lambda: client.push(repository="ci/app")) for _ in range(3))
+    patiently("a push", client.push)
+    cluster.reload(f'retention = ( {{ repositories = "ci/*"; keep_last = 1; keep_tags = ( "none", "{pinned.tag}" ); }} );')
+    line = f"ci/app:{gone.tag}@{gone.digest} (retention: not among the newest 1, not in keep_tags)"
+    patiently("the preview", lambda: require(f"would remove {line}" in (text := collect(node, "--dry-run")), text))
+    text = collect(node, "--readonly")
+    require(f'tag="{gone.tag}" digest="{gone.digest}"' in node.log_text("regha"), "the log lacks the tag")
+    require(node.metric("regha_repository_tags", repository="ci/app") == 2, f"the metrics disagree with: {text}")
+    cluster.reload()
+    wait_open(cluster)
+    for image in (pinned, newest):
+        patiently("a pull", lambda: client.pull(image))
+    row = next(row for row in node.ctl_json("usage")["repositories"] if row["name"] == "ci/app")
+    require(row["tags"] == 2 and 4000 < row["bytes"] == row["exclusive_bytes"] < 6000, str(row))
+    require("\nci/app " in node.ctl("usage").stdout, "the table lacks the repository")
+    return text.partition("\n")[0]
+
+
+def repair(cluster, _):
+    """A layer is overwritten in the bucket. After the repair, pushing it again heals the image."""
+    client, node = Client(cluster), cluster.nodes[1]
+    image = patiently("a push", lambda: client.push(repository="team/app"))
+    client.pull(image)
+    digits = digest_of(image.blobs[1]).partition(":")[2]
+    node.run("curl", "-sSf", "--aws-sigv4", "aws:amz:us-east-1:s3", "-u", f"{minio.USER}:{minio.PASSWORD}", "-X", "PUT", "-d", "x" * 2000,
+             "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", "-H", "Content-Type: application/octet-stream",
+             f"{cluster.endpoint}/{minio.BUCKET}/docker/registry/v2/blobs/sha256/{digits[:2]}/{digits}/data")
+
+    def verify(status, expected, *words):
+        done = node.ctl("-t", "60s", "verify", *words, check=False, seconds=300)
+        require(done.returncode == status and expected in done.stdout + done.stderr, f"{done.returncode}: {done.stdout}{done.stderr}")
+        return done.stdout + done.stderr
+    verify(0, "OK: 0 of")
+    say(verify(1, f"team/app:{image.tag}: blob sha256:{digits} does not match its digest", "--deep"))
+    patiently("a repair", lambda: verify(1, "is missing", "--deep", "--repair"))
+    wait_open(cluster)
+    patiently("a push", lambda: client.push(image, image.repository))
+    patiently("a pull", lambda: client.pull(image))
+    return json.loads(verify(0, "OK", "--deep", "-j"))["text"]
+
+
 def stop_one(node):
     command = node.spawn("/usr/local/sbin/reghactl", "gc", log=node.log("gc"))
     wait_for("the collector", lambda: shown(node)["running"] or command.poll() is not None, SECONDS)
@@ -190,4 +238,5 @@ def refused(cluster, _):
 
 if __name__ == "__main__":
     scenario.main([("gc/online", by_command()), ("gc/read-only", by_command("--readonly")), ("gc/schedule", by_schedule),
-                   ("gc/retention", retention), ("gc/dangling", dangling), ("gc/refused", refused)], make=Collected)
+                   ("gc/retention", retention), ("gc/dangling", dangling), ("gc/rules", rules), ("gc/rules repair", repair),
+                   ("gc/refused", refused)], make=Collected)

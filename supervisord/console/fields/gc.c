@@ -25,6 +25,35 @@ static void write_gc_summary(const struct field_context *ctx, FILE *out)
     fputs(world_gc_format_summary(&registry->gc, summary), out);
 }
 
+static void write_repository_samples(const struct metric *metric, struct metric_labels *labels,
+                                     const struct field_context *ctx,
+                                     uint64_t (*get_value)(const struct gc_repository_usage *usage))
+{
+    const struct world_gc *gc = &((const struct world_registry *)ctx->object)->gc;
+
+    for (size_t i = 0; i < gc->largest_repository_count; i++)
+        metric_write_integer_with_label(metric, labels, "repository",
+                                        gc->largest_repositories[i].name,
+                                        get_value(&gc->largest_repositories[i]));
+}
+
+/* Defines write_NAME_samples() for an expression of a repository's `usage`. */
+#define DEFINE_REPOSITORY_SAMPLES(name, expression)                                                \
+    static uint64_t get_##name(const struct gc_repository_usage *usage)                            \
+    {                                                                                              \
+        return expression;                                                                         \
+    }                                                                                              \
+    static void write_##name##_samples(const struct metric *metric, struct metric_labels *labels,  \
+                                       const struct field_context *ctx)                            \
+    {                                                                                              \
+        write_repository_samples(metric, labels, ctx, get_##name);                                 \
+    }
+
+DEFINE_REPOSITORY_SAMPLES(size, usage->bytes)
+DEFINE_REPOSITORY_SAMPLES(exclusive_size, usage->exclusive_bytes)
+DEFINE_REPOSITORY_SAMPLES(tag_count, usage->tag_count)
+DEFINE_REPOSITORY_SAMPLES(last_push, (uint64_t)(usage->last_push_ns / NS_PER_S))
+
 static const struct field gc_fields[] = {
     {"registry", "REGISTRY", FIELD_FROM_MEMBER(STRING, world_registry, settings.params.name),
      .help = "Name of the registry."},
@@ -72,6 +101,29 @@ static const struct field gc_fields[] = {
      .help = "Collections on this node without dry runs, by result."},
     {GC_FIELD(NUMBER, freed_bytes), FIELD_COUNTER_METRIC("regha_gc_freed_bytes_total"),
      .help = "Size of the blobs that collections on this node deleted."},
+    {GC_FIELD(NUMBER, removed_tag_count), FIELD_COUNTER_METRIC("regha_gc_removed_tags_total"),
+     .help = "Tags that collections on this node removed."},
+    {"removed_tags", NULL, LAST_GC_RUN_FIELD(NUMBER, removed_tag_count),
+     .help = "Tags that the latest collection removed, or would remove."},
+    {"abandoned_upload_bytes", NULL, LAST_GC_RUN_FIELD(NUMBER, abandoned_upload_bytes),
+     FIELD_GAUGE_METRIC("regha_gc_abandoned_upload_bytes"),
+     .help = "Size of the abandoned uploads that the latest collection found."},
+    {"retention_skipped", NULL, GC_FIELD(FLAG, is_retention_skipped),
+     FIELD_GAUGE_METRIC("regha_gc_retention_skipped"),
+     .help = "Whether the last collection skipped retention, because it needs confirmation."},
+    {FIELD_GAUGE_METRIC("regha_repository_bytes", "repository",
+                        .write_samples = write_size_samples),
+     .help =
+         "Size of each of the 20 largest repositories, as of the last collection or usage command on this node."},
+    {FIELD_GAUGE_METRIC("regha_repository_exclusive_bytes", "repository",
+                        .write_samples = write_exclusive_size_samples),
+     .help = "Size of the blobs that only this repository uses."},
+    {FIELD_GAUGE_METRIC("regha_repository_tags", "repository",
+                        .write_samples = write_tag_count_samples),
+     .help = "Tags in the repository."},
+    {FIELD_GAUGE_METRIC("regha_repository_last_push_timestamp_seconds", "repository",
+                        .write_samples = write_last_push_samples),
+     .help = "When a manifest or tag was last pushed to the repository."},
     {"last_success", "LAST SUCCESS", GC_FIELD(WALL_TIME, last_success_wall_ns),
      FIELD_GAUGE_METRIC("regha_gc_last_success_timestamp_seconds"),
      .help = "When a collection on this node last went well."},

@@ -258,6 +258,10 @@ static void check_garbage_collection(struct health_report *report,
             report, HEALTH_NOTICE, "reghactl show gc",
             "registry %s is closed for gc, and opens within %s", name,
             display_format_duration(monotime_since(report->now, gc_pause->expires_at), duration));
+    if (registry->gc.is_retention_skipped)
+        health_report_add_issue(
+            report, HEALTH_NOTICE, "reghactl gc --dry-run",
+            "retention for registry %s was skipped, because it needs confirmation", name);
     if (registry->gc.report.phase == GC_PHASE_FAILED && !registry->gc.dry_run)
         health_report_add_issue(report, HEALTH_NOTICE, "reghactl show gc",
                                 "the last gc of registry %s failed", name);

@@ -31,15 +31,24 @@ struct gc_coordinator {
     struct gc_broadcast_handle broadcast_handle;
     struct monotime last_message_at;
     bool is_stop_requested;
-    struct gc_coordinator_storage_problems storage_problems;
+    struct gc_coordinator_run run;
 };
+
+/* Returns true for `usage` and `verify` without --repair, which need nothing from other nodes. */
+static bool is_inspection(const struct gc_job *job)
+{
+    return job->task != GC_TASK_COLLECT && job->dry_run;
+}
 
 static void log_gc_progress(struct world *world, const struct world_registry *registry,
                             struct monotime now)
 {
     const enum gc_phase phase = registry->gc.report.phase;
+    const bool has_skipped_retention =
+        registry->gc.report.retention_warning[0] != '\0' && !registry->gc.dry_run;
     const struct journal_entry entry = {
-        WORLD_EVENT_GC, phase == GC_PHASE_FAILED ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
+        WORLD_EVENT_GC,
+        phase == GC_PHASE_FAILED || has_skipped_retention ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
         registry->settings.params.name, "", gc_message_phase_name(phase)};
     char summary[WORLD_GC_SUMMARY_BYTES];
 
@@ -54,71 +63,94 @@ static void disconnect_collector(struct gc_coordinator *coordinator)
     coordinator->io.fd = -1;
 }
 
-/*
- * Ends the garbage collection. If the collector has not reported a result, the collection fails
- * with `reason`.
- */
+static void record_collection(struct world *world, struct world_registry *registry,
+                              struct monotime now)
+{
+    struct world_gc *gc = &registry->gc;
+
+    gc->is_running = false;
+    gc->outcome_counts[gc->report.phase] += !gc->dry_run;
+    gc->freed_bytes += gc->report.deleted.bytes;
+    gc->removed_tag_count += gc->dry_run ? 0 : gc->report.removed_tag_count;
+    if (gc->report.phase == GC_PHASE_DONE && !gc->dry_run)
+        gc->last_success_wall_ns = world->wall_ns;
+    log_gc_progress(world, registry, now);
+}
+
+static void record_usage(struct world_gc *gc, struct gc_result *result)
+{
+    gc_result_sort_largest_first(result);
+    gc->largest_repository_count = MIN(result->stored_repository_count, WORLD_GC_REPOSITORIES_MAX);
+    for (size_t i = 0; i < gc->largest_repository_count; i++)
+        gc->largest_repositories[i] = result->repositories[i];
+}
+
+/* Ends the job. If the collector has not reported a result, the job fails with `reason`. */
 static void finish_garbage_collection(struct gc_coordinator *coordinator, const char *reason,
                                       struct monotime now)
 {
     struct world *world = &coordinator->core->world;
     struct world_registry *registry =
         world_find_registry(world, coordinator->request_template.registry);
+    const struct gc_job *job = &coordinator->run.job;
+    struct gc_report *report = &coordinator->run.result.report;
 
     disconnect_collector(coordinator);
+    coordinator->run.is_running = false;
+    if (report->phase < GC_PHASE_DONE) {
+        report->phase = GC_PHASE_FAILED;
+        snprintf(report->reason, sizeof(report->reason), "%s", reason);
+    }
     if (!registry)
         return;
-    struct world_gc *gc = &registry->gc;
-    if (gc->report.phase < GC_PHASE_DONE) {
-        gc->report.phase = GC_PHASE_FAILED;
-        snprintf(gc->report.reason, sizeof(gc->report.reason), "%s", reason);
-    }
-    gc->is_running = false;
-    gc->outcome_counts[gc->report.phase] += !gc->dry_run;
-    gc->freed_bytes += gc->report.deleted.bytes;
-    if (gc->report.phase == GC_PHASE_DONE && !gc->dry_run)
-        gc->last_success_wall_ns = world->wall_ns;
-    log_gc_progress(world, registry, now);
+    const bool has_collected = job->task == GC_TASK_COLLECT && !job->dry_run;
+    if (report->phase == GC_PHASE_DONE && (has_collected || job->task == GC_TASK_USAGE))
+        record_usage(&registry->gc, &coordinator->run.result);
+    if (report->phase == GC_PHASE_DONE && has_collected && job->repository_to_delete[0] == '\0')
+        registry->gc.is_retention_skipped = report->retention_warning[0] != '\0';
+    if (job->task != GC_TASK_COLLECT)
+        return;
+    registry->gc.report = *report;
+    record_collection(world, registry, now);
 }
 
-static void handle_collector_report(struct gc_coordinator *coordinator,
-                                    const struct gc_report *report, struct monotime now)
+static void handle_collector_report(struct gc_coordinator *coordinator, struct gc_report *report,
+                                    struct monotime now)
 {
     struct world *world = &coordinator->core->world;
     struct world_registry *registry =
         world_find_registry(world, coordinator->request_template.registry);
 
-    /*
-     * The registry was removed from the configuration, so the collector's next request will be
-     * refused.
-     */
-    if (!registry)
+    display_sanitize_text(report->reason);
+    display_sanitize_text(report->retention_warning);
+    coordinator->run.result.report = *report;
+    /* If the registry was removed from the configuration, the collector's next request is refused. */
+    if (!registry || coordinator->run.job.task != GC_TASK_COLLECT)
         return;
     const bool has_mark_phase_ended =
         report->phase == GC_PHASE_SWEEPING && registry->gc.report.phase != GC_PHASE_SWEEPING;
     registry->gc.report = *report;
-    display_sanitize_text(registry->gc.report.reason);
     if (has_mark_phase_ended && report->garbage.blobs > 0)
         log_gc_progress(world, registry, now);
 }
 
-static void record_storage_problem(struct gc_coordinator *coordinator,
-                                   struct gc_storage_problem *finding)
+/* Stores a problem, a removal or a repository's usage. Returns false for any other message. */
+static bool record_list_entry(struct gc_coordinator_run *run, const uint8_t *bytes, size_t length)
 {
-    char repository[sizeof(finding->repository)], tag[sizeof(finding->tag)];
-    char problem[sizeof(finding->description)], remedy[sizeof(finding->remedy)];
+    struct gc_storage_problem problem;
+    struct gc_removal removal;
+    struct gc_repository_usage usage;
 
-    log_warning(
-        "gc found a problem in the storage",
-        "registry=%s repository=\"%s\" tag=\"%s\" problem=\"%s\" remedy=\"%s\"",
-        coordinator->request_template.registry,
-        log_quote(display_sanitize_text(finding->repository), repository, sizeof(repository)),
-        log_quote(display_sanitize_text(finding->tag), tag, sizeof(tag)),
-        log_quote(display_sanitize_text(finding->description), problem, sizeof(problem)),
-        log_quote(display_sanitize_text(finding->remedy), remedy, sizeof(remedy)));
-    if (coordinator->storage_problems.count < GC_COORDINATOR_STORAGE_PROBLEMS_MAX)
-        coordinator->storage_problems.entries[coordinator->storage_problems.count] = *finding;
-    coordinator->storage_problems.count++;
+    if (wire_decode(&gc_message_storage_problem_layout, bytes, length, &problem, sizeof(problem)) ==
+        0)
+        gc_result_add_problem(&run->result, &problem);
+    else if (wire_decode(&gc_message_removal_layout, bytes, length, &removal, sizeof(removal)) == 0)
+        gc_result_add_removal(&run->result, &removal, run->job.dry_run);
+    else if (wire_decode(&gc_message_usage_layout, bytes, length, &usage, sizeof(usage)) == 0)
+        gc_result_add_usage(&run->result, &usage);
+    else
+        return false;
+    return true;
 }
 
 static void reply_to_collector(void *owner, const char *error_text)
@@ -142,6 +174,10 @@ static void handle_collector_request(struct gc_coordinator *coordinator,
     request.duration_ns = received_request->duration_ns;
     if (coordinator->is_stop_requested && request.kind != GC_REQUEST_RESUME_REGISTRY)
         reply_to_collector(coordinator, "it was stopped by gc --stop");
+    else if (is_inspection(&coordinator->run.job))
+        reply_to_collector(coordinator, request.kind == GC_REQUEST_CHECK_GC_ALLOWED
+                                            ? ""
+                                            : "this job may not pause");
     else
         gc_broadcast_start(&coordinator->broadcast_handle, coordinator->core,
                            coordinator->pause_fsm, &request, now);
@@ -152,7 +188,6 @@ static void handle_collector_message(struct loop_io *io, unsigned events, struct
     struct gc_coordinator *coordinator = io->owner;
     uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
     struct gc_report report;
-    struct gc_storage_problem finding;
     struct gc_request request;
     const ssize_t length = recv(io->fd, bytes, sizeof(bytes), MSG_DONTWAIT);
 
@@ -160,6 +195,8 @@ static void handle_collector_message(struct loop_io *io, unsigned events, struct
     if (length < 0 && (errno == EAGAIN || errno == EINTR))
         return;
     coordinator->last_message_at = now;
+    if (length > 0 && record_list_entry(&coordinator->run, bytes, (size_t)length))
+        return;
     if (length <= 0)
         finish_garbage_collection(
             coordinator, "the collector ended without a result; see the log of regha-launcher",
@@ -167,9 +204,7 @@ static void handle_collector_message(struct loop_io *io, unsigned events, struct
     else if (wire_decode(&gc_message_report_layout, bytes, (size_t)length, &report,
                          sizeof(report)) == 0)
         handle_collector_report(coordinator, &report, now);
-    else if (wire_decode(&gc_message_storage_problem_layout, bytes, (size_t)length, &finding,
-                         sizeof(finding)) == 0)
-        record_storage_problem(coordinator, &finding);
+
     else if (!coordinator->broadcast_handle.broadcast &&
              wire_decode(&gc_message_request_layout, bytes, (size_t)length, &request,
                          sizeof(request)) == 0)
@@ -193,6 +228,9 @@ static int launch_collector(struct gc_coordinator *coordinator, const struct gc_
     memcpy(launch_request.name, coordinator->request_template.registry,
            sizeof(launch_request.name));
     int r = gc_message_send(coordinator->io.fd, &gc_message_job_layout, job);
+    for (size_t i = 0; i < job->settings.retention_rule_count && r == 0; i++)
+        r = gc_message_send(coordinator->io.fd, &gc_message_retention_rule_layout,
+                            &job->settings.retention_rules[i]);
     if (r == 0)
         r = loop_io_start(coordinator->core->loop, &coordinator->io, LOOP_READ);
     if (r == 0)
@@ -213,15 +251,17 @@ int gc_coordinator_start_collection(struct core *core, struct world_registry *re
     struct gc_request request = {.readonly = job.readonly || job.dry_run};
 
     gc_precondition_fill_request(&core->world, registry, &request);
-    int r = gc_precondition_check(core, &request, err);
+    int r = is_inspection(&job) ? 0 : gc_precondition_check(core, &request, err);
     if (r < 0)
         return r;
     if (coordinator->io.fd >= 0)
-        return err_set(err, EBUSY, "a collection for %s runs on this node; see show gc",
+        return err_set(err, EBUSY,
+                       coordinator->run.job.task == GC_TASK_COLLECT
+                           ? "a collection for %s runs on this node; see show gc"
+                           : "usage or verify runs for %s on this node; gc --stop ends it",
                        coordinator->request_template.registry);
     coordinator->request_template = request;
     coordinator->is_stop_requested = false;
-    coordinator->storage_problems.count = 0;
     coordinator->last_message_at = now;
     job.has_other_nodes = settings->node_count > 1;
     job.restart_timeout_ns =
@@ -233,20 +273,24 @@ int gc_coordinator_start_collection(struct core *core, struct world_registry *re
     r = launch_collector(coordinator, &job, err);
     if (r < 0)
         return r;
-    registry->gc.report = (struct gc_report){.phase = GC_PHASE_STARTING};
+    struct gc_coordinator_run *run = &coordinator->run;
+    gc_result_clear(&run->result);
+    memcpy(run->result.registry, request.registry, sizeof(run->result.registry));
+    run->result.report.phase = GC_PHASE_STARTING;
+    run->serial++;
+    run->is_running = true;
+    run->job = job;
+    if (job.task != GC_TASK_COLLECT)
+        return 0;
+    registry->gc.report = run->result.report;
     registry->gc.is_running = true;
     registry->gc.dry_run = job.dry_run;
     return 0;
 }
 
-const struct gc_coordinator_storage_problems *
-gc_coordinator_storage_problems(const struct core *core, const char *registry)
+const struct gc_coordinator_run *gc_coordinator_get_run(const struct core *core)
 {
-    const struct gc_coordinator *coordinator = core->gc_coordinator;
-
-    return strcmp(coordinator->request_template.registry, registry) == 0
-               ? &coordinator->storage_problems
-               : NULL;
+    return &core->gc_coordinator->run;
 }
 
 void gc_coordinator_abort_collection(struct core *core)
@@ -275,7 +319,7 @@ static void start_scheduled_gc_if_due(struct core *core, struct world_registry *
 {
     struct world *world = &core->world;
     struct world_gc *gc = &registry->gc;
-    const struct gc_job job = {.settings = registry->settings.gc};
+    const struct gc_job job = {.settings = registry->settings.gc, .is_scheduled = true};
     const struct journal_entry entry = {WORLD_EVENT_GC, LOG_LEVEL_WARNING,
                                         registry->settings.params.name, "", "postponed"};
     const bool is_due = job.settings.interval_ns > 0 && gc->next_run_wall_ns != 0 &&
@@ -329,6 +373,7 @@ void gc_coordinator_free(struct core *core)
     if (!core->gc_coordinator)
         return;
     disconnect_collector(core->gc_coordinator);
+    gc_result_clear(&core->gc_coordinator->run.result);
     gc_pause_fsm_free(core->gc_coordinator->pause_fsm);
     free(core->gc_coordinator);
     core->gc_coordinator = NULL;

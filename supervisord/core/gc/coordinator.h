@@ -12,17 +12,15 @@
 #ifndef SUPERVISORD_CORE_GC_COORDINATOR_H
 #define SUPERVISORD_CORE_GC_COORDINATOR_H
 
+#include "supervisord/core/gc/result.h"
 #include "supervisord/core/state/state.h"
 
-#define GC_COORDINATOR_STORAGE_PROBLEMS_MAX 50
-
-/*
- * The first storage problems that the latest garbage collection on this node reported. The log has
- * all of them.
- */
-struct gc_coordinator_storage_problems {
-    uint64_t count;
-    struct gc_storage_problem entries[GC_COORDINATOR_STORAGE_PROBLEMS_MAX];
+/* The running or latest job of regha-gc on this node. */
+struct gc_coordinator_run {
+    uint64_t serial; /* Counts the jobs. */
+    bool is_running;
+    struct gc_job job; /* Its retention rules are not valid. */
+    struct gc_result result;
 };
 
 /*
@@ -33,18 +31,13 @@ int gc_coordinator_new(struct core *core, struct err *err);
 void gc_coordinator_free(struct core *core); /* Call before core->requests is freed. */
 
 /*
- * Starts a garbage collection for `registry`. The caller fills in the `settings` and the options of
+ * Starts a job of regha-gc for `registry`. The caller fills in the `settings` and the options of
  * `job`. Returns 0, or a negative errno with the reason in `err`.
  */
 int gc_coordinator_start_collection(struct core *core, struct world_registry *registry,
                                     struct gc_job job, struct monotime now, struct err *err);
 
-/*
- * Returns the storage problems that the latest garbage collection found; NULL if that collection
- * was for another registry.
- */
-const struct gc_coordinator_storage_problems *
-gc_coordinator_storage_problems(const struct core *core, const char *registry);
+const struct gc_coordinator_run *gc_coordinator_get_run(const struct core *core);
 
 /*
  * Aborts the running garbage collection. The collector's further requests are refused, except the

@@ -2,38 +2,23 @@
 #include "supervisord/gc/store/bucket.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include <sodium.h>
 
 #include "base/macro.h"
+#include "supervisord/gc/store/listing_lock.h"
 #include "supervisord/gc/store/lock.h"
 
 #define CONCURRENT_REQUESTS_MAX   8 /* Maximum number of concurrent S3 requests. */
+#define RANGE_HEADER_BYTES        64
 #define POLL_TIMEOUT_MS           100
 #define UNLOCK_TIMEOUT_NS         (2 * NS_PER_S)
 #define GC_OWN_OBJECTS_KEY_PREFIX "regha/gc-"
 #define LISTING_TEST_KEY_PREFIX   GC_OWN_OBJECTS_KEY_PREFIX "markers/"
-#define FIRST_BYTES_RANGE_HEADER  "Range: bytes=0-63"
-
-_Static_assert(GC_STORE_PARTIAL_READ_BYTES == 64, "FIRST_BYTES_RANGE_HEADER must match");
-
-struct s3_product {
-    const char
-        *server_header; /* Value of the HTTP Server header, up to the first slash or space. */
-    bool has_consistent_listings, may_hide_directories;
-};
-
-/* Known S3 products. MinIO must be the first row. The last row applies to all unknown products. */
-static const struct s3_product s3_products[] = {
-    {"MinIO", .has_consistent_listings = true, .may_hide_directories = true},
-    {"Silo", .has_consistent_listings = true, .may_hide_directories = true},
-    {"AmazonS3", .has_consistent_listings = true, .may_hide_directories = false},
-    {NULL, .has_consistent_listings = false, .may_hide_directories = true},
-};
 
 struct request_slot {
     struct bucket *bucket;
@@ -46,7 +31,7 @@ struct request_slot {
 
 struct bucket {
     struct gc_store store; /* Must be first: the driver casts struct gc_store to this struct. */
-    const struct s3_product *product;
+    enum store_kind kind;
     char prefix[GC_KEY_BYTES];
     bool may_have_versions; /* Bucket versioning is enabled, suspended or unknown. */
     CURLM *curl_multi;
@@ -58,6 +43,7 @@ struct bucket {
      */
     struct gc_http_client blocking_http, cleanup_http;
     struct gc_lock lock;
+    struct gc_listing_lock listing_lock; /* Replaces `lock` if conditional writes are ignored. */
 };
 
 /*
@@ -93,8 +79,24 @@ static enum gc_http_listing_kind get_listing_kind(const struct request_slot *slo
                : GC_HTTP_NO_LISTING;
 }
 
+/* Returns the request's Range header, or NULL if it needs none. */
+static const char *format_range_header(const struct gc_store_request *request,
+                                       char ret_header[RANGE_HEADER_BYTES])
+{
+    const uint64_t length =
+        request->verb == GC_STORE_READ_CHUNK ? GC_STORE_CHUNK_BYTES : GC_STORE_PARTIAL_READ_BYTES;
+
+    if (request->verb != GC_STORE_READ_CHUNK && request->verb != GC_STORE_READ_FIRST_BYTES &&
+        request->verb != GC_STORE_LOOKUP_EXACT_KEY)
+        return NULL;
+    snprintf(ret_header, RANGE_HEADER_BYTES, "Range: bytes=%" PRIu64 "-%" PRIu64, request->offset,
+             request->offset + length - 1);
+    return ret_header;
+}
+
 static int send_request_in_slot(struct request_slot *slot)
 {
+    char range_header[RANGE_HEADER_BYTES];
     struct gc_store *store = &slot->bucket->store;
     const enum gc_store_operation operation = slot->request->verb;
     const struct gc_http_request request = {
@@ -103,10 +105,7 @@ static int send_request_in_slot(struct request_slot *slot)
         .listing_kind = get_listing_kind(slot),
         .is_non_recursive = operation == GC_STORE_LIST_ONE_LEVEL,
         .cursor = &slot->cursor,
-        .extra_header =
-            operation == GC_STORE_READ_FIRST_BYTES || operation == GC_STORE_LOOKUP_EXACT_KEY
-                ? FIRST_BYTES_RANGE_HEADER
-                : NULL,
+        .extra_header = format_range_header(slot->request, range_header),
         .expires_at_storage_deadline = operation == GC_STORE_DELETE,
     };
     int r = gc_store_begin_request(store);
@@ -162,7 +161,8 @@ static int handle_listing_page(struct request_slot *slot)
         return fail_incomplete_listing(bucket, slot->request->key);
     slot->cursor = next_cursor;
     slot->attempt_count = 0;
-    if (next_cursor.token[0] != '\0' || slot->has_entries || !bucket->store.may_hide_directories)
+    if (next_cursor.token[0] != '\0' || slot->has_entries || !bucket->store.may_hide_directories ||
+        !bucket->handlers->on_empty_listing)
         return 0;
     return bucket->handlers->on_empty_listing(bucket->handlers->owner, slot->request);
 }
@@ -191,7 +191,8 @@ static int handle_response(struct request_slot *slot)
     const struct gc_store_request *request = slot->request;
     const struct gc_http_response *response = &slot->http.response;
     const bool is_missing = gc_http_is_not_found(&slot->http),
-               is_partial_read = request->verb == GC_STORE_READ_FIRST_BYTES;
+               is_partial_read = request->verb == GC_STORE_READ_FIRST_BYTES ||
+                                 request->verb == GC_STORE_READ_CHUNK;
 
     if (request->verb == GC_STORE_DELETE)
         return response->status == 204 || response->status == 200 || is_missing
@@ -204,8 +205,11 @@ static int handle_response(struct request_slot *slot)
     /* A range request for an empty object fails with 416. */
     if (is_partial_read && response->status == 416)
         return handlers->on_read(handlers->owner, request, "", 0);
-    if (response->status != 200 && !is_missing && !(is_partial_read && response->status == 206))
-        return gc_http_set_error(&slot->http, request->key, "read");
+    /* Status 200 comes with the start of the object, whichever range was requested. */
+    if (!(response->status == 200 && request->offset == 0) && !is_missing &&
+        !(is_partial_read && response->status == 206))
+        return gc_store_handle_read_error(&slot->bucket->store, handlers, request,
+                                          gc_http_set_error(&slot->http, request->key, "read"));
     return handlers->on_read(handlers->owner, request, is_missing ? NULL : response->body,
                              response->body_bytes);
 }
@@ -462,29 +466,28 @@ static int read_versioning_state(struct bucket *bucket)
 
 /*
  * Identifies the S3 server software by the Server header. A reverse proxy may replace that header,
- * so MinIO is also recognized by the x-minio-error-code header of a failed HEAD request.
+ * so MinIO is also recognized by the x-minio-error-code header of a failed HEAD request. Garage
+ * sends no such headers, and is recognized by its response to an unsigned request.
  */
 static int identify_s3_product(struct bucket *bucket)
 {
-    const struct gc_http_response *response = &bucket->blocking_http.response;
-    const size_t length = strcspn(response->server_header, "/ ");
-    const struct s3_product *product = s3_products;
+    struct gc_http_client *http = &bucket->blocking_http;
+    struct gc_http_request request = {"HEAD", .key = GC_OWN_OBJECTS_KEY_PREFIX "absent"};
     int r = 0;
 
-    while (product->server_header &&
-           (strlen(product->server_header) != length ||
-            strncasecmp(product->server_header, response->server_header, length) != 0))
-        product++;
-    if (!product->server_header) {
-        r = gc_http_perform(
-            &bucket->blocking_http,
-            &(struct gc_http_request){"HEAD", .key = GC_OWN_OBJECTS_KEY_PREFIX "absent"});
-        product = r == 0 && response->has_minio_error_header ? s3_products : product;
-    }
-    bucket->product = product;
-    bucket->store.has_consistent_listings = product->has_consistent_listings;
-    bucket->store.may_hide_directories = product->may_hide_directories;
-    bucket->store.is_minio = product->server_header && product->may_hide_directories;
+    bucket->kind = store_kind_recognize(http->response.server_header, "");
+    if (bucket->kind == STORE_KIND_AUTO && (r = gc_http_perform(http, &request)) == 0 &&
+        http->response.has_minio_error_header)
+        bucket->kind = STORE_KIND_MINIO;
+    request.method = "GET";
+    request.is_unsigned = true;
+    if (r == 0 && bucket->kind == STORE_KIND_AUTO && (r = gc_http_perform(http, &request)) == 0)
+        bucket->kind = store_kind_recognize("", http->response.body);
+    const struct store_kind_info *info = store_kind_get(bucket->kind);
+    bucket->store.kind = info;
+    bucket->store.may_hide_directories = info->may_hide_directories;
+    bucket->store.is_minio =
+        bucket->kind != STORE_KIND_AUTO && info->health_api == STORE_HEALTH_API_MINIO;
     return r;
 }
 
@@ -502,12 +505,12 @@ static int enable_version_listings_if_needed(struct bucket *bucket)
     bucket->store.must_list_versions = r >= 0;
     if (r != -EBADMSG)
         return MIN(r, 0);
-    if (!bucket->product->server_header)
+    if (!bucket->store.is_minio)
         return 0;
     return err_set(
         bucket->store.err, EACCES,
         "versions cannot be listed (status %ld), so a delete marker could hide images on %s; allow the registry's keys s3:ListBucket and s3:ListBucketVersions",
-        bucket->blocking_http.response.status, bucket->product->server_header);
+        bucket->blocking_http.response.status, store_kind_get(bucket->kind)->product);
 }
 
 static int detect_bucket_properties(struct gc_store *store)
@@ -605,6 +608,11 @@ static int read_storage_server_time(struct gc_store *store, int64_t *ret_ns)
     return r;
 }
 
+static bool uses_listing_lock(const struct bucket *bucket)
+{
+    return store_kind_get(bucket->kind)->conditional_writes == STORE_CONDITIONAL_WRITES_IGNORED;
+}
+
 static int acquire_lock(struct gc_store *store, const char *lock_owner, int64_t lifetime_ns)
 {
     struct bucket *bucket = (struct bucket *)store;
@@ -621,13 +629,18 @@ static int acquire_lock(struct gc_store *store, const char *lock_owner, int64_t 
     if (r == 0)
         r = purge_old_versions(bucket, GC_OWN_OBJECTS_KEY_PREFIX);
     if (r == 0)
-        r = gc_lock_acquire(&bucket->lock, lock_owner, lifetime_ns);
+        r = uses_listing_lock(bucket)
+                ? gc_listing_lock_acquire(&bucket->listing_lock, lock_owner, lifetime_ns)
+                : gc_lock_acquire(&bucket->lock, lock_owner, lifetime_ns);
     return r < 0 ? r : delete_leftover_test_objects(bucket);
 }
 
 static int renew_lock(struct gc_store *store)
 {
-    return gc_lock_renew(&((struct bucket *)store)->lock);
+    struct bucket *bucket = (struct bucket *)store;
+
+    return uses_listing_lock(bucket) ? gc_listing_lock_renew(&bucket->listing_lock)
+                                     : gc_lock_renew(&bucket->lock);
 }
 
 static void close_bucket(struct gc_store *store)
@@ -635,13 +648,16 @@ static void close_bucket(struct gc_store *store)
     struct bucket *bucket = (struct bucket *)store;
 
     store->deadline = monotime_add(monotime_now(), UNLOCK_TIMEOUT_NS);
-    if (store->unanswered_delete_count == 0)
+    if (store->unanswered_delete_count == 0) {
         gc_lock_release(&bucket->lock);
+        gc_listing_lock_release(&bucket->listing_lock);
+    }
     for (size_t i = 0; i < CONCURRENT_REQUESTS_MAX; i++)
         gc_http_fini(&bucket->slots[i].http);
     gc_http_fini(&bucket->blocking_http);
     gc_http_fini(&bucket->cleanup_http);
     gc_http_fini(&bucket->lock.http);
+    gc_http_fini(&bucket->listing_lock.http);
     curl_multi_cleanup(bucket->curl_multi);
     free(bucket);
 }
@@ -666,7 +682,8 @@ int gc_bucket_open(const struct s3_config *config, struct gc_store **ret_store, 
                                                   renew_lock,
                                                   check_listing_consistency,
                                                   read_storage_server_time,
-                                                  close_bucket};
+                                                  close_bucket,
+                                                  NULL};
     struct bucket *bucket = calloc(1, sizeof(*bucket));
 
     if (!bucket || !build_registry_key_prefix(config->root_directory, bucket->prefix) ||
@@ -681,7 +698,8 @@ int gc_bucket_open(const struct s3_config *config, struct gc_store **ret_store, 
                                       .deadline = MONOTIME_NEVER,
                                       .bucket = config->bucket,
                                       .prefix = bucket->prefix};
-    bucket->blocking_http = bucket->cleanup_http = bucket->lock.http = http;
+    bucket->blocking_http = bucket->cleanup_http = bucket->lock.http = bucket->listing_lock.http =
+        http;
     for (size_t i = 0; i < CONCURRENT_REQUESTS_MAX; i++) {
         bucket->slots[i].bucket = bucket;
         bucket->slots[i].http = http;

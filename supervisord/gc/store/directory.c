@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +18,7 @@
 struct directory_store {
     struct gc_store store; /* Must be first: the driver casts struct gc_store to this struct. */
     int lock_fd;
+    char chunk[GC_STORE_CHUNK_BYTES];
 };
 
 static int64_t get_mtime_ns(const struct stat *file_stat)
@@ -68,11 +70,16 @@ static int handle_directory_entry(struct gc_store *store, const struct gc_store_
     if (snprintf(key, sizeof(key), "%s%s%s", request->key, name, is_directory ? "/" : "") >=
         GC_KEY_BYTES)
         return err_set(store->err, ENAMETOOLONG, "a path is too long: %.160s", key);
-    if (is_directory && request->verb == GC_STORE_LIST_RECURSIVE)
-        return gc_store_enqueue(store, GC_STORE_LIST_RECURSIVE, request->context, "%s", key);
+    if (is_directory && request->verb == GC_STORE_LIST_RECURSIVE) {
+        const int r = gc_store_enqueue(store, GC_STORE_LIST_RECURSIVE, request->context, "%s", key);
+
+        if (r < 0 || name[0] != '_')
+            return r;
+    }
     struct gc_store_listing_entry entry = {.key = key,
                                            .size_bytes = (uint64_t)file_stat.st_size,
                                            .written_ns = get_mtime_ns(&file_stat),
+                                           .is_directory = is_directory,
                                            .is_special_file =
                                                !is_directory && !S_ISREG(file_stat.st_mode)};
     snprintf(entry.etag, sizeof(entry.etag), "%llu", (unsigned long long)file_stat.st_ino);
@@ -118,26 +125,32 @@ static int read_file(struct gc_store *store, const struct gc_store_request *requ
     if (r == -ENOENT)
         return handlers->on_read(handlers->owner, request, NULL, 0);
     if (r < 0)
-        return err_set(store->err, -r, "%.160s %.80s", request->key, read_err.text);
+        return gc_store_handle_read_error(
+            store, handlers, request,
+            err_set(store->err, -r, "%.160s %.80s", request->key, read_err.text));
     r = handlers->on_read(handlers->owner, request, file.bytes, file.length_bytes);
     file_free(&file);
     return r;
 }
 
-static int read_first_bytes_of_file(struct gc_store *store, const struct gc_store_request *request,
-                                    const struct gc_store_handlers *handlers)
+static int read_part_of_file(struct gc_store *store, const struct gc_store_request *request,
+                             const struct gc_store_handlers *handlers)
 {
     const int parent_fd = open_dir_uncached(request->key);
-    char bytes[GC_STORE_PARTIAL_READ_BYTES];
+    char *bytes = ((struct directory_store *)store)->chunk;
+    const size_t size_bytes =
+        request->verb == GC_STORE_READ_CHUNK ? GC_STORE_CHUNK_BYTES : GC_STORE_PARTIAL_READ_BYTES;
 
     cleanup_close(&parent_fd);
     CLEANUP(cleanup_close)
     int fd = open(request->key, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0 && errno == ENOENT)
         return handlers->on_read(handlers->owner, request, NULL, 0);
-    const ssize_t length = fd < 0 ? -1 : read(fd, bytes, sizeof(bytes));
+    const ssize_t length = fd < 0 ? -1 : pread(fd, bytes, size_bytes, (off_t)request->offset);
     if (length < 0)
-        return err_set_from_errno(store->err, "%.160s cannot be read", request->key);
+        return gc_store_handle_read_error(
+            store, handlers, request,
+            err_set_from_errno(store->err, "%.160s cannot be read", request->key));
     return handlers->on_read(handlers->owner, request, bytes, (size_t)length);
 }
 
@@ -179,6 +192,31 @@ static void remove_empty_directories(char *key)
     }
 }
 
+static int remove_if_empty_directory(const char *path, const struct stat *file_stat, int type,
+                                     struct FTW *position)
+{
+    (void)file_stat;
+    (void)position;
+    if (type == FTW_DP)
+        (void)rmdir(path);
+    return 0;
+}
+
+/* Errors are ignored: rmdir() cannot lose data, and a leftover empty directory is harmless. */
+static void prune(const char *directory, bool include_parents)
+{
+    char path[GC_KEY_BYTES];
+
+    snprintf(path, sizeof(path), "%.*s", (int)strlen(directory) - 1, directory);
+    (void)nftw(path, remove_if_empty_directory, 8, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
+    for (char *slash = strrchr(path, '/'); include_parents && slash != strchr(path, '/');
+         slash = strrchr(path, '/')) {
+        *slash = '\0';
+        if (rmdir(path) < 0)
+            return;
+    }
+}
+
 static int delete_file(struct gc_store *store, char *key)
 {
     int64_t unused_ns;
@@ -215,8 +253,8 @@ static int run_requests(struct gc_store *store, const struct gc_store_handlers *
             r = delete_file(store, request->key);
         else if (request->verb == GC_STORE_READ)
             r = read_file(store, request, handlers);
-        else if (request->verb == GC_STORE_READ_FIRST_BYTES)
-            r = read_first_bytes_of_file(store, request, handlers);
+        else if (request->verb == GC_STORE_READ_FIRST_BYTES || request->verb == GC_STORE_READ_CHUNK)
+            r = read_part_of_file(store, request, handlers);
         else
             r = list_directory(store, request, handlers);
         free(request);
@@ -310,19 +348,19 @@ static void close_directory(struct gc_store *store)
 int gc_directory_open(const char *root, struct gc_store **ret_store, struct err *err)
 {
     static const struct gc_store_driver driver = {
-        skip_s3_only_step, run_requests,      write_file,         acquire_lock,
-        renew_lock,        skip_s3_only_step, read_storage_clock, close_directory};
+        skip_s3_only_step, run_requests,       write_file,      acquire_lock, renew_lock,
+        skip_s3_only_step, read_storage_clock, close_directory, prune};
 
     if (chdir(root) < 0 || chdir("docker/registry/v2") < 0)
         return err_set_from_errno(err, "%.160s/docker/registry/v2 cannot be entered", root);
-    struct directory_store *directory_store = malloc(sizeof(*directory_store));
+    struct directory_store *directory_store = calloc(1, sizeof(*directory_store));
     if (!directory_store)
         return err_set(err, ENOMEM, "out of memory");
-    *directory_store = (struct directory_store){{.driver = &driver,
-                                                 .err = err,
-                                                 .deadline = MONOTIME_NEVER,
-                                                 .has_consistent_listings = true},
-                                                -1};
+    directory_store->store = (struct gc_store){.driver = &driver,
+                                               .err = err,
+                                               .deadline = MONOTIME_NEVER,
+                                               .kind = store_kind_get(STORE_KIND_DIRECTORY)};
+    directory_store->lock_fd = -1;
     *ret_store = &directory_store->store;
     return 0;
 }

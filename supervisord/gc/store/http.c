@@ -72,6 +72,8 @@ static int set_request_options(struct gc_http_client *http, const struct gc_http
         s3_uses_proxy(http->config))
         set_presigned_expiry(&s3, store);
     const int r = s3_prepare_request(http->curl, http->config, &s3, &http->headers, store->err);
+    if (request->is_unsigned)
+        curl_easy_setopt(http->curl, CURLOPT_HTTPHEADER, NULL);
     if (strcmp(s3.method, "HEAD") == 0)
         curl_easy_setopt(http->curl, CURLOPT_NOBODY, 1L);
     return r;

@@ -57,6 +57,7 @@ struct gc_http_request {
     const char *body; /* Must stay valid until the response has arrived. */
     /* The storage must reject this request if it arrives after `store->storage_deadline_ns`. */
     bool expires_at_storage_deadline;
+    bool is_unsigned;
 };
 
 /*

@@ -8,6 +8,9 @@
 #include <string.h>
 #include <time.h>
 
+/* More failed reads than this indicate an outage of the storage, not damaged objects. */
+#define READ_ERRORS_MAX 1000
+
 int gc_store_enqueue(struct gc_store *store, enum gc_store_operation verb, void *context,
                      const char *format, ...)
 {
@@ -22,7 +25,7 @@ int gc_store_enqueue(struct gc_store *store, enum gc_store_operation verb, void 
     struct gc_store_request *request = malloc(sizeof(*request) + length + 1);
     if (!request)
         return err_set(store->err, ENOMEM, "out of memory");
-    *request = (struct gc_store_request){store->queue, verb, context};
+    *request = (struct gc_store_request){.next = store->queue, .verb = verb, .context = context};
     memcpy(request->key, key, length + 1);
     store->queue = request;
     return 0;
@@ -36,6 +39,25 @@ int gc_store_enqueue_blob_request(struct gc_store *store, enum gc_store_operatio
 
     return gc_store_enqueue(store, verb, context, GC_KEY_BLOBS_DIR "%.*s/%.2s/%s/data",
                             algorithm_length, digest, hex, hex);
+}
+
+int gc_store_enqueue_chunk_read(struct gc_store *store, void *context, const char *digest,
+                                uint64_t offset)
+{
+    const int r = gc_store_enqueue_blob_request(store, GC_STORE_READ_CHUNK, context, digest);
+
+    if (r == 0)
+        store->queue->offset = offset;
+    return r;
+}
+
+int gc_store_handle_read_error(struct gc_store *store, const struct gc_store_handlers *handlers,
+                               const struct gc_store_request *request, int error)
+{
+    return handlers->on_read_error && error != -ETIME &&
+                   ++store->read_error_count <= READ_ERRORS_MAX
+               ? handlers->on_read_error(handlers->owner, request)
+               : error;
 }
 
 struct gc_store_request *gc_store_dequeue(struct gc_store *store)

@@ -12,11 +12,13 @@
 
 #include "base/err.h"
 #include "base/monotime.h"
+#include "base/store_kind.h"
 #include "supervisord/gc/key.h"
 
 #define GC_STORE_LOCK_KEY           "regha/gc-lock"
 #define GC_STORE_OBJECT_BYTES_MAX   ((size_t)64 * 1024 * 1024)
 #define GC_STORE_PARTIAL_READ_BYTES 64
+#define GC_STORE_CHUNK_BYTES        ((size_t)1024 * 1024)
 #define GC_STORE_HEADER_VALUE_BYTES 128 /* Buffer size for an ETag or an S3 version ID. */
 
 enum gc_store_operation {
@@ -34,6 +36,7 @@ enum gc_store_operation {
     GC_STORE_LOOKUP_EXACT_KEY,
     GC_STORE_READ,
     GC_STORE_READ_FIRST_BYTES, /* Read at least the first GC_STORE_PARTIAL_READ_BYTES of an object. */
+    GC_STORE_READ_CHUNK,       /* Read up to GC_STORE_CHUNK_BYTES, starting at `offset`. */
     GC_STORE_DELETE,
 };
 
@@ -41,6 +44,7 @@ struct gc_store_request {
     struct gc_store_request *next;
     enum gc_store_operation verb;
     void *context; /* User data for the handlers. */
+    uint64_t offset;
     char key[];
 };
 
@@ -56,6 +60,8 @@ struct gc_store_listing_entry {
     char etag[GC_STORE_HEADER_VALUE_BYTES];
     char version_id[GC_STORE_HEADER_VALUE_BYTES];
     bool is_latest_version;
+    /* Recursive listings of a file system also report directories that start with an underscore. */
+    bool is_directory;
     bool is_special_file; /* Neither a regular file nor a directory. */
 };
 
@@ -66,8 +72,10 @@ struct gc_store_handlers {
     /* Called with the content of an object. `bytes` is NULL if the object does not exist. */
     int (*on_read)(void *owner, const struct gc_store_request *request, const char *bytes,
                    size_t length);
-    /* Called if a listing returns no entries, but only if `may_hide_directories` is set. */
+    /* Optional: called if a listing returns no entries, but only if `may_hide_directories` is set. */
     int (*on_empty_listing)(void *owner, const struct gc_store_request *request);
+    /* Optional: called if an object cannot be read. Without it, the error ends all requests. */
+    int (*on_read_error)(void *owner, const struct gc_store_request *request);
 };
 
 struct gc_store;
@@ -92,6 +100,11 @@ struct gc_store_driver {
     /* Reads the storage's clock, rounded down, and updates `storage_time_ns`. */
     int (*read_clock)(struct gc_store *store, int64_t *ret_ns);
     void (*close)(struct gc_store *store); /* Releases the gc lock and frees the driver. */
+    /*
+     * Removes `directory` and its subdirectories as far as they are empty, and optionally its empty
+     * parents. NULL if the storage has no directories.
+     */
+    void (*prune)(const char *directory, bool include_parents);
 };
 
 struct gc_store {
@@ -108,14 +121,15 @@ struct gc_store {
     uint32_t max_requests_per_s; /* Maximum requests per second; 0 means no limit. */
     struct monotime next_request_at;
     uint64_t request_count;
+    unsigned read_error_count;
     /* Delete requests without a final response, which the storage may still execute. */
     unsigned unanswered_delete_count;
     /* Called often during long operations; an error aborts the operation. */
     int (*on_progress)(void *owner);
     void *owner;
 
-    const char *bucket, *prefix;  /* S3 only: bucket name and the prefix of all object keys. */
-    bool has_consistent_listings; /* Listings are known to show every completed write. */
+    const char *bucket, *prefix; /* S3 only: bucket name and the prefix of all object keys. */
+    const struct store_kind_info *kind; /* Set by detect_properties(). */
     /*
      * The storage may omit a directory's content from listings if an object has the directory's
      * path as its key.
@@ -138,6 +152,9 @@ __attribute__((format(printf, 4, 5))) int gc_store_enqueue(struct gc_store *stor
 int gc_store_enqueue_blob_request(struct gc_store *store, enum gc_store_operation verb,
                                   void *context, const char *digest);
 
+int gc_store_enqueue_chunk_read(struct gc_store *store, void *context, const char *digest,
+                                uint64_t offset);
+
 /*
  * Executes all queued requests. The queue is empty afterwards, even on failure. `handlers` may be
  * NULL if there are only deletions.
@@ -151,6 +168,10 @@ int gc_store_check_storage_deadline(const struct gc_store *store);
 
 /* For drivers: advances `storage_time_ns` to the timestamp of a response. */
 void gc_store_record_storage_time(struct gc_store *store, int64_t time_ns);
+
+/* For drivers: passes the failed read to on_read_error(), or returns `error` to end all requests. */
+int gc_store_handle_read_error(struct gc_store *store, const struct gc_store_handlers *handlers,
+                               const struct gc_store_request *request, int error);
 
 /* For drivers: dequeues a request, which the caller frees. Returns NULL if the queue is empty. */
 struct gc_store_request *gc_store_dequeue(struct gc_store *store);

@@ -7,6 +7,7 @@
 #include "base/macro.h"
 #include "probes/message.h"
 #include "supervisord/settings/check/probe.h"
+#include "supervisord/settings/check/retention.h"
 #include "supervisord/settings/model/router_family.h"
 
 /* VRRP version 2 (RFC 3768). */
@@ -718,6 +719,7 @@ static void check_registry(struct settings_checker *checker, size_t i)
     check_registry_router(checker, registry);
     check_probe_exists(checker, registry->readiness_probe);
     check_environment(checker, registry);
+    settings_check_retention_rules(checker, &registry->gc);
     check_no_bundle_placeholder(checker, params->files, params->files_bytes);
     check_hooks(checker, registry->hook_paths, registry->hook_paths_bytes);
     if (strstr(params->config_path, "{bundle}"))

@@ -6,7 +6,20 @@
 #define SUPERVISORD_SETTINGS_MODEL_GC_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
+
+#define SETTINGS_GC_RETENTION_RULES_MAX 64
+#define SETTINGS_GC_PATTERN_BYTES       256
+
+/* The tags to keep in some repositories. Patterns are those of fnmatch(3), without flags. */
+struct settings_retention_rule {
+    char repository_pattern[SETTINGS_GC_PATTERN_BYTES];
+    uint32_t keep_last;           /* 0 keeps no tag because of its rank. */
+    int64_t keep_younger_than_ns; /* 0 keeps no tag because of its age. */
+    char tag_patterns[1024];      /* Consecutive NUL-terminated strings. */
+    uint16_t tag_patterns_bytes;
+};
 
 struct settings_gc {
     int64_t interval_ns; /* Interval between garbage collections; 0 means only on command. */
@@ -21,6 +34,9 @@ struct settings_gc {
      * collection requires this if it does not recognize the storage product.
      */
     bool has_consistent_listing;
+    uint32_t verify_mib_per_s; /* Rate at which `verify` reads blobs; 0 means no limit. */
+    struct settings_retention_rule *retention_rules;
+    size_t retention_rule_count;
 };
 
 #endif

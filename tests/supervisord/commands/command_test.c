@@ -115,7 +115,8 @@ static void test_resolves_abbreviations_and_typos(void **state)
     expect("show info more", WORLD_COMMAND_USAGE_ERROR, "usage: show info\n");
     expect("registry registry", WORLD_COMMAND_USAGE_ERROR,
            "usage: registry NAME start|stop|restart|readonly|readwrite\n");
-    expect("-j reload", WORLD_COMMAND_USAGE_ERROR, "-j goes with show and gc only\n");
+    expect("-j reload", WORLD_COMMAND_USAGE_ERROR,
+           "-j works only with show, gc, usage and verify\n");
     assert_int_equal(core_fixture.reloads, 0);
     expect("show probes minio-reed", WORLD_COMMAND_USAGE_ERROR,
            "there is no probe \"minio-reed\", the nearest name is minio-read\n");
@@ -185,7 +186,7 @@ static void test_every_command_enforces_its_level(void **state)
             "show info show health show nodes show routers show vips show shares show guard show timers "
             "show probes show breakers show bundle bundle show bundle history show registries show processes show history "
             "show events show errors show config show version nagios "
-            "wait show gc show cluster "
+            "wait show gc usage verify show cluster "
             "show env dump support configcheck registry switchover failover drain maint ready pause resume "
             "disable probe enable probe "
             "bundle admin clear counters clear failures reload bundle diff bundle publish bundle retry bundle rollback bundle forget",

@@ -173,6 +173,12 @@ DEFINE_CHANGE(gc, (REGISTRY.gc = (struct world_gc){.report = {.phase = GC_PHASE_
                                                    .outcome_counts[GC_PHASE_FAILED] = 1,
                                                    .freed_bytes = 200,
                                                    .last_success_wall_ns = 1000 * NS_PER_S}))
+DEFINE_CHANGE(usage, (REGISTRY.gc = (struct world_gc){
+                          .report = {.phase = GC_PHASE_DONE, .abandoned_upload_bytes = 70},
+                          .removed_tag_count = 4,
+                          .is_retention_skipped = true,
+                          .largest_repositories = {{"a/b", 3, 900, 500, 1000 * NS_PER_S}},
+                          .largest_repository_count = 1}))
 DEFINE_CHANGE(closed, (fixture.world.gc_pause = (struct world_gc_pause){
                            "registry", WORLD_GC_PAUSE_STOPS_REGISTRY, {0}}))
 DEFINE_CHANGE(node_list_mismatches, REGISTRY.bundle.node_list_mismatch_count++)
@@ -425,6 +431,22 @@ static const struct {
      "regha_gc_collections_total{registry=\"registry\",result=\"failed\"} 1"},
     {"regha_gc_freed_bytes_total", change_gc, "regha_gc_freed_bytes_total{registry=\"registry\"} 0",
      "regha_gc_freed_bytes_total{registry=\"registry\"} 200"},
+    {"regha_gc_removed_tags_total", change_usage,
+     "regha_gc_removed_tags_total{registry=\"registry\"} 0",
+     "regha_gc_removed_tags_total{registry=\"registry\"} 4"},
+    {"regha_gc_abandoned_upload_bytes", change_usage, NULL,
+     "regha_gc_abandoned_upload_bytes{registry=\"registry\"} 70"},
+    {"regha_gc_retention_skipped", change_usage,
+     "regha_gc_retention_skipped{registry=\"registry\"} 0",
+     "regha_gc_retention_skipped{registry=\"registry\"} 1"},
+    {"regha_repository_bytes", change_usage, NULL,
+     "regha_repository_bytes{registry=\"registry\",repository=\"a/b\"} 900"},
+    {"regha_repository_exclusive_bytes", change_usage, NULL,
+     "regha_repository_exclusive_bytes{registry=\"registry\",repository=\"a/b\"} 500"},
+    {"regha_repository_tags", change_usage, NULL,
+     "regha_repository_tags{registry=\"registry\",repository=\"a/b\"} 3"},
+    {"regha_repository_last_push_timestamp_seconds", change_usage, NULL,
+     "regha_repository_last_push_timestamp_seconds{registry=\"registry\",repository=\"a/b\"} 1000"},
     {"regha_gc_last_success_timestamp_seconds", change_gc, NULL,
      "regha_gc_last_success_timestamp_seconds{registry=\"registry\"} 1000"},
     {"regha_bundle_strangers", change_node_list_mismatches,

@@ -18,7 +18,14 @@ TREE = "docker/registry/v2/"
 IMAGE, INDEX = "application/vnd.oci.image.manifest.v1+json", "application/vnd.oci.image.index.v1+json"
 SECRET = "very-secret"
 DAY = 86400
-JOB, ORDER, ANSWER, REPORT, OFFENDER = range(64, 69)
+JOB, ORDER, ANSWER, REPORT, OFFENDER, RULE, REMOVAL, USAGE = range(64, 72)
+TASKS = ("gc", "usage", "verify")
+SIZES = {}  # of the blobs that any Store has written
+Rule = collections.namedtuple("Rule", "repositories keep_last keep_younger_than keep_tags", defaults=(0, 0, ()))
+Removal = collections.namedtuple("Removal", "repository tag digest reason")
+Usage = collections.namedtuple("Usage", "tags bytes exclusive_bytes last_push_ns")
+Totals = collections.namedtuple("Totals", "tags removed_tags removed_repositories uploads upload_bytes damaged_tags findings "
+                                "checksummed_bytes bytes_to_checksum warning")
 Offender = collections.namedtuple("Offender", "repository tag problem remedy")
 Report = collections.namedtuple("Report", "phase stored stored_bytes manifests garbage garbage_bytes garbage_manifests deleted "
                                 "deleted_bytes deleted_manifests spared untagged requests closes closed_ns has_deleted versioned reason")
@@ -33,7 +40,7 @@ def revision(digest, repository="a/b"):
 
 
 def named(digest):
-    return {"mediaType": "application/octet-stream", "digest": f"sha256:{digest}", "size": 1}
+    return {"mediaType": "application/octet-stream", "digest": f"sha256:{digest}", "size": SIZES.get(digest, 1)}
 
 
 class Store:
@@ -42,6 +49,7 @@ class Store:
 
     def blob(self, content):
         digest = hashlib.sha256(content.encode()).hexdigest()
+        SIZES[digest] = len(content.encode())
         self.put(data(digest), content)
         return digest
 
@@ -214,21 +222,37 @@ class Reghad:
             self.process = subprocess.Popen(argv, stdin=theirs, env=environment or {})
         self.socket.settimeout(120)
         self.orders, self.offenders, self.report = [], [], None
+        self.removals, self.usage, self.totals = [], {}, None
 
     def run(self, on=None, untagged=0, closed=30, rate=0, dry_run=False, readonly=False, peers=False, grace=3600,
-            consistent=False, remove_dangling=False):
+            consistent=False, remove_dangling=False, task="gc", deep=False, repair=False, confirm=False, scheduled=False,
+            verify_rate=0, rules=(), delete="", cluster="c"):
+        dry_run = dry_run or (task != "gc" and not repair)
         spans = [int(seconds * 1e9) for seconds in (untagged, grace, closed, 0.1)]
-        job = struct.pack("<4qI3?q", *spans, rate, dry_run, readonly, peers, 30 * 10**9) + text("n1") + text("c")
-        if consistent or remove_dangling:  # otherwise omitted, so that the regha-gc of 1039469 accepts the job too
-            job += struct.pack("<2?", consistent, remove_dangling)
+        job = struct.pack("<4qI3?q", *spans, rate, dry_run, readonly, peers, 30 * 10**9) + text("n1") + text(cluster)
+        more = struct.pack("<2?B4?IQ", consistent, remove_dangling, TASKS.index(task), deep, repair, confirm, scheduled,
+                           verify_rate, len(rules)) + text(delete)
+        if any(more):  # otherwise omitted, so that the regha-gc of 1039469 accepts the job too
+            job += more
         with self.socket:
             self.socket.send(message(JOB, job))
+            for rule in rules:
+                self.socket.send(message(RULE, text(rule.repositories) + struct.pack("<Iq", rule.keep_last, int(rule.keep_younger_than * 1e9))
+                                         + text("".join(f"{pattern}\0" for pattern in rule.keep_tags))))
             while got := self.socket.recv(4096):
                 if got[0] == OFFENDER:
                     self.offenders.append(Offender(*texts(got[4:], 4)))
                     continue
+                if got[0] == REMOVAL:
+                    self.removals.append(Removal(*texts(got[4:], 4)))
+                    continue
+                if got[0] == USAGE:
+                    self.usage[next(texts(got[4:], 1))] = Usage(*struct.unpack("<4Q", got[-32:]))
+                    continue
                 if got[0] == REPORT:
                     self.report = Report(*struct.unpack_from("<B14Q2?", got, 4), *texts(got[4 + 115:], 1))
+                    if rest := got[4 + 115 + 2 + len(self.report.reason.encode()):]:
+                        self.totals = Totals(*struct.unpack_from("<9Q", rest), *texts(rest[72:], 1))
                     continue
                 self.orders.append(("ask", "close", "keep", "open")[got[4]])
                 refusal = (on or {}).get(self.orders[-1], lambda: None)()

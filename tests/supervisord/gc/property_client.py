@@ -235,6 +235,22 @@ class Client:
         signature = self.image(subject if home and not suffix else None)
         self.push(repository, signature if suffix else self.index([signature]), subject.replace(":", "-") + suffix)
 
+    def push_build(self):
+        """As CI does: a new tag each time, on an image or an index, which is sometimes signed or has a referrer."""
+        repository = self.rng.choice(self.repositories)
+        digest = self.rng.choice((self.image, self.image, self.known_manifest, lambda: self.index([self.image(), self.image()])))()
+        self.push(repository, digest, f"ci-{len(self.log)}")
+        if self.rng.random() < 0.3:
+            self.push(repository, self.image(), digest.replace(":", "-") + ".sig")
+        if self.rng.random() < 0.15:
+            self.push(repository, self.image(digest))
+
+    def can_pull(self, repository, digest, reference=None):
+        def exists(kind, name):
+            return self.registry.request("GET", f"/v2/{repository}/{kind}/{name}").status == 200
+        return (exists("manifests", reference or digest) and all(exists("blobs", blob) for blob in self.manifests[digest].blobs)
+                and all(self.can_pull(repository, child) for child in self.manifests[digest].children))
+
     def push_orphan(self):
         self.push_blob(self.rng.choice(self.repositories), self.blob(0))
 
@@ -264,7 +280,7 @@ class Client:
 
     def run(self, count, may_delete=True):
         weights = {self.push_image: 4, self.push_again: 2, self.push_index: 3, self.push_schema1: 1,
-                   self.push_referrer: 3, self.push_signature: 4, self.push_orphan: 1, self.move_tag: 3}
+                   self.push_referrer: 3, self.push_signature: 4, self.push_orphan: 1, self.move_tag: 3, self.push_build: 6}
         if may_delete:
             weights.update({self.delete_manifest: 4, self.delete_blob: 1, self.delete_tag: 1})
         for operation in self.rng.choices(list(weights), list(weights.values()), k=count):

@@ -4,12 +4,18 @@
 The promises give two bounds: what must stay and what may stay. They differ where the manual leaves a choice.
 """
 import collections
+import copy
+import fnmatch
 import re
 
 DATA = re.compile(r"blobs/sha256/../(\w+)/data")
 LINK = re.compile(r"repositories/(.+?)/(_layers|_manifests/revisions|_manifests/tags/[^/]+/index)/(sha\d+)/(\w+)/link")
 TAG = re.compile(r"repositories/(.+?)/_manifests/tags/([^/]+)/current/link")
 SIGNATURE = re.compile(r"sha256-([0-9a-f]{64})(\.sig|\.att|\.sbom)?")
+
+
+def rules_of(rules, repository):
+    return [rule for rule in rules if fnmatch.fnmatchcase(repository, rule.repositories)]
 
 
 class State:
@@ -37,6 +43,39 @@ class State:
         self.manifests = {digest for _, digest in self.usable(self.revisions)}
         # Distribution 2.8 also serves a manifest through a layer link.
         self.served = self.usable(self.revisions | (self.layers if client.version == 2 else set()))
+
+    def without_tags(self, tags):
+        state = copy.copy(self)
+        state.tags = {tag: target for tag, target in self.tags.items() if tag not in tags}
+        return state
+
+    def expired_tags(self, rules, young_after, now):
+        """The tags that have a rule, and that no rule keeps."""
+        ordinary = {tag: self.tag_written[tag] for tag, target in self.tags.items()
+                    if target in self.data and not SIGNATURE.fullmatch(tag[1])}
+
+        def keeps(rule, tag):
+            newer = [other for other in ordinary if other[0] == tag[0] and ordinary[other] > ordinary[tag]]
+            return (len(newer) < rule.keep_last or ordinary[tag] > now - rule.keep_younger_than
+                    or any(fnmatch.fnmatchcase(tag[1], pattern) for pattern in rule.keep_tags))
+        return {tag for tag in ordinary if ordinary[tag] <= young_after and (matching := rules_of(rules, tag[0]))
+                and not any(keeps(rule, tag) for rule in matching)}
+
+    def belonging_to(self, roots, is_generous):
+        """These manifests with their children, signatures and referrers."""
+        edges, manifests = self.edges(is_generous), self.client.manifests
+        found, pending = set(), edges.keys() & roots
+        while pending:
+            found |= pending
+            pending = {target for digest in pending for target in edges[digest]
+                       if target != manifests[digest].subject or target in manifests[digest].children}
+            pending |= {digest for digest in edges if is_generous and manifests[digest].subject in found | set(roots)}
+            pending -= found
+        return found | set(roots)
+
+    def only_under(self, rules, digests):
+        """Those of the manifests that are in no repository without a rule."""
+        return set(digests) - {digest for repository, digest in self.revisions if not rules_of(rules, repository)}
 
     def usable(self, links):
         """The registry serves a sha512 link only while the repository also has the blob's sha256 link."""
@@ -81,6 +120,14 @@ class Oracle:
     def __init__(self):
         # {manifest: modification time} of those whose untagged age may have started, and must have started.
         self.may_expire, self.must_expire = {}, {}
+        # {manifest: modification time} of those that belonged to an expired tag in this or an earlier collection.
+        self.may_release = {}
+
+    def possibly_released(self, state, expired_targets, rules):
+        roots = expired_targets | {digest for digest, written in self.may_release.items() if state.written[digest] <= written}
+        released = state.belonging_to(roots, True)
+        self.may_release.update({digest: state.written[digest] for digest in released})
+        return state.only_under(rules, released) if rules else set()
 
     @staticmethod
     def young(state, young_after):
@@ -96,17 +143,17 @@ class Oracle:
                 roots |= {target, subject}
         return roots
 
-    def must_stay(self, state, after, young_after, expires):
+    def must_stay(self, state, after, young_after, expires, released):
         """A manifest that gc leaves in place must stay whole, even if gc was free to delete it."""
         expired = {digest for digest, written in self.may_expire.items() if expires and state.written[digest] <= written}
         young = self.young(state, young_after)
-        roots = (state.manifests - (expired - young)) | after.manifests | set(after.tags.values())
+        roots = (state.manifests - ((expired | released) - young)) | after.manifests | set(after.tags.values())
         return young | state.reachable(roots | self.tag_roots(state, young_after, False), False)
 
-    def may_stay(self, state, young_after, expires):
+    def may_stay(self, state, young_after, expires, released, more_roots=frozenset()):
         expired = {digest for digest, written in self.must_expire.items() if expires and state.written[digest] == written}
         young = self.young(state, young_after)
-        roots = (state.manifests - expired) | young | self.tag_roots(state, young_after, True)
+        roots = (state.manifests - expired - released) | young | more_roots | self.tag_roots(state, young_after, True)
         return young | state.reachable(roots, True)
 
     def record(self, state, young_after):

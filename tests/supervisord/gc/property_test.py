@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Builds random registries on real MinIO, collects each several times, and checks what stays and what is deleted.
+"""Builds random registries on real MinIO, real Garage and a directory, collects each several times, and checks what stays and what is deleted.
 
 The seed and the registry version determine all content, operations and options. Exit status 77: skipped.
 """
@@ -9,6 +9,7 @@ import collections
 import concurrent.futures
 import contextlib
 import datetime
+import os
 import pathlib
 import random
 import signal
@@ -16,10 +17,9 @@ import sys
 import tempfile
 import time
 import traceback
-import xml.etree.ElementTree
 
 import real
-from pretended import DAY, Reghad
+from pretended import DAY, Reghad, Rule
 from property_client import Client
 from property_oracle import Oracle, State
 
@@ -44,18 +44,14 @@ def start_registry(version, bucket, directory):
 class Case:
     """One registry."""
 
-    def __init__(self, program, rng, bucket, registry, version):
+    def __init__(self, program, rng, bucket, registry, version, kind):
+        self.kind = kind
         self.argv, self.rng, self.bucket = [program, "serve", registry.config], rng, bucket
         self.client, self.oracle = Client(rng, version, registry, self.snapshot), Oracle()
         self.is_versioned = False
 
     def snapshot(self):
-        page = xml.etree.ElementTree.fromstring(self.bucket.request("GET", "", {"list-type": "2"}).body)
-        assert page.findtext("{*}IsTruncated") == "false"
-        objects = {entry.findtext("{*}Key").removeprefix(self.bucket.prefix):
-                   datetime.datetime.fromisoformat(entry.findtext("{*}LastModified")).timestamp()
-                   for entry in page.findall("{*}Contents")}
-        return State(self.client, {key: modified for key, modified in objects.items() if not key.startswith("regha/")})
+        return State(self.client, {key: modified for key, (modified, _) in self.bucket.objects().items()})
 
     def set_versioning(self, status):
         self.bucket.set_versioning(status)
@@ -64,13 +60,19 @@ class Case:
 
     def backdate(self):
         """Makes all objects a day old, so that a grace period separates old from new without a wait."""
-        modified = time.strftime("%FT%TZ", time.gmtime(time.time() - DAY))
-        for key in self.snapshot().objects:
-            self.bucket.request("PUT", self.bucket.prefix + key, body=self.bucket.get(key),
-                                headers={"X-Minio-Source-Mtime": modified})
+        has_ties = self.rng.random() < 0.3
+        for key, modified in self.snapshot().objects.items():
+            modified = (int(modified) if has_ties else modified) - DAY
+            if self.kind == "directory":
+                os.utime(self.bucket.tree / key, (modified, modified))
+                continue
+            text = datetime.datetime.fromtimestamp(modified, datetime.timezone.utc).strftime("%FT%T.%fZ")
+            self.bucket.request("PUT", self.bucket.prefix + key, body=self.bucket.get(key), headers={"X-Minio-Source-Mtime": text})
 
     def put_harmless_key(self):
         key = self.rng.choice(HARMLESS_KEYS).format(self.rng.choice(self.client.repositories))
+        if self.kind == "directory" and key.endswith("/"):
+            return
         self.bucket.put(key, "")
         self.client.note("harmless key", key)
 
@@ -99,22 +101,33 @@ class Case:
         self.client.note("dangling tag", f"{repository}:{name}")
         return repository, name
 
+    def choose_rules(self):
+        choice = self.rng.choice
+        return [Rule(choice(("*", "*", "team*", "*/*", "[ab]*", *self.client.repositories)), choice((0, 1, 1, 1, 2, 3)),
+                     choice((0, 0, 0, 0, HOUR, MONTH)), choice((("none",), ("latest",), ("v*", "ci-?0"), ("[!a-z]*",))))
+                for _ in range(choice((0, 0, 1, 1, 1, 2, 3)))]
+
     def choose_options(self):
         choice = self.rng.choice
         return {"dry_run": self.rng.random() < 0.12, "readonly": self.rng.random() < 0.25,
                 "untagged": choice((0, MONTH, *[INSTANT] * 6)),
                 "grace": choice((MONTH, *[HOUR] * 4, *[INSTANT] * 7)),
+                "rules": self.choose_rules(), "confirm": True, "consistent": self.kind == "garage",
                 **({"remove_dangling": True} if self.rng.random() < 0.5 else {})}
 
-    def collect(self, options, revivable):
+    def collect(self, options, revivable, expired=()):
         """Returns the finished Reghad, and the state after a push just before the first pause, if there was one.
 
-        That push uses garbage from `revivable`, which gc has already chosen to delete."""
+        That push uses garbage from `revivable`, and pushes or moves a tag in `expired`. gc has already chosen both."""
         late = []
 
         def push_late():
             if revivable and not late:
                 self.client.note("push before the pause")
+                if expired and self.rng.random() < 0.7:
+                    self.client.note("push of an expired tag")
+                    repository, name = self.rng.choice(sorted(expired))
+                    self.client.push(repository, self.rng.choice((self.client.tags[repository, name], self.client.image())), name)
                 self.client.push_from(revivable)
                 self.client.run(1, may_delete=False)
                 late.append(self.snapshot())
@@ -148,6 +161,9 @@ class Case:
                 self.client.pull(tag[0], "manifests", tag[1], target)
         for kind, links in (("manifests", state.served), ("blobs", state.usable(state.layers))):
             for repository, digest in sorted(links):
+                if not any(repository == name for name, _ in after.revisions) and not any(
+                        repository == name and self.client.canonical(linked) in kept for name, linked in state.revisions):
+                    continue  # an empty repository is removed with its layer links
                 if self.client.canonical(digest) in kept and (kind == "blobs" or digest in self.client.manifests):
                     self.client.pull(repository, kind, digest, digest)
 
@@ -178,70 +194,109 @@ class Case:
             self.put_harmless_key()
         for i in range(self.rng.choice((0,) * 20 + (1, 2))):
             self.make_dangling_tag(f"dangling-{len(self.client.log)}-{i}")
-        before = self.snapshot()
+        if self.check_collection(options, is_quiet=False) and options["rules"]:
+            self.client.note("second, quiet run")
+            self.check_collection(options, is_quiet=True)
+
+    def check_collection(self, options, is_quiet):
+        """Returns whether a client pushed during the collection."""
+        before, rules = self.snapshot(), options["rules"]
         dangling = {tag for tag, target in before.tags.items() if target not in before.data}
         expires = options["untagged"] == INSTANT
         young_after = max(before.objects.values(), default=0) if options["grace"] == INSTANT else time.time() - options["grace"]
-        garbage = before.data - self.oracle.may_stay(before, young_after, expires)
-        hides = self.rng.random() < 0.12 and before.data
-        with self.hidden_prefix(before) if hides else contextlib.nullcontext() as hider:
-            reghad, late = self.collect(options, garbage if not hides and self.rng.random() < 0.5 else None)
-        state, after = late or before, self.snapshot()
+        expired = before.expired_tags(rules, young_after, time.time())
 
-        self.check_survivors(before, state, after, self.oracle.must_stay(state, after, young_after, expires), options)
+        def find_garbage(state, tags, more_roots=frozenset()):
+            released = state.only_under(rules, state.belonging_to({state.tags[tag] for tag in tags}, False))
+            return state.data - self.oracle.may_stay(state.without_tags(tags), young_after, expires, released, more_roots)
+        garbage = find_garbage(before, expired)
+        may_release = self.oracle.possibly_released(before, {before.tags[tag] for tag in expired}, rules)
+        hides = self.rng.random() < 0.12 and before.data and self.kind == "minio" and not is_quiet
+        with self.hidden_prefix(before) if hides else contextlib.nullcontext() as hider:
+            reghad, late = self.collect(options, garbage if not hides and not is_quiet and self.rng.random() < 0.5 else None, expired)
+        state, after = late or before, self.snapshot()
+        pushed = {tag for tag in before.tags if state.tag_written[tag] != before.tag_written[tag]}
+        expired -= pushed
+
+        remaining = state.without_tags(expired)
+        self.check_survivors(before, state.without_tags(expired - after.tags.keys()), after,
+                             self.oracle.must_stay(remaining, after, young_after, expires, may_release), options)
         blockers = set() if options.get("remove_dangling") else dangling
         if reghad.report.reason:
             self.check_refusal(reghad, state, hider, blockers)
+        else:
+            self.check_removals(reghad, state, expired, None if options["dry_run"] else after)
         if reghad.report.reason or options["dry_run"]:
             assert after.objects == state.objects, "a refused or dry run changed the store"
         else:
-            self.check_garbage(before, after, garbage - self.oracle.may_stay(state, young_after, expires))
+            self.check_garbage(before, after, garbage & find_garbage(state, expired, {before.tags[tag] for tag in pushed}))
             self.oracle.record(before, young_after)
         self.client.refresh()
+        return late is not None
+
+    def check_removals(self, reghad, state, expired, after):
+        announced = {(removal.repository, removal.tag): removal for removal in reghad.removals if removal.tag}
+        by_retention = {tag for tag, removal in announced.items() if removal.reason.startswith("retention")}
+        assert by_retention == expired, f"retention chose {sorted(by_retention)}, not {sorted(expired)}"
+        assert all(removal.digest == state.tags[tag] for tag, removal in announced.items()), announced
+        assert not after or state.tags.keys() - after.tags.keys() == announced.keys(), f"the log differs from the store: {announced}"
+        if expired:
+            self.client.note("expired tag", sorted(expired))
+
+    def check_verify(self):
+        """verify names exactly the tags that the registry cannot serve whole."""
+        state, reghad = self.snapshot(), Reghad(self.argv, {"REGHA_REGISTRY_PROGRAM": real.find_registry(self.client.version)})
+        broken = {tag for tag, target in state.tags.items() if not self.client.can_pull(tag[0], target, tag[1])}
+        if "no repository" not in reghad.run(task="verify", deep=True).reason:
+            assert (reghad.report.reason, {each[:2] for each in reghad.offenders}) == ("", broken), (reghad.report, reghad.offenders, broken)
+        if broken:
+            self.client.note("damaged tag")
 
     def run(self):
-        versioning = self.rng.choice((None, None, None, "early", "late", "late", "suspended"))
+        versioning = self.rng.choice((None, None, None, "early", "late", "late", "suspended")) if self.kind == "minio" else None
         if versioning in ("early", "suspended"):
             self.set_versioning("Enabled")
-        self.client.run(self.rng.randint(3, 8))
-        if versioning in (None, "late"):
+        self.client.run(self.rng.randint(4, 10))
+        if versioning in (None, "late") and self.kind != "garage":
             self.backdate()
         if versioning in ("late", "suspended"):
             self.set_versioning("Enabled" if versioning == "late" else "Suspended")
         for _ in range(3):
             self.client.run(self.rng.choice((0, 0, 1, 2)))
             self.run_round()
+        self.check_verify()
 
 
-def run_case(arguments, minio, version, seed):
+def run_case(arguments, kind, make_store, version, seed):
     """Returns the features that the registry exercised, or None if it failed."""
     rng, case = random.Random(f"{version} {seed}"), None
     try:
-        bucket = minio.bucket(root=rng.choice(("", "/images", "/a/b/")))
+        bucket = make_store(rng.choice(("", "/images", "/a/b/")))
         with tempfile.TemporaryDirectory() as directory, start_registry(version, bucket, directory) as registry:
-            case = Case(arguments.programs / "regha-gc", rng, bucket, registry, version)
+            case = Case(arguments.programs / "regha-gc", rng, bucket, registry, version, kind)
             case.run()
-        minio.request("DELETE", f"/{bucket.name}", headers={"X-Minio-Force-Delete": "true"})
+        if kind == "minio":
+            bucket.minio.request("DELETE", f"/{bucket.name}", headers={"X-Minio-Force-Delete": "true"})
         return case.client.features
     except Exception as error:
         history = "".join(f"    {line}\n" for line in case.client.log) if case else ""
-        print(f"FAILED version {version} seed {seed}: {error}\n"
-              f"  repeat: {sys.argv[0]} {arguments.programs} --version {version} --seed {seed} --count 1 --verbose\n"
+        print(f"FAILED {kind} version {version} seed {seed}: {error}\n"
+              f"  repeat: {sys.argv[0]} {arguments.programs} --store {kind} --version {version} --seed {seed} --count 1 --verbose\n"
               f"{history + traceback.format_exc() if arguments.verbose else ''}", end="", flush=True)
         return None
 
 
-def run_version(arguments, minio, version):
+def run_version(arguments, kind, make_store, version):
     """Returns the number of failures."""
     failures, features = 0, collections.Counter()
     pool = concurrent.futures.ThreadPoolExecutor(arguments.jobs)
     try:
         seeds = range(arguments.seed, arguments.seed + arguments.count)
-        for done, result in enumerate(pool.map(lambda seed: run_case(arguments, minio, version, seed), seeds), 1):
+        for done, result in enumerate(pool.map(lambda seed: run_case(arguments, kind, make_store, version, seed), seeds), 1):
             failures += result is None
             features.update(result or ())
             if done % 50 == 0 or done == arguments.count:
-                print(f"version {version}: {done} of {arguments.count} registries, {failures} failed", flush=True)
+                print(f"{kind}, version {version}: {done} of {arguments.count} registries, {failures} failed", flush=True)
     finally:
         pool.shutdown(cancel_futures=True)
     print("  registries with:", ", ".join(f"{name} {count}" for name, count in sorted(features.items())) or "-", flush=True)
@@ -252,18 +307,19 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("programs", type=pathlib.Path, help="the directory with regha-gc")
     parser.add_argument("--version", type=int, choices=(2, 3), help="of Distribution; default: both")
+    parser.add_argument("--store", choices=real.STORES, default="minio")
     parser.add_argument("--seed", type=int, default=1, help="of the first registry")
     parser.add_argument("--count", type=int, default=12, help="registries for each version")
     parser.add_argument("--jobs", type=int, default=6, help="registries at a time")
     parser.add_argument("--verbose", action="store_true", help="print the operations of a failed registry")
     arguments = parser.parse_args()
     versions = [arguments.version] if arguments.version else [2, 3]
-    if not real.find_minio() or not all(map(real.find_registry, versions)):
-        print("skipped: needs MinIO and Distribution", *versions)
+    if not real.is_installed(arguments.store) or not all(map(real.find_registry, versions)):
+        print(f"skipped: needs {arguments.store} and Distribution", *versions)
         return 77
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    with tempfile.TemporaryDirectory(dir="/dev/shm") as directory, real.Minio(directory) as minio:
-        return 1 if sum(run_version(arguments, minio, version) for version in versions) else 0
+    with real.stores_of(arguments.store) as make_store:
+        return 1 if sum(run_version(arguments, arguments.store, make_store, version) for version in versions) else 0
 
 
 if __name__ == "__main__":

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Real MinIO and real registries on loopback, with minimal clients for both. Servers are context managers."""
+"""Real MinIO, Garage and registries on loopback, with minimal clients. Servers are context managers."""
+import contextlib
+import datetime
 import hashlib
 import hmac
-import html
 import http.client
 import itertools
 import json
@@ -13,14 +14,17 @@ import shutil
 import socket
 import subprocess
 import sys
+import tempfile
 import time
 import urllib.parse
+import xml.etree.ElementTree
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "lab"))
+import garage
 import golang
 from machine import wait_for
 from minio import ENVIRONMENT, PASSWORD, USER
-from pretended import IMAGE, INDEX, TREE, Store
+from pretended import IMAGE, INDEX, TREE, Folder, Store
 
 LAYER, CONFIG = "application/vnd.oci.image.layer.v1.tar", "application/vnd.oci.image.config.v1+json"
 ACCEPT = ", ".join((IMAGE, INDEX, "application/vnd.docker.distribution.manifest.v2+json",
@@ -88,6 +92,7 @@ class Server:
 
 class Minio(Server):
     """One server with one drive in `directory`, or with several erasure sets of two drives."""
+    region, access_key, secret_key = "us-east-1", USER, PASSWORD
 
     def __init__(self, directory, sets=1, **environment):
         super().__init__()
@@ -102,16 +107,16 @@ class Minio(Server):
     def request(self, method, path, query=None, body=b"", headers=None):
         """Signed with Signature Version 4. `path` is /BUCKET[/KEY], not percent-encoded."""
         now = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
-        scope, path = f"{now[:8]}/us-east-1/s3/aws4_request", urllib.parse.quote(path)
+        scope, path = f"{now[:8]}/{self.region}/s3/aws4_request", urllib.parse.quote(path)
         query = urllib.parse.urlencode(sorted((query or {}).items()), quote_via=urllib.parse.quote)
         headers = dict(sorted({"host": f"127.0.0.1:{self.port}", "x-amz-content-sha256": "UNSIGNED-PAYLOAD", "x-amz-date": now,
                                **{name.lower(): value for name, value in (headers or {}).items()}}.items()))
         canonical = "\n".join((method, path, query, *(f"{name}:{value}" for name, value in headers.items()), "", ";".join(headers),
                                "UNSIGNED-PAYLOAD"))
-        signature = f"AWS4{PASSWORD}".encode()
+        signature = f"AWS4{self.secret_key}".encode()
         for part in (*scope.split("/"), f"AWS4-HMAC-SHA256\n{now}\n{scope}\n{hashlib.sha256(canonical.encode()).hexdigest()}"):
             signature = hmac.digest(signature, part.encode(), "sha256")
-        headers["authorization"] = f"AWS4-HMAC-SHA256 Credential={USER}/{scope}, SignedHeaders={';'.join(headers)}, Signature={signature.hex()}"
+        headers["authorization"] = f"AWS4-HMAC-SHA256 Credential={self.access_key}/{scope}, SignedHeaders={';'.join(headers)}, Signature={signature.hex()}"
         return send(self.port, method, f"{path}?{query}" if query else path, body, headers)
 
     def bucket(self, versioning=None, root=""):
@@ -128,6 +133,50 @@ class Minio(Server):
         time.sleep(1.01 - time.time() % 1)
 
 
+class Garage(garage.Loopback):
+    """One node, with the interface of Minio."""
+    region, access_key, secret_key = garage.REGION, garage.ACCESS_KEY, garage.SECRET_KEY
+    request, bucket = Minio.request, Minio.bucket
+
+    def __enter__(self):
+        super().__enter__()
+        self.numbers = itertools.count()
+        self.run("key", "allow", "--create-bucket", self.access_key).check_returncode()
+        return self
+
+
+class Directory(Folder):
+    """A registry's directory, with the interface of S3Bucket."""
+
+    def put(self, key, content):
+        (self.tree / key).parent.mkdir(parents=True, exist_ok=True)
+        (self.tree / key).write_bytes(content.encode() if isinstance(content, str) else content)
+
+    def get(self, key):
+        return (self.tree / key).read_bytes()
+
+    def objects(self):
+        return {key: ((status := (self.tree / key).stat()).st_mtime, status.st_size) for key in self.keys()}
+
+
+STORES = ("minio", "garage", "directory")
+
+
+def is_installed(kind):
+    return {"minio": find_minio, "garage": garage.find, "directory": lambda: True}[kind]()
+
+
+@contextlib.contextmanager
+def stores_of(kind):
+    """Yields a function that returns a new, empty store. Its argument is a bucket's rootdirectory."""
+    with tempfile.TemporaryDirectory(dir="/dev/shm") as directory:
+        if kind == "directory":
+            yield lambda root="": Directory(tempfile.mkdtemp(dir=directory))
+            return
+        with Minio(directory) if kind == "minio" else Garage(garage.find()) as server:
+            yield lambda root="": server.bucket(root=root)
+
+
 class S3Bucket(Store):
     """Keys are relative to ROOT/docker/registry/v2/, except in request()."""
 
@@ -138,8 +187,8 @@ class S3Bucket(Store):
 
     def yaml_for(self, port):
         """The storage section of config.yml. More keys of `storage` can be appended."""
-        return (f"storage:\n  s3:\n    region: us-east-1\n    regionendpoint: http://127.0.0.1:{port}\n    bucket: {self.name}\n"
-                f"    rootdirectory: '{self.root}'\n    accesskey: {USER}\n    secretkey: {PASSWORD}\n    secure: false\n"
+        return (f"storage:\n  s3:\n    region: {self.minio.region}\n    regionendpoint: http://127.0.0.1:{port}\n    bucket: {self.name}\n"
+                f"    rootdirectory: '{self.root}'\n    accesskey: {self.minio.access_key}\n    secretkey: {self.minio.secret_key}\n    secure: false\n"
                 "    forcepathstyle: true\n")
 
     def request(self, method, full_key="", query=None, body=b"", headers=None):
@@ -160,15 +209,20 @@ class S3Bucket(Store):
     def remove(self, key):
         self.request("DELETE", self.prefix + key)
 
-    def keys(self):
-        """What a listing shows, without gc's own files."""
-        keys, query = set(), {"list-type": "2", "prefix": self.prefix}
+    def objects(self):
+        """{key: (modification time, size)} of what a listing shows, without gc's own files."""
+        objects, query = {}, {"list-type": "2", "prefix": self.prefix}
         while True:
-            page = self.request("GET", "", query).body.decode()
-            keys |= {html.unescape(key)[len(self.prefix):] for key in re.findall("<Key>(.*?)</Key>", page)}
-            if not (token := re.search("<NextContinuationToken>(.+?)<", page)):
-                return {key for key in keys if not key.startswith("regha/")}
-            query["continuation-token"] = token[1]
+            page = xml.etree.ElementTree.fromstring(self.request("GET", "", query).body)
+            objects.update({entry.findtext("{*}Key")[len(self.prefix):]:
+                            (datetime.datetime.fromisoformat(entry.findtext("{*}LastModified")).timestamp(), int(entry.findtext("{*}Size")))
+                            for entry in page.findall("{*}Contents")})
+            if not (token := page.findtext("{*}NextContinuationToken")):
+                return {key: value for key, value in objects.items() if not key.startswith("regha/")}
+            query["continuation-token"] = token
+
+    def keys(self):
+        return set(self.objects())
 
     def versions(self, prefix):
         """(key, version ID) of the first 1,000 versions and delete markers."""

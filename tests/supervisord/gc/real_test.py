@@ -172,6 +172,7 @@ class Listings(Case):
     def test_a_new_image_is_hidden_just_before_the_pause(self):
         for versioning in (None, "Enabled"):
             self.fill(versioning)
+            self.bucket.image(self.layer, repository="other")  # gc would remove an empty repository
             MINIO.wait_for_next_second()
             for level in range(7):
                 name, written = f"new{level}/app", []

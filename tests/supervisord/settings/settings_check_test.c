@@ -714,6 +714,49 @@ static void restart_delay_above_max(struct fixture *fixture)
     fixture->registries[0].params.restart_policy.initial_delay_ns = 2;
 }
 
+static struct settings_retention_rule *
+add_retention_rule(struct fixture *fixture, const char *repositories, const char *tags)
+{
+    static struct settings_retention_rule rule;
+
+    rule = (struct settings_retention_rule){.tag_patterns_bytes = (uint16_t)(strlen(tags) + 1)};
+    SET(rule.repository_pattern, repositories);
+    SET(rule.tag_patterns, tags);
+    fixture->registries[0].gc.retention_rules = &rule;
+    fixture->registries[0].gc.retention_rule_count = 1;
+    return &rule;
+}
+
+static void valid_retention_rule(struct fixture *fixture)
+{
+    add_retention_rule(fixture, "ci/[!x]*", "v[0-9]*.?");
+}
+
+static void retention_keeps_nothing(struct fixture *fixture)
+{
+    add_retention_rule(fixture, "*", "")->tag_patterns_bytes = 0;
+}
+
+static void retention_regex(struct fixture *fixture)
+{
+    add_retention_rule(fixture, "*", ".*-stable");
+}
+
+static void retention_open_set(struct fixture *fixture)
+{
+    add_retention_rule(fixture, "*", "v[0-9");
+}
+
+static void retention_reversed_range(struct fixture *fixture)
+{
+    add_retention_rule(fixture, "*", "v[9-0]");
+}
+
+static void retention_directory(struct fixture *fixture)
+{
+    add_retention_rule(fixture, "ci/", "v*");
+}
+
 static void relative_command_path(struct fixture *fixture)
 {
     SET(fixture->registries[0].params.argv, "bin/registry");
@@ -956,6 +999,12 @@ static const struct row {
     {"a store", valid_s3_probe, NO_FAULT},
     {"repository@digest", image_reference_with_digest, NO_FAULT},
     {"first <= max", restart_delay_above_max, SETTINGS_FAULT_RESTART_MAX},
+    {"a retention rule", valid_retention_rule, NO_FAULT},
+    {"a rule keeps something", retention_keeps_nothing, SETTINGS_FAULT_RETENTION_KEEPS_NOTHING},
+    {"no regular expression", retention_regex, SETTINGS_FAULT_RETENTION_PATTERN},
+    {"a set is closed", retention_open_set, SETTINGS_FAULT_RETENTION_PATTERN},
+    {"a range ascends", retention_reversed_range, SETTINGS_FAULT_RETENTION_PATTERN},
+    {"no trailing slash", retention_directory, SETTINGS_FAULT_RETENTION_PATTERN},
     {"an absolute path", relative_command_path, SETTINGS_FAULT_COMMAND_PATH},
     {"one word of the policy", command_path_with_space, SETTINGS_FAULT_COMMAND_PATH},
     {"no bundle yet", bundle_placeholder_in_config_path, SETTINGS_FAULT_BUNDLE_PLACEHOLDER},

@@ -140,6 +140,19 @@ static void check_same_router(const struct settings_router *a, const struct sett
     assert_memory_equal(&one, &other, sizeof(one));
 }
 
+/* Compares two registries, ignoring the addresses of their retention rules. */
+static void check_same_registry(const struct settings_registry *a,
+                                const struct settings_registry *b)
+{
+    struct settings_registry copy;
+
+    memcpy(&copy, b, sizeof(copy));
+    copy.gc.retention_rules = a->gc.retention_rules;
+    assert_memory_equal(a, &copy, sizeof(copy));
+    assert_memory_equal(a->gc.retention_rules, b->gc.retention_rules,
+                        a->gc.retention_rule_count * sizeof(*a->gc.retention_rules));
+}
+
 static void check_same(const struct settings *a, const struct settings *b)
 {
     assert_memory_equal(&a->cluster, &b->cluster, sizeof(a->cluster));
@@ -155,7 +168,8 @@ static void check_same(const struct settings *a, const struct settings *b)
     for (size_t i = 0; i < a->router_count; i++)
         check_same_router(&a->routers[i], &b->routers[i]);
     assert_memory_equal(a->probes, b->probes, a->probe_count * sizeof(*a->probes));
-    assert_memory_equal(a->registries, b->registries, a->registry_count * sizeof(*a->registries));
+    for (size_t i = 0; i < a->registry_count; i++)
+        check_same_registry(&a->registries[i], &b->registries[i]);
 }
 
 /* A dump must parse back to the same settings. */

@@ -1,0 +1,130 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""gc's lock on a real Garage, which ignores conditional writes. Usage: BIN [--rounds N] [TEST]. Exit status 77: skipped."""
+import collections
+import concurrent.futures
+import contextlib
+import pathlib
+import re
+import sys
+import tempfile
+import threading
+import time
+import unittest
+
+import real
+from pretended import DAY, Bucket, Reghad, data
+
+PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
+ROUNDS = int([sys.argv.pop(1), sys.argv.pop(1)][1]) if sys.argv[1:2] == ["--rounds"] else 5
+LOCKS = "regha/gc-locks/"
+
+
+class WithGarbage(unittest.TestCase):
+    def prepare(self, store):
+        self.store = store
+        store.image(store.layer("config"), tag="t")
+        self.garbage = store.layer("garbage")
+        self.config = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "config.yml"
+        self.config.write_text("version: 0.1\n" + store.yaml.removeprefix("version: 0.1\n"))
+
+    def start(self):
+        return Reghad([PROGRAM, "serve", self.config])
+
+    def collect(self, reghad=None, **job):
+        return (reghad or self.start()).run(**{"consistent": True, "grace": 1e-9, **job})
+
+    def refuses(self, words, **job):
+        self.assertIn(words, self.collect(**job).reason)
+        self.assertIn(data(self.garbage), self.store.keys())
+
+
+class OnGarage(WithGarbage):
+    @classmethod
+    def setUpClass(cls):
+        cls.make_store = staticmethod(cls.enterClassContext(real.stores_of("garage")))
+
+    def setUp(self):
+        self.prepare(self.make_store())
+        real.Minio.wait_for_next_second()
+
+    def claims(self):
+        page = self.store.request("GET", "", {"list-type": "2", "prefix": self.store.prefix + LOCKS}).body.decode()
+        return re.findall(f"<Key>{self.store.prefix}(.*?)</Key>", page)
+
+    def test_garage_is_refused_unless_its_mode_is_confirmed(self):
+        self.refuses("store.consistent", consistent=False)
+        self.assertEqual(self.collect(consistent=False, dry_run=True).garbage, 1)
+        self.assertEqual((self.collect().deleted, self.claims()), (1, []))
+
+    def test_of_two_collectors_one_holds_the_lock_at_a_time(self):
+        """A collector pauses only while it holds the lock, so exactly one may find the garbage and pause."""
+        outcomes = collections.Counter()
+        for number in range(ROUNDS):
+            holders, overlaps, barrier = set(), [], threading.Barrier(2)
+
+            def contend(cluster):
+                def enter():
+                    holders.add(cluster)
+                    time.sleep(0.15)  # long enough for the other collector to arrive, if the lock let it
+                    overlaps.append(len(holders) > 1)
+                reghad = self.start()
+                return self.collect(reghad, cluster=cluster, on={"close": enter, "open": lambda: holders.discard(cluster),
+                                                                  "ask": lambda: None if reghad.orders[1:] else barrier.wait() and None})
+            self.store.layer(f"garbage {number}")
+            real.Minio.wait_for_next_second()
+            with concurrent.futures.ThreadPoolExecutor() as pool:
+                reports = list(pool.map(contend, ("one", "two")))
+            reasons = sorted(report.reason for report in reports)
+            self.assertEqual((overlaps, reasons[0], self.claims()), ([False], "", []), reasons)
+            self.assertRegex(reasons[1], "^$|has the lock")
+            outcomes["the other ran afterwards" if reasons[1] == "" else "the other was refused"] += 1
+        print(f"\nok gc/lock: in each of {ROUNDS} rounds one collector held the lock and finished: {dict(outcomes)}")
+
+    def test_only_its_own_node_takes_over_from_a_dead_collector(self):
+        dead = self.start()
+        with contextlib.suppress(ConnectionError):
+            self.collect(dead, cluster="a", on={"keep": dead.process.kill})
+        dead.process.wait()
+        self.refuses("n1_in_cluster_a has the lock", cluster="b")
+        self.assertEqual((self.collect(cluster="a").deleted, self.claims()), (1, []))
+
+    def test_a_collector_whose_claim_was_deleted_stops(self):
+        self.refuses("has taken the lock", on={"close": lambda: [self.store.remove(key) for key in self.claims()] and None})
+
+
+class FakeGarage(Bucket):
+    """Its clock can jump, which that of a real Garage cannot."""
+    product = "nginx"
+
+    def answer(self, verb, key, query, headers, body):
+        if "Authorization" not in headers:
+            return 403, "Garage does not support anonymous access yet"
+        return super().answer(verb, key, query, headers, body)
+
+
+class WithClock(WithGarbage):
+    def setUp(self):
+        self.prepare(FakeGarage())
+        self.addCleanup(self.store.server_close)
+        self.addCleanup(self.store.shutdown)
+
+    def test_a_collector_whose_renewal_is_late_stops(self):
+        self.refuses("renewed too late", on={"close": lambda: setattr(self.store, "ahead", 60)})
+
+    def test_a_claim_expires_only_after_its_last_renewal(self):
+        claim = f"{LOCKS}a.46.0123456789abcdef"
+        self.store.objects.update({claim: ("", time.time() - DAY), f"{claim}.renewed": ("", time.time())})
+        self.refuses("of a has the lock")
+        self.store.objects[f"{claim}.renewed"] = "", time.time() - 80
+        self.assertEqual((self.collect().deleted, [key for key in self.store.objects if LOCKS in key]), (1, []))
+
+    def test_an_unknown_object_among_the_claims_stops_gc(self):
+        self.store.put(f"{LOCKS}notes", "")
+        self.refuses("is invalid")
+
+
+if not real.is_installed("garage"):
+    print("skipped: Garage is not installed")
+    sys.exit(77)
+unittest.main()

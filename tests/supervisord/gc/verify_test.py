@@ -1,0 +1,243 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""usage, verify and repair on real stores with real registries. Usage: BIN [TEST]."""
+import collections
+import concurrent.futures
+import contextlib
+import json
+import os
+import pathlib
+import re
+import sys
+import tempfile
+import threading
+import time
+import unittest
+
+import real
+from pretended import IMAGE, INDEX, Bucket, Reghad, data, error
+
+PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
+ALLOW_URLS = "validation:\n  manifests:\n    urls:\n      allow: ['^https://']\n"
+MIB = 1024 * 1024
+SERVERS, MAKE_STORE = contextlib.ExitStack(), {}
+unittest.addModuleCleanup(SERVERS.close)
+
+
+def data_of(descriptor):
+    return data(descriptor["digest"][7:])
+
+
+def flip_last_byte(content):
+    return content[:-1] + bytes([content[-1] ^ 1])
+
+
+class Image:
+    """An index with one child, in a repository of its own. push() skips what the registry has, as clients do."""
+
+    def __init__(self, registry, name, layer_bytes=32):
+        self.registry, self.name = registry, name
+        self.blobs = json.dumps({"name": name}).encode(), os.urandom(layer_bytes)
+        self.push()
+
+    def push(self):
+        self.config, self.layer = ({"mediaType": kind, "digest": real.digest_of(blob), "size": len(blob)}
+                                   for kind, blob in zip((real.CONFIG, real.LAYER), self.blobs))
+        for blob in self.blobs:
+            if self.registry.request("HEAD", f"/v2/{self.name}/blobs/{real.digest_of(blob)}").status == 404:
+                self.registry.blob(self.name, blob)
+        self.child = self.registry.manifest(self.name, {"schemaVersion": 2, "mediaType": IMAGE, "config": self.config, "layers": [self.layer]})
+        self.index = self.registry.index(self.name, [self.child], "t")
+
+    def link(self, directory, descriptor):
+        return f"repositories/{self.name}/{directory}/{descriptor['digest'].replace(':', '/')}/link"
+
+    def tag_link(self):
+        return f"repositories/{self.name}/_manifests/tags/t/current/link"
+
+
+# name: (the damaged key, its new content or None, what verify reports). The last three need --deep.
+DAMAGE = {
+    "missing-layer": (lambda i: data_of(i.layer), None, "is missing"),
+    "missing-config": (lambda i: data_of(i.config), None, "is missing"),
+    "missing-child": (lambda i: data_of(i.child), None, "is missing"),
+    "missing-manifest": (lambda i: data_of(i.index), None, "is missing"),
+    "truncated-layer": (lambda i: data_of(i.layer), lambda old: old[:5], "does not match"),
+    "empty-layer": (lambda i: data_of(i.layer), lambda old: b"", "does not match"),
+    "corrupt-manifest": (lambda i: data_of(i.index), flip_last_byte, "does not match"),
+    "corrupt-child": (lambda i: data_of(i.child), lambda old: bytes(len(old)), "does not match"),
+    "missing-layer-link": (lambda i: i.link("_layers", i.layer), None, "not linked"),
+    "missing-revision-link": (lambda i: i.link("_manifests/revisions", i.index), None, "not linked"),
+    "missing-child-link": (lambda i: i.link("_manifests/revisions", i.child), None, "not linked"),
+    "empty-layer-link": (lambda i: i.link("_layers", i.layer), lambda old: b"", "damaged link"),
+    "missing-tag-link": (Image.tag_link, None, "tag's link"),
+    "garbled-tag-link": (Image.tag_link, lambda old: b"x" * len(old), "tag's link"),
+    "garbled-layer-link": (lambda i: i.link("_layers", i.layer), lambda old: b"x" * len(old), "damaged link"),
+    "corrupt-config": (lambda i: data_of(i.config), flip_last_byte, "does not match"),
+    "corrupt-large-layer": (lambda i: data_of(i.layer), flip_last_byte, "does not match"),
+}
+
+
+class WithRegistry:
+    def setUp(self):
+        if not real.is_installed(self.kind) or not real.find_registry(self.version):
+            self.skipTest(f"needs {self.kind} and Distribution {self.version}")
+        if self.kind not in MAKE_STORE:
+            MAKE_STORE[self.kind] = SERVERS.enter_context(real.stores_of(self.kind))
+        self.store = MAKE_STORE[self.kind]()
+        self.registry = self.enterContext(real.Registry(self.version, self.store.yaml, self.enterContext(tempfile.TemporaryDirectory()), ALLOW_URLS))
+
+    def run_job(self, task="verify", **job):
+        reghad = Reghad([PROGRAM, "serve", self.registry.config])
+        self.assertEqual(reghad.run(task=task, consistent=self.kind == "garage", **job).reason, "")
+        return reghad
+
+    def test_damage_is_found_and_a_push_after_the_repair_heals_it(self):
+        images = {name: Image(self.registry, name, 2 * MIB + 1 if "large" in name else 32) for name in (*DAMAGE, "intact")}
+        self.registry.manifest("missing-layer", {"schemaVersion": 2, "mediaType": INDEX, "manifests": [images["missing-layer"].child] * 2}, "too")
+        for name, (key_of, change, _) in DAMAGE.items():
+            key = key_of(images[name])
+            self.store.put(key, change(self.store.get(key))) if change else self.store.remove(key)
+        damaged = self.store.objects()
+        for job, names in (({}, list(DAMAGE)[:-3]), ({"deep": True, "repair": True, "dry_run": True}, DAMAGE)):
+            reghad = self.run_job(**job)
+            self.assertEqual({each[:2] for each in reghad.offenders}, {("missing-layer", "too"), *((name, "t") for name in names)})
+            for each in reghad.offenders:
+                self.assertIn(DAMAGE[each.repository][2], each.problem, each)
+            self.assertEqual((self.store.objects(), "close" in reghad.orders), (damaged, False))
+        repair = self.run_job(deep=True, repair=True)
+        self.assertEqual(sorted(repair.removals), sorted(reghad.removals))
+        self.assertEqual({each.repository for each in repair.removals if each.tag}, {"missing-manifest", "corrupt-manifest"})
+        self.assertEqual(repair.report.deleted, 6)
+        for name, image in images.items():
+            if name != "intact":
+                image.push()
+            self.assertEqual(self.registry.missing(name, "t"), [], name)
+        self.assertEqual(self.run_job(deep=True).offenders, [])
+
+    def test_pushes_deletions_and_foreign_layers_are_no_damage(self):
+        foreign = {"mediaType": "application/vnd.oci.image.layer.nondistributable.v1.tar", "digest": real.digest_of(b"elsewhere"),
+                   "size": 9, "urls": ["https://layers.invalid/a"]}
+        self.registry.image("foreign", "t", layers=[foreign])
+        self.registry.manifest("sha512", self.registry.image_body("sha512", "sha512"), "t")
+        stop, pushed = threading.Event(), []
+
+        def work(name):
+            while not stop.is_set():
+                for tag in ("moving", f"t{len(pushed)}"):
+                    pushed.append(image := self.registry.image(name, tag))
+                if len(pushed) % 3:
+                    self.registry.request("DELETE", f"/v2/{name}/manifests/{image['digest']}", expect=202)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            workers = [pool.submit(work, name) for name in ("a", "z")]
+            try:
+                runs = 0
+                while runs < 2 or (len(pushed) < 12 and not any(worker.done() for worker in workers)):
+                    self.assertEqual(self.run_job(deep=runs % 2 == 1).offenders, [])
+                    runs += 1
+            finally:
+                stop.set()
+        for worker in workers:
+            worker.result()
+
+    def test_usage_equals_a_sum_over_the_store(self):
+        shared = Image(self.registry, "a", 1000)
+        for name in ("a/b", "c"):
+            self.registry.image(name, "t", layers=[self.registry.blob(name, shared.blobs[1])] * 2)
+        self.registry.image("c")
+        self.registry.index("c", [self.registry.image("c", "child")], "index")
+        gone = self.registry.image("c", "gone")
+        self.registry.request("DELETE", f"/v2/c/manifests/{gone['digest']}", expect=202)
+        real.Minio.wait_for_next_second()
+        objects, used, tags, pushed = self.store.objects(), collections.defaultdict(set), collections.Counter(), collections.Counter()
+        for key, (modified, _) in objects.items():
+            if match := re.fullmatch(r"repositories/(.+)/_manifests/(revisions/sha256/(\w+)|tags/.+/current)/link", key):
+                pushed[match[1]] = max(pushed[match[1]], modified)
+                tags[match[1]] += not match[3]
+                if match[3]:
+                    used[match[1]] |= {match[3], *re.findall(r"sha256:(\w+)", self.store.get(data(match[3])).decode())}
+
+        def size(digests):
+            return sum(objects[data(digest)][1] for digest in digests)
+        reghad = self.run_job("usage", grace=1e-9)
+        self.assertEqual({name: usage[:3] for name, usage in reghad.usage.items()},
+                         {name: (tags[name], size(own), size(own.difference(*(used[other] for other in used if other != name))))
+                          for name, own in used.items()})
+        for name, usage in reghad.usage.items():
+            self.assertAlmostEqual(usage.last_push_ns / 1e9, pushed[name], 3)
+        stored = sum(each[1] for key, each in objects.items() if key.startswith("blobs/"))
+        self.assertEqual((reghad.report.stored_bytes, reghad.report.garbage_bytes), (stored, stored - size(set().union(*used.values()))))
+        self.run_job("gc", delete="a/b")
+        self.assertEqual(json.loads(self.registry.request("GET", "/v2/_catalog").body)["repositories"], ["a", "c"])
+        self.assertEqual(self.registry.missing("a", "t") + self.registry.missing("c", "t"), [])
+
+
+for KIND in real.STORES:
+    for VERSION in (2, 3):
+        NAME = f"{KIND.capitalize()}{VERSION}"
+        globals()[NAME] = type(NAME, (WithRegistry, unittest.TestCase), {"kind": KIND, "version": VERSION})
+
+
+class FaultyStore(unittest.TestCase):
+    """A repair must not mistake a failed or wrong read for corruption."""
+
+    def setUp(self):
+        self.store = store = Bucket()
+        self.addCleanup(store.server_close)
+        self.addCleanup(store.shutdown)
+        self.layer = store.layer("layer")
+        self.image = store.image(store.layer("config"), self.layer, tag="t")
+        store.image(store.layer("other"), tag="other")
+        self.config = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "config.yml"
+        self.config.write_text(store.yaml)
+
+    def repair(self, **job):
+        self.reghad = Reghad([PROGRAM, "serve", self.config])
+        return self.reghad.run(**{"task": "verify", "deep": True, "repair": True, **job})
+
+    def keeps_everything(self, **job):
+        before = self.store.keys()
+        report = self.repair(**job)
+        self.assertEqual(self.store.keys(), before)
+        return report.reason or " ".join(each.problem for each in self.reghad.offenders)
+
+    def test_errors_short_reads_and_changing_bytes_delete_nothing(self):
+        for digest in (self.layer, self.image):
+            length = len(self.store.objects[data(digest)][0])
+            for answer in (lambda: error(500, "InternalError"), lambda: (200, "la"), lambda: (200, os.urandom(length).hex()[:length])):
+                self.store.fault = lambda verb, key: (verb, key) == ("GET", data(digest)) and answer()
+                self.assertIn(f"{digest} cannot be read", self.keeps_everything())
+
+    def test_an_object_restored_before_the_pause_stays(self):
+        for key, content in ((data(self.layer), "LAYER"), (data(self.image), None), (f"repositories/a/b/_layers/sha256/{self.layer}/link", "")):
+            original = self.store.objects[key]
+            self.store.objects[key] = content, original[1]
+            if content is None:
+                self.store.remove(key)
+            initial = self.store.keys() | {key}
+            self.repair(on={"close": lambda: self.store.objects.update({key: original})})
+            self.assertEqual((self.store.keys(), self.reghad.removals, self.reghad.offenders), (initial, [], []))
+
+    def test_a_repair_needs_the_lock_the_nodes_and_confirmation_of_large_losses(self):
+        self.store.put(data(self.layer), "LAYER")
+        self.assertIn("refused", self.keeps_everything(closed=1, readonly=True, on={"close": lambda: "refused"}))
+        self.store.objects["regha/gc-lock"] = "60 0123456789abcdef n2 in cluster c\n", time.time()
+        self.assertIn("has the lock", self.keeps_everything())
+        for key in [key for key in self.store.objects if key.startswith(("blobs/", "regha/"))]:
+            self.store.remove(key)
+        self.assertIn("2 of 2 tags", self.keeps_everything())
+        self.assertEqual((self.repair(confirm=True).reason, len(self.reghad.removals)), ("", 2))
+
+    def test_a_manifest_with_a_wrong_size_does_not_condemn_the_layer(self):
+        self.store.image(self.layer, tag="wrong", layers=[{"digest": f"sha256:{self.layer}", "size": 6}])
+        self.assertIn("another size", self.keeps_everything(deep=False))
+
+    def test_the_rate_is_limited(self):
+        for number in range(4):
+            self.store.layer(str(number) * (MIB // 2))
+        begun = time.monotonic()
+        self.assertEqual(self.keeps_everything(verify_rate=2), "")
+        self.assertGreater(time.monotonic() - begun, 0.75)
+
+
+unittest.main()
