@@ -1,4 +1,4 @@
-# A registry that stores in MinIO, for docker-registry 2.8 and Distribution 3.
+# A registry that stores in S3, for docker-registry 2.8 and Distribution 3.
 # The same on every node. It holds a secret: mode 0640, of the registry's group.
 version: 0.1
 log:
@@ -16,7 +16,7 @@ storage:
     v4auth: true
     forcepathstyle: true
   redirect:
-    disable: true # clients need not reach MinIO
+    disable: true # clients need not reach the storage
   delete:
     enabled: true
 http:

@@ -11,6 +11,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "supervisord/settings/model/store.h"
+
 #define SETUP_ANSWERS_NODES_MAX    32
 #define SETUP_ANSWERS_S3_KEY_BYTES 512
 
@@ -31,6 +33,7 @@ struct setup_answers {
     /* Where setup can read the CA that the storage's certificate must have; "" for the system's. */
     char storage_ca_path[1024];
     bool skips_storage_verification; /* storage.s3.skipverify */
+    struct settings_store store;     /* What setup recognized at `minio_url`. */
 };
 
 /* Copies each value that is still empty in `answers` from `defaults`. */

@@ -18,7 +18,7 @@ void setup_config_format_registry_yaml(const struct setup_answers *answers, stru
 
     strbuf_add_strings(
         text,
-        "# A registry that stores in MinIO, for docker-registry 2.8 and Distribution 3.\n"
+        "# A registry that stores in S3, for docker-registry 2.8 and Distribution 3.\n"
         "# The same on every node. It holds a secret: mode 0640, of the registry's group.\n"
         "version: 0.1\n"
         "log:\n"
@@ -39,7 +39,7 @@ void setup_config_format_registry_yaml(const struct setup_answers *answers, stru
                        "    v4auth: true\n"
                        "    forcepathstyle: true\n"
                        "  redirect:\n"
-                       "    disable: true # clients need not reach MinIO\n"
+                       "    disable: true # clients need not reach the storage\n"
                        "  delete:\n"
                        "    enabled: true\n"
                        "http:\n"
@@ -54,11 +54,12 @@ void setup_config_format_registry_yaml(const struct setup_answers *answers, stru
 
 void setup_config_format_regha_conf(const struct setup_answers *answers, struct strbuf *text)
 {
-    strbuf_add_strings(text,
-                       "# The configuration of regha, the same file on every node: regha.conf(5).\n"
-                       "# `reghad -t` checks it; `reghad -t --dump` prints the effective settings.\n"
-                       "nodes = (\n",
-                       NULL);
+    strbuf_add_strings(
+        text,
+        "# The configuration of regha, the same file on every node: regha.conf(5).\n"
+        "# `reghad -t` checks it; `reghad -t --dump` prints the effective settings.\n"
+        "nodes = (\n",
+        NULL);
     for (size_t i = 0; i < answers->node_count; i++)
         strbuf_add_strings(text, "    { name = \"", answers->nodes[i].name, "\"; address = \"",
                            answers->nodes[i].address,

@@ -16,9 +16,10 @@
 #include "supervisord/distribution/yaml_edit.h"
 #include "supervisord/settings/syntax/edit.h"
 #include "supervisord/setup/config.h"
+#include "supervisord/setup/store.h"
 
 #define KEY_PATH_BYTES 128
-#define EDIT_BY_HAND "edit the files by hand and run `reghactl apply`"
+#define EDIT_BY_HAND   "edit the files by hand and run `reghactl apply`"
 
 /* The options of the s3 driver that setup manages. */
 static const struct s3_option {
@@ -69,10 +70,12 @@ static int edit_s3_options(char **text, const char *driver, const struct setup_a
     char path[KEY_PATH_BYTES];
     int r = 0;
 
-    for (const struct s3_option *option = s3_options; r >= 0 && option < s3_options + ARRAY_SIZE(s3_options); option++)
+    for (const struct s3_option *option = s3_options;
+         r >= 0 && option < s3_options + ARRAY_SIZE(s3_options); option++)
         if (strcmp(get_value(old, option), get_value(new, option)) != 0 ||
             (has_new_keys && strstr(option->name, "key")))
-            r = yaml_edit_set_string(text, format_s3_path(driver, option->name, path), get_value(new, option), err);
+            r = yaml_edit_set_string(text, format_s3_path(driver, option->name, path),
+                                     get_value(new, option), err);
     if (r >= 0 && strcmp(old->minio_url, new->minio_url) != 0)
         r = yaml_edit_set(text, format_s3_path(driver, "secure", path),
                           string_has_prefix(new->minio_url, "https:") ? "true" : "false", err);
@@ -99,7 +102,8 @@ static int edit_registry_config(char **text, const struct setup_machine *machine
     const struct registry_config_info *info = &machine->registry;
     const bool uses_s3 = string_has_prefix(info->storage_driver, "s3");
     char address[REGISTRY_LISTEN_ADDRESS_BYTES + sizeof(answers->port)];
-    int r = edit_s3_options(text, uses_s3 ? info->storage_driver : "s3", &machine->configured_values, answers, err);
+    int r = edit_s3_options(text, uses_s3 ? info->storage_driver : "s3",
+                            &machine->configured_values, answers, err);
 
     if (r < 0 || machine->needs_new_registry_config)
         return r;
@@ -108,7 +112,8 @@ static int edit_registry_config(char **text, const struct setup_machine *machine
     if (r < 0 || strcmp(answers->port, machine->configured_values.port) == 0)
         return r;
     snprintf(address, sizeof(address), "%.*s:%s",
-             (int)(strrchr(info->listen_address, ':') - info->listen_address), info->listen_address, answers->port);
+             (int)(strrchr(info->listen_address, ':') - info->listen_address), info->listen_address,
+             answers->port);
     return yaml_edit_set_string(text, "http.addr", address, err);
 }
 
@@ -120,10 +125,12 @@ static int edit_nodes(char **text, const struct setup_answers *old, const struct
     char path[KEY_PATH_BYTES], entry[2 * KEY_PATH_BYTES];
     int r = 0;
 
-    for (const struct setup_answers_node *node = new->nodes; r >= 0 && node < new->nodes + new->node_count; node++) {
+    for (const struct setup_answers_node *node = new->nodes;
+         r >= 0 && node < new->nodes + new->node_count; node++) {
         const struct setup_answers_node *before = setup_answers_find_node(old, node->name);
         snprintf(path, sizeof(path), "nodes[name=%s].address", node->name);
-        snprintf(entry, sizeof(entry), "{ name = \"%s\"; address = \"%s\"; }", node->name, node->address);
+        snprintf(entry, sizeof(entry), "{ name = \"%s\"; address = \"%s\"; }", node->name,
+                 node->address);
         if (!before)
             r = settings_edit_append(text, "nodes", entry, err);
         else if (strcmp(before->address, node->address) != 0)
@@ -146,14 +153,19 @@ static int edit_virtual_address(char **text, const struct vrrp_params *router, c
 
     if (address_parse(host, &new) < 0 || address_is_same(&new, old))
         return 0;
-    if (new.family != old->family || router->address_count > 1 + address_is_link_local(&router->addresses[0]))
-        return err_set(err, ENOTSUP, "setup replaces only a single virtual IP, with one of the same family; " EDIT_BY_HAND);
+    if (new.family != old->family ||
+        router->address_count > 1 + address_is_link_local(&router->addresses[0]))
+        return err_set(
+            err, ENOTSUP,
+            "setup replaces only a single virtual IP, with one of the same family; " EDIT_BY_HAND);
     new.prefix_bits = old->prefix_bits;
     if (new.prefix_bits < 8 * address_size_bytes(&new))
         host = address_format(&new, value);
     /* An IPv6 router's first address is link-local, and the file need not list it. */
     const int r = settings_edit_set_string(text, "virtual_routers[0].addresses[1]", host, err);
-    return r == -ENOENT ? settings_edit_set_string(text, "virtual_routers[0].addresses[0]", host, err) : r;
+    return r == -ENOENT
+               ? settings_edit_set_string(text, "virtual_routers[0].addresses[0]", host, err)
+               : r;
 }
 
 static int edit_router(char **text, const struct setup_machine *machine,
@@ -161,12 +173,15 @@ static int edit_router(char **text, const struct setup_machine *machine,
 {
     const struct setup_answers *old = &machine->configured_values;
 
-    if (strcmp(answers->vrid, old->vrid) == 0 && strcmp(answers->virtual_address, old->virtual_address) == 0)
+    if (strcmp(answers->vrid, old->vrid) == 0 &&
+        strcmp(answers->virtual_address, old->virtual_address) == 0)
         return 0;
     if (machine->settings->router_count > 1)
         return err_set(err, ENOTSUP, "there are several virtual routers; " EDIT_BY_HAND);
     const int r = settings_edit_set(text, "virtual_routers[0].vrid", answers->vrid, err);
-    return r < 0 ? r : edit_virtual_address(text, &machine->settings->routers[0].params, answers->virtual_address, err);
+    return r < 0 ? r
+                 : edit_virtual_address(text, &machine->settings->routers[0].params,
+                                        answers->virtual_address, err);
 }
 
 static int edit_regha_config(char **text, const struct setup_machine *machine,
@@ -203,19 +218,26 @@ static int put_if_different(struct admin_change *change, const char *path, const
 {
     const struct admin_file *file = admin_change_get(change, path);
 
-    return file && strcmp(file->data, text) == 0 ? 0 : admin_change_put(change, path, text, access, err);
+    return file && strcmp(file->data, text) == 0
+               ? 0
+               : admin_change_put(change, path, text, access, err);
 }
 
-static int stage_registry_config(const struct setup_machine *machine, const struct setup_answers *answers,
-                                 struct admin_change *change, struct err *err)
+static int stage_registry_config(const struct setup_machine *machine,
+                                 const struct setup_answers *answers, struct admin_change *change,
+                                 struct err *err)
 {
-    const struct admin_file *file =
-        machine->needs_new_registry_config ? NULL : admin_change_get(change, machine->registry_path);
+    const struct admin_file *file = machine->needs_new_registry_config
+                                        ? NULL
+                                        : admin_change_get(change, machine->registry_path);
     CLEANUP(cleanup_free_string)
     char *text = copy_or_generate(file, setup_config_format_registry_yaml, answers);
-    const int r = text ? edit_registry_config(&text, machine, answers, err) : err_set(err, ENOMEM, "out of memory");
+    const int r = text ? edit_registry_config(&text, machine, answers, err)
+                       : err_set(err, ENOMEM, "out of memory");
 
-    return r < 0 ? r : put_if_different(change, machine->registry_path, text, ADMIN_ACCESS_REGISTRY, err);
+    return r < 0
+               ? r
+               : put_if_different(change, machine->registry_path, text, ADMIN_ACCESS_REGISTRY, err);
 }
 
 /* The registry has no option for a CA, but Go reads SSL_CERT_FILE, and so do regha's probes. */
@@ -227,38 +249,47 @@ static int stage_storage_ca(const struct setup_machine *machine, const char *pat
     struct err cause;
 
     if (configured_path[0] != '\0' && strcmp(configured_path, SETUP_CONFIG_STORAGE_CA_PATH) != 0)
-        return err_set(err, ENOTSUP, "the registry's environment already names the CA file %.160s", configured_path);
+        return err_set(err, ENOTSUP, "the registry's environment already names the CA file %.160s",
+                       configured_path);
     if (file_read(path, ADMIN_SNAPSHOT_FILE_BYTES_MAX, &file, &cause) < 0)
         return err_set(err, EIO, "%.160s %.80s", path, cause.text);
     if (!strstr(file.bytes, "BEGIN CERTIFICATE") || strstr(file.bytes, "PRIVATE KEY"))
-        return err_set(err, EINVAL, "%.160s must contain PEM certificates and no private key", path);
+        return err_set(err, EINVAL, "%.160s must contain PEM certificates and no private key",
+                       path);
     /* Go skips a certificate that follows a byte order mark. */
-    const int r = put_if_different(change, SETUP_CONFIG_STORAGE_CA_PATH,
-                                   file.bytes + text_splice_bom_bytes(file.bytes), ADMIN_ACCESS_PUBLIC, err);
+    const int r =
+        put_if_different(change, SETUP_CONFIG_STORAGE_CA_PATH,
+                         file.bytes + text_splice_bom_bytes(file.bytes), ADMIN_ACCESS_PUBLIC, err);
     if (r < 0 || configured_path[0] != '\0')
         return r;
     return settings_edit_append(regha_config, "registries[0].environment",
                                 "\"SSL_CERT_FILE=" SETUP_CONFIG_STORAGE_CA_PATH "\"", err);
 }
 
-static int stage_regha_config(const struct setup_machine *machine, const struct setup_options *options,
-                              struct admin_change *change, struct err *err)
+static int stage_regha_config(const struct setup_machine *machine,
+                              const struct setup_options *options, struct admin_change *change,
+                              struct err *err)
 {
     const struct setup_answers *answers = &options->answers;
     CLEANUP(cleanup_free_string)
-    char *text = copy_or_generate(admin_change_get(change, ADMIN_REGHA_CONF), setup_config_format_regha_conf, answers);
+    char *text = copy_or_generate(admin_change_get(change, ADMIN_REGHA_CONF),
+                                  setup_config_format_regha_conf, answers);
 
     if (!text)
         return err_set(err, ENOMEM, "out of memory");
     if (change->is_shared && !setup_answers_have_same_nodes(answers, &machine->configured_values))
-        return err_set(err, EPERM, "with a shared configuration, change the nodes with `reghactl node`");
+        return err_set(err, EPERM,
+                       "with a shared configuration, change the nodes with `reghactl node`");
     int r = edit_regha_config(&text, machine, answers, err);
+    if (r >= 0)
+        r = setup_store_edit_config(&text, machine, answers, err);
     if (r >= 0 && options->storage_ca_path && !answers->skips_storage_verification)
         r = stage_storage_ca(machine, options->storage_ca_path, change, &text, err);
     return r < 0 ? r : put_if_different(change, ADMIN_REGHA_CONF, text, ADMIN_ACCESS_PUBLIC, err);
 }
 
-static int stage_cluster_key(const struct setup_machine *machine, struct admin_change *change, struct err *err)
+static int stage_cluster_key(const struct setup_machine *machine, struct admin_change *change,
+                             struct err *err)
 {
     const char *path = machine->settings ? machine->settings->cluster.key_file : "";
     uint8_t key[HOST_CLUSTER_KEY_BYTES];
@@ -278,7 +309,8 @@ static int stage_cluster_key(const struct setup_machine *machine, struct admin_c
 }
 
 /* The registry's environment takes precedence over config.yml, so an edit may have no effect. */
-static int check_values_take_effect(const struct setup_machine *machine, const struct setup_answers *answers,
+static int check_values_take_effect(const struct setup_machine *machine,
+                                    const struct setup_answers *answers,
                                     struct admin_change *change, struct err *err)
 {
     struct setup_answers effective = {.node_count = 0};
@@ -287,29 +319,36 @@ static int check_values_take_effect(const struct setup_machine *machine, const s
 
     if (!setup_machine_is_configured(machine))
         return 0;
-    const int r = admin_stage_parse_storage(&change->files, &machine->settings->registries[0].params, &info, &storage, err);
+    const int r = admin_stage_parse_storage(
+        &change->files, &machine->settings->registries[0].params, &info, &storage, err);
     if (r == 0)
         setup_machine_copy_registry_values(&info, &storage, &effective);
     explicit_bzero(&storage, sizeof(storage));
     const struct s3_option *option = find_different_option(&effective, answers);
     if (r < 0 || (!option && strcmp(effective.port, answers->port) == 0))
         return r;
-    return err_set(err, ENOTSUP, "the registry's environment or environment_file overrides %s; " EDIT_BY_HAND,
+    return err_set(err, ENOTSUP,
+                   "the registry's environment or environment_file overrides %s; " EDIT_BY_HAND,
                    option ? option->name : "http.addr");
 }
 
-static int stage_certificate(const struct setup_machine *machine, const struct setup_options *options,
-                             struct admin_change *change, struct err *err)
+static int stage_certificate(const struct setup_machine *machine,
+                             const struct setup_options *options, struct admin_change *change,
+                             struct err *err)
 {
-    const struct admin_certificate_options certificate = {.certificate_path = options->certificate_path,
-                                                          .key_path = options->private_key_path,
-                                                          .dns_names = options->dns_names,
-                                                          .dns_name_count = options->dns_name_count};
-    const bool has_new_address = strcmp(options->answers.virtual_address, machine->configured_values.virtual_address) != 0;
+    const struct admin_certificate_options certificate = {
+        .certificate_path = options->certificate_path,
+        .key_path = options->private_key_path,
+        .dns_names = options->dns_names,
+        .dns_name_count = options->dns_name_count};
+    const bool has_new_address =
+        strcmp(options->answers.virtual_address, machine->configured_values.virtual_address) != 0;
 
     if (options->enables_tls)
         return admin_certificate_enable(change, &certificate, err);
-    return has_new_address && machine->registry.uses_tls ? admin_certificate_renew_due(change, false, err) : 0;
+    return has_new_address && machine->registry.uses_tls
+               ? admin_certificate_renew_due(change, false, err)
+               : 0;
 }
 
 int setup_edits_stage(const struct setup_machine *machine, const struct setup_options *options,

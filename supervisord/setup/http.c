@@ -56,6 +56,7 @@ struct reply {
     long status;
     size_t used_bytes;
     char body[4096];
+    char server[sizeof((struct setup_http_response){0}.server)];
     /*
      * Path from the Location header, plus the digest that completes the upload; "" if there is
      * none.
@@ -64,7 +65,7 @@ struct reply {
 };
 
 /*
- * Stores the upload path from the Location header. The host in that header is ignored, because it
+ * Stores the Server header, and the upload path from the Location header. The host in the latter is ignored, because it
  * is the registry's http.host, which may not resolve yet.
  */
 static size_t receive_header(const char *bytes, size_t size, size_t count, void *owner)
@@ -74,6 +75,9 @@ static size_t receive_header(const char *bytes, size_t size, size_t count, void 
 
     snprintf(line, sizeof(line), "%.*s", (int)(size * count), bytes);
     line[strcspn(line, "\r\n")] = '\0';
+    if (strncasecmp(line, "Server: ", strlen("Server: ")) == 0)
+        snprintf(reply->server, sizeof(reply->server), "%.*s", (int)sizeof(reply->server) - 1,
+                 line + strlen("Server: "));
     const char *path = strstr(line, BLOB_UPLOAD_PATH);
     if (path && strncasecmp(line, "Location:", strlen("Location:")) == 0)
         snprintf(reply->upload_path, sizeof(reply->upload_path), "%s%cdigest=" PROBE_CONFIG_DIGEST,
@@ -200,12 +204,19 @@ static int set_s3_error(const struct request *request, const struct reply *reply
 {
     const struct setup_answers *answers = request->answers;
 
-    if (has_s3_error_code(reply, "SignatureDoesNotMatch"))
+    /* Garage returns AccessDenied for the first three, so only its message shows the cause. */
+    if (has_s3_error_code(reply, "SignatureDoesNotMatch") ||
+        strstr(reply->body, "Invalid signature"))
         return err_set(err, EACCES, "the secret key is wrong for access key %.128s",
                        answers->access_key);
-    if (has_s3_error_code(reply, "InvalidAccessKeyId"))
+    if (has_s3_error_code(reply, "InvalidAccessKeyId") || strstr(reply->body, "No such key:"))
         return err_set(err, EACCES, "the storage at %s has no access key %.128s",
                        answers->minio_url, answers->access_key);
+    if (strstr(reply->body, "not allowed to create buckets"))
+        return err_set(
+            err, EACCES,
+            "access key %.64s may not create the bucket %s; create it and allow the key to read and write",
+            answers->access_key, answers->bucket);
     if (has_s3_error_code(reply, "AccessDenied"))
         return err_set(
             err, EACCES,
@@ -249,17 +260,18 @@ int setup_http_negotiate_tls(struct setup_answers *answers, struct err *err)
     return r;
 }
 
-int setup_http_check_minio_alive(const struct setup_answers *answers, struct err *err)
+int setup_http_get_unsigned(const struct setup_answers *answers, const char *path,
+                            struct setup_http_response *ret_response, struct err *err)
 {
-    const struct request request = {answers, "GET", .path = "minio/health/live"};
+    const struct request request = {answers, "GET", .path = path};
     struct reply reply;
     const int r = perform_request(&request, &reply, err);
 
-    if (r < 0 || reply.status == 200)
-        return r;
-    return err_set(err, EPROTO,
-                   "%s is not MinIO's API port: /minio/health/live returned status %ld",
-                   answers->minio_url, reply.status);
+    ret_response->status = reply.status;
+    memcpy(ret_response->server, reply.server, sizeof(ret_response->server));
+    snprintf(ret_response->body, sizeof(ret_response->body), "%.*s",
+             (int)sizeof(ret_response->body) - 1, reply.body);
+    return r;
 }
 
 int setup_http_check_bucket_access(const struct setup_answers *answers, struct err *err)

@@ -21,8 +21,15 @@
  */
 int setup_http_negotiate_tls(struct setup_answers *answers, struct err *err);
 
-/* Checks that MinIO responds at the endpoint. Needs no credentials. */
-int setup_http_check_minio_alive(const struct setup_answers *answers, struct err *err);
+struct setup_http_response {
+    long status;
+    char server[64]; /* The Server header, or "". */
+    char body[1024]; /* The start of the body. */
+};
+
+/* Sends a GET without credentials. `path` has no leading slash. */
+int setup_http_get_unsigned(const struct setup_answers *answers, const char *path,
+                            struct setup_http_response *ret_response, struct err *err);
 
 /* Tests the credentials by listing the bucket. Returns 1 if the bucket exists, 0 if not. */
 int setup_http_check_bucket_access(const struct setup_answers *answers, struct err *err);

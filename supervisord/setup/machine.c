@@ -18,6 +18,7 @@
 
 /* The environment file of the systemd unit in MinIO's packages. */
 #define MINIO_ENV_FILE_PATH      "/etc/default/minio"
+#define SILO_ENV_FILE_PATH       "/etc/default/silo" /* Silo reads it after MinIO's file. */
 #define MINIO_ENV_FILE_BYTES_MAX 65536
 
 bool setup_machine_is_configured(const struct setup_machine *machine)
@@ -247,7 +248,11 @@ static void guess_from_minio(struct setup_machine *machine)
     struct err ignored_err;
     CLEANUP(file_free) struct file file = {.bytes = NULL};
 
-    if (file_read(MINIO_ENV_FILE_PATH, MINIO_ENV_FILE_BYTES_MAX, &file, &ignored_err) < 0)
+    if (file_read(SILO_ENV_FILE_PATH, MINIO_ENV_FILE_BYTES_MAX, &file, &ignored_err) == 0 &&
+        !strstr(file.bytes, "MINIO_VOLUMES="))
+        file_free(&file);
+    if (!file.bytes &&
+        file_read(MINIO_ENV_FILE_PATH, MINIO_ENV_FILE_BYTES_MAX, &file, &ignored_err) < 0)
         return;
     machine->minio_volumes_problem = setup_minio_volumes_parse(file.bytes, &volumes);
     choose_local_address(machine, &volumes);

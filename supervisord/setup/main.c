@@ -40,10 +40,11 @@ static const char usage[] =
     "Storage:\n"
     "  -k, --access-key KEY    S3 access key\n"
     "  -f, --secret-file FILE  read the S3 secret key from FILE, or - for standard input\n"
-    "  -m, --minio URL         S3 endpoint (http://127.0.0.1:9000)\n"
+    "  -m, --s3 URL            S3 endpoint (the local server); --minio is the same\n"
     "  -b, --bucket NAME       bucket (registry)\n"
     "      --region NAME       region (us-east-1)\n"
     "      --storage-ca FILE   CA certificate of an endpoint that uses TLS\n"
+    "      --garage-config FILE  Garage's configuration (/etc/garage.toml)\n"
     "Security:\n"
     "      --tls               serve TLS with a certificate from the cluster's own CA\n"
     "      --dns-name NAME     add NAME to that certificate; may be repeated\n"
@@ -74,6 +75,7 @@ enum long_option {
     OPTION_LOGIN,
     OPTION_STORAGE_CA,
     OPTION_OPEN_FIREWALL,
+    OPTION_GARAGE_CONFIG,
 };
 
 static int report_usage_error(const char *text)
@@ -116,8 +118,7 @@ static int read_secret_key(const char *path, struct setup_answers *answers)
         return EXIT_FAILURE;
     }
     if (file.stat.st_mode & (S_IRWXG | S_IRWXO))
-        status =
-            report_usage_error("others may read the secret file; run chmod 600 on it");
+        status = report_usage_error("others may read the secret file; run chmod 600 on it");
     else
         status = store_secret_key(file.bytes, answers);
     file_free(&file);
@@ -184,7 +185,8 @@ static int handle_security_option(int option, struct setup_options *options)
         return copy_argument(optarg, options->login_user, sizeof(options->login_user));
     case OPTION_STORAGE_CA:
         options->storage_ca_path = optarg;
-        return copy_argument(optarg, options->answers.storage_ca_path, sizeof(options->answers.storage_ca_path));
+        return copy_argument(optarg, options->answers.storage_ca_path,
+                             sizeof(options->answers.storage_ca_path));
     case OPTION_JOIN:
         options->join_source = optarg;
         return 0;
@@ -213,6 +215,9 @@ static int handle_option(int option, struct setup_options *options)
         return copy_argument(optarg, answers->port, sizeof(answers->port));
     case OPTION_REGION:
         return copy_argument(optarg, answers->region, sizeof(answers->region));
+    case OPTION_GARAGE_CONFIG:
+        options->garage_config_path = optarg;
+        return 0;
     case OPTION_VRID:
         return copy_argument(optarg, answers->vrid, sizeof(answers->vrid));
     default:
@@ -227,6 +232,8 @@ static int parse_options(int argc, char **argv, struct setup_options *options)
         {"nodes", required_argument, NULL, 'n'},
         {"access-key", required_argument, NULL, 'k'},
         {"secret-file", required_argument, NULL, 'f'},
+        {"s3", required_argument, NULL, 'm'},
+        {"garage-config", required_argument, NULL, OPTION_GARAGE_CONFIG},
         {"minio", required_argument, NULL, 'm'},
         {"bucket", required_argument, NULL, 'b'},
         {"region", required_argument, NULL, OPTION_REGION},
@@ -290,7 +297,8 @@ static int run(struct setup_options *options, struct err *err)
         return err_set(err, EIO, "cannot initialize libsodium");
     umask(022);
     setvbuf(stdout, NULL, _IOLBF, 0); /* Progress must appear in order with errors. */
-    return options->prints_json ? run_with_json(options, &call, err) : setup_run(options, &call, err);
+    return options->prints_json ? run_with_json(options, &call, err)
+                                : setup_run(options, &call, err);
 }
 
 int main(int argc, char **argv)

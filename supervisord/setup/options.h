@@ -12,7 +12,8 @@ struct setup_options {
     const char *join_source; /* A join file, "-" for a token on standard input, or NULL. */
     /* The operator's certificate and key for the registry; NULL if not given. */
     const char *certificate_path, *private_key_path;
-    const char *storage_ca_path; /* The CA file to install for the storage; NULL if not given. */
+    const char *storage_ca_path;    /* The CA file to install for the storage; NULL if not given. */
+    const char *garage_config_path; /* NULL selects /etc/garage.toml. */
     const char *dns_names[SETUP_OPTIONS_DNS_NAMES_MAX];
     size_t dns_name_count;
     char login_user[128]; /* The user to add; "" leaves the login as it is. */

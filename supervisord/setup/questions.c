@@ -9,6 +9,7 @@
 #include "supervisord/setup/http.h"
 #include "supervisord/setup/nodes.h"
 #include "supervisord/setup/prompt.h"
+#include "supervisord/setup/store.h"
 
 #define NODE_LIST_BYTES (SETUP_ANSWERS_NODES_MAX * 64)
 
@@ -32,7 +33,8 @@ static int prompt_nodes(const struct setup_machine *machine, struct setup_answer
         printf("MINIO_VOLUMES %s.\n", machine->minio_volumes_problem);
     setup_nodes_format(&machine->guessed_values, node_list, sizeof(node_list));
     do {
-        if (!setup_prompt_text("Addresses of all nodes, separated by spaces", node_list, sizeof(node_list)))
+        if (!setup_prompt_text("Addresses of all nodes, separated by spaces", node_list,
+                               sizeof(node_list)))
             return fail_no_answer(err);
         r = setup_nodes_parse(node_list, answers, err);
         if (r == 0)
@@ -51,7 +53,8 @@ static int complete_nodes(const struct setup_machine *machine, struct setup_answ
     if (is_interactive)
         return prompt_nodes(machine, answers, err);
     if (machine->minio_volumes_problem)
-        return err_set(err, EINVAL, "MINIO_VOLUMES %s; use --nodes", machine->minio_volumes_problem);
+        return err_set(err, EINVAL, "MINIO_VOLUMES %s; use --nodes",
+                       machine->minio_volumes_problem);
     if (machine->guessed_values.node_count < 2)
         return fail_missing_option("the list of nodes", "--nodes", err);
     setup_answers_fill_missing(answers, &machine->guessed_values);
@@ -79,14 +82,15 @@ static int complete_virtual_address(const struct setup_machine *machine,
 }
 
 static int check_storage_endpoint(const struct setup_machine *machine,
-                                  struct setup_answers *answers, struct err *err)
+                                  struct setup_options *options, struct err *err)
 {
+    struct setup_answers *answers = &options->answers;
     /* A join cannot adapt the files, so it must work with the URL as it is. */
     const int r = machine->join ? 0 : setup_http_negotiate_tls(answers, err);
     if (r < 0)
         return r;
     setup_check_warn_single_storage_node(machine, answers);
-    return setup_http_check_minio_alive(answers, err);
+    return setup_store_identify(machine, options, err);
 }
 
 static int check_s3_keys(const struct setup_answers *answers, struct err *err)
@@ -112,8 +116,10 @@ static int complete_s3_keys(struct setup_answers *answers, bool is_interactive, 
             return r;
         if (has_keys)
             printf("  %s\n", err->text);
-        if (!setup_prompt_text("Access key of the storage", answers->access_key, sizeof(answers->access_key)) ||
-            !setup_prompt_secret("S3 secret key (not shown)", answers->secret_key, sizeof(answers->secret_key)))
+        if (!setup_prompt_text("Access key of the storage", answers->access_key,
+                               sizeof(answers->access_key)) ||
+            !setup_prompt_secret("S3 secret key (not shown)", answers->secret_key,
+                                 sizeof(answers->secret_key)))
             return fail_no_answer(err);
     }
 }
@@ -122,7 +128,8 @@ static int prompt_login_user(struct setup_options *options, struct err *err)
 {
     for (;;) {
         snprintf(options->login_user, sizeof(options->login_user), "admin");
-        if (!setup_prompt_text("Name of the first user", options->login_user, sizeof(options->login_user)))
+        if (!setup_prompt_text("Name of the first user", options->login_user,
+                               sizeof(options->login_user)))
             return fail_no_answer(err);
         if (admin_htpasswd_validate_name(options->login_user, err) == 0)
             return 0;
@@ -134,10 +141,11 @@ static int prompt_features(const struct setup_machine *machine, struct setup_opt
                            struct err *err)
 {
     if (!options->enables_shared_config)
-        options->enables_shared_config =
-            setup_prompt_confirm("Share the configuration, so that any node can change it for all?", true);
+        options->enables_shared_config = setup_prompt_confirm(
+            "Share the configuration, so that any node can change it for all?", true);
     if (!options->enables_tls && !machine->registry.uses_tls)
-        options->enables_tls = setup_prompt_confirm("Use TLS, with a new CA for this cluster?", true);
+        options->enables_tls =
+            setup_prompt_confirm("Use TLS, with a new CA for this cluster?", true);
     if (options->login_user[0] != '\0' || machine->has_login ||
         !setup_prompt_confirm("Require a login?", true))
         return 0;
@@ -158,17 +166,23 @@ static bool concerns_storage(const struct setup_machine *machine, const struct s
     if (!setup_machine_is_configured(machine) || machine->needs_new_registry_config)
         return !machine->join;
     return !machine->is_reghad_running && machine->configured_values.secret_key[0] != '\0' &&
-           (settings->self_index == SETTINGS_NO_NODE || !settings->nodes[settings->self_index].is_witness);
+           (settings->self_index == SETTINGS_NO_NODE ||
+            !settings->nodes[settings->self_index].is_witness);
 }
 
 /* Returns like setup_questions_complete(). */
-static int complete_storage(const struct setup_machine *machine, struct setup_answers *answers,
+static int complete_storage(const struct setup_machine *machine, struct setup_options *options,
                             bool is_interactive, struct err *err)
 {
+    struct setup_answers *answers = &options->answers;
+    const bool has_url = answers->minio_url[0] != '\0';
+
     setup_answers_fill_missing(answers, &machine->guessed_values);
+    if (!has_url)
+        setup_store_guess_url(options);
     int r = setup_check_storage_options(machine, answers, err);
     if (r == 0)
-        r = check_storage_endpoint(machine, answers, err);
+        r = check_storage_endpoint(machine, options, err);
     return r < 0 ? r : complete_s3_keys(answers, is_interactive, err);
 }
 
@@ -177,7 +191,7 @@ int setup_questions_complete(const struct setup_machine *machine, struct setup_o
 {
     const struct setup_answers *guess = &machine->guessed_values;
     struct setup_answers *answers = &options->answers, defaults = {.node_count = 0};
-    const bool checks_storage = concerns_storage(machine, answers);
+    const bool checks_storage = options->garage_config_path || concerns_storage(machine, answers);
 
     memcpy(defaults.vrid, guess->vrid, sizeof(defaults.vrid));
     memcpy(defaults.port, guess->port, sizeof(defaults.port));
@@ -193,7 +207,8 @@ int setup_questions_complete(const struct setup_machine *machine, struct setup_o
         r = complete_virtual_address(machine, answers, is_interactive, err);
     if (r < 0)
         return r;
-    const int has_bucket = checks_storage ? complete_storage(machine, answers, is_interactive, err) : 1;
+    const int has_bucket =
+        checks_storage ? complete_storage(machine, options, is_interactive, err) : 1;
     /* A configured cluster gets a feature only through its option. */
     if (has_bucket >= 0 && is_interactive && !setup_machine_is_configured(machine))
         r = prompt_features(machine, options, err);

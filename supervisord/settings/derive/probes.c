@@ -492,7 +492,7 @@ static void add_upstream_probe(const struct registry_probe_context *context,
                                      .interval_ns = UPSTREAM_PROBE_INTERVAL_NS,
                                      .timeout_ns = UPSTREAM_PROBE_TIMEOUT_NS};
 
-        snprintf(probe.url, sizeof(probe.url), "tcp://%s%.200s%s:%u", is_ipv6 ? "[" : "",
+        snprintf(probe.url, sizeof(probe.url), "tcp://%s%.200s%s:%d", is_ipv6 ? "[" : "",
                  upstream->host, is_ipv6 ? "]" : "",
                  upstream->port != 0 ? upstream->port : upstream->default_port);
         if (upstream->kind != REGISTRY_ENDPOINT_UPSTREAM_REGISTRY ||

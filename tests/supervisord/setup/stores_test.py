@@ -1,0 +1,94 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""reghactl setup on one machine with a real Garage or SeaweedFS: stores_test.py PROGRAMS garage|seaweedfs. Needs root."""
+import json
+import os
+import pathlib
+import sys
+import tempfile
+
+from program_test import ADDRESS, NODE, Stage, refuses
+import garage
+from machine import wait_for
+
+CLUSTER = ("--nodes", NODE, "--address", ADDRESS)
+
+
+def keys(stage):
+    (stage.folder / "secret").write_text(garage.SECRET_KEY + "\n")
+    return "--access-key", garage.ACCESS_KEY, "--secret-file", stage.folder / "secret"
+
+
+def set_up(stage, group):
+    """Setup finds the server by itself, writes `group`, never mentions MinIO, and is safe to repeat."""
+    done = stage.setup("--yes", *CLUSTER, *keys(stage))
+    assert done.returncode == 0, done.stdout + done.stderr
+    configuration = stage.read("/etc/regha/regha.conf")
+    assert group in configuration, configuration
+    texts = done.stdout + done.stderr + configuration + stage.read("/etc/docker/registry/config.yml")
+    assert "minio" not in texts.lower(), texts
+
+    def probes_are_up():
+        rows = json.loads(stage.machine.run("reghactl", "-j", "show", "probes").stdout)
+        return {"store", "bucket", "bucket-write", "registry-read"} <= {row["name"] for row in rows if row["health"] == "up"}
+    wait_for("the probes to succeed", probes_are_up, 30, every=0.2)
+    before = stage.files()
+    assert stage.setup("--yes", *keys(stage)).returncode == 0 and stage.files() == before
+    print(f"ok setup wrote {group}", flush=True)
+
+
+def with_garage(stage, program):
+    """All ports differ from the defaults, so that setup must read them from garage.toml."""
+    path = stage.folder / "etc/garage.toml"
+    good = garage.configuration(stage.folder, "127.0.0.1", 1, (4900, 4901, 4903))
+    path.write_text(good)
+    path.chmod(0o600)
+    stage.machine.spawn(program, "server", log=stage.folder / "garage.log")
+    garage.initialize([lambda *words: stage.machine.run(program, *words, check=False)])
+    refuses(stage, "the secret key is wrong", *CLUSTER, *keys(stage)[:3], stage.folder / "wrong")
+    refuses(stage, "has no access key GK00", *CLUSTER, "--access-key", "GK00", *keys(stage)[2:])
+    refuses(stage, "may not create the bucket other", *CLUSTER, *keys(stage), "--bucket", "other")
+    refuses(stage, "is not the port of an S3 API", *CLUSTER, *keys(stage), "--s3", "http://127.0.0.1:4903")
+    refuses(stage, "cannot confirm that Garage runs in consistent mode", *CLUSTER, *keys(stage),
+            "--s3", "http://127.0.0.1:4900", "--garage-config", stage.folder / "absent")
+    for text, error in ((good.replace('"consistent"', '"degraded"'), "unless consistency_mode"),
+                        (good.partition("[admin]")[0], "needs Garage's health endpoint")):
+        path.write_text(text)
+        refuses(stage, error, *CLUSTER, *keys(stage))
+    path.write_text(good)
+    set_up(stage, 'store = { kind = "garage"; consistent = true; spare_nodes = 0; health_url = "http://127.0.0.1:4903"; '
+                  "peer_ports = ( 4901 ); }")
+
+
+def with_seaweedfs(stage, program):
+    (stage.folder / "weed").mkdir()
+    stage.machine.spawn(program, "server", "-ip=127.0.0.1", f"-dir={stage.folder}/weed", "-master.telemetry=false",
+                        "-master.volumeSizeLimitMB=64", "-volume.max=40", "-s3", "-s3.port.iceberg=0",
+                        log=stage.folder / "weed.log",
+                        environment={"AWS_ACCESS_KEY_ID": garage.ACCESS_KEY, "AWS_SECRET_ACCESS_KEY": garage.SECRET_KEY})
+    wait_for("SeaweedFS", lambda: stage.machine.run("curl", "-sf", "http://127.0.0.1:8333/healthz",
+                                                    check=False).returncode == 0, 90, every=0.5)
+    set_up(stage, 'store = { kind = "seaweedfs"; spare_nodes = 0; }')
+
+
+def main(programs, store):
+    if os.geteuid() != 0:
+        print("skipped: needs root")
+        return garage.SKIPPED
+    program = garage.find_or_skip("setup on Garage") if store == "garage" else garage.from_conda_forge(store, "weed")
+    if not program:
+        return "weed is not in PATH, and micromamba could not install it from conda-forge"
+    with tempfile.TemporaryDirectory() as folder:
+        os.chmod(folder, 0o755)
+        stage = Stage(pathlib.Path(folder), pathlib.Path(programs).resolve())
+        (stage.folder / "etc/default/minio").unlink()
+        try:
+            stage.begin()
+            {"garage": with_garage, "seaweedfs": with_seaweedfs}[store](stage, program)
+        finally:
+            stage.machine.switch_off()
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(*sys.argv[1:]))
