@@ -167,7 +167,7 @@ def node_down(cluster, _):
     require("n1 is not reachable" in run(n2, "key", "rotate", status=6), "keys were rotated without n1")
     cluster.partition("n3")
     wait_for("n3 to be alone", lambda: not status_of(n3)["majority"], 30, every=0.3)
-    require("majority" in run(n3, "apply", status=6), "apply succeeded without a majority")
+    require("majority" in run(n3, "apply", status=6), "the refusal does not name the majority")
     cluster.heal()
     cluster.revive(n1)
     cluster.wait_in_sync()

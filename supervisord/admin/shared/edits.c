@@ -155,12 +155,12 @@ int admin_edits_check_vanished(const struct admin_snapshot *files,
 
 static size_t get_line_length(const char *line)
 {
-    return strcspn(line, "\n");
+    return strcspn(line, "\r\n");
 }
 
 static const char *skip_line(const char *line)
 {
-    line += get_line_length(line);
+    line += strcspn(line, "\n");
     return line + (*line == '\n');
 }
 

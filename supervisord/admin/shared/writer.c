@@ -11,6 +11,8 @@
 #include "supervisord/admin/config/trial.h"
 #include "supervisord/admin/shared/seal.h"
 
+#define NO_MAJORITY_TEXT "no majority of the nodes is reachable"
+
 #define DISRUPTIVE_DELAY_MS 1500
 #define ISOLATED_PAUSE_MS   800
 #define REVERT_AFTER_NS     (15 * NS_PER_S)
@@ -89,6 +91,10 @@ static int follow_cluster(struct admin_writer *writer, struct admin_state *state
         r = admin_cluster_commit(state, &writer->cluster, &state->generation, err);
         return r == 0 || r == -EAGAIN ? -EINPROGRESS : r;
     }
+    if (admin_snapshot_differs(&generation.files, &state->generation.files, ""))
+        return err_set(err, EBADMSG,
+                       "the cluster's generation %llu differs from the one on this node",
+                       (unsigned long long)generation.serial);
     return admin_cluster_report_installed(state, &writer->cluster, err);
 }
 
@@ -173,7 +179,7 @@ static int run_step(struct admin_writer *writer, struct admin_state *state, stru
         return r;
     return writer->cluster.has_majority
                ? err_set(err, EINPROGRESS, "the nodes have not agreed on a generation yet")
-               : err_set(err, EPERM, "no majority of the nodes is reachable");
+               : err_set(err, EPERM, NO_MAJORITY_TEXT);
 }
 
 int admin_writer_catch_up(struct admin_writer *writer, struct admin_state *state,
@@ -190,7 +196,7 @@ int admin_writer_catch_up(struct admin_writer *writer, struct admin_state *state
         if (writer->cluster.has_majority)
             majority_at = now;
         else if (monotime_since(majority_at, now) >= isolation_timeout_ns)
-            return r == -ECONNREFUSED ? r : -EPERM;
+            return r == -ECONNREFUSED ? r : err_set(err, EPERM, NO_MAJORITY_TEXT);
         if (writer->cluster.has_majority && r != -EINPROGRESS && r != -ECONNREFUSED)
             return r;
         if (!writer->cluster.has_majority || (is_trial && !find_failure(writer, state)))

@@ -123,6 +123,7 @@ static void test_refuses_only_the_undoing_of_another_nodes_change(void **state)
     assert_int_equal(check_undo("a: 1\nb: 1\n", "a: 1\n", "n2", "a: 2\nb: 1\n"), -EPERM);
     assert_int_equal(check_undo("a: 1\n", "a: 1\nauth:\n", "n1", "a: 1\n"), 0);
     assert_int_equal(check_undo("a: 1\n", "a: 1\nauth:\n", "n2", "a: 2\nauth:\n"), 0);
+    assert_int_equal(check_undo("a: 1\n", "a: 1\nauth:\n", "n2", "a: 2\r\nauth:\r\n"), 0);
     assert_int_equal(check_undo("a: 1\n", "a: 2\n", "n2", "a: 3\n"), 0);
 }
 
