@@ -53,8 +53,7 @@ struct vrrp_lb_state {
 /* Sent once a second, if the port's desired state has `wants_measurements`. */
 struct vrrp_lb_test_loss {
     uint32_t id;
-    /* Loss of test packets that this node has with nearly all peers; 0 if there is none. */
-    uint8_t percent;
+    uint8_t percent; /* Loss of test packets that this node has with nearly all peers. */
 };
 
 /* States and counters of virtual routers and peer nodes. */

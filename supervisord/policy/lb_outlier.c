@@ -23,8 +23,13 @@
 #define BUSY_BYTES_PER_SAMPLE 1e6
 #define BYTES_SMOOTHING       0.3
 
-/* A node's test loss must be this many times the mean of the other nodes. */
-#define TEST_LOSS_FACTOR 3
+/*
+ * A node's test loss must reach this minimum, and this multiple of the other nodes' mean. Random
+ * loss of 30 % measures as 21 %, and of 5 % as 5 %. Two nodes always measure the same link.
+ */
+#define TEST_LOSS_PERCENT_MIN 12
+#define TEST_LOSS_FACTOR      3
+#define TEST_LOSS_OTHERS_MIN  2
 
 /* A trial ends when it has had both minimums, or after the maximum if there are few connections. */
 #define TRIAL_DURATION_MIN_NS (15 * NS_PER_S)
@@ -172,7 +177,9 @@ static bool loses_test_packets(const struct lb_outlier_sample *sample, size_t in
         sum += sample->nodes[i].test_loss_percent;
         count++;
     }
-    return count * sample->nodes[index].test_loss_percent > TEST_LOSS_FACTOR * sum;
+    return count >= TEST_LOSS_OTHERS_MIN &&
+           sample->nodes[index].test_loss_percent >= TEST_LOSS_PERCENT_MIN &&
+           count * sample->nodes[index].test_loss_percent > TEST_LOSS_FACTOR * sum;
 }
 
 static enum lb_outlier_cause find_cause(const struct lb_outlier_detector *detector,

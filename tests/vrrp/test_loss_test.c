@@ -18,20 +18,19 @@ static void test_loss_with_all_peers_is_reported(void **state)
         vrrp_test_loss_percent((uint64_t[]){EVERY_FOURTH, EVERY_FOURTH, EVERY_FOURTH}, 3), 25);
 }
 
-static void test_outages_and_lossy_peers_are_not_reported(void **state)
+static void test_outages_and_lossy_peers_count_little(void **state)
 {
     (void)state;
     assert_int_equal(vrrp_test_loss_percent((uint64_t[]){TWO_OUTAGES, TWO_OUTAGES, TWO_OUTAGES}, 3),
-                     0);
+                     3);
     assert_int_equal(vrrp_test_loss_percent((uint64_t[]){EVERY_FOURTH, EVERY_FOURTH, 0}, 3), 0);
     assert_int_equal(vrrp_test_loss_percent(NULL, 0), 0);
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_loss_with_all_peers_is_reported),
-        cmocka_unit_test(test_outages_and_lossy_peers_are_not_reported)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_loss_with_all_peers_is_reported),
+                                       cmocka_unit_test(test_outages_and_lossy_peers_count_little)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -233,6 +233,17 @@ static void test_node_with_a_full_link_is_kept(void **state)
     run_without_outliers(&sim, 600);
 }
 
+static void test_slightly_higher_loss_is_no_outlier(void **state)
+{
+    struct simulation sim = make_simulation(1, 4, 20), pair = make_simulation(1, 2, 20);
+
+    (void)state;
+    sim.all.test_loss_percent = 6;
+    sim.nodes[1].test_loss_percent = pair.nodes[1].test_loss_percent = 14;
+    run_without_outliers(&sim, 60);
+    run_without_outliers(&pair, 60);
+}
+
 static void test_missing_counters_are_unknown(void **state)
 {
     struct simulation sim = make_simulation(1, 4, 20);
@@ -330,6 +341,7 @@ int main(void)
         cmocka_unit_test(test_problems_of_all_nodes_eject_none),
         cmocka_unit_test(test_node_that_joins_during_a_general_problem_is_kept),
         cmocka_unit_test(test_node_with_a_full_link_is_kept),
+        cmocka_unit_test(test_slightly_higher_loss_is_no_outlier),
         cmocka_unit_test(test_missing_counters_are_unknown),
         cmocka_unit_test(test_few_connections_are_enough),
         cmocka_unit_test(test_backoff_doubles_up_to_a_minute),
