@@ -124,7 +124,8 @@ static void observe_control_group(struct lb_outlier_detector *detector,
         all.failed += tally_handshakes(sample->nodes[i].handshakes).failed;
     }
     if (detector->has_control_group)
-        lb_evidence_add(&detector->versus_control_group, all,
+        lb_evidence_add(&detector->versus_control_group,
+                        tally_handshakes(sample->nodes[sample->self_index].handshakes),
                         tally_handshakes(sample->control_group));
     else
         detector->versus_control_group = (struct lb_evidence){{0, 0}, {0, 0}};

@@ -95,6 +95,7 @@ struct lb_outlier_detector {
     struct lb_outlier_node nodes[KERNEL_LB_NODES_MAX];
     struct lb_tally recent_handshakes; /* Of all nodes together. */
     bool has_control_group;
+    /* This node with the rules against this node without them. */
     struct lb_evidence versus_control_group;
 };
 

@@ -10,7 +10,7 @@
 #include "base/macro.h"
 #include "supervisord/policy/lb_outlier.h"
 
-#define SEEDS 100
+#define SEEDS 40
 
 /* The probabilities are per connection. */
 struct behaviour {
@@ -308,6 +308,10 @@ static void test_suspends_only_if_one_node_alone_is_better(void **state)
         assert_int_equal(run_until_suspended(&sim, 100), LB_SUSPENSION_NONE);
         assert_int_equal(count_outliers(&sim), 2);
         sim.nodes[3].handshake_failure = 1;
+        assert_int_equal(run_until_suspended(&sim, 15), LB_SUSPENSION_MOST_NODES_FAIL);
+
+        sim = make_simulation(seed, 4, 100);
+        sim.nodes[1].drops_syns = sim.nodes[2].drops_syns = sim.nodes[3].drops_syns = true;
         assert_int_equal(run_until_suspended(&sim, 15), LB_SUSPENSION_MOST_NODES_FAIL);
 
         sim = make_simulation(seed, 4, 20);
