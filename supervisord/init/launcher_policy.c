@@ -29,10 +29,11 @@ static int replace_policy_file(const struct init_launcher_policy_generator *gene
                                                .flags = FILE_REPLACE_IGNORE_UMASK};
 
     /*
-     * Include the PID in the name, because several systemd units may write the policy at the same
-     * time.
+     * Several systemd units or containers may write the policy at the same time. The PID alone is
+     * not unique, because it is 1 in each container.
      */
-    snprintf(temp_path, sizeof(temp_path), "%s.%d", generator->path, (int)getpid());
+    snprintf(temp_path, sizeof(temp_path), "%s.%d.%lld", generator->path, (int)getpid(),
+             (long long)monotime_now().ns);
     const int r = file_replace(AT_FDCWD, &target, generator->text, generator->used_bytes);
     return r < 0 ? err_set(err, -r, "cannot write %s: %s", generator->path, strerror(-r)) : 0;
 }

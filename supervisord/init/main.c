@@ -133,7 +133,8 @@ static int parse_options(int argc, char **argv, struct options *options)
     return print_usage_hint();
 }
 
-static int prepare_runtime_environment(int *ret_pidfile_fd, struct err *err)
+static int prepare_runtime_environment(const char *pidfile_path, int *ret_pidfile_fd,
+                                       struct err *err)
 {
     if (geteuid() != 0)
         return err_set(err, EPERM, "regha-init needs root: the programs change to their users");
@@ -141,7 +142,7 @@ static int prepare_runtime_environment(int *ret_pidfile_fd, struct err *err)
     int r = init_dirs_create(err);
     if (r < 0)
         return r;
-    const int pidfile_fd = init_pidfile_lock_and_kill_leftovers(INIT_PIDFILE_PATH, err);
+    const int pidfile_fd = init_pidfile_lock_and_kill_leftovers(pidfile_path, err);
     if (pidfile_fd < 0)
         return pidfile_fd;
     /* The PID file stays open until exit, because closing it would release its lock. */
@@ -151,6 +152,14 @@ static int prepare_runtime_environment(int *ret_pidfile_fd, struct err *err)
     if (prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) < 0)
         return err_set_from_errno(err, "cannot become the parent of orphans");
     return 0;
+}
+
+static bool selects_only_launcher(const struct options *options)
+{
+    for (size_t i = 0; i < INIT_PROGRAM_COUNT; i++)
+        if (options->is_program_selected[i] != (i == INIT_LAUNCHER_PROGRAM_INDEX))
+            return false;
+    return true;
 }
 
 static int run_supervisor(struct options *options)
@@ -165,7 +174,11 @@ static int run_supervisor(struct options *options)
 
     memcpy(params.is_program_selected, options->is_program_selected,
            sizeof(params.is_program_selected));
-    if (supervisor != NULL && prepare_runtime_environment(&params.pidfile_fd, &err) == 0 &&
+    params.runs_only_launcher = selects_only_launcher(options);
+    params.pidfile_path =
+        params.runs_only_launcher ? INIT_PIDFILE_LAUNCHER_PATH : INIT_PIDFILE_PATH;
+    if (supervisor != NULL &&
+        prepare_runtime_environment(params.pidfile_path, &params.pidfile_fd, &err) == 0 &&
         loop_new(LOOP_STALL_THRESHOLD_NS, &loop, &err) == 0 &&
         init_supervisor_start(supervisor, loop, &params, &err) == 0)
         status = loop_run(loop);

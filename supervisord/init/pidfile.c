@@ -64,7 +64,7 @@ int init_pidfile_lock_and_kill_leftovers(const char *path, struct err *err)
     return cleanup_take_fd(&fd);
 }
 
-void init_pidfile_write(int fd, const pid_t *pids, size_t count)
+void init_pidfile_write(int fd, const char *path, const pid_t *pids, size_t count)
 {
     char list[PID_LIST_BYTES];
     size_t used_bytes = 0;
@@ -76,5 +76,5 @@ void init_pidfile_write(int fd, const pid_t *pids, size_t count)
                                  (int)pids[i], process_read_start_time_ticks(pids[i]));
     if (ftruncate(fd, 0) < 0 || pwrite(fd, list, used_bytes, 0) < 0)
         log_warning("cannot write the list of running programs" LOG_ID("cannot note what runs"),
-                    "path=%s reason=\"%s\"", INIT_PIDFILE_PATH, strerror(errno));
+                    "path=%s reason=\"%s\"", path, strerror(errno));
 }

@@ -15,6 +15,8 @@
 #include "base/err.h"
 
 #define INIT_PIDFILE_PATH "/run/regha/init.pids"
+/* For a regha-init that runs only regha-launcher, beside one that runs the other programs. */
+#define INIT_PIDFILE_LAUNCHER_PATH "/run/regha/init-launcher.pids"
 
 /*
  * Locks the PID file, kills the programs left by a previous regha-init and waits for them to exit.
@@ -25,6 +27,6 @@
 int init_pidfile_lock_and_kill_leftovers(const char *path, struct err *err);
 
 /* Records the programs that are running; PIDs of 0 are skipped. */
-void init_pidfile_write(int fd, const pid_t *pids, size_t count);
+void init_pidfile_write(int fd, const char *path, const pid_t *pids, size_t count);
 
 #endif

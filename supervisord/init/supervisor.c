@@ -35,10 +35,10 @@ static const struct init_program program_defaults[INIT_PROGRAM_COUNT] = {
      .stop_phase = 1,
      .stop_timeout_ns = 5 * NS_PER_S,
      .oom_score_adjust = -900},
-    {.name = "regha-launcher",
-     .stop_phase = 2,
-     .stop_timeout_ns = 90 * NS_PER_S,
-     .oom_score_adjust = -500},
+    [INIT_LAUNCHER_PROGRAM_INDEX] = {.name = "regha-launcher",
+                                     .stop_phase = 2,
+                                     .stop_timeout_ns = 90 * NS_PER_S,
+                                     .oom_score_adjust = -500},
     [REGHAD_PROGRAM_INDEX] = {.name = "reghad",
                               .stop_phase = 0,
                               .stop_timeout_ns = 5 * NS_PER_S,
@@ -157,7 +157,8 @@ static void begin_shutdown(struct init_supervisor *supervisor, int status, struc
     supervisor->is_stopping = true;
     supervisor->exit_status = status;
     supervisor->stop_phase = 0;
-    init_admin_stop(&supervisor->admin);
+    if (!supervisor->runs_only_launcher)
+        init_admin_stop(&supervisor->admin);
     systemd_notify_stopping(&supervisor->systemd_notifier);
     for (size_t i = 0; i < INIT_PROGRAM_COUNT; i++)
         loop_timer_cancel(supervisor->loop, &supervisor->programs[i].restart_timer);
@@ -174,7 +175,7 @@ static void refresh_credentials(struct init_supervisor *supervisor)
     static char variable[] = "CREDENTIALS_DIRECTORY=" INIT_CREDENTIAL_DIR;
     struct err err;
 
-    if (getenv("CREDENTIALS_DIRECTORY") != NULL)
+    if (supervisor->runs_only_launcher || getenv("CREDENTIALS_DIRECTORY") != NULL)
         return;
     supervisor->programs[REGHAD_PROGRAM_INDEX].extra_env = variable;
     if (init_credential_copy_all(&err) < 0)
@@ -287,7 +288,7 @@ static void update_pidfile(void *owner, struct monotime now)
     if (memcmp(pids, supervisor->pids_in_pidfile, sizeof(pids)) == 0)
         return;
     memcpy(supervisor->pids_in_pidfile, pids, sizeof(pids));
-    init_pidfile_write(supervisor->pidfile_fd, pids, INIT_PROGRAM_COUNT);
+    init_pidfile_write(supervisor->pidfile_fd, supervisor->pidfile_path, pids, INIT_PROGRAM_COUNT);
 }
 
 static void handle_signal(void *owner, int signo, struct monotime now)
@@ -339,7 +340,10 @@ int init_supervisor_start(struct init_supervisor *supervisor, struct loop *loop,
     static const int signals[] = {SIGCHLD, SIGHUP, SIGINT, SIGQUIT, SIGTERM, 0};
     int r = 0;
 
-    *supervisor = (struct init_supervisor){.loop = loop, .pidfile_fd = params->pidfile_fd};
+    *supervisor = (struct init_supervisor){.loop = loop,
+                                           .runs_only_launcher = params->runs_only_launcher,
+                                           .pidfile_path = params->pidfile_path,
+                                           .pidfile_fd = params->pidfile_fd};
     memcpy(supervisor->is_program_selected, params->is_program_selected,
            sizeof(supervisor->is_program_selected));
     loop_timer_init(&supervisor->stop_timer, "stop", handle_stop_deadline, supervisor);
@@ -350,7 +354,8 @@ int init_supervisor_start(struct init_supervisor *supervisor, struct loop *loop,
                                  supervisor->reghad_path, err);
     if (r < 0)
         return r;
-    init_admin_prepare(&supervisor->admin, loop, params->libexec_dir);
+    if (!params->runs_only_launcher)
+        init_admin_prepare(&supervisor->admin, loop, params->libexec_dir);
     r = loop_watch_signals(loop, signals, handle_signal, supervisor);
     if (r < 0)
         return err_set(err, -r, "cannot take signals: %s", strerror(-r));

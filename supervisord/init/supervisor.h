@@ -18,7 +18,8 @@
 #include "supervisord/init/launcher_policy.h"
 #include "supervisord/init/program.h"
 
-#define INIT_PROGRAM_COUNT 4
+#define INIT_PROGRAM_COUNT          4
+#define INIT_LAUNCHER_PROGRAM_INDEX 2
 
 struct init_supervisor_params {
     char *libexec_dir; /* Directory that contains regha's executables. */
@@ -26,6 +27,9 @@ struct init_supervisor_params {
     char *log_level;
     /* Which programs to run, indexed in start order. */
     bool is_program_selected[INIT_PROGRAM_COUNT];
+    /* Another regha-init, usually in another container, runs reghad and handles its files. */
+    bool runs_only_launcher;
+    const char *pidfile_path;
     int pidfile_fd; /* Returned by init_pidfile_lock_and_kill_leftovers(). */
 };
 
@@ -37,6 +41,8 @@ struct init_supervisor {
     struct init_launcher_policy_generator policy_generator;
     struct init_admin admin;
     char reghad_path[PATH_MAX];
+    bool runs_only_launcher;
+    const char *pidfile_path;
     int pidfile_fd; /* The locked PID file that lists the running programs. */
     pid_t pids_in_pidfile[INIT_PROGRAM_COUNT];
     bool is_started;

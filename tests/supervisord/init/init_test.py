@@ -228,6 +228,26 @@ def a_killed_one_leaves_nothing_to_the_next(stage):
     assert not state.exists() or state.read_text().split()[2] == "Z"
 
 
+def the_launcher_can_have_its_own_regha_init(stage):
+    stage.wait_started()
+    assert stage.stop() == 0
+    key_copy = pathlib.Path("/run/regha/credentials/cluster.key")
+    key_copy.unlink()
+    stage.start("--only", "regha-launcher")
+    launcher_init = stage.process
+    wait_for("the launcher", lambda: stage.starts("regha-launcher") == 2)
+    assert not key_copy.exists()
+    second = subprocess.run([stage.regha_init, "--libexec", stage.folder, "-c", stage.config, "--only", "regha-launcher"],
+                            stderr=subprocess.PIPE, text=True, timeout=60)
+    assert second.returncode == 1 and "another regha-init runs" in second.stderr, second.stderr
+    stage.start("--only", "regha-net", "--only", "regha-vrrp", "--only", "reghad")
+    wait_for("the other programs", lambda: all(stage.starts(name) == 2 for name in PROGRAMS))
+    assert stage.stop() == 0
+    assert stage.said().count("regha-launcher TERM") == 1 and stage.starts("regha-launcher") == 2, stage.said()
+    launcher_init.terminate()
+    assert launcher_init.wait(30) == 0
+
+
 def the_key_goes_to_reghad_alone(stage):
     copy = pathlib.Path("/run/regha/credentials/cluster.key")
     stage.wait_started()
@@ -285,6 +305,7 @@ CASES = (
     (a_deaf_program_is_killed_when_asked_twice, (("regha-launcher-deaf", ""),)),
     (orphans_are_reaped_and_do_not_outlive_the_stop, (("regha-launcher-orphan", ""),)),
     (a_killed_one_leaves_nothing_to_the_next, ()),
+    (the_launcher_can_have_its_own_regha_init, ()),
     (the_key_goes_to_reghad_alone, ()),
     (secrets_of_probes_go_to_reghad, ()),
     (the_policy_alone_can_be_written, ()),
