@@ -7,6 +7,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <string.h>
 
 #define REGISTRY_NAME_BYTES 32
 #define REGISTRY_PATH_BYTES 256
@@ -98,5 +99,19 @@ struct registry_params {
 #define REGISTRY_PARAMS_ENVIRONMENT_SOURCE(params)                                                 \
     ((struct registry_environment_source){(params)->environment, (params)->environment_bytes,      \
                                           (params)->environment_file})
+
+/*
+ * Returns true if `program` is a container engine (podman, docker, nerdctl). If the engine is
+ * killed, its container keeps listening on the port until the next "run --replace" removes it. A
+ * busy port must therefore not block the start.
+ */
+static inline bool registry_params_is_container_engine(const char *program)
+{
+    const char *slash = strrchr(program, '/');
+    const char *name = slash ? slash + 1 : program;
+
+    return strcmp(name, "podman") == 0 || strcmp(name, "docker") == 0 ||
+           strcmp(name, "nerdctl") == 0;
+}
 
 #endif

@@ -42,20 +42,6 @@ registry_validation_split_string_list(const char *list, size_t list_bytes,
     return count;
 }
 
-bool registry_validation_is_container_engine(const char *program)
-{
-    static const char *const names[] = {"podman", "docker", "nerdctl"};
-    const char *name = program;
-
-    for (const char *cursor = program; *cursor != '\0'; cursor++)
-        if (*cursor == '/')
-            name = cursor + 1;
-    for (size_t i = 0; i < ARRAY_SIZE(names); i++)
-        if (strlen(name) == strlen(names[i]) && memcmp(name, names[i], strlen(name)) == 0)
-            return true;
-    return false;
-}
-
 bool registry_validation_is_string_list(const char *list, size_t list_bytes, size_t max_count)
 {
     size_t count = 0;

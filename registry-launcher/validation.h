@@ -42,13 +42,6 @@ registry_validation_split_string_list(const char *list, size_t list_bytes,
                                       const char *strings[REGISTRY_STRING_LIST_ITEMS_MAX + 1]);
 
 /*
- * Returns true if `program` is a container engine (podman, docker, nerdctl). If the engine is
- * killed, its container keeps listening on the port until the next "run --replace" removes it. A
- * busy port must therefore not block the start.
- */
-bool registry_validation_is_container_engine(const char *program);
-
-/*
  * Returns true if `list` has at most `max_count` non-empty strings, each terminated within the
  * buffer.
  */

@@ -426,7 +426,7 @@ void registry_port_checker_set_addresses(struct registry_port_checker *checker,
                                                          params->debug_address};
 
     for (size_t i = 0; i < LISTEN_ADDRESS_COUNT; i++)
-        if (registry_validation_is_container_engine(params->argv) ||
+        if (registry_params_is_container_engine(params->argv) ||
             !registry_listen_parse(addresses[i], &checker->listen_addresses[i]))
             checker->listen_addresses[i].port = 0;
 }

@@ -21,6 +21,7 @@
 #include "supervisord/distribution/registry_binary.h"
 #include "supervisord/distribution/registry_yaml.h"
 #include "supervisord/gc/channel.h"
+#include "supervisord/gc/container.h"
 #include "supervisord/gc/run.h"
 #include "supervisord/gc/store/bucket.h"
 #include "supervisord/gc/store/directory.h"
@@ -50,33 +51,64 @@ static int check_storage_is_supported(const struct registry_storage *storage, st
     return 0;
 }
 
-/*
- * Reads the storage settings from the registry's configuration file. The registry's command must be
- * "PROGRAM serve FILE", because any other command, such as a container's, may use storage that the
- * file does not name.
- */
-static int read_registry_storage_config(int argc, char **argv, struct registry_storage *ret_storage,
-                                        struct err *err)
+static int read_storage_config(const char *path, const char *const *environment, int major_version,
+                               struct registry_storage *ret_storage, struct err *err)
 {
-    const char *registry_binary = getenv(REGISTRY_ENVIRONMENT_BINARY_PATH_VARIABLE);
     struct file file;
     struct err cause_err;
+    int r = file_read(path, REGISTRY_YAML_BYTES_MAX, &file, &cause_err);
 
-    if (argc != 3 || strcmp(argv[1], "serve") != 0)
-        return err_set(
-            err, ENOTSUP,
-            "the registry's command is not PROGRAM serve FILE, so its storage is not known for sure");
-    int r = file_read(argv[2], REGISTRY_YAML_BYTES_MAX, &file, &cause_err);
     if (r < 0)
-        return err_set(err, -r, "%.160s %.80s", argv[2], cause_err.text);
-    const struct registry_config_source source = {
-        file.bytes, file.length_bytes, (const char *const *)environ,
-        registry_binary ? registry_binary_detect_major_version(registry_binary) : 0};
+        return err_set(err, -r, "%.160s %.80s", path, cause_err.text);
+    const struct registry_config_source source = {file.bytes, file.length_bytes, environment,
+                                                  major_version};
     r = registry_yaml_parse_with_environment(&source, NULL, ret_storage, &cause_err);
     file_free(&file);
     if (r < 0)
         return err_set(err, -r, "the registry's configuration is invalid: %.200s", cause_err.text);
     return check_storage_is_supported(ret_storage, err);
+}
+
+static int read_container_storage_config(char **argv, struct registry_storage *ret_storage,
+                                         struct err *err)
+{
+    struct gc_container container;
+    struct err cause_err;
+    int r = gc_container_parse((const char *const *)argv + 1, (const char *const *)environ,
+                               &container, &cause_err);
+
+    if (r == 0)
+        r = gc_container_check_path(&container, container.config_path, &cause_err);
+    if (r == 0) {
+        r = read_storage_config(container.config_path, container.environment.variables, 0,
+                                ret_storage, err);
+        if (r < 0 || ret_storage->driver != REGISTRY_STORAGE_FILESYSTEM)
+            return r;
+        r = gc_container_check_path(&container, ret_storage->directory, &cause_err);
+    }
+    return r < 0 ? err_set(err, -r, "the registry's podman command is not supported: %.200s",
+                           cause_err.text)
+                 : 0;
+}
+
+/*
+ * Reads the storage settings from the registry's configuration file. Any command other than
+ * "PROGRAM serve FILE" or podman may use storage that the file does not name.
+ */
+static int read_registry_storage_config(int argc, char **argv, struct registry_storage *ret_storage,
+                                        struct err *err)
+{
+    const char *program = getenv(REGISTRY_ENVIRONMENT_BINARY_PATH_VARIABLE);
+
+    if (program && strcmp(basename(program), "podman") == 0)
+        return read_container_storage_config(argv, ret_storage, err);
+    if (argc != 3 || strcmp(argv[1], "serve") != 0)
+        return err_set(
+            err, ENOTSUP,
+            "the registry's command is neither PROGRAM serve FILE nor podman, so its storage is not known for sure");
+    return read_storage_config(argv[2], (const char *const *)environ,
+                               program ? registry_binary_detect_major_version(program) : 0,
+                               ret_storage, err);
 }
 
 static int run_gc_job(int argc, char **argv)

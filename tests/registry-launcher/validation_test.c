@@ -135,11 +135,11 @@ static void splits_argument_list(void **state)
 static void recognizes_container_runtimes(void **state)
 {
     (void)state;
-    assert_true(registry_validation_is_container_engine("/usr/bin/podman"));
-    assert_true(registry_validation_is_container_engine("/usr/bin/docker"));
-    assert_false(registry_validation_is_container_engine("/usr/bin/docker-registry"));
-    assert_false(registry_validation_is_container_engine("/opt/podman/registry"));
-    assert_false(registry_validation_is_container_engine("/usr/bin/pod"));
+    assert_true(registry_params_is_container_engine("/usr/bin/podman"));
+    assert_true(registry_params_is_container_engine("/usr/bin/docker"));
+    assert_false(registry_params_is_container_engine("/usr/bin/docker-registry"));
+    assert_false(registry_params_is_container_engine("/opt/podman/registry"));
+    assert_false(registry_params_is_container_engine("/usr/bin/pod"));
 }
 
 int main(void)

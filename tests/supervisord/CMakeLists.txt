@@ -81,6 +81,9 @@ foreach(name retention verify lock)
     ${CMAKE_CURRENT_SOURCE_DIR}/gc/${name}_test.py ${CMAKE_BINARY_DIR}/bin ${${name}_cases})
   set_tests_properties(supervisord/gc/${name} PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "slow;sanitized" COST 20)
 endforeach()
+add_test(NAME supervisord/gc/container COMMAND Python3::Interpreter
+  ${CMAKE_CURRENT_SOURCE_DIR}/gc/container_test.py ${CMAKE_BINARY_DIR}/bin)
+set_tests_properties(supervisord/gc/container PROPERTIES TIMEOUT 300 LABELS "slow;sanitized")
 add_test(NAME supervisord/gc/real COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/gc/real_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(supervisord/gc/real PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "slow;sanitized" COST 40)

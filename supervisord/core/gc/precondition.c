@@ -10,6 +10,16 @@ static int compare_strings(const void *a, const void *b)
     return strcmp(a, b);
 }
 
+/* A container outlives an engine that is killed, until the next start replaces it. */
+static bool may_have_orphaned_container(const struct world_registry *registry)
+{
+    const struct registry_status *status = &registry->status;
+
+    return registry_params_is_container_engine(registry->settings.params.argv) &&
+           status->pid == 0 && status->exit_cause != REGISTRY_EXIT_CAUSE_NONE &&
+           status->exit_cause != REGISTRY_EXIT_STOP_REQUESTED;
+}
+
 /* Computes an order-independent digest of the addresses of all nodes that may run a registry. */
 static void compute_node_list_digest(const struct world *world, char ret_digest[DIGEST_TEXT_BYTES])
 {
@@ -161,6 +171,10 @@ int gc_precondition_check(const struct core *core, const struct gc_request *requ
         return err_set(err, EAGAIN, "its bundle is not the collector's; see show bundle");
     if (registry->status.pid == 0 && registry->status.exit_cause == REGISTRY_EXIT_PORT_IN_USE)
         return err_set(err, EAGAIN, "another program might write: %s", registry->status.detail);
+    if (may_have_orphaned_container(registry))
+        return err_set(
+            err, EAGAIN,
+            "the container engine did not exit cleanly, so its container might still write; start the registry again");
     if (!request->readonly && !registry->settings.has_drain_timeout)
         return err_set(
             err, ENOTSUP,
