@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The rules of a shared port on one regha-net, packet by packet; the peer is the client, and the other node.
 
-share_test.py REGHA_NET [lapse]. With lapse it also waits for the rules of a killed regha-net to end. Needs root.
+share_test.py REGHA_NET [lapse]. With lapse it also sends a SYN flood, and waits for the rules of a killed regha-net to end. Needs root.
 """
 import pathlib, select, signal, socket, struct, sys
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
@@ -30,7 +30,9 @@ def talk(pairs):
 
 def connect(listener, vip, where=in_peer):
     client = where(lambda: socket.create_connection((vip, PORT)))
-    return client, listener.accept()[0]
+    while (accepted := listener.accept())[1][1] != client.getsockname()[1]:
+        accepted[0].close()
+    return client, accepted[0]
 
 
 def comes_back(vip, send, ttl):
@@ -63,6 +65,18 @@ def send_stray(family, vip):
     return raw
 
 
+def survive_syn_flood(listener, vip):
+    """More untracked SYNs than the rules can record, and then a connection with a SYN cookie."""
+    nft("table ip cookies { chain in { type filter hook prerouting priority -300; tcp dport 7000 notrack; }; }")
+    run("sysctl", "-q", "net.ipv4.tcp_syncookies=2")
+    with in_peer(lambda: socket.socket(socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_TCP)) as raw:
+        for port in range(1024, 20000):
+            raw.sendto(struct.pack("!HHIIBBHHH", port, PORT, 1, 0, 5 << 4, 0x02, 100, 0, 0), (vip, 0))
+    assert vip in nft("list set ip regha_share_owned flooded")
+    talk([connect(listener, vip)])
+    nft("delete table ip cookies")
+
+
 def main():
     socket.setdefaulttimeout(30)
     run(*"ip address add fd09::1/64 dev eth0 nodad".split())
@@ -86,6 +100,9 @@ def main():
         comes_back(vip, send_stray, 151)
         comes_back(vip, send_syn, 189)
     print("  ok   a stray packet goes to the next node, and so does a copy for each connection")
+    if "lapse" in sys.argv:
+        survive_syn_flood(listener, "10.9.0.100")
+        print("  ok   a SYN cookie is accepted during a flood")
     net.kill(signal.SIGSTOP)
     nft("flush ruleset")
     assert "regha_share\n" not in nft("list tables")

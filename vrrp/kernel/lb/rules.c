@@ -16,12 +16,8 @@
 
 #define STRINGIFY(number)       #number
 #define STRINGIFY_VALUE(number) STRINGIFY(number)
-#define NFT_MATCH_MARK(mark)                                                                       \
-    " meta mark & " STRINGIFY_VALUE(KERNEL_LB_FWMARK_MASK) " == " STRINGIFY_VALUE(mark)
-#define NFT_CLEAR_MARK     " meta mark set meta mark & 0xf0ffffff"
-#define NFT_SET_MARK(mark) NFT_CLEAR_MARK " | " STRINGIFY_VALUE(mark)
 
-_Static_assert(KERNEL_LB_FWMARK_MASK == ~0xf0ffffffU, "NFT_CLEAR_MARK clears the masked bits");
+_Static_assert(KERNEL_LB_FWMARK_MASK == ~0xf0ffffffU, "$clearmark clears the masked bits");
 
 static void write_address(FILE *file, const struct address *address)
 {
@@ -63,6 +59,10 @@ static const char *lookup_template_variable(const char *name, uint8_t family)
         {"hash", "jhash ip saddr . tcp sport", "jhash ip6 saddr . tcp sport"},
         /* nft has no lookup with a constant key, so "$key N" computes N from any packet. */
         {"key", "meta mark & 0 |", NULL},
+        {"mark", "meta mark & " STRINGIFY_VALUE(KERNEL_LB_FWMARK_MASK), NULL},
+        {"clearmark", "meta mark set meta mark & 0xf0ffffff", NULL},
+        {"local", STRINGIFY_VALUE(KERNEL_LB_FWMARK_DELIVER_LOCALLY), NULL},
+        {"outgoing", STRINGIFY_VALUE(KERNEL_LB_FWMARK_OUTGOING), NULL},
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(template_variables); i++)
@@ -453,7 +453,7 @@ static void write_new_connection_chains(const struct writer *writer)
  * Writes the chain that decides whether a packet belongs to this node. Only a connected socket is
  * proof. The packet is also tried here if:
  * - conntrack has an open connection or a port mapping (the handshake ends, or a container has it);
- * - its SYN was untracked, or may have been: during a flood, the node that the hash picked tries it;
+ * - its SYN was untracked, or a flood has filled @begun and the hash picked this node;
  * - it has a socket that may be a listener on the virtual address, and conntrack does not object;
  * - it has a socket in TIME-WAIT, which @closed records.
  */
@@ -606,34 +606,30 @@ static void write_snat_to_peer_rule(const struct writer *writer)
  */
 static void write_mark_local_reply_rule(const struct writer *writer)
 {
-    emit_rules(
-        writer,
-        " ct direction reply ct status dnat ct original $ip daddr $virtual meta l4proto tcp" NFT_SET_MARK(
-            KERNEL_LB_FWMARK_DELIVER_LOCALLY) "\n");
+    emit_rules(writer,
+               " ct direction reply ct status dnat ct original $ip daddr $virtual meta l4proto tcp"
+               " $clearmark | $local\n");
 }
 
 /* Also keeps the packets on this node that SYNPROXY sends to the service in a client's name. */
 static void write_local_output_rules(const struct writer *writer)
 {
     write_mark_local_reply_rule(writer);
-    emit_rules(
-        writer,
-        " $ip daddr $virtual tcp dport $port $ttl != %d-%d $flow @begun" NFT_SET_MARK(
-            KERNEL_LB_FWMARK_DELIVER_LOCALLY) "\n"
-                                              " $ip daddr $virtual tcp dport $port $ttl != %d-%d $ip daddr . tcp dport @flooded"
-                                              " $ip saddr != $test fib saddr type != local" NFT_SET_MARK(
-                                                  KERNEL_LB_FWMARK_DELIVER_LOCALLY) "\n",
-        TTL_MARKER_DELIVER_LOCALLY, TTL_MARKER_COPY_FOR_NEXT_NODE, TTL_MARKER_DELIVER_LOCALLY,
-        TTL_MARKER_COPY_FOR_NEXT_NODE);
+    emit_rules(writer,
+               " $ip daddr $virtual tcp dport $port $ttl != %d-%d $flow @begun"
+               " $clearmark | $local\n"
+               " $ip daddr $virtual tcp dport $port $ttl != %d-%d $ip daddr . tcp dport @flooded"
+               " $ip saddr != $test fib saddr type != local $clearmark | $local\n",
+               TTL_MARKER_DELIVER_LOCALLY, TTL_MARKER_COPY_FOR_NEXT_NODE,
+               TTL_MARKER_DELIVER_LOCALLY, TTL_MARKER_COPY_FOR_NEXT_NODE);
 }
 
 static void write_local_delivery_rules(const struct writer *writer)
 {
-    emit_rules(
-        writer,
-        " iif $link $ip daddr $virtual tcp dport $port accept\n"
-        " $ip daddr $virtual $ttl %d" NFT_SET_MARK(KERNEL_LB_FWMARK_DELIVER_LOCALLY) " accept\n",
-        TTL_MARKER_DELIVER_LOCALLY);
+    emit_rules(writer,
+               " iif $link $ip daddr $virtual tcp dport $port accept\n"
+               " $ip daddr $virtual $ttl %d $clearmark | $local accept\n",
+               TTL_MARKER_DELIVER_LOCALLY);
     write_mark_local_reply_rule(writer);
 }
 
@@ -641,8 +637,8 @@ static void write_local_delivery_rules(const struct writer *writer)
 static void write_mark_forwarded_rule(const struct writer *writer)
 {
     emit_rules(writer,
-               " oif $link $ip daddr $virtual $ttl %d-%d ct state untracked" NFT_SET_MARK(
-                   KERNEL_LB_FWMARK_OUTGOING) "\n",
+               " oif $link $ip daddr $virtual $ttl %d-%d ct state untracked"
+               " $clearmark | $outgoing\n",
                TTL_MARKER_DELIVER_LOCALLY, TTL_MARKER_COPY_FOR_NEXT_NODE);
 }
 
@@ -653,9 +649,8 @@ static void write_ttl_guard_rules(const struct writer *writer)
         writer,
         " oif $link $ip daddr $virtual tcp dport $port $ip saddr $test tcp window %d $ttl != %d"
         " counter name rewritten_$id drop\n"
-        " $ip daddr $virtual" NFT_MATCH_MARK(
-            KERNEL_LB_FWMARK_OUTGOING) " ct state untracked"
-                                       " $ip saddr != $virtual $ttl != %d-%d counter name rewritten_$id drop\n",
+        " $ip daddr $virtual $mark == $outgoing ct state untracked"
+        " $ip saddr != $virtual $ttl != %d-%d counter name rewritten_$id drop\n",
         TEST_REPLY_WINDOW, TTL_MARKER_COPY_FOR_NEXT_NODE - 1, TTL_MARKER_DELIVER_LOCALLY,
         TTL_MARKER_COPY_FOR_NEXT_NODE);
 }
@@ -696,18 +691,17 @@ static void write_outgoing_reply_rules(const struct writer *writer)
     const unsigned mtu = writer->binding->desired_state.smaller_peer_mtu;
     const unsigned header_bytes = writer->rules->family == AF_INET6 ? 60 : 40;
 
-    emit_rules(
-        writer,
-        " $ip saddr $virtual tcp sport $port tcp flags == rst $reverse @tried goto disown\n"
-        " $ip saddr $virtual tcp sport $port tcp flags == ack $reverse @closed goto disown\n"
-        " $ip saddr $virtual tcp sport $port counter name sent_$id oif $link" NFT_SET_MARK(
-            KERNEL_LB_FWMARK_OUTGOING) "\n"
-                                       " $ip saddr $virtual tcp sport $port tcp flags & syn != 0 tcp window != 0"
-                                       " counter name connections_$id\n"
-                                       " $ip saddr $virtual tcp sport $port tcp flags & syn != 0 tcp window != 0"
-                                       " ct status & dnat == 0 counter name transfers_$id\n"
-                                       " $ip saddr $virtual tcp sport $port tcp flags == rst | ack ct status dnat oif $link"
-                                       " counter name refused_$id\n");
+    emit_rules(writer,
+               " $ip saddr $virtual tcp sport $port tcp flags == rst $reverse @tried goto disown\n"
+               " $ip saddr $virtual tcp sport $port tcp flags == ack $reverse @closed goto disown\n"
+               " $ip saddr $virtual tcp sport $port counter name sent_$id oif $link"
+               " $clearmark | $outgoing\n"
+               " $ip saddr $virtual tcp sport $port tcp flags & syn != 0 tcp window != 0"
+               " counter name connections_$id\n"
+               " $ip saddr $virtual tcp sport $port tcp flags & syn != 0 tcp window != 0"
+               " ct status & dnat == 0 counter name transfers_$id\n"
+               " $ip saddr $virtual tcp sport $port tcp flags == rst | ack ct status dnat oif $link"
+               " counter name refused_$id\n");
     if (mtu > header_bytes)
         emit_rules(writer,
                    " $ip saddr $virtual tcp sport $port tcp flags & syn != 0"
@@ -741,8 +735,7 @@ static const struct base_chain {
     {"deliver", "filter hook prerouting", 300, SKIP_NON_VIRTUAL_ADDRESSES_RULE,
      write_local_delivery_rules},
     {"disguise", "filter hook prerouting", 310, "", write_rewrite_reply_source_rule},
-    {"unmark", "filter hook input", -310,
-     NFT_MATCH_MARK(KERNEL_LB_FWMARK_DELIVER_LOCALLY) NFT_CLEAR_MARK "\n",
+    {"unmark", "filter hook input", -310, " $mark == $local $clearmark\n",
      write_restore_reply_source_rule},
     {"reveal", "filter hook forward", -310, "", write_restore_reply_source_rule},
     {"untrack", "filter hook output", -310, " $ip saddr $test notrack\n",
@@ -804,11 +797,12 @@ static void write_sets(const struct writer *writer)
     else
         emit_rules(writer, "set addresses { type $type; timeout %ds; }\n",
                    KERNEL_LB_RULES_LIFETIME_S);
-    emit_rules(
-        writer,
-        "set nodes { type ether_addr; size 1024; flags dynamic,timeout; timeout 1h; }\n"
-        "set bound { type $type . inet_service; size 256; flags dynamic,timeout; timeout 30s; }\n"
-        "set flooded { type $type . inet_service; size 256; flags dynamic,timeout; timeout 10s; }\n");
+    emit_rules(writer,
+               "set nodes { type ether_addr; size 1024; flags dynamic,timeout; timeout 1h; }\n"
+               "set bound { type $type . inet_service; size 256;"
+               " flags dynamic,timeout; timeout 30s; }\n"
+               "set flooded { type $type . inet_service; size 256;"
+               " flags dynamic,timeout; timeout 10s; }\n");
     write_node_selection_sets(writer);
     write_connection_set(writer, "begun", "10s");
     write_connection_set(writer, "tried", "1s");

@@ -4,11 +4,13 @@
  *
  * A node is "serving" if it accepts new connections. The nodes pass on packets of unknown
  * connections in a circular order, the forwarding ring. The rules depend only on the configuration
- * and the host's interfaces; they look up the nodes' current roles in lb/membership.h's set and map.
+ * and the host's interfaces; they look up the nodes' current roles (lb/membership.h).
  *
  * The path of a client's packet, by nftables chain:
  *
- *     arrive   separates it from test packets (`test`), copies (`note`), ICMP errors (`error`,
+ *     learn    test packets reveal the nodes' MAC addresses and a listener on the address
+ *     expired  drops forwarded packets once a killed regha-net's table has expired
+ *     arrive   separates clients from test packets (`test`), copies (`note`), ICMP errors (`error`,
  *              sent to all nodes) and packets that a node has already forwarded
  *     spread   on the node that received it: a hash of the client's address and port picks a
  *              node, and further hashes pick again while that node has no share (`pick`)
@@ -16,8 +18,9 @@
  *              `fwd` or `dup` then sends the packet there with its addresses unchanged
  *     own      on that node: a SYN is accepted if the node is serving and a socket listens
  *              (`begin`), and any other packet if it has an established socket
- *     try      weaker evidence, such as a half-open socket or a conntrack entry, may be left
- *              over from another connection. The packet is delivered, but if TCP rejects it,
+ *     try      weaker evidence, such as a half-open socket, a conntrack entry or a recent
+ *              untracked SYN (SYN cookies, SYNPROXY), may be left over from another
+ *              connection. The packet is delivered, but if TCP rejects it,
  *              `disown` drops the rejection and the client's retransmission goes to `next`
  *     next     passes it to the next node of the forwarding ring; the last node passes it to
  *              regha-vrrp, which terminates the connection
