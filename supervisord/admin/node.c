@@ -7,6 +7,7 @@
 #include <json.h>
 
 #include "base/cleanup.h"
+#include "base/monotime.h"
 #include "supervisord/admin/change.h"
 #include "supervisord/admin/config/daemon.h"
 #include "supervisord/admin/config/stage.h"
@@ -16,8 +17,9 @@
 #include "supervisord/policy/bundle_consensus.h"
 #include "supervisord/settings/syntax/edit.h"
 
-#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
-#define LINE_BYTES      192
+#define NAME_CHARACTERS        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
+#define VOTE_EXPIRY_TIMEOUT_NS (15 * NS_PER_S)
+#define LINE_BYTES             192
 
 /* One change of the node list. The arrays are indexed like settings->nodes. */
 struct node_change {
@@ -72,6 +74,29 @@ static int query_node_states(struct node_change *change, struct err *err)
     return count > 0 ? 0 : err_set(err, EPROTO, "reghad did not list the nodes");
 }
 
+static bool lacks_majority(const struct settings *settings)
+{
+    char *output = NULL;
+    struct err ignored_err;
+
+    if (admin_daemon_command(settings, "bundle admin status", &output, &ignored_err) < 0)
+        return false;
+    struct json_object *status = json_tokener_parse(output);
+    const bool is_lacking = strcmp(get_string(status, "majority"), "false") == 0;
+    json_object_put(status);
+    free(output);
+    return is_lacking;
+}
+
+/* reghad counts a node's vote for some seconds after its last heartbeat. */
+static void wait_until_majority_is_lost(const struct settings *settings)
+{
+    const struct monotime deadline = monotime_add(monotime_now(), VOTE_EXPIRY_TIMEOUT_NS);
+
+    while (!lacks_majority(settings) && !monotime_is_deadline_reached(deadline, monotime_now()))
+        admin_daemon_pause();
+}
+
 static bool is_forced_removal(const struct node_change *change)
 {
     return change->call->is_forced && !change->name;
@@ -85,7 +110,8 @@ static int check_reachable_nodes(const struct node_change *change, struct err *e
 
     for (size_t i = 0; i < node_count; i++)
         reachable_count += change->is_reachable[i];
-    if (reachable_count < bundle_consensus_majority_size(node_count) && !is_forced_removal(change))
+    const bool has_majority = reachable_count >= bundle_consensus_majority_size(node_count);
+    if (!has_majority && !is_forced_removal(change))
         return err_set(err, EPERM,
                        "only %zu of %zu nodes are reachable, which is no majority; if the others "
                        "are lost for good, run `reghactl node remove NAME... --force`",
@@ -96,6 +122,8 @@ static int check_reachable_nodes(const struct node_change *change, struct err *e
                            "node %s is not reachable, and a change of the node list needs every "
                            "node that stays; start it, let it join, or remove it",
                            change->settings->nodes[i].name);
+    if (!has_majority)
+        wait_until_majority_is_lost(change->settings);
     return 0;
 }
 
@@ -293,21 +321,6 @@ static void print_advice_for_removed_nodes(const struct node_change *change)
     }
 }
 
-/* After a forced removal, the other remaining nodes still have the former list. */
-static bool lacks_majority(const struct settings *settings)
-{
-    char *output = NULL;
-    struct err ignored_err;
-
-    if (admin_daemon_command(settings, "bundle admin status", &output, &ignored_err) < 0)
-        return false;
-    struct json_object *status = json_tokener_parse(output);
-    const bool is_lacking = strcmp(get_string(status, "majority"), "false") == 0;
-    json_object_put(status);
-    free(output);
-    return is_lacking;
-}
-
 /* Runs after the new list is in effect, so that a removed node is never sent the new keys. */
 static int rotate_keys(const struct node_change *change, struct err *err)
 {
@@ -318,6 +331,7 @@ static int rotate_keys(const struct node_change *change, struct err *err)
         fputs("rotate the cluster key and the admin key\n", call->out);
         return 0;
     }
+    /* The other remaining nodes still have the former list. */
     if (call->is_forced && lacks_majority(change->settings)) {
         fputs("Run the same command on each remaining node. The last one rotates the keys.\n",
               call->out);

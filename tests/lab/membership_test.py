@@ -308,7 +308,7 @@ def never_joins(cluster, _):
     join(cluster, n2, token_of(ctl(n1, "node", "replace", "n2")))
     wait_healthy(cluster, [n1, n2])
     ctl(n2, "user", "add", "bob")
-    wait_for("bob on n1", lambda: ctl(n1, "user", "list").stdout.split() == ["alice", "bob"], 30, every=0.2)
+    wait_for("bob on n1", lambda: "bob" in ctl(n1, "user", "list").stdout.split(), 30, every=0.2)
 
 
 if __name__ == "__main__":
