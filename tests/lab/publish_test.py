@@ -71,5 +71,5 @@ def lockout(cluster, _):
 
 
 if __name__ == "__main__":
-    scenario.main([("lab/publish first bundle", first_bundle), ("lab/publish unreadable file", unreadable_file),
-                   ("lab/publish lockout", lockout)], make=LoneNode)
+    scenario.main([("lab/publish first bundle", first_bundle), ("lab/publish unreadable file", unreadable_file)],
+                  make=LoneNode, only_named=[("lab/publish lockout", lockout)])

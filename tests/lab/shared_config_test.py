@@ -36,7 +36,7 @@ def take_saved_edit(node, path):
     return text
 
 
-def changes_under_load(cluster, _):
+def changes_under_load(cluster, repeat):
     n1, n2, n3 = cluster.nodes
     pulled, pushed = cluster.make_images({"pulled": [200_000], "pushed": [200_000]})
     cluster.push(pulled)
@@ -57,6 +57,9 @@ def changes_under_load(cluster, _):
         require("saved aside" in run(n3, "apply", status=6), "n3 was not informed that its edit was replaced")
         require("# not published" in take_saved_edit(n3, REGHA_CONF), "the edit on n3 is lost")
         require(json.loads(n1.ctl("-j", "apply", seconds=COMMAND_S).stdout) == {"changed": False}, "changed twice")
+        for number in range(1, repeat):
+            edit(cluster.nodes[number % 3], CONFIG, "", f"# {number}\n")
+            run(cluster.nodes[number % 3], "apply")
         key, pids = path_of(n1, "/etc/regha/cluster.key").read_text(), [node.registry_pid() for node in cluster.nodes]
         started = time.monotonic()
         run(n3, "key", "rotate")
@@ -92,12 +95,12 @@ def refusals(cluster, _):
     cluster.wait_in_sync()
 
 
-def broken_registry(cluster, _):
+def broken_registry(cluster, repeat):
     n3 = cluster.nodes[2]
     before = files_of(n3)
     meter = cluster.meter_api(every_ms=50)
     meter.wait_good(0, 30)
-    for _ in range(2):  # the second attempt must be rolled back as well
+    for _ in range(repeat):  # a second attempt must be rolled back as well
         started = time.monotonic()
         edit(n3, CONFIG, "/media/registry", "/proc/self/environ/registry")
         require("did not serve" in run(n3, "apply", status=1), "the reason is missing")

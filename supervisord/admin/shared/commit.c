@@ -166,7 +166,7 @@ static int check_serving(const struct admin_commit *commit, const struct trial *
     if (r == 0 && !cluster->has_majority)
         return err_set(err, EPERM, "the majority was lost during the trial");
     r = r < 0 ? -EINPROGRESS : admin_trial_check(commit->settings, "bundle admin publish", err);
-    if (r == 0 && trial->was_serving && !cluster->is_serving)
+    if (r == 0 && trial->was_serving && !cluster->is_serving && !commit->call->is_forced)
         return err_set(err, EINPROGRESS, "the registry is not ready on any node");
     return r;
 }
@@ -291,6 +291,9 @@ int admin_commit_run(const struct admin_commit *commit, struct err *err)
         fail_trial(commit->writer, serial, err);
         r = settle(commit, true, err);
     }
+    if (r == 0 && !commit->writer->cluster.is_serving)
+        fputs("Warning: the registry is not ready on any node; see reghactl show health\n",
+              commit->call->out);
     if (r == 0)
         fprintf(commit->call->out, "Generation %llu is in effect\n",
                 (unsigned long long)serial + 1);
