@@ -196,7 +196,8 @@ class Machine:
 
     def install(self, build):
         """On the running machine, as somebody does who builds it there."""
-        run("cmake", "--install", build, env={**os.environ, "DESTDIR": str(self.root)})
+        # flock, because "cmake --install" writes to the build directory and machines are set up in parallel.
+        run("flock", build, "cmake", "--install", build, env={**os.environ, "DESTDIR": str(self.root)})
 
     def _mount(self, what, where, *options):
         run("mount", *options, what, where)
@@ -213,6 +214,7 @@ class Machine:
     def boot(self):
         cgroups = own_cgroups(self.name)
         for folder in cgroups:
+            self._remove_cgroup(folder)  # of the previous boot
             folder.mkdir()
             self.undo.callback(self._remove_cgroup, folder)
         enter = " && ".join(f"echo $$ >{folder}/cgroup.procs" for folder in cgroups) or "true"
@@ -242,6 +244,13 @@ class Machine:
         return None
 
     # -- taking away ---------------------------------------------------------------------------
+
+    def power_off(self, orderly=True):
+        """boot() starts the machine again, with its files."""
+        if not orderly:
+            os.kill(self.leader, signal.SIGKILL)
+        self._power_off()
+        self.leader = None
 
     def _power_off(self):
         if self.leader is not None and self.nspawn.poll() is None:

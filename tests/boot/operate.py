@@ -1,0 +1,267 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Runs the procedures of regha-operate(7), exactly as printed, on booted machines.
+
+usage: operate.py [--only PROCEDURE... | --upgrade OLD.deb NEW.deb]   Needs root; the build is in $REGHA_BUILD or build/.
+
+A client pushes and pulls without retries all the time. After each procedure no request may have failed, every node
+must be healthy, and all nodes must have the same files. The procedures take turns on the nodes.
+--only: setup and these procedures. --upgrade: sets the cluster up with OLD.deb, upgrades it and opts in.
+"""
+import argparse
+import itertools
+import os
+import re
+import signal
+import ssl
+import sys
+import time
+
+sys.dont_write_bytecode = True
+from booted_cluster import VIP, BootedCluster
+from machine import run, wait_for
+from run import ROOT, expect, interrupt, say
+from traffic import Traffic
+
+REGHA_CONF, CONFIG_YML = "/etc/regha/regha.conf", "/etc/docker/registry/config.yml"
+
+
+def guide(heading):
+    """The command lines in the ```sh blocks below a heading of the guide."""
+    text = (ROOT / "man/regha-operate.7.md").read_text()
+    section = re.search(rf"^#+ {re.escape(heading)}\n(.*?)^#+ ", text, re.M | re.S)
+    expect(section, f"the guide has no heading {heading}")
+    lines = [line.strip() for block in re.findall(r"```sh\n(.*?) *```", section[1], re.S) for line in block.splitlines()]
+    expect(lines, f"the guide has no commands below {heading}")
+    return lines
+
+
+class Operator:
+    def __init__(self, cluster):
+        self.cluster, self.client, self.traffic = cluster, cluster.client, None
+        self._turns = itertools.count()
+
+    def next_node(self, other_than=None):
+        nodes = [node for node in self.cluster.members if node.node_name != other_than]
+        return nodes[next(self._turns) % len(nodes)]
+
+    def follow(self, heading, node=None):
+        """Runs a procedure on one node and returns its output."""
+        node = node or self.next_node()
+        return "".join(node.shell(line) for line in guide(heading))
+
+    def start_traffic(self):
+        self.cluster.wait_healthy()
+        self.traffic = Traffic(self.client)
+        self.cluster.undo.callback(self.traffic.stop)
+
+    def served_certificates(self):
+        return {self.client.inspect(None, node.address)[1] for node in self.cluster.members}
+
+    def expect_status(self, login, expected):
+        found = {node.node_name: self.client.status(login, node.address) for node in self.cluster.members}
+        expect(set(found.values()) == {expected}, f"login {login and login[0]}: expected {expected}, got {found}")
+
+    def check_cluster(self):
+        self.cluster.wait_healthy()
+        failures = self.traffic.take_failures()
+        expect(not failures, f"{len(failures)} transfers failed: {failures[:4]}")
+        expect(not (paths := self.cluster.differing_files()), f"the nodes differ in {paths}")
+
+
+def printed_password(output):
+    return re.search(r"^Password of .*: (\S+)$", output, re.M)[1]
+
+
+def issue_certificate(operator, node):
+    """Writes a new pair from an outside CA to the node, and returns the certificate as DER."""
+    directory, new_key = operator.cluster.nodes["n1"].folder, "-newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes".split()
+    ca, ca_key = directory / "ca.pem", directory / "ca.key"
+    if not ca.exists():
+        run("openssl", "req", "-x509", *new_key, "-days", "100", "-subj", "/CN=outside CA", "-keyout", ca_key, "-out", ca)
+        operator.client.trust(ca.read_text())
+    certificate = run("openssl", "req", "-x509", *new_key, "-days", "90", "-subj", "/CN=registry", "-CA", ca, "-CAkey", ca_key,
+                      "-addext", f"subjectAltName=IP:{VIP}", "-addext", "basicConstraints=CA:FALSE",
+                      "-keyout", node.root / "root/privkey.pem")
+    node.write("/root/fullchain.pem", certificate + ca.read_text())
+    return ssl.PEM_cert_to_DER_cert(certificate)
+
+
+def set_up_with_tls(operator):
+    cluster = operator.cluster
+    cluster.paste_join_line(cluster.set_up("--shared-config --tls"), "n2", "n3")
+    operator.client.trust(cluster.nodes["n1"].read("/etc/regha/ca.crt"))
+    operator.start_traffic()
+
+
+def set_up_with_old_package(operator):
+    cluster = operator.cluster
+    cluster.set_up("")
+    for node in (cluster.nodes["n2"], cluster.nodes["n3"]):
+        node.write("/root/join", cluster.nodes["n1"].run("cat", "/run/regha/join"), 0o600)
+        node.shell("reghactl setup --yes --join join")
+        cluster.members.append(node)
+    operator.start_traffic()
+
+
+def upgrade_node_by_node(operator):
+    for node in operator.cluster.members:
+        node.install_package(operator.new_package)
+        operator.check_cluster()
+    operator.cluster.nodes["n4"].install_package(operator.new_package)
+
+
+def opt_in(operator):
+    output = operator.follow("Turn on the shared configuration", operator.cluster.nodes["n1"])
+    operator.cluster.paste_join_line(output, "n2", "n3")
+
+
+def require_a_login(operator):
+    operator.expect_status(None, 200)
+    operator.client.login = ("alice", printed_password(operator.follow("Require a login")))
+    others = [failure for failure in operator.traffic.take_failures() if "status 401" not in failure]
+    expect(not others, f"failures that the new login does not explain: {others[:4]}")
+    operator.expect_status(None, 401)
+    operator.expect_status(operator.client.login, 200)
+
+
+def add_a_user(operator):
+    node = operator.next_node()
+    node.write("/root/password.txt", "a password of one's own\n", 0o600)
+    operator.follow("Add a user or change a password", node)
+    operator.expect_status(("ci", "a password of one's own"), 200)
+
+
+def remove_a_user(operator):
+    operator.follow("Remove a user")
+    operator.expect_status(("ci", "a password of one's own"), 401)
+
+
+def renew_the_certificate(operator):
+    before = operator.served_certificates()
+    operator.follow("Renew the certificate")
+    after = operator.served_certificates()
+    expect(len(after) == 1 and not after & before, "not all nodes serve one new certificate")
+
+
+def install_a_certificate(operator):
+    node = operator.next_node()
+    certificate = issue_certificate(operator, node)
+    operator.follow("Install your own certificate", node)
+    expect(operator.served_certificates() == {certificate}, "not all nodes serve the certificate")
+    operator.expect_status(None, 401)
+
+
+def install_its_successor(operator):
+    install_a_certificate(operator)
+
+
+def change_regha_conf(operator):
+    node = operator.next_node()
+    node.shell(f"""echo 'hook_timeout = "7s";' >>{REGHA_CONF}""")
+    operator.follow("Change a configuration file", node)
+    for member in operator.cluster.members:
+        expect(re.search(r"hook_timeout\W+7s", member.run("reghactl", "show", "config")), f"{member.node_name} runs the old file")
+
+
+def change_config_yml(operator):
+    node = operator.next_node()
+    node.shell(f"sed -i 's/^http:.*/&\\n  headers: {{X-Changed: [yes]}}/; /^  headers:$/,+1d' {CONFIG_YML}")
+    operator.follow("Change a configuration file", node)
+    for member in operator.cluster.members:
+        response = operator.client.inspect(operator.client.login, member.address)[0]
+        expect(response.getheader("X-Changed"), f"the registry of {member.node_name} runs the old file")
+
+
+def change_the_s3_keys(operator):
+    operator.cluster.add_s3_user("registry2", "another-long-secret")
+    node = operator.next_node()
+    node.write("/root/secret.txt", "another-long-secret\n", 0o600)
+    operator.follow("Change the S3 keys", node)
+    expect("another-long-secret" in node.read(CONFIG_YML), "config.yml has the old keys")
+    operator.expect_status(None, 401)
+
+
+def rotate_the_cluster_key(operator):
+    before = operator.cluster.nodes["n1"].read("/etc/regha/cluster.key")
+    operator.follow("Rotate the cluster key")
+    for node in operator.cluster.members:
+        left = [path for path, content in operator.cluster.config_files(node).items() if before.strip().encode() in content]
+        expect(not left, f"{node.node_name} has the old key in {left}")
+
+
+def add_a_node(operator):
+    operator.cluster.paste_join_line(operator.follow("Add a node"), "n4")
+    operator.cluster.wait_healthy()
+    operator.expect_status(operator.client.login, 200)
+
+
+def remove_a_node(operator):
+    cluster, removed = operator.cluster, operator.cluster.nodes["n4"]
+    operator.follow("Remove a node", operator.next_node(other_than="n4"))
+    cluster.members.remove(removed)
+    expect(removed.read("/etc/regha/cluster.key") != cluster.members[0].read("/etc/regha/cluster.key"), "n4 has the new key")
+    removed.shell("systemctl disable --now reghad")
+
+
+def replace_a_node(operator):
+    operator.cluster.nodes["n3"].wipe()
+    operator.cluster.paste_join_line(operator.follow("Replace a node", operator.next_node(other_than="n3")), "n3")
+
+
+def reboot_the_active_node(operator):
+    node = next(node for node in operator.cluster.members if node.show_json("routers")[0]["state"] == "active")
+    wait_before, reboot, wait_after = guide("REBOOT A NODE")
+    expect(reboot == "systemctl reboot", f"the guide reboots with {reboot}")
+    node.shell(wait_before)
+    node.power_off()
+    node.boot()
+    wait_for("reghad", lambda: node.status("reghactl", "show", "info") == 0)
+    node.shell(wait_after)
+
+
+ALL = (set_up_with_tls, require_a_login, add_a_user, renew_the_certificate, install_a_certificate, install_its_successor,
+       change_regha_conf, change_config_yml, change_the_s3_keys, rotate_the_cluster_key, add_a_node, remove_a_node,
+       replace_a_node, remove_a_user, reboot_the_active_node)
+UPGRADE = (set_up_with_old_package, upgrade_node_by_node, opt_in, require_a_login, change_config_yml, add_a_node)
+
+
+def run_procedures(operator, procedures):
+    """Stops at the first failure, because each procedure builds on those before it."""
+    for procedure in procedures:
+        name, started = f"operate: {procedure.__name__}", time.monotonic()
+        try:
+            procedure(operator)
+            operator.check_cluster()
+        except Exception as error:
+            say(f"FAILED {name}: {type(error).__name__}: {' '.join(str(error).split())[-1500:]}")
+            operator.cluster.print_journals()
+            return False
+        say(f"ok {name}: {time.monotonic() - started:.0f} s, {operator.traffic.count} images pushed and pulled so far")
+    return True
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__.partition("\n")[0])
+    parser.add_argument("--only", nargs="+", metavar="PROCEDURE", choices=[procedure.__name__ for procedure in ALL])
+    parser.add_argument("--upgrade", nargs=2, metavar=("OLD.deb", "NEW.deb"))
+    options = parser.parse_args()
+    if os.geteuid() != 0:
+        say("SKIPPED operate: needs root")
+        return 0
+    for number in (signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, interrupt)
+    old_package, new_package = options.upgrade or (None, None)
+    chosen = [ALL[0], *(procedure for procedure in ALL[1:] if not options.only or procedure.__name__ in options.only)]
+    cluster = BootedCluster(old_package)
+    try:
+        cluster.open()
+        operator = Operator(cluster)
+        operator.new_package = new_package
+        return not run_procedures(operator, UPGRADE if options.upgrade else chosen)
+    finally:
+        cluster.close()
+
+
+if __name__ == "__main__":
+    sys.exit(main())
