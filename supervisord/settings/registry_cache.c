@@ -62,6 +62,7 @@ int registry_cache_read_settings(struct registry_cache *cache, const char *path,
     host_set_user_data(host, cache);
     host_ops = host_get_callbacks(host);
     host_ops.get_registry_info = get_cached_registry_info;
+    host_ops.is_registry_info_cached = true;
     host_ops.get_registry_error = NULL;
     /* Not needed here: regha-launcher checks the registry's files every ten seconds. */
     host_ops.check_file_as_user = NULL;

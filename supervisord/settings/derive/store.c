@@ -30,13 +30,18 @@ static void check_keys_match_kind(struct defaults_context *defaults,
 }
 
 static void check_kind_matches_driver(struct defaults_context *defaults,
-                                      const struct settings_registry *registry,
+                                      struct settings_registry *registry,
                                       const struct registry_config_info *info)
 {
     const bool is_directory = registry->store.kind == STORE_KIND_DIRECTORY;
 
-    if (registry->store.kind != STORE_KIND_AUTO &&
-        !string_has_prefix(info->storage_driver, is_directory ? "filesystem" : "s3"))
+    if (registry->store.kind == STORE_KIND_AUTO ||
+        string_has_prefix(info->storage_driver, is_directory ? "filesystem" : "s3"))
+        return;
+    /* During a move to other storage, the group applies once the registry runs with that storage. */
+    if (defaults->host->is_registry_info_cached)
+        registry->store = (struct settings_store){.kind = STORE_KIND_AUTO};
+    else
         report_config_error(defaults, &registry->store.kind,
                             "does not match the storage driver \"%s\" of %s", info->storage_driver,
                             registry->params.config_path);

@@ -319,6 +319,8 @@ struct settings_host_ops {
      */
     int (*get_registry_info)(void *owner, const struct registry_params *params,
                              const struct registry_config_info **ret_info);
+    /* get_registry_info() describes the running registry, which may lag behind regha.conf. */
+    bool is_registry_info_cached;
     /*
      * Returns the message for a get_registry_info() error other than -EAGAIN, or NULL if only the
      * errno is known.
