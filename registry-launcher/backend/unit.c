@@ -127,8 +127,11 @@ static void report_exit(struct registry_unit *unit, struct registry_backend_exit
     if (consume_failure_report(unit, &failure)) {
         exit_info = (struct registry_backend_exit_info){failure.cause, 0, failure.detail, false};
     } else if (unit->phase == REGISTRY_UNIT_STARTING) {
+        /* systemd reports "success" if it has not tried to run the program. */
+        const char *result = unit->watch.properties.result;
         snprintf(reason, sizeof(reason), "%s did not start: %s", unit->watch.unit_name,
-                 unit->watch.properties.result);
+                 strcmp(result, "success") == 0 ? "a mount or another dependency is missing"
+                                                : result);
         fail_start(unit, reason, now);
         return;
     }

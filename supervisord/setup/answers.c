@@ -19,6 +19,12 @@ void setup_answers_fill_missing(struct setup_answers *answers, const struct setu
         answers->node_count = defaults->node_count;
         memcpy(answers->nodes, defaults->nodes, sizeof(answers->nodes));
     }
+    fill_if_empty(answers->virtual_address, defaults->virtual_address,
+                  sizeof(answers->virtual_address));
+    fill_if_empty(answers->vrid, defaults->vrid, sizeof(answers->vrid));
+    fill_if_empty(answers->port, defaults->port, sizeof(answers->port));
+    if (answers->directory[0] != '\0')
+        return;
     /*
      * Copy the secret key only if the access keys match, because the storage would reject it with another
      * access key.
@@ -26,10 +32,6 @@ void setup_answers_fill_missing(struct setup_answers *answers, const struct setu
     if (answers->access_key[0] == '\0' || strcmp(answers->access_key, defaults->access_key) == 0)
         fill_if_empty(answers->secret_key, defaults->secret_key, sizeof(answers->secret_key));
     fill_if_empty(answers->access_key, defaults->access_key, sizeof(answers->access_key));
-    fill_if_empty(answers->virtual_address, defaults->virtual_address,
-                  sizeof(answers->virtual_address));
-    fill_if_empty(answers->vrid, defaults->vrid, sizeof(answers->vrid));
-    fill_if_empty(answers->port, defaults->port, sizeof(answers->port));
     fill_if_empty(answers->minio_url, defaults->minio_url, sizeof(answers->minio_url));
     fill_if_empty(answers->region, defaults->region, sizeof(answers->region));
     fill_if_empty(answers->bucket, defaults->bucket, sizeof(answers->bucket));
@@ -56,10 +58,22 @@ bool setup_answers_have_same_nodes(const struct setup_answers *a, const struct s
     return a->node_count == b->node_count;
 }
 
+bool setup_answers_has_s3_setting(const struct setup_answers *answers)
+{
+    return answers->minio_url[0] || answers->region[0] || answers->bucket[0] ||
+           answers->access_key[0] || answers->secret_key[0] || answers->storage_ca_path[0];
+}
+
+static void remove_trailing_slashes(char *text)
+{
+    for (size_t length = strlen(text); length > 1 && text[length - 1] == '/'; length--)
+        text[length - 1] = '\0';
+}
+
 void setup_answers_normalize_url(struct setup_answers *answers)
 {
-    for (size_t end = strlen(answers->minio_url); end > 0 && answers->minio_url[end - 1] == '/';)
-        answers->minio_url[--end] = '\0';
+    remove_trailing_slashes(answers->minio_url);
+    remove_trailing_slashes(answers->directory);
 }
 
 const char *setup_answers_validate_bucket(const char *name)
@@ -87,7 +101,8 @@ const char *setup_answers_validate_region(const char *region)
 /* The access key is sent in the Authorization header, which these characters would break. */
 const char *setup_answers_validate_access_key(const char *key)
 {
-    return strpbrk(key, " ,") ? "contains a space or a comma" : setup_answers_validate_secret_key(key);
+    return strpbrk(key, " ,") ? "contains a space or a comma"
+                              : setup_answers_validate_secret_key(key);
 }
 
 const char *setup_answers_validate_secret_key(const char *key)

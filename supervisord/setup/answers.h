@@ -13,8 +13,9 @@
 
 #include "supervisord/settings/model/store.h"
 
-#define SETUP_ANSWERS_NODES_MAX    32
-#define SETUP_ANSWERS_S3_KEY_BYTES 512
+#define SETUP_ANSWERS_NODES_MAX       32
+#define SETUP_ANSWERS_S3_KEY_BYTES    512
+#define SETUP_ANSWERS_DIRECTORY_BYTES 200
 
 struct setup_answers {
     size_t node_count;
@@ -33,7 +34,9 @@ struct setup_answers {
     /* Where setup can read the CA that the storage's certificate must have; "" for the system's. */
     char storage_ca_path[1024];
     bool skips_storage_verification; /* storage.s3.skipverify */
-    struct settings_store store;     /* What setup recognized at `minio_url`. */
+    /* The directory of the filesystem driver. setup_answers_fill_missing() does not copy it. */
+    char directory[SETUP_ANSWERS_DIRECTORY_BYTES];
+    struct settings_store store; /* What setup recognized at `minio_url`. */
 };
 
 /* Copies each value that is still empty in `answers` from `defaults`. */
@@ -46,7 +49,10 @@ bool setup_answers_have_same_nodes(const struct setup_answers *a, const struct s
 const struct setup_answers_node *setup_answers_find_node(const struct setup_answers *answers,
                                                          const char *name);
 
-/* Removes slashes from the end of the storage's URL. */
+/* Returns true if any setting of an S3 storage is given. */
+bool setup_answers_has_s3_setting(const struct setup_answers *answers);
+
+/* Removes slashes from the end of the storage's URL and of its directory. */
 void setup_answers_normalize_url(struct setup_answers *answers);
 
 /*

@@ -12,34 +12,50 @@ static void append_yaml_string(struct strbuf *text, const char *value)
     strbuf_add(text, "'");
 }
 
-void setup_config_format_registry_yaml(const struct setup_answers *answers, struct strbuf *text)
+static void append_s3_storage(const struct setup_answers *answers, struct strbuf *text)
 {
     const bool is_https = strncmp(answers->minio_url, "https:", 6) == 0;
 
-    strbuf_add_strings(
-        text,
-        "# A registry that stores in S3, for docker-registry 2.8 and Distribution 3.\n"
-        "# The same on every node. It holds a secret: mode 0640, of the registry's group.\n"
-        "version: 0.1\n"
-        "log:\n"
-        "  level: warn\n"
-        "  accesslog:\n"
-        "    disabled: true\n"
-        "storage:\n"
-        "  s3:\n"
-        "    regionendpoint: ",
-        answers->minio_url, "\n    region: ", answers->region, "\n    bucket: ", NULL);
+    strbuf_add_strings(text, "  s3:\n    regionendpoint: ", answers->minio_url,
+                       "\n    region: ", answers->region, "\n    bucket: ", NULL);
     append_yaml_string(text, answers->bucket);
-    strbuf_add_strings(text, "\n    accesskey: ", NULL);
+    strbuf_add(text, "\n    accesskey: ");
     append_yaml_string(text, answers->access_key);
-    strbuf_add_strings(text, "\n    secretkey: ", NULL);
+    strbuf_add(text, "\n    secretkey: ");
     append_yaml_string(text, answers->secret_key);
     strbuf_add_strings(text, "\n    secure: ", is_https ? "true" : "false",
                        "\n"
                        "    v4auth: true\n"
                        "    forcepathstyle: true\n"
                        "  redirect:\n"
-                       "    disable: true # clients need not reach the storage\n"
+                       "    disable: true # clients need not reach the storage\n",
+                       NULL);
+}
+
+void setup_config_format_registry_yaml(const struct setup_answers *answers, struct strbuf *text)
+{
+    const bool uses_directory = answers->directory[0] != '\0';
+
+    strbuf_add(
+        text,
+        uses_directory
+            ? "# A registry that stores in a directory. The same on every node.\n"
+            : "# A registry that stores in S3, for docker-registry 2.8 and Distribution 3.\n"
+              "# The same on every node. It holds a secret: mode 0640, of the registry's group.\n");
+    strbuf_add(text, "version: 0.1\n"
+                     "log:\n"
+                     "  level: warn\n"
+                     "  accesslog:\n"
+                     "    disabled: true\n"
+                     "storage:\n");
+    if (uses_directory) {
+        strbuf_add(text, "  filesystem:\n    rootdirectory: ");
+        append_yaml_string(text, answers->directory);
+        strbuf_add(text, "\n");
+    } else {
+        append_s3_storage(answers, text);
+    }
+    strbuf_add_strings(text,
                        "  delete:\n"
                        "    enabled: true\n"
                        "http:\n"

@@ -50,6 +50,8 @@ static const struct s3_option *find_different_option(const struct setup_answers 
 bool setup_edits_changes_storage(const struct setup_machine *machine,
                                  const struct setup_answers *answers)
 {
+    if (answers->directory[0] != '\0')
+        return strcmp(answers->directory, machine->configured_values.directory) != 0;
     return find_different_option(answers, &machine->configured_values) != NULL;
 }
 
@@ -96,20 +98,43 @@ static int switch_driver_to_s3(char **text, const char *old_driver, struct err *
     return r < 0 ? r : yaml_edit_remove(text, path, err);
 }
 
+static int edit_directory(char **text, const struct setup_machine *machine,
+                          const struct setup_answers *answers, struct err *err)
+{
+    const char *old_driver = machine->registry.storage_driver;
+    char path[KEY_PATH_BYTES];
+
+    if (machine->needs_new_registry_config || !setup_edits_changes_storage(machine, answers))
+        return 0;
+    snprintf(path, sizeof(path), "storage.%s", old_driver);
+    const int r =
+        yaml_edit_set_string(text, "storage.filesystem.rootdirectory", answers->directory, err);
+    return r < 0 || strcmp(old_driver, "filesystem") == 0 ? r : yaml_edit_remove(text, path, err);
+}
+
+static int edit_s3_storage(char **text, const struct setup_machine *machine,
+                           const struct setup_answers *answers, struct err *err)
+{
+    const struct registry_config_info *info = &machine->registry;
+    const bool uses_s3 = string_has_prefix(info->storage_driver, "s3");
+    const int r = edit_s3_options(text, uses_s3 ? info->storage_driver : "s3",
+                                  &machine->configured_values, answers, err);
+
+    if (r < 0 || machine->needs_new_registry_config || uses_s3 || answers->bucket[0] == '\0')
+        return r;
+    return switch_driver_to_s3(text, info->storage_driver, err);
+}
+
 static int edit_registry_config(char **text, const struct setup_machine *machine,
                                 const struct setup_answers *answers, struct err *err)
 {
     const struct registry_config_info *info = &machine->registry;
-    const bool uses_s3 = string_has_prefix(info->storage_driver, "s3");
     char address[REGISTRY_LISTEN_ADDRESS_BYTES + sizeof(answers->port)];
-    int r = edit_s3_options(text, uses_s3 ? info->storage_driver : "s3",
-                            &machine->configured_values, answers, err);
+    const int r = answers->directory[0] != '\0' ? edit_directory(text, machine, answers, err)
+                                                : edit_s3_storage(text, machine, answers, err);
 
-    if (r < 0 || machine->needs_new_registry_config)
-        return r;
-    if (!uses_s3 && answers->bucket[0] != '\0')
-        r = switch_driver_to_s3(text, info->storage_driver, err);
-    if (r < 0 || strcmp(answers->port, machine->configured_values.port) == 0)
+    if (r < 0 || machine->needs_new_registry_config ||
+        strcmp(answers->port, machine->configured_values.port) == 0)
         return r;
     snprintf(address, sizeof(address), "%.*s:%s",
              (int)(strrchr(info->listen_address, ':') - info->listen_address), info->listen_address,
@@ -195,6 +220,19 @@ static int edit_regha_config(char **text, const struct setup_machine *machine,
     if (r >= 0 && !setup_machine_is_configured(machine))
         r = settings_edit_append(text, "registries", SETUP_CONFIG_REGISTRY_ENTRY, err);
     return r;
+}
+
+/* Load balancing needs the declaration that a directory is the same on all nodes. */
+static int declare_directory_shared(char **text, const struct setup_machine *machine,
+                                    const struct setup_answers *answers, struct err *err)
+{
+    if (answers->directory[0] == '\0')
+        return 0;
+    if (setup_machine_is_configured(machine) &&
+        (!setup_edits_changes_storage(machine, answers) ||
+         machine->settings->registries[0].mode != RUN_MODE_ACTIVE_ACTIVE))
+        return 0;
+    return settings_edit_set(text, "registries[0].share", "true", err);
 }
 
 /* Putting the files into the change. */
@@ -283,6 +321,8 @@ static int stage_regha_config(const struct setup_machine *machine,
     int r = edit_regha_config(&text, machine, answers, err);
     if (r >= 0)
         r = setup_store_edit_config(&text, machine, answers, err);
+    if (r >= 0)
+        r = declare_directory_shared(&text, machine, answers, err);
     if (r >= 0 && options->storage_ca_path && !answers->skips_storage_verification)
         r = stage_storage_ca(machine, options->storage_ca_path, change, &text, err);
     return r < 0 ? r : put_if_different(change, ADMIN_REGHA_CONF, text, ADMIN_ACCESS_PUBLIC, err);
@@ -325,11 +365,16 @@ static int check_values_take_effect(const struct setup_machine *machine,
         setup_machine_copy_registry_values(&info, &storage, &effective);
     explicit_bzero(&storage, sizeof(storage));
     const struct s3_option *option = find_different_option(&effective, answers);
-    if (r < 0 || (!option && strcmp(effective.port, answers->port) == 0))
+    const char *overridden = option ? option->name : NULL;
+    if (answers->directory[0] != '\0' && strcmp(effective.directory, answers->directory) != 0)
+        overridden = "rootdirectory";
+    if (strcmp(effective.port, answers->port) != 0)
+        overridden = "http.addr";
+    if (r < 0 || !overridden)
         return r;
     return err_set(err, ENOTSUP,
                    "the registry's environment or environment_file overrides %s; " EDIT_BY_HAND,
-                   option ? option->name : "http.addr");
+                   overridden);
 }
 
 static int stage_certificate(const struct setup_machine *machine,

@@ -59,6 +59,10 @@ void setup_machine_copy_registry_values(const struct registry_config_info *info,
     const struct s3_config *s3 = &storage->s3;
 
     snprintf(answers->port, sizeof(answers->port), "%u", info->port);
+    if (storage->driver == REGISTRY_STORAGE_FILESYSTEM) {
+        copy_if_fits(answers->directory, sizeof(answers->directory), storage->directory);
+        setup_answers_normalize_url(answers);
+    }
     if (storage->driver != REGISTRY_STORAGE_S3)
         return;
     if (strcmp(s3->region, REGISTRY_STORAGE_GO_NIL_STRING) != 0)

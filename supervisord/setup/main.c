@@ -45,6 +45,7 @@ static const char usage[] =
     "      --region NAME       region (us-east-1)\n"
     "      --storage-ca FILE   CA certificate of an endpoint that uses TLS\n"
     "      --garage-config FILE  Garage's configuration (/etc/garage.toml)\n"
+    "      --folder PATH       store the images in this directory instead of S3\n"
     "Security:\n"
     "      --tls               serve TLS with a certificate from the cluster's own CA\n"
     "      --dns-name NAME     add NAME to that certificate; may be repeated\n"
@@ -76,6 +77,7 @@ enum long_option {
     OPTION_STORAGE_CA,
     OPTION_OPEN_FIREWALL,
     OPTION_GARAGE_CONFIG,
+    OPTION_DIRECTORY,
 };
 
 static int report_usage_error(const char *text)
@@ -213,6 +215,8 @@ static int handle_option(int option, struct setup_options *options)
         return copy_argument(optarg, answers->bucket, sizeof(answers->bucket));
     case 'p':
         return copy_argument(optarg, answers->port, sizeof(answers->port));
+    case OPTION_DIRECTORY:
+        return copy_argument(optarg, answers->directory, sizeof(answers->directory));
     case OPTION_REGION:
         return copy_argument(optarg, answers->region, sizeof(answers->region));
     case OPTION_GARAGE_CONFIG:
@@ -233,6 +237,7 @@ static int parse_options(int argc, char **argv, struct setup_options *options)
         {"access-key", required_argument, NULL, 'k'},
         {"secret-file", required_argument, NULL, 'f'},
         {"s3", required_argument, NULL, 'm'},
+        {"folder", required_argument, NULL, OPTION_DIRECTORY},
         {"garage-config", required_argument, NULL, OPTION_GARAGE_CONFIG},
         {"minio", required_argument, NULL, 'm'},
         {"bucket", required_argument, NULL, 'b'},

@@ -11,6 +11,7 @@
 #include "supervisord/admin/config/stage.h"
 #include "supervisord/admin/shared.h"
 #include "supervisord/setup/command.h"
+#include "supervisord/setup/drop_ins.h"
 #include "supervisord/setup/http.h"
 
 #define REGISTRY_UNIT "docker-registry.service"
@@ -89,16 +90,70 @@ static void plan_units(struct setup_plan *plan)
                                !setup_command_is_unit_masked(DRAIN_UNIT);
 }
 
+static const struct setup_directory *get_directory(const struct setup_plan *plan)
+{
+    return plan->directory.path ? &plan->directory : NULL;
+}
+
+/*
+ * Returns the directory to manage, or NULL. A directory that was configured by hand is left alone,
+ * unless "--folder" names it or this node is new.
+ */
+static const char *choose_directory(const struct setup_plan *plan, bool has_drop_ins)
+{
+    const struct setup_machine *machine = plan->machine;
+    const struct settings *settings = plan->settings;
+    const char *configured = machine->configured_values.directory;
+    const bool is_new_node =
+        machine->join && !machine->is_reghad_running && settings->registries[0].is_load_balanced;
+
+    if (settings->self_index != SETTINGS_NO_NODE &&
+        settings->nodes[settings->self_index].is_witness)
+        return NULL;
+    if (plan->options->answers.directory[0] != '\0')
+        return plan->options->answers.directory;
+    if (strcmp(plan->registry.storage_driver, "filesystem") != 0 || configured[0] == '\0')
+        return NULL;
+    return is_new_node || has_drop_ins ? configured : NULL;
+}
+
+static int plan_directory(struct setup_plan *plan, struct err *err)
+{
+    const struct settings_registry *registry = &plan->settings->registries[0];
+    const bool has_drop_ins = !setup_drop_ins_are_current(registry->params.name, NULL);
+    struct setup_directory *directory = &plan->directory;
+
+    directory->path = choose_directory(plan, has_drop_ins);
+    directory->user = registry->user;
+    const int r = directory->path ? setup_directory_inspect(directory, err) : 0;
+    if (r < 0)
+        return r;
+    plan->creates_directory = directory->path && !directory->has_registry_tree;
+    if (plan->creates_directory && !plan->changes_directory &&
+        (plan->machine->join || has_drop_ins))
+        return err_set(
+            err, ENOENT,
+            "%.120s lacks the registry's docker/registry/v2; is its file system mounted?",
+            directory->path);
+    plan->updates_drop_ins =
+        setup_command_has_systemd() &&
+        !setup_drop_ins_are_current(registry->params.name, get_directory(plan));
+    return 0;
+}
+
 int setup_plan_build(struct setup_plan *plan, bool has_bucket, struct err *err)
 {
     const struct setup_options *options = plan->options;
-    const int r = preview_files(plan, err);
+    const bool changes_storage = setup_edits_changes_storage(plan->machine, &options->answers);
+    int r = preview_files(plan, err);
 
+    plan->changes_directory = changes_storage && options->answers.directory[0] != '\0';
+    if (r == 0 && plan->settings->registry_count > 0)
+        r = plan_directory(plan, err);
     if (r < 0)
         return r;
     plan->creates_bucket = !has_bucket;
-    plan->tests_bucket =
-        !has_bucket || setup_edits_changes_storage(plan->machine, &options->answers);
+    plan->tests_bucket = !has_bucket || (changes_storage && !plan->changes_directory);
     plan->lowers_port_limit = plan->registry.port != 0 && plan->registry.port < read_port_limit();
     setup_firewall_inspect(plan->settings, options->answers.port, &plan->firewall);
     plan->opens_firewall = options->opens_firewall && plan->firewall.command_count > 0;
@@ -116,9 +171,10 @@ void setup_plan_free(struct setup_plan *plan)
 
 bool setup_plan_has_changes(const struct setup_plan *plan)
 {
-    return plan->creates_bucket || plan->changes_files || plan->lowers_port_limit ||
-           plan->opens_firewall || plan->creates_shared_config || plan->disables_registry_unit ||
-           plan->starts_reghad || plan->enables_drain_unit;
+    return plan->creates_bucket || plan->creates_directory || plan->updates_drop_ins ||
+           plan->changes_files || plan->lowers_port_limit || plan->opens_firewall ||
+           plan->creates_shared_config || plan->disables_registry_unit || plan->starts_reghad ||
+           plan->enables_drain_unit;
 }
 
 static bool replaces_registry_config(const struct setup_plan *plan)
@@ -161,6 +217,20 @@ static void print_port_limit(const struct setup_plan *plan, FILE *out)
         fputs("    (the other nodes need the same setting first)\n", out);
 }
 
+static void print_directory(const struct setup_plan *plan, FILE *out)
+{
+    if (plan->creates_directory)
+        fprintf(out, "  create the directory %s/docker/registry/v2 for the user %s\n",
+                plan->directory.path, plan->directory.user);
+    if (plan->changes_directory && setup_machine_is_configured(plan->machine))
+        fputs("  stop serving the images in the present storage; they are not copied\n", out);
+    if (plan->updates_drop_ins)
+        fprintf(out,
+                "  %s " SETUP_DROP_INS_NAME
+                ", a drop-in for the units of the registry and regha-launcher\n",
+                plan->directory.path ? "write" : "remove");
+}
+
 void setup_plan_print(const struct setup_plan *plan, FILE *out)
 {
     const struct setup_answers *answers = &plan->options->answers;
@@ -172,6 +242,7 @@ void setup_plan_print(const struct setup_plan *plan, FILE *out)
     if (plan->tests_bucket && answers->skips_storage_verification)
         fprintf(out, "  use %s without verifying its certificate (skipverify)\n",
                 answers->minio_url);
+    print_directory(plan, out);
     print_files(plan, out);
     if (plan->lowers_port_limit)
         print_port_limit(plan, out);
@@ -250,6 +321,11 @@ int setup_plan_apply(struct setup_plan *plan, struct admin_call *call, struct er
 
     if (r == 0 && plan->tests_bucket)
         r = setup_http_check_bucket_writable(answers, err);
+    if (r == 0 && plan->creates_directory)
+        r = setup_directory_create(&plan->directory, err);
+    if (r == 0 && plan->updates_drop_ins)
+        r = setup_drop_ins_update(plan->settings->registries[0].params.name, get_directory(plan),
+                                  err);
     if (r == 0 && plan->lowers_port_limit)
         r = lower_port_limit(plan->registry.port, err);
     if (r == 0 && plan->opens_firewall)

@@ -3,6 +3,7 @@
 #ifndef SUPERVISORD_SETUP_PLAN_H
 #define SUPERVISORD_SETUP_PLAN_H
 
+#include "supervisord/setup/directory.h"
 #include "supervisord/setup/edits.h"
 #include "supervisord/setup/firewall.h"
 
@@ -15,6 +16,8 @@ struct setup_plan {
     struct registry_config_info registry;
 
     bool creates_bucket, tests_bucket;
+    struct setup_directory directory; /* `path` is NULL unless setup manages a directory. */
+    bool creates_directory, changes_directory, updates_drop_ins;
     bool changes_files;
     char *file_changes;     /* Describes the changes of files, in lines. */
     bool lowers_port_limit; /* The registry, which is unprivileged, needs a port below the limit. */

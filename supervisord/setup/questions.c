@@ -55,7 +55,8 @@ static int complete_nodes(const struct setup_machine *machine, struct setup_answ
     if (machine->minio_volumes_problem)
         return err_set(err, EINVAL, "MINIO_VOLUMES %s; use --nodes",
                        machine->minio_volumes_problem);
-    if (machine->guessed_values.node_count < 2)
+    /* Only a directory is likely to be meant for a single machine. */
+    if (machine->guessed_values.node_count < (answers->directory[0] != '\0' ? 1 : 2))
         return fail_missing_option("the list of nodes", "--nodes", err);
     setup_answers_fill_missing(answers, &machine->guessed_values);
     return setup_check_nodes(machine, answers, err);
@@ -160,8 +161,9 @@ static bool concerns_storage(const struct setup_machine *machine, const struct s
 {
     const struct settings *settings = machine->settings;
 
-    if (given->minio_url[0] || given->region[0] || given->bucket[0] || given->access_key[0] ||
-        given->secret_key[0] || given->storage_ca_path[0])
+    if (given->directory[0] != '\0')
+        return false;
+    if (setup_answers_has_s3_setting(given))
         return true;
     if (!setup_machine_is_configured(machine) || machine->needs_new_registry_config)
         return !machine->join;

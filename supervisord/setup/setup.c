@@ -18,9 +18,11 @@ static void offer_firewall_rules(struct setup_plan *plan)
 {
     const struct setup_options *options = plan->options;
 
-    if (plan->firewall.command_count == 0 || plan->opens_firewall || options->assume_yes || options->dry_run)
+    if (plan->firewall.command_count == 0 || plan->opens_firewall || options->assume_yes ||
+        options->dry_run)
         return;
-    if (!setup_prompt_has_terminal() && !(joins_with_token(options) && setup_prompt_reopen_terminal()))
+    if (!setup_prompt_has_terminal() &&
+        !(joins_with_token(options) && setup_prompt_reopen_terminal()))
         return;
     printf("\n%s is active, and the cluster needs these rules:\n", plan->firewall.name);
     setup_firewall_print(&plan->firewall, "", stdout);
@@ -66,7 +68,8 @@ static int set_up_machine(const struct setup_machine *machine, struct setup_opti
                           struct admin_call *call, struct err *err)
 {
     struct setup_plan plan = {.machine = machine, .options = options};
-    const bool is_interactive = !options->assume_yes && !machine->join && setup_prompt_has_terminal();
+    const bool is_interactive =
+        !options->assume_yes && !machine->join && setup_prompt_has_terminal();
     int r = setup_questions_complete(machine, options, is_interactive, err);
 
     if (r >= 0)
@@ -79,13 +82,19 @@ static int set_up_machine(const struct setup_machine *machine, struct setup_opti
 
 static int check_option_combination(const struct setup_options *options, struct err *err)
 {
+    if (options->answers.directory[0] != '\0' &&
+        (setup_answers_has_s3_setting(&options->answers) || options->garage_config_path ||
+         options->join_source))
+        return err_set(err, EINVAL,
+                       "--folder cannot be combined with --join or with options for S3");
     if (!options->certificate_path != !options->private_key_path)
         return err_set(err, EINVAL, "--certificate and --certificate-key need each other");
     if (options->certificate_path && options->dns_name_count > 0)
         return err_set(err, EINVAL, "--dns-name cannot change the names in --certificate");
     if (options->join_source && ((options->enables_tls && !options->certificate_path) ||
                                  options->login_user[0] != '\0' || options->enables_shared_config))
-        return err_set(err, EINVAL, "--join takes TLS, login and sharing from the cluster; omit those options");
+        return err_set(err, EINVAL,
+                       "--join takes TLS, login and sharing from the cluster; omit those options");
     return 0;
 }
 

@@ -100,7 +100,8 @@ static void wait_for_registry(const struct setup_plan *plan, const char *url)
         admin_daemon_pause();
     }
     printf("\nThe registry answers at %s.\n", url);
-    if (plan->tests_bucket || (plan->starts_reghad && !plan->machine->join))
+    if (plan->tests_bucket || plan->changes_directory ||
+        (plan->starts_reghad && !plan->machine->join))
         push_probe_image(plan);
 }
 
@@ -176,10 +177,27 @@ int setup_summary_report(struct setup_plan *plan, struct admin_call *call, struc
     return r < 0 ? r : invite_other_nodes(plan, call, err);
 }
 
+static void warn_about_directory(const struct setup_plan *plan)
+{
+    if (plan->settings->node_count < 2 || plan->machine->join)
+        return;
+    if (plan->changes_directory && strcmp(plan->directory.mount_point, "/") == 0)
+        fprintf(
+            stderr,
+            "\nWarning: %s is on this node's root file system. All nodes must mount the same directory.\n",
+            plan->directory.path);
+    if (plan->updates_drop_ins && plan->changes_files && plan->machine->is_reghad_running)
+        fprintf(
+            stderr,
+            "\nWarning: the other nodes need the same drop-ins. Run `reghactl setup%s` on each.\n",
+            plan->directory.path ? " --folder PATH" : "");
+}
+
 void setup_summary_warn(const struct setup_plan *plan)
 {
     const struct registry_config_info *registry = &plan->registry;
 
+    warn_about_directory(plan);
     if (plan->firewall.command_count > 0 && !plan->opens_firewall) {
         fprintf(
             stderr,

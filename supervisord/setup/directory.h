@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * directory - checks and creates the directory in which the registry stores its images.
+ *
+ * The checks run as the registry's user, because an NFS server usually gives root no access.
+ */
+#ifndef SUPERVISORD_SETUP_DIRECTORY_H
+#define SUPERVISORD_SETUP_DIRECTORY_H
+
+#include <limits.h>
+#include <stdbool.h>
+
+#include "base/err.h"
+
+struct setup_directory {
+    const char *path;
+    const char *user;           /* The registry's user. */
+    char real_path[PATH_MAX];   /* `path` without symbolic links. */
+    char mount_point[PATH_MAX]; /* Of the file system that holds the directory. */
+    bool has_registry_tree;     /* docker/registry/v2 exists in it. */
+};
+
+/*
+ * Completes `directory`, in which only `path` and `user` are set, and changes nothing. Fails unless
+ * the user can write to the directory, or only the last part of the path is missing.
+ */
+int setup_directory_inspect(struct setup_directory *directory, struct err *err);
+
+/* Creates the directory and docker/registry/v2, and writes and deletes a test file as the user. */
+int setup_directory_create(const struct setup_directory *directory, struct err *err);
+
+#endif
