@@ -18,6 +18,8 @@ install(FILES journal/regha.catalog DESTINATION /usr/lib/systemd/catalog)
 install(FILES regha.conf regha-container.conf registry-minio.yml systemd/regha-container-unit.conf DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 install(DIRECTORY ansible DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 
+install(DIRECTORY container DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples USE_SOURCE_PERMISSIONS PATTERN *.deb EXCLUDE)
+
 set(SHARE ${CMAKE_INSTALL_DATADIR}/regha)
 install(FILES prometheus/alerts.yml prometheus/scrape.yml DESTINATION ${SHARE}/prometheus)
 install(FILES grafana/regha.json DESTINATION ${SHARE}/grafana)
