@@ -147,7 +147,7 @@ static void check_recent_vrrp_stall(struct health_report *report, const struct v
 
     if (status->last_stall_at_ns != 0 && time_since_stall_ns < VRRP_STALL_REPORT_DURATION_NS)
         health_report_add_issue(
-            report, HEALTH_NOTICE, "journalctl -u regha-vrrp; VIRTUAL MACHINES in reghad(8)",
+            report, HEALTH_NOTICE, "journalctl -u regha-vrrp; VIRTUAL MACHINES in regha-install(7)",
             "virtual router %s stood still %s ago: was this machine paused?", status->name,
             display_format_duration(time_since_stall_ns, duration_text));
 }
