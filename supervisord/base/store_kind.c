@@ -8,6 +8,8 @@
 /* MinIO answers this request without touching a drive, and any other HTTP server also replies. */
 #define MINIO_LIVENESS_REQUEST "GET /minio/health/live HTTP/1.0\r\n\r\n"
 
+#define MINIO_WARM_UP_S 15
+
 const char *const store_kind_names[STORE_KIND_COUNT] = {
     [STORE_KIND_AUTO] = "auto",           [STORE_KIND_MINIO] = "minio",
     [STORE_KIND_SILO] = "silo",           [STORE_KIND_GARAGE] = "garage",
@@ -19,12 +21,14 @@ static const struct store_kind_info kinds[STORE_KIND_COUNT] = {
     [STORE_KIND_AUTO] = {.product = "the storage",
                          .health_api = STORE_HEALTH_API_MINIO,
                          .liveness_request = MINIO_LIVENESS_REQUEST,
+                         .warm_up_s = MINIO_WARM_UP_S,
                          .may_hide_directories = true},
     [STORE_KIND_MINIO] = {.product = "MinIO",
                           .server_header = "MinIO",
                           .s3_port = 9000,
                           .health_api = STORE_HEALTH_API_MINIO,
                           .liveness_request = MINIO_LIVENESS_REQUEST,
+                          .warm_up_s = MINIO_WARM_UP_S,
                           .listing = STORE_LISTING_CONSISTENT,
                           .conditional_writes = STORE_CONDITIONAL_WRITES_ENFORCED,
                           .may_hide_directories = true,
@@ -35,6 +39,7 @@ static const struct store_kind_info kinds[STORE_KIND_COUNT] = {
                          .s3_port = 9000,
                          .health_api = STORE_HEALTH_API_MINIO,
                          .liveness_request = MINIO_LIVENESS_REQUEST,
+                         .warm_up_s = MINIO_WARM_UP_S,
                          .listing = STORE_LISTING_CONSISTENT,
                          .conditional_writes = STORE_CONDITIONAL_WRITES_ENFORCED,
                          .may_hide_directories = true,

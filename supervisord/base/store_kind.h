@@ -70,6 +70,8 @@ struct store_kind_info {
      * running server responds by closing the connection.
      */
     const char *liveness_request;
+    /* How long a restarted server may report good health before it works with all its peers. */
+    unsigned warm_up_s;
     enum store_listing listing;
     enum store_conditional_writes conditional_writes;
     bool may_hide_directories; /* Delete markers can hide a directory from a plain listing. */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/core/spare_check.h"
 
+#include "supervisord/world/spare_nodes.h"
+
 #define REQUEST_LIFETIME_NS (2 * NS_PER_S)
 /* A server that has just rejoined can count as online and still miss writes for a moment. */
 #define REQUIRED_SUCCESS_COUNT 5
@@ -66,8 +68,10 @@ void spare_check_run(struct spare_check *check, const struct world *world, struc
         return;
     }
     if (check->reply.kind != STORAGE_MAINTENANCE_PENDING) {
-        check->success_count =
-            check->reply.kind == STORAGE_MAINTENANCE_ALLOWED ? check->success_count + 1 : 0;
+        check->success_count = check->reply.kind == STORAGE_MAINTENANCE_ALLOWED &&
+                                       !world_spare_nodes_is_warming_up(world, NULL)
+                                   ? check->success_count + 1
+                                   : 0;
         check->result = get_result(check);
     }
     health->spare = (uint8_t)check->result;

@@ -99,3 +99,12 @@ struct storage_maintenance_check world_spare_nodes_check(const struct world *wor
     }
     return check;
 }
+
+bool world_spare_nodes_is_warming_up(const struct world *world, const struct world_node *node)
+{
+    for (size_t i = 0; i < world->breakers.peer_count; i++)
+        if (world->breakers.peers[i].is_warming_up &&
+            (!node || strcmp(world->breakers.peers[i].node_name, node->settings.name) == 0))
+            return true;
+    return false;
+}

@@ -18,4 +18,7 @@
 struct storage_maintenance_check world_spare_nodes_check(const struct world *world,
                                                          bool has_minio_probe);
 
+/* Whether the storage server of another node has just come back. NULL selects any node. */
+bool world_spare_nodes_is_warming_up(const struct world *world, const struct world_node *node);
+
 #endif

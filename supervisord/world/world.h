@@ -48,6 +48,7 @@ struct breaker_view_peer {
      * itself and needs no circuit breaker for it.
      */
     bool is_refusing_connections;
+    bool is_warming_up; /* The peer has just come back; see `warm_up_s` in base/store_kind.h. */
     /* When the current state was entered; 0 if unchanged since startup. */
     struct monotime state_entered_at;
     /* Start of the first unanswered probe; 0 if the peer answers. */

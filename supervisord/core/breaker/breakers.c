@@ -159,6 +159,8 @@ struct monitored_storage_peer {
      */
     struct monotime suspect_since;
     enum breaker_reason logged_reason;
+    bool was_down; /* The peer has refused connections or been cut off since its last answer. */
+    struct monotime warm_up_ends_at;
 };
 
 struct breakers {
@@ -341,6 +343,19 @@ static void probe_storage_peers(struct breakers *breakers, const struct breaker_
 /* Updating the breaker status that `reghactl show` and the metrics display. */
 
 /*
+ * Returns whether the peer came back from an outage too recently to work with all its peers. A peer
+ * that has never answered had no outage, so a cold start is not delayed.
+ */
+static bool update_warm_up(struct monitored_storage_peer *peer, bool is_down, struct monotime now)
+{
+    if (peer->was_down && !is_down)
+        peer->warm_up_ends_at =
+            monotime_add(now, store_kind_get(peer->probe.store_kind)->warm_up_s * NS_PER_S);
+    peer->was_down = is_down && peer->probe.results.answered_at.ns != 0;
+    return !monotime_is_deadline_reached(peer->warm_up_ends_at, now);
+}
+
+/*
  * Updates the displayed status of storage peer `i`. Returns whether its breaker state has changed,
  * or whether it has begun or ceased to be unresponsive or to refuse connections.
  */
@@ -354,11 +369,15 @@ static bool update_displayed_peer_status(struct breakers *breakers,
     const bool refuses_connections =
         peer->probe.results.refused_at.ns > peer->probe.results.answered_at.ns;
     const bool was_suspect = display_status->verdict.is_suspect;
+    const bool is_warming_up =
+        update_warm_up(peer, refuses_connections || peer_state->state == BREAKER_OPEN, now);
     const bool has_changed = verdict->peers[i].has_state_changed ||
+                             display_status->is_warming_up != is_warming_up ||
                              display_status->is_refusing_connections != refuses_connections ||
                              was_suspect != verdict->peers[i].is_suspect;
 
     display_status->verdict = verdict->peers[i];
+    display_status->is_warming_up = is_warming_up;
     display_status->host_reachability = peer->host_reachability;
     display_status->is_refusing_connections = refuses_connections;
     display_status->state_entered_at = peer_state->state_entered_at;

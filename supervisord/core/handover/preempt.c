@@ -5,6 +5,7 @@
 #include "supervisord/core/lb/outliers.h"
 #include "supervisord/settings/model/router_family.h"
 #include "supervisord/world/journal.h"
+#include "supervisord/world/spare_nodes.h"
 #include "supervisord/world/sync_group.h"
 
 static bool sync_group_has_any_registry(const struct world *world,
@@ -119,7 +120,7 @@ void core_preempt_start_handover_if_due(struct core *core, struct world_router *
                              may_start_preemption_handover(core, router, now);
     const int node = may_preempt ? find_higher_priority_node(core, router, now) : -1;
 
-    if (node < 0) {
+    if (node < 0 || world_spare_nodes_is_warming_up(&core->world, core->world.nodes[node])) {
         *preferred_ready_since = (struct monotime){0};
         return;
     }

@@ -6,6 +6,7 @@
 #include "supervisord/core/lb/outliers.h"
 #include "supervisord/world/journal.h"
 #include "supervisord/world/readiness.h"
+#include "supervisord/world/spare_nodes.h"
 #include "supervisord/world/sync_group.h"
 #include "supervisord/world/world.h"
 
@@ -336,6 +337,9 @@ static void evaluate_lb_port_nodes(struct world *world, struct world_lb_port *lb
                                    ? &local_report
                                    : peer_status_lb_port(&node->node->status, lb_port->id),
                                now);
+        /* Only its peers see that the storage of a rebooted node has just come back. */
+        if (lb_port->registry && world_spare_nodes_is_warming_up(world, node->node))
+            node->port_status.is_fallback_only = true;
         update_lateness(lb_port, node, now);
         if (!node->port_status.is_fallback_only)
             set_node_lb_state(world, lb_port, node,
