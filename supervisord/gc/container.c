@@ -179,9 +179,9 @@ static const char *find_config_path(const char *const *arguments)
 int gc_container_parse(const char *const *arguments, const char *const *environment,
                        struct gc_container *ret_container, struct err *err)
 {
+    *ret_container = (struct gc_container){.config_path = NULL};
     struct parser parser = {arguments, environment, ret_container, 0, false};
 
-    *ret_container = (struct gc_container){.config_path = NULL};
     if (find_variable(environment, "CONTAINER_HOST") ||
         find_variable(environment, "CONTAINER_CONNECTION"))
         return err_set(err, ENOTSUP, "the container may run on another machine");

@@ -176,6 +176,9 @@ static void pause_is_refused_if_any_precondition_fails(void **state)
     EXPECT_PAUSE_REFUSED(registry->status.draining_pid, 1, "former process");
     registry->status.pid = 0;
     EXPECT_PAUSE_REFUSED(registry->status.exit_cause, REGISTRY_EXIT_PORT_IN_USE, "another program");
+    memcpy(registry->settings.params.argv, "podman", sizeof("podman"));
+    EXPECT_PAUSE_REFUSED(registry->status.exit_cause, REGISTRY_EXIT_SIGNALLED, "its container");
+    registry->settings.params.argv[0] = '\0';
     world->registries = both;
     EXPECT_PAUSE_REFUSED(world->registry_count, 2, "same storage");
     send_order(GC_REQUEST_RESUME_REGISTRY);
