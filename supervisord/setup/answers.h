@@ -24,6 +24,7 @@ struct setup_answers {
         char address[64];
     } nodes[SETUP_ANSWERS_NODES_MAX];
     char virtual_address[64]; /* The virtual IP address, which clients connect to. */
+    char gateway[64];         /* For policy.gateway in a new regha.conf; may be "". */
     char vrid[4];
     char port[6];
     char minio_url[256]; /* MinIO's URL, such as "http://127.0.0.1:9000". */

@@ -85,4 +85,10 @@ void setup_config_format_regha_conf(const struct setup_answers *answers, struct 
                        "\" ); } );\n"
                        "registries = ( " SETUP_CONFIG_REGISTRY_ENTRY " );\n",
                        NULL);
+    if (answers->gateway[0] != '\0')
+        strbuf_format(
+            text,
+            "# An Active node that reaches neither another node nor this address resigns.\n"
+            "policy = { gateway = \"%s\"; };\n",
+            answers->gateway);
 }

@@ -69,7 +69,13 @@ static void add_ufw_commands(struct setup_firewall *firewall, const char *rules,
     }
 }
 
-/* The rules are added twice, because a reload would discard other programs' runtime rules. */
+/* The rule is added twice, because a reload would discard other programs' runtime rules. */
+static void add_firewalld_rule(struct setup_firewall *firewall, const char *options)
+{
+    add_unless_listed(firewall, "", "firewall-cmd%s", options);
+    add_unless_listed(firewall, "", "firewall-cmd --permanent%s", options);
+}
+
 static void add_firewalld_commands(struct setup_firewall *firewall, const char *rules,
                                    const struct settings *settings, const char *port)
 {
@@ -81,14 +87,12 @@ static void add_firewalld_commands(struct setup_firewall *firewall, const char *
     snprintf(ports[2], sizeof(ports[2]), "%d/udp", settings->cluster.port);
     snprintf(ports[3], sizeof(ports[3]), "%d/tcp", settings->metrics.port);
     if (!has_rule(rules, "vrrp"))
-        strbuf_add(&text, " --add-protocol=vrrp");
+        add_firewalld_rule(firewall, " --add-protocol=vrrp");
     for (size_t i = 0; i < (settings->metrics.port != 0 ? 4 : 3); i++)
         if (!has_rule(rules, ports[i]))
             strbuf_format(&text, " --add-port=%s", ports[i]);
-    if (text.length == 0)
-        return;
-    add_unless_listed(firewall, "", "firewall-cmd%s", options);
-    add_unless_listed(firewall, "", "firewall-cmd --permanent%s", options);
+    if (text.length > 0)
+        add_firewalld_rule(firewall, options);
 }
 
 void setup_firewall_inspect(const struct settings *settings, const char *port,
@@ -98,7 +102,8 @@ void setup_firewall_inspect(const struct settings *settings, const char *port,
 
     *ret_firewall = (struct setup_firewall){.name = NULL};
     if (setup_command_query("env LC_ALL=C ufw status", rules, sizeof(rules)) &&
-        strstr(rules, "Status: active") && setup_command_query("ufw show added", rules, sizeof(rules))) {
+        strstr(rules, "Status: active") &&
+        setup_command_query("ufw show added", rules, sizeof(rules))) {
         ret_firewall->name = "ufw";
         add_ufw_commands(ret_firewall, rules, settings, port);
     } else if (setup_command_check_unit_state("is-active", "firewalld.service") &&

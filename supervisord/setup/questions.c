@@ -6,6 +6,7 @@
 
 #include "supervisord/admin/htpasswd.h"
 #include "supervisord/setup/check.h"
+#include "supervisord/setup/gateway.h"
 #include "supervisord/setup/http.h"
 #include "supervisord/setup/nodes.h"
 #include "supervisord/setup/prompt.h"
@@ -80,6 +81,18 @@ static int complete_virtual_address(const struct setup_machine *machine,
         printf("  %s\n", err->text);
         answers->virtual_address[0] = '\0';
     }
+}
+
+static void detect_gateway(const struct setup_machine *machine, struct setup_answers *answers)
+{
+    char interface[IFNAMSIZ];
+    struct address address;
+
+    if (!machine->settings && answers->node_count > 1 &&
+        address_parse(answers->virtual_address, &address) == 0 &&
+        machine->host_ops.find_interface_by_prefix(machine->host_ops.owner, &address, interface) ==
+            0)
+        setup_gateway_detect(interface, answers);
 }
 
 static int check_storage_endpoint(const struct setup_machine *machine,
@@ -209,6 +222,7 @@ int setup_questions_complete(const struct setup_machine *machine, struct setup_o
         r = complete_virtual_address(machine, answers, is_interactive, err);
     if (r < 0)
         return r;
+    detect_gateway(machine, answers);
     const int has_bucket =
         checks_storage ? complete_storage(machine, options, is_interactive, err) : 1;
     /* A configured cluster gets a feature only through its option. */

@@ -19,7 +19,7 @@ import tempfile
 sys.dont_write_bytecode = True
 from program_test import ADDRESS, FILES, KEY, NODE, PATH, ROOT, Stage, minio, node, wait_for
 
-OTHER, SECRET = "192.0.2.12", "pass wörd 12"
+OTHER, GATEWAY, SECRET = "192.0.2.12", "192.0.2.1", "pass wörd 12"
 CONFIG = FILES[2]
 
 
@@ -108,16 +108,37 @@ def storage_with_tls(stage, options):
     ok("a private CA, and answers that cannot work")
 
 
+def firewalld_commands(stage, options):
+    """firewalld needs D-Bus, so its offline tool stands in for firewall-cmd."""
+    systemctl = stage.read("sbin/systemctl")
+    write(stage, "sbin/systemctl", systemctl.replace("daemon-reload)", 'daemon-reload | "is-active firewalld.service")'))
+    write(stage, "sbin/firewall-cmd", '#!/bin/sh\nexec firewall-offline-cmd "$@"\n')
+    (stage.folder / "sbin/firewall-cmd").chmod(0o755)
+    options += ("--storage-ca", stage.folder / "ca.crt", "--dry-run")
+    rules = re.findall(r"firewall-cmd --permanent (.*)", expect(stage, 0, "firewalld is active", *options).stderr)
+    assert {"--add-protocol=vrrp", "--add-port=5000/tcp", "--add-port=9652/udp"} < set(" ".join(rules).split()), rules
+    for rule in rules:
+        stage.machine.run("firewall-offline-cmd", *rule.split())
+    assert "firewalld" not in expect(stage, 0, "", *options).stderr
+    write(stage, "sbin/systemctl", systemctl)
+    ok("the commands for firewalld add what is missing")
+
+
 def firewall_and_join(first, second, options):
+    second.machine.run("ip", "address", "add", f"{GATEWAY}/24", "dev", "lan")
+    first.machine.run("ip", "route", "add", "default", "via", GATEWAY)
+    for stage in (first, second):
+        stage.machine.run("sysctl", "-p", ROOT / "etc/sysctl.d/50-regha.conf")
     first.machine.run("sh", "-c", "ufw allow 9000/tcp && ufw --force enable")
     done = expect(first, 0, f"ufw allow from {OTHER} to any port 9652", *options, "--port", "443",
                   "--storage-ca", first.folder / "ca.crt")
     assert "the registry is open" in done.stderr and "skipverify" not in first.read(CONFIG), done.stderr
     assert re.findall(r'address = "(.*?)"', first.read(FILES[0])) == [NODE, OTHER]
+    assert f'gateway = "{GATEWAY}"' in first.read(FILES[0])
     assert push_status(first, f"http://{ADDRESS}:443") == "202"
     assert "= 443" in first.read("/etc/sysctl.d/60-regha-port.conf")
     first.machine.run("test", "-e", "/run/drain", "-a", "!", "-e", "/etc/regha/shared")
-    ok("host names in MINIO_VOLUMES, port 443, the drain unit, and both warnings")
+    ok("host names in MINIO_VOLUMES, the gateway, port 443, the drain unit, and both warnings")
 
     assert changed(first, "--open-firewall") and not changed(first, "--open-firewall")
     expect(second, 1, "join its cluster", "--nodes", f"{NODE} {OTHER}", *options[:2], "--port", "443")
@@ -159,6 +180,7 @@ def with_a_join_file(programs):
         write(first, "/etc/default/minio", 'MINIO_VOLUMES="http://m{1...2}:9000/a \\\n  http://m{1...2}:9000/b"\n')
         options = ("--address", ADDRESS, "--access-key", KEY, "--secret-file", first.folder / "secret", "--region", "DC1")
         storage_with_tls(first, options)
+        firewalld_commands(first, options)
         firewall_and_join(first, second, options)
         changes_keep_the_rest(first, second)
 
@@ -205,7 +227,7 @@ def with_ansible(programs):
 
 
 def main():
-    missing = [name for name in ("docker-registry", "ufw", "socat", "ansible-playbook") if not shutil.which(name, path=PATH)]
+    missing = [name for name in ("docker-registry", "ufw", "firewall-offline-cmd", "socat", "ansible-playbook") if not shutil.which(name, path=PATH)]
     if os.geteuid() != 0 or missing or not minio.find():
         print("skipped: needs root, MinIO", *missing)
         return 77
