@@ -153,8 +153,8 @@ static int edit_nodes(char **text, const struct setup_answers *old, const struct
     for (const struct setup_answers_node *node = new->nodes;
          r >= 0 && node < new->nodes + new->node_count; node++) {
         const struct setup_answers_node *before = setup_answers_find_node(old, node->name);
-        snprintf(path, sizeof(path), "nodes[name=%s].address", node->name);
-        snprintf(entry, sizeof(entry), "{ name = \"%s\"; address = \"%s\"; }", node->name,
+        snprintf(path, sizeof(path), "nodes[name=%.31s].address", node->name);
+        snprintf(entry, sizeof(entry), "{ name = \"%.31s\"; address = \"%.63s\"; }", node->name,
                  node->address);
         if (!before)
             r = settings_edit_append(text, "nodes", entry, err);

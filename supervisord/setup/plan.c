@@ -166,7 +166,7 @@ void setup_plan_free(struct setup_plan *plan)
 {
     settings_free(plan->settings);
     free(plan->file_changes);
-    explicit_bzero(&plan->password, sizeof(plan->password));
+    explicit_bzero(plan->password.text, sizeof(plan->password.text));
 }
 
 bool setup_plan_has_changes(const struct setup_plan *plan)

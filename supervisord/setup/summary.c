@@ -128,7 +128,7 @@ void setup_summary_report_password(struct setup_plan *plan, struct admin_call *c
     if (!call->json)
         printf("\nThe password of %s is shown only now:\n\n  %s\n", plan->options->login_user,
                plan->password.text);
-    explicit_bzero(&plan->password, sizeof(plan->password));
+    explicit_bzero(plan->password.text, sizeof(plan->password.text));
 }
 
 static int invite_other_nodes(const struct setup_plan *plan, struct admin_call *call,
