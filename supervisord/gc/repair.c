@@ -53,8 +53,8 @@ static int read_corrupt_blobs_again(struct gc_run *gc_run, const struct blob_bat
 /* Lists the blobs again. Data that was replaced, such as from a backup, is no longer known as corrupt. */
 static int relist_blobs(struct gc_run *gc_run, const struct blob_batch *batch)
 {
-    int64_t previous_times_ns[BATCH_MAX];
-    uint64_t previous_sizes[BATCH_MAX];
+    int64_t previous_times_ns[BATCH_MAX] = {0};
+    uint64_t previous_sizes[BATCH_MAX] = {0};
     int r = 0;
 
     for (size_t i = 0; i < batch->count && r == 0; i++) {

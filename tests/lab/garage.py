@@ -113,6 +113,7 @@ def free_ports(count):
 
 class Loopback(contextlib.ExitStack):
     """`with Loopback(find()) as server:` runs one node with BUCKET at `server.url`. Needs no root."""
+    parent_directory = None
 
     def __init__(self, program):
         super().__init__()
@@ -128,7 +129,7 @@ class Loopback(contextlib.ExitStack):
         return self
 
     def _start(self):
-        self.directory = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory(prefix="regha-garage-")))
+        self.directory = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory(prefix="regha-garage-", dir=self.parent_directory)))
         self.port, self.rpc_port, self.admin_port = ports = free_ports(3)
         self.url = f"http://127.0.0.1:{self.port}"
         self.config = self.directory / "garage.toml"

@@ -136,6 +136,7 @@ class Minio(Server):
 class Garage(garage.Loopback):
     """One node, with the interface of Minio."""
     region, access_key, secret_key = garage.REGION, garage.ACCESS_KEY, garage.SECRET_KEY
+    parent_directory = "/dev/shm"  # on a busy disk, Garage's database makes each write slow
     request, bucket = Minio.request, Minio.bucket
 
     def __enter__(self):
