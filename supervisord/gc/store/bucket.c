@@ -215,18 +215,21 @@ static int handle_response(struct request_slot *slot)
 }
 
 /*
- * Returns true if the response comes from the storage itself. After a 5xx from a gateway, or
- * without a response, the storage may still execute the request later.
+ * Returns true if the response is the storage's final result. After a 5xx from a gateway or from a
+ * storage whose failed writes persist, or without a response, the request may still take effect.
  */
-static bool is_definitive_storage_response(const struct gc_http_response *response)
+static bool is_definitive_storage_response(const struct request_slot *slot)
 {
-    return response->status != 0 && (response->status < 500 || strstr(response->body, "<Code>"));
+    const struct gc_http_response *response = &slot->http.response;
+
+    if (response->status < 500)
+        return response->status != 0;
+    return strstr(response->body, "<Code>") && !slot->bucket->store.kind->failed_writes_may_persist;
 }
 
 static int finish_request_in_slot(struct request_slot *slot)
 {
-    if (slot->request->verb == GC_STORE_DELETE &&
-        !is_definitive_storage_response(&slot->http.response))
+    if (slot->request->verb == GC_STORE_DELETE && !is_definitive_storage_response(slot))
         return gc_http_set_error(&slot->http, slot->request->key, "deleted");
     if (gc_http_is_transient_error(&slot->http) && slot->attempt_count < GC_HTTP_ATTEMPTS_MAX) {
         gc_store_sleep_until(
@@ -269,8 +272,8 @@ static struct request_slot *get_next_finished_slot(struct bucket *bucket)
         slot++;
     gc_http_finish(&slot->http, message->data.result);
     curl_multi_remove_handle(bucket->curl_multi, slot->http.curl);
-    bucket->store.unanswered_delete_count -= slot->request->verb == GC_STORE_DELETE &&
-                                             is_definitive_storage_response(&slot->http.response);
+    bucket->store.unanswered_delete_count -=
+        slot->request->verb == GC_STORE_DELETE && is_definitive_storage_response(slot);
     return slot;
 }
 

@@ -13,7 +13,7 @@ import time
 import unittest
 
 import real
-from pretended import DAY, Bucket, Reghad, data
+from pretended import DAY, Bucket, Reghad, data, error
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
 ROUNDS = int([sys.argv.pop(1), sys.argv.pop(1)][1]) if sys.argv[1:2] == ["--rounds"] else 5
@@ -118,6 +118,12 @@ class WithClock(WithGarbage):
         self.refuses("of a has the lock")
         self.store.objects[f"{claim}.renewed"] = "", time.time() - 80
         self.assertEqual((self.collect().deleted, [key for key in self.store.objects if LOCKS in key]), (1, []))
+
+    def test_a_deletion_without_a_quorum_keeps_the_nodes_paused(self):
+        self.store.fault = lambda verb, key: verb == "DELETE" and key.endswith("/link") and error(503, "ServiceUnavailable")
+        reghad = self.start()
+        self.assertIn("cannot be deleted", self.collect(reghad).reason)
+        self.assertNotIn("open", reghad.orders)
 
     def test_an_unknown_object_among_the_claims_stops_gc(self):
         self.store.put(f"{LOCKS}notes", "")
