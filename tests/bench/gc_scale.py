@@ -67,17 +67,17 @@ INSPECTIONS = {"dry run": {"dry_run": True}, "usage": {"task": "usage"}, "verify
 
 def timed(argv, figures):
     """GNU time reports the memory, because a child of this process would count ours too."""
-    return ["/usr/bin/time", "-o", figures, "-f", "%e %M", *argv]
+    return ["/usr/bin/time", "-o", figures, "-f", "%e %M %U %S", *argv]
 
 
 def measure(programs, config, name):
     figures = config.with_name("figures")
     report = Reghad(timed([pathlib.Path(programs).resolve() / "regha-gc", "serve", config], figures)).run(**{**RUNS, **INSPECTIONS}[name])
-    seconds, kibibytes = map(float, figures.read_text().split())
+    seconds, kibibytes, *cpu_seconds = map(float, figures.read_text().split())
     print(f"  {programs} {name}: {seconds} s, {kibibytes:.0f} KiB, {report.requests} requests; {report.deleted} of {report.garbage} blobs and "
           f"{report.deleted_manifests} of {report.garbage_manifests} manifests deleted in {report.closes} closes of at most "
           f"{report.closed_ns / 1e9:.2f} s {report.reason}", flush=True)
-    return {"seconds": seconds, "KiB": kibibytes, "requests": report.requests, "longest close": report.closed_ns / 1e9}
+    return {"seconds": seconds, "CPU seconds": sum(cpu_seconds), "KiB": kibibytes, "requests": report.requests, "longest close": report.closed_ns / 1e9}
 
 
 def add_garbage(store):
@@ -115,13 +115,15 @@ def inspect(options, store, config, images, seconds_per_image):
     """Returns whether usage and verify are within their limits."""
     add_garbage(store)
     rounds = [{name: measure(options.bin, config, name) for name in INSPECTIONS} for _ in range(options.rounds)]
-    seconds = {name: statistics.median(each[name]["seconds"] for each in rounds) for name in INSPECTIONS}
+    seconds, cpu = ({name: statistics.median(each[name][figure] for each in rounds) for name in INSPECTIONS}
+                    for figure in ("seconds", "CPU seconds"))
     is_ok = True
     for name in ("usage", "verify"):
         ratio, mebibytes = seconds[name] / seconds["dry run"], max(each[name]["KiB"] for each in rounds) / 1024
         growth = seconds[name] / images / seconds_per_image.setdefault(name, seconds[name] / images)
         is_ok &= ratio <= 1.5 and mebibytes < 256 and growth <= 1.5
-        print(f"{name}: {seconds[name]} s, {ratio:.2f} times a dry run, {mebibytes:.0f} MiB, {growth:.2f} times the first time per image", flush=True)
+        print(f"{name}: {seconds[name]} s, {ratio:.2f} times a dry run, {mebibytes:.0f} MiB, {growth:.2f} times the first time per image; "
+              f"CPU {cpu[name]:.2f} s, {cpu[name] / cpu['dry run']:.2f} times a dry run", flush=True)
     return is_ok
 
 
