@@ -82,9 +82,9 @@ class Container(unittest.TestCase):
                 self.assertIn(cause, self.collect(options))
 
     def test_missing_options(self):
-        for option in ("--network host", "--unsetenv-all", "--image-volume ignore", "--env REGISTRY_STORAGE_MAINTENANCE_READONLY"):
+        for option in ("--network host", "--unsetenv-all", "--image-volume ignore", "--env=REGISTRY_STORAGE_MAINTENANCE_READONLY"):
             with self.subTest(option):
-                self.assertIn(f"{option} is missing", self.collect(self.mount, (option, "")))
+                self.assertIn(f"{option.replace('=', ' ')} is missing", self.collect(self.mount, (option, "")))
         self.assertIn("no --volume mounts", self.collect(self.mount, ("--volume {bundle}:{bundle}:ro", "")))
 
     def test_other_commands(self):
