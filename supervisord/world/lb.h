@@ -28,6 +28,7 @@ struct world_lb_node {
     enum vrrp_lb_path_state ring_path_state;
     /* `port_status` at the previous sample of outlier detection; its ID is 0 if there was none. */
     struct peer_status_lb_port sampled_status;
+    struct kernel_lb_counters sampled_traffic; /* The traffic of all ports at that sample. */
     uint16_t mtu; /* The last MTU that the node reported; 0 if it never did. */
     struct lb_flap_damping flap_damping;
     bool is_late; /* A heartbeat or test reply is late, or flap damping treats it so. */

@@ -44,8 +44,6 @@ static struct lb_outlier_node_sample sample_node(const struct world_lb_node *nod
         .has_answered_syn = current->connection_count != previous->connection_count ||
                             current->quality.refused_count != previous->quality.refused_count,
         .transfers = count_new_transfers(&previous->quality, &current->quality),
-        .bytes = increase(previous->sent_bytes + previous->received_bytes,
-                          current->sent_bytes + current->received_bytes),
         .is_test_loss_known = current->quality.mtu != 0,
         .test_loss_percent = current->quality.test_loss_percent,
     };
@@ -62,30 +60,50 @@ static bool is_active_node(const struct world_lb_port *lb_port, const struct wor
            world_node_has_source_address(node, &status->active_address);
 }
 
+/* Returns a node's new traffic on all ports, because one port can fill the link for the others. */
+static struct kernel_lb_counters sample_traffic(const struct world *world,
+                                                struct world_lb_node *node, size_t node_index)
+{
+    const struct kernel_lb_counters previous = node->sampled_traffic;
+    struct kernel_lb_counters total = {0};
+
+    for (size_t i = 0; i < world->lb_port_count; i++) {
+        total.sent_bytes += world->lb_ports[i].nodes[node_index].port_status.sent_bytes;
+        total.received_bytes += world->lb_ports[i].nodes[node_index].port_status.received_bytes;
+    }
+    node->sampled_traffic = total;
+    if (node->sampled_status.id == 0)
+        return (struct kernel_lb_counters){0};
+    return (struct kernel_lb_counters){
+        .sent_bytes = increase(previous.sent_bytes, total.sent_bytes),
+        .received_bytes = increase(previous.received_bytes, total.received_bytes)};
+}
+
 static void take_sample(const struct world *world, struct world_lb_port *lb_port,
                         const struct kernel_lb_measurements *measurements,
                         struct lb_outlier_sample *ret_sample)
 {
-    uint64_t received_bytes = 0;
+    uint64_t forwarded_bytes = 0;
 
     *ret_sample = (struct lb_outlier_sample){.node_count = lb_port->node_count,
                                              .self_index = (size_t)world->settings->self_index,
                                              .control_group = measurements->control_group};
     for (size_t i = 0; i < lb_port->node_count; i++) {
         struct world_lb_node *node = &lb_port->nodes[i];
+        const struct kernel_lb_counters traffic = sample_traffic(world, node, i);
 
         ret_sample->nodes[i] = sample_node(node);
+        ret_sample->nodes[i].bytes = traffic.sent_bytes + traffic.received_bytes;
         if (measurements->node_count == lb_port->node_count)
             ret_sample->nodes[i].handshakes = measurements->nodes[i];
-        if (node->sampled_status.id != 0 && !is_active_node(lb_port, node->node))
-            received_bytes +=
-                increase(node->sampled_status.received_bytes, node->port_status.received_bytes);
+        if (!is_active_node(lb_port, node->node))
+            forwarded_bytes += traffic.received_bytes;
         node->sampled_status = node->port_status;
     }
     /* What the other nodes receive has also passed the Active node's link. */
     for (size_t i = 0; i < lb_port->node_count; i++)
         if (is_active_node(lb_port, lb_port->nodes[i].node))
-            ret_sample->nodes[i].bytes += received_bytes;
+            ret_sample->nodes[i].bytes += forwarded_bytes;
 }
 
 /* Applying verdicts. */
