@@ -18,7 +18,7 @@ static void write_count_with_noun(FILE *out, const char *prefix, uint64_t count,
 
 const char *world_gc_format_size(uint64_t bytes, char text[WORLD_GC_SIZE_BYTES])
 {
-    static const char units[][4] = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
+    static const char *const units[] = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
     double size = (double)bytes;
     size_t unit = 0;
 
