@@ -55,20 +55,13 @@ static void add_clear_items(const struct admin_generation *generation, struct bu
     }
 }
 
-int admin_seal_close(const struct admin_generation *generation, const struct admin_snapshot *keys,
-                     struct file *ret_sealed, struct err *err)
+static int assemble(const struct admin_generation *generation, const char *cipher,
+                    size_t cipher_bytes, struct file *ret_sealed, struct err *err)
 {
-    const struct admin_file *key = admin_snapshot_find(keys, ADMIN_GENERATION_KEYS_ENTRY);
-    CLEANUP(file_free) struct file cipher = {.bytes = NULL};
     struct bundle bundle = {.count = 0};
 
-    if (!key || key->length < ADMIN_GENERATION_KEY_BYTES)
-        return err_set(err, ENOKEY, "the admin key is missing");
-    const int r = encrypt_generation(generation, (const uint8_t *)key->data, &cipher, err);
-    if (r < 0)
-        return r;
-    (void)bundle_add(&bundle, &(struct bundle_item){BUNDLE_ITEM_CONFIG_FILE, "", cipher.bytes,
-                                                    cipher.length_bytes});
+    (void)bundle_add(&bundle,
+                     &(struct bundle_item){BUNDLE_ITEM_CONFIG_FILE, "", cipher, cipher_bytes});
     add_clear_items(generation, &bundle);
     bundle_sort(&bundle);
     ret_sealed->length_bytes = bundle_get_encoded_size(&bundle);
@@ -79,6 +72,34 @@ int admin_seal_close(const struct admin_generation *generation, const struct adm
                        "the configuration is too large to replicate; move large files to "
                        "local_files or " ADMIN_REGHA_DIR "/local");
     return 0;
+}
+
+int admin_seal_close(const struct admin_generation *generation, const struct admin_snapshot *keys,
+                     struct file *ret_sealed, struct err *err)
+{
+    const struct admin_file *key = admin_snapshot_find(keys, ADMIN_GENERATION_KEYS_ENTRY);
+    CLEANUP(file_free) struct file cipher = {.bytes = NULL};
+
+    if (!key || key->length < ADMIN_GENERATION_KEY_BYTES)
+        return err_set(err, ENOKEY, "the admin key is missing");
+    const int r = encrypt_generation(generation, (const uint8_t *)key->data, &cipher, err);
+    return r < 0 ? r : assemble(generation, cipher.bytes, cipher.length_bytes, ret_sealed, err);
+}
+
+/* reghad runs the registries with the clear items, so they must be those that root has sealed. */
+static int check_clear_items(const struct file *sealed, const struct bundle_item *cipher,
+                             const struct file *plain, struct err *err)
+{
+    CLEANUP(file_free) struct file expected = {.bytes = NULL};
+    struct admin_generation generation;
+    int r = admin_generation_decode(plain->bytes, plain->length_bytes, &generation, err);
+
+    if (r == 0)
+        r = assemble(&generation, cipher->data, cipher->data_bytes, &expected, err);
+    if (r == 0 && (expected.length_bytes != sealed->length_bytes ||
+                   memcmp(expected.bytes, sealed->bytes, sealed->length_bytes) != 0))
+        return err_set(err, EBADMSG, "the cluster's current generation was altered after signing");
+    return r;
 }
 
 int admin_seal_open(const struct file *sealed, const struct admin_snapshot *keys,
@@ -102,7 +123,10 @@ int admin_seal_open(const struct file *sealed, const struct admin_snapshot *keys
                 nonce, (const uint8_t *)key->data + i) == 0) {
             ret_plain->bytes = (char *)plain;
             ret_plain->length_bytes = cipher->data_bytes - OVERHEAD_BYTES;
-            return 0;
+            const int r = check_clear_items(sealed, cipher, ret_plain, err);
+            if (r < 0)
+                file_free(ret_plain);
+            return r;
         }
     free(plain);
     return err_set(err, EBADMSG,

@@ -13,6 +13,7 @@
 #include "base/cleanup.h"
 #include "base/macro.h"
 #include "supervisord/admin/config/disk.h"
+#include "supervisord/admin/config/stage.h"
 #include "supervisord/admin/shared/edits.h"
 #include "supervisord/admin/shared/seal.h"
 #include "supervisord/policy/bundle_consensus.h"
@@ -69,6 +70,27 @@ static void test_only_the_admin_key_opens_an_unchanged_generation(void **state)
         cipher[i] ^= 1;
         assert_int_equal(open_with(&sealed, OLD_KEY), -EBADMSG);
         cipher[i] ^= 1;
+    }
+}
+
+static void test_refuses_altered_clear_items(void **state)
+{
+    const struct admin_generation generation = {
+        .serial = 7,
+        .origin = "n1",
+        .failure = "",
+        .files = make_snapshot(ADMIN_STAGE_BUNDLE_PREFIX "registry", "secret\n")};
+    const struct admin_snapshot keys = make_snapshot(ADMIN_GENERATION_KEYS_ENTRY, OLD_KEY);
+    CLEANUP(file_free) struct file sealed = {.bytes = NULL};
+    struct err err;
+
+    (void)state;
+    assert_int_equal(admin_seal_close(&generation, &keys, &sealed, &err), 0);
+    assert_int_equal(open_with(&sealed, OLD_KEY), 0);
+    for (size_t i = 0; i < sealed.length_bytes; i++) {
+        sealed.bytes[i] ^= 1;
+        assert_int_equal(open_with(&sealed, OLD_KEY), -EBADMSG);
+        sealed.bytes[i] ^= 1;
     }
 }
 
@@ -149,6 +171,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_only_the_admin_key_opens_an_unchanged_generation),
+        cmocka_unit_test(test_refuses_altered_clear_items),
         cmocka_unit_test(test_writes_only_below_its_directories),
         cmocka_unit_test(test_refuses_only_the_undoing_of_another_nodes_change),
         cmocka_unit_test(test_version_is_stable_only_with_a_majority_that_has_no_newer_vote),
