@@ -184,6 +184,7 @@ static int renew_due(struct admin_call *call, bool only_if_active, struct err *e
 
     if (r < 0)
         return r;
+    change->needs_current_files = true;
     r = admin_certificate_renew_due(change, only_if_active, err);
     if (r > 0)
         r = admin_change_commit(change, err);

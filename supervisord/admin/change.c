@@ -95,9 +95,11 @@ int admin_change_put(struct admin_change *change, const char *path, const char *
                                  .mode = 0600},
         [ADMIN_ACCESS_REGISTRY] = {.user = "root", .group = ADMIN_REGISTRY_GROUP, .mode = 0640},
     };
-    struct admin_file file = templates[access];
+    /* This also loads the former file, which a failed change must restore. */
+    const struct admin_file *former = admin_change_get(change, path);
+    /* The operator may have restricted regha.conf, because `environment` can hold secrets. */
+    struct admin_file file = former && access == ADMIN_ACCESS_PUBLIC ? *former : templates[access];
 
-    (void)admin_change_get(change, path); /* A failed change must restore the former file. */
     file.path = path;
     file.data = text;
     file.length = strlen(text);
@@ -119,7 +121,9 @@ int admin_change_take_local_edits(struct admin_change *change, struct err *err)
         return 0;
     admin_edits_print_saved(&change->base, change->call->out);
     change->files.count = 0;
-    return admin_edits_read(&change->files, &change->base, change->arena, change->call->out, err);
+    const int r =
+        admin_edits_read(&change->files, &change->base, change->arena, change->call->out, err);
+    return r < 0 ? r : admin_edits_check_owners(&change->files, &change->base, err);
 }
 
 int admin_change_discard_local_edits(struct admin_change *change, struct err *err)
@@ -131,7 +135,7 @@ int admin_change_discard_local_edits(struct admin_change *change, struct err *er
     for (size_t i = 0; r == 0 && i < change->base.count; i++) {
         const struct admin_file *file = &change->base.files[i];
 
-        if (file->path[0] != '/' || admin_state_is_on_disk(file->path, file))
+        if (file->path[0] != '/' || admin_disk_has_file(file))
             continue;
         fprintf(change->call->out, "restore %s\n", file->path);
         change->call->is_changed = true;
@@ -244,6 +248,11 @@ int admin_change_commit(struct admin_change *change, struct err *err)
         return admin_local_apply_edits(&local, err);
     if (!admin_snapshot_differs(&change->base, &change->files, ""))
         return 0;
+    r = admin_local_check_stays_closed(settings, err);
+    if (r == 0 && change->needs_current_files && settings->node_count > 1)
+        r = admin_local_check_current(settings, err);
+    if (r < 0)
+        return r;
     call->is_changed = true;
     admin_report_differences(&change->base, &change->files, settings, call->out);
     return call->is_dry_run ? 0 : admin_local_commit(&local, err);

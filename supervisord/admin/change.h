@@ -14,7 +14,7 @@
 #include "supervisord/admin/shared/writer.h"
 
 enum admin_access {
-    ADMIN_ACCESS_PUBLIC,   /* root, 0644: regha.conf, the CA's certificate. */
+    ADMIN_ACCESS_PUBLIC,   /* root, 0644, unless the file exists: regha.conf, ca.crt. */
     ADMIN_ACCESS_ROOT,     /* root, 0600: the CA's key, the credentials of probes. */
     ADMIN_ACCESS_DAEMON,   /* regha, 0600: cluster keys. */
     ADMIN_ACCESS_REGISTRY, /* root and the registry's group, 0640: config.yml and its files. */
@@ -27,6 +27,8 @@ struct admin_change {
     struct settings *settings;
     /* Set by the caller: if no majority can vote, commit on this node alone. */
     bool without_majority;
+    /* Set by the caller: without a shared configuration, refuse if this node is out of date. */
+    bool needs_current_files;
 
     /* Private. */
     struct arena *arena;

@@ -10,6 +10,32 @@
 #include "supervisord/admin/config/disk.h"
 #include "supervisord/admin/config/trial.h"
 
+int admin_local_check_current(const struct settings *settings, struct err *err)
+{
+    if (!admin_daemon_is_true(settings, "bundle admin outdated"))
+        return 0;
+    return err_set(err, EPERM,
+                   "this node's files differ from those that the registry runs with (see reghactl "
+                   "bundle diff); publish them, or use another node");
+}
+
+int admin_local_check_stays_closed(const struct settings *settings, struct err *err)
+{
+    char line[64];
+
+    for (size_t i = 0; i < settings->registry_count; i++) {
+        const struct settings_registry *registry = &settings->registries[i];
+
+        snprintf(line, sizeof(line), "bundle admin closed %s", registry->params.name);
+        if (registry->is_open && admin_daemon_is_true(settings, line))
+            return err_set(err, EPERM,
+                           "registry %s requires a login, but this node's files would remove it; "
+                           "copy the files from the node that added it, or use that node",
+                           registry->params.name);
+    }
+    return 0;
+}
+
 static int write_differences(const struct settings *settings, const struct admin_snapshot *old,
                              const struct admin_snapshot *new, struct err *err)
 {
@@ -17,7 +43,8 @@ static int write_differences(const struct settings *settings, const struct admin
 
     for (const struct admin_file *file = new->files; r == 0 && file < new->files + new->count;
          file++)
-        if (!admin_snapshot_is_same_data(file, admin_snapshot_find(old, file->path)))
+        if (!admin_snapshot_is_same_data(file, admin_snapshot_find(old, file->path)) &&
+            !admin_disk_has_file(file))
             r = admin_disk_write_file(settings, file, err);
     for (const struct admin_file *file = old->files; r == 0 && file < old->files + old->count;
          file++)
@@ -77,8 +104,12 @@ int admin_local_commit(const struct admin_local_change *change, struct err *err)
     const struct settings *settings = change->settings;
     const bool have_secrets_changed =
         admin_daemon_have_secrets_changed(change->base, change->files);
+    struct err ignored_err;
     int r = write_differences(settings, change->base, change->files, err);
 
+    /* A new key next to the former certificate would keep the registry from starting. */
+    if (r < 0 && write_differences(settings, change->files, change->base, &ignored_err) == 0)
+        change->call->is_changed = false;
     if (r < 0 || !admin_daemon_is_running(settings))
         return r;
     r = admin_daemon_reload(settings, have_secrets_changed, err);
@@ -110,16 +141,11 @@ static void print_bundle_differences(const struct admin_local_change *change)
 /* Whether reghad or a registry runs with other files than those on disk. */
 static bool has_edits(const struct admin_local_change *change)
 {
-    char line[64], *output = NULL;
-    struct err ignored_err;
+    char line[64];
 
     snprintf(line, sizeof(line), "bundle admin outdated %u",
              (unsigned)change->settings->config_text_hash);
-    const bool is_outdated =
-        admin_daemon_command(change->settings, line, &output, &ignored_err) == 0 &&
-        strcmp(output, "yes\n") == 0;
-    free(output);
-    return is_outdated;
+    return admin_daemon_is_true(change->settings, line);
 }
 
 int admin_local_apply_edits(const struct admin_local_change *change, struct err *err)

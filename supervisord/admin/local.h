@@ -13,6 +13,12 @@ struct admin_local_change {
     const struct settings *settings;           /* Parsed from `files`. */
 };
 
+/* Refuses files that differ from the running bundle, because they may undo a later change. */
+int admin_local_check_current(const struct settings *settings, struct err *err);
+
+/* Refuses fully validated `settings` that would open a registry that now requires a login. */
+int admin_local_check_stays_closed(const struct settings *settings, struct err *err);
+
 /*
  * Writes the files, reloads reghad, publishes the bundles, and lists the files that the operator
  * must copy to the other nodes. If a registry does not serve, the former files are restored.

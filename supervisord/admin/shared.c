@@ -12,28 +12,13 @@
 #include "supervisord/admin/config/daemon.h"
 #include "supervisord/admin/config/disk.h"
 #include "supervisord/admin/config/stage.h"
+#include "supervisord/admin/local.h"
 #include "supervisord/admin/shared/edits.h"
 #include "supervisord/admin/shared/state.h"
 
 bool admin_shared_is_enabled(void)
 {
     return access(PROCESS_SHARED_CONFIG_DIR, F_OK) == 0;
-}
-
-/* Files that are older than the running bundle would undo the changes published since. */
-static int check_files_are_current(const struct settings *settings, struct err *err)
-{
-    char *output = NULL;
-    struct err ignored_err;
-
-    if (admin_daemon_command(settings, "bundle admin outdated", &output, &ignored_err) < 0)
-        return 0;
-    const bool is_outdated = strcmp(output, "yes\n") == 0;
-    free(output);
-    return is_outdated ? err_set(err, EPERM,
-                                 "this node's files differ from those that the registry runs with "
-                                 "(see reghactl bundle diff); publish them, or use another node")
-                       : 0;
 }
 
 static int build_first_snapshot(struct admin_state *state, struct admin_snapshot *files,
@@ -67,7 +52,7 @@ int admin_shared_create(struct admin_call *call, struct err *err)
         return r < 0 ? r : admin_state_finish_install(state, err);
     r = build_first_snapshot(state, &generation.files, &settings, err);
     if (r == 0)
-        r = check_files_are_current(settings, err);
+        r = admin_local_check_current(settings, err);
     if (r < 0)
         return r;
     generation.origin = admin_state_get_node_name(settings);
@@ -116,10 +101,14 @@ int admin_shared_import(struct admin_call *call, const char *bytes, size_t lengt
         r = admin_generation_decode(bytes, length, &generation, err);
     if (r < 0)
         return r;
-    if (generation.serial <= state->generation.serial &&
-        !admin_snapshot_differs(&generation.files, &state->generation.files,
-                                ADMIN_GENERATION_KEYS_ENTRY))
+    const bool has_other_keys = admin_snapshot_differs(&generation.files, &state->generation.files,
+                                                       ADMIN_GENERATION_KEYS_ENTRY);
+    if (generation.serial <= state->generation.serial && !has_other_keys)
         return call->is_dry_run ? 0 : admin_state_finish_install(state, err);
     call->is_changed = true;
-    return call->is_dry_run ? 0 : admin_state_install(state, &generation, err);
+    if (call->is_dry_run)
+        return 0;
+    /* This node may have the only copy of another cluster's CA and storage keys. */
+    r = has_other_keys ? admin_state_keep_replaced_files(state, &generation.files, err) : 0;
+    return r < 0 ? r : admin_state_install(state, &generation, err);
 }

@@ -83,8 +83,10 @@ int admin_target_run(struct admin_call *call, const char *name, admin_target_han
         if (r == 0 && !name && target.settings->registry_count > 1)
             r = err_set(err, EINVAL,
                         "there are several registries: select one with --registry NAME");
-        if (r == 0)
+        if (r == 0) {
+            target.change->needs_current_files = true;
             r = handler(&target, argument, err);
+        }
         admin_target_close(&target);
         admin_change_free(target.change);
     }

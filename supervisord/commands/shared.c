@@ -98,11 +98,22 @@ static bool has_outdated_files(const struct world *world, const char *text_hash)
     return false;
 }
 
+static bool requires_login(const struct world *world, const char *name)
+{
+    for (size_t i = 0; i < world->registry_count; i++) {
+        const struct settings_registry *registry = &world->registries[i]->settings;
+
+        if (strcmp(registry->params.name, name) == 0)
+            return registry->is_config_parsed && !registry->is_open;
+    }
+    return false;
+}
+
 int command_shared_run(struct command_call *call)
 {
     struct bundle_replication *replication = call->context->core->bundles;
     const char *action = call->arguments[0];
-    const char *digest = call->argument_count > 1 ? call->arguments[1] : "";
+    const char *argument = call->argument_count > 1 ? call->arguments[1] : "";
 
     if (strcmp(action, "outcome") == 0) {
         bundle_publish_write_outcome(replication->world, call->out);
@@ -110,16 +121,19 @@ int command_shared_run(struct command_call *call)
     }
     if (strcmp(action, "outdated") == 0)
         return command_call_finish(call, WORLD_COMMAND_DONE,
-                                   has_outdated_files(replication->world, digest) ? "yes" : "no");
+                                   has_outdated_files(replication->world, argument) ? "yes" : "no");
+    if (strcmp(action, "closed") == 0)
+        return command_call_finish(call, WORLD_COMMAND_DONE,
+                                   requires_login(replication->world, argument) ? "yes" : "no");
     if (!replication->shared.agreement)
         return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
                                    "reghad has not loaded a shared configuration");
     if (strcmp(action, "status") == 0)
         return write_status(call, replication);
     if (strcmp(action, "offer") == 0)
-        return begin_offer(call, digest);
+        return begin_offer(call, argument);
     if (strcmp(action, "installed") == 0) {
-        bundle_shared_set_installed(replication, digest);
+        bundle_shared_set_installed(replication, argument);
     } else if (strcmp(action, "publish") == 0) {
         bundle_shared_publish(replication, call->uid);
         bundle_shared_write_outcome(replication, call->out);

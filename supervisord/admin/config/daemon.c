@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/admin/config/daemon.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <poll.h>
 #include <spawn.h>
@@ -60,6 +61,10 @@ static int run_program(const char *const *arguments, char **ret_output, struct e
     snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
     if (file_read(path, OUTPUT_BYTES_MAX, &output, err) < 0)
         return -EIO;
+    /* reghad is unprivileged, and its text reaches root's terminal and the signed generations. */
+    for (char *c = output.bytes; *c != '\0'; c++)
+        if (iscntrl((unsigned char)*c) && *c != '\n')
+            *c = ' ';
     if (status == 0 && ret_output) {
         *ret_output = output.bytes;
         output.bytes = NULL;
@@ -67,7 +72,7 @@ static int run_program(const char *const *arguments, char **ret_output, struct e
     if (status == 0)
         return 0;
     for (char *c = output.bytes; *c != '\0'; c++)
-        if ((unsigned char)*c < ' ')
+        if (*c == '\n')
             *c = c[1] == '\0' ? '\0' : ' ';
     const int code = status == EXIT_NO_DAEMON      ? ECONNREFUSED
                      : status == EXIT_PRECONDITION ? EPERM
@@ -96,6 +101,15 @@ bool admin_daemon_is_running(const struct settings *settings)
     struct err ignored_err;
 
     return admin_daemon_command(settings, "show version", NULL, &ignored_err) != -ECONNREFUSED;
+}
+
+bool admin_daemon_is_true(const struct settings *settings, const char *line)
+{
+    CLEANUP(cleanup_free_string) char *output = NULL;
+    struct err ignored_err;
+
+    return admin_daemon_command(settings, line, &output, &ignored_err) == 0 &&
+           strcmp(output, "yes\n") == 0;
 }
 
 bool admin_daemon_have_secrets_changed(const struct admin_snapshot *a,

@@ -16,6 +16,9 @@ int admin_daemon_command(const struct settings *settings, const char *line, char
 
 bool admin_daemon_is_running(const struct settings *settings);
 
+/* Runs a command that prints "yes" or "no". Returns false if reghad does not answer. */
+bool admin_daemon_is_true(const struct settings *settings, const char *line);
+
 /* Whether keys or credentials differ, which systemd passes to reghad only when it starts. */
 bool admin_daemon_have_secrets_changed(const struct admin_snapshot *a,
                                        const struct admin_snapshot *b);

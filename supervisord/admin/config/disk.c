@@ -56,6 +56,16 @@ int admin_disk_read_file(struct admin_snapshot *snapshot, struct arena *arena, c
     return admin_snapshot_put(snapshot, arena, &entry, err);
 }
 
+bool admin_disk_has_file(const struct admin_file *file)
+{
+    CLEANUP(file_free) struct file on_disk = {.bytes = NULL};
+    struct err ignored_err;
+
+    return file_read(file->path, ADMIN_SNAPSHOT_FILE_BYTES_MAX, &on_disk, &ignored_err) == 0 &&
+           on_disk.length_bytes == file->length &&
+           memcmp(on_disk.bytes, file->data, file->length) == 0;
+}
+
 /* Whether `path` belongs to this node alone, or is a backup or a temporary file. */
 static bool is_ignored(const char *path)
 {
@@ -104,14 +114,31 @@ static int read_directory(struct admin_snapshot *snapshot, struct arena *arena, 
 static int read_registry_file(struct admin_snapshot *snapshot, struct arena *arena,
                               const char *path, struct err *err)
 {
-    const size_t count = snapshot->count;
-    const int r = path[0] == '\0' ? 0 : admin_disk_read_file(snapshot, arena, path, err);
+    const int r = path[0] == '\0' || admin_snapshot_find(snapshot, path)
+                      ? 0
+                      : admin_disk_read_file(snapshot, arena, path, err);
+    struct admin_file *file = admin_snapshot_find_mutable(snapshot, path);
 
-    if (snapshot->count > count) {
-        snapshot->files[count].group = ADMIN_REGISTRY_GROUP;
-        snapshot->files[count].mode = (snapshot->files[count].mode & 0644) | 0640;
+    if (file) {
+        file->group = ADMIN_REGISTRY_GROUP;
+        file->mode = (file->mode & 0644) | 0640;
     }
     return r;
+}
+
+/* An environment_file is refused if its group has access, so the registry's user must own it. */
+static void restrict_environment_files(struct admin_snapshot *snapshot,
+                                       const struct settings *settings)
+{
+    for (size_t i = 0; i < settings->registry_count; i++) {
+        struct admin_file *file =
+            admin_snapshot_find_mutable(snapshot, settings->registries[i].params.environment_file);
+
+        if (file) {
+            file->user = ADMIN_REGISTRY_USER;
+            file->mode = 0600;
+        }
+    }
 }
 
 static bool is_in_registry_dir(const struct settings_registry *registry, const char *path)
@@ -168,6 +195,8 @@ int admin_disk_read_all(struct admin_snapshot *snapshot, struct arena *arena, FI
     r = admin_stage_parse(snapshot, out, &settings, err);
     for (size_t i = 0; r == 0 && i < settings->registry_count; i++)
         r = read_registry(snapshot, arena, &settings->registries[i], err);
+    if (r == 0)
+        restrict_environment_files(snapshot, settings);
     return r;
 }
 
@@ -185,39 +214,53 @@ bool admin_disk_is_writable_path(const struct settings *settings, const char *pa
     return is_writable && !is_ignored(path);
 }
 
-/* Returns root's group if the group is missing, as the registry's is on a witness. */
+/* Returns NULL if the user is missing, as on a witness. */
+static const struct passwd *find_registry_user(const struct settings *settings, const char *path)
+{
+    const char *name = NULL;
+
+    for (size_t i = 0; i < settings->registry_count; i++) {
+        const struct registry_params *params = &settings->registries[i].params;
+
+        if (!name || strcmp(params->config_path, path) == 0 ||
+            strcmp(params->environment_file, path) == 0 ||
+            string_list_contains(params->files, params->files_bytes, path))
+            name = settings->registries[i].user;
+    }
+    return name ? getpwnam(name) : NULL;
+}
+
+/* Root stands in for a missing user or group. */
+static uid_t find_owner(const struct settings *settings, const struct admin_file *file)
+{
+    const struct passwd *user = strcmp(file->user, ADMIN_REGISTRY_USER) == 0
+                                    ? find_registry_user(settings, file->path)
+                                    : getpwnam(file->user);
+
+    return user ? user->pw_uid : 0;
+}
+
 static gid_t find_group(const struct settings *settings, const struct admin_file *file)
 {
-    const char *user_name = NULL;
+    if (strcmp(file->group, ADMIN_REGISTRY_GROUP) == 0) {
+        const struct passwd *user = find_registry_user(settings, file->path);
 
-    if (strcmp(file->group, ADMIN_REGISTRY_GROUP) != 0) {
-        const struct group *group = getgrnam(file->group);
-
-        return group ? group->gr_gid : 0;
+        return user ? user->pw_gid : 0;
     }
-    for (size_t i = 0; i < settings->registry_count; i++) {
-        const struct settings_registry *registry = &settings->registries[i];
-
-        if (!user_name || strcmp(registry->params.config_path, file->path) == 0 ||
-            string_list_contains(registry->params.files, registry->params.files_bytes, file->path))
-            user_name = registry->user;
-    }
-    const struct passwd *user = user_name ? getpwnam(user_name) : NULL;
-    return user ? user->pw_gid : 0;
+    const struct group *group = getgrnam(file->group);
+    return group ? group->gr_gid : 0;
 }
 
 int admin_disk_write_file(const struct settings *settings, const struct admin_file *file,
                           struct err *err)
 {
-    const gid_t group = find_group(settings, file);
-    const struct passwd *user = getpwnam(file->user);
     const struct file_replace_params params = {
         .path = file->path,
         .mode = file->mode & 0755,
         .flags = FILE_REPLACE_FSYNC_FILE | FILE_REPLACE_FSYNC_DIRECTORY | FILE_REPLACE_SET_OWNER |
                  FILE_REPLACE_IGNORE_UMASK,
-        .owner = user ? user->pw_uid : 0,
-        .group = group};
+        .owner = find_owner(settings, file),
+        .group = find_group(settings, file)};
 
     if (admin_snapshot_is_below(file->path, ADMIN_CREDENTIALS_DIR) &&
         file_make_parent_dirs(ADMIN_CREDENTIALS_DIR) == 0)

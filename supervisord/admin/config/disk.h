@@ -20,6 +20,9 @@ int admin_disk_read_file(struct admin_snapshot *snapshot, struct arena *arena, c
 int admin_disk_read_all(struct admin_snapshot *snapshot, struct arena *arena, FILE *out,
                         struct err *err);
 
+/* Whether the disk has the data of `file` at its path. */
+bool admin_disk_has_file(const struct admin_file *file);
+
 /* Whether regha may write `path`: it is below /etc/regha or the directory of a config.yml. */
 bool admin_disk_is_writable_path(const struct settings *settings, const char *path);
 

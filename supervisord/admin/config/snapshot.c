@@ -21,6 +21,13 @@ const struct admin_file *admin_snapshot_find(const struct admin_snapshot *snapsh
     return i < snapshot->count ? &snapshot->files[i] : NULL;
 }
 
+struct admin_file *admin_snapshot_find_mutable(struct admin_snapshot *snapshot, const char *path)
+{
+    const size_t i = find_index(snapshot, path);
+
+    return i < snapshot->count ? &snapshot->files[i] : NULL;
+}
+
 static bool copy_string(struct arena *arena, const char **text)
 {
     *text = arena_strdup(arena, *text ? *text : "");

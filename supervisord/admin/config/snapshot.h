@@ -17,6 +17,7 @@
 
 /* As a file's group: the primary group of the user that runs the registry, on each node. */
 #define ADMIN_REGISTRY_GROUP "@registry"
+#define ADMIN_REGISTRY_USER  "@registry" /* As a file's user: that user itself. */
 
 struct admin_file {
     const char *path; /* Entries whose path is not absolute are internal and never written. */
@@ -36,6 +37,7 @@ struct admin_snapshot {
 
 const struct admin_file *admin_snapshot_find(const struct admin_snapshot *snapshot,
                                              const char *path);
+struct admin_file *admin_snapshot_find_mutable(struct admin_snapshot *snapshot, const char *path);
 
 /* Adds or replaces an entry, with its strings copied into `arena`. NULL strings become "". */
 int admin_snapshot_put(struct admin_snapshot *snapshot, struct arena *arena,

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "base/os/process.h"
 #include "base/string_list.h"
 #include "supervisord/admin/config/disk.h"
 #include "supervisord/admin/config/stage.h"
@@ -150,6 +151,26 @@ int admin_edits_check_vanished(const struct admin_snapshot *files,
             return err_set(err, EPERM,
                            "%.150s is missing on this node, but the configuration names it",
                            file->path);
+    return 0;
+}
+
+int admin_edits_check_owners(struct admin_snapshot *files, const struct admin_snapshot *base,
+                             struct err *err)
+{
+    for (struct admin_file *file = files->files; file < files->files + files->count; file++) {
+        const struct admin_file *old = admin_snapshot_find(base, file->path);
+
+        if (!old || admin_snapshot_is_same_data(file, old))
+            continue;
+        if (strcmp(file->user, PROCESS_REGHAD_USER) == 0)
+            return err_set(err, EPERM,
+                           "%.100s has changed, and user " PROCESS_REGHAD_USER " can write it; if "
+                           "the edit is yours, run chown root on it, otherwise reghactl apply "
+                           "--discard",
+                           file->path);
+        if (strcmp(old->user, PROCESS_REGHAD_USER) == 0)
+            file->user = old->user;
+    }
     return 0;
 }
 

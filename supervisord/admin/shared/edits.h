@@ -23,6 +23,13 @@ int admin_edits_check_vanished(const struct admin_snapshot *files,
                                struct err *err);
 
 /*
+ * Refuses an edit of a file that user regha owns, because root may not have made it. Root confirms
+ * an edit by taking the file over; it is then installed for user regha again.
+ */
+int admin_edits_check_owners(struct admin_snapshot *files, const struct admin_snapshot *base,
+                             struct err *err);
+
+/*
  * Refuses files that exactly undo the last change of another node than `node`, as an outdated copy
  * does. Prints the lines that would be lost.
  */

@@ -115,28 +115,32 @@ static bool has_data(const struct file *on_disk, const struct admin_file *file)
            memcmp(file->data, on_disk->bytes, file->length) == 0;
 }
 
-bool admin_state_is_on_disk(const char *path, const struct admin_file *file)
+/*
+ * Root does not copy what another user may have written: a hard link keeps that user as the owner.
+ * A link also saves a file that is too large to read.
+ */
+static int write_copy(const char *path, const struct file *edit, const char *copy)
 {
-    CLEANUP(file_free) struct file on_disk = {.bytes = NULL};
-    struct err ignored_err;
+    const struct file_replace_params params = {.path = copy, .mode = 0600, .flags = DURABLE};
 
-    return file_read(path, ADMIN_SNAPSHOT_FILE_BYTES_MAX, &on_disk, &ignored_err) == 0 &&
-           has_data(&on_disk, file);
+    if (edit->bytes && edit->stat.st_uid == 0)
+        return file_replace(AT_FDCWD, &params, edit->bytes, edit->length_bytes);
+    return link(path, copy) < 0 ? -errno : 0;
 }
 
 static int save_aside(struct admin_state *state, const char *path, const struct file *edit,
                       struct err *err)
 {
-    const struct admin_file file = {.data = edit->bytes, .length = edit->length_bytes};
     char copy[PATH_MAX];
-    const struct file_replace_params params = {.path = copy, .mode = 0600, .flags = DURABLE};
+    const struct admin_file file = {
+        .path = copy, .data = edit->bytes, .length = edit->length_bytes};
     int r = -EEXIST;
 
     for (int number = 0; r == -EEXIST && number < SAVED_COPIES_MAX; number++) {
         snprintf(copy, sizeof(copy), "%s.unpublished%.0d", path, number);
         if (access(copy, F_OK) < 0)
-            r = file_replace(AT_FDCWD, &params, edit->bytes, edit->length_bytes);
-        else if (admin_state_is_on_disk(copy, &file))
+            r = write_copy(path, edit, copy);
+        else if (edit->bytes && admin_disk_has_file(&file))
             r = 0;
     }
     if (r < 0)
@@ -155,6 +159,8 @@ static int keep_local_edit(struct admin_state *state, const char *path, struct e
     struct err cause;
     const int r = file_read(path, ADMIN_SNAPSHOT_FILE_BYTES_MAX, &on_disk, &cause);
 
+    if (r == -EFBIG)
+        return save_aside(state, path, &on_disk, err);
     if (r < 0)
         return r == -ENOENT ? 0 : err_set(err, -r, "%.120s %.120s", path, cause.text);
     if (has_data(&on_disk, admin_snapshot_find(admin_generation_get_active(generation), path)) ||
@@ -177,19 +183,14 @@ void admin_state_clear_displaced_edits(void)
     (void)unlink(DISPLACED_PATH);
 }
 
-/* A failed trial takes the operator's edits off the disk of the node on which they were made. */
-static int keep_rejected_edits(struct admin_state *state, const struct admin_snapshot *next,
-                               struct err *err)
+/* Saves each of `files` aside that `next` changes or lacks. */
+static int keep_files_that_differ(struct admin_state *state, const struct admin_snapshot *files,
+                                  const struct admin_snapshot *next, struct err *err)
 {
-    const struct admin_generation *trial = &state->generation;
     int r = 0;
 
-    if (!(trial->flags & ADMIN_GENERATION_EDITED) ||
-        strcmp(trial->origin, admin_state_get_node_name(state->settings)) != 0 ||
-        admin_snapshot_differs(&trial->fallback, next, "/"))
-        return 0;
-    for (size_t i = 0; r == 0 && i < trial->files.count; i++) {
-        const struct admin_file *file = &trial->files.files[i];
+    for (size_t i = 0; r == 0 && i < files->count; i++) {
+        const struct admin_file *file = &files->files[i];
         CLEANUP(file_free) struct file on_disk = {.bytes = NULL};
 
         if (file->path[0] == '/' &&
@@ -198,6 +199,26 @@ static int keep_rejected_edits(struct admin_state *state, const struct admin_sna
             r = save_aside(state, file->path, &on_disk, err);
     }
     return r;
+}
+
+/* A failed trial takes the operator's edits off the disk of the node on which they were made. */
+static int keep_rejected_edits(struct admin_state *state, const struct admin_snapshot *next,
+                               struct err *err)
+{
+    const struct admin_generation *trial = &state->generation;
+
+    if (!(trial->flags & ADMIN_GENERATION_EDITED) ||
+        strcmp(trial->origin, admin_state_get_node_name(state->settings)) != 0 ||
+        admin_snapshot_differs(&trial->fallback, next, "/"))
+        return 0;
+    return keep_files_that_differ(state, &trial->files, next, err);
+}
+
+int admin_state_keep_replaced_files(struct admin_state *state, const struct admin_snapshot *next,
+                                    struct err *err)
+{
+    return keep_files_that_differ(state, admin_generation_get_active(&state->generation), next,
+                                  err);
 }
 
 /* Installation. */
@@ -216,7 +237,7 @@ static int write_files(struct admin_state *state, struct err *err)
         r = keep_local_edit(state, file->path, err);
         /* A changed file is written even if the disk has it, to set its owner and mode. */
         if (r == 0 &&
-            (!admin_state_is_on_disk(file->path, file) ||
+            (!admin_disk_has_file(file) ||
              !admin_snapshot_is_same_data(file, admin_snapshot_find(replaced, file->path))))
             r = admin_disk_write_file(state->settings, file, err);
     }

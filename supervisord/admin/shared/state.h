@@ -33,11 +33,12 @@ const char *admin_state_get_node_name(const struct settings *settings);
 int admin_state_install(struct admin_state *state, const struct admin_generation *generation,
                         struct err *err);
 
+/* Saves the installed files aside that `next` would change or remove. */
+int admin_state_keep_replaced_files(struct admin_state *state, const struct admin_snapshot *next,
+                                    struct err *err);
+
 /* Completes an installation that was interrupted or has failed. Does nothing otherwise. */
 int admin_state_finish_install(struct admin_state *state, struct err *err);
-
-/* Whether the file at `path` has the data of `file`. */
-bool admin_state_is_on_disk(const char *path, const struct admin_file *file);
 
 /* Saves the local edits aside and writes the installed files again. */
 int admin_state_discard_edits(struct admin_state *state, struct err *err);

@@ -1,0 +1,136 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The root commands on one machine: they lose no file, publish only root's edits, and do not open the registry.
+Usage: files_test.py BIN (as root).
+"""
+import contextlib
+import os
+import pathlib
+import sys
+import tempfile
+
+from tls_test import CONFIG, DIRECTORY, REGHA_CONF, YAML, Stage, expect, wait_for
+
+CONF, KEY = "/etc/regha/regha.conf", "/etc/regha/cluster.key"
+TWO_NODES = REGHA_CONF.replace('"192.0.2.11"; }', '"192.0.2.11"; }, { name = "n2"; address = "192.0.2.12"; }')
+
+
+def reset(stage, regha_conf=REGHA_CONF):
+    stage.reset()
+    stage.path(CONF).write_text(regha_conf)
+    stage.sh(f"rm -rf /var/lib/regha /run/regha; reghactl key create {KEY}; chown regha {KEY}")
+
+
+@contextlib.contextmanager
+def running(stage):
+    init = stage.machine.spawn("/usr/local/sbin/regha-init", log=stage.path("regha.log"))
+    try:
+        wait_for("the registry", lambda: stage.sh("reghactl bundle admin outcome", None).stdout == "serving\n"
+                 and stage.status(scheme="http") != "000", 60, every=0.2)
+        yield
+    finally:
+        init.stop(60)
+
+
+def with_mock_daemon(stage, replies):
+    """Returns the command line of a regha-admin whose reghactl runs the `case` branches in `replies`."""
+    stage.sh("rm -rf mock; mkdir mock; cp /usr/local/sbin/regha-admin mock; cp /bin/true mock/regha-init")
+    stage.path("mock/reghactl").write_text(f'#!/bin/sh\ncase "$*" in {replies} esac\n')
+    stage.path("mock/reghactl").chmod(0o755)
+    return "mock/regha-admin"
+
+
+def restores_the_files_after_a_failed_write(stage):
+    reset(stage)
+    stage.ctl("certificate install --own-ca")
+    for name in ("tls.crt", "tls.key"):
+        stage.sh(f"mkdir {DIRECTORY}/{name}.new")  # The name of the temporary file.
+        stage.refuses("certificate renew", "cannot write")
+        stage.sh(f"rmdir {DIRECTORY}/{name}.new")
+
+
+def keeps_the_mode_of_regha_conf(stage):
+    reset(stage)
+    stage.sh(f"chgrp regha {CONF}; chmod 640 {CONF}; reghactl setup --yes --vrid 52")
+    expect("vrid = 52" in stage.path(CONF).read_text(), "setup changed nothing")
+    expect(stage.sh(f"stat -c '%G %a' {CONF}").stdout == "regha 640\n", "regha.conf became readable for all")
+
+
+def refuses_outdated_files(stage):
+    reset(stage, TWO_NODES)
+    stage.ctl("certificate install --own-ca")
+    stage.path(CONF).write_text(TWO_NODES.replace("192.0.2.100", "192.0.2.101"))  # The renewal is due.
+    before, admin = stage.files(), with_mock_daemon(stage, "*outdated) echo yes;;")
+    for command in ("user add bob", "certificate renew --if-due"):
+        expect("files differ" in stage.sh(f"{admin} {command}", 6).stderr and stage.files() == before, command)
+
+
+def prints_no_control_characters_of_reghad(stage):
+    reset(stage)
+    admin = with_mock_daemon(stage, r"*outcome) printf 'failed: a\033[2Jb\n';;")
+    message = stage.sh(f"{admin} user add bob", 1).stderr
+    expect("failed: a [2Jb" in message, repr(message))
+
+
+def keeps_the_login_of_the_running_registry(stage):
+    reset(stage)
+    stage.ctl("user add alice")
+    with running(stage):
+        stage.path(YAML).write_text(CONFIG)
+        stage.refuses("certificate install --own-ca", "requires a login", 6)
+        stage.refuses("setup --yes --tls", "requires a login")
+
+
+def publishes_only_edits_of_root(stage):
+    reset(stage, REGHA_CONF.replace("config =", 'environment_file = "/etc/regha/registry.env"; config ='))
+    stage.sh("cd /etc/regha; echo A=b >registry.env; chmod 600 registry.env; chown docker-registry registry.env")
+    stage.sh("regha-admin init")
+    expect(stage.sh("stat -c '%U %a' /etc/regha/registry.env").stdout == "docker-registry 600\n", "environment_file")
+    key = stage.path(KEY).read_text()
+    with running(stage):
+        stage.sh(f"runuser -u regha -- sh -c 'echo {'ab' * 32} >{KEY}'")
+        stage.refuses("apply --force", "user regha can write it", 6)
+        stage.sh(f"chown root {KEY}")
+        expect(stage.ctl("apply --dry-run")["changed"], "root cannot confirm the edit")
+        stage.sh(f"chown regha {KEY}; reghactl apply --discard")
+        stage.sh(f"runuser -u regha -- truncate -s 2M {KEY}; reghactl apply --discard")
+    expect(stage.path(KEY).read_text() == key, "the key was not restored")
+    expect(stage.sh(f"stat -c %U {KEY}.unpublished*").stdout == "regha\nregha\n", "root has copied the edits")
+
+
+def keeps_the_files_of_a_former_cluster(stage):
+    reset(stage)
+    stage.sh("regha-admin init")
+    state = stage.path("/etc/regha/shared/state").read_bytes()
+    stage.path("join").write_bytes(b"regha join 2\n600 root root %d shared\n%s\nend\n" % (len(state), state))
+    reset(stage)
+    stage.ctl("certificate install --own-ca")
+    stage.sh("regha-admin init")
+    former = {path: stage.path(path).read_bytes() for path in (YAML, "/etc/regha/ca.key")}
+    stage.sh("reghactl setup --yes --join join")
+    expect(stage.path(YAML).read_text() == CONFIG, "the node has not joined")
+    expect(all(stage.path(f"{path}.unpublished").read_bytes() == data for path, data in former.items()), "lost")
+
+
+def main():
+    if os.geteuid() != 0:
+        print("skipped: needs root")
+        return 77
+    with tempfile.TemporaryDirectory(prefix="regha-files-") as name:
+        os.chmod(name, 0o755)
+        stage = Stage(pathlib.Path(name), pathlib.Path(sys.argv[1]).resolve())
+        try:
+            stage.start()
+            for case in (restores_the_files_after_a_failed_write, keeps_the_mode_of_regha_conf,
+                         refuses_outdated_files, prints_no_control_characters_of_reghad,
+                         keeps_the_files_of_a_former_cluster, keeps_the_login_of_the_running_registry,
+                         publishes_only_edits_of_root):
+                case(stage)
+                print(f"ok {case.__name__}", flush=True)
+        finally:
+            stage.machine.switch_off()
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
