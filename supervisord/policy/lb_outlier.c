@@ -97,7 +97,8 @@ static void observe_node(struct lb_outlier_detector *detector,
     struct lb_outlier_node *node = &detector->nodes[index];
 
     node->bytes_per_sample += BYTES_SMOOTHING * ((double)own->bytes - node->bytes_per_sample);
-    if (!own->is_member) {
+    /* An ejected node gets no new connections, so late counts of its old ones would never fade. */
+    if (!own->is_member || lb_outlier_is_ejected(node->verdict)) {
         memset(node->evidence, 0, sizeof(node->evidence));
         return;
     }

@@ -279,6 +279,22 @@ static void test_backoff_doubles_up_to_a_minute(void **state)
     }
 }
 
+/* The sample after an ejection includes the connections from before the rules were updated. */
+static void test_failures_counted_after_ejection_do_not_prevent_the_trial(void **state)
+{
+    struct simulation sim = make_simulation(1, 2, 200);
+    const struct lb_outlier_sample late_sample = {
+        .node_count = 2,
+        .nodes = {{.is_member = true, .gets_connections = true, .handshakes = {200, 200}},
+                  {.is_member = true, .handshakes = {4, 0}}}};
+
+    (void)state;
+    sim.nodes[1].handshake_failure = 1;
+    (void)run_until_ejected_is(&sim, true);
+    lb_outlier_observe(&sim.detector, &late_sample);
+    assert_int_equal(run_until_ejected_is(&sim, false), LB_OUTLIER_BACKOFF_MIN_NS / NS_PER_S);
+}
+
 static void test_last_node_is_readmitted(void **state)
 {
     struct simulation sim = make_simulation(1, 2, 20);
@@ -349,6 +365,7 @@ int main(void)
         cmocka_unit_test(test_missing_counters_are_unknown),
         cmocka_unit_test(test_few_connections_are_enough),
         cmocka_unit_test(test_backoff_doubles_up_to_a_minute),
+        cmocka_unit_test(test_failures_counted_after_ejection_do_not_prevent_the_trial),
         cmocka_unit_test(test_last_node_is_readmitted),
         cmocka_unit_test(test_suspends_only_if_one_node_alone_is_better),
         cmocka_unit_test(test_suspension_doubles_and_resets),
