@@ -34,8 +34,10 @@ foreach(floor policy distribution settings import cluster world bundle console c
 endforeach()
 regha_level(slow supervisord/bundle/replication supervisord/policy/bundle_consensus)
 regha_level(root supervisord/commands/control)
-# world_fixture calls into commands, which this test does not pull in by itself.
-target_link_options(supervisord_core_lb_outliers_test PRIVATE -Wl,--undefined=command_register_names_for_metrics)
+# world_fixture calls into commands, which these tests do not pull in by themselves.
+foreach(name lb_outliers lb_ports)
+  target_link_options(supervisord_core_${name}_test PRIVATE -Wl,--undefined=command_register_names_for_metrics)
+endforeach()
 target_sources(supervisord_core_maintenance_query_test PRIVATE ${CMAKE_SOURCE_DIR}/tests/probes/server.c)
 add_test(NAME supervisord/console/page COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/console/page_test.py ${CMAKE_SOURCE_DIR}/tests/golden/page.html)

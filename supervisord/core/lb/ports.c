@@ -176,6 +176,7 @@ static void apply_node_port_report(struct world_lb_port *lb_port, struct world_l
         monotime_since(node->status_received_at, now) < PEER_PORT_REPORT_LIFETIME_NS)
         return;
     node->port_status.address = (struct address){0};
+    node->port_status.quality = (struct peer_status_lb_quality){0};
     node->ring_path_state = VRRP_LB_PATH_UNTESTED;
 }
 
@@ -192,11 +193,13 @@ static bool is_peer_daemon_down_too_long(const struct world *world, const struct
                PEER_PORT_REPORT_LIFETIME_NS + world->settings->policy.lb_drain_timeout_ns;
 }
 
+/* A node on trial does not count, because it takes only a part of the connections. */
 static bool has_non_fallback_lb_node(const struct world_lb_port *lb_port)
 {
     for (size_t i = 0; i < lb_port->node_count; i++)
         if (lb_port->nodes[i].state == LB_NODE_TAKING_CONNECTIONS &&
-            !lb_port->nodes[i].port_status.is_fallback_only)
+            !lb_port->nodes[i].port_status.is_fallback_only &&
+            !lb_port->outliers.nodes[i].verdict.is_on_trial)
             return true;
     return false;
 }
