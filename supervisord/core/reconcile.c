@@ -47,7 +47,7 @@ static struct vrrp_desired_state build_router_desired_state(const struct core *c
 
     desired_state.params.preempt =
         desired_state.params.preempt && core_preempt_uses_plain_vrrp(core, router) &&
-        !lb_outliers_is_outlier(&core->world, router, (size_t)core->world.settings->self_index);
+        lb_outliers_may_preempt(&core->world, router, (size_t)core->world.settings->self_index);
     advert_sources_update_allowed_peers(&core->world, &desired_state.params);
     return desired_state;
 }

@@ -89,7 +89,7 @@ static int find_higher_priority_node(const struct core *core, const struct world
     const struct settings_router *settings = &router->settings;
     const int node = core_handover_choose_successor(core, router, HANDOVER_ANY_NODE, now);
 
-    return node >= 0 && !lb_outliers_is_outlier(&core->world, router, (size_t)node) &&
+    return node >= 0 && lb_outliers_may_preempt(&core->world, router, (size_t)node) &&
                    core->world.nodes[node]->status.settings_hash ==
                        core->world.settings->config_text_hash &&
                    *router_family_get_node_priority(settings, &core->world.nodes[node]->settings) >

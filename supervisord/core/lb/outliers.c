@@ -166,6 +166,17 @@ bool lb_outliers_is_outlier(const struct world *world, const struct world_router
     return false;
 }
 
+bool lb_outliers_may_preempt(const struct world *world, const struct world_router *router,
+                             size_t node_index)
+{
+    for (size_t i = 0; i < world->lb_port_count; i++)
+        if (world->lb_ports[i].router->group_leader == router->group_leader &&
+            node_index < world->lb_ports[i].node_count &&
+            world->lb_ports[i].nodes[node_index].port_status.quality.handover_blocked_s > 0)
+            return false;
+    return !lb_outliers_is_outlier(world, router, node_index);
+}
+
 static void decide(struct core *core, struct world_lb_port *lb_port,
                    const struct lb_outlier_sample *sample, struct monotime now)
 {

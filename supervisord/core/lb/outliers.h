@@ -27,4 +27,11 @@ struct peer_status_lb_quality lb_outliers_build_report(const struct world *world
 bool lb_outliers_is_outlier(const struct world *world, const struct world_router *router,
                             size_t node_index);
 
+/*
+ * Whether the node with this index may take `router` by preemption. An outlier may not. Neither may
+ * a node that has recently handed over as an outlier, because it could not hand over again.
+ */
+bool lb_outliers_may_preempt(const struct world *world, const struct world_router *router,
+                             size_t node_index);
+
 #endif

@@ -117,6 +117,33 @@ static void delay_restarts_if_candidate_becomes_unfit(void **state)
     assert_true(hands_over_at(context, 2 * DELAY_NS));
 }
 
+static void waits_until_the_storage_of_the_candidate_is_warm(void **state)
+{
+    struct context *context = *state;
+    struct breaker_view_peer *storage_peers = context->core.world.breakers.peers;
+
+    storage_peers[0].is_warming_up = storage_peers[1].is_warming_up = true;
+    assert_false(hands_over_at(context, 0));
+    assert_false(hands_over_at(context, DELAY_NS));
+    storage_peers[0].is_warming_up = false;
+    assert_false(hands_over_at(context, DELAY_NS));
+    assert_true(hands_over_at(context, 2 * DELAY_NS));
+}
+
+/* The former outlier could not hand over again if its fault returned. */
+static void waits_while_the_candidate_blocks_outlier_handovers(void **state)
+{
+    struct context *context = *state;
+    struct world_lb_port *lb_port = &context->core.world.lb_ports[0];
+
+    lb_port->nodes[0].port_status.quality.handover_blocked_s = 500;
+    assert_false(hands_over_at(context, 0));
+    assert_false(hands_over_at(context, DELAY_NS));
+    lb_port->nodes[0].port_status.quality.handover_blocked_s = 0;
+    assert_false(hands_over_at(context, DELAY_NS));
+    assert_true(hands_over_at(context, 2 * DELAY_NS));
+}
+
 static void backs_off_after_failed_handover(void **state)
 {
     struct context *context = *state;
@@ -205,6 +232,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         ROW(hands_over_after_preempt_delay),
         ROW(delay_restarts_if_candidate_becomes_unfit),
+        ROW(waits_until_the_storage_of_the_candidate_is_warm),
+        ROW(waits_while_the_candidate_blocks_outlier_handovers),
         ROW(backs_off_after_failed_handover),
         ROW(no_preemption_unless_all_conditions_hold),
         ROW(ignores_failure_from_earlier_active_period),
