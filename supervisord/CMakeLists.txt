@@ -4,7 +4,7 @@ regha_pure(supervisord policy/bundle_consensus policy/bundle_step policy/bundle_
   cluster/join_frame cluster/peer_status cluster/request_frame commands/line settings/derive/endpoint_rule
   distribution/registry_schema distribution/registry_endpoint settings/model/router_family
   distribution/yaml_value policy/breaker policy/handover policy/run_policy policy/failover
-  policy/storage_policy policy/operator policy/lb policy/lb_evidence policy/lb_outlier
+  policy/storage_policy policy/warm_up policy/operator policy/lb policy/lb_evidence policy/lb_outlier
   policy/hook_state settings/check/check
   settings/check/environment settings/check/probe import/token setup/answers setup/store_garage
   setup/config setup/minio_volumes gc/key

@@ -11,6 +11,7 @@
 #include "supervisord/core/breaker/probe.h"
 #include "supervisord/core/inputs/storage_watch.h"
 #include "supervisord/policy/breaker.h"
+#include "supervisord/policy/warm_up.h"
 #include "supervisord/settings/model/router_family.h"
 #include "supervisord/world/journal.h"
 #include "supervisord/world/world.h"
@@ -159,8 +160,7 @@ struct monitored_storage_peer {
      */
     struct monotime suspect_since;
     enum breaker_reason logged_reason;
-    bool was_down; /* The peer has refused connections or been cut off since its last answer. */
-    struct monotime warm_up_ends_at;
+    struct warm_up warm_up;
 };
 
 struct breakers {
@@ -343,19 +343,6 @@ static void probe_storage_peers(struct breakers *breakers, const struct breaker_
 /* Updating the breaker status that `reghactl show` and the metrics display. */
 
 /*
- * Returns whether the peer came back from an outage too recently to work with all its peers. A peer
- * that has never answered had no outage, so a cold start is not delayed.
- */
-static bool update_warm_up(struct monitored_storage_peer *peer, bool is_down, struct monotime now)
-{
-    if (peer->was_down && !is_down)
-        peer->warm_up_ends_at =
-            monotime_add(now, store_kind_get(peer->probe.store_kind)->warm_up_s * NS_PER_S);
-    peer->was_down = is_down && peer->probe.results.answered_at.ns != 0;
-    return !monotime_is_deadline_reached(peer->warm_up_ends_at, now);
-}
-
-/*
  * Updates the displayed status of storage peer `i`. Returns whether its breaker state has changed,
  * or whether it has begun or ceased to be unresponsive or to refuse connections.
  */
@@ -369,8 +356,11 @@ static bool update_displayed_peer_status(struct breakers *breakers,
     const bool refuses_connections =
         peer->probe.results.refused_at.ns > peer->probe.results.answered_at.ns;
     const bool was_suspect = display_status->verdict.is_suspect;
-    const bool is_warming_up =
-        update_warm_up(peer, refuses_connections || peer_state->state == BREAKER_OPEN, now);
+    const struct warm_up_inputs warm_up_inputs = {
+        .is_down = refuses_connections || peer_state->state == BREAKER_OPEN,
+        .answered_at = peer->probe.results.answered_at,
+        .duration_ns = store_kind_get(peer->probe.store_kind)->warm_up_s * NS_PER_S};
+    const bool is_warming_up = warm_up_update(&peer->warm_up, &warm_up_inputs, now);
     const bool has_changed = verdict->peers[i].has_state_changed ||
                              display_status->is_warming_up != is_warming_up ||
                              display_status->is_refusing_connections != refuses_connections ||
