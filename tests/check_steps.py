@@ -180,7 +180,7 @@ def scenario(path, seconds, label="", words=(), **options):
 def boot():
     """Machines with a real systemd."""
     return [scenario(ROOT / "tests/boot" / name, seconds, "boot/")
-            for name, seconds in (("package.py", 1800), ("run.py", 600))]
+            for name, seconds in (("package.py", 1800), ("run.py", 600), ("directory.py", 600))]
 
 
 def debian_kernel():
