@@ -10,7 +10,7 @@
 #include "supervisord/gc/redis.h"
 
 #define LINKS_PER_BATCH_MAX 64
-/* The layer links are listed again in the pause only if they fit into one page of a listing. */
+/* Layer and revision links are listed again in the pause only if they fit into one page. */
 #define RELISTED_LINKS_MAX 1000
 
 static bool is_abandoned(const struct gc_run *gc_run, int64_t written_ns)
@@ -157,20 +157,41 @@ int gc_cleanup_announce_repositories(struct gc_run *gc_run)
     return r;
 }
 
-/* Finds the pushes that a rescan misses: new tags of known manifests, and layers. */
+/* Finds the pushes that a rescan misses: known manifests, with or without a tag, and layers. */
 static int relist_repository(struct gc_run *gc_run, const struct gc_repository *repository)
 {
     struct gc_mark_state *mark = &gc_run->mark;
     size_t link_count = 0;
-    int r = gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, mark, "%s" GC_KEY_TAGS_DIR,
-                             repository->prefix);
 
     for (const struct gc_link_file *link = repository->links; link; link = link->next_in_repository)
         link_count += link->fingerprint != 0;
-    if (r == 0 && link_count <= RELISTED_LINKS_MAX)
+    const bool is_small = link_count <= RELISTED_LINKS_MAX;
+    int r = gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, mark, "%s%s", repository->prefix,
+                             is_small ? GC_KEY_MANIFESTS_DIR : GC_KEY_TAGS_DIR);
+    if (r == 0 && is_small)
         r = gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, mark, "%s" GC_KEY_LAYERS_DIR,
                              repository->prefix);
     return r < 0 ? r : gc_mark_run_listings(mark);
+}
+
+static int record_new_upload_file(void *owner, const struct gc_store_request *request,
+                                  const struct gc_store_listing_entry *entry)
+{
+    struct gc_repository *repository = request->context;
+
+    if (!entry->is_directory && !is_abandoned(owner, entry->written_ns))
+        repository->upload_count = 1;
+    return 0;
+}
+
+/* A push that started after the first scan may rely on the layer links of an empty repository. */
+static int find_new_uploads(struct gc_run *gc_run, struct gc_repository *repository)
+{
+    const struct gc_store_handlers handlers = {.owner = gc_run, .on_entry = record_new_upload_file};
+    const int r = gc_store_enqueue(gc_run->store, GC_STORE_LIST_RECURSIVE, repository,
+                                   "%s" GC_KEY_UPLOADS_DIR, repository->prefix);
+
+    return r < 0 ? r : gc_store_run_requests(gc_run->store, &handlers);
 }
 
 /*
@@ -235,6 +256,8 @@ static int remove_repository(struct gc_run *gc_run, struct gc_repository *reposi
                                              GC_KEY_LAYER_LINK};
     int r = relist_repository(gc_run, repository);
 
+    if (r == 0 && !repository->is_being_deleted)
+        r = find_new_uploads(gc_run, repository);
     if (r < 0 || !is_removable(gc_run, repository))
         return r;
     for (size_t i = 0; i < ARRAY_SIZE(order); i++) {

@@ -175,6 +175,19 @@ class AnyStore:
         self.assertEqual(self.reghad.usage.keys(), {"ci/app", "prod", "young", "uploading", "mounting"})
         self.assertFalse([key for key in self.store.keys() if "/empty/" in key])
 
+    def test_an_upload_that_starts_during_the_run_keeps_its_empty_repository(self):
+        link = f"repositories/empty/_layers/sha256/{self.images[0]}/link"
+        self.store.put(link, f"sha256:{self.images[0]}")
+        self.run_gc(on=self.at_pause(1, lambda: self.store.put("repositories/empty/_uploads/1/startedat", "now")))
+        self.assertEqual((link in self.store.keys(), self.reghad.removals), (True, []))
+
+    def test_a_push_by_digest_stops_the_deletion_of_its_repository(self):
+        for number, image in enumerate(self.images):
+            self.store.tag(image, f"copy{number}", "prod")
+        link = revision(self.images[0], "ci/app")
+        self.run_gc("has pushed", delete="ci/app", on=self.at_pause(1, lambda: self.store.put(link, f"sha256:{self.images[0]}")))
+        self.assertIn(link, self.store.keys())
+
     def test_uploads_go_after_the_age_in_the_registry_configuration(self):
         for key, days in (("old/data", 8), ("old/hashstates/sha256/0", 8), ("resumed/startedat", 8), ("resumed/data", 3)):
             self.store.age = days * DAY
