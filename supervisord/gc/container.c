@@ -223,6 +223,37 @@ static bool is_same_path(struct path_span a, struct path_span b)
     return a.length == b.length && is_same_or_below(a, b);
 }
 
+struct volume {
+    struct path_span source, target;
+    const char *options; /* With the leading colon; "" if there are none. */
+};
+
+static struct volume split_volume(const char *text)
+{
+    const char *target = strchr(text, ':') + 1;
+    const size_t target_length = strcspn(target, ":");
+
+    return (struct volume){make_path_span(text, (size_t)(target - 1 - text)),
+                           make_path_span(target, target_length), target + target_length};
+}
+
+int gc_container_check_resolver(const struct gc_container *container, struct err *err)
+{
+    static const char *const paths[] = {"/etc/hosts", "/etc/resolv.conf"};
+
+    for (size_t i = 0; i < container->volume_count; i++) {
+        const struct volume volume = split_volume(container->volumes[i]);
+
+        for (size_t j = 0; j < ARRAY_SIZE(paths); j++)
+            if (is_same_or_below(make_path_span(paths[j], strlen(paths[j])), volume.target) &&
+                !is_same_path(volume.source, volume.target))
+                return err_set(err, ENOTSUP,
+                               "--volume %.80s replaces %s, so a name may lead to another server",
+                               container->volumes[i], paths[j]);
+    }
+    return 0;
+}
+
 int gc_container_check_path(const struct gc_container *container, const char *path, struct err *err)
 {
     const struct path_span wanted = make_path_span(path, strlen(path));
@@ -235,17 +266,16 @@ int gc_container_check_path(const struct gc_container *container, const char *pa
     if (!is_same_path(wanted, make_path_span(resolved, strlen(resolved))))
         return err_set(err, ENOTSUP, "%.120s is relative or contains a symbolic link", path);
     for (size_t i = 0; i < container->volume_count; i++) {
-        const char *volume = container->volumes[i], *rest = strchr(volume, ':') + 1;
-        const struct path_span source = make_path_span(volume, (size_t)(rest - 1 - volume));
-        const struct path_span target = make_path_span(rest, strcspn(rest, ":"));
+        const struct volume volume = split_volume(container->volumes[i]);
         /* The option O keeps the container's writes in an overlay. */
-        const bool is_overlay = strchr(rest + strcspn(rest, ":"), 'O') != NULL;
+        const bool is_overlay = strchr(volume.options, 'O') != NULL;
 
-        if (!is_same_or_below(wanted, target) && !is_same_or_below(target, wanted))
+        if (!is_same_or_below(wanted, volume.target) && !is_same_or_below(volume.target, wanted))
             continue;
-        if (!is_same_path(source, target) || is_overlay)
-            return err_set(err, ENOTSUP, "--volume %.80s puts other files at %.80s", volume, path);
-        is_mounted |= is_same_or_below(wanted, target);
+        if (!is_same_path(volume.source, volume.target) || is_overlay)
+            return err_set(err, ENOTSUP, "--volume %.80s puts other files at %.80s",
+                           container->volumes[i], path);
+        is_mounted |= is_same_or_below(wanted, volume.target);
     }
     return is_mounted ? 0
                       : err_set(err, ENOTSUP, "no --volume mounts %.120s at the same path", path);

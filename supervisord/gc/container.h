@@ -29,6 +29,9 @@ struct gc_container {
 int gc_container_parse(const char *const *arguments, const char *const *environment,
                        struct gc_container *ret_container, struct err *err);
 
+/* Returns -ENOTSUP with the cause if a volume can change how the registry resolves host names. */
+int gc_container_check_resolver(const struct gc_container *container, struct err *err);
+
 /*
  * Returns 0 if `path`, and everything below it, is the same inside and outside the container.
  * Otherwise returns -ENOTSUP with the cause.

@@ -78,6 +78,8 @@ static int read_container_storage_config(char **argv, struct registry_storage *r
                                &container, &cause_err);
 
     if (r == 0)
+        r = gc_container_check_resolver(&container, &cause_err);
+    if (r == 0)
         r = gc_container_check_path(&container, container.config_path, &cause_err);
     if (r == 0) {
         r = read_storage_config(container.config_path, container.environment.variables, 0,

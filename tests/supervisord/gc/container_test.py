@@ -71,6 +71,8 @@ class Container(unittest.TestCase):
                 (["-v", f"{root}:{root}:O"], "puts other files"),
                 ([*self.mount, "-v", f"/other:{root}/docker"], "puts other files"),
                 ([*self.mount, "-v", f"/other:{self.bundle}/registry.yml"], "puts other files"),
+                ([*self.mount, "-v", "/other:/etc/hosts"], "another server"),
+                ([*self.mount, "-v", "/other:/etc/:ro"], "another server"),
                 ([*self.mount, "-v", f"/other:/x/..{root}"], "plain target"),
                 ([*self.mount, "-v", f"{root}/docker"], "plain target"),
                 ([*self.mount, "--env", "REGISTRY_*"], "plain name"),
