@@ -130,8 +130,9 @@ static int handle_link_content(void *owner, const struct gc_store_request *reque
     const struct gc_parsed_key key = gc_key_parse(link->key);
 
     (void)owner;
-    link->is_damaged =
-        bytes && (length != strlen(key.digest) || memcmp(bytes, key.digest, length) != 0);
+    link->is_unreadable = bytes && length != strlen(key.digest) && !link->has_unexpected_size;
+    link->is_damaged = bytes && !link->is_unreadable &&
+                       (length != strlen(key.digest) || memcmp(bytes, key.digest, length) != 0);
     if (!bytes)
         link->fingerprint = 0;
     return 0;

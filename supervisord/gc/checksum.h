@@ -18,7 +18,7 @@ int gc_checksum_read_blobs(struct gc_run *gc_run);
 /* Queues a read of a layer or revision link, unless its path has another digest than a sha256. */
 int gc_checksum_queue_link(struct gc_store *store, struct gc_link_file *link);
 
-/* Reads the queued links, and sets their `is_damaged`. */
+/* Reads the queued links, and sets their `is_damaged` and `is_unreadable`. */
 int gc_checksum_read_links(struct gc_store *store);
 
 #endif

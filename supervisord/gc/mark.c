@@ -79,6 +79,7 @@ static int record_blob_data(struct gc_mark_state *mark, const struct gc_store_li
         return gc_graph_fail_no_memory(mark);
     blob->written_ns = MAX(blob->written_ns, entry->written_ns);
     blob->data_written_ns = entry->written_ns;
+    blob->data_changed_ns = entry->changed_ns;
     blob->size_bytes = entry->size_bytes;
     blob->has_stored_data = true;
     return 0;

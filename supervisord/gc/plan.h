@@ -66,7 +66,8 @@ struct gc_link_file {
     uint8_t kind;         /* An enum gc_key_kind. */
     bool is_content_read; /* The link's content has been read since its fingerprint last changed. */
     bool has_unexpected_size;
-    bool is_damaged; /* Verification found other content than the digest in the link's path. */
+    bool is_damaged;    /* Verification found other content than the digest in the link's path. */
+    bool is_unreadable; /* Verification read another number of bytes than the listing showed. */
 };
 
 /* An unfinished upload. */
@@ -161,7 +162,7 @@ struct gc_blob {
     struct gc_blob *alias_target;
     uint64_t size_bytes;
     int64_t written_ns; /* Latest write time of the blob's data and links. */
-    int64_t data_written_ns;
+    int64_t data_written_ns, data_changed_ns;
     uint64_t checksum_prefix; /* First bytes of the SHA-256 that was last computed from the data. */
     /*
      * When garbage collection first found this manifest to be unreachable from any tag; 0 if never.

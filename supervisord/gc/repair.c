@@ -53,12 +53,13 @@ static int read_corrupt_blobs_again(struct gc_run *gc_run, const struct blob_bat
 /* Lists the blobs again. Data that was replaced, such as from a backup, is no longer known as corrupt. */
 static int relist_blobs(struct gc_run *gc_run, const struct blob_batch *batch)
 {
-    int64_t previous_times_ns[BATCH_MAX] = {0};
+    int64_t previous_times_ns[BATCH_MAX] = {0}, previous_change_times_ns[BATCH_MAX] = {0};
     uint64_t previous_sizes[BATCH_MAX] = {0};
     int r = 0;
 
     for (size_t i = 0; i < batch->count && r == 0; i++) {
         previous_times_ns[i] = batch->blobs[i]->data_written_ns;
+        previous_change_times_ns[i] = batch->blobs[i]->data_changed_ns;
         previous_sizes[i] = batch->blobs[i]->size_bytes;
         r = gc_mark_queue_blob_listing(&gc_run->mark, batch->blobs[i]);
     }
@@ -66,6 +67,7 @@ static int relist_blobs(struct gc_run *gc_run, const struct blob_batch *batch)
         r = gc_mark_run_listings(&gc_run->mark);
     for (size_t i = 0; i < batch->count && r == 0; i++)
         if (batch->blobs[i]->data_written_ns != previous_times_ns[i] ||
+            batch->blobs[i]->data_changed_ns != previous_change_times_ns[i] ||
             batch->blobs[i]->size_bytes != previous_sizes[i])
             batch->blobs[i]->checksum_state = GC_CHECKSUM_UNKNOWN;
     return r;

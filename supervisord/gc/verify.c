@@ -27,6 +27,7 @@ enum defect {
     DEFECT_INVALID_MANIFEST,
     DEFECT_MISSING_LINK,
     DEFECT_DAMAGED_LINK,
+    DEFECT_UNREADABLE_LINK,
 };
 
 static const struct {
@@ -40,6 +41,7 @@ static const struct {
     [DEFECT_INVALID_MANIFEST] = {"is not a valid manifest", "rebuild the image"},
     [DEFECT_MISSING_LINK] = {"is not linked in this repository", REMEDY_REPAIR},
     [DEFECT_DAMAGED_LINK] = {"has a damaged link in this repository", REMEDY_REPAIR},
+    [DEFECT_UNREADABLE_LINK] = {"has a link that cannot be read", REMEDY_READ},
 };
 
 struct finding {
@@ -82,8 +84,11 @@ static enum defect check_link(const struct gc_run *gc_run, const struct gc_tag *
     for (size_t i = 0; get_link_directory(gc_run, dependency, i); i++) {
         format_link_key(tag, blob, get_link_directory(gc_run, dependency, i), key);
         const struct gc_link_file *link = gc_graph_find_link(&gc_run->mark, key);
-        if (link && link->fingerprint != 0)
-            return link->is_damaged ? DEFECT_DAMAGED_LINK : DEFECT_NONE;
+        if (!link || link->fingerprint == 0)
+            continue;
+        if (link->is_unreadable)
+            return DEFECT_UNREADABLE_LINK;
+        return link->is_damaged ? DEFECT_DAMAGED_LINK : DEFECT_NONE;
     }
     return DEFECT_MISSING_LINK;
 }
@@ -258,7 +263,8 @@ static int read_links(struct gc_run *gc_run, bool should_read_all)
 
     for (const struct gc_blob *blob = gc_run->mark.graph.blobs; blob; blob = blob->next)
         for (struct gc_link_file *link = blob->links; link && r == 0; link = link->next)
-            r = should_read_all || link->has_unexpected_size || link->is_damaged
+            r = should_read_all || link->has_unexpected_size || link->is_damaged ||
+                        link->is_unreadable
                     ? gc_checksum_queue_link(gc_run->store, link)
                     : 0;
     return r < 0 ? r : gc_checksum_read_links(gc_run->store);

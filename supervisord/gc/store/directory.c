@@ -21,14 +21,14 @@ struct directory_store {
     char chunk[GC_STORE_CHUNK_BYTES];
 };
 
-static int64_t get_mtime_ns(const struct stat *file_stat)
+static int64_t get_timestamp_ns(struct timespec timestamp)
 {
-    const int64_t seconds = file_stat->st_mtim.tv_sec;
+    const int64_t seconds = timestamp.tv_sec;
 
     /* A file with an invalid timestamp never counts as old enough to delete. */
     if (seconds < 0 || seconds >= INT64_MAX / NS_PER_S)
         return INT64_MAX;
-    return seconds * NS_PER_S + file_stat->st_mtim.tv_nsec;
+    return seconds * NS_PER_S + timestamp.tv_nsec;
 }
 
 /*
@@ -78,7 +78,8 @@ static int handle_directory_entry(struct gc_store *store, const struct gc_store_
     }
     struct gc_store_listing_entry entry = {.key = key,
                                            .size_bytes = (uint64_t)file_stat.st_size,
-                                           .written_ns = get_mtime_ns(&file_stat),
+                                           .written_ns = get_timestamp_ns(file_stat.st_mtim),
+                                           .changed_ns = get_timestamp_ns(file_stat.st_ctim),
                                            .is_directory = is_directory,
                                            .is_special_file =
                                                !is_directory && !S_ISREG(file_stat.st_mode)};
@@ -171,7 +172,7 @@ static int read_storage_clock(struct gc_store *store, int64_t *ret_ns)
         fstat(directory_store->lock_fd, &lock_stat) < 0)
         return err_set_from_errno(store->err,
                                   "the time of the registry's directory cannot be read");
-    *ret_ns = get_mtime_ns(&lock_stat);
+    *ret_ns = get_timestamp_ns(lock_stat.st_mtim);
     gc_store_record_storage_time(store, *ret_ns);
     return 0;
 }
@@ -298,7 +299,7 @@ static int renew_lock(struct gc_store *store)
     if (locked_file_stat.st_ino != lock_path_stat.st_ino ||
         try_lock_file(directory_store->lock_fd) < 0)
         return err_set(store->err, EBUSY, "another collector has taken the lock");
-    gc_store_record_storage_time(store, get_mtime_ns(&locked_file_stat));
+    gc_store_record_storage_time(store, get_timestamp_ns(locked_file_stat.st_mtim));
     return 0;
 }
 

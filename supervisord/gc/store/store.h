@@ -56,6 +56,8 @@ struct gc_store_listing_entry {
     const char *key;
     uint64_t size_bytes;
     int64_t written_ns; /* Last modification, by the storage's clock. */
+    /* A file's ctime, which a restore cannot preserve as it can `written_ns`; 0 in a bucket. */
+    int64_t changed_ns;
     /* Together with `written_ns`, identifies one write of the object. */
     char etag[GC_STORE_HEADER_VALUE_BYTES];
     char version_id[GC_STORE_HEADER_VALUE_BYTES];

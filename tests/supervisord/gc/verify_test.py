@@ -15,7 +15,7 @@ import time
 import unittest
 
 import real
-from pretended import IMAGE, INDEX, Bucket, Reghad, data, error
+from pretended import IMAGE, INDEX, Bucket, Folder, Reghad, data, error
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
 ALLOW_URLS = "validation:\n  manifests:\n    urls:\n      allow: ['^https://']\n"
@@ -207,6 +207,24 @@ class FaultyStore(unittest.TestCase):
             for answer in (lambda: error(500, "InternalError"), lambda: (200, "la"), lambda: (200, os.urandom(length).hex()[:length])):
                 self.store.fault = lambda verb, key: (verb, key) == ("GET", data(digest)) and answer()
                 self.assertIn(f"{digest} cannot be read", self.keeps_everything())
+
+    def test_a_short_read_of_a_link_deletes_nothing(self):
+        for body in ("", "sha256:"):
+            self.store.fault = lambda verb, key: verb == "GET" and "/_layers/" in key and (200, body)
+            self.assertIn(f"{self.layer} has a link that cannot be read", self.keeps_everything())
+
+    def test_a_large_file_restored_with_its_old_time_stays(self):
+        self.store = Folder(self.config.parent)
+        self.config.write_text(self.store.yaml)
+        content = "x" * (MIB + 1)
+        layer = self.store.layer(content)
+        self.store.image(self.store.layer("config"), layer, tag="t")
+
+        def write(text):
+            (self.store.tree / data(layer)).write_text(text)
+            os.utime(self.store.tree / data(layer), (1e9, 1e9))
+        write(content.upper())
+        self.assertEqual(self.keeps_everything(on={"close": lambda: write(content)}), "")
 
     def test_an_object_restored_before_the_pause_stays(self):
         for key, content in ((data(self.layer), "LAYER"), (data(self.image), None), (f"repositories/a/b/_layers/sha256/{self.layer}/link", "")):
