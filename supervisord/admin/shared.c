@@ -14,6 +14,7 @@
 #include "supervisord/admin/config/stage.h"
 #include "supervisord/admin/local.h"
 #include "supervisord/admin/shared/edits.h"
+#include "supervisord/admin/shared/seal.h"
 #include "supervisord/admin/shared/state.h"
 
 bool admin_shared_is_enabled(void)
@@ -40,6 +41,16 @@ static int build_first_snapshot(struct admin_state *state, struct admin_snapshot
     return r < 0 ? r : admin_edits_build_bundles(files, state->arena, *ret_settings, err);
 }
 
+/* A change needs room for the old and the new files, or no later change could be committed. */
+static int check_size(const struct admin_generation *generation, struct err *err)
+{
+    CLEANUP(file_free) struct file sealed = {.bytes = NULL};
+    struct admin_generation trial = *generation;
+
+    trial.fallback = trial.files;
+    return admin_seal_close(&trial, &trial.files, &sealed, err);
+}
+
 int admin_shared_create(struct admin_call *call, struct err *err)
 {
     CLEANUP(cleanup_close) const int lock_fd = admin_disk_lock(err);
@@ -56,6 +67,9 @@ int admin_shared_create(struct admin_call *call, struct err *err)
     if (r < 0)
         return r;
     generation.origin = admin_state_get_node_name(settings);
+    r = check_size(&generation, err);
+    if (r < 0)
+        return r;
     call->is_changed = true;
     return call->is_dry_run ? 0 : admin_state_install(state, &generation, err);
 }

@@ -248,6 +248,7 @@ void admin_edits_record_author(struct admin_snapshot *files, const struct admin_
         /* Replaced keys and passwords must not stay around. */
         const bool may_keep_text = old && (old->mode & 0044) != 0 &&
                                    old->length <= FORMER_TEXT_BYTES_MAX &&
+                                   !admin_snapshot_is_below(old->path, ADMIN_CREDENTIALS_DIR) &&
                                    !strstr(old->data, "PRIVATE KEY");
         file->changed_by = node;
         file->former_text = may_keep_text ? old->data : "";

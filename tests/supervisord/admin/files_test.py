@@ -98,6 +98,12 @@ def publishes_only_edits_of_root(stage):
     expect(stage.sh(f"stat -c %U {KEY}.unpublished*").stdout == "regha\nregha\n", "root has copied the edits")
 
 
+def refuses_files_too_large_to_change(stage):
+    reset(stage)
+    stage.sh("truncate -s 600K /etc/regha/large")
+    stage.refuses("setup --yes --shared-config", "too large")
+
+
 def keeps_the_files_of_a_former_cluster(stage):
     reset(stage)
     stage.sh("regha-admin init")
@@ -124,7 +130,7 @@ def main():
             for case in (restores_the_files_after_a_failed_write, keeps_the_mode_of_regha_conf,
                          refuses_outdated_files, prints_no_control_characters_of_reghad,
                          keeps_the_files_of_a_former_cluster, keeps_the_login_of_the_running_registry,
-                         publishes_only_edits_of_root):
+                         publishes_only_edits_of_root, refuses_files_too_large_to_change):
                 case(stage)
                 print(f"ok {case.__name__}", flush=True)
         finally:

@@ -149,6 +149,16 @@ static void test_refuses_only_the_undoing_of_another_nodes_change(void **state)
     assert_int_equal(check_undo("a: 1\n", "a: 2\n", "n2", "a: 3\n"), 0);
 }
 
+static void test_keeps_no_former_credential(void **state)
+{
+    const struct admin_snapshot old = make_snapshot(ADMIN_CREDENTIALS_DIR "/a", "user:first\n");
+    struct admin_snapshot new = make_snapshot(ADMIN_CREDENTIALS_DIR "/a", "user:second\n");
+
+    (void)state;
+    admin_edits_record_author(&new, &old, "n1");
+    assert_string_equal(new.files[0].former_text, "");
+}
+
 static void test_version_is_stable_only_with_a_majority_that_has_no_newer_vote(void **state)
 {
     const struct bundle_consensus_version version = {5, "a"};
@@ -174,6 +184,7 @@ int main(void)
         cmocka_unit_test(test_refuses_altered_clear_items),
         cmocka_unit_test(test_writes_only_below_its_directories),
         cmocka_unit_test(test_refuses_only_the_undoing_of_another_nodes_change),
+        cmocka_unit_test(test_keeps_no_former_credential),
         cmocka_unit_test(test_version_is_stable_only_with_a_majority_that_has_no_newer_vote),
     };
 
