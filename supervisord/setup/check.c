@@ -11,7 +11,7 @@
 #include "supervisord/setup/tcp_probe.h"
 
 #define DEFAULT_CLUSTER_PORT 9652
-#define MUST_BE_FREE "the virtual IP must be unused, because it moves between the nodes"
+#define MUST_BE_FREE         "the virtual IP must be unused, because it moves between the nodes"
 
 static bool is_local_address(const struct setup_machine *machine, const char *text)
 {
@@ -39,9 +39,10 @@ int setup_check_nodes(const struct setup_machine *machine, struct setup_answers 
     setup_nodes_assign_names(answers, &machine->configured_values);
     if (setup_check_find_local_node(machine, answers) < answers->node_count)
         return 0;
-    return err_set(err, EADDRNOTAVAIL,
-                   "none of the nodes is this machine, whose address is %s; the list must contain all nodes",
-                   machine->local_address);
+    return err_set(
+        err, EADDRNOTAVAIL,
+        "none of the nodes is this machine, whose address is %s; the list must contain all nodes",
+        machine->local_address);
 }
 
 /* Returns another node that runs regha already, or NULL. */
@@ -71,12 +72,14 @@ static int check_address_unused(const struct setup_machine *machine,
         return 0;
     const char *node = machine->settings ? NULL : find_running_node(machine, answers);
     if (node)
-        return err_set(err, EEXIST,
-                       "%s runs regha already, so join its cluster: paste the `reghactl setup --join` line that setup printed there",
-                       node);
-    return err_set(err, EADDRINUSE,
-                   "another host uses %s; choose a free address. If that host runs regha, use --join; if it runs keepalived, see regha-migrate(7)",
-                   answers->virtual_address);
+        return err_set(
+            err, EEXIST,
+            "%s runs regha already, so join its cluster: paste the `reghactl setup --join` line that setup printed there",
+            node);
+    return err_set(
+        err, EADDRINUSE,
+        "another host uses %s; choose a free address. If that host runs regha, use --join; if it runs keepalived, see regha-migrate(7)",
+        answers->virtual_address);
 }
 
 /* Returns true for the first and the last address of an IPv4 network of this machine. */
@@ -115,15 +118,18 @@ int setup_check_virtual_address(const struct setup_machine *machine, struct setu
     for (size_t i = 0; i < answers->node_count; i++)
         if (strcmp(answers->nodes[i].address, answers->virtual_address) == 0)
             return err_set(err, EINVAL, "%s is node %s's own address; " MUST_BE_FREE,
-                answers->virtual_address, answers->nodes[i].name);
+                           answers->virtual_address, answers->nodes[i].name);
     /* A node may be serving the address that regha.conf already has. */
     if (strcmp(machine->configured_values.virtual_address, answers->virtual_address) == 0)
         return 0;
-    if (machine->host_ops.find_interface_by_prefix(machine->host_ops.owner, &address, interface) < 0)
-        return err_set(err, ENETUNREACH, "%s is not in a network of this machine, whose address is %s",
-            answers->virtual_address, machine->local_address);
+    if (machine->host_ops.find_interface_by_prefix(machine->host_ops.owner, &address, interface) <
+        0)
+        return err_set(err, ENETUNREACH,
+                       "%s is not in a network of this machine, whose address is %s",
+                       answers->virtual_address, machine->local_address);
     if (is_network_or_broadcast_address(&address))
-        return err_set(err, EINVAL, "%s is a network or broadcast address", answers->virtual_address);
+        return err_set(err, EINVAL, "%s is a network or broadcast address",
+                       answers->virtual_address);
     return check_address_unused(machine, answers, &address, err);
 }
 
@@ -142,8 +148,8 @@ int setup_check_numbers(struct setup_answers *answers, struct err *err)
     return 0;
 }
 
-int setup_check_storage_options(const struct setup_machine *machine, const struct setup_answers *answers,
-                        struct err *err)
+int setup_check_storage_options(const struct setup_machine *machine,
+                                const struct setup_answers *answers, struct err *err)
 {
     const struct setup_answers *configured = &machine->configured_values;
     const char *problem = setup_answers_validate_bucket(answers->bucket);
@@ -155,11 +161,13 @@ int setup_check_storage_options(const struct setup_machine *machine, const struc
         return err_set(err, EINVAL, "the region \"%s\" %s", answers->region, problem);
     if (url_parse(answers->minio_url, &url) != URL_OK || url.scheme[0] != 'h' ||
         (url.has_path && strcmp(answers->minio_url, configured->minio_url) != 0))
-        return err_set(err, EINVAL, "invalid storage URL \"%.80s\"; an example is http://127.0.0.1:9000",
+        return err_set(err, EINVAL,
+                       "invalid storage URL \"%.80s\"; an example is http://127.0.0.1:9000",
                        answers->minio_url);
     if (url.port == strtoul(answers->port, NULL, 10) &&
         (registry_endpoint_is_loopback(url.host) || is_local_address(machine, url.host)))
-        return err_set(err, EADDRINUSE, "the storage uses port %u; choose another --port", url.port);
+        return err_set(err, EADDRINUSE, "the storage uses port %u; choose another --port",
+                       url.port);
     return 0;
 }
 
@@ -170,12 +178,14 @@ void setup_check_warn_single_storage_node(const struct setup_machine *machine,
     struct url url;
 
     if (answers->node_count < 2 || url_parse(answers->minio_url, &url) != URL_OK ||
-        registry_endpoint_is_loopback(url.host) || !setup_machine_resolve(machine, url.host, address))
+        registry_endpoint_is_loopback(url.host) ||
+        !setup_machine_resolve(machine, url.host, address))
         return;
     for (size_t i = 0; i < answers->node_count; i++)
         if (strcmp(answers->nodes[i].address, address) == 0)
-            fprintf(stderr,
-                    "Warning: all nodes use the storage on %s, which is a single point of failure.\n"
-                    "With the URL %s://127.0.0.1:%u each node uses its own.\n",
-                    answers->nodes[i].name, url.scheme, url.port);
+            fprintf(
+                stderr,
+                "Warning: all nodes use the storage on %s, which is a single point of failure.\n"
+                "With the URL %s://127.0.0.1:%u each node uses its own.\n",
+                answers->nodes[i].name, url.scheme, url.port);
 }

@@ -17,7 +17,8 @@ int setup_check_nodes(const struct setup_machine *machine, struct setup_answers 
 int setup_check_virtual_address(const struct setup_machine *machine, struct setup_answers *answers,
                                 struct err *err);
 int setup_check_numbers(struct setup_answers *answers, struct err *err); /* Port and VRID. */
-int setup_check_storage_options(const struct setup_machine *machine, const struct setup_answers *answers, struct err *err);
+int setup_check_storage_options(const struct setup_machine *machine,
+                                const struct setup_answers *answers, struct err *err);
 
 /* Warns if the storage's URL names one of several nodes. */
 void setup_check_warn_single_storage_node(const struct setup_machine *machine,

@@ -11,13 +11,14 @@
 #include "base/strbuf.h"
 #include "supervisord/setup/answers.h"
 
-#define SETUP_CONFIG_STORAGE_CA_PATH "/etc/regha/storage-ca.crt"
+#define SETUP_CONFIG_STORAGE_CA_PATH  "/etc/regha/storage-ca.crt"
 #define SETUP_CONFIG_CLUSTER_KEY_PATH "/etc/regha/cluster.key"
 #define SETUP_CONFIG_REGISTRY_PATH    "/etc/docker/registry/config.yml"
 #define SETUP_CONFIG_TEXT_BYTES       16384
 
 /* The element of `registries` in regha.conf. */
-#define SETUP_CONFIG_REGISTRY_ENTRY "{ config = \"" SETUP_CONFIG_REGISTRY_PATH "\"; mode = \"active-active\"; }"
+#define SETUP_CONFIG_REGISTRY_ENTRY                                                                \
+    "{ config = \"" SETUP_CONFIG_REGISTRY_PATH "\"; mode = \"active-active\"; }"
 
 void setup_config_format_registry_yaml(const struct setup_answers *answers, struct strbuf *text);
 void setup_config_format_regha_conf(const struct setup_answers *answers, struct strbuf *text);

@@ -98,7 +98,8 @@ static const char *expand(const char *origin, unsigned depth, struct setup_minio
         return add_host(origin, volumes);
     const unsigned base = strcspn(range, "abcdef") < strcspn(range, "}") ? 16 : 10;
     const char *dots = read_number(range + 1, base, &first);
-    const char *end = dots && string_has_prefix(dots, "...") ? read_number(dots + 3, base, &last) : NULL;
+    const char *end =
+        dots && string_has_prefix(dots, "...") ? read_number(dots + 3, base, &last) : NULL;
     if (!end || *end != '}' || last < first || depth == RANGES_MAX)
         return malformed;
     if (last - first >= SETUP_ANSWERS_NODES_MAX)
@@ -107,8 +108,8 @@ static const char *expand(const char *origin, unsigned depth, struct setup_minio
     for (unsigned number = first; number <= last && !problem; number++) {
         char expanded[ORIGIN_BYTES];
         struct strbuf text = strbuf_from_buffer(expanded, sizeof(expanded));
-        strbuf_format(&text, base == 16 ? "%.*s%0*x%s" : "%.*s%0*u%s", (int)(range - origin), origin,
-                      width, number, end + 1);
+        strbuf_format(&text, base == 16 ? "%.*s%0*x%s" : "%.*s%0*u%s", (int)(range - origin),
+                      origin, width, number, end + 1);
         problem = expand(expanded, depth + 1, volumes);
     }
     return problem;

@@ -86,7 +86,8 @@ bool setup_prompt_confirm(const char *question, bool is_default_yes)
     for (;;) {
         printf("%s [%s] ", question, is_default_yes ? "Y/n" : "y/N");
         fflush(stdout);
-        if (!read_line(line, sizeof(line)) || strcasecmp(line, "n") == 0 || strcasecmp(line, "no") == 0)
+        if (!read_line(line, sizeof(line)) || strcasecmp(line, "n") == 0 ||
+            strcasecmp(line, "no") == 0)
             return false;
         if (strcasecmp(line, "y") == 0 || strcasecmp(line, "yes") == 0)
             return true;

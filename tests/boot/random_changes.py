@@ -12,7 +12,6 @@ Three things must hold:
 import argparse
 import collections
 import concurrent.futures
-import os
 import random
 import re
 import signal

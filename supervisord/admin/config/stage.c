@@ -56,14 +56,15 @@ int admin_stage_parse_registry(const struct admin_snapshot *snapshot,
 }
 
 int admin_stage_parse_storage(const struct admin_snapshot *snapshot,
-                               const struct registry_params *params,
-                               struct registry_config_info *ret_info, struct registry_storage *ret_storage, struct err *err)
+                              const struct registry_params *params,
+                              struct registry_config_info *ret_info,
+                              struct registry_storage *ret_storage, struct err *err)
 {
     const struct admin_file *config = admin_snapshot_find(snapshot, params->config_path);
     struct registry_params staged = *params;
     CLEANUP(cleanup_close) int fd = stage_environment_file(snapshot, &staged);
-    const int r =
-        host_parse_registry_config(&staged, config ? config->data : NULL, ret_info, ret_storage, err);
+    const int r = host_parse_registry_config(&staged, config ? config->data : NULL, ret_info,
+                                             ret_storage, err);
 
     return r == 0 ? 0 : -EINVAL;
 }

@@ -25,8 +25,9 @@ int admin_stage_parse_registry(const struct admin_snapshot *snapshot,
 
 /* Like admin_stage_parse_registry(), but also returns the storage settings with their secrets. */
 int admin_stage_parse_storage(const struct admin_snapshot *snapshot,
-                               const struct registry_params *params,
-                               struct registry_config_info *ret_info, struct registry_storage *ret_storage, struct err *err);
+                              const struct registry_params *params,
+                              struct registry_config_info *ret_info,
+                              struct registry_storage *ret_storage, struct err *err);
 
 /* Adds the internal entry with the bundle that regha-launcher would build from the snapshot. */
 int admin_stage_add_bundle(struct admin_snapshot *snapshot, struct arena *arena,
