@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # For the RHEL family and Fedora: git archive --prefix=regha-0.1.0/ -o ~/rpmbuild/SOURCES/regha-0.1.0.tar.gz HEAD
-# and rpmbuild -bb rpm/regha.spec. reghad(8) says how to upgrade and to remove it.
+# and rpmbuild -bb rpm/regha.spec. regha-operate(7) describes upgrades and removal.
 Name:           regha
 Version:        0.1.0
 Release:        1%{?dist}
-Summary:        Keep a container registry reachable at one address
+Summary:        High availability for a container registry
 License:        GPL-2.0-or-later
 Source0:        %{name}-%{version}.tar.gz
 
@@ -38,10 +38,12 @@ Requires(postun): systemd
 Requires(posttrans): systemd
 
 %description
-A few nodes run a distributed MinIO and a container registry on top of it.
-regha runs on each of them and elects with VRRP (RFC 9568) who holds the
-address that clients use. It probes MinIO and the registry, and starts the
-registry with the same configuration on the node that takes over.
+regha runs on each node of a small cluster and keeps a container registry
+(Distribution) available at one virtual IP address. It fails the address over
+with VRRP (RFC 9568), probes the registry and its storage, and runs the
+registry with the same configuration either on all nodes, with load balancing,
+or only on the active node. The images are stored in Garage, MinIO, other S3
+storage or a shared directory.
 
 %prep
 %autosetup
