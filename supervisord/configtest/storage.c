@@ -111,17 +111,29 @@ bool configtest_storage_check_consistency(const struct settings *settings, FILE 
 {
     CLEANUP(file_free) struct file file = {.bytes = NULL};
     struct err ignored_err;
-    bool has_local_garage = false;
+    bool has_local_garage = false, expects_single_copy = false;
 
-    for (size_t i = 0; i < settings->registry_count; i++)
-        has_local_garage |= settings->registries[i].store.kind == STORE_KIND_GARAGE &&
-                            settings->registries[i].store.is_on_nodes;
+    for (size_t i = 0; i < settings->registry_count; i++) {
+        const struct settings_store *store = &settings->registries[i].store;
+
+        has_local_garage |= store->kind == STORE_KIND_GARAGE && store->is_on_nodes;
+        expects_single_copy |= store->has_single_copy && store->is_on_nodes;
+    }
     if (!has_local_garage ||
-        file_read(SETUP_STORE_GARAGE_PATH, SETUP_STORE_GARAGE_BYTES_MAX, &file, &ignored_err) < 0 ||
-        setup_store_garage_parse(file.bytes).is_consistent)
+        file_read(SETUP_STORE_GARAGE_PATH, SETUP_STORE_GARAGE_BYTES_MAX, &file, &ignored_err) < 0)
         return true;
-    fputs(SETUP_STORE_GARAGE_PATH ": consistency_mode must be \"consistent\", because Garage can "
-                                  "lose images in any other mode\n",
-          err);
-    return false;
+    const struct setup_store_garage garage = setup_store_garage_parse(file.bytes);
+    if (!garage.is_consistent) {
+        fputs(SETUP_STORE_GARAGE_PATH ": consistency_mode must be \"consistent\", because Garage "
+                                      "can lose images in any other mode\n",
+              err);
+        return false;
+    }
+    if (expects_single_copy && garage.replication_factor != 1) {
+        fputs(SETUP_STORE_GARAGE_PATH ": replication_factor is not 1, so remove store.single_copy "
+                                      "from regha.conf\n",
+              err);
+        return false;
+    }
+    return true;
 }

@@ -18,7 +18,8 @@ void configtest_storage_check(const struct settings *settings, const struct sett
 
 /*
  * Returns false, after printing an error, if a registry stores in a local Garage whose garage.toml
- * no longer selects the consistent mode. A file that cannot be read is not checked.
+ * no longer selects the consistent mode, or contradicts store.single_copy. A file that cannot be
+ * read is not checked.
  */
 bool configtest_storage_check_consistency(const struct settings *settings, FILE *err);
 

@@ -37,6 +37,7 @@ static const struct wire_field job_fields[] = {
     WIRE_INT_FIELD(gc_job, settings.verify_mib_per_s),
     WIRE_BOUNDED_INT_FIELD(gc_job, settings.retention_rule_count, SETTINGS_GC_RETENTION_RULES_MAX),
     WIRE_TEXT_FIELD(gc_job, repository_to_delete),
+    WIRE_BOOL_FIELD(gc_job, has_single_copy),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 

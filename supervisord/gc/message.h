@@ -47,6 +47,7 @@ struct gc_job {
     bool is_confirmed; /* The operator has confirmed a removal that needs confirmation. */
     bool is_scheduled;
     char repository_to_delete[GC_MESSAGE_REPOSITORY_BYTES]; /* Empty if none. */
+    bool has_single_copy;                                   /* The value of store.single_copy. */
 };
 
 enum gc_request_kind {

@@ -289,6 +289,11 @@ int gc_pause_acquire_lock(struct gc_run *gc_run)
         return err_set(
             gc_run->err, ENOTSUP,
             "the store is not MinIO, Silo, Garage or Amazon S3, so its listings may lag behind writes; if they are strongly consistent across all endpoints, set gc.consistent_listing = true in regha.conf; see regha-gc(8)");
+    if (store->kind->failed_writes_may_persist && !job->has_single_copy)
+        return err_set(
+            gc_run->err, ENOTSUP,
+            "nothing is deleted on a replicated %s, because a deletion that reaches only one copy can spread later and break a new image; if replication_factor is 1, set store.single_copy = true in regha.conf; see regha-gc(8)",
+            store->kind->product);
     snprintf(holder, sizeof(holder), "%s in cluster %.12s", job->node_name, job->node_list_digest);
     const int r = store->driver->acquire_lock(store, holder, lifetime_ns);
     gc_run->has_gc_lock = r == 0;

@@ -51,7 +51,7 @@ int gc_pause_send_problem(void *owner, const struct gc_storage_problem *problem)
 int gc_pause_send_removal(const struct gc_run *gc_run, const char *key, const struct gc_blob *blob,
                           const char *reason);
 
-/* Fails unless the storage lists consistently and no other collector runs. */
+/* Fails unless deleting from the storage is safe and no other collector runs. */
 int gc_pause_acquire_lock(struct gc_run *gc_run);
 
 /* Sends a request to all nodes through reghad. Returns -EAGAIN if one refused or did not reply. */

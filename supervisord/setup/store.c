@@ -79,6 +79,7 @@ static void apply_garage_config(const struct setup_store_garage *garage,
     struct settings_store *store = &answers->store;
 
     store->is_consistent = true;
+    store->has_single_copy = garage->replication_factor == 1;
     store->spare_node_count = setup_store_garage_count_spare_nodes(garage);
     if (rpc_port != 0 && rpc_port != kind->peer_ports[0])
         store->peer_ports[store->peer_port_count++] = rpc_port;
@@ -176,6 +177,8 @@ static void format_group(const struct settings_store *store, struct strbuf *text
     strbuf_format(text, "{ kind = \"%s\"; ", store_kind_names[store->kind]);
     if (store->is_consistent)
         strbuf_add(text, "consistent = true; ");
+    if (store->has_single_copy)
+        strbuf_add(text, "single_copy = true; ");
     if (store->kind != STORE_KIND_AMAZON_S3)
         strbuf_format(text, "spare_nodes = %d; ", store->spare_node_count);
     if (store->health_url[0] != '\0')

@@ -4,7 +4,8 @@
 
 --only load: a collection every 20 s, --repeat times. --only fault, --only flaky: each fault --repeat times.
 --only former: beside a node of commit 536d5bb, --only mixed: of 1039469.
-REGHA_LAB_REGISTRY and REGHA_LAB_MODE choose the registry. REGHA_LAB_STORE=garage runs load and fault on three Garage nodes.
+REGHA_LAB_REGISTRY and REGHA_LAB_MODE choose the registry. REGHA_LAB_STORE=garage runs load and fault on three Garage nodes,
+which fails for as long as gc refuses to delete on a replicated Garage.
 """
 import collections
 import contextlib

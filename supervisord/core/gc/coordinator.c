@@ -264,6 +264,7 @@ int gc_coordinator_start_collection(struct core *core, struct world_registry *re
     coordinator->is_stop_requested = false;
     coordinator->last_message_at = now;
     job.has_other_nodes = settings->node_count > 1;
+    job.has_single_copy = registry->settings.store.has_single_copy;
     job.restart_timeout_ns =
         registry->settings.params.drain_timeout_ns + registry->settings.start_timeout_ns;
     snprintf(job.node_name, sizeof(job.node_name), "%s",

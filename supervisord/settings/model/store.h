@@ -11,6 +11,7 @@
 struct settings_store {
     unsigned kind; /* An enum store_kind. */
     bool is_consistent;
+    bool has_single_copy;
     int spare_node_count;
     char health_url[PROBE_URL_BYTES];
     size_t peer_port_count;

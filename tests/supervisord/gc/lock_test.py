@@ -32,7 +32,7 @@ class WithGarbage(unittest.TestCase):
         return Reghad([PROGRAM, "serve", self.config])
 
     def collect(self, reghad=None, **job):
-        return (reghad or self.start()).run(**{"consistent": True, "grace": 1e-9, **job})
+        return (reghad or self.start()).run(**{"consistent": True, "single_copy": True, "grace": 1e-9, **job})
 
     def refuses(self, words, **job):
         self.assertIn(words, self.collect(**job).reason)
@@ -56,6 +56,14 @@ class OnGarage(WithGarbage):
         self.refuses("store.consistent", consistent=False)
         self.assertEqual(self.collect(consistent=False, dry_run=True).garbage, 1)
         self.assertEqual((self.collect().deleted, self.claims()), (1, []))
+
+    def test_nothing_is_deleted_unless_garage_has_a_single_copy(self):
+        keys = self.store.keys()
+        for job in ({}, {"readonly": True}, {"task": "verify", "repair": True}):
+            self.refuses("on a replicated Garage", single_copy=False, **job)
+        for job in ({"dry_run": True}, {"task": "usage"}, {"task": "verify"}, {"task": "verify", "repair": True, "dry_run": True}):
+            self.assertEqual(self.collect(single_copy=False, **job).reason, "")
+        self.assertEqual(self.store.keys(), keys)
 
     def test_of_two_collectors_one_holds_the_lock_at_a_time(self):
         """A collector pauses only while it holds the lock, so exactly one may find the garbage and pause."""

@@ -56,7 +56,7 @@ def with_garage(stage, program):
         path.write_text(text)
         refuses(stage, error, *CLUSTER, *keys(stage))
     path.write_text(good)
-    set_up(stage, 'store = { kind = "garage"; consistent = true; spare_nodes = 0; health_url = "http://127.0.0.1:4903"; '
+    set_up(stage, 'store = { kind = "garage"; consistent = true; single_copy = true; spare_nodes = 0; health_url = "http://127.0.0.1:4903"; '
                   "peer_ports = ( 4901 ); }")
 
 
