@@ -157,7 +157,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.rfile.read(int(self.headers.get("Content-Length", 0)))
         url = urllib.parse.urlsplit(self.path)
         prefix, is_object, _ = urllib.parse.unquote(url.path).partition(TREE)
-        if is_object:
+        if is_object and "Authorization" in self.headers:  # regha-gc identifies the store by an unsigned request
             key, *signing = re.search(r"Credential=(.*?)/(.*?), ?SignedHeaders=(.*?), ?Signature=(\w+)",
                                       self.headers["Authorization"]).groups()
             self.server.requests.append((self.command, Request(
