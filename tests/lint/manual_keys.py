@@ -4,10 +4,14 @@
 
 manual_keys.py KEYS PAGE: KEYS is what reghad --describe prints ("path: help; allowed; default"),
 PAGE the manual. Each key has an heading "#### `PATH`" (or, at the top level, "### NAME"), and text
-below it that begins with "Help. Allowed: ALLOWED; DEFAULT."; each entry is a key. Prints one finding
-per line; exit status 1 if any.
+below it that begins with "Help. Allowed: ALLOWED. Default: DEFAULT." or "... Required."; each entry is
+a key. The help and a literal default must match exactly. The range and a derived default may be
+reworded, but must keep their numbers and choices. Prints one finding per line; exit status 1 if any.
 """
 import re, sys
+
+# The page states these limits once, under SYNTAX, and not in each entry.
+GENERAL_LIMITS = re.compile(r"(?<=name) of 1 to 31 |(?<=path) of at most 255 ")
 
 def described(path):
     return dict(line.rstrip("\n").split(": ", 1) for line in open(path))
@@ -35,19 +39,32 @@ def entries(path):
     for key, text in found.items():
         yield key, re.sub(r"\s+", " ", text).strip()
 
-def sentence_of(description):
-    """What the entry must begin with: the code says help; allowed; default."""
-    return description[0].upper() + description[1:]
+def values(text):
+    """The quoted strings and the numbers in `text`, up to its example."""
+    return re.findall(r'"[^"]*"|\b\d\w*', re.split(r" (?:as in|such as) ", text)[0])
+
+def numbers(text):
+    return set(re.findall(r"\b\d\w*", text))
+
+def agrees(description, text):
+    purpose, allowed, default = description.split("; ", 2)
+    entry = re.match(r"(.*?)\. Allowed: (.*?)\. (Required|Default: .*?)\.(?: |$)", text)
+    if not entry or entry[1] != purpose[0].upper() + purpose[1:]:
+        return False
+    if values(entry[2]) != values(GENERAL_LIMITS.sub("", allowed)):
+        return False
+    if default == "required":
+        return entry[3] == "Required"
+    if default.startswith("default: "):
+        return entry[3] != "Required" and numbers(default) <= numbers(entry[3])
+    return entry[3].split(", ")[0] == "Default: " + default.removeprefix("default ")
 
 def compare(keys, manual):
     for key, description in keys.items():
         if key not in manual:
             yield f"{key}: is not in the manual"
-            continue
-        text = manual[key]
-        text = text.replace(". Allowed: ", "; ", 1)
-        if not text.startswith(sentence_of(description) + "."):
-            yield f"{key}: the manual says\n  {text}\nthe code\n  {sentence_of(description)}."
+        elif not agrees(description, manual[key]):
+            yield f"{key}: the manual says\n  {manual[key]}\nthe code\n  {description}"
     for key, text in manual.items():
         is_group = any(other.startswith(key + ".") for other in keys)
         if key not in keys and not is_group:
