@@ -224,6 +224,29 @@ static void add_to_totals(struct gc_blob_totals *totals, const struct gc_blob *b
     totals->manifests += blob->is_manifest;
 }
 
+static bool is_young_tag(const struct gc_tag *tag, const struct settings_gc *settings,
+                         int64_t now_ns)
+{
+    return tag->is_written_during_gc || now_ns - tag->written_ns < settings->min_blob_age_ns;
+}
+
+/*
+ * Sets `is_signature`, and releases what belongs to a released manifest. A repository without a
+ * retention rule keeps its signature of a released image, so that tag counts as an ordinary one.
+ */
+static void classify_tags(const struct gc_blob_graph *graph, const struct settings_gc *settings,
+                          int64_t now_ns)
+{
+    for (struct gc_tag *tag = graph->tags; tag; tag = tag->next)
+        tag->is_signature =
+            is_signature(tag) && !(graph->is_preview && gc_plan_is_expired_tag(tag));
+    propagate_releases(graph->blobs);
+    for (struct gc_tag *tag = graph->tags; tag; tag = tag->next)
+        if (tag->is_signature && !tag->current_link.repository->allows_release &&
+            is_released_everywhere(tag->signed_blob) && !is_young_tag(tag, settings, now_ns))
+            tag->is_signature = false;
+}
+
 static void mark_tagged_blobs_to_keep(const struct gc_blob_graph *graph)
 {
     for (struct gc_blob *blob = graph->blobs; blob; blob = blob->next) {
@@ -231,8 +254,6 @@ static void mark_tagged_blobs_to_keep(const struct gc_blob_graph *graph)
         blob->reference_count = 0;
     }
     for (struct gc_tag *tag = graph->tags; tag; tag = tag->next) {
-        tag->is_signature =
-            is_signature(tag) && !(graph->is_preview && gc_plan_is_expired_tag(tag));
         if (tag->is_signature)
             tag->target->reference_count++;
         else if (tag->target && !(graph->is_preview && gc_plan_is_expired_tag(tag)))
@@ -244,16 +265,15 @@ static void mark_tagged_blobs_to_keep(const struct gc_blob_graph *graph)
 void gc_plan_find_garbage(const struct gc_blob_graph *graph, const struct settings_gc *settings,
                           int64_t now_ns, struct gc_report *report)
 {
+    classify_tags(graph, settings, now_ns);
     mark_tagged_blobs_to_keep(graph);
-    propagate_releases(graph->blobs);
     for (struct gc_blob *blob = graph->blobs; blob; blob = blob->next) {
         blob->is_untagged = blob->is_manifest && !blob->must_keep;
         blob->must_keep |= is_gc_root(blob, settings, now_ns);
         adjust_reference_counts(blob, 1);
     }
     for (const struct gc_tag *tag = graph->tags; tag; tag = tag->next)
-        if (tag->is_signature &&
-            (tag->is_written_during_gc || now_ns - tag->written_ns < settings->min_blob_age_ns))
+        if (tag->is_signature && is_young_tag(tag, settings, now_ns))
             tag->signed_blob->must_keep = true;
     propagate_keep_marks(graph->blobs);
     report->stored = report->garbage = report->deleted;

@@ -77,6 +77,10 @@ class State:
         """Those of the manifests that are in no repository without a rule."""
         return set(digests) - {digest for repository, digest in self.revisions if not rules_of(rules, repository)}
 
+    def signatures_without_rule(self, rules, subjects):
+        """The signature tags of these manifests that retention must not touch."""
+        return {tag for tag in self.tags if self.subject_of(tag) in subjects and not rules_of(rules, tag[0])}
+
     def usable(self, links):
         """The registry serves a sha512 link only while the repository also has the blob's sha256 link."""
         return {(repository, digest) for repository, digest in links

@@ -142,13 +142,17 @@ class Case:
         self.client.log.append(str(reghad.report))
         return reghad, late[0] if late else None
 
-    def check_survivors(self, before, state, after, kept, options):
+    def check_survivors(self, before, state, after, kept, options, spared):
         lost = (kept & state.data) - after.data
         assert not lost, f"live content was deleted: {sorted(lost)}"
         assert state.other <= after.other, f"foreign keys were deleted: {state.other - after.other}"
         for tag, target in sorted(state.tags.items()):
             subject = state.subject_of(tag)
-            if subject and subject not in after.data:
+            if tag in spared and subject not in after.data:
+                # Only --untagged may remove such a tag.
+                assert tag in after.tags or options["untagged"] == INSTANT, f"retention removed the signature tag {tag}"
+                self.client.note("signature without a rule", tag)
+            elif subject and subject not in after.data:
                 # regha-gc(8) allows this for a new tag, pushed just before the pause, in another repository.
                 may_outlive = tag not in before.tags and (tag[0], subject) not in state.revisions
                 assert may_outlive or tag not in after.tags, f"the signature tag {tag} outlived its subject"
@@ -208,9 +212,10 @@ class Case:
 
         def find_garbage(state, tags, more_roots=frozenset()):
             released = state.only_under(rules, state.belonging_to({state.tags[tag] for tag in tags}, False))
-            return state.data - self.oracle.may_stay(state.without_tags(tags), young_after, expires, released, more_roots)
-        garbage = find_garbage(before, expired)
+            spared = {state.tags[tag] for tag in state.signatures_without_rule(rules, may_release)}
+            return state.data - self.oracle.may_stay(state.without_tags(tags), young_after, expires, released, more_roots | spared)
         may_release = self.oracle.possibly_released(before, {before.tags[tag] for tag in expired}, rules)
+        garbage = find_garbage(before, expired)
         hides = self.rng.random() < 0.12 and before.data and self.kind == "minio" and not is_quiet
         with self.hidden_prefix(before) if hides else contextlib.nullcontext() as hider:
             reghad, late = self.collect(options, garbage if not hides and not is_quiet and self.rng.random() < 0.5 else None, expired)
@@ -220,7 +225,8 @@ class Case:
 
         remaining = state.without_tags(expired)
         self.check_survivors(before, state.without_tags(expired - after.tags.keys()), after,
-                             self.oracle.must_stay(remaining, after, young_after, expires, may_release), options)
+                             self.oracle.must_stay(remaining, after, young_after, expires, may_release), options,
+                             state.signatures_without_rule(rules, may_release))
         blockers = set() if options.get("remove_dangling") else dangling
         if reghad.report.reason:
             self.check_refusal(reghad, state, hider, blockers)

@@ -107,6 +107,16 @@ class AnyStore:
         self.run_gc(rules=LAST_2)
         self.assertEqual(self.is_stored(pinned, *self.images[:2]), [True, True, False])
 
+    def test_a_signature_in_a_repository_without_a_rule_outlives_its_image(self):
+        names = [f"sha256-{image}.sig" for image in self.images[:2]]
+        signatures = self.push("signatures", names[0], 5), self.push("signatures", names[1], 0)
+        self.changes_nothing(rules=LAST_2, dry_run=True)
+        self.assertEqual({removal.repository for removal in self.reghad.removals}, {"ci/app"})
+        for _ in range(2):
+            self.run_gc(rules=LAST_2, untagged=1e-9)
+            self.assertEqual((self.tags("signatures"), self.is_stored(*signatures)), (set(names), [True, True]))
+            self.assertEqual(self.is_stored(*self.images[:2]), [False, True])  # a young signature keeps its image
+
     def test_a_tag_pushed_again_or_moved_before_the_pause_stays(self):
         def push():
             self.store.tag(self.images[0], "t0", "ci/app")
