@@ -10,8 +10,11 @@
 #include "supervisord/gc/redis.h"
 
 #define LINKS_PER_BATCH_MAX 64
-/* Layer and revision links are listed again in the pause only if they fit into one page. */
-#define RELISTED_LINKS_MAX 1000
+/*
+ * Layer links are listed again in the pause only if they fit into one page. A missed layer cannot
+ * damage an image, because the registry rejects a manifest whose layer has no link.
+ */
+#define RELISTED_LAYER_LINKS_MAX 1000
 
 static bool is_abandoned(const struct gc_run *gc_run, int64_t written_ns)
 {
@@ -161,14 +164,13 @@ int gc_cleanup_announce_repositories(struct gc_run *gc_run)
 static int relist_repository(struct gc_run *gc_run, const struct gc_repository *repository)
 {
     struct gc_mark_state *mark = &gc_run->mark;
-    size_t link_count = 0;
+    size_t layer_count = 0;
 
     for (const struct gc_link_file *link = repository->links; link; link = link->next_in_repository)
-        link_count += link->fingerprint != 0;
-    const bool is_small = link_count <= RELISTED_LINKS_MAX;
-    int r = gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, mark, "%s%s", repository->prefix,
-                             is_small ? GC_KEY_MANIFESTS_DIR : GC_KEY_TAGS_DIR);
-    if (r == 0 && is_small)
+        layer_count += link->kind == GC_KEY_LAYER_LINK && link->fingerprint != 0;
+    int r = gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, mark, "%s" GC_KEY_MANIFESTS_DIR,
+                             repository->prefix);
+    if (r == 0 && layer_count <= RELISTED_LAYER_LINKS_MAX)
         r = gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, mark, "%s" GC_KEY_LAYERS_DIR,
                              repository->prefix);
     return r < 0 ? r : gc_mark_run_listings(mark);

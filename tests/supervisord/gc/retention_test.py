@@ -198,6 +198,11 @@ class AnyStore:
         self.run_gc("has pushed", delete="ci/app", on=self.at_pause(1, lambda: self.store.put(link, f"sha256:{self.images[0]}")))
         self.assertIn(link, self.store.keys())
 
+    def test_a_push_by_digest_stops_the_deletion_of_a_large_repository(self):
+        for number in range(1001):
+            self.store.put(f"repositories/ci/app/_layers/sha256/{number:064x}/link", f"sha256:{number:064x}")
+        self.test_a_push_by_digest_stops_the_deletion_of_its_repository()
+
     def test_uploads_go_after_the_age_in_the_registry_configuration(self):
         for key, days in (("old/data", 8), ("old/hashstates/sha256/0", 8), ("resumed/startedat", 8), ("resumed/data", 3)):
             self.store.age = days * DAY
