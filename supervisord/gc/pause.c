@@ -268,6 +268,24 @@ int gc_pause_wait_for_next(struct gc_run *gc_run)
                : gc_pause_sleep(gc_run, pause_ns * REGISTRY_UPTIME_TO_PAUSE_RATIO);
 }
 
+static int fail_unknown_listing_consistency(struct err *err)
+{
+    char products[128] = "";
+
+    for (enum store_kind kind = 0; kind < STORE_KIND_COUNT; kind++) {
+        const struct store_kind_info *info = store_kind_get(kind);
+        const size_t length = strlen(products);
+
+        if (info->listing != STORE_LISTING_NOT_GUARANTEED && kind != STORE_KIND_DIRECTORY)
+            snprintf(products + length, sizeof(products) - length, "%s%s", length > 0 ? ", " : "",
+                     info->product);
+    }
+    return err_set(
+        err, ENOTSUP,
+        "the store is none of %s, so its listings may lag behind writes; if they are strongly consistent across all endpoints, set gc.consistent_listing = true in regha.conf; see regha-gc(8)",
+        products);
+}
+
 int gc_pause_acquire_lock(struct gc_run *gc_run)
 {
     const struct gc_job *job = gc_run->job;
@@ -286,9 +304,7 @@ int gc_pause_acquire_lock(struct gc_run *gc_run)
             store->kind->product);
     if (store->kind->listing == STORE_LISTING_NOT_GUARANTEED &&
         !job->settings.has_consistent_listing)
-        return err_set(
-            gc_run->err, ENOTSUP,
-            "the store is not MinIO, Silo, Garage or Amazon S3, so its listings may lag behind writes; if they are strongly consistent across all endpoints, set gc.consistent_listing = true in regha.conf; see regha-gc(8)");
+        return fail_unknown_listing_consistency(gc_run->err);
     if (store->kind->failed_writes_may_persist && !job->has_single_copy)
         return err_set(
             gc_run->err, ENOTSUP,

@@ -436,6 +436,7 @@ class InBucket(Either, unittest.TestCase):
     def test_an_unknown_store_needs_a_declaration(self):
         self.store.product = "SeaweedFS 30GB 4.18"
         self.refuses("gc.consistent_listing")
+        self.refuses("none of MinIO, Silo, Garage, Amazon S3, so")
         self.assertEqual(self.deletes(dry_run=True).garbage, 1)
         self.deletes(self.garbage, consistent=True)
 
