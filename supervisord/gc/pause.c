@@ -61,6 +61,7 @@ int gc_pause_send_removal(const struct gc_run *gc_run, const char *key, const st
              key + parsed.tag_offset);
     snprintf(removal.digest, sizeof(removal.digest), "%.144s", blob ? blob->digest : "");
     snprintf(removal.reason, sizeof(removal.reason), "%s", reason);
+    gc_removal_log_add(&gc_run->removal_log, gc_run->start_ns, &removal);
     return gc_channel_send(gc_run->socket, &gc_message_removal_layout, &removal, gc_run->err);
 }
 
@@ -251,6 +252,8 @@ void gc_pause_end(struct gc_run *gc_run)
     gc_run->store->deadline = MONOTIME_NEVER;
     gc_run->store->storage_deadline_ns = 0;
     gc_run->store->max_requests_per_s = gc_run->job->settings.max_requests_per_s;
+    /* A full storage may accept the file only after a later pause has freed space. */
+    gc_removal_log_try_save(&gc_run->removal_log);
 }
 
 bool gc_pause_is_over(const struct gc_run *gc_run)

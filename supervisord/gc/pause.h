@@ -11,6 +11,7 @@
 
 #include "supervisord/distribution/registry_storage.h"
 #include "supervisord/gc/graph.h"
+#include "supervisord/gc/removal_log.h"
 
 #define GC_PAUSE_STORAGE_CLOCK_RESOLUTION_NS NS_PER_S
 
@@ -22,6 +23,7 @@ struct gc_run {
     struct gc_report *report;
     struct err *err;
     struct gc_mark_state mark;
+    struct gc_removal_log removal_log;
     int64_t start_ns; /* Start of the gc run on the storage's clock; all ages are relative to it. */
     struct monotime next_report_at, next_lock_renewal_at;
     timer_t self_kill_timer;

@@ -329,6 +329,8 @@ static int run_task(struct gc_run *gc_run)
         r = gc_run->store->driver->detect_properties(gc_run->store);
     if (r == 0 && !job->dry_run)
         r = gc_pause_acquire_lock(gc_run);
+    if (r == 0 && !job->dry_run)
+        r = gc_removal_log_open(&gc_run->removal_log, gc_run->store);
     /* Let the clock tick, so that a push before this command is older than the run. */
     if (r == 0 && job->repository_to_delete[0] != '\0')
         r = gc_pause_sleep(gc_run, GC_PAUSE_STORAGE_CLOCK_RESOLUTION_NS);
@@ -361,6 +363,9 @@ int gc_run_execute(int socket, const struct gc_job *job, struct gc_store *store,
         return r;
     report->phase = GC_PHASE_MARKING;
     r = run_task(&gc_run);
+    if (r == 0)
+        r = gc_removal_log_save(&gc_run.removal_log);
+    gc_removal_log_close(&gc_run.removal_log);
     report->request_count = store->request_count;
     report->is_bucket_versioned = store->is_versioned;
     gc_graph_fini(&gc_run.mark);

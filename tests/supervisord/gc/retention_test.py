@@ -72,6 +72,23 @@ class AnyStore:
         self.assertEqual((self.tags(), self.is_stored(*self.images)), ({"t2", "t3"}, [False, False, True, True]))
         self.assertEqual(self.reghad.usage["ci/app"].tags, 2)
 
+    def logged(self):
+        return [tuple(line.split("\t")[1:]) for line in self.read("regha/gc-removed").splitlines()]
+
+    def test_the_storage_lists_the_tags_that_the_last_runs_removed(self):
+        self.run_gc(rules=LAST_2)
+        removals = self.reghad.removals
+        self.run_gc(rules=[Rule("ci/*", 1)], dry_run=True)
+        self.run_gc(delete="ci/app")
+        removals += [removal for removal in self.reghad.removals if removal.tag]
+        self.assertEqual((self.logged(), len(removals)), (removals, 4))
+        self.assertRegex(self.read("regha/gc-removed"), r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ\t")
+
+    def test_the_list_of_removed_tags_drops_its_oldest_lines(self):
+        self.store.put("regha/gc-removed", "".join(f"time\t{number:01018}\n" for number in range(4096)) + "incomplete")
+        self.run_gc(rules=LAST_2)
+        self.assertEqual(self.logged(), [(f"{number:01018}",) for number in range(1, 4096)] + self.reghad.removals)
+
     def test_a_tag_is_kept_if_any_rule_keeps_it(self):
         self.run_gc(rules=[Rule("ci/*", 1), Rule("*/app", 0, 8.5 * DAY), Rule("ci/a??", keep_tags=("x", "t[0]"))])
         self.assertEqual(self.tags(), {"t0", "t2", "t3"})
@@ -220,9 +237,20 @@ class InDirectory(AnyStore, unittest.TestCase):
     def make_store(self):
         return Folder(self.directory)
 
+    def read(self, key):
+        return (self.store.tree / key).read_text()
+
     def set_times(self, is_chosen, seconds):
         for key in filter(is_chosen, self.store.keys()):
             os.utime(self.store.tree / key, (seconds, seconds))
+
+    def test_thousands_of_removed_tags_are_all_listed(self):
+        self.store.age = 20 * DAY
+        for number in range(3000):
+            self.store.put(f"repositories/ci/app/_manifests/tags/old{number}/current/link", f"sha256:{self.images[3]}")
+        self.run_gc(rules=[Rule("ci/*", 4)], confirm=True)
+        self.assertEqual(sorted(line[:3] for line in self.logged()),
+                         sorted(("ci/app", f"old{number}", f"sha256:{self.images[3]}") for number in range(3000)))
 
     def test_a_deleted_repository_leaves_no_directory(self):
         (self.store.tree / "repositories/left/over/_manifests/tags").mkdir(parents=True)
@@ -245,9 +273,22 @@ class InBucket(AnyStore, unittest.TestCase):
         self.addCleanup(bucket.shutdown)
         return bucket
 
+    def read(self, key):
+        return self.store.objects.get(key, ("",))[0]
+
     def set_times(self, is_chosen, seconds):
         for key in filter(is_chosen, self.store.keys()):
             self.store.objects[key] = self.store.objects[key][0], seconds
+
+    def test_a_full_bucket_gets_the_list_of_removed_tags_once_there_is_room(self):
+        def refuse_while_stored(image):
+            self.store.fault = lambda *request: (request == ("PUT", "regha/gc-removed") and all(self.is_stored(image))
+                                                 and error(507, "XMinioStorageFull"))
+        refuse_while_stored(self.images[0])
+        self.run_gc(rules=LAST_2)
+        self.assertEqual({line[1] for line in self.logged()}, {"t0", "t1"})
+        refuse_while_stored(self.images[3])
+        self.run_gc("gc-removed", rules=[Rule("ci/*", 1)])
 
     def test_old_tags_stay_if_a_client_deletes_the_newer_ones(self):
         def delete_newest(verb, key):
@@ -265,6 +306,7 @@ class InBucket(AnyStore, unittest.TestCase):
             self.store.fault = lambda verb, key: verb == "DELETE" and "regha/" not in key and next(count) >= limit and error(403, "Denied")
             self.run_gc("cannot be deleted", rules=LAST_2)
             self.assertLessEqual({"t0", "t1", "t2", "t3"} - self.tags(), {removal.tag for removal in self.reghad.removals})
+            self.assertEqual(self.logged(), self.reghad.removals)
             self.run_gc(task="verify")
             self.assertEqual(self.reghad.offenders, [])
             self.store.fault = lambda verb, key: None
