@@ -10,11 +10,13 @@
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <cmocka.h>
 
 #include "base/bundle.h"
+#include "base/log.h"
 #include "base/macro.h"
 #include "supervisord/commands/command.h"
 #include "supervisord/core/gc/broadcast.h"
@@ -26,6 +28,7 @@
 #include "tests/supervisord/replace.h"
 
 REPLACE(launcher_send_request_with_fd);
+REPLACE(log_write);
 
 #define FULLY_PAUSED (WORLD_GC_PAUSE_DELAYS_SYNS | WORLD_GC_PAUSE_STOPS_REGISTRY)
 #define PENDING      "(waits)"
@@ -38,6 +41,37 @@ static struct gc_request order;
 static struct monotime now;
 static char last_reply[ERR_TEXT_BYTES], dir[32], marker_path[48];
 static int collectors; /* Number of collectors requested from the launcher. */
+/* If set, the collector sends this report and exits, and the next log line stops the loop. */
+static const struct gc_report *final_report;
+static enum log_level last_log_level;
+static char last_log_fields[1024];
+
+__attribute__((format(printf, 3, 4))) void
+__wrap_log_write(enum log_level level, const char *message, const char *fields, ...)
+{
+    va_list args;
+
+    (void)message;
+    last_log_level = level;
+    va_start(args, fields);
+    vsnprintf(last_log_fields, sizeof(last_log_fields), fields, args);
+    va_end(args);
+    if (final_report)
+        loop_stop(core->loop, 0);
+}
+
+static void answer_scheduled_job(int fd)
+{
+    uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
+    struct gc_job job;
+    const ssize_t length = recv(fd, bytes, sizeof(bytes), MSG_DONTWAIT);
+
+    assert_true(length > 0);
+    assert_int_equal(wire_decode(&gc_message_job_layout, bytes, (size_t)length, &job, sizeof(job)),
+                     0);
+    assert_true(job.is_scheduled && !job.is_confirmed);
+    assert_int_equal(gc_message_send(fd, &gc_message_report_layout, final_report), 0);
+}
 
 int __wrap_launcher_send_request_with_fd(struct core *caller, const struct wire_layout *layout,
                                          const void *desired_state, int fd)
@@ -45,8 +79,9 @@ int __wrap_launcher_send_request_with_fd(struct core *caller, const struct wire_
     (void)caller;
     (void)layout;
     (void)desired_state;
-    (void)fd;
     collectors++;
+    if (final_report)
+        answer_scheduled_job(fd);
     return 0;
 }
 
@@ -370,6 +405,38 @@ static void due_gc_is_postponed_while_degraded_or_paused(void **state)
     assert_int_equal(registry->gc.next_run_wall_ns, due_ns + NS_PER_HOUR);
 }
 
+static void run_scheduled_gc(const struct gc_report *report)
+{
+    final_report = report;
+    assert_string_equal(tick_at(registry->gc.next_run_wall_ns), "");
+    assert_int_equal(loop_run(core->loop), 0);
+    final_report = NULL;
+    assert_false(registry->gc.is_running);
+}
+
+static void skipped_retention_warns_until_a_run_applies_it(void **state)
+{
+    static const struct gc_report skipped = {.phase = GC_PHASE_DONE,
+                                             .retention_warning =
+                                                 "5 of all 9 tags would be removed"},
+                                  failed = {.phase = GC_PHASE_FAILED,
+                                            .reason = "the store is full"},
+                                  applied = {.phase = GC_PHASE_DONE};
+
+    (void)state;
+    schedule_hourly();
+    run_scheduled_gc(&skipped);
+    assert_int_equal(last_log_level, LOG_LEVEL_WARNING);
+    assert_non_null(
+        strstr(last_log_fields, "retention was skipped and needs gc --confirm: 5 of all 9"));
+    assert_true(registry->gc.is_retention_skipped);
+    run_scheduled_gc(&failed);
+    assert_true(registry->gc.is_retention_skipped);
+    run_scheduled_gc(&applied);
+    assert_int_equal(last_log_level, LOG_LEVEL_INFO);
+    assert_false(registry->gc.is_retention_skipped);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -384,6 +451,7 @@ int main(void)
         TEST(round_succeeds_only_if_all_nodes_confirm),
         TEST(only_active_node_runs_scheduled_gc),
         TEST(due_gc_is_postponed_while_degraded_or_paused),
+        TEST(skipped_retention_warns_until_a_run_applies_it),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
