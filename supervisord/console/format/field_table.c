@@ -211,7 +211,7 @@ static void write_row(struct field_iterator *iterator)
 
         if (is_html)
             write_html_cell(&writer->columns[i], &iterator->ctx,
-                            value.has_value && is_number(field)
+                            writer->columns[i].is_number
                                 ? "number"
                                 : html_get_css_class_for_state(display_text),
                             display_text, writer->out);
