@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/macro.h"
 #include "supervisord/world/redact.h"
 
 #define SHOWN_DIFF_LINES_MAX     20
@@ -111,13 +112,59 @@ static void write_redacted_line(char diff_marker, size_t line_number, const char
             may_show_value ? "" : REDACT_REPLACEMENT_TEXT);
 }
 
-static void write_regha_conf_line(char diff_marker, size_t line_number, const char *line, FILE *out)
+/* Returns the end of the string, comment, name or other character of regha.conf at `token`. */
+static const char *skip_conf_token(const char *token)
 {
-    char *copy = strndup(line, get_line_length(line));
+    const char *end = token + 1;
+
+    if (*token == '#' || strncmp(token, "//", 2) == 0)
+        return token + get_line_length(token);
+    if (strncmp(token, "/*", 2) == 0)
+        return (end = strstr(token + 2, "*/")) ? end + 2 : strchr(token, '\0');
+    if (*token != '"')
+        return token + MAX(strspn(token, "abcdefghijklmnopqrstuvwxyz_"), 1);
+    while (*end != '\0' && *end != '"')
+        end += *end == '\\' && end[1] != '\0' ? 2 : 1;
+    return end + (*end == '"');
+}
+
+static bool is_token(const char *token, const char *name)
+{
+    return strncmp(token, name, strlen(name)) == 0 &&
+           skip_conf_token(token) == token + strlen(name);
+}
+
+/*
+ * Returns how much of `line` comes before the value of `arguments` or `environment`. Any item of
+ * these lists may be a secret, and a list may have begun on an earlier line of `text`.
+ */
+static size_t measure_visible_part(const char *text, const char *line)
+{
+    const size_t length = get_line_length(line);
+    const char *value = NULL;
+
+    for (const char *token = text; token < line + length; token = skip_conf_token(token)) {
+        if (value && token >= line)
+            break;
+        if (is_token(token, "arguments") || is_token(token, "environment")) {
+            value = skip_conf_token(token);
+            value += strspn(value, " \t=:");
+        } else if (strchr(")];", *token)) {
+            value = NULL;
+        }
+    }
+    return !value ? length : value > line ? (size_t)(value - line) : 0;
+}
+
+static void write_regha_conf_line(char diff_marker, size_t line_number, const char *text,
+                                  const char *line, FILE *out)
+{
+    const size_t visible_length = measure_visible_part(text, line);
+    char *copy = strndup(line, visible_length);
 
     fprintf(out, "  %c line %zu: ", diff_marker, line_number);
     redact_write(copy ? copy : "", out);
-    fputc('\n', out);
+    fputs(visible_length < get_line_length(line) ? REDACT_REPLACEMENT_TEXT "\n" : "\n", out);
     free(copy);
 }
 
@@ -131,9 +178,12 @@ static size_t write_lines_missing_in_other(char diff_marker, const char *text, c
         line_number++;
         if (count_line_occurrences(text, line) <= count_line_occurrences(other, line))
             continue;
-        if (count++ < SHOWN_DIFF_LINES_MAX)
-            (is_regha_conf ? write_regha_conf_line : write_redacted_line)(diff_marker, line_number,
-                                                                          line, out);
+        if (count++ >= SHOWN_DIFF_LINES_MAX)
+            continue;
+        if (is_regha_conf)
+            write_regha_conf_line(diff_marker, line_number, text, line, out);
+        else
+            write_redacted_line(diff_marker, line_number, line, out);
     }
     if (count > SHOWN_DIFF_LINES_MAX)
         fprintf(out, "  %c %zu more\n", diff_marker, count - SHOWN_DIFF_LINES_MAX);

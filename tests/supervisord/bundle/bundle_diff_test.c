@@ -82,6 +82,34 @@ static void diff_hides_secrets(void **unused)
     expect_diff(&local, &current, "~ file /etc/users: 10 bytes, were 4\n");
 }
 
+static void regha_conf_diff_hides_whole_lists(void **unused)
+{
+    const char *text = "a = 1; arguments = [ \"hunter2\", # ]\n"
+                       "  \"\\\"];\", /* ) */\n"
+                       "  \"-phunter2\" ];\n"
+                       "environment_file = \"/arguments\";\n"
+                       "environment:\n"
+                       "( \"A=hunter2\",\n"
+                       "  \"B=hunter2\" )\n"
+                       "port = 5000;\n";
+    char *shown = NULL;
+    size_t bytes = 0;
+    FILE *out = open_memstream(&shown, &bytes);
+
+    (void)unused;
+    bundle_diff_write_lines("", text, true, out);
+    fclose(out);
+    assert_string_equal(shown, "  + line 1: a = 1; arguments = (not shown)\n"
+                               "  + line 2: (not shown)\n"
+                               "  + line 3: (not shown)\n"
+                               "  + line 4: environment_file = \"/arguments\";\n"
+                               "  + line 5: environment:\n"
+                               "  + line 6: (not shown)\n"
+                               "  + line 7: (not shown)\n"
+                               "  + line 8: port = 5000;\n");
+    free(shown);
+}
+
 static void long_diff_is_truncated_with_line_count(void **unused)
 {
     const struct bundle current = make_bundle("", "");
@@ -106,6 +134,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(diff_shows_changed_line),
         cmocka_unit_test(diff_hides_secrets),
+        cmocka_unit_test(regha_conf_diff_hides_whole_lists),
         cmocka_unit_test(long_diff_is_truncated_with_line_count),
     };
 
