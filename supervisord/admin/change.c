@@ -32,7 +32,7 @@ static int load_base(struct admin_change *change, struct err *err)
                                                         MAJORITY_TIMEOUT_NS, &change->catch_up_err);
         change->base = *admin_generation_get_proven(&change->state->generation);
     } else {
-        r = admin_disk_read_all(&change->base, change->arena, out, err);
+        r = admin_disk_read_used(&change->base, change->arena, out, err);
     }
     change->files = change->base;
     if (r < 0 || !admin_snapshot_find(&change->base, ADMIN_REGHA_CONF))

@@ -272,7 +272,7 @@ static int collect_files(struct admin_snapshot *files, struct arena *arena, stru
     size_t length;
 
     if (!admin_shared_is_enabled())
-        return admin_disk_read_all(files, arena, stderr, err);
+        return admin_disk_read_used(files, arena, stderr, err);
     const int r = admin_shared_export(&bytes, &length, err);
     return r < 0 ? r : put_shared_entry(files, arena, bytes, length, err);
 }

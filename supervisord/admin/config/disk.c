@@ -71,8 +71,8 @@ static bool is_ignored(const char *path)
 {
     static const char *const patterns[] = {PROCESS_SHARED_CONFIG_DIR,
                                            PROCESS_SHARED_CONFIG_DIR "/*",
-                                           ADMIN_REGHA_DIR "/local",
-                                           ADMIN_REGHA_DIR "/local/*",
+                                           ADMIN_LOCAL_DIR,
+                                           ADMIN_LOCAL_DIR "/*",
                                            "*/.*",
                                            "*~",
                                            "*.new",
@@ -89,8 +89,54 @@ static bool is_ignored(const char *path)
     return false;
 }
 
+typedef int file_reader(struct admin_snapshot *snapshot, struct arena *arena, const char *path,
+                        struct err *err);
+
+static int read_file_to_share(struct admin_snapshot *snapshot, struct arena *arena,
+                              const char *path, struct err *err)
+{
+    struct err cause;
+    const int r = admin_disk_read_file(snapshot, arena, path, &cause);
+
+    return r < 0 ? err_set(err, -r, "%.200s%s", cause.text,
+                           r == -E2BIG ? "" : "; move it to " ADMIN_LOCAL_DIR)
+                 : 0;
+}
+
+/* Whether a quoted path in one of the files ends with the last component of `path`. */
+static bool is_named(const struct admin_snapshot *snapshot, const char *path)
+{
+    const char *name = strrchr(path, '/') + 1;
+
+    for (size_t i = 0; i < snapshot->count; i++) {
+        const char *text = snapshot->files[i].data;
+
+        for (const char *match = text; (match = strstr(match, name)); match++)
+            if (match > text && strchr("/\"", match[-1]) && match[strlen(name)] == '"')
+                return true;
+    }
+    return false;
+}
+
+/* Skips an unreadable file, such as a large hook program; the validation finds it on the disk. */
+static int read_file_if_used(struct admin_snapshot *snapshot, struct arena *arena, const char *path,
+                             struct err *err)
+{
+    static const char *const default_paths[] = {ADMIN_REGHA_DIR "/cluster.key",
+                                                PROCESS_HTTP_SECRET_PATH, ADMIN_REGHA_DIR "/ca.crt",
+                                                ADMIN_REGHA_DIR "/ca.key"};
+    bool is_used = admin_snapshot_is_below(path, ADMIN_CREDENTIALS_DIR) || is_named(snapshot, path);
+
+    for (size_t i = 0; i < ARRAY_SIZE(default_paths); i++)
+        is_used |= strcmp(path, default_paths[i]) == 0;
+    if (!is_used || admin_snapshot_find(snapshot, path))
+        return 0;
+    const int r = admin_disk_read_file(snapshot, arena, path, err);
+    return r == -E2BIG || r == -ENOMEM ? r : 0;
+}
+
 static int read_directory(struct admin_snapshot *snapshot, struct arena *arena, const char *path,
-                          struct err *err)
+                          file_reader *read_file, struct err *err)
 {
     DIR *dir = opendir(path);
     char child[PATH_MAX];
@@ -103,8 +149,8 @@ static int read_directory(struct admin_snapshot *snapshot, struct arena *arena, 
         if (snprintf(child, sizeof(child), "%s/%s", path, entry->d_name) >= PATH_MAX ||
             is_ignored(child) || lstat(child, &status) < 0)
             continue;
-        r = S_ISDIR(status.st_mode) ? read_directory(snapshot, arena, child, err)
-                                    : admin_disk_read_file(snapshot, arena, child, err);
+        r = S_ISDIR(status.st_mode) ? read_directory(snapshot, arena, child, read_file, err)
+                                    : read_file(snapshot, arena, child, err);
     }
     closedir(dir);
     return r;
@@ -184,20 +230,40 @@ static int read_registry(struct admin_snapshot *snapshot, struct arena *arena,
     return r;
 }
 
-int admin_disk_read_all(struct admin_snapshot *snapshot, struct arena *arena, FILE *out,
-                        struct err *err)
+static int read_registries(struct admin_snapshot *snapshot, struct arena *arena, FILE *out,
+                           struct err *err)
 {
     CLEANUP(admin_stage_free_settings) struct settings *settings = NULL;
-    int r = read_directory(snapshot, arena, ADMIN_REGHA_DIR, err);
 
-    if (r < 0 || !admin_snapshot_find(snapshot, ADMIN_REGHA_CONF))
-        return r;
-    r = admin_stage_parse(snapshot, out, &settings, err);
+    if (!admin_snapshot_find(snapshot, ADMIN_REGHA_CONF))
+        return 0;
+    int r = admin_stage_parse(snapshot, out, &settings, err);
     for (size_t i = 0; r == 0 && i < settings->registry_count; i++)
         r = read_registry(snapshot, arena, &settings->registries[i], err);
     if (r == 0)
         restrict_environment_files(snapshot, settings);
     return r;
+}
+
+int admin_disk_read_all(struct admin_snapshot *snapshot, struct arena *arena, FILE *out,
+                        struct err *err)
+{
+    const int r = read_directory(snapshot, arena, ADMIN_REGHA_DIR, read_file_to_share, err);
+
+    return r < 0 ? r : read_registries(snapshot, arena, out, err);
+}
+
+int admin_disk_read_used(struct admin_snapshot *snapshot, struct arena *arena, FILE *out,
+                         struct err *err)
+{
+    int r = admin_disk_read_file(snapshot, arena, ADMIN_REGHA_CONF, err);
+
+    /* A file that was read with @include can name further files. */
+    for (size_t count = SIZE_MAX; r == 0 && count != snapshot->count;) {
+        count = snapshot->count;
+        r = read_directory(snapshot, arena, ADMIN_REGHA_DIR, read_file_if_used, err);
+    }
+    return r < 0 ? r : read_registries(snapshot, arena, out, err);
 }
 
 bool admin_disk_is_writable_path(const struct settings *settings, const char *path)

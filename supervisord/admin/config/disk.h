@@ -20,6 +20,10 @@ int admin_disk_read_file(struct admin_snapshot *snapshot, struct arena *arena, c
 int admin_disk_read_all(struct admin_snapshot *snapshot, struct arena *arena, FILE *out,
                         struct err *err);
 
+/* Like admin_disk_read_all(), but without the files that the configuration does not use. */
+int admin_disk_read_used(struct admin_snapshot *snapshot, struct arena *arena, FILE *out,
+                         struct err *err);
+
 /* Whether the disk has the data of `file` at its path. */
 bool admin_disk_has_file(const struct admin_file *file);
 

@@ -104,11 +104,28 @@ def refuses_files_too_large_to_change(stage):
     stage.refuses("setup --yes --shared-config", "too large")
 
 
+def ignores_unrelated_files_until_the_opt_in(stage):
+    for command, cause in (("truncate -s 2M large", "/etc/regha/large has"), ("mkfifo fifo", "/etc/regha/fifo is"),
+                           ("mkdir many; cd many; touch $(seq 201)", "exceeds the limit of 200 files")):
+        reset(stage, '@include "first.conf"\n')
+        stage.path("/etc/regha/first.conf").write_text('@include "second.conf"\n')
+        stage.path("/etc/regha/second.conf").write_text(TWO_NODES)
+        stage.sh(f"cd /etc/regha; {command}")
+        stage.sh("reghactl setup --yes && reghactl user add alice && reghactl certificate install --own-ca")
+        stage.sh("reghactl setup --yes --join /run/regha/join")
+        message = stage.sh("regha-admin init", 1).stderr
+        expect(cause in message and "to /etc/regha/local" in message, message)
+
+
+def write_join_file(stage):
+    state = stage.path("/etc/regha/shared/state").read_bytes()
+    stage.path("join").write_bytes(b"regha join 2\n600 root root %d shared\n%s\nend\n" % (len(state), state))
+
+
 def keeps_the_files_of_a_former_cluster(stage):
     reset(stage)
     stage.sh("regha-admin init")
-    state = stage.path("/etc/regha/shared/state").read_bytes()
-    stage.path("join").write_bytes(b"regha join 2\n600 root root %d shared\n%s\nend\n" % (len(state), state))
+    write_join_file(stage)
     reset(stage)
     stage.ctl("certificate install --own-ca")
     stage.sh("regha-admin init")
@@ -130,7 +147,8 @@ def main():
             for case in (restores_the_files_after_a_failed_write, keeps_the_mode_of_regha_conf,
                          refuses_outdated_files, prints_no_control_characters_of_reghad,
                          keeps_the_files_of_a_former_cluster, keeps_the_login_of_the_running_registry,
-                         publishes_only_edits_of_root, refuses_files_too_large_to_change):
+                         publishes_only_edits_of_root, refuses_files_too_large_to_change,
+                         ignores_unrelated_files_until_the_opt_in):
                 case(stage)
                 print(f"ok {case.__name__}", flush=True)
         finally:
