@@ -13,6 +13,7 @@
 #include "base/string_list.h"
 #include "supervisord/admin/config/disk.h"
 #include "supervisord/admin/config/stage.h"
+#include "supervisord/admin/shared/permissions.h"
 #include "supervisord/bundle/diff.h"
 
 #define FORMER_TEXT_BYTES_MAX 32768 /* The comparison of lines is quadratic. */
@@ -110,6 +111,8 @@ int admin_edits_read(struct admin_snapshot *files, const struct admin_snapshot *
                  admin_disk_is_writable_path(settings, file->path))
             r = admin_disk_read_file(files, arena, file->path, err);
     }
+    if (r == 0)
+        r = admin_permissions_check(files, base, settings, err);
     while (r == 0 && (file = find_outside_file(files, settings))) {
         fprintf(out, "%s is copied next to the registry's configuration\n", file->path);
         r = copy_in(files, arena, settings, *file, err);

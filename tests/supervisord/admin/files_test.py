@@ -117,6 +117,27 @@ def ignores_unrelated_files_until_the_opt_in(stage):
         expect(cause in message and "to /etc/regha/local" in message, message)
 
 
+def refuses_directories_that_regha_can_write(stage):
+    for directory, command in (("/etc/regha/a", "chown regha ."), ("/etc/regha/a", "chgrp regha .; chmod 775 ."),
+                               ("/etc/regha/a/b", "chmod 1777 ."), (DIRECTORY, "chown regha .")):
+        reset(stage)
+        stage.sh(f"mkdir -p /etc/regha/a/b; touch /etc/regha/a/b/file; cd {directory}; {command}")
+        stage.refuses("setup --yes --shared-config", f"user regha can write {directory};")
+    reset(stage)
+    stage.sh("mkdir /etc/regha/a; touch /etc/regha/a/file; regha-admin init; chown regha /etc/regha/a")
+    for command in ("ln -s /etc/shadow link", "rm link file"):
+        stage.sh(f"cd /etc/regha/a; runuser -u regha -- {command}")
+        stage.refuses("apply --force", "user regha can write /etc/regha/a;", 6)
+
+
+def keeps_hooks_executable(stage):
+    hook = "/etc/regha/hook"
+    reset(stage, REGHA_CONF + f'hook_user = "nobody"; on_transition = ["{hook}"];\n')
+    stage.sh(f"echo '#!/bin/sh' >{hook}; chown nobody: {hook}; chmod 700 {hook}")
+    stage.refuses("setup --yes --shared-config", f"root will own {hook}")
+    stage.sh(f"chmod 750 {hook} && regha-admin init && runuser -u nobody {hook}")
+
+
 def write_join_file(stage):
     state = stage.path("/etc/regha/shared/state").read_bytes()
     stage.path("join").write_bytes(b"regha join 2\n600 root root %d shared\n%s\nend\n" % (len(state), state))
@@ -148,7 +169,8 @@ def main():
                          refuses_outdated_files, prints_no_control_characters_of_reghad,
                          keeps_the_files_of_a_former_cluster, keeps_the_login_of_the_running_registry,
                          publishes_only_edits_of_root, refuses_files_too_large_to_change,
-                         ignores_unrelated_files_until_the_opt_in):
+                         ignores_unrelated_files_until_the_opt_in, refuses_directories_that_regha_can_write,
+                         keeps_hooks_executable):
                 case(stage)
                 print(f"ok {case.__name__}", flush=True)
         finally:
