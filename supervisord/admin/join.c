@@ -8,6 +8,7 @@
 
 #include "base/cleanup.h"
 #include "base/file.h"
+#include "base/os/process.h"
 #include "base/string_list.h"
 #include "supervisord/admin/config/daemon.h"
 #include "supervisord/admin/config/disk.h"
@@ -15,6 +16,7 @@
 #include "supervisord/admin/invite.h"
 #include "supervisord/admin/join_file.h"
 #include "supervisord/admin/shared.h"
+#include "supervisord/admin/shared/former_cluster.h"
 #include "supervisord/admin/ticket.h"
 
 #define SHARED_ENTRY "shared" /* In a join file, the export of a shared configuration. */
@@ -114,10 +116,13 @@ static int check_paths(const struct admin_join *join, struct err *err)
 static int check_if_installed(struct admin_join *join, struct err *err)
 {
     struct admin_call dry_run = {.is_dry_run = true, .out = stderr};
-    const int r = admin_shared_import(&dry_run, join->shared, join->shared_length, err);
+    int r = admin_shared_import(&dry_run, join->shared, join->shared_length, err);
 
     join->is_installed = !dry_run.is_changed;
-    return r;
+    if (r == 0 && !join->is_installed)
+        r = admin_former_cluster_detect(&join->files, join->settings, err);
+    join->has_former_cluster = r > 0;
+    return r < 0 ? r : 0;
 }
 
 static int load(struct admin_join *join, const char *source, struct err *err)
@@ -216,6 +221,8 @@ size_t admin_join_print_plan(const struct admin_join *join, FILE *out)
     }
     if (!join->shared)
         return count;
+    if (join->has_former_cluster)
+        fputs("  set aside the former cluster's state in " PROCESS_STATE_DIR "\n", out);
     fputs("  install the admin key: root on any node can then change these files\n", out);
     return count + 1;
 }
@@ -250,8 +257,10 @@ static int install_shared(const struct admin_join *join, struct admin_call *call
     struct err ignored_err;
     const bool was_removed =
         admin_shared_is_enabled() && admin_invite_read_settings(&former, &ignored_err) == -EPERM;
-    const int r = admin_shared_import(call, join->shared, join->shared_length, err);
+    int r = join->has_former_cluster && !call->is_dry_run ? admin_former_cluster_set_aside(err) : 0;
 
+    if (r == 0)
+        r = admin_shared_import(call, join->shared, join->shared_length, err);
     if (r == 0 && was_removed && !call->is_dry_run)
         (void)admin_daemon_command(join->settings, "ready", NULL, &ignored_err);
     return r;

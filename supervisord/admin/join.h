@@ -17,7 +17,8 @@ struct admin_join {
     /* The export of a shared configuration (shared.h), or NULL if the cluster has none. */
     const char *shared;
     size_t shared_length;
-    bool is_installed; /* This node has that configuration, or a later generation of it. */
+    bool is_installed;       /* This node has that configuration, or a later generation of it. */
+    bool has_former_cluster; /* This node has the votes and bundles of a different cluster. */
     struct arena *arena;
 };
 

@@ -25,12 +25,17 @@ bool admin_shared_is_enabled(void)
 static int build_first_snapshot(struct admin_state *state, struct admin_snapshot *files,
                                 struct settings **ret_settings, struct err *err)
 {
-    char key[ADMIN_GENERATION_KEY_BYTES];
+    char key[ADMIN_GENERATION_KEY_BYTES], id[16];
     const struct admin_file keys = {
         .path = ADMIN_GENERATION_KEYS_ENTRY, .data = key, .length = sizeof(key)};
+    const struct admin_file cluster_id = {
+        .path = ADMIN_GENERATION_ID_ENTRY, .data = id, .length = sizeof(id)};
     int r = admin_edits_read(files, &state->generation.files, state->arena, state->out, err);
 
     randombytes_buf(key, sizeof(key));
+    randombytes_buf(id, sizeof(id));
+    if (r == 0)
+        r = admin_snapshot_put(files, state->arena, &cluster_id, err);
     if (r == 0)
         r = admin_snapshot_put(files, state->arena, &keys, err);
     if (r == 0)

@@ -18,6 +18,9 @@
 #define ADMIN_GENERATION_KEYS_ENTRY "admin-keys"
 #define ADMIN_GENERATION_KEY_BYTES  32
 
+/* The entry with random bytes that identify the cluster from its opt-in on. */
+#define ADMIN_GENERATION_ID_ENTRY "cluster-id"
+
 enum admin_generation_flag {
     ADMIN_GENERATION_TRIAL = 1 << 0,
     ADMIN_GENERATION_EDITED = 1 << 1, /* The files were edited by hand on the node `origin`. */

@@ -143,6 +143,28 @@ def write_join_file(stage):
     stage.path("join").write_bytes(b"regha join 2\n600 root root %d shared\n%s\nend\n" % (len(state), state))
 
 
+def sets_aside_only_the_votes_of_a_different_cluster(stage):
+    join, votes = "setup --yes --keep-join-file --join join", "/var/lib/regha/bundles/votes"
+    reset(stage)
+    stage.sh("regha-admin init; cp -a /etc/regha/shared former-state; cp -a /etc/regha/cluster.key former.key")
+    write_join_file(stage)
+    stage.sh("rm -r /etc/regha/shared")
+    with running(stage):
+        stage.sh(f"touch {votes} && reghactl {join} && test -e {votes}")  # A running member opts in.
+        stage.ctl("key rotate")
+        write_join_file(stage)
+    stage.sh(f"cp former-state/state /etc/regha/shared; cp former.key {KEY}")  # The node has missed the rotation.
+    expect(stage.ctl(join)["changed"], "the node has not joined again")
+    stage.sh(f"test -e {votes}")
+    for opt_in in ("true", "regha-admin init"):
+        reset(stage)
+        stage.sh(opt_in)
+        with running(stage):
+            stage.refuses(join, "different cluster")
+        stage.sh(f"touch {votes} && reghactl {join} --dry-run && test -e {votes}")
+        stage.sh(f"reghactl {join} && test ! -e {votes} && test -e /var/lib/regha/bundles.former-*/votes")
+
+
 def keeps_the_files_of_a_former_cluster(stage):
     reset(stage)
     stage.sh("regha-admin init")
@@ -170,7 +192,7 @@ def main():
                          keeps_the_files_of_a_former_cluster, keeps_the_login_of_the_running_registry,
                          publishes_only_edits_of_root, refuses_files_too_large_to_change,
                          ignores_unrelated_files_until_the_opt_in, refuses_directories_that_regha_can_write,
-                         keeps_hooks_executable):
+                         keeps_hooks_executable, sets_aside_only_the_votes_of_a_different_cluster):
                 case(stage)
                 print(f"ok {case.__name__}", flush=True)
         finally:
