@@ -220,6 +220,9 @@ static int read_registry(struct admin_snapshot *snapshot, struct arena *arena,
     /* A storage CA in another directory is the system's, which each node maintains itself. */
     if (r == 0 && is_in_registry_dir(registry, info.ca_file))
         r = read_registry_file(snapshot, arena, info.ca_file, err);
+    else if (r == 0 && admin_snapshot_is_below(info.ca_file, ADMIN_REGHA_DIR) &&
+             !is_ignored(info.ca_file))
+        r = admin_disk_read_file(snapshot, arena, info.ca_file, err);
     for (size_t i = 0; r == 0 && i < info.referenced_files_bytes;
          i += strlen(info.referenced_files + i) + 1)
         if (!string_list_contains(registry->local_files, registry->local_files_bytes,

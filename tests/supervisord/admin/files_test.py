@@ -117,6 +117,14 @@ def ignores_unrelated_files_until_the_opt_in(stage):
         expect(cause in message and "to /etc/regha/local" in message, message)
 
 
+def puts_only_used_files_into_the_join_file(stage):
+    reset(stage, TWO_NODES.replace("config =", 'environment_file = "/etc/regha/registry.env"; config ='))
+    stage.path(YAML).write_text(CONFIG.replace("inmemory: {}", "s3: {region: a, bucket: b, regionendpoint: 'https://127.0.0.1:1'}"))
+    stage.sh("cd /etc/regha; touch notes storage.pem; umask 077; echo SSL_CERT_FILE=$PWD/storage.pem >registry.env")
+    text = stage.sh("reghactl setup --yes >&2 && cat /run/regha/join").stdout
+    expect(" /etc/regha/storage.pem\n" in text and "/etc/regha/notes" not in text, text)
+
+
 def refuses_directories_that_regha_can_write(stage):
     for directory, command in (("/etc/regha/a", "chown regha ."), ("/etc/regha/a", "chgrp regha .; chmod 775 ."),
                                ("/etc/regha/a/b", "chmod 1777 ."), (DIRECTORY, "chown regha .")):
@@ -192,7 +200,8 @@ def main():
                          keeps_the_files_of_a_former_cluster, keeps_the_login_of_the_running_registry,
                          publishes_only_edits_of_root, refuses_files_too_large_to_change,
                          ignores_unrelated_files_until_the_opt_in, refuses_directories_that_regha_can_write,
-                         keeps_hooks_executable, sets_aside_only_the_votes_of_a_different_cluster):
+                         keeps_hooks_executable, sets_aside_only_the_votes_of_a_different_cluster,
+                         puts_only_used_files_into_the_join_file):
                 case(stage)
                 print(f"ok {case.__name__}", flush=True)
         finally:
