@@ -487,11 +487,11 @@ def a_dead_launcher_leaves_no_registry_behind(machine):
 
 
 CONTAINER = ("NET_ADMIN", "NET_RAW", "SETUID", "SETGID", "SETPCAP", "KILL", "CHOWN", "DAC_OVERRIDE",
-             "FOWNER")  # as in the example of reghad(8)
+             "FOWNER")  # as in etc/container/run
 
 
 def regha_init_does_without_units(machine):
-    """As in a container: no more capabilities than reghad(8) names, the registry its child."""
+    """As in a container: no more capabilities than etc/container/run grants, the registry its child."""
     bounds = " ".join("CAP_" + name for name in CONTAINER)
     machine.run("systemd-run", "--unit=container", f"--property=CapabilityBoundingSet={bounds}",
                 "--property=KillMode=process", "/usr/lib/regha/regha-init")

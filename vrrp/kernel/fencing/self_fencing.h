@@ -8,7 +8,7 @@
  * Packets with a virtual source address may therefore leave an interface only while adverts are
  * being sent on it.
  *
- * The rules (guard/fencing_rules.h) form a netdev table. Their egress hook recognizes regha-vrrp's
+ * The rules (fencing_rules.h) form a netdev table. Their egress hook recognizes regha-vrrp's
  * adverts by a firewall mark, and each advert adds the interface to its VRID's nftables set for the
  * self-fencing timeout. This needs no refresh from user space, so neither high load nor a blocked
  * netlink socket can fence a healthy Active node.
