@@ -77,6 +77,9 @@ static bool is_bool_or_float(const char *word)
 
 static enum settings_scan_result finish_value_token(struct settings_scanner *scanner, FILE *out)
 {
+    const bool may_be_next_name = scanner->last_token == SETTINGS_TOKEN_EQUALS &&
+                                  scanner->token_location.line != scanner->equals_line;
+
     if (check_value_allowed(scanner, scanner->token_location) == SETTINGS_SCAN_ERROR)
         return SETTINGS_SCAN_ERROR;
     scanner->last_token = SETTINGS_TOKEN_VALUE;
@@ -84,6 +87,10 @@ static enum settings_scan_result finish_value_token(struct settings_scanner *sca
         fprintf(out, "\"%c%s\"", SETTINGS_SCAN_BIG_INTEGER_PREFIX, scanner->word);
     else if (is_integer(scanner->word) || is_bool_or_float(scanner->word))
         fputs(scanner->word, out);
+    else if (may_be_next_name)
+        return set_syntax_error(scanner, scanner->token_location,
+                                "syntax error: a value is missing after %s =, or %s needs quotes",
+                                scanner->name, scanner->word);
     else
         return set_syntax_error(scanner, scanner->token_location,
                                 "syntax error: %s needs quotes, as in \"%s\"", scanner->word,
@@ -189,6 +196,7 @@ static enum settings_scan_result scan_equals(struct settings_scanner *scanner, c
     if (scanner->last_token != SETTINGS_TOKEN_NAME)
         return set_syntax_error(scanner, location, "syntax error: \"%c\" is out of place", byte);
     scanner->last_token = SETTINGS_TOKEN_EQUALS;
+    scanner->equals_line = location.line;
     return SETTINGS_SCAN_CONTINUE;
 }
 
@@ -267,6 +275,10 @@ static enum settings_scan_result scan_punctuation(struct settings_scanner *scann
     case '\n':
     case '\f':
         return SETTINGS_SCAN_CONTINUE;
+    case '\xc2': /* The first byte of a no-break space in UTF-8, which an editor does not show. */
+        return set_syntax_error(
+            scanner, location,
+            "syntax error: a no-break space or another non-ASCII character outside of quotes");
     default:
         return set_syntax_error(
             scanner, location,
@@ -402,8 +414,16 @@ static enum settings_scan_result scan_include(struct settings_scanner *scanner, 
 enum settings_scan_result settings_scan_feed(struct settings_scanner *scanner, char byte,
                                              struct source_location location, FILE *out)
 {
+    const bool follows_carriage_return = scanner->follows_carriage_return;
+
+    scanner->follows_carriage_return = byte == '\r';
     if (byte == '\r')
         return SETTINGS_SCAN_CONTINUE;
+    /* An editor shows a new line here, but the comment would silently hide its settings. */
+    if (follows_carriage_return && byte != '\n' && scanner->state == SETTINGS_SCAN_IN_LINE_COMMENT)
+        return set_syntax_error(
+            scanner, location,
+            "syntax error: a comment ends with CR alone; save the file with LF or CRLF line ends");
     switch (scanner->state) {
     case SETTINGS_SCAN_BETWEEN_TOKENS:
         return scan_between_tokens(scanner, byte, location, out);

@@ -61,6 +61,7 @@ struct settings_scanner {
     enum settings_scan_state state;
     enum settings_scan_token last_token;
     bool line_has_content; /* The current line already has non-blank characters. */
+    bool follows_carriage_return;
     /* Number of settings at the top level and in each open bracket. */
     size_t key_counts_by_depth[SETTINGS_SCAN_NESTING_MAX + 1];
     size_t word_bytes;
@@ -68,6 +69,7 @@ struct settings_scanner {
     char name[SETTINGS_SCAN_WORD_BYTES]; /* The most recent setting name. */
     char include_path[SETTINGS_SCAN_WORD_BYTES];
     struct source_location token_location; /* Start of the current word, string or comment. */
+    unsigned equals_line;                  /* Line of the most recent "=". */
     size_t depth;
     char open_brackets[SETTINGS_SCAN_NESTING_MAX];
     struct source_location bracket_locations[SETTINGS_SCAN_NESTING_MAX];
