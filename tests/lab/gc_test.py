@@ -100,7 +100,7 @@ def by_command(*words):
     def part(cluster, _):
         client, gone = make_garbage(cluster)
         node, before = cluster.nodes[2], {each.registry_pid() for each in cluster.nodes} - {None}
-        text = collect(node, *words)
+        text = collect(node, *words).partition("\n")[0]  # the rest lists the removed repositories
         require(not before & {each.registry_pid() for each in cluster.nodes}, "a registry has run through the close")
         require(text in node.ctl("show", "history", "60").stdout, f"the history lacks: {text}")
         require(node.metric("regha_gc_freed_bytes_total") > 2000, "the metrics have not counted it")

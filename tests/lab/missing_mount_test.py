@@ -70,7 +70,7 @@ def is_reported(node):
 def missing_mount(cluster, _):
     lacking = cluster.wait_primary(20)
     good = next(node for node in cluster.nodes if node is not lacking)
-    wait_for("both registries", lambda: good.http("GET", 5000, "/v2/"), 30, every=0.1)
+    wait_for("both registries", lambda: all(node.http("GET", 5000, "/v2/") for node in cluster.nodes), 30, every=0.1)
     registry_pid = lacking.registry_pid()
     push_probe_image(good)
     wait_for("health to report the 404", lambda: is_reported(lacking), 30, every=0.2)
