@@ -64,7 +64,7 @@ def statuses(cluster):
 
 
 def is_reported(node):
-    return "returns 404 for its probe's image" in node.ctl("show", "health", check=False).stdout
+    return any("returns 404 for its probe's image" in line for line in node.own_health())
 
 
 def missing_mount(cluster, _):

@@ -128,6 +128,10 @@ class Node(Machine):
         except ValueError:
             raise LabError(f"{self.name}: reghactl -j {' '.join(words)} is no JSON: {text[:200]}") from None
 
+    def own_health(self):
+        """The lines of `show health`, without those that repeat the problems of other nodes."""
+        return [line for line in self.ctl("show", "health", check=False).stdout.splitlines() if " reports: " not in line]
+
     def http(self, method, port, path, seconds=2, host="127.0.0.1"):
         """One request from the node itself; None when nothing answers in time."""
         begun = kernel.now_ns()

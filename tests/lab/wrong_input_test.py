@@ -340,8 +340,7 @@ def port_taken(cluster, _):
 
 def wait_health(node, text, seconds=15):
     return wait_for(f'show health of {node.name} to say "{text}"',
-                    lambda: next((line for line in node.ctl("show", "health", check=False).stdout.splitlines()
-                                  if text in line), None), seconds, every=0.2)
+                    lambda: next((line for line in node.own_health() if text in line), None), seconds, every=0.2)
 
 
 def deaf(cluster, _):
