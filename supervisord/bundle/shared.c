@@ -351,8 +351,8 @@ static void wake_writer(struct bundle_replication *replication, struct monotime 
     shared->woken_at = now;
     shared->wake_interval_ns =
         MIN(MAX(2 * shared->wake_interval_ns, WAKE_INTERVAL_MIN_NS), WAKE_INTERVAL_MAX_NS);
-    CLEANUP(cleanup_close)
     const int fd = open(PROCESS_SYNC_TRIGGER, O_WRONLY | O_CREAT | O_NONBLOCK | O_CLOEXEC, 0600);
+    cleanup_close(&fd);
 }
 
 void bundle_shared_evaluate(struct bundle_replication *replication, struct monotime now)
