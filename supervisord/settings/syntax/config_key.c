@@ -176,13 +176,19 @@ static int64_t parse_numeric(const struct config_key *key, const char *text)
     return value;
 }
 
+/* Returns the size of one value, which for an array is not that of the whole field. */
+static size_t get_value_size(const struct config_key *key)
+{
+    return key->arity == CONFIG_KEY_ARITY_ARRAY ? key->element_bytes : key->size_bytes;
+}
+
 static bool store_numeric(const struct config_key *key, const char *text, void *field)
 {
     const int64_t value = parse_numeric(key, text);
 
     if (value < key->min || value > key->max)
         return false;
-    integer_store_native(field, key->size_bytes, (uint64_t)value);
+    integer_store_native(field, get_value_size(key), (uint64_t)value);
     return true;
 }
 
@@ -232,7 +238,7 @@ static void write_number(const struct config_key *key, int64_t value, FILE *out)
 
 static void write_numeric_field(const struct config_key *key, const void *field, FILE *out)
 {
-    write_number(key, (int64_t)integer_load_native(field, key->size_bytes), out);
+    write_number(key, (int64_t)integer_load_native(field, get_value_size(key)), out);
 }
 
 static void write_address(const struct config_key *key, const void *field, FILE *out)
