@@ -38,7 +38,8 @@ class Former:
     def joins(self, state):
         """It has met the node's memory, and both vote."""
         _, answer = self.ask(speaker.STATE)
-        self.requests.answers[speaker.STATE] = speaker.join(state, answer[-16:-8])
+        # Later releases append fields, so the position comes from the recorded message.
+        self.requests.answers[speaker.STATE] = speaker.join(state, answer[:len(state)][-16:-8])
 
     def row(self):
         """How the node shows it."""
