@@ -8,6 +8,8 @@
 #include "supervisord/console/fields/error_counters.h"
 #include "supervisord/console/health/health.h"
 
+#define HELP_SYNOPSIS_COLUMNS 24
+
 int command_table_run_show_command(struct command_call *call)
 {
     const struct show_request show = {
@@ -56,15 +58,15 @@ static int run_help(struct command_call *call)
 
     for (size_t i = 0; i < command_table_entry_count; i++) {
         const struct command_definition *command = &command_table_entries[i];
-        char synopsis[128];
 
         if (command->required_permission > call->permission_level ||
             !matches_help_topic(command, call))
             continue;
         count++;
-        snprintf(synopsis, sizeof(synopsis), "%s%s%s", command->name,
-                 command->argument_synopsis[0] ? " " : "", command->argument_synopsis);
-        fprintf(call->out, "%-24s  %s\n", synopsis, command->help);
+        const int width =
+            fprintf(call->out, "%s%s%s", command->name, command->argument_synopsis[0] ? " " : "",
+                    command->argument_synopsis);
+        fprintf(call->out, "%*s  %s\n", MAX(HELP_SYNOPSIS_COLUMNS - width, 0), "", command->help);
     }
     if (count == 0)
         return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
