@@ -45,6 +45,9 @@ void gc_output_format_summary(const struct gc_coordinator_run *run,
 
     if (report->phase == GC_PHASE_FAILED)
         snprintf(text, WORLD_GC_SUMMARY_BYTES, "not completed: %s", report->reason);
+    else if (run->job.task == GC_TASK_RECOVER)
+        snprintf(text, WORLD_GC_SUMMARY_BYTES, "recovery of an interrupted gc: %s",
+                 gc_message_phase_name(report->phase));
     else if (report->phase == GC_PHASE_DONE && run->job.task == GC_TASK_USAGE)
         format_usage_summary(report, text);
     else if (report->phase == GC_PHASE_DONE)

@@ -8,6 +8,7 @@
 #include "base/macro.h"
 #include "supervisord/gc/mark.h"
 #include "supervisord/gc/redis.h"
+#include "supervisord/gc/store/intent.h"
 
 #define LINKS_PER_BATCH_MAX 64
 /*
@@ -233,7 +234,7 @@ static int delete_link_batch(struct gc_run *gc_run, struct gc_link_file **cursor
         r = gc_store_enqueue(gc_run->store, GC_STORE_DELETE, NULL, "%s", links[i]->key);
     }
     gc_run->deletion_count += count;
-    return r < 0 ? r : gc_store_run_requests(gc_run->store, NULL);
+    return r < 0 ? r : gc_intent_run_deletions(gc_run->store);
 }
 
 static int prune_directories(struct gc_run *gc_run, const struct gc_repository *repository)

@@ -29,7 +29,7 @@ static const struct wire_field job_fields[] = {
     WIRE_TEXT_FIELD(gc_job, node_list_digest),
     WIRE_BOOL_FIELD(gc_job, settings.has_consistent_listing),
     WIRE_BOOL_FIELD(gc_job, remove_dangling_tags),
-    WIRE_BOUNDED_INT_FIELD(gc_job, task, GC_TASK_VERIFY),
+    WIRE_BOUNDED_INT_FIELD(gc_job, task, GC_TASK_RECOVER),
     WIRE_BOOL_FIELD(gc_job, is_deep),
     WIRE_BOOL_FIELD(gc_job, should_repair),
     WIRE_BOOL_FIELD(gc_job, is_confirmed),
@@ -38,11 +38,12 @@ static const struct wire_field job_fields[] = {
     WIRE_BOUNDED_INT_FIELD(gc_job, settings.retention_rule_count, SETTINGS_GC_RETENTION_RULES_MAX),
     WIRE_TEXT_FIELD(gc_job, repository_to_delete),
     WIRE_BOOL_FIELD(gc_job, has_single_copy),
+    WIRE_INT_FIELD(gc_job, interrupted_pause_id),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
 static const struct wire_field request_fields[] = {
-    WIRE_BOUNDED_INT_FIELD(gc_request, kind, GC_REQUEST_RESUME_REGISTRY),
+    WIRE_BOUNDED_INT_FIELD(gc_request, kind, GC_REQUEST_EXTEND_PAUSE_UNTIL_RECOVERED),
     WIRE_BOOL_FIELD(gc_request, readonly),
     WIRE_INT_FIELD(gc_request, pause_id),
     WIRE_BOUNDED_INT_FIELD(gc_request, duration_ns, GC_MESSAGE_DURATION_MAX_NS),

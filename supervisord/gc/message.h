@@ -31,7 +31,7 @@
 #define GC_MESSAGE_REPOSITORY_BYTES 256
 #define GC_MESSAGE_TAG_BYTES        129
 
-enum gc_task { GC_TASK_COLLECT, GC_TASK_USAGE, GC_TASK_VERIFY };
+enum gc_task { GC_TASK_COLLECT, GC_TASK_USAGE, GC_TASK_VERIFY, GC_TASK_RECOVER };
 
 struct gc_job {
     struct settings_gc settings;
@@ -48,6 +48,7 @@ struct gc_job {
     bool is_scheduled;
     char repository_to_delete[GC_MESSAGE_REPOSITORY_BYTES]; /* Empty if none. */
     bool has_single_copy;                                   /* The value of store.single_copy. */
+    uint64_t interrupted_pause_id; /* For GC_TASK_RECOVER, which also sets `readonly`. */
 };
 
 enum gc_request_kind {
@@ -59,6 +60,11 @@ enum gc_request_kind {
      */
     GC_REQUEST_EXTEND_PAUSE,
     GC_REQUEST_RESUME_REGISTRY,
+    /*
+     * Like GC_REQUEST_EXTEND_PAUSE, but after `duration_ns` the registry stays read-only until the
+     * node has completed a recovery (recovery.h). This is not a flag, which older nodes would ignore.
+     */
+    GC_REQUEST_EXTEND_PAUSE_UNTIL_RECOVERED,
 };
 
 struct gc_request {

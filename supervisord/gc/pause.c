@@ -9,6 +9,7 @@
 #include <sodium.h>
 
 #include "supervisord/gc/channel.h"
+#include "supervisord/gc/store/intent.h"
 
 #define PROGRESS_REPORT_INTERVAL_NS (250 * NS_PER_MS)
 /*
@@ -109,11 +110,19 @@ static struct monotime get_self_kill_time(struct monotime end)
     return monotime_add(end, STORAGE_RESPONSE_GRACE_NS + SELF_KILL_DELAY_NS);
 }
 
+/* Returns true if the deletions of this run need an intent record; see recovery.h. */
+static bool needs_intent(const struct gc_run *gc_run)
+{
+    return gc_run->store->kind->failed_writes_may_persist && !gc_run->job->has_single_copy &&
+           gc_run->job->task != GC_TASK_RECOVER;
+}
+
 static int send_extend_pause_request(struct gc_run *gc_run, struct monotime end)
 {
     const int64_t remaining_ns = monotime_since(monotime_now(), get_self_kill_time(end));
     const int r = gc_pause_send_request(
-        gc_run, GC_REQUEST_EXTEND_PAUSE,
+        gc_run,
+        needs_intent(gc_run) ? GC_REQUEST_EXTEND_PAUSE_UNTIL_RECOVERED : GC_REQUEST_EXTEND_PAUSE,
         remaining_ns + gc_run->job->settings.unanswered_request_wait_ns, gc_run->err);
 
     gc_run->is_pause_confirmed = r == 0;
@@ -223,6 +232,7 @@ int gc_pause_begin(struct gc_run *gc_run)
 
     randombytes_buf(&gc_run->pause_id, sizeof(gc_run->pause_id));
     gc_run->pause_id |= 1;
+    gc_run->store->intent_pause_id = needs_intent(gc_run) ? gc_run->pause_id : 0;
     gc_run->pause_start_at = monotime_now();
     gc_run->store->deadline = gc_run->pause_end_at = monotime_add(monotime_now(), duration_ns);
     gc_run->store->max_requests_per_s = 0;
@@ -237,23 +247,31 @@ int gc_pause_begin(struct gc_run *gc_run)
     return r < 0 ? r : gc_pause_sleep(gc_run, job->settings.unanswered_request_wait_ns);
 }
 
-void gc_pause_end(struct gc_run *gc_run)
+int gc_pause_end(struct gc_run *gc_run, int result)
 {
+    struct gc_store *store = gc_run->store;
+    const struct err result_err = *gc_run->err;
     struct err ignored_err;
+    const int r =
+        store->has_intent && store->unanswered_delete_count == 0 ? gc_intent_clear(store) : 0;
 
     gc_run->report->pause_count++;
     gc_run->report->longest_pause_ns = MAX(gc_run->report->longest_pause_ns,
                                            monotime_since(gc_run->pause_start_at, monotime_now()));
     (void)arm_self_kill_timer(gc_run, (struct monotime){0});
     /* Errors are ignored, because each node also resumes at its own deadline. */
-    if (gc_run->store->unanswered_delete_count == 0)
+    if (r == 0 && store->unanswered_delete_count == 0)
         (void)gc_pause_send_request(gc_run, GC_REQUEST_RESUME_REGISTRY, 0, &ignored_err);
-    gc_run->pause_id = 0;
-    gc_run->store->deadline = MONOTIME_NEVER;
-    gc_run->store->storage_deadline_ns = 0;
-    gc_run->store->max_requests_per_s = gc_run->job->settings.max_requests_per_s;
+    gc_run->pause_id = store->intent_pause_id = 0;
+    store->deadline = MONOTIME_NEVER;
+    store->storage_deadline_ns = 0;
+    store->max_requests_per_s = gc_run->job->settings.max_requests_per_s;
     /* A full storage may accept the file only after a later pause has freed space. */
     gc_removal_log_try_save(&gc_run->removal_log);
+    if (result == 0)
+        return r;
+    *gc_run->err = result_err;
+    return result;
 }
 
 bool gc_pause_is_over(const struct gc_run *gc_run)
@@ -308,10 +326,10 @@ int gc_pause_acquire_lock(struct gc_run *gc_run)
     if (store->kind->listing == STORE_LISTING_NOT_GUARANTEED &&
         !job->settings.has_consistent_listing)
         return fail_unknown_listing_consistency(gc_run->err);
-    if (store->kind->failed_writes_may_persist && !job->has_single_copy)
+    if (needs_intent(gc_run) && gc_run->config->cache == REGISTRY_STORAGE_CACHE_REDIS)
         return err_set(
             gc_run->err, ENOTSUP,
-            "nothing is deleted on a replicated %s, because a deletion that reaches only one copy can spread later and break a new image; if replication_factor is 1, set store.single_copy = true in regha.conf; see regha-gc(8)",
+            "nothing is deleted on a replicated %s while Redis is the registry's cache, because pulls could refill the cache with deleted blobs after a failure; see regha-gc(8)",
             store->kind->product);
     snprintf(holder, sizeof(holder), "%s in cluster %.12s", job->node_name, job->node_list_digest);
     const int r = store->driver->acquire_lock(store, holder, lifetime_ns);

@@ -65,7 +65,8 @@ int gc_pause_begin(struct gc_run *gc_run);
 int gc_pause_extend(struct gc_run *gc_run, struct monotime end);
 /* Fails unless all registries are still paused. Call before each batch of deletions. */
 int gc_pause_confirm(struct gc_run *gc_run);
-void gc_pause_end(struct gc_run *gc_run); /* Call even if gc_pause_begin() failed. */
+/* Call even if gc_pause_begin() failed. Returns `result` if that is an error, else its own. */
+int gc_pause_end(struct gc_run *gc_run, int result);
 
 /* Sets the error for a pause that was too short. Returns -EAGAIN if another pause may succeed. */
 int gc_pause_fail_timeout(const struct gc_run *gc_run);

@@ -7,6 +7,7 @@
 #include "supervisord/gc/mark.h"
 #include "supervisord/gc/problem.h"
 #include "supervisord/gc/redis.h"
+#include "supervisord/gc/store/intent.h"
 #include "supervisord/gc/sweep.h"
 
 #define BATCH_MAX                   8
@@ -145,7 +146,7 @@ static int repair_blobs(struct gc_run *gc_run, const struct blob_batch *batch)
     for (size_t i = 0; i < batch->count && r == 0; i++)
         r = queue_deletions(gc_run, batch->blobs[i]);
     if (r == 0)
-        r = gc_store_run_requests(gc_run->store, NULL);
+        r = gc_intent_run_deletions(gc_run->store);
     for (size_t i = 0; i < batch->count && r == 0; i++)
         record_repair(gc_run, batch->blobs[i]);
     return r;
@@ -320,7 +321,7 @@ int gc_repair_run(struct gc_run *gc_run)
             r = gc_pause_extend(gc_run, gc_run->pause_end_at);
         if (r == 0 && repair_during_pause(gc_run) < 0)
             r = -EIO;
-        gc_pause_end(gc_run);
+        r = gc_pause_end(gc_run, r);
         if (r == 0 && gc_run->deletion_count == deletions_before && has_work_left(gc_run))
             r = gc_pause_fail_timeout(gc_run);
         pauses_without_progress = r == -EAGAIN ? pauses_without_progress + 1 : 0;

@@ -9,6 +9,7 @@
 #include "supervisord/gc/channel.h"
 #include "supervisord/gc/cleanup.h"
 #include "supervisord/gc/problem.h"
+#include "supervisord/gc/recovery.h"
 #include "supervisord/gc/redis.h"
 #include "supervisord/gc/repair.h"
 #include "supervisord/gc/retention.h"
@@ -142,7 +143,7 @@ static int pause_registries_and_delete(struct gc_run *gc_run)
      */
     if (r == 0 && delete_during_pause(gc_run) < 0)
         r = -EIO;
-    gc_pause_end(gc_run);
+    r = gc_pause_end(gc_run, r);
     gc_run->deletions_in_last_pause = MAX(report->deleted.manifests - before.deleted.manifests,
                                           report->removed_tag_count - before.removed_tag_count);
     return r == 0 && gc_run->deletion_count == deletions_before && has_work_left(gc_run)
@@ -329,6 +330,8 @@ static int run_task(struct gc_run *gc_run)
         r = gc_run->store->driver->detect_properties(gc_run->store);
     if (r == 0 && !job->dry_run)
         r = gc_pause_acquire_lock(gc_run);
+    if (r == 0 && job->task == GC_TASK_RECOVER)
+        return gc_recovery_run(gc_run);
     if (r == 0 && !job->dry_run)
         r = gc_removal_log_open(&gc_run->removal_log, gc_run->store);
     /* Let the clock tick, so that a push before this command is older than the run. */

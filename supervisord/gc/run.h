@@ -24,7 +24,8 @@
  * - SELF_KILL_DELAY_NS later, a timer kills regha-gc if it has not finished the pause.
  * - gc.settle later, the nodes resume their registries by themselves.
  *
- * regha-gc resumes the registries earlier only if the storage has answered every DELETE.
+ * regha-gc resumes the registries earlier only if the storage has answered every DELETE. On a
+ * replicated Garage, waiting does not settle an unanswered DELETE; see recovery.h.
  *
  * regha-gc's clock stops while its virtual machine is suspended. It therefore has the nodes confirm
  * the pause before each batch of blobs, and also checks its deadline against the storage's clock.

@@ -7,6 +7,7 @@
 #include "supervisord/gc/problem.h"
 #include "supervisord/gc/redis.h"
 #include "supervisord/gc/retention.h"
+#include "supervisord/gc/store/intent.h"
 
 #define BLOBS_PER_BATCH_MAX 16
 /* Maximum number of links deleted between two checks of the deadline. */
@@ -110,7 +111,7 @@ static int delete_links(struct gc_run *gc_run, const struct batch *batch,
             return 1;
         r = gc_pause_confirm(gc_run);
         count = r < 0 ? r : queue_link_deletions(gc_run->store, batch, stage);
-        r = count < 0 ? count : gc_store_run_requests(gc_run->store, NULL);
+        r = count < 0 ? count : gc_intent_run_deletions(gc_run->store);
     }
     return r;
 }
@@ -152,7 +153,7 @@ static int delete_batch(struct gc_run *gc_run, const struct batch *batch)
         r = gc_store_enqueue_blob_request(gc_run->store, GC_STORE_DELETE, NULL,
                                           batch->blobs[i]->digest);
     if (r == 0)
-        r = gc_store_run_requests(gc_run->store, NULL);
+        r = gc_intent_run_deletions(gc_run->store);
     for (size_t i = 0; i < batch->blob_count && r == 0; i++)
         gc_plan_record_blob_deleted(batch->blobs[i], &gc_run->report->deleted);
     gc_run->deletion_count += r == 0 ? batch->blob_count : 0;

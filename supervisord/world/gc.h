@@ -46,6 +46,9 @@ struct world_gc_pause {
     char registry_name[REGISTRY_NAME_BYTES];
     unsigned effect_mask; /* Mask of enum world_gc_pause_effect; 0 if not paused. */
     struct monotime expires_at;
+    /* The pause that has expired and awaits its recovery (gc/recovery.h); 0 if none. */
+    uint64_t interrupted_pause_id;
+    char recovery_error[ERR_TEXT_BYTES]; /* Why the last recovery failed; empty if none has. */
 };
 
 bool world_gc_pause_has_effect(const struct world_gc_pause *gc_pause, const char *registry,

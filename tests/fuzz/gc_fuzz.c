@@ -6,6 +6,7 @@
 
 #include "supervisord/gc/mark.h"
 #include "supervisord/gc/retention.h"
+#include "supervisord/gc/store/intent.h"
 #include "supervisord/gc/store/page.h"
 #include "supervisord/gc/untagged.h"
 
@@ -63,6 +64,17 @@ static int check_descriptor(void *owner, const struct gc_descriptor *descriptor)
     return 0;
 }
 
+static void check_intent(const char *record)
+{
+    struct gc_store store = {.err = &(struct err){""}};
+
+    (void)gc_intent_queue_deletions(&store, record);
+    while (store.queue) {
+        assert(!strstr(store.queue->key, "/../"));
+        free(gc_store_dequeue(&store));
+    }
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
 {
     const char *raw = (const char *)bytes;
@@ -75,6 +87,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
 
     assert(text && arena);
     check_key(text);
+    check_intent(text);
     if (gc_key_parse_digest(raw, length, digest))
         check_digest(digest);
     (void)gc_page_parse(&(struct gc_listing_page){raw, length, false}, check_entry, NULL, &next);

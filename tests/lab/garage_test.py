@@ -38,6 +38,12 @@ def power_off(cluster, _):
 def inconsistent_mode(cluster, _):
     node = cluster.nodes[0]
     node.run("/usr/local/sbin/reghad", "-t")
+    path = node.etc / "regha/regha.conf"
+    text = path.read_text()
+    path.write_text(text.replace("spare_nodes = 1;", "single_copy = true;"))
+    done = node.run("/usr/local/sbin/reghad", "-t", check=False)
+    path.write_text(text)
+    require(done.returncode != 0 and "replication_factor is not 1" in done.stderr, f"reghad -t: {done.stderr}")
     node.write("/etc/garage.toml", garage.configuration("/srv", node.address, 3, mode="degraded"), 0o600)
     done = node.run("/usr/local/sbin/reghad", "-t", check=False)
     require(done.returncode != 0 and "consistency_mode must be" in done.stderr, f"reghad -t: {done.stderr}")

@@ -4,8 +4,7 @@
 
 --only load: a collection every 20 s, --repeat times. --only fault, --only flaky: each fault --repeat times.
 --only former: beside a node of commit 536d5bb, --only mixed: of 1039469.
-REGHA_LAB_REGISTRY and REGHA_LAB_MODE choose the registry. REGHA_LAB_STORE=garage runs load and fault on three Garage nodes,
-which fails for as long as gc refuses to delete on a replicated Garage.
+REGHA_LAB_REGISTRY and REGHA_LAB_MODE choose the registry. REGHA_LAB_STORE=garage runs load and fault on three Garage nodes.
 """
 import collections
 import contextlib
@@ -18,7 +17,7 @@ import time
 import scenario
 import upgrade
 from gc_clients import Client, Clients
-from gc_test import SECONDS, Collected, collect, gc, is_offered, is_swept, make_garbage, patiently, shown, wait_open
+from gc_test import ON_GARAGE, SECONDS, Collected, collect, gc, is_offered, is_swept, make_garbage, patiently, shown, wait_open
 from lab import say
 from machine import FOLDER, PYTHON, LabError, wait_for
 from scenario import require, spread
@@ -109,6 +108,20 @@ def power_off(cluster, _):
 
 
 @contextlib.contextmanager
+def lose_leader(cluster, leader):
+    """The collector's node stays off until the others accept pushes again."""
+    leader.power_off()
+    yield
+    survivors = [node for node in cluster.nodes if node is not leader]
+    if ON_GARAGE and all((node.disk / "state/regha/gc-closed").exists() for node in survivors):
+        wait_for("health to name the recovery", lambda: "interrupted gc" in survivors[0].ctl("show", "health", check=False).stdout, SECONDS, every=0.3)
+        patiently("a refused push", lambda: Client(cluster).ask("POST", "/v2/gc/r0/blobs/uploads/", (405,)))
+    wait_for("the others to resume", lambda: not any(shown(node)["closed"] for node in survivors), SECONDS, every=0.5)
+    patiently("a push", Client(cluster).push)
+    cluster.revive(leader)
+
+
+@contextlib.contextmanager
 def partition(cluster, _):
     cluster.partition(*random.sample(cluster.names, random.choice((1, 2))))
     time.sleep(random.uniform(1, 4))
@@ -171,5 +184,5 @@ def mixed(cluster, _):
 
 if __name__ == "__main__":
     scenario.main([], only_named=[("gc/load", load), ("gc/flaky", flaky), ("gc/former", former), ("gc/mixed", mixed),
-                                  *map(with_fault, (kill_collector, kill_reghad, power_off, partition))],
+                                  *map(with_fault, (kill_collector, kill_reghad, power_off, lose_leader, partition))],
                   make=Loaded if "load" in sys.argv else Flaky if "flaky" in sys.argv else Faulty)

@@ -13,7 +13,8 @@ FIELD_DEFINE_NUMBER_GETTER(is_registry_paused_for_gc, world_registry,
                                                      WORLD_GC_PAUSE_STOPS_REGISTRY |
                                                          WORLD_GC_PAUSE_MAKES_READONLY))
 FIELD_DEFINE_NUMBER_GETTER(get_remaining_gc_pause_ns, world_registry,
-                           is_registry_paused_for_gc(ctx)
+                           is_registry_paused_for_gc(ctx) &&
+                                   ctx->world->gc_pause.interrupted_pause_id == 0
                                ? monotime_since(ctx->now, ctx->world->gc_pause.expires_at)
                                : FIELD_NO_VALUE)
 

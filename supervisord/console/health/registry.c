@@ -258,6 +258,11 @@ static void check_garbage_collection(struct health_report *report,
             report, HEALTH_NOTICE, "reghactl show gc",
             "registry %s is closed for gc, and opens within %s", name,
             display_format_duration(monotime_since(report->now, gc_pause->expires_at), duration));
+    if (gc_pause->interrupted_pause_id != 0 && strcmp(gc_pause->registry_name, name) == 0)
+        health_report_add_issue(
+            report, HEALTH_DEGRADED, "man regha-gc",
+            "registry %s refuses pushes until an interrupted gc is recovered%s%s", name,
+            gc_pause->recovery_error[0] != '\0' ? ": " : "", gc_pause->recovery_error);
     if (registry->gc.is_retention_skipped)
         health_report_add_issue(
             report, HEALTH_NOTICE, "reghactl gc --dry-run",

@@ -18,6 +18,7 @@
  * per second, unless it is blocked on a mounted file system.
  */
 #define GC_PROCESS_SILENCE_TIMEOUT_NS (5 * NS_PER_MINUTE)
+#define RECOVERY_RETRY_DELAY_NS       (2 * NS_PER_S)
 
 struct gc_coordinator {
     struct core *core;
@@ -29,7 +30,7 @@ struct gc_coordinator {
      */
     struct gc_request request_template;
     struct gc_broadcast_handle broadcast_handle;
-    struct monotime last_message_at;
+    struct monotime last_message_at, next_recovery_at;
     bool is_stop_requested;
     struct gc_coordinator_run run;
 };
@@ -85,6 +86,21 @@ static void record_usage(struct world_gc *gc, struct gc_result *result)
         gc->largest_repositories[i] = result->repositories[i];
 }
 
+/* Logs only the first failure, because a recovery is retried until it succeeds. */
+static void record_recovery_error(struct gc_coordinator *coordinator, const char *reason,
+                                  struct monotime now)
+{
+    struct world *world = &coordinator->core->world;
+    struct world_gc_pause *pause = &world->gc_pause;
+    const struct journal_entry entry = {WORLD_EVENT_GC, LOG_LEVEL_WARNING, pause->registry_name, "",
+                                        "postponed"};
+
+    if (pause->recovery_error[0] == '\0')
+        journal_add(world, now, &entry, "the recovery failed and is retried: %s", reason);
+    snprintf(pause->recovery_error, sizeof(pause->recovery_error), "%s", reason);
+    coordinator->next_recovery_at = monotime_add(now, RECOVERY_RETRY_DELAY_NS);
+}
+
 /* Ends the job. If the collector has not reported a result, the job fails with `reason`. */
 static void finish_garbage_collection(struct gc_coordinator *coordinator, const char *reason,
                                       struct monotime now)
@@ -101,6 +117,10 @@ static void finish_garbage_collection(struct gc_coordinator *coordinator, const 
         report->phase = GC_PHASE_FAILED;
         snprintf(report->reason, sizeof(report->reason), "%s", reason);
     }
+    if (job->task == GC_TASK_RECOVER && report->phase == GC_PHASE_DONE)
+        gc_pause_fsm_finish_recovery(coordinator->pause_fsm, job->interrupted_pause_id, now);
+    else if (job->task == GC_TASK_RECOVER)
+        record_recovery_error(coordinator, report->reason, now);
     if (!registry)
         return;
     const bool has_collected = job->task == GC_TASK_COLLECT && !job->dry_run;
@@ -173,7 +193,16 @@ static void handle_collector_request(struct gc_coordinator *coordinator,
     request.pause_id = received_request->pause_id;
     request.duration_ns = received_request->duration_ns;
     if (coordinator->is_stop_requested && request.kind != GC_REQUEST_RESUME_REGISTRY)
-        reply_to_collector(coordinator, "it was stopped by gc --stop");
+        reply_to_collector(coordinator,
+                           coordinator->core->world.gc_pause.interrupted_pause_id != 0
+                               ? "it was stopped while an interrupted gc awaited its recovery"
+                               : "it was stopped by gc --stop");
+    else if (coordinator->run.job.task == GC_TASK_RECOVER)
+        reply_to_collector(coordinator,
+                           coordinator->run.job.interrupted_pause_id ==
+                                   coordinator->core->world.gc_pause.interrupted_pause_id
+                               ? ""
+                               : "the pause has ended");
     else if (is_inspection(&coordinator->run.job))
         reply_to_collector(coordinator, request.kind == GC_REQUEST_CHECK_GC_ALLOWED
                                             ? ""
@@ -251,12 +280,15 @@ int gc_coordinator_start_collection(struct core *core, struct world_registry *re
     struct gc_request request = {.readonly = job.readonly || job.dry_run};
 
     gc_precondition_fill_request(&core->world, registry, &request);
-    int r = is_inspection(&job) ? 0 : gc_precondition_check(core, &request, err);
+    int r = is_inspection(&job) || job.task == GC_TASK_RECOVER
+                ? 0
+                : gc_precondition_check(core, &request, err);
     if (r < 0)
         return r;
     if (coordinator->io.fd >= 0)
         return err_set(err, EBUSY,
-                       coordinator->run.job.task == GC_TASK_COLLECT
+                       coordinator->run.job.task == GC_TASK_COLLECT ||
+                               coordinator->run.job.task == GC_TASK_RECOVER
                            ? "a collection for %s runs on this node; see show gc"
                            : "usage or verify runs for %s on this node; gc --stop ends it",
                        coordinator->request_template.registry);
@@ -340,6 +372,32 @@ static void start_scheduled_gc_if_due(struct core *core, struct world_registry *
     memcpy(gc->postponement_reason, err.text, sizeof(gc->postponement_reason));
 }
 
+/*
+ * Starts the recovery of an interrupted pause. It needs no other node, because the store's quorum
+ * decides whether it succeeds. Any other job is stopped, because pushes wait for the recovery.
+ */
+static void start_recovery_if_due(struct gc_coordinator *coordinator, struct monotime now)
+{
+    struct core *core = coordinator->core;
+    const struct world_gc_pause *pause = &core->world.gc_pause;
+    struct world_registry *registry = world_find_registry(&core->world, pause->registry_name);
+    struct err err;
+
+    if (pause->interrupted_pause_id == 0 || !registry ||
+        !monotime_is_deadline_reached(coordinator->next_recovery_at, now))
+        return;
+    if (coordinator->run.is_running) {
+        coordinator->is_stop_requested |= coordinator->run.job.task != GC_TASK_RECOVER;
+        return;
+    }
+    const struct gc_job job = {.settings = registry->settings.gc,
+                               .task = GC_TASK_RECOVER,
+                               .readonly = true,
+                               .interrupted_pause_id = pause->interrupted_pause_id};
+    if (gc_coordinator_start_collection(core, registry, job, now, &err) < 0)
+        record_recovery_error(coordinator, err.text, now);
+}
+
 void gc_coordinator_run_periodic_checks(struct core *core, struct monotime now)
 {
     struct gc_coordinator *coordinator = core->gc_coordinator;
@@ -347,6 +405,7 @@ void gc_coordinator_run_periodic_checks(struct core *core, struct monotime now)
     if (coordinator->io.fd >= 0 && !coordinator->broadcast_handle.broadcast &&
         monotime_since(coordinator->last_message_at, now) > GC_PROCESS_SILENCE_TIMEOUT_NS)
         finish_garbage_collection(coordinator, "the collector hangs, perhaps in a mount", now);
+    start_recovery_if_due(coordinator, now);
     for (size_t i = 0; i < core->world.registry_count; i++)
         start_scheduled_gc_if_due(core, core->world.registries[i], now);
 }

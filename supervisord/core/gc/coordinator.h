@@ -45,7 +45,7 @@ const struct gc_coordinator_run *gc_coordinator_get_run(const struct core *core)
  */
 void gc_coordinator_abort_collection(struct core *core);
 
-/* Starts scheduled garbage collections and detects a hung collector. Call every second. */
+/* Starts recoveries and scheduled collections, and detects a hung collector. Call every second. */
 void gc_coordinator_run_periodic_checks(struct core *core, struct monotime now);
 
 #endif

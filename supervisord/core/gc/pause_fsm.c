@@ -28,14 +28,16 @@ enum state {
     GC_PAUSE_FSM_DROPPING_SYNS,
     GC_PAUSE_FSM_REGISTRY_STOPPING,
     GC_PAUSE_FSM_REGISTRY_PAUSED,
-    GC_PAUSE_FSM_REGISTRY_RESUMING
+    GC_PAUSE_FSM_REGISTRY_RESUMING,
+    GC_PAUSE_FSM_AWAITING_RECOVERY
 };
 
 struct gc_pause_fsm {
     struct core *core;
     enum state state;
     struct monotime state_entered_at;
-    struct gc_request pause_request; /* The collector's request that started the pause. */
+    /* The collector's request that started the pause, with the `kind` of its last extension. */
+    struct gc_request pause_request;
     /* The pause was restored from the marker file; this reghad has not seen the registry stop. */
     bool is_restored_from_marker;
     /*
@@ -68,7 +70,12 @@ static void enter_state(struct gc_pause_fsm *fsm, enum state state, struct monot
     fsm->state = state;
     fsm->state_entered_at = now;
     memcpy(gc_pause->registry_name, fsm->pause_request.registry, sizeof(gc_pause->registry_name));
-    if (state == GC_PAUSE_FSM_REGISTRY_STOPPING || state == GC_PAUSE_FSM_REGISTRY_PAUSED)
+    gc_pause->interrupted_pause_id =
+        state == GC_PAUSE_FSM_AWAITING_RECOVERY ? fsm->pause_request.pause_id : 0;
+    gc_pause->recovery_error[0] = '\0';
+    if (state == GC_PAUSE_FSM_AWAITING_RECOVERY)
+        gc_pause->effect_mask = WORLD_GC_PAUSE_MAKES_READONLY;
+    else if (state == GC_PAUSE_FSM_REGISTRY_STOPPING || state == GC_PAUSE_FSM_REGISTRY_PAUSED)
         gc_pause->effect_mask = fsm->pause_request.readonly
                                     ? WORLD_GC_PAUSE_MAKES_READONLY
                                     : WORLD_GC_PAUSE_DELAYS_SYNS | WORLD_GC_PAUSE_STOPS_REGISTRY;
@@ -90,8 +97,9 @@ static void reply_to_requester(struct gc_pause_fsm *fsm, const char *error_text)
 static void resume_registry(struct gc_pause_fsm *fsm, const char *error_text, struct monotime now)
 {
     enter_state(fsm,
-                fsm->pause_request.readonly ? GC_PAUSE_FSM_REGISTRY_RUNNING
-                                            : GC_PAUSE_FSM_REGISTRY_RESUMING,
+                fsm->pause_request.readonly || fsm->state == GC_PAUSE_FSM_AWAITING_RECOVERY
+                    ? GC_PAUSE_FSM_REGISTRY_RUNNING
+                    : GC_PAUSE_FSM_REGISTRY_RESUMING,
                 now);
     gc_pause_marker_update(&fsm->marker_file, NULL, now);
     reply_to_requester(fsm, error_text);
@@ -109,6 +117,28 @@ static void handle_pause_deadline(struct gc_pause_fsm *fsm, struct monotime now)
 
     journal_add(&fsm->core->world, now, &entry, "%s", reason);
     resume_registry(fsm, reason, now);
+}
+
+static void await_recovery(struct gc_pause_fsm *fsm, struct monotime now)
+{
+    static const char reason[] = "the pause was interrupted, so its deletions must be repeated";
+    const struct journal_entry entry = {WORLD_EVENT_GC, LOG_LEVEL_WARNING,
+                                        fsm->pause_request.registry, "closed", "read-only"};
+
+    journal_add(&fsm->core->world, now, &entry, "%s", reason);
+    enter_state(fsm, GC_PAUSE_FSM_AWAITING_RECOVERY, now);
+    reply_to_requester(fsm, reason);
+}
+
+void gc_pause_fsm_finish_recovery(struct gc_pause_fsm *fsm, uint64_t pause_id, struct monotime now)
+{
+    const struct journal_entry entry = {WORLD_EVENT_GC, LOG_LEVEL_INFO, fsm->pause_request.registry,
+                                        "read-only", "open"};
+
+    if (fsm->state != GC_PAUSE_FSM_AWAITING_RECOVERY || pause_id != fsm->pause_request.pause_id)
+        return;
+    journal_add(&fsm->core->world, now, &entry, "%s", "the interrupted deletions are complete");
+    resume_registry(fsm, "", now);
 }
 
 static uint32_t count_registry_exits(const struct registry_status *status)
@@ -211,7 +241,13 @@ void gc_pause_fsm_step(struct gc_pause_fsm *fsm, struct monotime now)
     struct world *world = &fsm->core->world;
     struct world_registry *registry = world_find_registry(world, fsm->pause_request.registry);
 
-    if (is_pause_in_effect(fsm) && monotime_is_deadline_reached(world->gc_pause.expires_at, now))
+    if (fsm->state == GC_PAUSE_FSM_AWAITING_RECOVERY)
+        return;
+    const bool has_expired =
+        is_pause_in_effect(fsm) && monotime_is_deadline_reached(world->gc_pause.expires_at, now);
+    if (has_expired && fsm->pause_request.kind == GC_REQUEST_EXTEND_PAUSE_UNTIL_RECOVERED)
+        await_recovery(fsm, now);
+    else if (has_expired)
         handle_pause_deadline(fsm, now);
     else if (fsm->state == GC_PAUSE_FSM_DROPPING_SYNS)
         stop_registry_once_syns_are_dropped(fsm, now);
@@ -270,6 +306,7 @@ static int handle_extend_pause_request(struct gc_pause_fsm *fsm, const struct gc
         !is_registry_unable_to_write(fsm, world_find_registry(world, request->registry)))
         return err_set(err, ESTALE, "it has not stayed closed");
     world->gc_pause.expires_at = monotime_add(now, request->duration_ns);
+    fsm->pause_request.kind = request->kind;
     gc_pause_marker_update(&fsm->marker_file, request, now);
     return 0;
 }
@@ -284,7 +321,8 @@ void gc_pause_fsm_handle_request(struct gc_pause_fsm *fsm, const struct gc_reque
 
     if (r == 0 && request->kind == GC_REQUEST_PAUSE_REGISTRY)
         r = handle_pause_request(fsm, request, now, &err);
-    if (r == 0 && request->kind == GC_REQUEST_EXTEND_PAUSE)
+    if (r == 0 && (request->kind == GC_REQUEST_EXTEND_PAUSE ||
+                   request->kind == GC_REQUEST_EXTEND_PAUSE_UNTIL_RECOVERED))
         r = handle_extend_pause_request(fsm, request, now, &err);
     if (request->kind == GC_REQUEST_RESUME_REGISTRY) {
         fsm->last_resumed_pause_id = request->pause_id;

@@ -10,7 +10,8 @@
  * - RESUMING: new connections stay delayed until the registry is ready again.
  *
  * A pause that only makes the registry read-only does not delay connections. There is one pause at
- * a time, and it ends automatically at its deadline.
+ * a time, and it ends automatically at its deadline. After GC_REQUEST_EXTEND_PAUSE_UNTIL_RECOVERED,
+ * the deadline leads to AWAITING_RECOVERY instead, in which the registry is read-only.
  *
  * This module only sets `gc_pause` in reghad's state; reconcile_run() sends the resulting desired
  * state. The launcher never starts a stopped registry by itself, so the node stays paused while
@@ -41,6 +42,9 @@ void gc_pause_fsm_free(struct gc_pause_fsm *fsm); /* Accepts NULL. */
 
 void gc_pause_fsm_handle_request(struct gc_pause_fsm *fsm, const struct gc_request *request,
                                  struct gc_pause_fsm_requester requester, struct monotime now);
+
+/* Resumes pushes, because a recovery of this pause has succeeded on this node. */
+void gc_pause_fsm_finish_recovery(struct gc_pause_fsm *fsm, uint64_t pause_id, struct monotime now);
 
 /* Advances the gc pause state machine. Called by the module's own timer. */
 void gc_pause_fsm_step(struct gc_pause_fsm *fsm, struct monotime now);

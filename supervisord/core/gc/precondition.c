@@ -160,6 +160,8 @@ int gc_precondition_check(const struct core *core, const struct gc_request *requ
 
     if (r < 0)
         return r;
+    if (world->gc_pause.interrupted_pause_id != 0)
+        return err_set(err, EAGAIN, "the deletions of an interrupted gc are not yet complete");
     if (!registry || !registry->has_launcher_status || !core->may_send_desired_state ||
         world->is_waiting_for_node_address)
         return err_set(err, EAGAIN, "the state of the registry is not known");

@@ -108,8 +108,10 @@ static int send_request_in_slot(struct request_slot *slot)
         .extra_header = format_range_header(slot->request, range_header),
         .expires_at_storage_deadline = operation == GC_STORE_DELETE,
     };
-    int r = gc_store_begin_request(store);
 
+    if (operation == GC_STORE_DELETE && store->intent_pause_id != 0 && !slot->request->is_in_intent)
+        return err_set(store->err, EINVAL, "the deletion of %.160s was not recorded", request.key);
+    int r = gc_store_begin_request(store);
     if (r == 0)
         r = gc_http_prepare(&slot->http, &request);
     if (r < 0)
@@ -600,6 +602,21 @@ static int write_object(struct gc_store *store, const char *key, const char *con
     return r < 0 ? r : purge_old_versions(bucket, key);
 }
 
+static int write_object_once(struct gc_store *store, const char *key, const char *content)
+{
+    struct gc_http_client *http = &((struct bucket *)store)->blocking_http;
+    const int r = gc_http_prepare(http, &(struct gc_http_request){"PUT", key, .body = content});
+
+    if (r < 0)
+        return r;
+    store->request_count++;
+    gc_http_finish(http, curl_easy_perform(http->curl));
+    if (http->response.status == 200)
+        return 0;
+    store->unanswered_delete_count += http->response.status / 100 != 4;
+    return gc_http_set_error(http, key, "written");
+}
+
 static int read_storage_server_time(struct gc_store *store, int64_t *ret_ns)
 {
     struct gc_http_client *http = &((struct bucket *)store)->blocking_http;
@@ -681,6 +698,7 @@ int gc_bucket_open(const struct s3_config *config, struct gc_store **ret_store, 
     static const struct gc_store_driver driver = {detect_bucket_properties,
                                                   run_requests,
                                                   write_object,
+                                                  write_object_once,
                                                   acquire_lock,
                                                   renew_lock,
                                                   check_listing_consistency,

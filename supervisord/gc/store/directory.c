@@ -349,7 +349,7 @@ static void close_directory(struct gc_store *store)
 int gc_directory_open(const char *root, struct gc_store **ret_store, struct err *err)
 {
     static const struct gc_store_driver driver = {
-        skip_s3_only_step, run_requests,       write_file,      acquire_lock, renew_lock,
+        skip_s3_only_step, run_requests,       write_file,      NULL, acquire_lock, renew_lock,
         skip_s3_only_step, read_storage_clock, close_directory, prune};
 
     if (chdir(root) < 0 || chdir("docker/registry/v2") < 0)

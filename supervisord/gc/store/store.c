@@ -69,7 +69,7 @@ struct gc_store_request *gc_store_dequeue(struct gc_store *store)
     return request;
 }
 
-static void discard_queued_requests(struct gc_store *store)
+void gc_store_discard_queue(struct gc_store *store)
 {
     while (store->queue)
         free(gc_store_dequeue(store));
@@ -79,7 +79,7 @@ int gc_store_run_requests(struct gc_store *store, const struct gc_store_handlers
 {
     const int r = store->driver->run_requests(store, handlers);
 
-    discard_queued_requests(store);
+    gc_store_discard_queue(store);
     return r;
 }
 
@@ -87,7 +87,7 @@ void gc_store_close(struct gc_store *store)
 {
     if (!store)
         return;
-    discard_queued_requests(store);
+    gc_store_discard_queue(store);
     store->driver->close(store);
 }
 

@@ -45,6 +45,7 @@ struct gc_store_request {
     enum gc_store_operation verb;
     void *context; /* User data for the handlers. */
     uint64_t offset;
+    bool is_in_intent; /* The intent record lists this deletion. */
     char key[];
 };
 
@@ -91,6 +92,11 @@ struct gc_store_driver {
     int (*run_requests)(struct gc_store *store, const struct gc_store_handlers *handlers);
     int (*write_object)(struct gc_store *store, const char *key, const char *content);
     /*
+     * Like write_object(), but without a retry, which the first attempt could overtake. A write with
+     * an unknown outcome counts as an unanswered deletion. NULL for a directory.
+     */
+    int (*write_object_once)(struct gc_store *store, const char *key, const char *content);
+    /*
      * Acquires the gc lock for `lifetime_ns`, and verifies that the lock would exclude another
      * regha-gc.
      */
@@ -126,6 +132,9 @@ struct gc_store {
     unsigned read_error_count;
     /* Delete requests without a final response, which the storage may still execute. */
     unsigned unanswered_delete_count;
+    /* Unless 0, a deletion fails unless the intent record of this pause lists it; see intent.h. */
+    uint64_t intent_pause_id;
+    bool has_intent; /* This process has written an intent record, and has not yet cleared it. */
     /* Called often during long operations; an error aborts the operation. */
     int (*on_progress)(void *owner);
     void *owner;
@@ -159,9 +168,11 @@ int gc_store_enqueue_chunk_read(struct gc_store *store, void *context, const cha
 
 /*
  * Executes all queued requests. The queue is empty afterwards, even on failure. `handlers` may be
- * NULL if there are only deletions.
+ * NULL if there are only deletions. During a pause, use gc_intent_run_deletions() for those.
  */
 int gc_store_run_requests(struct gc_store *store, const struct gc_store_handlers *handlers);
+
+void gc_store_discard_queue(struct gc_store *store);
 
 void gc_store_close(struct gc_store *store); /* Closes the storage driver. `store` may be NULL. */
 

@@ -330,6 +330,32 @@ static void pause_survives_reghad_restart(void **state)
     assert_int_equal(world->gc_pause.effect_mask, WORLD_GC_PAUSE_DELAYS_SYNS);
 }
 
+static void interrupted_pause_refuses_pushes_until_its_recovery(void **state)
+{
+    (void)state;
+    pause_and_stop_registry();
+    advance_time(0);
+    for (send_order(GC_REQUEST_EXTEND_PAUSE_UNTIL_RECOVERED); strcmp(last_reply, PENDING) == 0;)
+        loop_run(core->loop);
+    gc_pause_fsm_finish_recovery(gate, order.pause_id, now); /* The collector may still delete. */
+    for (int starts = 0; starts < 2; starts++) {
+        assert_int_equal(world->gc_pause.effect_mask, FULLY_PAUSED);
+        advance_time(order.duration_ns);
+        advance_time(NS_PER_HOUR);
+        gc_pause_fsm_finish_recovery(gate, order.pause_id + 1, now);
+        assert_int_equal(world->gc_pause.effect_mask, WORLD_GC_PAUSE_MAKES_READONLY);
+        assert_int_equal(world->gc_pause.interrupted_pause_id, order.pause_id);
+        assert_non_null(strstr(send_order(GC_REQUEST_CHECK_GC_ALLOWED), "interrupted gc"));
+        gc_pause_fsm_free(gate);
+        world->gc_pause = (struct world_gc_pause){.effect_mask = 0};
+        gate = gc_pause_fsm_new(core, dir, now);
+    }
+    advance_time(order.duration_ns);
+    gc_pause_fsm_finish_recovery(gate, order.pause_id, now);
+    assert_int_equal(world->gc_pause.effect_mask, 0);
+    assert_string_equal(send_order(GC_REQUEST_CHECK_GC_ALLOWED), "");
+}
+
 static void round_succeeds_only_if_all_nodes_confirm(void **state)
 {
     static const struct {
@@ -437,6 +463,19 @@ static void skipped_retention_warns_until_a_run_applies_it(void **state)
     assert_false(registry->gc.is_retention_skipped);
 }
 
+static void recovery_starts_although_a_node_is_down(void **state)
+{
+    (void)state;
+    schedule_hourly();
+    world->nodes[2]->is_reachable = false;
+    world->gc_pause.interrupted_pause_id = 7;
+    memcpy(world->gc_pause.registry_name, order.registry, sizeof(order.registry));
+    tick_at(world->wall_ns);
+    tick_at(world->wall_ns);
+    assert_int_equal(collectors, 1);
+    assert_int_equal(gc_coordinator_get_run(core)->job.interrupted_pause_id, 7);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -448,6 +487,8 @@ int main(void)
         TEST(readonly_pause_waits_for_readonly_registry),
         TEST(pause_fails_if_registry_was_killed),
         TEST(pause_survives_reghad_restart),
+        TEST(interrupted_pause_refuses_pushes_until_its_recovery),
+        TEST(recovery_starts_although_a_node_is_down),
         TEST(round_succeeds_only_if_all_nodes_confirm),
         TEST(only_active_node_runs_scheduled_gc),
         TEST(due_gc_is_postponed_while_degraded_or_paused),

@@ -6,6 +6,7 @@ import concurrent.futures
 import contextlib
 import pathlib
 import re
+import socket
 import sys
 import tempfile
 import threading
@@ -17,7 +18,7 @@ from pretended import DAY, Bucket, Reghad, data, error
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
 ROUNDS = int([sys.argv.pop(1), sys.argv.pop(1)][1]) if sys.argv[1:2] == ["--rounds"] else 5
-LOCKS = "regha/gc-locks/"
+LOCKS, INTENT = "regha/gc-locks/", "regha/gc-intent"
 
 
 class WithGarbage(unittest.TestCase):
@@ -56,14 +57,6 @@ class OnGarage(WithGarbage):
         self.refuses("store.consistent", consistent=False)
         self.assertEqual(self.collect(consistent=False, dry_run=True).garbage, 1)
         self.assertEqual((self.collect().deleted, self.claims()), (1, []))
-
-    def test_nothing_is_deleted_unless_garage_has_a_single_copy(self):
-        keys = self.store.keys()
-        for job in ({}, {"readonly": True}, {"task": "verify", "repair": True}):
-            self.refuses("on a replicated Garage", single_copy=False, **job)
-        for job in ({"dry_run": True}, {"task": "usage"}, {"task": "verify"}, {"task": "verify", "repair": True, "dry_run": True}):
-            self.assertEqual(self.collect(single_copy=False, **job).reason, "")
-        self.assertEqual(self.store.keys(), keys)
 
     def test_of_two_collectors_one_holds_the_lock_at_a_time(self):
         """A collector pauses only while it holds the lock, so exactly one may find the garbage and pause."""
@@ -136,6 +129,92 @@ class WithClock(WithGarbage):
     def test_an_unknown_object_among_the_claims_stops_gc(self):
         self.store.put(f"{LOCKS}notes", "")
         self.refuses("is invalid")
+
+
+class Recovery(WithGarbage):
+    """A DELETE that fails with status 503 stands for one that has reached a single copy."""
+
+    def setUp(self):
+        self.prepare(FakeGarage())
+        self.addCleanup(self.store.server_close)
+        self.addCleanup(self.store.shutdown)
+        self.link = next(key for key in self.store.keys() if self.garbage in key and key.endswith("/link"))
+
+    def collect(self, reghad=None, **job):
+        return super().collect(reghad, **{"single_copy": False, **job})
+
+    def fail_requests(self, failing_verb, failing_key):
+        self.store.fault = lambda verb, key: (verb, key) == (failing_verb, failing_key) and error(503, "ServiceUnavailable")
+
+    def interrupt(self, verb, key, **job):
+        """Returns the ID of the pause."""
+        self.fail_requests(verb, key)
+        reghad = self.start()
+        self.assertIn("status 503", self.collect(reghad, **job).reason)
+        self.assertEqual({"keep", "open", "keep until recovered"} & set(reghad.orders), {"keep until recovered"})
+        self.fail_requests(None, None)
+        return reghad.pause_id
+
+    def recover(self, pause_id, **job):
+        return self.collect(task="recover", readonly=True, interrupted=pause_id, **job).reason
+
+    def test_the_record_is_empty_before_the_nodes_resume(self):
+        records = []
+        report = self.collect(on={"open": lambda: records.append(self.store.objects[INTENT][0])})
+        self.assertEqual((report.deleted, records), (1, [""]))
+
+    def test_an_unanswered_deletion_is_repeated_only_until_a_node_resumes(self):
+        pause_id, before = self.interrupt("DELETE", self.link), self.store.keys()
+        self.assertEqual((self.recover(pause_id), before - self.store.keys()), ("", {self.link}))
+        self.store.layer("garbage")
+        self.assertEqual((self.recover(pause_id, cluster="the next node"), self.store.keys()), ("", before))
+
+    def test_a_repair_is_recovered_too(self):
+        key = data(self.store.layer("corrupt"))
+        self.store.image(self.store.layer("corrupt"), tag="u")
+        self.store.put(key, "CORRUPT")
+        pause_id = self.interrupt("DELETE", key, task="verify", deep=True, repair=True, confirm=True)
+        self.assertEqual((self.recover(pause_id), key in self.store.keys()), ("", False))
+
+    def test_nothing_is_deleted_without_its_record(self):
+        before = self.store.keys()
+        self.assertEqual((self.recover(self.interrupt("PUT", INTENT)), self.store.keys()), ("", before))
+
+    def test_a_failed_recovery_keeps_the_record_and_the_lock(self):
+        pause_id = self.interrupt("DELETE", self.link)
+        self.fail_requests("DELETE", self.link)
+        self.assertIn("cannot be deleted", self.recover(pause_id))
+        self.fail_requests(None, None)
+        self.assertEqual([key.startswith(f"{LOCKS}n1_") for key in self.store.objects if key.startswith(LOCKS)], [True, True])
+        self.assertEqual((self.recover(pause_id), self.link in self.store.keys()), ("", False))
+
+    def test_a_recovery_fails_unless_it_can_empty_the_record(self):
+        self.fail_requests("PUT", INTENT)
+        self.assertIn("cannot be written", self.recover(1))
+
+    def test_a_record_of_another_pause_or_a_damaged_one_deletes_nothing(self):
+        pause_id, before = self.interrupt("DELETE", self.link), self.store.keys()
+        record = self.store.objects[INTENT][0]
+        self.store.put(INTENT, record + "5 other\n")
+        self.assertIn("is damaged", self.recover(pause_id))
+        self.store.put(INTENT, record)
+        self.assertEqual((self.recover(pause_id ^ 2), self.store.keys()), ("", before))
+
+    def test_redis_is_refused(self):
+        with socket.create_server(("127.0.0.1", 0)) as redis:
+            def answer():
+                with redis.accept()[0] as connection:
+                    while connection.recv(4096):
+                        connection.sendall(b"+OK\r\n")
+            threading.Thread(target=answer, daemon=True).start()
+            self.config.write_text(f"{self.config.read_text()}  cache:\n    blobdescriptor: redis\n"
+                                   f"redis:\n  addr: 127.0.0.1:{redis.getsockname()[1]}\n  addrs: ['127.0.0.1:{redis.getsockname()[1]}']\n")
+            self.refuses("while Redis is the registry's cache")
+
+    def test_a_single_copy_needs_no_record(self):
+        reghad = self.start()
+        self.assertEqual(self.collect(reghad, single_copy=True).deleted, 1)
+        self.assertEqual((INTENT in self.store.objects, "keep until recovered" in reghad.orders), (False, False))
 
 
 if not real.is_installed("garage"):

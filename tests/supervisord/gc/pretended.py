@@ -19,7 +19,7 @@ IMAGE, INDEX = "application/vnd.oci.image.manifest.v1+json", "application/vnd.oc
 SECRET = "very-secret"
 DAY = 86400
 JOB, ORDER, ANSWER, REPORT, OFFENDER, RULE, REMOVAL, USAGE = range(64, 72)
-TASKS = ("gc", "usage", "verify")
+TASKS = ("gc", "usage", "verify", "recover")
 SIZES = {}  # of the blobs that any Store has written
 Rule = collections.namedtuple("Rule", "repositories keep_last keep_younger_than keep_tags", defaults=(0, 0, ()))
 Removal = collections.namedtuple("Removal", "repository tag digest reason")
@@ -223,15 +223,16 @@ class Reghad:
         self.socket.settimeout(120)
         self.orders, self.offenders, self.report = [], [], None
         self.removals, self.usage, self.totals = [], {}, None
+        self.pause_id = 0
 
     def run(self, on=None, untagged=0, closed=30, rate=0, dry_run=False, readonly=False, peers=False, grace=3600,
             consistent=False, remove_dangling=False, task="gc", deep=False, repair=False, confirm=False, scheduled=False,
-            verify_rate=0, rules=(), delete="", cluster="c", single_copy=False):
-        dry_run = dry_run or (task != "gc" and not repair)
+            verify_rate=0, rules=(), delete="", cluster="c", single_copy=False, interrupted=0):
+        dry_run = dry_run or (task in ("usage", "verify") and not repair)
         spans = [int(seconds * 1e9) for seconds in (untagged, grace, closed, 0.1)]
         job = struct.pack("<4qI3?q", *spans, rate, dry_run, readonly, peers, 30 * 10**9) + text("n1") + text(cluster)
         more = struct.pack("<2?B4?IQ", consistent, remove_dangling, TASKS.index(task), deep, repair, confirm, scheduled,
-                           verify_rate, len(rules)) + text(delete) + struct.pack("?", single_copy)
+                           verify_rate, len(rules)) + text(delete) + struct.pack("<?Q", single_copy, interrupted)
         if any(more):  # otherwise omitted, so that the regha-gc of 1039469 accepts the job too
             job += more
         with self.socket:
@@ -254,7 +255,8 @@ class Reghad:
                     if rest := got[4 + 115 + 2 + len(self.report.reason.encode()):]:
                         self.totals = Totals(*struct.unpack_from("<9Q", rest), *texts(rest[72:], 1))
                     continue
-                self.orders.append(("ask", "close", "keep", "open")[got[4]])
+                self.orders.append(("ask", "close", "keep", "open", "keep until recovered")[got[4]])
+                self.pause_id = int.from_bytes(got[6:14], "little") or self.pause_id
                 refusal = (on or {}).get(self.orders[-1], lambda: None)()
                 self.socket.send(message(ANSWER, text(refusal or "")))
         self.process.wait()

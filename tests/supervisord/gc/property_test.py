@@ -112,7 +112,7 @@ class Case:
         return {"dry_run": self.rng.random() < 0.12, "readonly": self.rng.random() < 0.25,
                 "untagged": choice((0, MONTH, *[INSTANT] * 6)),
                 "grace": choice((MONTH, *[HOUR] * 4, *[INSTANT] * 7)),
-                "rules": self.choose_rules(), "confirm": True, "consistent": self.kind == "garage", "single_copy": self.kind == "garage",
+                "rules": self.choose_rules(), "confirm": True, "consistent": self.kind == "garage",
                 **({"remove_dangling": True} if self.rng.random() < 0.5 else {})}
 
     def collect(self, options, revivable, expired=()):

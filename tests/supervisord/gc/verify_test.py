@@ -89,7 +89,7 @@ class WithRegistry:
 
     def run_job(self, task="verify", **job):
         reghad = Reghad([PROGRAM, "serve", self.registry.config])
-        self.assertEqual(reghad.run(task=task, consistent=self.kind == "garage", single_copy=self.kind == "garage", **job).reason, "")
+        self.assertEqual(reghad.run(task=task, consistent=self.kind == "garage", **job).reason, "")
         return reghad
 
     def test_damage_is_found_and_a_push_after_the_repair_heals_it(self):
