@@ -62,7 +62,8 @@ int admin_stage_parse_storage(const struct admin_snapshot *snapshot,
 {
     const struct admin_file *config = admin_snapshot_find(snapshot, params->config_path);
     struct registry_params staged = *params;
-    CLEANUP(cleanup_close) int fd = stage_environment_file(snapshot, &staged);
+    CLEANUP(cleanup_close)
+    __attribute__((unused)) int fd = stage_environment_file(snapshot, &staged);
     const int r = host_parse_registry_config(&staged, config ? config->data : NULL, ret_info,
                                              ret_storage, err);
 
@@ -326,7 +327,8 @@ static int add_command_line(const struct admin_snapshot *snapshot, struct arena 
 {
     char *lines = arena_allocate(arena, 1, REGISTRY_ENVIRONMENT_FILE_BYTES_MAX + 1);
     struct registry_params staged = *params;
-    CLEANUP(cleanup_close) int fd = stage_environment_file(snapshot, &staged);
+    CLEANUP(cleanup_close)
+    __attribute__((unused)) int fd = stage_environment_file(snapshot, &staged);
     struct registry_environment environment;
 
     if (!lines)
