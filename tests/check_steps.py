@@ -179,8 +179,9 @@ def scenario(path, seconds, label="", words=(), **options):
 
 def boot():
     """Machines with a real systemd."""
-    return [scenario(ROOT / "tests/boot" / name, seconds, "boot/")
-            for name, seconds in (("package.py", 1800), ("run.py", 600), ("directory.py", 600))]
+    return [*(scenario(ROOT / "tests/boot" / name, seconds, "boot/")
+              for name, seconds in (("package.py", 1800), ("run.py", 600), ("directory.py", 600))),
+            scenario(ROOT / "tests/boot/operate.py", 900, "boot/", ("--only", "require_a_login"))]
 
 
 def debian_kernel():

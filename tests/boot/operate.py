@@ -2,11 +2,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Runs the procedures of regha-operate(7), exactly as printed, on booted machines.
 
-usage: operate.py [--only PROCEDURE... | --upgrade OLD.deb NEW.deb]   Needs root; the build is in $REGHA_BUILD or build/.
+usage: operate.py [--only PROCEDURE... | --upgrade OLD NEW]   Needs root; the build is in $REGHA_BUILD or build/.
 
 A client pushes and pulls without retries all the time. After each procedure no request may have failed, every node
 must be healthy, and all nodes must have the same files. The procedures take turns on the nodes.
---only: setup and these procedures. --upgrade: sets the cluster up with OLD.deb, upgrades it and opts in.
+--only: setup and these procedures. --upgrade: sets the cluster up with the package OLD, upgrades it to NEW
+and opts in. Each is a .deb file, or a commit whose package is built first.
 """
 import argparse
 import itertools
@@ -15,11 +16,13 @@ import re
 import signal
 import ssl
 import sys
+import tempfile
 import time
 
 sys.dont_write_bytecode = True
 from booted_cluster import VIP, BootedCluster
 from machine import run, wait_for
+from package import make_package
 from run import ROOT, expect, interrupt, say
 from traffic import Traffic
 
@@ -244,14 +247,16 @@ def run_procedures(operator, procedures):
 def main():
     parser = argparse.ArgumentParser(description=__doc__.partition("\n")[0])
     parser.add_argument("--only", nargs="+", metavar="PROCEDURE", choices=[procedure.__name__ for procedure in ALL])
-    parser.add_argument("--upgrade", nargs=2, metavar=("OLD.deb", "NEW.deb"))
+    parser.add_argument("--upgrade", nargs=2, metavar=("OLD", "NEW"))
     options = parser.parse_args()
     if os.geteuid() != 0:
         say("SKIPPED operate: needs root")
         return 0
     for number in (signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, interrupt)
-    old_package, new_package = options.upgrade or (None, None)
+    directory = tempfile.TemporaryDirectory(prefix="regha-packages-")
+    old_package, new_package = [name if name.endswith(".deb") else make_package(directory.name, name)
+                                for name in options.upgrade or ()] or (None, None)
     chosen = [ALL[0], *(procedure for procedure in ALL[1:] if not options.only or procedure.__name__ in options.only)]
     cluster = BootedCluster(old_package)
     try:
@@ -261,6 +266,7 @@ def main():
         return not run_procedures(operator, UPGRADE if options.upgrade else chosen)
     finally:
         cluster.close()
+        directory.cleanup()
 
 
 if __name__ == "__main__":
