@@ -4,6 +4,7 @@ import http.client
 import json
 import os
 import pathlib
+import re
 import signal
 import socket
 
@@ -130,7 +131,8 @@ class Node(Machine):
 
     def own_health(self):
         """The lines of `show health`, without those that repeat the problems of other nodes."""
-        return [line for line in self.ctl("show", "health", check=False).stdout.splitlines() if " reports: " not in line]
+        lines = self.ctl("show", "health", check=False).stdout.splitlines()
+        return [line for line in lines if not re.match(r"\w+: [^:]* reports?: ", line)]
 
     def http(self, method, port, path, seconds=2, host="127.0.0.1"):
         """One request from the node itself; None when nothing answers in time."""
