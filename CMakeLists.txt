@@ -1,6 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 cmake_minimum_required(VERSION 3.18)
-project(regha VERSION 0.1.0 LANGUAGES C)
+# The version is set in debian/changelog, because dpkg cannot take it from anywhere else.
+file(STRINGS debian/changelog release LIMIT_COUNT 1)
+string(REGEX REPLACE "^regha \\(([0-9.]+).*" "\\1" release "${release}")
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS debian/changelog)
+project(regha VERSION ${release} LANGUAGES C)
 set(CMAKE_C_STANDARD 17) # C11 with its errors corrected
 if(CMAKE_VERSION VERSION_LESS 3.21) # which does not know it
   set(CMAKE_C_STANDARD 11)

@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# For the RHEL family and Fedora: git archive --prefix=regha-0.1.0/ -o ~/rpmbuild/SOURCES/regha-0.1.0.tar.gz HEAD
-# and rpmbuild -bb rpm/regha.spec. regha-operate(7) describes upgrades and removal.
+# For the RHEL family and Fedora; regha-operate(7) describes upgrades and removal.
+#   git archive --prefix=regha-VERSION/ -o ~/rpmbuild/SOURCES/regha-VERSION.tar.gz HEAD
+#   rpmbuild -bb rpm/regha.spec
 Name:           regha
-Version:        0.1.0
+# A source RPM cannot read debian/changelog, which sets the version. The test etc/version compares the two.
+Version:        0.2.0
 Release:        1%{?dist}
 Summary:        High availability for a container registry
 License:        GPL-2.0-or-later

@@ -7,7 +7,7 @@ regha:
     n3: {ansible_host: 10.0.0.13}
   vars:
     ansible_become: true
-    regha_package: regha_0.1.0_amd64.deb # on the controller; omit it if regha is installed
+    regha_package: regha.deb # the package file on the controller; omit it if regha is installed
     regha_address: 10.0.0.100
     regha_access_key: registry
     regha_user: admin

@@ -9,6 +9,8 @@ add_test(NAME etc/prefix COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR
   ${CMAKE_COMMAND} ${CMAKE_BINARY_DIR})
 add_test(NAME etc/rpm COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/rpm_test.py
   ${CMAKE_COMMAND} ${CMAKE_BINARY_DIR} ${CMAKE_SOURCE_DIR})
-set_tests_properties(etc/prefix PROPERTIES LABELS "unit;plain")
+add_test(NAME etc/version COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/version_test.py
+  $<TARGET_FILE:reghactl> ${CMAKE_SOURCE_DIR})
+set_tests_properties(etc/prefix etc/version PROPERTIES LABELS "unit;plain")
 set_tests_properties(etc/alerts etc/rpm PROPERTIES LABELS "slow;plain;computes")
 set_tests_properties(etc/rpm PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77)

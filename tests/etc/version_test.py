@@ -1,0 +1,23 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The programs and the RPM have the version that debian/changelog sets: version_test.py REGHACTL TREE"""
+import pathlib
+import re
+import subprocess
+import sys
+
+REGHACTL, TREE = sys.argv[1:3]
+
+
+def find_version(path, pattern):
+    return re.search(pattern, pathlib.Path(TREE, path).read_text(), re.MULTILINE)[1]
+
+
+def main():
+    versions = {"debian/changelog": find_version("debian/changelog", r"^regha \(([0-9.]+)"),
+                "rpm/regha.spec": find_version("rpm/regha.spec", r"^Version: +(\S+)"),
+                "reghactl": subprocess.check_output([REGHACTL, "--version"], text=True).split()[1]}
+    if len(set(versions.values())) != 1:
+        sys.exit(f"the versions differ: {versions}")
+
+
+main()
