@@ -635,7 +635,7 @@ static void check_pause(struct fixture *fixture, uint8_t other_priority, int exp
 /* Each attempt takes the addresses from a working node, so the pause doubles with every failure. */
 static void test_backs_off_on_repeated_address_failure(void **state)
 {
-    static const int pauses[] = {60, 120, 240, 480, 960, 1920, 1920};
+    static const int pauses[] = {60, 120, 240, 480, 960, 1800, 1800};
     struct fixture *fixture = *state;
 
     fixture->desired_states[0].params.preempt = fixture->desired_states[1].params.preempt = true;
