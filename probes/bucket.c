@@ -94,7 +94,8 @@ int probe_bucket_load_s3_config(struct probe_bucket_state *state, const struct p
     else if (s3_config_source->get_s3_config == NULL ||
              s3_config_source->get_s3_config(s3_config_source->owner, params->registry_config_path,
                                              &config) < 0)
-        r = err_set(err, ENOENT, "%.80s names no keys of the store", params->registry_config_path);
+        r = err_set(err, ENOENT, "%.80s contains no S3 access key and secret key",
+                    params->registry_config_path);
     if (strcmp(params->bucket.name, config.bucket) != 0)
         clear_s3_write_options(&config);
     if (!uses_registry_s3_endpoint(params, &config))

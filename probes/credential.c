@@ -84,7 +84,7 @@ static int read_credential_file(const char *path, struct probe_credential *ret_c
         result = err_set(err, EPERM, "%s has mode 0%o, must be 0600 or 0640", path,
                          (unsigned)(file.stat.st_mode & 07777));
     else if (!split_user_password(&file, ret_credential))
-        result = err_set(err, EINVAL, "%s is not one line of the form user:password", path);
+        result = err_set(err, EINVAL, "%s must contain one line of the form user:password", path);
     explicit_bzero(file.bytes, file.length_bytes);
     return result;
 }
@@ -115,7 +115,7 @@ int probe_credential_read(const char *name, struct probe_credential *ret_credent
      * so too; this is a second line of defense.
      */
     if (name[0] == '\0' || name[0] == '.' || strchr(name, '/') != NULL)
-        return err_set(err, EINVAL, "\"%s\" is no name of a credential", name);
+        return err_set(err, EINVAL, "invalid credential name \"%s\"", name);
     if (!find_credential_file(name, path))
         return err_set(err, ENOENT, "%s does not exist", path);
     return read_credential_file(path, ret_credential, err);

@@ -25,32 +25,32 @@ static const char *validate_host(const struct probe_params *params)
         url.host.start[0] == '[' || memchr(url.authority.start, ']', url.authority.length) != NULL;
 
     if (url.has_user)
-        return "its url has a user in it, which would be shown to everybody";
+        return "url must not contain a user name, because URLs are shown to all users";
     if (url_has_unbracketed_ipv6(&url) || has_bracket != url.has_brackets)
-        return "its url has an IPv6 address without both brackets";
+        return "the IPv6 address in url must be enclosed in brackets";
     if (url.host.length == 0)
-        return "its url names no host";
+        return "url has no host";
     if (url.port.start != NULL && url_parse_port(url.port.start, url.port.length) == 0)
-        return "its url has a port that is not 1 to 65535";
+        return "the port in url must be 1 to 65535";
     if (is_connect_only(params) && url.port.start == NULL)
-        return "its url has no port";
+        return "url has no port";
     if (is_connect_only(params) && url.path_and_query[0] != '\0' &&
         strcmp(url.path_and_query, "/") != 0)
-        return "its url has a path, for which its type has no use";
+        return "url must not have a path for this probe type";
     return NULL;
 }
 
 static const char *validate_scheme(enum probe_type type, const char *url)
 {
     if (type == PROBE_TYPE_TCP)
-        return string_has_prefix(url, "tcp://") ? NULL : "its url does not begin with tcp://";
+        return string_has_prefix(url, "tcp://") ? NULL : "url must begin with tcp://";
     if (type == PROBE_TYPE_REDIS)
         return string_has_prefix(url, "redis://") || string_has_prefix(url, "rediss://")
                    ? NULL
-                   : "its url does not begin with redis:// or rediss://";
+                   : "url must begin with redis:// or rediss://";
     return string_has_prefix(url, "http://") || string_has_prefix(url, "https://")
                ? NULL
-               : "its url does not begin with http:// or https://";
+               : "url must begin with http:// or https://";
 }
 
 const char *probe_request_validate_url(const struct probe_params *params)
@@ -59,14 +59,14 @@ const char *probe_request_validate_url(const struct probe_params *params)
 
     for (const char *p = params->url; *p != '\0'; p++)
         if (*p <= ' ' || *p > '~')
-            return "its url has a space or a character that is not ASCII";
+            return "url contains a space or a non-ASCII character";
     if (type == PROBE_TYPE_EXEC || type == PROBE_TYPE_FILE || type == PROBE_TYPE_PING)
         return probe_target_url_validate(params);
     if (validate_scheme(type, params->url) != NULL)
         return validate_scheme(type, params->url);
     if (type != PROBE_TYPE_HTTP &&
         (strchr(params->url, '?') != NULL || strchr(params->url, '#') != NULL))
-        return "its url has a query, must end where the probe's own path is added";
+        return "url must not have a query or fragment, because the probe appends its own path";
     return validate_host(params);
 }
 
@@ -102,11 +102,11 @@ static const char *validate_image_reference(const char *reference)
 
     for (const char *p = reference; *p != '\0'; p++)
         if (!is_image_reference_char(*p) || (p[0] == '.' && p[1] == '.'))
-            return "its read is not \"repository:tag\"";
+            return "read must have the form \"repository:tag\"";
     if (*reference == '/' || (*reference != '\0' && separator == reference))
-        return "its read names no repository";
+        return "read has no repository name";
     if (*separator != '\0' && separator[1] == '\0')
-        return "its read names no tag";
+        return "read has no tag";
     return NULL;
 }
 
@@ -127,38 +127,37 @@ static const char *validate_bucket(const struct probe_params *params)
     const struct probe_bucket_params *const bucket = &params->bucket;
 
     if (!is_safe_object_name(bucket->name) || strchr(bucket->name, '/') != NULL)
-        return "its bucket is missing or has other characters than letters, digits, '.' and '-'";
+        return "bucket is required and may contain only letters, digits, '.' and '-'";
     if (!is_safe_object_name(bucket->read_key))
-        return "its read_key is missing or has other characters than letters, digits, '.', '-', "
-               "'_' and '/'";
+        return "read_key is required and may contain only letters, digits, '.', '-', '_' and '/'";
     if (bucket->write_key[0] != '\0' && !is_safe_object_name(bucket->write_key))
-        return "its write_key has other characters than letters, digits, '.', '-', '_' and '/'";
+        return "write_key may contain only letters, digits, '.', '-', '_' and '/'";
     /*
      * The probe must read and write different objects, because a hanging write locks its object and
      * would block the read.
      */
     if (strcmp(bucket->read_key, bucket->write_key) == 0)
-        return "its write_key is its read_key";
+        return "write_key must differ from read_key";
     if (params->credential_name[0] == '\0' && params->registry_config_path[0] == '\0')
-        return "it has no credentials";
+        return "an s3 probe needs credentials";
     return NULL;
 }
 
 static const char *validate_status_ranges(const struct probe_params *params)
 {
     if (params->status_range_count > PROBE_STATUS_RANGES_MAX)
-        return "it has too many ranges of status codes";
+        return "too many ranges of status codes";
     for (size_t i = 0; i < params->status_range_count; i++)
         if (params->status_ranges[i].min < 100 || params->status_ranges[i].max > 599 ||
             params->status_ranges[i].min > params->status_ranges[i].max)
-            return "its range of status codes is empty or not within 100 to 599";
+            return "a range of status codes is empty or not within 100 to 599";
     return NULL;
 }
 
 static const char *validate_type_specific_params(const struct probe_params *params)
 {
     if (params->type == PROBE_TYPE_MINIO && params->minio_check > PROBE_MINIO_CHECK_MAINTENANCE)
-        return "its check is unknown";
+        return "unknown MinIO check";
     if (params->type == PROBE_TYPE_HTTP)
         return validate_status_ranges(params);
     if (params->type == PROBE_TYPE_REGISTRY)
@@ -171,13 +170,13 @@ static const char *validate_type_specific_params(const struct probe_params *para
 const char *probe_request_validate_params(const struct probe_params *params)
 {
     if (params->name[0] == '\0')
-        return "it has no name";
+        return "the probe has no name";
     if (params->type >= PROBE_TYPE_COUNT)
-        return "its type is unknown";
+        return "unknown probe type";
     if (params->interval_ns <= 0 || params->timeout_ns <= 0)
-        return "its interval or timeout is not greater than 0";
+        return "interval and timeout must be greater than 0";
     if (params->rise == 0 || params->fall == 0)
-        return "its rise or fall is not at least 1";
+        return "rise and fall must be at least 1";
     if (validate_type_specific_params(params) != NULL)
         return validate_type_specific_params(params);
     return probe_request_validate_url(params);

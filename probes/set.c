@@ -209,7 +209,7 @@ int probe_set_new(struct loop *loop, probe_set_attempt_done_fn *on_changed, void
     struct probe_set *const set = calloc(1, sizeof(*set));
 
     if (set == NULL)
-        return err_set(err, ENOMEM, "no memory for the probes");
+        return err_set(err, ENOMEM, "out of memory for the probes");
     set->loop = loop;
     set->on_changed = on_changed;
     set->owner = owner;
@@ -271,7 +271,7 @@ static int validate_params(const struct probe_params *params, size_t count, stru
             return err_set(err, EINVAL, "probe \"%s\": %s", params[i].name, error);
         for (size_t other_index = 0; other_index < i; other_index++)
             if (strcmp(params[i].name, params[other_index].name) == 0)
-                return err_set(err, EEXIST, "there are two probes \"%s\"", params[i].name);
+                return err_set(err, EEXIST, "duplicate probe name \"%s\"", params[i].name);
     }
     return 0;
 }
@@ -329,7 +329,7 @@ int probe_set_reconfigure(struct probe_set *set, const struct probe_params *para
     struct probe **const probes = calloc(count + 1, sizeof(struct probe *));
     if (probes == NULL || create_probes(set, params, count, probes) < 0) {
         free_probes(probes, probes != NULL ? count : 0);
-        return err_set(err, ENOMEM, "no memory for %zu probes", count);
+        return err_set(err, ENOMEM, "out of memory for %zu probes", count);
     }
     move_unchanged_probes(set, probes, params, count);
     free_probes(set->probes, set->count);

@@ -68,22 +68,22 @@ static const char *validate_ping_url(const char *url)
     size_t bytes = 0;
 
     if (!string_has_prefix(url, PING_SCHEME))
-        return "its url does not begin with ping://";
+        return "url must begin with ping://";
     host = url + strlen(PING_SCHEME);
     address = strip_brackets(host, &bytes);
     if (address == NULL || !looks_like_ip_address(address, bytes, host[0] == '['))
-        return "its url names no address, as in ping://10.0.0.1 or ping://[fd00::1]";
+        return "url must contain an IP address, as in ping://10.0.0.1 or ping://[fd00::1]";
     if (bytes >= PROBE_TARGET_URL_HOST_BYTES)
-        return "its url has an address that is too long";
+        return "the address in url is too long";
     return NULL;
 }
 
 static const char *validate_file_params(const struct probe_params *params)
 {
     if (!string_has_prefix(params->url, FILE_SCHEME "/"))
-        return "its url does not begin with file:///";
+        return "url must begin with file:///";
     if (params->file.max_age_ns < 0)
-        return "its max_age is less than 0";
+        return "max_age must not be negative";
     return NULL;
 }
 
@@ -93,7 +93,7 @@ const char *probe_target_url_validate(const struct probe_params *params)
         return string_has_prefix(params->url, EXEC_SCHEME "/") &&
                        params->url[strlen(EXEC_SCHEME "/")] != '\0'
                    ? NULL
-                   : "its url names no program, as in exec:///usr/local/bin/check";
+                   : "url must name a program, as in exec:///usr/local/bin/check";
     return params->type == PROBE_TYPE_FILE ? validate_file_params(params)
                                            : validate_ping_url(params->url);
 }

@@ -25,7 +25,7 @@ static void exec_gc_process(const void *argument)
     struct err err;
 
     if (dup2(gc_exec_args->socket, STDIN_FILENO) < 0)
-        (void)err_set_from_errno(&err, "cannot pass the socket on");
+        (void)err_set_from_errno(&err, "cannot pass the socket to regha-gc");
     else
         registry_program_exec_with_registry_env(&gc_exec_args->start_params, gc_exec_args->program,
                                                 &err);
@@ -40,9 +40,10 @@ static void handle_gc_exit(void *owner, const struct registry_program_result *ex
 
     (void)now;
     if (exit_info->was_signaled || exit_info->status_or_signal != 0)
-        log_warning("the collector of garbage ended early", "registry=%s %s=%d output=\"%s\"",
-                    gc_runner->name, exit_info->was_signaled ? "signal" : "code",
-                    exit_info->status_or_signal,
+        log_warning("garbage collection (regha-gc) exited abnormally" LOG_ID(
+                        "the collector of garbage ended early"),
+                    "registry=%s %s=%d output=\"%s\"", gc_runner->name,
+                    exit_info->was_signaled ? "signal" : "code", exit_info->status_or_signal,
                     log_quote(exit_info->output, quoted_output, sizeof(quoted_output)));
 }
 
@@ -74,10 +75,11 @@ static int start_gc_process(struct registry_gc_runner *gc_runner,
     struct registry_program_runner *runner =
         &gc_runner->runners[registry_program_runner_is_busy(&gc_runner->runners[0])];
     if (registry_program_runner_is_busy(runner))
-        return err_set(err, EBUSY, "two former ones hang in the kernel");
+        return err_set(err, EBUSY,
+                       "two earlier regha-gc processes were killed but have not exited");
     if (registry_bundle_selector_select(&instance->bundle_selector, now, digest) !=
         REGISTRY_BUNDLE_READY)
-        return err_set(err, ENOENT, "the registry's bundle is not in its folder");
+        return err_set(err, ENOENT, "the registry's configuration bundle is not on disk yet");
     memcpy(gc_runner->name, instance->status.name, sizeof(gc_runner->name));
     int r = registry_allowlist_lookup(context->allowlist_path, gc_runner->name, NULL,
                                       &allowlist_entry, err);
@@ -92,8 +94,9 @@ void registry_gc_runner_start(struct registry_gc_runner *gc_runner,
     struct err err;
 
     if (start_gc_process(gc_runner, instance, socket, now, &err) < 0)
-        log_warning("the collector of garbage cannot be started", "registry=%s reason=\"%s\"",
-                    instance->status.name, err.text);
+        log_warning("cannot start garbage collection (regha-gc)" LOG_ID(
+                        "the collector of garbage cannot be started"),
+                    "registry=%s reason=\"%s\"", instance->status.name, err.text);
 }
 
 void registry_gc_runner_init(struct registry_gc_runner *gc_runner, struct loop *loop)

@@ -45,7 +45,7 @@ static void try_save_state(struct registry_instance *instance)
     struct err err;
 
     if (has_process && save_state(instance, &err) < 0)
-        log_warning("the state file of the registry cannot be written" LOG_ID(
+        log_warning("cannot write the registry's state file" LOG_ID(
                         "a restart of the launcher would not find the registry"),
                     "registry=%s reason=\"%s\"", instance->status.name, err.text);
 }
@@ -195,8 +195,11 @@ static void handle_draining_process_exit(void *owner,
 
     instance->status.exit_counts[was_killed ? REGISTRY_EXIT_KILLED_BY_LAUNCHER
                                             : REGISTRY_EXIT_STOP_REQUESTED]++;
-    log_info(was_killed ? "the registry that drained was killed at the end of its time"
-                        : "the registry that drained has ended",
+    log_info(was_killed
+                 ? "killed the old registry process because its drain timeout expired" LOG_ID(
+                       "the registry that drained was killed at the end of its time")
+                 : "the old registry process finished draining and exited" LOG_ID(
+                       "the registry that drained has ended"),
              "registry=%s pid=%lld code=%d", instance->status.name,
              (long long)instance->saved_state.draining_process.pid, exit_info->code);
     memset(&instance->saved_state.draining_process, 0,
@@ -215,8 +218,9 @@ static void drain_in_background(struct registry_instance *instance, struct monot
     struct registry_state_file *saved_state = &instance->saved_state;
     bool is_watched = true;
 
-    log_info("the registry drains while the next one is started", "registry=%s pid=%lld",
-             instance->status.name, (long long)saved_state->pid);
+    log_info("starting a new registry process while the old one drains" LOG_ID(
+                 "the registry drains while the next one is started"),
+             "registry=%s pid=%lld", instance->status.name, (long long)saved_state->pid);
     saved_state->draining_process = (struct registry_draining_process){
         .pid = saved_state->pid,
         .start_time_ticks = saved_state->start_time_ticks,
@@ -282,7 +286,9 @@ static void dispatch_event(struct registry_instance *instance,
     if (deadline.ns == MONOTIME_NEVER.ns)
         loop_timer_cancel(instance->context->loop, &instance->timer);
     else if (loop_timer_set(instance->context->loop, &instance->timer, deadline) < 0)
-        log_err("no memory for a deadline of the registry", "registry=%s", instance->status.name);
+        log_err(
+            "out of memory for a registry timer" LOG_ID("no memory for a deadline of the registry"),
+            "registry=%s", instance->status.name);
     registry_report_status(instance);
 }
 
@@ -366,8 +372,9 @@ static void handle_config_captured(void *owner, bool is_up_to_date, struct monot
 
     if (capture->last_result.error[0] != '\0' &&
         strcmp(instance->status.config_read_error, capture->last_result.error) != 0)
-        log_warning("the files of the registry cannot be read", "registry=%s reason=\"%s\"",
-                    instance->status.name, capture->last_result.error);
+        log_warning("cannot read the registry's configuration files" LOG_ID(
+                        "the files of the registry cannot be read"),
+                    "registry=%s reason=\"%s\"", instance->status.name, capture->last_result.error);
     if (capture->bundle_changed)
         context->send_to_reghad(context->owner, &registry_message_bundle_layout,
                                 &capture->captured_bundle, capture->bundle_fd);
@@ -527,7 +534,7 @@ void registry_instance_adopt(struct registry_instance *instance,
                                          saved_state->bundle_dir_digest);
     adopt_draining_process(instance, now);
     if (saved_state->pid != 0 && adopt_process(instance) == 0) {
-        log_info("the running registry is adopted" LOG_ID(
+        log_info("adopted the registry process that was already running" LOG_ID(
                      "the registry of a launcher before is adopted"),
                  "registry=%s pid=%lld", instance->status.name, (long long)saved_state->pid);
         dispatch_event(instance, &adopted_event, NULL, now);

@@ -185,7 +185,7 @@ int registry_ipc_server_open(struct loop *loop, const struct registry_ipc_server
     struct registry_ipc_server *ipc_server = calloc(1, sizeof(*ipc_server));
 
     if (ipc_server == NULL)
-        return err_set(err, ENOMEM, "no memory for the channel");
+        return err_set(err, ENOMEM, "out of memory for the connection to reghad");
     ipc_server->loop = loop;
     registry_gc_runner_init(&ipc_server->gc_runner, loop);
     ipc_server->supervisor = params->supervisor;

@@ -97,7 +97,7 @@ static void stop_all_registries(struct launcher *launcher, struct monotime now)
     loop_timer_cancel(launcher->context.loop, &launcher->restart_query_timer);
     launcher->shutdown_mode_decided = true;
     log_info(
-        "stopping: every registry is stopped first" LOG_ID("stops every registry, then itself"),
+        "shutting down after stopping all registries" LOG_ID("stops every registry, then itself"),
         "");
     registry_hooks_run_for_stop_state(launcher->hooks, now);
     registry_supervisor_stop(launcher->supervisor, launcher, handle_registries_stopped, now);
@@ -105,7 +105,9 @@ static void stop_all_registries(struct launcher *launcher, struct monotime now)
 
 static void exit_leaving_registries_running(struct launcher *launcher)
 {
-    log_info("ending, the registries run on" LOG_ID("ends and leaves the registries running"), "");
+    log_info("exiting and leaving the registries running" LOG_ID(
+                 "ends and leaves the registries running"),
+             "");
     loop_stop(launcher->context.loop, EXIT_SUCCESS);
 }
 
@@ -182,14 +184,16 @@ static int start_launcher(struct launcher *launcher, struct err *err)
     int r = loop_new(LOOP_STALL_THRESHOLD_NS, &context->loop, err);
 
     if (r == 0 && loop_watch_signals(context->loop, signals, handle_signal, launcher) < 0)
-        r = err_set(err, ENOMEM, "cannot wait for signals");
+        r = err_set(err, ENOMEM, "cannot set up signal handling");
     if (r == 0 && registry_dbus_has_systemd())
         r = registry_dbus_open(context->loop, &context->bus, err);
     if (r < 0)
         return r;
     if (!process_is_pidfd_supported())
-        log_warning("pidfd_open is refused here: the end of a registry is noticed a moment later",
-                    "missing=\"Linux 5.3, or a container engine that allows the call\"");
+        log_warning(
+            "pidfd_open is not available: registry exits are detected with a short delay" LOG_ID(
+                "pidfd_open is refused here: the end of a registry is noticed a moment later"),
+            "missing=\"Linux 5.3, or a container engine that allows the call\"");
     systemd_notify_init(&launcher->systemd_notifier, context->loop);
     loop_timer_init(&launcher->restart_query_timer, "restart-answer", handle_restart_query_timeout,
                     launcher);
@@ -226,7 +230,7 @@ static int run(void)
     int status = EXIT_FAILURE;
 
     if (sodium_init() < 0) {
-        log_err("cannot start", "reason=\"libsodium does not work here\"");
+        log_err("cannot start", "reason=\"cannot initialize libsodium\"");
         return status;
     }
     /* Each running hook needs two file descriptors, and a failover runs many hooks at once. */
@@ -257,7 +261,7 @@ static int exec_registry(const char *instance)
     struct err err;
 
     if (!registry_unit_parse_instance_name(instance, name, &is_alternate_unit)) {
-        fprintf(stderr, "%s: \"%.64s\" is no name of a registry\n", PROGRAM_NAME, instance);
+        fprintf(stderr, "%s: invalid registry name \"%.64s\"\n", PROGRAM_NAME, instance);
         return REGISTRY_UNIT_EXIT_STATUS_EXEC_FAILED;
     }
     CLEANUP(cleanup_close)
@@ -268,7 +272,7 @@ static int exec_registry(const char *instance)
         snprintf(failure.detail, sizeof(failure.detail), "%.180s", err.text);
     } else if (!state.has_desired_state) {
         snprintf(failure.detail, sizeof(failure.detail),
-                 "its goal was saved by another version of %s, which must be restarted",
+                 "the start parameters were saved by another version of %s; restart that service",
                  PROGRAM_NAME);
     } else {
         const struct registry_backend_start_params start = {
@@ -287,8 +291,7 @@ static int exec_registry(const char *instance)
          */
         registry_program_exec(&start, !is_alternate_unit, &failure);
     }
-    fprintf(stderr, "%s: the registry %s cannot be started: %s\n", PROGRAM_NAME, name,
-            failure.detail);
+    fprintf(stderr, "%s: cannot start registry \"%s\": %s\n", PROGRAM_NAME, name, failure.detail);
     /* A failed write is harmless: the error was also printed above. */
     if (report_fd >= 0)
         (void)!write(report_fd, &failure, sizeof(failure));
@@ -301,10 +304,11 @@ int main(int argc, char **argv)
 
     if (argc == 3 && strcmp(argv[1], "--exec") == 0)
         return exec_registry(argv[2]);
-    const int r = options_parse(argc, argv, PROGRAM_NAME,
-                                "Starts, stops and keeps registries as reghad wants. With --exec "
-                                "NAME, in the unit\nof a registry: becomes it.",
-                                &level);
+    const int r = options_parse(
+        argc, argv, PROGRAM_NAME,
+        "Starts, stops and monitors registries for reghad. With --exec NAME, which the\n"
+        "registry's systemd unit uses, executes the registry NAME.",
+        &level);
     if (r == OPTIONS_EXIT_SUCCESSFULLY)
         return EXIT_SUCCESS;
     if (r != 0)

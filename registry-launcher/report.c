@@ -31,11 +31,12 @@ static void describe_exit(const struct registry_backend_exit_info *exit_info,
          * docker-registry and Distribution exit with 1 if a client is still connected after
          * http.draintimeout.
          */
-        snprintf(text, EXIT_DESCRIPTION_BYTES, "ended as asked%s",
-                 exit_info->code == 1 ? ", still busy at the end of its own drain" : "");
+        snprintf(text, EXIT_DESCRIPTION_BYTES, "stopped on request%s",
+                 exit_info->code == 1 ? ", with requests still open after http.draintimeout" : "");
         return;
     case REGISTRY_EXIT_KILLED_BY_LAUNCHER:
-        snprintf(text, EXIT_DESCRIPTION_BYTES, "did not end within %lld%s after TERM, was killed",
+        snprintf(text, EXIT_DESCRIPTION_BYTES,
+                 "did not exit within %lld%s of SIGTERM and was killed",
                  (long long)drain_timeout.count, drain_timeout.unit);
         return;
     case REGISTRY_EXIT_ON_ITS_OWN:
@@ -45,7 +46,7 @@ static void describe_exit(const struct registry_backend_exit_info *exit_info,
         describe_signal(exit_info->code, text);
         return;
     case REGISTRY_EXIT_OOM:
-        snprintf(text, EXIT_DESCRIPTION_BYTES, "was killed by the kernel, out of memory");
+        snprintf(text, EXIT_DESCRIPTION_BYTES, "was killed by the kernel's OOM killer");
         return;
     case REGISTRY_EXIT_CAUSE_NONE:
     case REGISTRY_EXIT_EXEC_FAILED:
@@ -55,7 +56,7 @@ static void describe_exit(const struct registry_backend_exit_info *exit_info,
         return;
     case REGISTRY_EXIT_CAUSE_UNKNOWN:
     case REGISTRY_EXIT_CAUSE_COUNT:
-        snprintf(text, EXIT_DESCRIPTION_BYTES, "is gone, and nobody could say how it ended");
+        snprintf(text, EXIT_DESCRIPTION_BYTES, "exited with an unknown status");
         return;
     }
 }
@@ -74,7 +75,7 @@ void registry_report_format_exit(const struct registry_backend_exit_info *exit_i
     describe_exit(exit_info, fsm, description);
     if (restart_limit_reached)
         snprintf(restart_limit_text, sizeof(restart_limit_text),
-                 "; %u restarts within %lld%s are spent", fsm->restart_policy.max_restarts,
+                 "; reached the limit of %u restarts in %lld%s", fsm->restart_policy.max_restarts,
                  (long long)restart_window.count, restart_window.unit);
     if (exit_info->detail[0] != '\0')
         snprintf(description, sizeof(description), "%.*s", REGISTRY_REPORT_TEXT_BYTES - 66,
@@ -109,12 +110,14 @@ void registry_report_exit(struct registry_instance *instance,
     if (strcmp(previous_detail, status->detail) == 0 && instance->fsm.state == REGISTRY_FAILED)
         return; /* Do not log the same failure for every retry. */
     if (stop_requested)
-        log_info("the registry ended as asked", "registry=%s", status->name);
+        log_info("the registry stopped on request" LOG_ID("the registry ended as asked"),
+                 "registry=%s", status->name);
     else
-        log_warning("the registry ended or cannot start",
-                    "registry=%s cause=%s code=%d reason=\"%s\"", status->name,
-                    registry_message_exit_cause_name(cause), exit_info->code,
-                    log_quote(status->detail, quoted_detail, sizeof(quoted_detail)));
+        log_warning(
+            "the registry exited or failed to start" LOG_ID("the registry ended or cannot start"),
+            "registry=%s cause=%s code=%d reason=\"%s\"", status->name,
+            registry_message_exit_cause_name(cause), exit_info->code,
+            log_quote(status->detail, quoted_detail, sizeof(quoted_detail)));
 }
 
 void registry_report_status(struct registry_instance *instance)
@@ -165,8 +168,8 @@ void registry_report_process_using_port(void *owner, struct monotime now)
         strcmp(status->detail, instance->port_checker.owner_description) == 0)
         return;
     memcpy(status->detail, instance->port_checker.owner_description, sizeof(status->detail));
-    log_warning("the port of the registry is taken", "registry=%s reason=\"%s\"", status->name,
-                status->detail);
+    log_warning("the registry's port is already in use" LOG_ID("the port of the registry is taken"),
+                "registry=%s reason=\"%s\"", status->name, status->detail);
     registry_report_status(instance);
 }
 
@@ -196,8 +199,9 @@ void registry_report_check_start_preconditions(struct registry_instance *instanc
     const char *const problem = find_start_problem(instance, now, &cause);
     if (problem != NULL) {
         if (cause == REGISTRY_EXIT_START_REFUSED && strcmp(status->detail, problem) != 0)
-            log_warning("the registry could not be started now", "registry=%s reason=\"%s\"",
-                        status->name, problem);
+            log_warning("the registry would fail to start if this node needed it" LOG_ID(
+                            "the registry could not be started now"),
+                        "registry=%s reason=\"%s\"", status->name, problem);
         status->exit_cause = (uint8_t)cause;
         snprintf(status->detail, sizeof(status->detail), "%s", problem);
     } else if (status->exit_cause == REGISTRY_EXIT_PORT_IN_USE ||

@@ -101,28 +101,28 @@ registry_validation_check_registry_desired_state(const struct registry_desired_s
     const struct registry_params *params = &desired_state->params;
 
     if (!registry_validation_is_valid_name(params->name))
-        return "its name must have letters, digits, '.', '_' and '-' only";
+        return "the name may contain only letters, digits, '.', '_' and '-'";
     if (params->config_path[0] != '/')
-        return "the path of its configuration is not absolute";
+        return "the path of the configuration file must be absolute";
     if (params->argv_bytes == 0 ||
         !registry_validation_is_string_list(params->argv, params->argv_bytes,
                                             REGISTRY_STRING_LIST_ITEMS_MAX))
-        return "its command is no list of texts";
+        return "the command must be a list of strings";
     if (params->argv[0] != '/')
-        return "its command does not begin with an absolute path";
+        return "the command must begin with an absolute path";
     if (!is_valid_environment(params->environment, params->environment_bytes))
-        return "its environment is no list of NAME=value, or steers the dynamic loader";
+        return "the environment must be a list of NAME=value without dynamic loader variables";
     if (params->environment_file[0] != '\0' && params->environment_file[0] != '/')
-        return "the path of its environment is not absolute";
+        return "the path of the environment file must be absolute";
     if (!registry_validation_is_path_list(params->files, params->files_bytes,
                                           REGISTRY_STRING_LIST_ITEMS_MAX))
-        return "its files are no list of absolute paths";
+        return "the files must be a list of absolute paths";
     if (desired_state->bundle_digest[0] != '\0' && !is_digest(desired_state->bundle_digest))
-        return "its bundle is no digest";
+        return "the digest of the configuration bundle is invalid";
     if (params->drain_timeout_ns < 0 || params->drain_timeout_ns > DRAIN_TIMEOUT_MAX_NS)
-        return "its drain time is not within an hour";
+        return "the drain timeout is out of range (at most 1 hour)";
     if (!is_valid_restart_policy(&params->restart_policy))
-        return "its restart times make no sense";
+        return "the restart delays or limits are invalid";
     return NULL;
 }
 
@@ -160,18 +160,18 @@ const char *registry_validation_check_hook_desired_state(
     const struct registry_hook_desired_state *desired_state)
 {
     if (!registry_validation_is_valid_name(desired_state->name))
-        return "its name must have letters, digits, '.', '_' and '-' only";
+        return "the name may contain only letters, digits, '.', '_' and '-'";
     if (!is_valid_hook_state(desired_state, desired_state->state) ||
         !is_valid_hook_state(desired_state, desired_state->previous_state))
-        return "its states are of something else";
+        return "the current or previous state is invalid for this kind of hook";
     if (!is_printable(desired_state->node_name) || !is_printable(desired_state->interface) ||
         !is_printable(desired_state->reason) || !is_printable(desired_state->addresses))
-        return "its texts hold control bytes";
+        return "a hook variable contains control characters";
     if (!registry_validation_is_path_list(desired_state->programs, desired_state->programs_bytes,
                                           REGISTRY_HOOK_PROGRAMS_MAX))
-        return "its programs are no list of absolute paths";
+        return "the hook programs must be a list of absolute paths";
     if (!is_valid_timeout(desired_state->timeout_ns))
-        return "its time limit is not within an hour";
+        return "the timeout is out of range (at most 1 hour)";
     return NULL;
 }
 
@@ -179,12 +179,12 @@ const char *registry_validation_check_exec_probe_desired_state(
     const struct registry_exec_probe_desired_state *desired_state)
 {
     if (!registry_validation_is_valid_name(desired_state->name))
-        return "its name must have letters, digits, '.', '_' and '-' only";
+        return "the name may contain only letters, digits, '.', '_' and '-'";
     if (desired_state->argv[0] != '/' ||
         !registry_validation_is_string_list(desired_state->argv, desired_state->argv_bytes,
                                             REGISTRY_STRING_LIST_ITEMS_MAX))
-        return "its command is no list that begins with an absolute path";
+        return "the command must be a list that begins with an absolute path";
     if (!is_valid_timeout(desired_state->timeout_ns))
-        return "its time limit is not within an hour";
+        return "the timeout is out of range (at most 1 hour)";
     return NULL;
 }

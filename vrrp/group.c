@@ -127,13 +127,12 @@ static void log_missing_adverts(struct vrrp_router *router, struct monotime now)
 
     if (log_limit_allows(&router->log_limits.missing_adverts, VRRP_ROUTER_LOG_INTERVAL_NS, now,
                          &suppressed_count))
-        log_warning("no adverts for this virtual router, while another one of its group has an "
-                    "Active: its segment may be cut" LOG_ID(
-                        "nobody is heard for this virtual router, while another one of its group "
-                        "has an active router: a segment is cut, or it holds a part only"),
-                    "vrouter=%s vrid=%u interface=%s suppressed=%llu", router->params.name,
-                    router->params.vrid, router->params.interface,
-                    (unsigned long long)suppressed_count);
+        log_warning(
+            "no VRRP advertisements for this virtual router, although another in its group has an Active node; its network may be partitioned" LOG_ID(
+                "nobody is heard for this virtual router, while another one of its group "
+                "has an active router: a segment is cut, or it holds a part only"),
+            "vrouter=%s vrid=%u interface=%s suppressed=%llu", router->params.name,
+            router->params.vrid, router->params.interface, (unsigned long long)suppressed_count);
 }
 
 /*
@@ -166,7 +165,7 @@ static void log_other_active_router(struct vrrp_router *router, const struct vrr
 
     if (log_limit_allows(&router->log_limits.other_active_router, VRRP_ROUTER_LOG_INTERVAL_NS, now,
                          &suppressed_count))
-        log_warning("a router of lower rank is Active at the same time as this one" LOG_ID(
+        log_warning("possible split brain: a lower-priority VRRP router is also Active" LOG_ID(
                         "a lesser router advertises while we are active"),
                     "vrouter=%s vrid=%u source=%s priority=%u suppressed=%llu", router->params.name,
                     router->params.vrid, address_format_host(&advert->sender, text),
@@ -454,7 +453,8 @@ static void log_router_not_ready(struct vrrp_router *router, struct monotime now
 
     if (log_limit_allows(&router->log_limits.router_not_ready, VRRP_ROUTER_LOG_INTERVAL_NS, now,
                          &suppressed_count))
-        log_warning("virtual router cannot run with its group yet",
+        log_warning("virtual router is not ready to start with its group" LOG_ID(
+                        "virtual router cannot run with its group yet"),
                     "vrouter=%s vrid=%u interface=%s family=%s missing=\"%s\"", params->name,
                     params->vrid, params->interface, params->family == AF_INET6 ? "IPv6" : "IPv4",
                     router->readiness == VRRP_ROUTER_LINK_DOWN

@@ -127,7 +127,9 @@ static void apply_heartbeat_config(struct vrrp_ipc_server *server,
                             : NULL;
 
     if (error)
-        log_err("the cluster's goal is refused", "reason=\"%s\"", error);
+        log_err(
+            "rejected invalid cluster settings from reghad" LOG_ID("the cluster's goal is refused"),
+            "reason=\"%s\"", error);
     else if (cluster_desired_state || !is_partial_update)
         vrrp_peers_set_desired_state(server->peers, cluster_desired_state, now);
 }
@@ -149,7 +151,7 @@ static void handle_desired_states(void *owner, struct channel_peer *peer,
         return;
     }
     if (desired_state_set->count > ROUTER_DESIRED_STATES_MAX + 1) {
-        log_err("more virtual routers than there are VRIDs: all goals refused" LOG_ID(
+        log_err("rejected the settings from reghad: more virtual routers than VRIDs" LOG_ID(
                     "more virtual routers than there are VRIDs are refused"),
                 "count=%zu", desired_state_set->count);
         return;

@@ -38,7 +38,7 @@
 #include "vrrp/realtime.h"
 
 #define PROGRAM_NAME            "regha-vrrp"
-#define PROGRAM_DESCRIPTION     "Elects, for each virtual router, the node that holds its addresses."
+#define PROGRAM_DESCRIPTION     "Runs VRRP to elect the Active node of each virtual router."
 #define STATE_DIR               PROCESS_RUNTIME_DIR "/vrrp"
 #define LOOP_STALL_THRESHOLD_NS (1 * NS_PER_MS)
 #define STOP_TIMEOUT_NS         (1 * NS_PER_S)
@@ -75,11 +75,11 @@ static void notify_systemd_status(struct program *program)
     for (const struct vrrp_router *router = program->routers.first_router; router;
          router = router->next)
         state_counts[vrrp_router_state(router)]++;
-    systemd_notify_status(&program->systemd_notifier, "active %u, backup %u, initialize %u%s%s",
-                          state_counts[VRRP_ACTIVE], state_counts[VRRP_BACKUP],
-                          state_counts[VRRP_INITIALIZE],
-                          program->routers.context.is_reghad_lost ? ", orphaned" : "",
-                          program->routers.context.is_regha_net_ready ? "" : ", without regha-net");
+    systemd_notify_status(
+        &program->systemd_notifier, "active %u, backup %u, initialize %u%s%s",
+        state_counts[VRRP_ACTIVE], state_counts[VRRP_BACKUP], state_counts[VRRP_INITIALIZE],
+        program->routers.context.is_reghad_lost ? ", not connected to reghad" : "",
+        program->routers.context.is_regha_net_ready ? "" : ", not connected to regha-net");
 }
 
 /*
@@ -120,8 +120,9 @@ static void handle_stop_timeout(struct loop_timer *timer, struct monotime now)
     struct program *program = timer->owner;
 
     (void)now;
-    log_warning("regha-net did not say that the addresses are gone", "waited_ms=%lld",
-                (long long)(STOP_TIMEOUT_NS / NS_PER_MS));
+    log_warning("timed out waiting for regha-net to remove the VIPs" LOG_ID(
+                    "regha-net did not say that the addresses are gone"),
+                "waited_ms=%lld", (long long)(STOP_TIMEOUT_NS / NS_PER_MS));
     loop_stop(program->loop, EXIT_SUCCESS);
 }
 
@@ -134,7 +135,7 @@ static void handle_signal(void *owner, int signal, struct monotime now)
         return;
     program->is_stopping = program->ipc_server.is_stopping = true;
     systemd_notify_stopping(&program->systemd_notifier);
-    log_info("stopping: resigns everywhere", "");
+    log_info("shutting down and releasing all VIPs" LOG_ID("stopping: resigns everywhere"), "");
     vrrp_routers_stop(&program->routers, now);
     vrrp_peers_announce_shutdown(&program->peers, now);
     program->routers.context.has_pending_messages = true;
@@ -203,7 +204,7 @@ static int start_program(struct program *program, struct err *err)
         return r;
     r = loop_watch_signals(program->loop, signals, handle_signal, program);
     if (r < 0)
-        return err_set(err, -r, "cannot wait for signals: %s", strerror(-r));
+        return err_set(err, -r, "cannot set up signal handling: %s", strerror(-r));
     /* No real-time scheduling until a short advert interval is configured. */
     vrrp_realtime_configure(INT64_MAX);
     systemd_notify_init(&program->systemd_notifier, program->loop);

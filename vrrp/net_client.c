@@ -21,7 +21,8 @@ static void handle_regha_net_message(void *owner, struct channel_message *messag
     if (message->layout == &kernel_message_mac_addresses)
         memcpy(&client->conflicts.local_macs, message->value, sizeof(client->conflicts.local_macs));
     if (r < 0)
-        log_err("no memory for a state of regha-net" LOG_ID("no memory for what regha-net says"),
+        log_err("out of memory for a status message from regha-net" LOG_ID(
+                    "no memory for what regha-net says"),
                 "message=%s", message->layout->name);
     /* Work that depends on regha-net's report is done at the end of the event loop iteration. */
     routers->context.has_pending_messages = true;
@@ -40,7 +41,7 @@ static void handle_connected(void *owner, struct monotime now)
 {
     struct vrrp_net_client *client = owner;
 
-    log_info("regha-net is there", "");
+    log_info("connected to regha-net" LOG_ID("regha-net is there"), "");
     client->routers->context.is_regha_net_ready = true;
     client->routers->needs_full_address_update = client->routers->context.has_pending_messages =
         true;
@@ -51,7 +52,10 @@ static void handle_disconnected(void *owner, struct monotime now)
 {
     struct vrrp_net_client *client = owner;
 
-    log_warning("regha-net is gone: what is active resigns unless it is back soon", "");
+    log_warning(
+        "lost the connection to regha-net; Active virtual routers resign unless it reconnects soon" LOG_ID(
+            "regha-net is gone: what is active resigns unless it is back soon"),
+        "");
     client->routers->context.is_regha_net_ready = false;
     vrrp_net_cache_clear_address_statuses(&client->routers->context.net_cache);
     vrrp_routers_reconcile(client->routers, now);

@@ -80,7 +80,7 @@ static void handle_send_error(void *owner, int error)
     router->context->send_failed = true;
     if (log_limit_allows(&router->log_limits.send_error, VRRP_ROUTER_LOG_INTERVAL_NS,
                          monotime_now(), &suppressed_count))
-        log_warning("an advert could not be sent",
+        log_warning("cannot send a VRRP advertisement" LOG_ID("an advert could not be sent"),
                     "vrouter=%s vrid=%u interface=%s error=\"%s\" suppressed=%llu", params->name,
                     params->vrid, params->interface, strerror(error),
                     (unsigned long long)suppressed_count);
@@ -188,16 +188,20 @@ static void log_advert_differences(struct vrrp_router *router, const struct vrrp
         const char *message;
     } differences[] = {
         {advert->interval_differs, &counters->interval_mismatches, &log_limits->interval_mismatch,
-         "another router advertises at another interval"},
+         "another VRRP router uses a different advertisement interval" LOG_ID(
+             "another router advertises at another interval")},
         {advert->addresses_differ, &counters->address_mismatches, &log_limits->address_mismatch,
-         "another router advertises other addresses"},
+         "another VRRP router advertises a different list of VIPs" LOG_ID(
+             "another router advertises other addresses")},
         {advert->omits_link_local_address && !router->peer_quirks.omits_link_local_address,
          &counters->address_mismatches, &log_limits->missing_link_local,
-         "another router advertises no link-local address: this one leaves it out, too" LOG_ID(
+         "another VRRP router omits the link-local address from its advertisements; this node now omits it too" LOG_ID(
              "another router advertises no link-local address: so do we, for it drops what has "
              "one")},
         {advert->checksum_form == VRRP_CHECKSUM_RFC9568, &counters->rfc9568_checksum_count,
-         &log_limits->checksum_variant, "another router uses the checksum without pseudo-header"},
+         &log_limits->checksum_variant,
+         "another VRRP router computes the checksum without the pseudo-header" LOG_ID(
+             "another router uses the checksum without pseudo-header")},
     };
     char text[ADDRESS_TEXT_BYTES];
     uint64_t suppressed_count;
@@ -293,9 +297,10 @@ struct vrrp_router *vrrp_router_new(struct vrrp_process_context *context,
     };
     if (vrrp_state_file_open(&router->state_file, context->state_dir, &desired_state->params,
                              &err) < 0)
-        log_warning("without a state file a restart of regha-vrrp will not resume this virtual "
-                    "router" LOG_ID("a restart of regha-vrrp will not resume this virtual router"),
-                    "vrouter=%s reason=\"%s\"", desired_state->params.name, err.text);
+        log_warning(
+            "cannot save the VRRP state; this virtual router will not resume its state after a restart of regha-vrrp" LOG_ID(
+                "a restart of regha-vrrp will not resume this virtual router"),
+            "vrouter=%s reason=\"%s\"", desired_state->params.name, err.text);
     router->is_waiting_to_join = vrrp_state_file_is_waiting_to_join(&router->state_file);
     router->peer_quirks = vrrp_state_file_read_peer_quirks(&router->state_file);
     return router;
@@ -389,7 +394,7 @@ static int fail_missing_source_address(struct vrrp_router *router, const struct 
     char text[ADDRESS_TEXT_BYTES];
 
     vrrp_sender_close(&router->sender);
-    return err_set(err, EADDRNOTAVAIL, "%s, the source of adverts, is not on this host",
+    return err_set(err, EADDRNOTAVAIL, "the VRRP source address %s is not configured on this host",
                    address_format_host(source, text));
 }
 
@@ -415,16 +420,20 @@ static bool open_send_sockets(struct vrrp_router *router, const struct kernel_li
     if (r < 0) {
         if (log_limit_allows(&router->log_limits.socket_error, VRRP_ROUTER_LOG_INTERVAL_NS, now,
                              &suppressed_count))
-            log_warning("virtual router cannot send", "vrouter=%s vrid=%u reason=\"%s\"",
-                        router->params.name, router->params.vrid, err.text);
+            log_warning("virtual router cannot send VRRP advertisements" LOG_ID(
+                            "virtual router cannot send"),
+                        "vrouter=%s vrid=%u reason=\"%s\"", router->params.name,
+                        router->params.vrid, err.text);
         return false;
     }
     router->params.source = *desired_source;
     if (r == 0)
         return true;
     if (!router->sender.can_set_mark && router->params.fencing_timeout_ns > 0)
-        log_warning("adverts cannot be marked, so addresses are not guarded", "vrouter=%s vrid=%u",
-                    router->params.name, router->params.vrid);
+        log_warning(
+            "cannot set the fwmark on VRRP advertisements; the VIPs have no self-fencing" LOG_ID(
+                "adverts cannot be marked, so addresses are not guarded"),
+            "vrouter=%s vrid=%u", router->params.name, router->params.vrid);
     update_address_desired_state(router);
     /*
      * Report the new source address, because the other nodes accept adverts only from reported

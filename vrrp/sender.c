@@ -62,7 +62,7 @@ static struct vrrp_send_socket *acquire_socket(struct vrrp_transmitter *tx,
         socket = malloc(sizeof(*socket));
         if (!socket) {
             close(fd);
-            (void)err_set(err, ENOMEM, "no memory for a socket");
+            (void)err_set(err, ENOMEM, "out of memory for a socket");
             return NULL;
         }
         *socket = *socket_key;

@@ -45,7 +45,7 @@ static int attach_filter(int fd, struct sock_filter *instructions, unsigned shor
     const struct sock_fprog program = {count, instructions};
 
     if (setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof(program)) < 0)
-        return err_set_from_errno(err, "cannot filter a VRRP socket");
+        return err_set_from_errno(err, "cannot attach the packet filter to a VRRP socket");
     return 0;
 }
 
@@ -67,7 +67,7 @@ static int open_on_interface(const struct vrrp_socket_iface *iface, struct err *
     /* The kernel would truncate a longer name, and treat an empty one as "all interfaces". */
     const size_t length_bytes = strlen(iface->interface);
     if (length_bytes == 0 || length_bytes >= IFNAMSIZ)
-        return err_set(err, EINVAL, "an interface name of %zu characters, must have 1 to %d",
+        return err_set(err, EINVAL, "the interface name has %zu characters, must have 1 to %d",
                        length_bytes, IFNAMSIZ - 1);
 
     CLEANUP(cleanup_close)
@@ -105,7 +105,8 @@ static int join_multicast_group(int fd, const struct vrrp_socket_iface *iface, s
 
     (void)address_to_sockaddr(&group, 0, iface->ifindex, &request.gr_group);
     if (setsockopt(fd, level, MCAST_JOIN_GROUP, &request, sizeof(request)) < 0)
-        return err_set_from_errno(err, "cannot join the VRRP group on %s", iface->interface);
+        return err_set_from_errno(err, "cannot join the VRRP multicast group on %s",
+                                  iface->interface);
     return 0;
 }
 
@@ -191,7 +192,8 @@ int vrrp_socket_open_for_sending(const struct vrrp_socket_iface *iface,
         return r;
     /* bind() fails while the address is tentative (RFC 4862 section 5.4). */
     if (bind(fd, (const struct sockaddr *)&source_sockaddr, source_bytes) < 0)
-        return err_set_from_errno(err, "cannot send from %s", address_format_host(source, text));
+        return err_set_from_errno(err, "cannot use %s as the VRRP source address",
+                                  address_format_host(source, text));
     return cleanup_take_fd(&fd);
 }
 

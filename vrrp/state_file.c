@@ -83,7 +83,7 @@ int vrrp_state_file_open(struct vrrp_state_file *file, const char *dir,
      */
     const int error = posix_fallocate(fd, 0, sizeof(*file->mapping));
     if (error != 0)
-        return err_set(err, error, "cannot make room in %s: %s", file->path, strerror(error));
+        return err_set(err, error, "cannot allocate space in %s: %s", file->path, strerror(error));
     void *mapping = mmap(NULL, sizeof(*file->mapping), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
     if (mapping == MAP_FAILED)
         return err_set_from_errno(err, "cannot map %s", file->path);

@@ -175,13 +175,13 @@ const char *probe_challenge_validate_realm(const struct probe_auth_challenge *ch
     const struct url_parts realm = url_split(challenge->realm);
 
     if (!is_https && !string_has_prefix(challenge->realm, "http://"))
-        return "is no http(s) URL";
+        return "is not an http(s) URL";
     if (!is_https && string_has_prefix(registry_url, "https://"))
-        return "is http, while the registry is https";
+        return "uses http instead of https";
     for (const char *p = challenge->realm; *p != '\0'; p++)
         if (*p <= ' ' || *p > '~' || *p == '#' || *p == '"')
-            return "is no http(s) URL";
+            return "is not an http(s) URL";
     if (realm.authority.length == 0)
-        return "names no host";
-    return realm.has_user ? "has a user in it" : NULL;
+        return "has no host";
+    return realm.has_user ? "contains a user name" : NULL;
 }

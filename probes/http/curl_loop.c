@@ -200,7 +200,7 @@ int probe_curl_loop_new(struct loop *loop, struct probe_curl_loop **ret_curl_loo
     curl_loop = calloc(1, sizeof(*curl_loop));
     if (curl_loop == NULL) {
         curl_global_cleanup();
-        return err_set(err, ENOMEM, "no memory for the probes' transfers");
+        return err_set(err, ENOMEM, "out of memory for the HTTP client of the probes");
     }
     curl_loop->loop = loop;
     for (size_t i = 0; i < MULTI_HANDLE_COUNT; i++) {

@@ -39,7 +39,7 @@ static void exec_prober_get_observation(const struct probe_prober *prober,
                                         struct probe_observation *observation)
 {
     observation->stage = PROBE_STAGE_RUN_COMMAND;
-    observation->detail = "regha-launcher, which runs it, is away";
+    observation->detail = "regha-launcher is not running";
     observation->exec = &((const struct exec_prober *)prober)->result;
 }
 

@@ -50,7 +50,7 @@ struct file_prober {
     bool helper_busy;  /* The helper is working on a request, possibly from a previous attempt. */
     bool awaits_reply; /* An attempt is waiting for the reply to `request`. */
     struct probe_file_observation observation;
-    char detail[64];
+    char detail[96];
 };
 
 /*
@@ -223,8 +223,7 @@ static void handle_helper_exit(struct file_prober *file_prober, struct monotime 
     disconnect_helper(file_prober);
     if (!file_prober->awaits_reply)
         return;
-    snprintf(file_prober->detail, sizeof(file_prober->detail),
-             "the process that looks at files ended");
+    snprintf(file_prober->detail, sizeof(file_prober->detail), "the file check process exited");
     finish_step(file_prober, PROBE_TRANSFER_LOCAL_ERROR, now);
 }
 
@@ -284,7 +283,7 @@ static int file_prober_start(struct probe_prober *prober, unsigned step, struct 
     if (r < 0) {
         disconnect_helper(file_prober);
         snprintf(file_prober->detail, sizeof(file_prober->detail),
-                 "no process to look at files: %s", strerror(-r));
+                 "cannot start the file check process: %s", strerror(-r));
         return r;
     }
     file_prober->awaits_reply = true;

@@ -142,10 +142,9 @@ static int set_error_detail(struct ping_prober *ping_prober, int code)
 {
     if (code == -EACCES || code == -EPERM)
         snprintf(ping_prober->detail, sizeof(ping_prober->detail),
-                 "the kernel lets no group of reghad ping, see net.ipv4.ping_group_range");
+                 "ping is not permitted; see net.ipv4.ping_group_range");
     else if (code == -ENODEV)
-        snprintf(ping_prober->detail, sizeof(ping_prober->detail),
-                 "there is no such address or interface");
+        snprintf(ping_prober->detail, sizeof(ping_prober->detail), "no such address or interface");
     else
         snprintf(ping_prober->detail, sizeof(ping_prober->detail), "%s", strerror(-code));
     return code;

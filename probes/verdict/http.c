@@ -33,7 +33,8 @@ static bool fail_with_http_status(const struct probe_observation *observation,
     const struct probe_status_range *const ranges = get_accepted_status_ranges(params, &count);
 
     for (size_t i = 0; i < count; i++) {
-        probe_outcome_append_message(verdict, "%s%d", i > 0 ? " or " : ", wanted ", ranges[i].min);
+        probe_outcome_append_message(verdict, "%s%d", i > 0 ? " or " : ", expected ",
+                                     ranges[i].min);
         if (ranges[i].max != ranges[i].min)
             probe_outcome_append_message(verdict, " to %d", ranges[i].max);
     }
@@ -54,13 +55,13 @@ static bool evaluate_body(const struct probe_observation *observation,
                                          ", but the body is longer than 16 KB");
     case PROBE_HTTP_BODY_PATTERN_MISMATCH:
         return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_CONTENT,
-                                         ", but the body is not as wanted");
+                                         ", but the body does not match the expected pattern");
     case PROBE_HTTP_BODY_INVALID_JSON:
         return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_CONTENT,
-                                         ", but the body is no JSON");
+                                         ", but the body is not valid JSON");
     case PROBE_HTTP_BODY_JSON_MEMBER_MISSING:
         return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_CONTENT,
-                                         ", but the body has no %s",
+                                         ", but the JSON body has no %s",
                                          probe_outcome_sanitize_text(json_path).text);
     case PROBE_HTTP_BODY_JSON_VALUE_MISMATCH:
         return probe_outcome_set_failure(
@@ -69,7 +70,7 @@ static bool evaluate_body(const struct probe_observation *observation,
             probe_outcome_sanitize_text(observation->http->found_json_value).text);
     case PROBE_HTTP_BODY_CHECK_NO_MEMORY:
         return probe_outcome_set_unknown(verdict, PROBE_REASON_OTHER,
-                                         ", but regha had no memory to look at the body");
+                                         ", but regha ran out of memory while checking the body");
     }
     return probe_outcome_set_success(verdict, "");
 }
@@ -80,15 +81,15 @@ bool probe_verdict_http_evaluate(const struct probe_observation *observation,
     const struct probe_params *const params = observation->params;
     const struct probe_reply *const reply = observation->reply;
 
-    probe_outcome_append_message(verdict, "%d in %s", reply->status,
+    probe_outcome_append_message(verdict, "HTTP %d in %s", reply->status,
                                  probe_outcome_format_duration(observation->elapsed_ns).text);
     if (!is_status_accepted(params, reply->status))
         return fail_with_http_status(observation, verdict);
     if (params->expected.header[0] != '\0' && !reply->expected_header_matches)
         return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_CONTENT, "%s%s",
                                          reply->has_expected_header
-                                             ? ", but the header has another value than "
-                                             : ", but without the header ",
+                                             ? ", but a header does not match "
+                                             : ", but a header is missing: ",
                                          probe_outcome_sanitize_text(params->expected.header).text);
     return evaluate_body(observation, verdict);
 }
@@ -105,8 +106,8 @@ bool probe_verdict_http_evaluate_harbor(const struct probe_observation *observat
         (body == PROBE_HTTP_BODY_INVALID_JSON || (body == PROBE_HTTP_BODY_JSON_MEMBER_MISSING &&
                                                   observation->http->found_json_value[0] == '\0')))
         return probe_outcome_fail_as_wrong_server(verdict, observation->reply,
-                                                  "the health of a Harbor");
-    probe_outcome_append_message(verdict, "%d in %s", observation->reply->status,
+                                                  "Harbor's health API");
+    probe_outcome_append_message(verdict, "HTTP %d in %s", observation->reply->status,
                                  probe_outcome_format_duration(observation->elapsed_ns).text);
     if (!is_ok)
         return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_STATUS, "");
@@ -116,7 +117,7 @@ bool probe_verdict_http_evaluate_harbor(const struct probe_observation *observat
             probe_outcome_sanitize_text(observation->http->found_json_value).text);
     if (body == PROBE_HTTP_BODY_JSON_MEMBER_MISSING)
         return probe_outcome_set_failure(
-            verdict, PROBE_REASON_BAD_CONTENT, ", but it has no component \"%s\"",
+            verdict, PROBE_REASON_BAD_CONTENT, ", but Harbor reports no component \"%s\"",
             probe_outcome_sanitize_text(observation->http->found_json_value).text);
     return evaluate_body(observation, verdict);
 }

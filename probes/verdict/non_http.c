@@ -18,8 +18,8 @@ bool probe_verdict_non_http_evaluate_ping(const struct probe_observation *observ
 {
     verdict->is_arp_only = observation->has_arp_entry;
     if (observation->has_arp_entry)
-        return probe_outcome_set_success(verdict, "no echo, but it answers ARP");
-    return probe_outcome_set_success(verdict, "echo in %s",
+        return probe_outcome_set_success(verdict, "no ping reply, but the host answers ARP");
+    return probe_outcome_set_success(verdict, "ping reply in %s",
                                      probe_outcome_format_duration(observation->elapsed_ns).text);
 }
 
@@ -54,8 +54,8 @@ bool probe_verdict_non_http_evaluate_redis(const struct probe_observation *obser
         return probe_outcome_set_success(
             verdict, "PONG in %s", probe_outcome_format_duration(observation->elapsed_ns).text);
     if (needs_auth || reply->is_auth_reply)
-        probe_outcome_append_message(verdict, needs_auth ? "asks for credentials: "
-                                                         : "refuses the credentials: ");
+        probe_outcome_append_message(verdict, needs_auth ? "authentication required: "
+                                                         : "credentials rejected: ");
     append_redis_reply(reply, verdict);
     /*
      * The result is inconclusive if the probe's credentials are missing, wrong or lack permissions,
@@ -74,24 +74,24 @@ static const char *describe_file_error(int error)
 {
     switch (error) {
     case ENOENT:
-        return "there is no such file";
+        return "no such file or directory";
     case ENOTDIR:
-        return "there is a file where its folder should be";
+        return "a component of the path is not a directory";
     case EACCES:
     case EPERM:
-        return "reghad may not look there";
+        return "permission denied for reghad";
     case ESTALE:
-        return "it is gone from its server";
+        return "stale file handle";
     case EIO:
-        return "its disk or server fails to read";
+        return "I/O error on the disk or file server";
     case ENOTCONN:
-        return "the program behind its file system is gone";
+        return "the file system is disconnected (its FUSE daemon may have exited)";
     case ELOOP:
-        return "its links go round in a circle";
+        return "too many levels of symbolic links";
     case ETIMEDOUT:
     case EHOSTDOWN:
     case EHOSTUNREACH:
-        return "its server does not answer";
+        return "the file server is not responding";
     default:
         return NULL;
     }
@@ -106,7 +106,7 @@ static bool evaluate_file_error(const struct probe_observation *observation,
     if (text != NULL)
         probe_outcome_append_message(verdict, "%s", text);
     else
-        probe_outcome_append_message(verdict, "it cannot be looked at, error %d", error);
+        probe_outcome_append_message(verdict, "cannot access the path, errno %d", error);
     if (error == EACCES || error == EPERM)
         return probe_outcome_set_unknown(verdict, PROBE_REASON_OTHER, "");
     if (observation->params->file.require_free_space)
@@ -128,11 +128,11 @@ static bool evaluate_free_space(const struct probe_observation *observation,
     verdict->is_storage_full = file->is_full;
     if (file->is_full)
         return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_CONTENT,
-                                         "its file system is full");
+                                         "the file system is full");
     if (file->is_readonly)
         return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_CONTENT,
-                                         "its file system is mounted read-only");
-    return probe_outcome_set_success(verdict, "there, with room, seen in %s",
+                                         "the file system is mounted read-only");
+    return probe_outcome_set_success(verdict, "exists and has free space, checked in %s",
                                      probe_outcome_format_duration(observation->elapsed_ns).text);
 }
 
@@ -146,19 +146,20 @@ bool probe_verdict_non_http_evaluate_file(const struct probe_observation *observ
         return evaluate_file_error(observation, verdict);
     if (conditions->require_mount_point && !file->is_mount_point)
         return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_CONTENT,
-                                         "nothing is mounted there");
+                                         "the path is not a mount point");
     if (conditions->require_free_space)
         return evaluate_free_space(observation, verdict);
     probe_outcome_append_message(verdict, "%s",
-                                 conditions->require_mount_point ? "mounted" : "there");
+                                 conditions->require_mount_point ? "mounted" : "exists");
     if (conditions->max_age_ns == 0)
         return probe_outcome_set_success(
-            verdict, ", seen in %s", probe_outcome_format_duration(observation->elapsed_ns).text);
-    probe_outcome_append_message(verdict, ", changed %s ago",
+            verdict, ", checked in %s",
+            probe_outcome_format_duration(observation->elapsed_ns).text);
+    probe_outcome_append_message(verdict, ", modified %s ago",
                                  probe_outcome_format_duration(file->age_ns).text);
     if (file->age_ns <= conditions->max_age_ns)
         return probe_outcome_set_success(verdict, "");
-    return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_CONTENT, ", wanted at most %s",
+    return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_CONTENT, ", expected at most %s",
                                      probe_outcome_format_duration(conditions->max_age_ns).text);
 }
 
@@ -179,7 +180,7 @@ static bool evaluate_exit_status(const struct probe_observation *observation,
 {
     const int code = observation->exec->status_or_signal;
 
-    probe_outcome_append_message(verdict, "status %d in %s", code,
+    probe_outcome_append_message(verdict, "exit status %d in %s", code,
                                  probe_outcome_format_duration(observation->elapsed_ns).text);
     append_command_output(observation->exec, verdict);
     if (code == 0)
@@ -197,7 +198,7 @@ bool probe_verdict_non_http_evaluate_exec(const struct probe_observation *observ
         return evaluate_exit_status(observation, verdict);
     case PROBE_EXEC_TIMEOUT:
         return probe_outcome_set_failure(
-            verdict, PROBE_REASON_TIMEOUT, "the command was killed after %s",
+            verdict, PROBE_REASON_TIMEOUT, "the command timed out after %s and was killed",
             probe_outcome_format_duration(observation->params->timeout_ns).text);
     case PROBE_EXEC_KILLED_BY_SIGNAL:
         return probe_outcome_set_unknown(verdict, PROBE_REASON_OTHER,

@@ -86,16 +86,16 @@ void probe_outcome_append_wrong_server_text(struct probe_verdict *verdict,
                                             const struct probe_reply *reply,
                                             const char *expected_server)
 {
-    probe_outcome_append_message(verdict, "%d", reply->status);
+    probe_outcome_append_message(verdict, "HTTP %d", reply->status);
     if (reply->server_header[0] != '\0')
         probe_outcome_append_message(verdict, " from \"%s\"",
                                      probe_outcome_sanitize_text(reply->server_header).text);
     if (reply->is_html)
-        probe_outcome_append_message(verdict, " with a web page");
+        probe_outcome_append_message(verdict, " with an HTML page");
     /* This message comes from Go's net/http, which MinIO and registries use. */
     if (probe_reply_body_starts_with(reply, "Client sent an HTTP request to an HTTPS server"))
-        probe_outcome_append_message(verdict, ", which wants https");
-    probe_outcome_append_message(verdict, ", not %s", expected_server);
+        probe_outcome_append_message(verdict, " (the server requires https)");
+    probe_outcome_append_message(verdict, ", expected %s", expected_server);
 }
 
 bool probe_outcome_fail_as_wrong_server(struct probe_verdict *verdict,

@@ -44,7 +44,7 @@ static void record_pull_error(const struct probe_observation *observation,
         return;
     }
     verdict->pull_error = PROBE_PULL_ERROR_BLOB_UNAVAILABLE;
-    probe_outcome_append_message(verdict, "the manifest is read, but not its %s: ",
+    probe_outcome_append_message(verdict, "the manifest is readable, but its %s is not: ",
                                  observation->step == PROBE_STEP_PULL_MANIFEST ? "first image"
                                                                                : "blob");
 }
@@ -60,14 +60,14 @@ static bool evaluate_redirect(const struct probe_observation *observation,
     }
     record_pull_error(observation, verdict);
     if (http->redirect.kind == PROBE_REDIRECT_INVALID)
-        return probe_outcome_set_success(verdict, "%d without a place that regha can follow to",
+        return probe_outcome_set_success(verdict,
+                                         "HTTP %d with a missing or unusable Location header",
                                          observation->reply->status);
     if (http->redirect.kind != PROBE_REDIRECT_LOOPBACK)
-        return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_CONTENT,
-                                         "the redirects do not end");
+        return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_CONTENT, "too many redirects");
     verdict->pull_error = PROBE_PULL_ERROR_LOOPBACK_REDIRECT;
     return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_CONTENT,
-                                     "that is the client itself");
+                                     "clients cannot reach a loopback address");
 }
 
 /*
@@ -84,8 +84,8 @@ static bool evaluate_pull_error_response(const struct probe_observation *observa
                                      strcmp(code, "NoSuchKey") != 0;
 
     record_pull_error(observation, verdict);
-    probe_outcome_append_message(verdict, "%d%s", observation->reply->status,
-                                 observation->reply->is_html ? " with a web page" : "");
+    probe_outcome_append_message(verdict, "HTTP %d%s", observation->reply->status,
+                                 observation->reply->is_html ? " with an HTML page" : "");
     if (code[0] != '\0' || probe_reply_get_registry_error(observation->reply, code))
         probe_outcome_append_message(verdict, ", %s", probe_outcome_sanitize_text(code).text);
     return affects_all_clients || observation->reply->status >= 500
@@ -99,13 +99,13 @@ static bool evaluate_unanswered_pull(const struct probe_observation *observation
     record_pull_error(observation, verdict);
     if (observation->transfer == PROBE_TRANSFER_TIMEOUT)
         return probe_outcome_set_success(
-            verdict, "no answer in %s",
+            verdict, "no response in %s",
             probe_outcome_format_duration(observation->params->timeout_ns).text);
     if (observation->transfer == PROBE_TRANSFER_CONNECTION_REFUSED)
         return probe_outcome_set_success(verdict, "connection refused");
     return probe_outcome_set_success(
         verdict, "%s",
-        probe_outcome_sanitize_text(observation->detail[0] ? observation->detail : "no answer")
+        probe_outcome_sanitize_text(observation->detail[0] ? observation->detail : "no response")
             .text);
 }
 
@@ -121,7 +121,7 @@ static bool select_pull_step(const struct probe_observation *observation,
     if (next_object == PROBE_JSON_PULL_NOTHING ||
         (next_object == PROBE_JSON_PULL_MANIFEST && observation->step == PROBE_STEP_PULL_MANIFEST))
         return probe_outcome_set_success(
-            verdict, "%d in %s, no blob of %s to pull", observation->reply->status,
+            verdict, "HTTP %d in %s, %s has no blob to pull", observation->reply->status,
             probe_outcome_format_duration(observation->elapsed_ns).text,
             probe_request_get_image_reference(observation->params));
     verdict->next_step =
@@ -143,7 +143,7 @@ static bool evaluate_pull_step(const struct probe_observation *observation,
         return evaluate_pull_error_response(observation, verdict);
     if (observation->step == PROBE_STEP_PULL_MANIFEST)
         return select_pull_step(observation, verdict);
-    return probe_outcome_set_success(verdict, "200 in %s, with a blob%s%s",
+    return probe_outcome_set_success(verdict, "HTTP 200 in %s, pulled a blob%s%s",
                                      probe_outcome_format_duration(observation->elapsed_ns).text,
                                      server[0] != '\0' ? " from " : "",
                                      probe_outcome_sanitize_text(server).text);
@@ -160,7 +160,7 @@ static void check_certificate_name(const struct probe_observation *observation,
     probe_request_get_host(observation->params, host);
     verdict->pull_error = PROBE_PULL_ERROR_CERT_NAME_MISMATCH;
     verdict->text[0] = '\0';
-    probe_outcome_append_message(verdict, "its certificate has no subjectAltName for %s",
+    probe_outcome_append_message(verdict, "the certificate has no subjectAltName for %s",
                                  probe_outcome_sanitize_text(host).text);
 }
 
@@ -179,7 +179,7 @@ get_http_observation(const struct probe_observation *observation)
 static bool succeed_without_storage_test(struct probe_verdict *verdict, const char *reason)
 {
     verdict->storage_test_skipped = true;
-    return probe_outcome_set_success(verdict, "%s: nothing was read", reason);
+    return probe_outcome_set_success(verdict, "%s; storage not checked", reason);
 }
 
 static bool set_next_step(struct probe_verdict *verdict, enum probe_request_step next)
@@ -188,13 +188,13 @@ static bool set_next_step(struct probe_verdict *verdict, enum probe_request_step
     return false;
 }
 
-/* Appends, for example, "200 in 2 ms", and the error code from the body. */
+/* Appends, for example, "HTTP 200 in 2 ms", and the error code from the body. */
 static void append_response_summary(const struct probe_observation *observation,
                                     struct probe_verdict *verdict)
 {
     char code[PROBE_REPLY_HEADER_VALUE_BYTES];
 
-    probe_outcome_append_message(verdict, "%d in %s", observation->reply->status,
+    probe_outcome_append_message(verdict, "HTTP %d in %s", observation->reply->status,
                                  probe_outcome_format_duration(observation->elapsed_ns).text);
     if (observation->reply->status >= 400 &&
         probe_reply_get_registry_error(observation->reply, code))
@@ -231,7 +231,7 @@ static bool evaluate_bearer_challenge(const struct probe_observation *observatio
         return set_next_step(verdict, PROBE_STEP_REGISTRY_READ);
     if (error == NULL)
         return set_next_step(verdict, PROBE_STEP_GET_TOKEN);
-    probe_outcome_append_message(verdict, "%d in %s, but its realm \"%s\" ",
+    probe_outcome_append_message(verdict, "HTTP %d in %s, but token realm \"%s\" ",
                                  observation->reply->status,
                                  probe_outcome_format_duration(observation->elapsed_ns).text,
                                  probe_outcome_sanitize_text(http->auth_challenge.realm).text);
@@ -253,18 +253,19 @@ static bool evaluate_auth_challenge(const struct probe_observation *observation,
     if (http->credential_state == PROBE_HTTP_CREDENTIALS_LOADED &&
         http->auth_challenge.scheme == PROBE_AUTH_SCHEME_BASIC)
         return set_next_step(verdict, PROBE_STEP_REGISTRY_READ);
-    probe_outcome_append_message(verdict, "%d in %s", observation->reply->status,
+    probe_outcome_append_message(verdict, "HTTP %d in %s", observation->reply->status,
                                  probe_outcome_format_duration(observation->elapsed_ns).text);
     switch (http->credential_state) {
     case PROBE_HTTP_CREDENTIALS_NONE:
-        return succeed_without_storage_test(verdict, ", asks for credentials");
+        return succeed_without_storage_test(verdict, ", authentication required");
     case PROBE_HTTP_CREDENTIALS_UNREADABLE:
-        return succeed_without_storage_test(verdict,
-                                            ", asks for credentials, which regha cannot read");
+        return succeed_without_storage_test(
+            verdict, ", authentication required, but the probe's credentials are unreadable");
     case PROBE_HTTP_CREDENTIALS_LOADED:
         break;
     }
-    return succeed_without_storage_test(verdict, ", asks for neither Basic nor Bearer");
+    return succeed_without_storage_test(
+        verdict, ", unsupported authentication scheme (not Basic or Bearer)");
 }
 
 static bool evaluate_api_version_check(const struct probe_observation *observation,
@@ -273,7 +274,7 @@ static bool evaluate_api_version_check(const struct probe_observation *observati
     const struct probe_reply *const reply = observation->reply;
 
     if ((reply->status < 500 && !reply->has_registry_api_header) || reply->status == 404)
-        return probe_outcome_fail_as_wrong_server(verdict, reply, "the /v2/ of a registry");
+        return probe_outcome_fail_as_wrong_server(verdict, reply, "a registry's /v2/ endpoint");
     if (reply->status == 200)
         return set_next_step(verdict, PROBE_STEP_REGISTRY_READ);
     return reply->status == 401 ? evaluate_auth_challenge(observation, verdict)
@@ -288,13 +289,11 @@ static bool evaluate_failed_token_request(const struct probe_observation *observ
                                           struct probe_verdict *verdict)
 {
     if (observation->transfer == PROBE_TRANSFER_TIMEOUT)
-        return succeed_without_storage_test(
-            verdict, "/v2/ is well, the token server does not answer in time");
+        return succeed_without_storage_test(verdict, "/v2/ is OK, but the token server timed out");
     if (observation->transfer != PROBE_TRANSFER_TLS_ERROR &&
         (observation->transfer != PROBE_TRANSFER_LOCAL_ERROR || observation->detail[0] == '\0'))
-        return succeed_without_storage_test(verdict,
-                                            "/v2/ is well, the token server cannot be asked");
-    probe_outcome_append_message(verdict, "/v2/ is well, the token server: %s",
+        return succeed_without_storage_test(verdict, "/v2/ is OK, but the token request failed");
+    probe_outcome_append_message(verdict, "/v2/ is OK, token request failed: %s",
                                  probe_outcome_sanitize_text(observation->detail).text);
     return succeed_without_storage_test(verdict, "");
 }
@@ -324,9 +323,9 @@ static bool evaluate_token_response(const struct probe_observation *observation,
         return set_next_step(verdict, PROBE_STEP_REGISTRY_READ);
     if (observation->transfer != PROBE_TRANSFER_DONE)
         return evaluate_failed_token_request(observation, verdict);
-    probe_outcome_append_message(verdict, "/v2/ is well, the token server answers %d", status);
+    probe_outcome_append_message(verdict, "/v2/ is OK, but the token server returned %d", status);
     if (status == 401 || status == 403)
-        return succeed_without_storage_test(verdict, ", the credentials are refused");
+        return succeed_without_storage_test(verdict, " (credentials rejected)");
     return succeed_without_storage_test(verdict, status == 200 ? " without a token" : "");
 }
 
@@ -342,13 +341,13 @@ static bool evaluate_auth_failure(const struct probe_observation *observation,
     if (http->credential_state == PROBE_HTTP_CREDENTIALS_LOADED &&
         http->auth_challenge.scheme == PROBE_AUTH_SCHEME_BEARER && !http->token_requested)
         return set_next_step(verdict, PROBE_STEP_GET_TOKEN);
-    probe_outcome_append_message(verdict, "%d in %s", observation->reply->status,
+    probe_outcome_append_message(verdict, "HTTP %d in %s", observation->reply->status,
                                  probe_outcome_format_duration(observation->elapsed_ns).text);
     verdict->are_credentials_rejected = http->credential_state == PROBE_HTTP_CREDENTIALS_LOADED;
     return succeed_without_storage_test(verdict,
                                         http->credential_state == PROBE_HTTP_CREDENTIALS_LOADED
-                                            ? ", refuses the credentials"
-                                            : ", asks for credentials");
+                                            ? ", credentials rejected"
+                                            : ", authentication required");
 }
 
 /*
@@ -393,7 +392,8 @@ static bool evaluate_image_read_response(const struct probe_observation *observa
          http->auth_challenge.scheme != PROBE_AUTH_SCHEME_NONE))
         return evaluate_auth_failure(observation, verdict);
     if (reply->status == 200 || reply->status == 404)
-        return probe_outcome_fail_as_wrong_server(verdict, reply, "a registry's answer to a read");
+        return probe_outcome_fail_as_wrong_server(verdict, reply,
+                                                  "a manifest or blob from a registry");
     return fail_with_http_status(observation, verdict);
 }
 
@@ -405,11 +405,11 @@ static bool evaluate_debug_health(const struct probe_observation *observation,
         return select_pull_step(observation, verdict);
     if (observation->reply->status == 200)
         return probe_outcome_set_success(
-            verdict, "200 in %s, read and /debug/health",
+            verdict, "HTTP 200 in %s, read and /debug/health are OK",
             probe_outcome_format_duration(observation->elapsed_ns).text);
     verdict->failure_origin = PROBE_FAILURE_ORIGIN_STORAGE_ERROR;
     return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_STATUS,
-                                     "the read is well, /debug/health says %d",
+                                     "the read is OK, but /debug/health returned %d",
                                      observation->reply->status);
 }
 

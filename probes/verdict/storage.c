@@ -21,25 +21,25 @@ static const struct {
     const char *code, *description;
 } error_descriptions[] = {
     {"NoSuchKey", ""},
-    {"NoSuchBucket", "there is no such bucket"},
-    {"SlowDown", "the store asks for patience, or has lost its quorum"},
+    {"NoSuchBucket", "the bucket does not exist"},
+    {"SlowDown", "the storage is throttling requests or has lost quorum"},
     {"SlowDownRead", "not enough drives to read"},
     {"SlowDownWrite", "not enough drives to write"},
-    {"ServiceUnavailable", "the store is not ready"},
-    {"ServerBusy", "the store is overloaded"},
-    {"TooManyRequests", "the store is overloaded"},
-    {"RequestTimeout", "the store could not lock the object in time"},
-    {"XMinioServerNotInitialized", "the store is starting"},
-    {"XMinioIAMNotInitialized", "the store is starting"},
-    {"XMinioBucketMetadataNotInitialized", "the store is starting"},
-    {"XMinioStorageFull", "the store is full"},
-    {"QuotaExceeded", "the quota is used up"},
-    {"XMinioAdminBucketQuotaExceeded", "the quota is used up"},
-    {"RequestTimeTooSkewed", "this host's clock and the store's are too far apart"},
+    {"ServiceUnavailable", "the storage is not ready"},
+    {"ServerBusy", "the storage is overloaded"},
+    {"TooManyRequests", "the storage is overloaded"},
+    {"RequestTimeout", "the storage timed out locking the object"},
+    {"XMinioServerNotInitialized", "the storage is starting"},
+    {"XMinioIAMNotInitialized", "the storage is starting"},
+    {"XMinioBucketMetadataNotInitialized", "the storage is starting"},
+    {"XMinioStorageFull", "the storage is full"},
+    {"QuotaExceeded", "the quota is exceeded"},
+    {"XMinioAdminBucketQuotaExceeded", "the quota is exceeded"},
+    {"RequestTimeTooSkewed", "clock skew between this node and the storage"},
     {"SignatureDoesNotMatch", "the secret key is wrong"},
     {"InvalidAccessKeyId", "the access key is unknown"},
-    {"AccessDenied", "the credentials do not allow this"},
-    {"AuthorizationHeaderMalformed", "most likely the region is another one"},
+    {"AccessDenied", "the key lacks permission"},
+    {"AuthorizationHeaderMalformed", "the region is probably wrong"},
     {"PermanentRedirect", "the bucket is in another region"},
 };
 
@@ -135,9 +135,8 @@ static bool evaluate_s3_read(const struct probe_observation *observation,
     }
     if (!is_ok && params->method == PROBE_METHOD_GET &&
         is_non_s3_response(observation->reply, code))
-        return probe_outcome_fail_as_wrong_server(verdict, observation->reply,
-                                                  "the answer of an S3 store");
-    probe_outcome_append_message(verdict, "%d in %s", observation->reply->status,
+        return probe_outcome_fail_as_wrong_server(verdict, observation->reply, "an S3 response");
+    probe_outcome_append_message(verdict, "HTTP %d in %s", observation->reply->status,
                                  probe_outcome_format_duration(observation->elapsed_ns).text);
     append_error_code(verdict, code);
     verdict->read_access =
@@ -215,9 +214,9 @@ static bool evaluate_interrupted_write(const struct probe_observation *observati
     if (observation->transfer == PROBE_TRANSFER_TIMEOUT)
         return probe_outcome_set_unknown(
             verdict, PROBE_REASON_TIMEOUT,
-            "but the write did not end in time: a silent peer delays it");
+            "but the write timed out; a storage server may be unreachable");
     return probe_outcome_set_unknown(verdict, PROBE_REASON_CONNECTION_RESET,
-                                     "but the write was cut: whether it happened is unknown");
+                                     "but the write was interrupted; its result is unknown");
 }
 
 /*
@@ -234,13 +233,13 @@ static bool evaluate_s3_delete(const struct probe_observation *observation,
     append_read_result(observation, verdict);
     verdict->write_access = PROBE_STORAGE_ACCESS_WORKS;
     (void)probe_outcome_set_success(
-        verdict, "%s in %s", observation->http->is_dry_run_write ? "dry write" : "write 200",
+        verdict, "%s in %s", observation->http->is_dry_run_write ? "dry-run write" : "write 200",
         probe_outcome_format_duration(observation->http->write_duration_ns).text);
     if (has_response && (reply->status / 100 == 2 || reply->status == 404))
         return true;
     probe_outcome_append_message(verdict, observation->http->version_id[0] != '\0'
-                                              ? ", but its version stays"
-                                              : ", but it cannot be deleted");
+                                              ? ", but version delete failed"
+                                              : ", but delete failed");
     if (!has_response)
         return true;
     probe_outcome_append_message(verdict, ": %d", reply->status);
@@ -314,12 +313,12 @@ static void append_minio_health_details(const struct probe_reply *reply,
                                         struct probe_verdict *verdict)
 {
     if (reply->healing_drive_count > 0)
-        probe_outcome_append_message(verdict, ", %d drives heal", reply->healing_drive_count);
+        probe_outcome_append_message(verdict, ", %d drives healing", reply->healing_drive_count);
     if (reply->status == 412 && minio_check == PROBE_MINIO_CHECK_MAINTENANCE)
-        probe_outcome_append_message(verdict, ", this node may not leave now");
+        probe_outcome_append_message(verdict, ", stopping this server would lose quorum");
     else if (reply->status != 200 && minio_check != PROBE_MINIO_CHECK_LIVE &&
              minio_check != PROBE_MINIO_CHECK_READY)
-        probe_outcome_append_message(verdict, ", not enough drives");
+        probe_outcome_append_message(verdict, ", not enough drives online");
 }
 
 /*
@@ -346,19 +345,19 @@ bool probe_verdict_storage_evaluate_minio(const struct probe_observation *observ
                                          store_kind_get(verdict->store_kind)->product,
                                          store_kind_names[verdict->store_kind]);
     if (!is_minio_health_response(reply, minio_check)) {
-        probe_outcome_append_wrong_server_text(verdict, reply, "the health answer of MinIO");
+        probe_outcome_append_wrong_server_text(verdict, reply, "MinIO's health API");
         return probe_outcome_set_unknown(verdict, PROBE_REASON_BAD_CONTENT, "");
     }
     if (minio_check == PROBE_MINIO_CHECK_CLUSTER)
         verdict->write_access = access_result;
     if (minio_check == PROBE_MINIO_CHECK_CLUSTER_READ)
         verdict->read_access = access_result;
-    probe_outcome_append_message(verdict, "%d in %s", reply->status,
+    probe_outcome_append_message(verdict, "HTTP %d in %s", reply->status,
                                  probe_outcome_format_duration(observation->elapsed_ns).text);
     if (!is_ready)
         return probe_outcome_set_failure(
             verdict, is_ok ? PROBE_REASON_BAD_CONTENT : PROBE_REASON_BAD_STATUS,
-            ", but the server says \"%s\"",
+            ", but MinIO reports the status \"%s\"",
             probe_outcome_sanitize_text(reply->minio_server_status).text);
     append_minio_health_details(reply, minio_check, verdict);
     append_quorum(reply, verdict);
@@ -381,13 +380,13 @@ bool probe_verdict_storage_evaluate_garage(const struct probe_observation *obser
         return probe_outcome_set_unknown(verdict, PROBE_REASON_BAD_CONTENT, "");
     }
     verdict->store_kind = STORE_KIND_GARAGE;
-    probe_outcome_append_message(verdict, "%d in %s", reply->status,
+    probe_outcome_append_message(verdict, "HTTP %d in %s", reply->status,
                                  probe_outcome_format_duration(observation->elapsed_ns).text);
     if (reply->status != 200)
         return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_STATUS, ", no write quorum");
     verdict->has_offline_storage_nodes =
         !probe_reply_body_starts_with(reply, "Garage is fully operational");
     return probe_outcome_set_success(verdict, verdict->has_offline_storage_nodes
-                                                  ? ", some nodes are offline"
-                                                  : ", all nodes are online");
+                                                  ? ", some Garage nodes are offline"
+                                                  : ", all Garage nodes are online");
 }

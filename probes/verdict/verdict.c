@@ -23,35 +23,35 @@ static bool evaluate_timeout(const struct probe_observation *observation,
                              struct probe_verdict *verdict)
 {
     static const char *const timeout_messages[PROBE_STAGE_COUNT] = {
-        [PROBE_STAGE_DNS_LOOKUP] = "the name was not resolved",
+        [PROBE_STAGE_DNS_LOOKUP] = "no DNS response",
         [PROBE_STAGE_CONNECT] = "no connection",
-        [PROBE_STAGE_TLS_HANDSHAKE] = "connected, but the TLS handshake was not done",
-        [PROBE_STAGE_AWAIT_RESPONSE] = "connected, but no answer",
+        [PROBE_STAGE_TLS_HANDSHAKE] = "connected, but no TLS handshake",
+        [PROBE_STAGE_AWAIT_RESPONSE] = "connected, but no response",
         /* This text follows the HTTP status code in the message. */
-        [PROBE_STAGE_READ_BODY] = ", but its end did not come",
-        [PROBE_STAGE_AWAIT_ECHO_REPLY] = "no echo",
-        [PROBE_STAGE_RUN_COMMAND] = "the command did not end",
-        [PROBE_STAGE_ACCESS_FILE] = "its file system did not answer",
+        [PROBE_STAGE_READ_BODY] = ", but the body did not complete",
+        [PROBE_STAGE_AWAIT_ECHO_REPLY] = "no ping reply",
+        [PROBE_STAGE_RUN_COMMAND] = "the command did not finish",
+        [PROBE_STAGE_ACCESS_FILE] = "the file system did not respond",
     };
     const struct probe_params *const params = observation->params;
 
     if (observation->stage == PROBE_STAGE_READ_BODY)
-        probe_outcome_append_message(verdict, "%d", observation->reply->status);
+        probe_outcome_append_message(verdict, "HTTP %d", observation->reply->status);
     if (params->type == PROBE_TYPE_REGISTRY && observation->step == PROBE_STEP_REGISTRY_READ) {
-        probe_outcome_append_message(verdict, "/v2/ is well, ");
+        probe_outcome_append_message(verdict, "/v2/ is OK, ");
         verdict->cause_text_offset = strlen(verdict->text);
-        probe_outcome_append_message(verdict, "the read hangs: ");
+        probe_outcome_append_message(verdict, "the storage read hangs: ");
         verdict->failure_origin = PROBE_FAILURE_ORIGIN_STORAGE_TIMEOUT;
     }
     probe_outcome_append_message(verdict, "%s in %s", timeout_messages[observation->stage],
                                  probe_outcome_format_duration(params->timeout_ns).text);
     if (observation->timeout_lateness_ns > params->timeout_ns / MAX_TIMER_LATENESS_DIVISOR)
         return probe_outcome_set_unknown(
-            verdict, PROBE_REASON_TIMEOUT, ", but regha itself was late by %s",
+            verdict, PROBE_REASON_TIMEOUT, "; inconclusive: reghad stalled for %s",
             probe_outcome_format_duration(observation->timeout_lateness_ns).text);
     if (is_minio_cluster_check(params))
         return probe_outcome_set_unknown(verdict, PROBE_REASON_TIMEOUT,
-                                         "; a silent peer delays this check");
+                                         "; an unreachable MinIO server can delay this check");
     return probe_outcome_set_failure(verdict,
                                      observation->stage == PROBE_STAGE_DNS_LOOKUP
                                          ? PROBE_REASON_DNS_ERROR
@@ -68,15 +68,14 @@ static const struct {
     [PROBE_TRANSFER_TIMEOUT] = {PROBE_REASON_TIMEOUT, "timeout"},
     [PROBE_TRANSFER_CONNECTION_REFUSED] = {PROBE_REASON_CONNECTION_REFUSED, "connection refused"},
     [PROBE_TRANSFER_UNREACHABLE] = {PROBE_REASON_UNREACHABLE, "unreachable"},
-    [PROBE_TRANSFER_DNS_ERROR] = {PROBE_REASON_DNS_ERROR, "the name cannot be resolved"},
+    [PROBE_TRANSFER_DNS_ERROR] = {PROBE_REASON_DNS_ERROR, "cannot resolve the host name"},
     [PROBE_TRANSFER_TLS_ERROR] = {PROBE_REASON_TLS_ERROR, "TLS failed"},
     [PROBE_TRANSFER_CONNECTION_RESET] = {PROBE_REASON_CONNECTION_RESET,
-                                         "the connection ended before the answer did"},
-    [PROBE_TRANSFER_BAD_PROTOCOL] = {PROBE_REASON_BAD_CONTENT,
-                                     "what answers is not an HTTP server"},
+                                         "connection closed before the response was complete"},
+    [PROBE_TRANSFER_BAD_PROTOCOL] = {PROBE_REASON_BAD_CONTENT, "the response is not HTTP"},
     [PROBE_TRANSFER_HEADERS_TOO_LONG] = {PROBE_REASON_BAD_CONTENT,
-                                         "the answer's headers do not end"},
-    [PROBE_TRANSFER_LOCAL_ERROR] = {PROBE_REASON_OTHER, "regha itself could not ask"},
+                                         "the response headers are too long"},
+    [PROBE_TRANSFER_LOCAL_ERROR] = {PROBE_REASON_OTHER, "cannot run the check"},
     [PROBE_TRANSFER_OTHER_ERROR] = {PROBE_REASON_OTHER, "failed"},
 };
 
@@ -93,13 +92,13 @@ static bool evaluate_failed_transfer(const struct probe_observation *observation
     if (params->type == PROBE_TYPE_REGISTRY && observation->step != PROBE_STEP_GET_DEBUG_HEALTH)
         verdict->failure_origin = PROBE_FAILURE_ORIGIN_REGISTRY_SERVER;
     if (params->type == PROBE_TYPE_REGISTRY && observation->step == PROBE_STEP_GET_DEBUG_HEALTH)
-        probe_outcome_append_message(verdict, "the read is well, the debug server: ");
+        probe_outcome_append_message(verdict, "the read is OK, but /debug/health failed: ");
     if (observation->transfer == PROBE_TRANSFER_TIMEOUT)
         return evaluate_timeout(observation, verdict);
     probe_outcome_append_message(verdict, "%s",
                                  observation->transfer == PROBE_TRANSFER_BAD_PROTOCOL &&
                                          params->type == PROBE_TYPE_REDIS
-                                     ? "what answers is not Redis"
+                                     ? "the response is not from Redis"
                                      : transfer_errors[observation->transfer].text);
     if (observation->detail[0] != '\0' &&
         observation->transfer != PROBE_TRANSFER_CONNECTION_REFUSED)

@@ -22,8 +22,7 @@
 #define RECONNECT_INTERVAL_NS (1 * NS_PER_S)
 #define ERROR_TEXT_BYTES      192
 #define PERMISSION_DENIED_MESSAGE                                                                  \
-    "regha-launcher may not start units: polkitd is missing, or dbus does not know of it "         \
-    "(systemctl reload dbus)"
+    "regha-launcher is not authorized to start units: install polkitd, then run systemctl reload dbus"
 
 /*
  * Name of a dummy unit instance, used to test whether the launcher may manage units. It is longer
@@ -351,7 +350,7 @@ int registry_dbus_open(struct loop *loop, struct registry_dbus **ret_bus, struct
     struct registry_dbus *bus = calloc(1, sizeof(*bus));
 
     if (bus == NULL)
-        return err_set(err, ENOMEM, "no memory for the system bus");
+        return err_set(err, ENOMEM, "out of memory for the system bus");
     bus->loop = loop;
     bus->io = (struct loop_io){.name = "bus", .fd = -1, .handler = handle_io, .owner = bus};
     loop_timer_init(&bus->timer, "bus", handle_timer, bus);
@@ -422,7 +421,7 @@ static int handle_job_queued(sd_bus_message *message, void *owner, sd_bus_error 
     if (reply_error != NULL && is_access_denied(reply_error))
         copy_text(reason, sizeof(reason), PERMISSION_DENIED_MESSAGE);
     else if (reply_error != NULL)
-        snprintf(reason, sizeof(reason), "systemd does not start %.60s: %.80s", watch->unit_name,
+        snprintf(reason, sizeof(reason), "systemd refused to start %.60s: %.80s", watch->unit_name,
                  reply_error->message != NULL ? reply_error->message : reply_error->name);
     watch->on_job_queued(watch->owner, reply_error != NULL ? reason : NULL, monotime_now());
     return 0;

@@ -185,10 +185,10 @@ static int unpause_child(struct registry_exec_backend *exec, struct err *err)
     if (r == 0)
         r = loop_io_start(exec->loop, &exec->exec_result_io, LOOP_READ);
     if (r < 0)
-        return err_set(err, -r, "cannot watch the process");
+        return err_set(err, -r, "cannot monitor the registry process");
     exec->callbacks->on_forked(exec->owner, &exec->process);
     if (send(exec->exec_result_io.fd, "g", 1, MSG_NOSIGNAL | MSG_DONTWAIT) < 0)
-        return err_set_from_errno(err, "cannot let the process go");
+        return err_set_from_errno(err, "cannot signal the registry process to start");
     return 0;
 }
 
@@ -200,7 +200,7 @@ int registry_exec_backend_start(struct registry_exec_backend *exec,
     int sockets[2];
 
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sockets) < 0)
-        return err_set_from_errno(err, "cannot make a pair of sockets");
+        return err_set_from_errno(err, "cannot create a socket pair");
     CLEANUP(cleanup_close)
     int child_socket = sockets[1];
     struct child child = {start_params, exec->cgroup, child_socket};

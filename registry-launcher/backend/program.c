@@ -40,7 +40,7 @@ bool registry_program_is_allowed(const struct registry_backend_start_params *sta
     if (strcmp(program, start_params->allowlist_entry->binary_path) == 0)
         return true;
     set_failure(ret_failure, REGISTRY_EXIT_START_REFUSED,
-                "the local policy allows %.80s, not %.80s",
+                "the launcher's local policy allows %.70s, not %.70s",
                 start_params->allowlist_entry->binary_path, program);
     return false;
 }
@@ -87,9 +87,9 @@ static int setup_standard_streams(const char *name, struct err *err)
     if (null_fd < 0 || dup2(null_fd, STDIN_FILENO) < 0)
         return err_set_from_errno(err, "cannot open /dev/null");
     if (stream >= 0 && dup2(stream, STDERR_FILENO) < 0)
-        return err_set_from_errno(err, "cannot set its output");
+        return err_set_from_errno(err, "cannot redirect the registry's output");
     if (dup2(STDERR_FILENO, STDOUT_FILENO) < 0)
-        return err_set_from_errno(err, "cannot set its output");
+        return err_set_from_errno(err, "cannot redirect the registry's output");
     return 0;
 }
 
@@ -107,7 +107,8 @@ static bool build_argv_without_bundle(const struct registry_params *params,
         if (strcmp(program->argv[i], REGISTRY_BUNDLE_CONFIG_PATH) == 0) {
             program->argv[i] = params->config_path;
         } else if (strstr(program->argv[i], REGISTRY_BUNDLE_PLACEHOLDER) != NULL) {
-            (void)err_set(err, EINVAL, "its command needs {bundle}, and there is none");
+            (void)err_set(err, EINVAL,
+                          "the command uses {bundle}, but there is no configuration bundle");
             return false;
         }
     }
@@ -154,7 +155,7 @@ static bool add_env_vars_for_start_options(const struct registry_backend_start_p
     if (result == REGISTRY_ENVIRONMENT_OK && start_params->disable_descriptor_cache)
         result = registry_environment_disable_cache(environment);
     if (result != REGISTRY_ENVIRONMENT_OK)
-        (void)err_set(err, EINVAL, "its environment %s",
+        (void)err_set(err, EINVAL, "an entry in the registry's environment %s",
                       registry_environment_file_strerror(result));
     /*
      * Disable OpenTelemetry tracing unless it is configured. Failure is ignored; the environment
@@ -205,7 +206,7 @@ void registry_program_exec(const struct registry_backend_start_params *start_par
     }
     if (strcmp(program.argv[0], start_params->allowlist_entry->binary_path) != 0) {
         set_failure(ret_failure, REGISTRY_EXIT_START_REFUSED,
-                    "the local policy allows %.80s, not %.80s",
+                    "the launcher's local policy allows %.70s, not %.70s",
                     start_params->allowlist_entry->binary_path, program.argv[0]);
         return;
     }

@@ -124,7 +124,7 @@ int registry_state_file_write(const char *dir, struct registry_state_file *state
     if (r == 0)
         r = file_replace(AT_FDCWD, &target, file.bytes, file.length_bytes);
     return r == 0 ? 0
-                  : err_set(err, -r, "cannot write the state of %s in %s: %s", name, dir,
+                  : err_set(err, -r, "cannot write the state file of \"%s\" in %s: %s", name, dir,
                             strerror(-r));
 }
 
@@ -185,7 +185,7 @@ int registry_state_file_read(const char *dir, const char *name,
     if (r == 0)
         r = parse_file(&file, name, ret_state, ret_desired_state);
     return r == 0 ? 0
-                  : err_set(err, -r, "cannot use the state of %.32s in %s: %s", name, dir,
+                  : err_set(err, -r, "cannot load the state file of \"%.32s\" in %s: %s", name, dir,
                             strerror(-r));
 }
 

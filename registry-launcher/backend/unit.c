@@ -219,7 +219,7 @@ static void handle_poll_timer(struct loop_timer *timer, struct monotime now)
     unit->poll_count++;
     if (unit->phase == REGISTRY_UNIT_STARTING && !unit->start_request_sent &&
         request_unit_start(unit) < 0) {
-        fail_start(unit, "systemd cannot be asked over the system bus", now);
+        fail_start(unit, "cannot send the request to systemd over D-Bus", now);
         return;
     }
     if (unit->phase == REGISTRY_UNIT_EXITING && unit->poll_count >= EXIT_POLLS_MAX) {
@@ -228,7 +228,7 @@ static void handle_poll_timer(struct loop_timer *timer, struct monotime now)
     }
     if (unit->phase == REGISTRY_UNIT_STARTING && unit->poll_count >= START_POLLS_MAX) {
         (void)registry_dbus_stop_unit(&unit->watch);
-        fail_start(unit, "systemd does not answer", now);
+        fail_start(unit, "systemd is not responding", now);
         return;
     }
     if (unit->phase == REGISTRY_UNIT_EXITING && unit->poll_count == EXIT_POLLS_BEFORE_SIGKILL)
@@ -270,7 +270,8 @@ int registry_unit_start(struct registry_unit *unit, struct registry_dbus *bus, c
     struct registry_program_exec_failure stale_report;
 
     if (bus == NULL)
-        return err_set(err, EOPNOTSUPP, "systemd does not run here: use the backend \"exec\"");
+        return err_set(err, EOPNOTSUPP,
+                       "systemd is not running; set the registry's backend to \"exec\"");
     int r = watch_unit(unit, bus, name);
     if (r == 0) {
         /* Discard the report of a previous start. */
@@ -282,7 +283,7 @@ int registry_unit_start(struct registry_unit *unit, struct registry_dbus *bus, c
     if (r == 0)
         return 0;
     registry_unit_detach(unit);
-    return err_set(err, -r, "systemd cannot be reached over the system bus");
+    return err_set(err, -r, "cannot connect to systemd over D-Bus");
 }
 
 int registry_unit_adopt(struct registry_unit *unit, struct registry_dbus *bus, const char *name,

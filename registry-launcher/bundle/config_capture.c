@@ -40,7 +40,8 @@ static int add_bundle_item(struct bundle *bundle, const struct bundle_item *item
 {
     return bundle_add(bundle, item)
                ? 0
-               : err_set(err, E2BIG, "a registry has more than %d files and texts",
+               : err_set(err, E2BIG,
+                         "the registry's configuration has more than %d files and settings",
                          BUNDLE_ITEMS_MAX);
 }
 
@@ -129,7 +130,7 @@ static int add_variable_to_bundle(struct bundle *bundle, const char *text, struc
     char *name = value == NULL ? NULL : strndup(text, (size_t)(value - text));
 
     if (name == NULL)
-        return err_set(err, EINVAL, "its environment is no list of NAME=value");
+        return err_set(err, EINVAL, "the registry's environment must be a list of NAME=value");
     const struct bundle_item item = {BUNDLE_ITEM_ENV_VARIABLE, name, value + 1, strlen(value + 1)};
     /* `name` is not freed because the child exits soon. */
     return add_bundle_item(bundle, &item, err);
@@ -172,17 +173,18 @@ static int build_bundle(const struct registry_config_capture *capture,
     bundle_sort(&bundle);
     const size_t size_bytes = bundle_get_encoded_size(&bundle);
     if (size_bytes > BUNDLE_BYTES_MAX)
-        return err_set(err, EFBIG, "the files of the registry are larger than %d KiB together",
+        return err_set(err, EFBIG, "the registry's configuration files exceed %d KiB in total",
                        BUNDLE_BYTES_MAX / 1024);
     uint8_t *bytes = malloc(size_bytes);
     if (bytes == NULL || bundle_encode(&bundle, bytes, size_bytes) < 0)
-        return err_set(err, EINVAL, "a file or a variable of the registry is named twice");
+        return err_set(err, EINVAL,
+                       "a file or environment variable of the registry is listed twice");
     digest_compute(bytes, size_bytes, result->digest);
     result->bundle_bytes = (uint32_t)size_bytes;
     const int sealed_fd = sealed_memfd_new(bytes, size_bytes);
-    return sealed_fd < 0
-               ? err_set(err, -sealed_fd, "cannot make a memory file: %s", strerror(-sealed_fd))
-               : sealed_fd;
+    return sealed_fd < 0 ? err_set(err, -sealed_fd, "cannot create an in-memory file: %s",
+                                   strerror(-sealed_fd))
+                         : sealed_fd;
 }
 
 static bool is_same_file(const struct registry_binary_info *a, const struct registry_binary_info *b)
@@ -278,12 +280,12 @@ static void parse_helper_reply(struct registry_helper_process_reply *reply, cons
         memset(&result->binary, 0, sizeof(result->binary));
     if (reply->error_message != NULL)
         snprintf(result->error, sizeof(result->error),
-                 "the configuration cannot be read by %.32s: %.100s", user, reply->error_message);
+                 "cannot read the configuration as user %.32s: %.100s", user, reply->error_message);
     else if (result->error[0] == '\0' &&
              (!digest_is_valid(result->digest) || result->bundle_bytes > BUNDLE_BYTES_MAX ||
               !sealed_memfd_is_valid(reply->fd, result->bundle_bytes)))
         snprintf(result->error, sizeof(result->error),
-                 "the process that reads the configuration answers nonsense");
+                 "invalid reply from the process that reads the configuration");
     if (result->error[0] == '\0')
         result->bundle_fd = cleanup_take_fd(&reply->fd);
     else

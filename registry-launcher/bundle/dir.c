@@ -195,15 +195,15 @@ static int write_bundle_dir(const struct registry_bundle_dir_write_job *job, con
     remove_dir(parent_fd, job->digest);
     move_dir_aside(parent_fd, job->digest);
     if (mkdirat(parent_fd, TEMP_DIR_NAME, 0700) < 0)
-        return err_set_from_errno(err, "cannot make a folder in %.100s", parent_path);
+        return err_set_from_errno(err, "cannot create a directory in %.100s", parent_path);
     CLEANUP(cleanup_close)
     int dir_fd = openat(parent_fd, TEMP_DIR_NAME, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     const int r = dir_fd < 0 ? -errno : write_files(dir_fd, path, job, bundle);
     if (r < 0)
-        return err_set(err, -r, "cannot write the bundle into %.100s: %s", parent_path,
+        return err_set(err, -r, "cannot write the configuration bundle to %.100s: %s", parent_path,
                        strerror(-r));
     if (renameat(parent_fd, TEMP_DIR_NAME, parent_fd, job->digest) < 0)
-        return err_set_from_errno(err, "cannot name the bundle in %.100s", parent_path);
+        return err_set_from_errno(err, "cannot rename the bundle directory in %.100s", parent_path);
     remove_unused_dirs(job, parent_fd);
     return 0;
 }
@@ -214,15 +214,17 @@ static int install_bundle(const struct registry_bundle_dir_write_job *job, struc
     struct bundle bundle;
 
     if (registry_bundle_dir_build_path(job->base_dir, job->name, job->digest, path) < 0)
-        return err_set(err, ENAMETOOLONG, "the folder of the bundle has too long a name");
+        return err_set(err, ENAMETOOLONG, "the path of the bundle directory is too long");
     if (is_bundle_installed(path, job->digest))
         return 0;
     if (job->bytes == NULL)
-        return err_set(err, ENOENT, "the bundle %.12s has not come yet", job->digest);
+        return err_set(err, ENOENT, "configuration bundle %.12s has not been received yet",
+                       job->digest);
     digest_compute(job->bytes, job->length_bytes, digest);
     if (strcmp(digest, job->digest) != 0 ||
         bundle_decode(job->bytes, job->length_bytes, &bundle) < 0)
-        return err_set(err, EPROTO, "what came is not the bundle %.12s", job->digest);
+        return err_set(err, EPROTO, "the received data does not match configuration bundle %.12s",
+                       job->digest);
     return write_bundle_dir(job, path, &bundle, err);
 }
 
@@ -253,11 +255,11 @@ void registry_bundle_dir_parse_write_reply(const struct registry_helper_process_
                                            char ret_error[REGISTRY_BUNDLE_DIR_ERROR_BYTES])
 {
     struct install_result install_result = {
-        .error = "the process that writes the bundle answers nonsense"};
+        .error = "invalid reply from the process that writes the configuration bundle"};
 
     if (reply->error_message != NULL)
         snprintf(install_result.error, sizeof(install_result.error),
-                 "the bundle cannot be written: %.100s", reply->error_message);
+                 "cannot write the configuration bundle: %.100s", reply->error_message);
     else if (reply->length_bytes == sizeof(install_result))
         memcpy(&install_result, reply->bytes, sizeof(install_result));
     install_result.error[sizeof(install_result.error) - 1] = '\0';
@@ -336,7 +338,8 @@ static int build_command_from_bundle(const struct file *file, const char *path, 
     digest_compute(file->bytes, file->length_bytes, actual_digest);
     if (strcmp(actual_digest, digest) != 0 ||
         bundle_decode((const uint8_t *)file->bytes, file->length_bytes, &bundle) < 0)
-        return err_set(err, EPROTO, "what is in %.150s is another bundle", path);
+        return err_set(err, EPROTO, "the configuration bundle in %.150s does not match its digest",
+                       path);
     const size_t size_bytes = file->length_bytes + PATH_REWRITE_EXTRA_BYTES;
     command_line->strings = malloc(size_bytes);
     struct string_writer string_writer = {
@@ -344,13 +347,13 @@ static int build_command_from_bundle(const struct file *file, const char *path, 
         command_line->strings,
         size_bytes};
     if (command_line->strings == NULL)
-        return err_set(err, ENOMEM, "no memory for the bundle");
+        return err_set(err, ENOMEM, "out of memory for the bundle");
     if (!write_argv_and_environment(&string_writer, &bundle, command_line)) {
         registry_bundle_dir_free_command_line(command_line);
-        return err_set(err, EINVAL,
-                       "the bundle in %.150s has a command or variable that is not "
-                       "allowed",
-                       path);
+        return err_set(
+            err, EINVAL,
+            "the configuration bundle in %.150s has a command or variable that is not allowed",
+            path);
     }
     return 0;
 }

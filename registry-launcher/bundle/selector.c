@@ -16,7 +16,8 @@ static void record_failure(struct registry_bundle_selector *selector, const char
                            const char *error)
 {
     if (strcmp(selector->failed_write_digest, digest) != 0)
-        log_warning("the bundle of the registry cannot be put in its folder",
+        log_warning("cannot write the registry's configuration bundle to disk" LOG_ID(
+                        "the bundle of the registry cannot be put in its folder"),
                     "registry=%s digest=%.12s reason=\"%s\"", selector->desired_state->params.name,
                     digest, error);
     snprintf(selector->failed_write_digest, sizeof(selector->failed_write_digest), "%s", digest);
@@ -90,8 +91,9 @@ void registry_bundle_selector_receive(struct registry_bundle_selector *selector,
     int owned_fd = fd;
 
     if (!sealed_memfd_is_valid(owned_fd, bundle->bundle_bytes)) {
-        log_err("a bundle did not come in sealed memory", "registry=%s",
-                selector->desired_state->params.name);
+        log_err("ignoring a configuration bundle that was not passed in a sealed memfd" LOG_ID(
+                    "a bundle did not come in sealed memory"),
+                "registry=%s", selector->desired_state->params.name);
         return;
     }
     if (selector->received_bundle_fd >= 0)
@@ -136,7 +138,7 @@ static int start_write(struct registry_bundle_selector *selector, int bundle_fd,
             job.length_bytes = (size_t)stat.st_size;
         bytes = sealed_memfd_map(bundle_fd, job.length_bytes);
         if (bytes == NULL)
-            return err_set_from_errno(err, "cannot map the bundle");
+            return err_set_from_errno(err, "cannot map the configuration bundle into memory");
         job.bytes = bytes;
     }
     if (r == 0)

@@ -199,7 +199,7 @@ void registry_exec_probes_set_desired_states(
         const char *error_message =
             registry_validation_check_exec_probe_desired_state(desired_states[i]);
         if (error_message != NULL) {
-            log_err("the goal of an exec probe is refused" LOG_ID(
+            log_err("rejected invalid exec probe settings from reghad" LOG_ID(
                         "a goal for the command of a probe makes no sense"),
                     "reason=\"%s\"", error_message);
             continue;
@@ -210,8 +210,7 @@ void registry_exec_probes_set_desired_states(
         if (probe_command != NULL)
             apply_probe_desired_state(probe_command, desired_states[i], now);
         else
-            report_start_failure(probes, desired_states[i],
-                                 "there is no room for the command of another probe");
+            report_start_failure(probes, desired_states[i], "too many exec probes");
     }
 }
 
@@ -221,7 +220,7 @@ int registry_exec_probes_new(const struct registry_launcher_context *context,
     struct registry_exec_probes *probes = calloc(1, sizeof(*probes));
 
     if (probes == NULL)
-        return err_set(err, ENOMEM, "no memory for the commands of probes");
+        return err_set(err, ENOMEM, "out of memory for exec probes");
     probes->context = context;
     *ret_probes = probes;
     return 0;

@@ -92,7 +92,7 @@ static void write_marker_file(const struct hook *hook)
     const int length = snprintf(text, sizeof(text), "%u %lld\n", hook->queue.current_change.state,
                                 (long long)hook->queue.current_change.changed_at_ns);
     if (fd < 0 || write(fd, text, (size_t)length) != length)
-        log_warning("the note of a hook cannot be written" LOG_ID(
+        log_warning("cannot write the state file of a hook" LOG_ID(
                         "a restart of the launcher would tell a hook again"),
                     "vrouter=%s", hook->latest_desired_state.name);
 }
@@ -122,8 +122,8 @@ static void record_hook_failure(struct hook *hook, const char *reason)
     hook->status.failure_count++;
     snprintf(hook->status.last_error, sizeof(hook->status.last_error), "%.60s: %.120s",
              hook->program_path, reason);
-    log_warning("a hook failed", "vrouter=%s state=%s program=%s reason=\"%s\"",
-                hook->current_desired_state.name,
+    log_warning("a hook (notify script) failed" LOG_ID("a hook failed"),
+                "vrouter=%s state=%s program=%s reason=\"%s\"", hook->current_desired_state.name,
                 registry_message_hook_state_name(hook->queue.current_change.state),
                 hook->program_path, reason);
 }
@@ -141,13 +141,13 @@ static void log_hook_output(const struct hook *hook,
 
         snprintf(text, sizeof(text), "%.*s", (int)MIN(length, 199), line);
         if (length > 0)
-            log_info("output of a hook" LOG_ID("a hook says"), "vrouter=%s program=%s text=\"%s\"",
-                     hook->current_desired_state.name, hook->program_path,
-                     log_quote(text, quoted_line, sizeof(quoted_line)));
+            log_info("output of a hook (notify script)" LOG_ID("a hook says"),
+                     "vrouter=%s program=%s text=\"%s\"", hook->current_desired_state.name,
+                     hook->program_path, log_quote(text, quoted_line, sizeof(quoted_line)));
         line += length + (line[length] == '\n');
     }
     if (*line != '\0' || exit_info->dropped_output_bytes > 0)
-        log_info("output of a hook is cut" LOG_ID("a hook says more than is kept"),
+        log_info("the output of a hook was truncated" LOG_ID("a hook says more than is kept"),
                  "vrouter=%s program=%s", hook->current_desired_state.name, hook->program_path);
 }
 
@@ -185,10 +185,10 @@ static void handle_program_exit(void *owner, const struct registry_program_resul
 
     log_hook_output(hook, exit_info);
     if (exit_info->timed_out)
-        record_hook_failure(hook, "it was killed, for its time was over");
+        record_hook_failure(hook, "timed out and was killed");
     else if (exit_info->is_status_known &&
              (exit_info->was_signaled || exit_info->status_or_signal != 0)) {
-        snprintf(reason, sizeof(reason), "it ended with %s %d",
+        snprintf(reason, sizeof(reason), "terminated with %s %d",
                  exit_info->was_signaled ? "signal" : "status", exit_info->status_or_signal);
         record_hook_failure(hook, reason);
     }
@@ -285,7 +285,7 @@ static void run_next_program(struct hook *hook, struct monotime now)
     while (registry_hook_queue_next_program(&hook->queue, count, &i)) {
         if (i == 0) {
             hook->current_desired_state = hook->latest_desired_state;
-            log_info("hooks are run for a change of state" LOG_ID("hooks are told"),
+            log_info("running hooks (notify scripts) for a state change" LOG_ID("hooks are told"),
                      "vrouter=%s state=%s programs=%zu", hook->latest_desired_state.name,
                      registry_message_hook_state_name(hook->queue.current_change.state), count);
         }
@@ -320,7 +320,8 @@ static struct hook *add_hook(struct registry_hooks *hooks,
     struct hook *hook = hooks->count < REGISTRY_HOOKS_MAX ? calloc(1, sizeof(*hook)) : NULL;
 
     if (hook == NULL) {
-        log_err("there is no room for another hook", "vrouter=%s", desired_state->name);
+        log_err("too many hooks, ignoring one" LOG_ID("there is no room for another hook"),
+                "vrouter=%s", desired_state->name);
         return NULL;
     }
     hook->hooks = hooks;
@@ -410,7 +411,8 @@ void registry_hooks_set_desired_states(
     for (size_t i = 0; i < count; i++) {
         const char *error_message = registry_validation_check_hook_desired_state(desired_states[i]);
         if (error_message != NULL) {
-            log_err("the goal of a hook is refused" LOG_ID("a goal for a hook makes no sense"),
+            log_err("rejected invalid hook settings from reghad" LOG_ID(
+                        "a goal for a hook makes no sense"),
                     "reason=\"%s\"", error_message);
             continue;
         }
@@ -448,7 +450,7 @@ int registry_hooks_new(const struct registry_launcher_context *context,
     struct registry_hooks *hooks = calloc(1, sizeof(*hooks));
 
     if (hooks == NULL)
-        return err_set(err, ENOMEM, "no memory for the hooks");
+        return err_set(err, ENOMEM, "out of memory for the hooks");
     hooks->context = context;
     *ret_hooks = hooks;
     return 0;

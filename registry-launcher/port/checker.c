@@ -257,18 +257,18 @@ static void describe_port_owner(const struct port_owner *owner, uint16_t port, c
     const struct passwd *user = owner->is_socket_found ? getpwuid(owner->uid) : NULL;
 
     if (owner->process_name[0] != '\0' && owner->systemd_unit[0] != '\0')
-        snprintf(description, size_bytes, "port %u is taken by %s (pid %d, %s)", port,
+        snprintf(description, size_bytes, "port %u is in use by %s (pid %d, %s)", port,
                  owner->process_name, owner->pid, owner->systemd_unit);
     else if (owner->process_name[0] != '\0')
-        snprintf(description, size_bytes, "port %u is taken by %s (pid %d)", port,
+        snprintf(description, size_bytes, "port %u is in use by %s (pid %d)", port,
                  owner->process_name, owner->pid);
     else if (owner->systemd_unit[0] != '\0')
-        snprintf(description, size_bytes, "port %u is taken by %s", port, owner->systemd_unit);
+        snprintf(description, size_bytes, "port %u is in use by %s", port, owner->systemd_unit);
     else if (user != NULL)
-        snprintf(description, size_bytes, "port %u is taken by a process of the user %.32s", port,
+        snprintf(description, size_bytes, "port %u is in use by a process of user %.32s", port,
                  user->pw_name);
     else
-        snprintf(description, size_bytes, "port %u is taken", port);
+        snprintf(description, size_bytes, "port %u is in use", port);
 }
 
 /*
@@ -440,8 +440,8 @@ const char *registry_port_checker_describe_port_owner(struct registry_port_check
     struct err err;
 
     if (checker->owner_description[0] == '\0')
-        snprintf(checker->owner_description, sizeof(checker->owner_description), "port %u is taken",
-                 checker->busy_address.port);
+        snprintf(checker->owner_description, sizeof(checker->owner_description),
+                 "port %u is in use", checker->busy_address.port);
     if (!monotime_is_deadline_reached(checker->next_owner_search_at, now) ||
         registry_helper_process_is_busy(&checker->owner_search_helper))
         return checker->owner_description;

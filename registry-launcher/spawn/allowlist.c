@@ -15,19 +15,21 @@ static int lookup_result_to_error(enum registry_allowlist_result result, size_t 
     case REGISTRY_ALLOWLIST_FOUND:
         return 0;
     case REGISTRY_ALLOWLIST_NO_SUCH_NAME:
-        return err_set(err, EACCES, "the local policy %s does not name the registry %s", path,
-                       name);
+        return err_set(err, EACCES, "the launcher's local policy %s does not list registry \"%s\"",
+                       path, name);
     case REGISTRY_ALLOWLIST_FILE_TOO_LARGE:
-        return err_set(err, EACCES, "the local policy %s is larger than %d bytes", path,
+        return err_set(err, EACCES, "the launcher's local policy %s is larger than %d bytes", path,
                        REGISTRY_ALLOWLIST_FILE_BYTES_MAX);
     case REGISTRY_ALLOWLIST_BAD_LINE:
-        return err_set(err, EACCES, "%s:%zu: must be NAME USER BINARY", path, line);
+        return err_set(err, EACCES, "%s:%zu: the line must have the form NAME USER BINARY", path,
+                       line);
     case REGISTRY_ALLOWLIST_PATH_NOT_ABSOLUTE:
         return err_set(err, EACCES, "%s:%zu: the path of the binary must be absolute", path, line);
     case REGISTRY_ALLOWLIST_DUPLICATE_ENTRY:
-        return err_set(err, EACCES, "%s:%zu: names the registry %s again", path, line, name);
+        return err_set(err, EACCES, "%s:%zu: duplicate entry for registry \"%s\"", path, line,
+                       name);
     }
-    return err_set(err, EACCES, "the local policy %s cannot be understood", path);
+    return err_set(err, EACCES, "cannot parse the launcher's local policy %s", path);
 }
 
 /*
@@ -43,11 +45,14 @@ static ssize_t read_allowlist_file(const char *path,
     CLEANUP(cleanup_close)
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
     if (fd < 0 || fstat(fd, &stat) < 0)
-        return err_set_from_errno(err, "cannot read the local policy %s", path);
+        return err_set_from_errno(err, "cannot read the launcher's local policy %s", path);
     if (!S_ISREG(stat.st_mode) || stat.st_uid != 0 || (stat.st_mode & (S_IWGRP | S_IWOTH)) != 0)
-        return err_set(err, EACCES, "the local policy %s is not root's alone to write", path);
+        return err_set(err, EACCES,
+                       "the launcher's local policy %s must be a file that only root can write",
+                       path);
     const ssize_t length = read(fd, text, REGISTRY_ALLOWLIST_FILE_BYTES_MAX + 1);
-    return length < 0 ? err_set_from_errno(err, "cannot read the local policy %s", path) : length;
+    return length < 0 ? err_set_from_errno(err, "cannot read the launcher's local policy %s", path)
+                      : length;
 }
 
 int registry_allowlist_lookup(const char *path, const char *name, const char *program,
@@ -63,7 +68,7 @@ int registry_allowlist_lookup(const char *path, const char *name, const char *pr
     const enum registry_allowlist_result result =
         registry_allowlist_parse_find_entry(text, (size_t)length, &query, ret_entry, &line);
     if (result == REGISTRY_ALLOWLIST_NO_SUCH_NAME && program != NULL)
-        return err_set(err, EACCES, "the local policy %s does not allow %s %s", path, name,
-                       program);
+        return err_set(err, EACCES, "the launcher's local policy %s does not allow %s %s", path,
+                       name, program);
     return lookup_result_to_error(result, line, path, program != NULL ? program : name, err);
 }

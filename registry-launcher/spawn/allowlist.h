@@ -2,8 +2,8 @@
 /*
  * spawn/allowlist - loads the allowlist of programs that the launcher may run.
  *
- * Only root may write the file; messages call it the "local policy". It is read on every lookup,
- * because it is small and root may have changed it.
+ * Only root may write the file; messages call it the "launcher's local policy". It is read on
+ * every lookup, because it is small and root may have changed it.
  */
 #ifndef REGISTRY_LAUNCHER_SPAWN_ALLOWLIST_H
 #define REGISTRY_LAUNCHER_SPAWN_ALLOWLIST_H

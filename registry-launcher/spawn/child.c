@@ -73,13 +73,13 @@ int registry_child_reset_inherited_state(struct err *err)
      * a systemd unit does.
      */
     if (setsid() < 0 && errno != EPERM)
-        return err_set_from_errno(err, "cannot make a session");
+        return err_set_from_errno(err, "cannot create a session (setsid)");
     reset_oom_score();
     reset_scheduling();
     reset_resource_limits();
     umask(S_IWGRP | S_IWOTH);
     if (chdir("/") < 0)
-        return err_set_from_errno(err, "cannot change to /");
+        return err_set_from_errno(err, "cannot change directory to /");
     return 0;
 }
 
@@ -92,10 +92,10 @@ static int find_user(const char *user, uid_t *ret_uid, gid_t *ret_gid, struct er
     if (found_entry == NULL && errno != 0)
         return err_set_from_errno(err, "cannot look up the user %s", user);
     if (found_entry == NULL)
-        return err_set(err, EACCES, "there is no user %s", user);
+        return err_set(err, EACCES, "user %s does not exist", user);
     if (entry.pw_uid == 0)
         return err_set(err, EACCES,
-                       "the user %s is uid 0, and what is started here never runs as root", user);
+                       "user %s has uid 0; regha-launcher does not run programs as root", user);
     *ret_uid = entry.pw_uid;
     *ret_gid = entry.pw_gid;
     return 0;
@@ -131,7 +131,7 @@ static int drop_capabilities(struct err *err)
     if (prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0) < 0)
         return err_set_from_errno(err, "cannot clear the ambient capabilities");
     if (syscall(SYS_capset, &header, no_capabilities) < 0)
-        return err_set_from_errno(err, "cannot give up capabilities");
+        return err_set_from_errno(err, "cannot drop capabilities");
     return 0;
 }
 
@@ -146,15 +146,15 @@ int registry_child_switch_user(const char *user, struct err *err)
     if (r < 0)
         return r;
     if (initgroups(user, gid) < 0 || setresgid(gid, gid, gid) < 0)
-        return err_set_from_errno(err, "cannot take the groups of %s", user);
+        return err_set_from_errno(err, "cannot set the groups of user %s", user);
     if (setresuid(uid, uid, uid) < 0)
-        return err_set_from_errno(err, "cannot become the user %s", user);
+        return err_set_from_errno(err, "cannot switch to user %s", user);
     r = drop_capabilities(err);
     if (r < 0)
         return r;
     if (getresuid(&real_uid, &effective_uid, &saved_uid) < 0 || real_uid != uid ||
         effective_uid != uid || saved_uid != uid)
-        return err_set(err, EACCES, "is not the user %s after becoming it", user);
+        return err_set(err, EACCES, "wrong user or group ID after switching to user %s", user);
     return 0;
 }
 

@@ -130,7 +130,7 @@ static void handle_child_reply(struct loop_io *io, unsigned events, struct monot
     if (length < 0 && (errno == EAGAIN || errno == EINTR))
         return;
     if (length < 1) {
-        deliver_failure(helper, "the process that was to do it died", now);
+        deliver_failure(helper, "the helper process died", now);
         return;
     }
     message.bytes[length - 1] = '\0';
@@ -170,7 +170,7 @@ static void handle_timeout(struct loop_timer *timer, struct monotime now)
 
     registry_process_signal_group(&helper->process, SIGKILL);
     (void)registry_process_signal(&helper->process, SIGKILL);
-    deliver_failure(helper, "no answer in time", now);
+    deliver_failure(helper, "the helper process timed out", now);
 }
 
 void registry_helper_process_init(struct registry_helper_process *helper, struct loop *loop,
@@ -200,7 +200,7 @@ int registry_helper_process_start(struct registry_helper_process *helper,
     int sockets[2];
 
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sockets) < 0)
-        return err_set_from_errno(err, "cannot make a pair of sockets");
+        return err_set_from_errno(err, "cannot create a socket pair");
     CLEANUP(cleanup_close)
     int parent_socket = sockets[0];
     CLEANUP(cleanup_close)
@@ -222,7 +222,7 @@ int registry_helper_process_start(struct registry_helper_process *helper,
         registry_helper_process_cancel(helper);
         loop_io_stop(helper->loop, &helper->exit_io);
         registry_process_kill_child(&helper->process);
-        return err_set(err, -r, "cannot watch a process");
+        return err_set(err, -r, "cannot monitor the helper process");
     }
     return 0;
 }

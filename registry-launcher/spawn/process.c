@@ -52,8 +52,8 @@ int registry_process_start(int (*child_main)(void *argument), void *argument,
         .pid = pid, .is_child = true, .start_time_ticks = read_start_time_ticks(pid)};
     process.pidfd = process_open_exit_fd(pid);
     if (process.pidfd < 0) {
-        const int r =
-            err_set(err, -process.pidfd, "cannot watch a process: %s", strerror(-process.pidfd));
+        const int r = err_set(err, -process.pidfd, "cannot monitor a child process: %s",
+                              strerror(-process.pidfd));
         (void)kill(pid, SIGKILL);
         (void)waitpid(pid, NULL, 0); /* Returns quickly because the child was just killed. */
         return r;

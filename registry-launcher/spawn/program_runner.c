@@ -24,7 +24,7 @@ static int redirect_stdio(int output_fd, struct err *err)
 
     if (null_fd < 0 || dup2(null_fd, STDIN_FILENO) < 0 || dup2(output_fd, STDOUT_FILENO) < 0 ||
         dup2(output_fd, STDERR_FILENO) < 0)
-        return err_set_from_errno(err, "cannot set its streams");
+        return err_set_from_errno(err, "cannot redirect the program's input and output");
     return 0;
 }
 
@@ -178,7 +178,7 @@ int registry_program_runner_start(struct registry_program_runner *runner,
     int pipe_fds[2];
 
     if (pipe2(pipe_fds, O_CLOEXEC) < 0)
-        return err_set_from_errno(err, "cannot make a pipe");
+        return err_set_from_errno(err, "cannot create a pipe");
     CLEANUP(cleanup_close)
     int write_fd = pipe_fds[1];
     struct child_args child_args = {job, write_fd};

@@ -195,8 +195,8 @@ def pause_until_replaced(pair, guest, other):
 
 def require_named(guest, other):
     said = wait_said(guest, "show health", "stood still")
-    require("this machine stood still" in guest.log_text(), "the journal does not name the standstill")
-    require("this machine stood still" not in other.log_text(), "the other node takes the standstill for its own")
+    require("this machine was paused and its clock stopped" in guest.log_text(), "the journal does not name the standstill")
+    require("this machine was paused and its clock stopped" not in other.log_text(), "the other node takes the standstill for its own")
     return said
 
 

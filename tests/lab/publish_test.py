@@ -55,13 +55,13 @@ def lockout(cluster, _):
     run(node, "user", "add", "alice")
     users = path_of(node, USERS).read_text()
     wait_for("the probe to log in", lambda: "read" in json.dumps(node.ctl_json("show", "probes")) and
-             "nothing was read" not in node.ctl("show", "probes").stdout, 30, every=0.3)
+             "storage not checked" not in node.ctl("show", "probes").stdout, 30, every=0.3)
     path_of(node, USERS).unlink()
     require("missing on this node" in run(node, "bundle", "publish", status=6), "a vanished file was published")
     cluster.write(USERS, "# nobody\n", 0o640, "docker-registry")
     for _ in range(2):  # the retry must be rolled back as well
-        require("refuses the credentials" in run(node, "apply", status=1), "a lockout passed its trial")
-        wait_for("the probe to log in again", lambda: "refuses" not in node.ctl("show", "probes").stdout, 30, every=0.3)
+        require("credentials rejected" in run(node, "apply", status=1), "a lockout passed its trial")
+        wait_for("the probe to log in again", lambda: "credentials rejected" not in node.ctl("show", "probes").stdout, 30, every=0.3)
     require("bundle retry" in node.ctl("show", "health", check=False).stdout, "health does not advise bundle retry")
     require("rollback is off" in run(node, "bundle", "publish"), "the answer hides that rollback is off")
     cluster.write(USERS, users, 0o640, "docker-registry")

@@ -103,10 +103,10 @@ def check_redis(stage):
     redis(stage, "redis-locked", 6380, "--requirepass", PASSWORD)
     printer.wait("open", "a Redis", health="up", text="PONG in")
     printer.wait("known", "a Redis with a password", health="up", text="PONG in")
-    printer.wait("nobody", "no password", outcome="unknown", reason="denied", text="asks for credentials")
-    printer.wait("unknown", "a wrong password", outcome="unknown", reason="denied", text="refuses the credentials")
-    printer.wait("missing", "no such credentials", outcome="unknown", text="regha itself could not ask")
-    printer.wait("web", "a web server", outcome="failure", reason="content", text="is not Redis")
+    printer.wait("nobody", "no password", outcome="unknown", reason="denied", text="authentication required")
+    printer.wait("unknown", "a wrong password", outcome="unknown", reason="denied", text="credentials rejected")
+    printer.wait("missing", "no such credentials", outcome="unknown", text="cannot run the check")
+    printer.wait("web", "a web server", outcome="failure", reason="content", text="is not from Redis")
     if any(PASSWORD in line.text or "is-not-it" in line.text for line in printer.lines):
         raise Failed("a password is told")
     plain.send_signal(signal.SIGSTOP)
@@ -136,7 +136,7 @@ def check_ping(stage):
     printer = Printer("/usr/bin/setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "--bounding-set=-all",
                       stage.program, *probes)
     for name in ("four", "six", "link"):
-        printer.wait(name, f"an address that answers, {name}", health="up", text="echo in")
+        printer.wait(name, f"an address that answers, {name}", health="up", text="ping reply in")
     printer.wait("silent", "nobody has the address", health="down")
     printer.wait("no-way", "no route", health="down", reason="unreachable")
     printer.wait("no-link", "no such interface", outcome="unknown", text="no such address or interface")
@@ -188,7 +188,7 @@ def check_readonly(stage):
     printer.wait("store", "a read-only mount", health="down", text="read-only")
     printer.stop()
     printer = Printer("unshare", "--mount", "sh", "-c", 'mount -o remount,bind,ro / && exec "$@"', "sh", stage.program, probe)
-    printer.wait("store", "a sandbox in which all mounts are", health="up", text="with room")
+    printer.wait("store", "a sandbox in which all mounts are", health="up", text="has free space")
     shell(f"mount -o remount,ro {store}")
     printer.wait("store", "a read-only file system, seen from there", health="down", text="read-only")
     return printer.stop()
@@ -202,12 +202,12 @@ def check_files(stage):
                       f"name=mount type=file url=file://{mount} mount=true {FAST}",
                       f"name=other type=file url=file://{stage.folder} {FAST}")
     printer.wait("plain", "no file", health="down", reason="content", text="no such file")
-    printer.wait("mount", "a folder", health="down", reason="content", text="nothing is mounted")
+    printer.wait("mount", "a folder", health="down", reason="content", text="not a mount point")
     plain.write_text("x")
     shell(f"mount -t tmpfs none {mount}")
-    printer.wait("plain", "a file", health="up", text="there")
+    printer.wait("plain", "a file", health="up", text="exists")
     printer.wait("mount", "a mount", health="up", text="mounted")
-    printer.wait("young", "it grew old", outcome="failure", reason="content", text="wanted at most 1", seconds=15)
+    printer.wait("young", "it grew old", outcome="failure", reason="content", text="expected at most 1", seconds=15)
     plain.write_text("y")
     printer.wait("young", "it was written", outcome="success")
     mine = helpers()
@@ -215,7 +215,7 @@ def check_files(stage):
         raise Failed(f"4 probes have {len(mine)} processes")
     for pid in mine:
         os.kill(pid, signal.SIGSTOP)
-    printer.wait("other", "its process does not go on", health="down", reason="timeout", text="did not answer")
+    printer.wait("other", "its process does not go on", health="down", reason="timeout", text="did not respond")
     if sorted(helpers()) != sorted(mine):
         raise Failed("another process was sent after one that is stuck")
     for pid in mine:
@@ -229,7 +229,7 @@ def check_files(stage):
     device = hanging_file_system(stuck)
     hanging = Printer(stage.program, f"name=stuck type=file url=file://{stuck} mount=true {FAST}",
                       f"name=other type=file url=file://{stage.folder} {FAST}")
-    hanging.wait("stuck", "a file system that hangs", health="down", reason="timeout", text="did not answer")
+    hanging.wait("stuck", "a file system that hangs", health="down", reason="timeout", text="did not respond")
     hanging.wait("other", "another one does not", health="up")
     count = len(helpers())
     if count != 2:

@@ -37,7 +37,7 @@ def fill(stage, program):
                       f"url=http://{HERE}:9000 read_key=a credentials=store interval=300ms timeout=20s")
     printer.wait("store", "MinIO serves", 90, text="NoSuchBucket")
     signed("PUT", "registry")
-    printer.wait("empty", "without the image no blob is asked for", 60, health="up", text="no blob of library/any")
+    printer.wait("empty", "without the image no blob is asked for", 60, health="up", text="library/any:latest has no blob to pull")
     printer.stop()
     push_nothing(f"http://{HERE}:5000")
     manifests = f"http://{HERE}:5000/v2/library/any/manifests"
@@ -77,13 +77,13 @@ def guarded(stage):
 def pulls(stage):
     serve(stage, 5001, "127.0.0.1")
     proofs, shown = guarded(stage)
-    rows = [("redirect", "http", 5000, "", "up", f"with a blob from {HERE}:9000"),
-            ("index", "http", 5000, "read=library/any:index", "up", f"with a blob from {HERE}:9000"),
-            ("loopback", "http", 5001, "", "down", "redirected to 127.0.0.1:9000: that is the client itself"),
-            ("address", "https", 5002, "", "up", "with a blob"),
-            ("name", "https", 5002, "server_name=registry.example", "up", "with a blob"),
+    rows = [("redirect", "http", 5000, "", "up", f"pulled a blob from {HERE}:9000"),
+            ("index", "http", 5000, "read=library/any:index", "up", f"pulled a blob from {HERE}:9000"),
+            ("loopback", "http", 5001, "", "down", "redirected to 127.0.0.1:9000: clients cannot reach a loopback address"),
+            ("address", "https", 5002, "", "up", "pulled a blob"),
+            ("name", "https", 5002, "server_name=registry.example", "up", "pulled a blob"),
             ("other-name", "https", 5002, "server_name=other.example", "up", "no subjectAltName for other.example"),
-            ("guarded", "https", 5003, proofs, "up", f"with a blob from {HERE}:8443")]
+            ("guarded", "https", 5003, proofs, "up", f"pulled a blob from {HERE}:8443")]
     printer = Printer(stage.program, *(f"name={name} url={scheme}://{HERE}:{port} {PULL} {more}"
                                        for name, scheme, port, more, _, _ in rows))
     for name, *_, health, text in rows + rows[-2:]:  # the last ones again, on connections that are open
@@ -106,7 +106,7 @@ def silent_resolver(stage):
         resolver.bind((HERE, 53))
         printer = Printer(stage.program, f"name=far url=http://{HERE}:5004 {PULL} timeout=1s")
         for _ in range(3):
-            printer.wait("far", "a name that hangs", health="up", text="redirected to blobs.example: no answer")
+            printer.wait("far", "a name that hangs", health="up", text="redirected to blobs.example: no response")
         printer.stop()
 
 

@@ -157,7 +157,7 @@ def storage_and_registry(stage, minio):
     printer.wait("ready", "MinIO is ready", 30, health="up")
     printer.wait("cluster", "MinIO has write quorum", 30, health="up", text="write quorum 1")
     printer.wait("cluster-read", "MinIO has read quorum", 30, health="up", text="read quorum 1")
-    printer.wait("maintenance", "the only node may not leave", 10, health="down", text="may not leave")
+    printer.wait("maintenance", "the only node may not leave", 10, health="down", text="would lose quorum")
     printer.wait("port", "its port takes connections", health="up", text="connected in")
     printer.wait("swapped-registry", "MinIO is no registry", health="down", reason="content", text="MinIO")
 
@@ -173,15 +173,15 @@ def storage_and_registry(stage, minio):
     printer.wait("swapped-minio", "a registry is no MinIO", health="unknown", reason="content")
 
     server.send_signal(signal.SIGSTOP)
-    printer.wait("live", "MinIO is frozen", health="down", reason="timeout", text="no answer in 150 ms")
+    printer.wait("live", "MinIO is frozen", health="down", reason="timeout", text="no response in 150 ms")
     printer.wait("cluster", "that says nothing of the cluster", health="up", outcome="unknown")
     printer.wait("port", "its kernel still takes connections", health="up")
-    printer.wait("read", "/v2/ is well while the read hangs", 15, health="down", text="/v2/ is well, the read hangs")
+    printer.wait("read", "/v2/ is well while the read hangs", 15, health="down", text="/v2/ is OK, the storage read hangs")
     server.send_signal(signal.SIGCONT)
     printer.wait("live", "MinIO thaws", health="up")
     printer.wait("read", "and with it the read", 60, health="up", text="200 in")
     registry.send_signal(signal.SIGSTOP)
-    printer.wait("read", "the registry is frozen", 15, health="down", text="connected, but no answer in 1 s")
+    printer.wait("read", "the registry is frozen", 15, health="down", text="connected, but no response in 1 s")
     registry.kill()
     printer.wait("read", "the registry is killed", health="down", reason="refused")
     server.kill()
@@ -225,9 +225,9 @@ def doors(stage):
     printer.wait("untrusted", "TLS with one nobody knows", health="down", reason="tls", text="self-signed")
     printer.wait("other-name", "TLS with one for another name", health="down", reason="tls", text="subject name")
     printer.wait("no-file", "a CA file that is not there", health="unknown", reason="other", text="/nonexistent.pem")
-    printer.wait("plain", "HTTP to a TLS port", health="down", reason="content", text="wants https")
+    printer.wait("plain", "HTTP to a TLS port", health="down", reason="content", text="requires https")
     printer.wait("tls-on-plain", "TLS to an HTTP port", health="down", reason="tls")
-    printer.wait("auth", "a registry that asks for credentials", 20, health="up", depth="shallow", text="nothing was read")
+    printer.wait("auth", "a registry that asks for credentials", 20, health="up", depth="shallow", text="storage not checked")
     subprocess.run(["/usr/bin/umount", "/etc/ssl/certs"], check=True)
     return printer.stop()
 
@@ -264,9 +264,9 @@ def dead_resolver(stage, resolver):
                       f"name=named-port type=tcp url=tcp://{NAMED}:5003 {fast}",
                       f"name=named-cluster type=minio check=cluster url=http://{NAMED}:5003 {fast}")
     printer.wait("numeric", "who has a number is asked", 20, health="up")
-    printer.wait("named", "no answer from the resolver", health="down", reason="resolve", text="not resolved in ")
-    printer.wait("named-port", "nor for a port", health="down", reason="resolve", text="not resolved in ")
-    printer.wait("named-cluster", "which says nothing of a cluster", outcome="unknown", text="not resolved in")
+    printer.wait("named", "no answer from the resolver", health="down", reason="resolve", text="no DNS response in ")
+    printer.wait("named-port", "nor for a port", health="down", reason="resolve", text="no DNS response in ")
+    printer.wait("named-cluster", "which says nothing of a cluster", outcome="unknown", text="no DNS response in")
     begun, most = time.monotonic(), 0
     while time.monotonic() < begun + 4:
         most = max(most, printer.status("Threads"))

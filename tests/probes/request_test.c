@@ -177,20 +177,21 @@ static void test_builds_and_validates_s3_requests(void **unused)
     probe_request_build_url(&params, PROBE_STEP_FIRST_REQUEST, url);
     assert_string_equal(url, "https://[fd00::1]:9000/");
     params.credential_name[0] = '\0';
-    assert_string_equal(probe_request_validate_params(&params), "it has no credentials");
+    assert_string_equal(probe_request_validate_params(&params), "an s3 probe needs credentials");
     params = make_s3_params();
     params.bucket.write_key[6] = params.bucket.read_key[6] = '\0';
     params.bucket.write_key[5] = params.bucket.read_key[5] = 'x';
-    assert_string_equal(probe_request_validate_params(&params), "its write_key is its read_key");
+    assert_string_equal(probe_request_validate_params(&params),
+                        "write_key must differ from read_key");
     params = make_s3_params();
     params.bucket.name[3] = '/';
-    assert_non_null(strstr(probe_request_validate_params(&params), "its bucket"));
+    assert_non_null(strstr(probe_request_validate_params(&params), "bucket is required"));
     params = make_s3_params();
     params.bucket.read_key[0] = '/';
-    assert_non_null(strstr(probe_request_validate_params(&params), "its read_key"));
+    assert_non_null(strstr(probe_request_validate_params(&params), "read_key is required"));
     params = make_s3_params();
     params.bucket.write_key[2] = '?';
-    assert_non_null(strstr(probe_request_validate_params(&params), "its write_key"));
+    assert_non_null(strstr(probe_request_validate_params(&params), "write_key may contain"));
 }
 
 static const struct {

@@ -93,21 +93,22 @@ static const struct {
     enum probe_pull_error blocker;
     const char *text;
 } redirect_cases[] = {
-    {STORAGE_URL, DONE, 200, "", false, PROBE_PULL_ERROR_NONE, "with a blob from s3.example"},
-    {"", DONE, 404, "", false, PROBE_PULL_ERROR_BLOB_UNAVAILABLE, "but not its blob: 404"},
-    {"", DONE, 500, "", true, PROBE_PULL_ERROR_BLOB_UNAVAILABLE, "but not its blob: 500"},
-    {"", DONE, 307, "", false, PROBE_PULL_ERROR_BLOB_UNAVAILABLE, "307 without a place"},
+    {STORAGE_URL, DONE, 200, "", false, PROBE_PULL_ERROR_NONE, "pulled a blob from s3.example"},
+    {"", DONE, 404, "", false, PROBE_PULL_ERROR_BLOB_UNAVAILABLE, "but its blob is not: HTTP 404"},
+    {"", DONE, 500, "", true, PROBE_PULL_ERROR_BLOB_UNAVAILABLE, "but its blob is not: HTTP 500"},
+    {"", DONE, 307, "", false, PROBE_PULL_ERROR_BLOB_UNAVAILABLE,
+     "307 with a missing or unusable Location"},
     {STORAGE_URL, DONE, 403, "<Code>AccessDenied<", false, PROBE_PULL_ERROR_REDIRECT_FAILED,
      "403, AccessDenied"},
     {STORAGE_URL, DONE, 403, "<Code>SignatureDoesNotMatch<", true, PROBE_PULL_ERROR_REDIRECT_FAILED,
      "NotMatch"},
     {STORAGE_URL, PROBE_TRANSFER_TIMEOUT, 0, "", false, PROBE_PULL_ERROR_REDIRECT_FAILED,
-     "no answer in 1 s"},
+     "no response in 1 s"},
     {STORAGE_URL, PROBE_TRANSFER_DNS_ERROR, 0, "", false, PROBE_PULL_ERROR_REDIRECT_FAILED,
      "s3.example: detail"},
-    {STORAGE_URL, DONE, 302, "", true, PROBE_PULL_ERROR_REDIRECT_FAILED,
-     "the redirects do not end"},
-    {"http://[::1]/", DONE, 307, "", true, PROBE_PULL_ERROR_LOOPBACK_REDIRECT, "the client itself"},
+    {STORAGE_URL, DONE, 302, "", true, PROBE_PULL_ERROR_REDIRECT_FAILED, "too many redirects"},
+    {"http://[::1]/", DONE, 307, "", true, PROBE_PULL_ERROR_LOOPBACK_REDIRECT,
+     "a loopback address"},
 };
 
 static void test_redirect_verdicts(void **unused)

@@ -156,12 +156,12 @@ def retention(stage, minio):
            "<DefaultRetention><Mode>GOVERNANCE</Mode><Days>1</Days></DefaultRetention></Rule></ObjectLockConfiguration>")
     printer = Printer(stage.program, f"name=locked write_key=regha/write {probe}")
     for _ in range(3):
-        printer.wait("locked", "dry writes while the version stays", 20, health="up", reason="denied", text="dry write in")
+        printer.wait("locked", "dry-run writes while the version stays", 20, health="up", reason="denied", text="dry-run write in")
     kept = re.findall("<VersionId>(.*?)</VersionId>", signed("GET", "registry?versions="))
     if len(kept) != 1:
         raise Failed(f"{len(kept)} versions are kept")
     signed("PUT", "minio/admin/v3/set-bucket-quota?bucket=registry", '{"quota": 1, "size": 1, "quotatype": "hard"}')
-    printer.wait("locked", "a dry write notices a full bucket", 20, outcome="failure", text="QuotaExceeded")
+    printer.wait("locked", "a dry-run write notices a full bucket", 20, outcome="failure", text="QuotaExceeded")
     signed("PUT", "minio/admin/v3/set-bucket-quota?bucket=registry", "{}")
     signed("PUT", "registry?object-lock=", "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled>"
            "</ObjectLockConfiguration>")
@@ -205,7 +205,7 @@ def store(stage, minio):
     printer.wait("open", "a secret that all may read is not used", health="unknown", reason="other", text="mode 0644")
     printer.wait("lost", "no secret, no word on the store", health="unknown", text="does not exist")
     server.send_signal(signal.SIGSTOP)
-    printer.wait("read", "MinIO is frozen", health="down", reason="timeout", text="no answer in 1 s")
+    printer.wait("read", "MinIO is frozen", health="down", reason="timeout", text="no response in 1 s")
     server.send_signal(signal.SIGCONT)
     printer.wait("both", "and thaws", 20, health="up", text="read 404 in")
     return printer.stop()
@@ -240,7 +240,7 @@ def odd_stores(stage, _):
     printer.wait("fine", "a store that is well", health="up", text="write 200 in")
     printer.wait("readonly", "reads work, writes do not", health="down", reason="status",
                  text="but write 503 in")
-    printer.wait("hangs", "a write that hangs says nothing", outcome="unknown", reason="timeout", text="did not end in time")
+    printer.wait("hangs", "a write that hangs says nothing", outcome="unknown", reason="timeout", text="the write timed out")
     printer.wait("forbidden", "keys that may not write", health="unknown", reason="denied", text="AccessDenied")
     printer.wait("skewed", "clocks that differ", health="down", reason="denied", text="clock")
     if seen["wrong"] or seen["signatures"] < 10:
@@ -303,9 +303,9 @@ def password_file(stage, *_):
                       f"name=blob read={blob} credentials=puller {common}",
                       f"name=health debug_url=http://127.0.0.1:5003 credentials=puller {common}")
     printer.wait("good", "a password is shown, and storage is read", 20, health="up", depth="deep", text="MANIFEST_UNKNOWN")
-    printer.wait("none", "without one nothing is read", health="up", depth="shallow", text="asks for credentials")
-    printer.wait("wrong", "a wrong one", health="up", depth="shallow", text="refuses the credentials")
-    printer.wait("lost", "one that is not there", health="up", depth="shallow", text="regha cannot read")
+    printer.wait("none", "without one nothing is read", health="up", depth="shallow", text="authentication required")
+    printer.wait("wrong", "a wrong one", health="up", depth="shallow", text="credentials rejected")
+    printer.wait("lost", "one that is not there", health="up", depth="shallow", text="credentials are unreadable")
     printer.wait("blob", "a blob is asked for", health="up", depth="deep", text="404 in")
     printer.wait("health", "and its debug server", health="up", depth="deep", text="read and /debug/health")
     printer.stop()
@@ -313,8 +313,8 @@ def password_file(stage, *_):
     ill = Server(lambda request: (503, {}, b'{"storage":"gone"}'))
     printer = Printer(stage.program, f"name=ill debug_url=http://127.0.0.1:{ill.port} credentials=puller {common}",
                       f"name=no-debug debug_url=http://127.0.0.1:1 credentials=puller {common}")
-    printer.wait("ill", "a debug server that complains", health="down", reason="status", text="/debug/health says 503")
-    printer.wait("no-debug", "one that is not there", health="down", reason="refused", text="the debug server: connection refused")
+    printer.wait("ill", "a debug server that complains", health="down", reason="status", text="/debug/health returned 503")
+    printer.wait("no-debug", "one that is not there", health="down", reason="refused", text="/debug/health failed: connection refused")
     return printer.stop()
 
 
@@ -339,10 +339,10 @@ def tokens(stage, *_):
     printer.wait("good", "who has a token does not miss the server", health="up", depth="deep")
     printer.stop()
     printer = Printer(stage.program, f"name=late credentials=puller {common}", f"name=wrong credentials=wrong {common}")
-    printer.wait("late", "no token is to be had", health="up", depth="shallow", text="the token server answers 500")
+    printer.wait("late", "no token is to be had", health="up", depth="shallow", text="the token server returned 500")
     server.mode, server.life_s, server.given = "well", 4, 0
     printer.wait("late", "then there is", health="up", depth="deep", text="MANIFEST_UNKNOWN")
-    printer.wait("wrong", "but not for everybody", health="up", depth="shallow", text="the credentials are refused")
+    printer.wait("wrong", "but not for everybody", health="up", depth="shallow", text="(credentials rejected)")
     begun, at = time.monotonic(), len(printer.lines)
     while server.given < 3:
         if time.monotonic() > begun + 30:
@@ -355,7 +355,7 @@ def tokens(stage, *_):
     server.server.stop()
     server.server.listener.socket.close()
     printer.wait("late", "the token server is gone, and the last token ends", 20, health="up", depth="shallow",
-                 text="cannot be asked")
+                 text="the token request failed")
     return printer.stop()
 
 
@@ -432,7 +432,7 @@ def certificates(stage, *_):
     printer.wait("none", "no certificate", health="down")
     printer.wait("stranger", "another authority's", health="down")
     for name, claim in (("lost", "one that is not there"), ("no-key", "one without its key"), ("no-ca", "nor whom to trust")):
-        printer.wait(name, claim, health="unknown", reason="other", text="regha itself could not ask")
+        printer.wait(name, claim, health="unknown", reason="other", text="cannot run the check")
     printer.wait("unnamed", "without the name the certificate is another's", health="down", reason="tls")
     printer.wait("other-host", "another Host", health="up")
     printer.wait("json", "a header and JSON", health="up")
@@ -474,7 +474,7 @@ def foreign_tokens(stage, *_):
     urls = [f"url=https://127.0.0.1:{server.port}" for server in servers]
     printer = Printer(stage.program, f"name=foreign {urls[1]} {common}", f"name=own {urls[2]} {common}")
     printer.wait("foreign", "another host's certificate is looked at", health="up", depth="shallow",
-                 text="the token server: SSL certificate problem")
+                 text="token request failed: SSL certificate problem")
     printer.wait("own", "the registry's own is not", health="up", depth="deep", text="200 in")
     printer.stop()
     if shown["foreign"] or not shown["own"]:
@@ -515,11 +515,11 @@ def pages(stage, *_):
     printer.wait("long", "a body that is too long", health="down", reason="content", text="longer than 16 KB")
     printer.wait("early", "found in what is looked at", health="up")
     printer.wait("moved", "a redirect is not followed", health="down", reason="content", text="302 in")
-    printer.wait("deep", "JSON without end", health="down", reason="content", text="no JSON")
+    printer.wait("deep", "JSON without end", health="down", reason="content", text="not valid JSON")
     printer.wait("pointer", "a JSON pointer", health="up")
     printer.wait("other", "to another value", health="down", text='/a/b~1c/0 is "1"')
-    printer.wait("header", "a header with another value", health="down", text="another value")
-    printer.wait("no-header", "a header that is not there", health="down", text="without the header")
+    printer.wait("header", "a header with another value", health="down", text="header does not match")
+    printer.wait("no-header", "a header that is not there", health="down", text="header is missing")
     result = printer.stop()
     server.stop()
     return result

@@ -178,9 +178,11 @@ static void rejects_data_with_wrong_digest(void **state)
         size_t length_bytes;
         const char *digest, *message;
     } rows[] = {
-        {"another one", &first, first.length_bytes, second.digest, "what came is not the bundle"},
-        {"cut short", &first, first.length_bytes - 1, first.digest, "what came is not the bundle"},
-        {"none yet", &first, 0, first.digest, "has not come yet"},
+        {"another one", &first, first.length_bytes, second.digest,
+         "does not match configuration bundle"},
+        {"cut short", &first, first.length_bytes - 1, first.digest,
+         "does not match configuration bundle"},
+        {"none yet", &first, 0, first.digest, "has not been received yet"},
     };
     struct stat st;
 
@@ -206,7 +208,8 @@ static void rewrites_damaged_bundle(void **state)
     assert_string_equal(install(fixture, &sample, 0, sample.digest, ""), "");
     snprintf(path, sizeof(path), "%s/" NAME "/%s/bundle", fixture->dir, sample.digest);
     assert_int_equal(truncate(path, 20), 0);
-    assert_non_null(strstr(install(fixture, &sample, 0, sample.digest, ""), "has not come yet"));
+    assert_non_null(
+        strstr(install(fixture, &sample, 0, sample.digest, ""), "has not been received yet"));
     assert_string_equal(install(fixture, &sample, sample.length_bytes, sample.digest, ""), "");
     assert_true(file_exists(fixture, sample.digest, "bundle", &st));
     assert_int_equal(st.st_size, sample.length_bytes);
@@ -237,9 +240,9 @@ static void validates_helper_reply(void **state)
 
     (void)state;
     registry_bundle_dir_parse_write_reply(&truncated, message);
-    assert_non_null(strstr(message, "answers nonsense"));
+    assert_non_null(strstr(message, "invalid reply"));
     registry_bundle_dir_parse_write_reply(&failed, message);
-    assert_string_equal(message, "the bundle cannot be written: it was killed");
+    assert_string_equal(message, "cannot write the configuration bundle: it was killed");
     memset(overlong_dir, 'l', sizeof(overlong_dir) - 1);
     overlong_dir[sizeof(overlong_dir) - 1] = '\0';
     assert_true(registry_bundle_dir_build_path(overlong_dir, NAME, "d", path) < 0);

@@ -81,7 +81,7 @@ static const struct row rows[] = {
      REGISTRY_FSM_SLOW_START_RETRY_NS},
     {"port taken: slowly again", SPAWNING, ENDED(CANNOT_START, PORT_IN_USE), REGISTRY_FAILED, 0,
      REGISTRY_FSM_START_RETRY_NS},
-    {"systemd does not answer: soon again", SPAWNING, ENDED(CANNOT_START, CAUSE_UNKNOWN),
+    {"systemd is not responding: soon again", SPAWNING, ENDED(CANNOT_START, CAUSE_UNKNOWN),
      REGISTRY_FAILED, 0, REGISTRY_FSM_START_RETRY_NS},
     {"died before its program: no crash", SPAWNING, ENDED(EXITED, SIGNALLED), REGISTRY_FAILED, 0,
      REGISTRY_FSM_START_RETRY_NS},

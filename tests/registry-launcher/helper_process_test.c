@@ -148,7 +148,7 @@ static void times_out_hanging_helper(void **state)
 
     (void)state;
     run_job_with_limit(&fixture, "nobody", hang, LIMIT_NS);
-    assert_string_equal(fixture.failure, "no answer in time");
+    assert_string_equal(fixture.failure, "the helper process timed out");
     assert_true(fixture.elapsed_ns >= LIMIT_NS);
 }
 
@@ -158,7 +158,7 @@ static void reports_helper_crash(void **state)
 
     (void)state;
     run_job(&fixture, "nobody", crash);
-    assert_string_equal(fixture.failure, "the process that was to do it died");
+    assert_string_equal(fixture.failure, "the helper process died");
 }
 
 static void rejects_root_and_unknown_user(void **state)
@@ -168,9 +168,9 @@ static void rejects_root_and_unknown_user(void **state)
     (void)state;
     run_job(&fixture, "root", send_uid);
     assert_string_equal(fixture.failure,
-                        "the user root is uid 0, and what is started here never runs as root");
+                        "user root has uid 0; regha-launcher does not run programs as root");
     run_job(&fixture, "nobody-of-that-name", send_uid);
-    assert_string_equal(fixture.failure, "there is no user nobody-of-that-name");
+    assert_string_equal(fixture.failure, "user nobody-of-that-name does not exist");
 }
 
 static void truncates_oversized_reply(void **state)

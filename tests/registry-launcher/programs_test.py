@@ -152,9 +152,9 @@ def test_refused(stage, want):
         wait_for(f"{name}: {words}", lambda: words in want.hooks.get(name, {}).get("words", ""))
         print(f"  ok {name}: {want.hooks[name]['words']}", flush=True)
 
-    told("fails", fails, "it ended with status 3")
+    told("fails", fails, "terminated with status 3")
     wait_for("its words are in the journal", lambda: any("output of a hook" in line and "some words" in line for line in stage.log_lines))
-    told("hangs", hangs, "it was killed, for its time was over", timeout_ms=500)
+    told("hangs", hangs, "timed out and was killed", timeout_ms=500)
     wait_for("with all it had started", lambda: os.system("pgrep -u nobody -x sleep >/dev/null") != 0)
     told("absent", "/nowhere", "status 127")
     told("other", "/bin/true", "does not allow @hook /bin/true")
@@ -162,7 +162,7 @@ def test_refused(stage, want):
     stage.policy(f"@hook nobody {talks}")
     want.send(hook([talks], MASTER, 1, name="talks"), end="partial")
     wait_for("who talks much ends", lambda: want.hooks.get("talks", {}).get("running") == "0")
-    wait_for("what is not kept is told", lambda: any("vrouter=talks" in line and "output of a hook is cut" in line for line in stage.log_lines))
+    wait_for("what is not kept is told", lambda: any("vrouter=talks" in line and "output of a hook was truncated" in line for line in stage.log_lines))
     lines = [line for line in stage.log_lines if "vrouter=talks" in line]
     check("and fills no journal", len(lines) < 12, len(lines))
     finish(want)

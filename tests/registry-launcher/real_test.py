@@ -346,7 +346,7 @@ def test_crash_loop(stage, want):
     stage.write_config("version: nonsense\n")
     want.seen.clear()
     want.send(stage.goal(budget=3))
-    want.state("the budget is spent", state="failed", cause="exited", pid=0, text="3 restarts within 1m are spent")
+    want.state("the budget is spent", state="failed", cause="exited", pid=0, text="reached the limit of 3 restarts in 1m")
     states = [status["state"] for status in want.seen if status["name"] == "registry"]
     check("with back-off between", "back-off" in states, " ".join(dict.fromkeys(states)))
     check("four starts, four ends", want.status["registry"]["exits_exited"] == "4")
@@ -369,12 +369,12 @@ def test_refusals(stage, want):
     want.state("a right one starts", state="running")
     check("attempts are no starts", int(want.status["registry"]["starts"]) == int(starts) + 1)
     for claim, line, goal, text in (
-            ("uid 0", f"registry root {REGISTRY}", {}, "never runs as root"),
-            ("root by another name", f"registry toor {REGISTRY}", {}, "never runs as root"),
-            ("a user that is not there", f"registry nobody-here {REGISTRY}", {}, "there is no user nobody-here"),
-            ("another binary", f"registry docker-registry {REGISTRY}", {"argv": "/bin/sh|-c|id"}, "the local policy allows"),
-            ("a name that the policy has not", f"other docker-registry {REGISTRY}", {}, "does not name the registry"),
-            ("a policy with a wrong line", f"registry docker-registry {REGISTRY}\nnonsense", {}, "policy:3: must be NAME")):
+            ("uid 0", f"registry root {REGISTRY}", {}, "does not run programs as root"),
+            ("root by another name", f"registry toor {REGISTRY}", {}, "does not run programs as root"),
+            ("a user that is not there", f"registry nobody-here {REGISTRY}", {}, "user nobody-here does not exist"),
+            ("another binary", f"registry docker-registry {REGISTRY}", {"argv": "/bin/sh|-c|id"}, "local policy allows"),
+            ("a name that the policy has not", f"other docker-registry {REGISTRY}", {}, "does not list registry"),
+            ("a policy with a wrong line", f"registry docker-registry {REGISTRY}\nnonsense", {}, "policy:3: the line must have the form NAME")):
         want.send(stage.goal(run=0))
         want.state("stopped", state="stopped")
         stage.policy(line)
@@ -383,7 +383,7 @@ def test_refusals(stage, want):
     want.send(stage.goal(run=0))
     stage.policy(mode=0o666)
     want.send(stage.goal())
-    want.state("a policy that others may write", state="failed", cause="refused", text="not root's alone")
+    want.state("a policy that others may write", state="failed", cause="refused", text="only root can write")
     stage.policy()
     want.state("it is tried again by itself", state="running", seconds=8)
     want.send(stage.goal(run=0))
@@ -397,7 +397,7 @@ def test_port(stage, want):
     wait_for("somebody listens", lambda: socket.socket().connect_ex(("127.0.0.1", PORT)) == 0)
     want.send(stage.goal())
     want.state("its holder is named", state="failed", cause="port-taken",
-               text=f"port {PORT} is taken by python3 (pid {holder.pid}")
+               text=f"port {PORT} is in use by python3 (pid {holder.pid}")
     time.sleep(2.5)
     check("it spends no budget", want.status["registry"]["state"] == "failed")
     holder.kill()
@@ -407,12 +407,12 @@ def test_port(stage, want):
     want.state("stopped", state="stopped")
     with socket.create_server(("127.0.0.1", PORT)):
         want.state("one that does not run says that it could not", state="stopped", cause="port-taken", seconds=15,
-                   text=f"port {PORT} is taken by a process of the user root")
+                   text=f"port {PORT} is in use by a process of user root")
     want.state("and no longer than that", state="stopped", cause="none", seconds=15)
     with socket.create_server(("127.0.0.1", PORT)):
         want.send(stage.goal())
         want.state("somebody else's process is named as far as can be seen", state="failed", cause="port-taken",
-                   text=f"port {PORT} is taken by a process of the user root")
+                   text=f"port {PORT} is in use by a process of user root")
         want.send(stage.goal(listen=""))
         found = want.state("unknown to us, found by the registry itself", state="failed", cause="exited")
         check("it says where to look", "status 1" in found["detail"] or "status 2" in found["detail"])
@@ -429,7 +429,7 @@ def test_drain(stage, want):
     begun = time.monotonic()
     want.send(stage.program(IGNORES_TERM, drain_ms=400, run=0))
     want.state("it drains", state="stopping", passing=True)
-    want.state("then it is killed", state="stopped", cause="killed", text="did not end within 400ms after TERM")
+    want.state("then it is killed", state="stopped", cause="killed", text="did not exit within 400ms of SIGTERM")
     check("at the deadline", 0.35 < time.monotonic() - begun < 20 and not is_alive(pid), f"{time.monotonic() - begun:.2f} s")
 
 
@@ -570,7 +570,7 @@ def test_out_of_memory(stage, want):
     stage.start(lambda: (folder / "cgroup.procs").write_text("0"))
     wait_for("the channel is back", lambda: want.is_ready)
     want.send(stage.program("bytearray(256 * 1024 * 1024)"))
-    want.state("the kernel's kill is told from others", cause="oom", text="was killed by the kernel, out of memory")
+    want.state("the kernel's kill is told from others", cause="oom", text="was killed by the kernel's OOM killer")
     want.send(stage.program("bytearray(256 * 1024 * 1024)", run=0))
     want.state("stopped", state="stopped")
     stage.end(signal.SIGTERM, want)

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""regha-launcher where pidfd_open is refused: it starts, ends and adopts registries all the same, and says so once.
+"""regha-launcher where pidfd_open is not available: it starts, ends and adopts registries all the same, and says so once.
 
 refused_test.py LAUNCHER WANT LIBRARY: as real_test.py, on whose stage it plays; LIBRARY is tests/vrrp/kernel/refusing.c.
 """
@@ -39,7 +39,7 @@ def run():
         os.kill(pid, signal.SIGKILL)
         again = want.state("it is killed and is there again", state="running", cause="signalled", code=9, starts=turn + 2)
         pid = int(again["pid"])
-    check("it was said once", sum("pidfd_open is refused" in line for line in stage.log_lines) == 1)
+    check("it was said once", sum("pidfd_open is not available" in line for line in stage.log_lines) == 1)
     stage.end(signal.SIGKILL, want)
     stage.start()
     want.state("the next launcher adopts it", state="running", pid=pid)

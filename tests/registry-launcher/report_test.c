@@ -17,29 +17,28 @@ struct row {
 };
 
 static const struct row rows[] = {
-    {{REGISTRY_EXIT_STOP_REQUESTED, 0, "", false}, "", REGISTRY_STOPPED, "ended as asked"},
+    {{REGISTRY_EXIT_STOP_REQUESTED, 0, "", false}, "", REGISTRY_STOPPED, "stopped on request"},
     {{REGISTRY_EXIT_STOP_REQUESTED, 1, "", false},
      "",
      REGISTRY_STOPPED,
-     "ended as asked, still busy at the end of its own drain"},
+     "stopped on request, with requests still open after http.draintimeout"},
     {{REGISTRY_EXIT_KILLED_BY_LAUNCHER, 9, "", false},
      "",
      REGISTRY_STOPPED,
-     "did not end within 30s after TERM, was killed"},
+     "did not exit within 30s of SIGTERM and was killed"},
     {{REGISTRY_EXIT_ON_ITS_OWN, 2, "", false}, "", REGISTRY_BACKOFF, "exited with status 2"},
     {{REGISTRY_EXIT_ON_ITS_OWN, 2, "", false},
      "",
      REGISTRY_FAILED,
-     "exited with status 2; 5 restarts within 1m are spent"},
+     "exited with status 2; reached the limit of 5 restarts in 1m"},
     {{REGISTRY_EXIT_ON_ITS_OWN, 1, "", false},
-     "/x cannot be read by y: Permission denied",
+     "/x is not readable by user y: Permission denied",
      REGISTRY_BACKOFF,
-     "exited with status 1; /x cannot be read by y: Permission denied"},
+     "exited with status 1; /x is not readable by user y: Permission denied"},
     {{REGISTRY_EXIT_SIGNALLED, 11, "", false},
      "/x is a FIFO",
      REGISTRY_FAILED,
-     "was killed by signal 11 (SEGV), which regha did not send; 5 restarts within 1m are spent; /x "
-     "is a FIFO"},
+     "was killed by signal 11 (SEGV), which regha did not send; reached the limit of 5 restarts in 1m; /x is a FIFO"},
     {{REGISTRY_EXIT_SIGNALLED, 99, "", false},
      "",
      REGISTRY_BACKOFF,
@@ -47,15 +46,15 @@ static const struct row rows[] = {
     {{REGISTRY_EXIT_OOM, 9, "", false},
      "",
      REGISTRY_BACKOFF,
-     "was killed by the kernel, out of memory"},
+     "was killed by the kernel's OOM killer"},
     {{REGISTRY_EXIT_CAUSE_UNKNOWN, 0, "", false},
      "",
      REGISTRY_BACKOFF,
-     "is gone, and nobody could say how it ended"},
-    {{REGISTRY_EXIT_PORT_IN_USE, 0, "port 5000 is taken by x", false},
+     "exited with an unknown status"},
+    {{REGISTRY_EXIT_PORT_IN_USE, 0, "port 5000 is in use by x", false},
      "/x is a FIFO",
      REGISTRY_BACKOFF,
-     "port 5000 is taken by x"},
+     "port 5000 is in use by x"},
 };
 
 static void describes_each_exit_cause(void **state)
@@ -91,7 +90,7 @@ static void truncates_long_message(void **state)
         (struct registry_restart_policy){.max_restarts = UINT32_MAX, .window_ns = INT64_MAX};
     registry_report_format_exit(&end, "", &fsm, text);
     assert_true(strlen(text) < sizeof(text));
-    assert_non_null(strstr(text, "restarts within"));
+    assert_non_null(strstr(text, "restarts in"));
 }
 
 int main(void)

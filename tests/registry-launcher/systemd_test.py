@@ -199,7 +199,7 @@ def test_failures(machine, want):
     machine.write("/etc/regha/policy-kept", "")
     write_policy(machine, "registry root " + REGISTRY)
     want.send()
-    want.state("uid 0 is refused", state="failed", cause="refused", text="never runs as root")
+    want.state("uid 0 is refused", state="failed", cause="refused", text="does not run programs as root")
     want.send(run=0)
     want.state("stopped", state="stopped")
     write_policy(machine, "registry docker-registry /nonexistent/registry")
@@ -217,7 +217,7 @@ def test_failures(machine, want):
     want.send(budget=5)
     holder = machine.pid("docker-registry.service")
     want.state("the port is Debian's registry's", state="failed", cause="port-taken",
-               text=f"port {PORT} is taken by docker-registry (pid {holder}, docker-registry.service)")
+               text=f"port {PORT} is in use by docker-registry (pid {holder}, docker-registry.service)")
     machine.run("systemctl", "stop", "docker-registry.service")
     want.state("it starts when the port is free", state="running")
     check("the loop was never held up", int(want.process_state["worst_ns"]) < HELD_UP_NS,
@@ -353,7 +353,7 @@ def test_permission(machine, want):
     with want.next_launcher():
         machine.run("systemctl", "restart", "regha-launcher")
     want.send(run=0)
-    want.state("without polkitd it says what a start would meet", state="stopped", cause="refused", text="polkitd is missing")
+    want.state("without polkitd it says what a start would meet", state="stopped", cause="refused", text="install polkitd")
     machine.run("systemctl", "unmask", "--runtime", "polkit")
     want.state("and takes it back by itself", state="stopped", cause="none", seconds=30)
     check("no unit was made for it", "nobody" not in machine.run("systemctl", "list-units", "--all", "regha-registry@*"))

@@ -69,7 +69,7 @@ def met(lan):
     active.reghad.close()
     active.reghad.rivals = {}
     lan.wait("a reghad that comes later is told, too", lambda: rival_of(active, lan.vip))
-    assert "another host has a virtual address of ours" in (lan.folder / f"regha-vrrp-{active.number}.log").read_text()
+    assert "address conflict: another host is using a VIP" in (lan.folder / f"regha-vrrp-{active.number}.log").read_text()
     other.run("ip", "address", "del", f"{lan.vip}/32", "dev", "eth0")
 
 

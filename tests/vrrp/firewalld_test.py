@@ -73,7 +73,7 @@ def own_rules(node):
 
 
 def rebuilt(lan):
-    return (lan.folder / "regha-net-1.log").read_text().count("another program removed the guard's rules")
+    return (lan.folder / "regha-net-1.log").read_text().count("another program removed the self-fencing nftables rules")
 
 
 class Asking:
@@ -107,9 +107,9 @@ class Asking:
 def kill_net(lan, node):
     said = lan.folder / f"regha-net-{node.number}.log"
     node.end("regha-net")
-    before = said.read_text().count("guard is in force")
+    before = said.read_text().count("self-fencing is enabled")
     node.start("regha-net")
-    lan.wait("the guard is in force again", lambda: said.read_text().count("guard is in force") > before, 20)
+    lan.wait("the guard is in force again", lambda: said.read_text().count("self-fencing is enabled") > before, 20)
 
 
 def case(lan):

@@ -116,10 +116,10 @@ def news_lost(lan):
     lan.wait("a guard", handle)
     before = handle()
     overrun("")
-    lan.wait("it looks for itself", lambda: "events of the packet filter were lost, the guard's rules are complete" in log.read_text())
+    lan.wait("it looks for itself", lambda: "nftables events were lost; the self-fencing rules are intact" in log.read_text())
     assert handle() == before, "the table is another one"
     overrun("delete table netdev regha\n")
-    lan.wait("it is put back", lambda: "another program removed the guard's rules" in log.read_text() and handle() not in ([], before))
+    lan.wait("it is put back", lambda: "another program removed the self-fencing nftables rules" in log.read_text() and handle() not in ([], before))
 
 
 def unicast_alone(lan):

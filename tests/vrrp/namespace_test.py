@@ -60,7 +60,7 @@ def resign(lan):
     """SIGTERM: priority 0, the address removed before it ends, the other one after its skew."""
     active, backup = start_pair(lan)
     said = lan.folder / f"regha-net-{active.number}.log"
-    lan.wait("regha-net has reported the address", lambda: "the addresses are held" in said.read_text())
+    lan.wait("regha-net has reported the address", lambda: "the VIPs are assigned" in said.read_text())
     at = now_ns()
     status = active.end("regha-vrrp", signal.SIGTERM)
     assert status == 0, status

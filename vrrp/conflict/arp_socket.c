@@ -47,7 +47,7 @@ static int open_arp_socket(struct vrrp_arp_socket *sockets, struct err *err)
     if (attach_filter(sockets->arp_fd, NULL, 0, ARP_SENDER_OFFSET) < 0 ||
         setsockopt(sockets->arp_fd, SOL_PACKET, PACKET_IGNORE_OUTGOING, &on, sizeof(on)) < 0 ||
         bind(sockets->arp_fd, (const struct sockaddr *)&all_interfaces, sizeof(all_interfaces)) < 0)
-        return err_set_from_errno(err, "cannot listen to ARP");
+        return err_set_from_errno(err, "cannot listen for ARP packets");
     return 0;
 }
 
@@ -71,7 +71,7 @@ static int open_icmpv6_socket(struct vrrp_arp_socket *sockets, struct err *err)
         setsockopt(fd, IPPROTO_ICMPV6, ICMP6_FILTER, &icmp_filter, sizeof(icmp_filter)) < 0 ||
         setsockopt(fd, IPPROTO_IPV6, IPV6_RECVHOPLIMIT, &on, sizeof(on)) < 0 ||
         setsockopt(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, &on, sizeof(on)) < 0)
-        return err_set_from_errno(err, "cannot listen to Neighbor Advertisements");
+        return err_set_from_errno(err, "cannot listen for Neighbor Advertisements");
     return 0;
 }
 

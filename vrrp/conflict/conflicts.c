@@ -194,7 +194,8 @@ static void log_conflict(struct vrrp_conflict_monitor *monitor, const struct vrr
         return;
     if (claim->source.family != 0)
         (void)address_format_host(&claim->source, source);
-    log_warning("another host has a virtual address of ours",
+    log_warning("address conflict: another host is using a VIP" LOG_ID(
+                    "another host has a virtual address of ours"),
                 "vrouter=%s interface=%s address=%s mac=%02x:%02x:%02x:%02x:%02x:%02x "
                 "source=%s held=%d times=%llu suppressed=%llu",
                 router->params.name, router->params.interface,
@@ -331,7 +332,8 @@ static void update_filter(struct vrrp_conflict_monitor *monitor, struct monotime
     if (monitor->is_filter_outdated &&
         log_limit_allows(&monitor->failure_log_limit, FAILURE_LOG_INTERVAL_NS, now,
                          &suppressed_count))
-        log_warning("whether other hosts have an address of ours is not watched, trying again",
+        log_warning("cannot monitor the VIPs for address conflicts, retrying" LOG_ID(
+                        "whether other hosts have an address of ours is not watched, trying again"),
                     "addresses=%zu suppressed=%llu", count, (unsigned long long)suppressed_count);
 }
 

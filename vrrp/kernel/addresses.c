@@ -76,12 +76,14 @@ static void log_status(const struct kernel_status *status,
     if (status->is_converged &&
         (!previous_status->is_converged ||
          previous_status->should_own_addresses != status->should_own_addresses))
-        log_info(status->should_own_addresses ? "the addresses are held"
-                                              : "the addresses are not here",
-                 "router=%s vrid=%u interface=%s addresses=%u", status->name, status->vrid,
-                 status->interface, status->address_count);
+        log_info(
+            status->should_own_addresses
+                ? "the VIPs are assigned to this node" LOG_ID("the addresses are held")
+                : "the VIPs are not assigned to this node" LOG_ID("the addresses are not here"),
+            "router=%s vrid=%u interface=%s addresses=%u", status->name, status->vrid,
+            status->interface, status->address_count);
     if (status->error != 0 && status->error != previous_status->error)
-        log_err("the addresses are not as wanted",
+        log_err("cannot add or remove the VIPs" LOG_ID("the addresses are not as wanted"),
                 "router=%s vrid=%u interface=%s hold=%d error=\"%s\"", status->name, status->vrid,
                 status->interface, status->should_own_addresses, strerror(status->error));
 }
@@ -114,7 +116,7 @@ static void send_link_status(const struct kernel_status_reporter *reporter,
 
     if (interface->is_status_sent && memcmp(&link, &interface->last_sent_status, sizeof(link)) == 0)
         return;
-    log_info("an interface has changed" LOG_ID("an interface is as follows"),
+    log_info("interface state changed" LOG_ID("an interface is as follows"),
              "interface=%s index=%u up=%d address=%s", link.interface, link.ifindex, link.is_up,
              link.ipv4.family != 0 ? address_format(&link.ipv4, text) : "none");
     interface->last_sent_status = link;
@@ -182,10 +184,11 @@ static void log_address_without_regha_tag(struct kernel_status_reporter *reporte
         !log_limit_allows(&reporter->missing_tag_log_limit, MISSING_TAG_LOG_INTERVAL_NS, now,
                           &suppressed_count))
         return;
-    log_err("an address does not keep the mark of regha: another program sets it, too, or this "
-            "kernel is too old" LOG_ID("this kernel is too old to hold virtual addresses"),
-            "address=%s release=%s needs=4.18", address_format(&change->address, text),
-            system_info.release);
+    log_err(
+        "a VIP lost the attributes that regha set: another program also manages it, or the kernel is too old" LOG_ID(
+            "this kernel is too old to hold virtual addresses"),
+        "address=%s release=%s needs=4.18", address_format(&change->address, text),
+        system_info.release);
 }
 
 /*
@@ -204,22 +207,24 @@ static void log_address_change(struct kernel_status_reporter *reporter,
     if (outcome == KERNEL_ADDRESS_CHANGE_FAILED &&
         log_limit_allows(&reporter->failure_log_limit, CHANGE_LOG_INTERVAL_NS, now,
                          &suppressed_count))
-        log_err("the kernel refused to change an address",
+        log_err("the kernel rejected a change to a VIP" LOG_ID(
+                    "the kernel refused to change an address"),
                 "address=%s index=%u change=%s error=\"%s\" suppressed=%llu", text, change->ifindex,
                 change->kind == KERNEL_CHANGE_REMOVE_ADDRESS ? "remove" : "add", strerror(error),
                 (unsigned long long)suppressed_count);
     if (outcome == KERNEL_ADDRESS_READDED_AFTER_LOSS &&
         log_limit_allows(&reporter->readded_log_limit, CHANGE_LOG_INTERVAL_NS, now,
                          &suppressed_count))
-        log_warning("another program removed an address that is held here, it is restored" LOG_ID(
+        log_warning("another program removed a VIP, restoring it" LOG_ID(
                         "somebody removed an address that is held here, it was put back"),
                     "address=%s index=%u suppressed=%llu", text, change->ifindex,
                     (unsigned long long)suppressed_count);
     if (outcome == KERNEL_ADDRESS_LEFTOVER_REMOVED &&
         log_limit_allows(&reporter->leftover_log_limit, CHANGE_LOG_INTERVAL_NS, now,
                          &suppressed_count))
-        log_info("a leftover address was removed", "address=%s index=%u suppressed=%llu", text,
-                 change->ifindex, (unsigned long long)suppressed_count);
+        log_info("removed a stale VIP" LOG_ID("a leftover address was removed"),
+                 "address=%s index=%u suppressed=%llu", text, change->ifindex,
+                 (unsigned long long)suppressed_count);
 }
 
 /* Logs that a netlink request could not be sent. */
@@ -229,7 +234,7 @@ static void log_send_error(struct kernel_status_reporter *reporter, int error, s
 
     if (log_limit_allows(&reporter->send_error_log_limit, CHANGE_LOG_INTERVAL_NS, now,
                          &suppressed_count))
-        log_err("a request to the kernel cannot be sent, trying again" LOG_ID(
+        log_err("cannot send a netlink request, retrying" LOG_ID(
                     "the kernel cannot be asked, trying again"),
                 "error=\"%s\" suppressed=%llu", strerror(error),
                 (unsigned long long)suppressed_count);
@@ -328,8 +333,9 @@ static void handle_address_event(void *owner, const struct kernel_observed_addre
     if (!kernel_state_reserve_address_slot(&addresses->state) &&
         log_limit_allows(&addresses->memory_log_limit, LOG_INTERVAL_NS, addresses->now,
                          &suppressed_count))
-        log_err("no memory for the kernel's addresses, some are not seen", "known=%zu",
-                addresses->state.observed_addresses.count);
+        log_err("out of memory, some IP addresses are not monitored" LOG_ID(
+                    "no memory for the kernel's addresses, some are not seen"),
+                "known=%zu", addresses->state.observed_addresses.count);
     /* This fails only without memory, which was logged above. */
     (void)kernel_observed_upsert_address(&addresses->state.observed_addresses, &entry);
 }
@@ -348,7 +354,9 @@ static void handle_link_event(void *owner, const struct kernel_link_info *link, 
     const int needs_announce =
         kernel_link_upsert(&addresses->state.links, link, addresses->dump_generation);
     if (needs_announce < 0)
-        log_err("no memory for another interface, it is not seen", "interface=%s", link->name);
+        log_err("out of memory, an interface is not monitored" LOG_ID(
+                    "no memory for another interface, it is not seen"),
+                "interface=%s", link->name);
     if (needs_announce > 0)
         kernel_announce_restart_on_interface(&addresses->state, link->name, addresses->now);
 }
@@ -505,7 +513,7 @@ static bool check_netlink_replies(struct kernel_address_manager *addresses)
     if (monotime_since(addresses->awaiting_replies_since, addresses->now) <
         NETLINK_REPLY_TIMEOUT_NS)
         return false;
-    log_warning("answers of the kernel were lost, all addresses are read again" LOG_ID(
+    log_warning("netlink replies were lost, rereading all addresses" LOG_ID(
                     "the kernel's answers were lost, everything is read again"),
                 "outstanding=%zu",
                 kernel_address_requester_pending_count(addresses->netlink_requester));
@@ -659,7 +667,7 @@ int kernel_addresses_new(struct loop *loop, const struct kernel_status_sink *sta
     struct kernel_address_manager *addresses = calloc(1, sizeof(*addresses));
 
     if (addresses == NULL)
-        return err_set(err, ENOMEM, "no memory to hold addresses");
+        return err_set(err, ENOMEM, "out of memory for the VIPs");
     addresses->reporter.sink = *status_sink;
     addresses->loop = loop;
     addresses->announcer.fd = -1;

@@ -124,8 +124,9 @@ static void log_rejected_desired_states(struct kernel_ipc_server *server,
     uint64_t suppressed_count;
 
     if (log_limit_allows(&server->rejection_log_limit, NS_PER_S, now, &suppressed_count))
-        log_err("goals were refused, the former ones stay", "user=%u reason=\"%s\" suppressed=%llu",
-                (unsigned)channel_peer_get_uid(peer),
+        log_err("rejected new network settings, keeping the previous ones" LOG_ID(
+                    "goals were refused, the former ones stay"),
+                "user=%u reason=\"%s\" suppressed=%llu", (unsigned)channel_peer_get_uid(peer),
                 log_quote(reason, quoted_reason, sizeof(quoted_reason)),
                 (unsigned long long)suppressed_count);
 }
@@ -152,8 +153,9 @@ handle_breaker_desired_state(struct kernel_ipc_server *server, struct channel_pe
 
     if (!may_set_nftables_rules(server, channel_peer_get_uid(peer)) ||
         received_desired_states->count > 1) {
-        log_rejected_desired_states(server, peer, "one goal of the circuit breaker, from reghad",
-                                    now);
+        log_rejected_desired_states(
+            server, peer,
+            "only reghad may configure the circuit breaker, with one message at a time", now);
         return;
     }
     server->reghad_connection = peer;
@@ -179,7 +181,8 @@ handle_syn_hold_desired_state(struct kernel_ipc_server *server, struct channel_p
 
     if (!may_set_nftables_rules(server, channel_peer_get_uid(peer)) ||
         received_desired_states->count > 1) {
-        log_rejected_desired_states(server, peer, "one goal of a hand-over, from reghad", now);
+        log_rejected_desired_states(
+            server, peer, "only reghad may hold back connections, with one message at a time", now);
         return;
     }
     kernel_syn_hold_set_desired_state(server->syn_hold, received_desired_states->messages[0].value,
@@ -192,7 +195,8 @@ static void handle_lb_desired_states(struct kernel_ipc_server *server, struct ch
                                      struct monotime now)
 {
     if (!may_set_nftables_rules(server, channel_peer_get_uid(peer))) {
-        log_rejected_desired_states(server, peer, "goals of shared ports come from reghad", now);
+        log_rejected_desired_states(server, peer, "only reghad may configure load-balanced ports",
+                                    now);
         return;
     }
     server->reghad_connection = peer;
@@ -233,7 +237,7 @@ static void handle_desired_states(void *owner, struct channel_peer *peer,
         return;
     }
     if (!may_set_addresses(server, channel_peer_get_uid(peer))) {
-        log_rejected_desired_states(server, peer, "this user only listens", now);
+        log_rejected_desired_states(server, peer, "this user has read-only access", now);
         return;
     }
     if (received_desired_states->count == 0 && received_desired_states->is_partial) {
@@ -241,7 +245,8 @@ static void handle_desired_states(void *owner, struct channel_peer *peer,
         return;
     }
     if (!has_only_address_desired_states(received_desired_states)) {
-        log_rejected_desired_states(server, peer, "too many goals, or of two kinds", now);
+        log_rejected_desired_states(server, peer,
+                                    "too many messages, or messages of different types", now);
         return;
     }
     for (size_t i = 0; i < received_desired_states->count; i++)
@@ -268,7 +273,9 @@ static void handle_connection_closed(void *owner, struct channel_peer *peer, str
     server->address_requesting_client = NULL;
     const uint32_t lifetime_factor = kernel_reconcile_lifetime_multiplier(
         kernel_addresses_get_state(server->addresses)->desired.address_count);
-    log_warning("regha-vrrp is gone, the addresses stay for a while", "at_most_seconds=%lld",
+    log_warning("lost the connection to regha-vrrp; the VIPs expire unless it reconnects" LOG_ID(
+                    "regha-vrrp is gone, the addresses stay for a while"),
+                "at_most_seconds=%lld",
                 (long long)(KERNEL_VRRP_KEEPALIVE_TIMEOUT_NS / NS_PER_S +
                             KERNEL_SELF_FENCING_ADDRESS_LIFETIME_S * lifetime_factor));
     kernel_addresses_handle_disconnect(server->addresses, now);
@@ -284,18 +291,19 @@ static void handle_report_timer(struct loop_timer *timer, struct monotime now)
     struct process_stats state;
 
     if (is_keepalive_overdue && !server->is_keepalive_overdue)
-        log_warning("regha-vrrp gives no sign of life, the addresses are no longer renewed" LOG_ID(
-                        "regha-vrrp stands still, the addresses end"),
-                    "");
+        log_warning(
+            "regha-vrrp is not responding; the VIPs are no longer renewed and will expire" LOG_ID(
+                "regha-vrrp stands still, the addresses end"),
+            "");
     server->is_keepalive_overdue = is_keepalive_overdue;
     process_read_stats(server->loop, &state);
     channel_broadcast(server->channel, &process_stats_layout, &state);
     kernel_addresses_report_counters(server->addresses, now);
     systemd_notify_status(server->params.systemd_notifier,
-                          "%zu addresses of %zu out of %zu virtual routers are here%s%s",
+                          "%zu VIPs assigned, %zu of %zu virtual routers Active%s%s",
                           summary.address_count, summary.active_router_count, summary.router_count,
-                          summary.unconverged_router_count > 0 ? ", not all as wanted" : "",
-                          summary.is_keepalive_overdue ? ", regha-vrrp is away" : "");
+                          summary.unconverged_router_count > 0 ? ", changes pending" : "",
+                          summary.is_keepalive_overdue ? ", regha-vrrp is not responding" : "");
     /* If the timer cannot be set (-ENOMEM), only the periodic reports stop. */
     (void)loop_timer_set(server->loop, timer, monotime_add(now, REPORT_INTERVAL_NS));
 }
@@ -307,9 +315,10 @@ static void remove_stale_rules(struct loop_timer *timer, struct monotime now)
     struct nl_sock *query_socket = kernel_nft_query_open_socket(&err);
 
     if (query_socket == NULL) {
-        log_warning("rules that a killed regha-net may have left are not removed" LOG_ID(
-                        "nobody looks for what a former regha-net has left"),
-                    "reason=\"%s\"", err.text);
+        log_warning(
+            "cannot remove stale nftables rules that a previous regha-net process may have left" LOG_ID(
+                "nobody looks for what a former regha-net has left"),
+            "reason=\"%s\"", err.text);
         return;
     }
     kernel_syn_hold_remove_stale_table(server->syn_hold, query_socket, now);
@@ -353,7 +362,7 @@ int kernel_ipc_server_open(struct loop *loop, const struct kernel_ipc_server_par
     struct kernel_ipc_server *server = calloc(1, sizeof(*server));
 
     if (server == NULL)
-        return err_set(err, ENOMEM, "no memory for goals");
+        return err_set(err, ENOMEM, "out of memory for the control socket");
     const struct kernel_status_sink broadcast_sink = {server, broadcast_status};
     const struct kernel_breaker_params breaker_params = {
         .exempt_uid = params->reghad_uid,
@@ -393,8 +402,9 @@ void kernel_ipc_server_stop(struct kernel_ipc_server *server, struct monotime no
     kernel_syn_hold_remove_table(server->syn_hold, now);
     kernel_lb_set_desired_states(server->load_balancer, &(struct kernel_lb_desired_states){0}, now);
     if (unremoved_count > 0)
-        log_err("addresses could not be removed, they end with their lifetime", "addresses=%zu",
-                unremoved_count);
+        log_err("cannot remove some VIPs; they remain until their lifetime expires" LOG_ID(
+                    "addresses could not be removed, they end with their lifetime"),
+                "addresses=%zu", unremoved_count);
 }
 
 void kernel_ipc_server_close(struct kernel_ipc_server *server)
@@ -405,7 +415,7 @@ void kernel_ipc_server_close(struct kernel_ipc_server *server)
     loop_timer_cancel(server->loop, &server->stale_rules_timer);
     /*
      * Clear `address_requesting_client` first, so that closing the server does not log that
-     * regha-vrrp is gone.
+     * the connection to regha-vrrp was lost.
      */
     server->address_requesting_client = NULL;
     channel_server_close(server->channel);

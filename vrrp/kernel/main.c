@@ -44,7 +44,7 @@ static void handle_signal(void *owner, int signal, struct monotime now)
 {
     struct program *program = owner;
 
-    log_info("stopping, the addresses are removed" LOG_ID("stopping, the addresses go"),
+    log_info("shutting down and removing the VIPs" LOG_ID("stopping, the addresses go"),
              "signal=%d", signal);
     systemd_notify_stopping(&program->systemd_notifier);
     kernel_ipc_server_stop(program->ipc_server, now);
@@ -105,7 +105,7 @@ static int start_program(struct program *program, struct err *err)
     if (r < 0)
         return r;
     r = loop_watch_signals(program->loop, signals, handle_signal, program);
-    return r < 0 ? err_set(err, -r, "cannot wait for signals: %s", strerror(-r)) : 0;
+    return r < 0 ? err_set(err, -r, "cannot set up signal handling: %s", strerror(-r)) : 0;
 }
 
 int main(int argc, char **argv)
@@ -113,9 +113,11 @@ int main(int argc, char **argv)
     struct program program = {0};
     enum log_level level;
     struct err err;
-    int status =
-        options_parse(argc, argv, "regha-net",
-                      "Holds and announces the addresses that regha-vrrp asks for.", &level);
+    int status = options_parse(
+        argc, argv, "regha-net",
+        "Adds and removes the VIPs for regha-vrrp, sends gratuitous ARP and manages the\n"
+        "nftables rules.",
+        &level);
 
     if (status != 0)
         return status == OPTIONS_EXIT_SUCCESSFULLY ? EXIT_SUCCESS : OPTIONS_USAGE_ERROR;

@@ -82,10 +82,12 @@ static void terminate_orphan_connection(struct vrrp_forwarding_ring *ring,
         return;
     port->state.reset_connection_count++;
     if (log_limit_allows(&ring->orphan_log_limit, NS_PER_S, now, &suppressed_count))
-        log_info(
-            "a connection that no node has is ended", "client=%s port=%u by=%s suppressed=%llu",
-            address_format_host(&segment->from, client_text), segment->to_port,
-            reply.flags & TCP_SEGMENT_FIN ? "FIN" : "RST", (unsigned long long)suppressed_count);
+        log_info("closing a load-balanced connection that no node owns" LOG_ID(
+                     "a connection that no node has is ended"),
+                 "client=%s port=%u by=%s suppressed=%llu",
+                 address_format_host(&segment->from, client_text), segment->to_port,
+                 reply.flags & TCP_SEGMENT_FIN ? "FIN" : "RST",
+                 (unsigned long long)suppressed_count);
 }
 
 /*
@@ -198,8 +200,10 @@ static void open_sockets(struct vrrp_forwarding_ring *ring, struct monotime now)
         return;
     close_sockets(ring);
     if (log_limit_allows(&ring->failure_log_limit, LOG_INTERVAL_NS, now, &suppressed_count))
-        log_err("the way to other nodes cannot be tested, they get no connections", "error=\"%s\"",
-                strerror(-result));
+        log_err(
+            "cannot test the forwarding path to the other nodes; they get no load-balanced connections" LOG_ID(
+                "the way to other nodes cannot be tested, they get no connections"),
+            "error=\"%s\"", strerror(-result));
 }
 
 /* Sends one test packet to a node, and updates the state of the path to that node. */

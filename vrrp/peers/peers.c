@@ -189,8 +189,10 @@ static void report_machine_pause(struct vrrp_routers *routers, const char *node,
     if (monotime_since(routers->context.last_stall_at, now) < DUPLICATE_PAUSE_REPORT_WINDOW_NS)
         return;
     routers->context.last_stall_at = now;
-    log_warning("this machine stood still, and its clock with it", "at_least_ms=%lld seen_by=%s",
-                (long long)(clock_paused_ns / NS_PER_MS), node);
+    log_warning(
+        "this machine was paused and its clock stopped, as in a VM suspend or migration" LOG_ID(
+            "this machine stood still, and its clock with it"),
+        "at_least_ms=%lld seen_by=%s", (long long)(clock_paused_ns / NS_PER_MS), node);
     for (struct vrrp_router *router = routers->first_router; router; router = router->next)
         vrrp_router_mark_status_dirty(router);
 }
@@ -289,10 +291,11 @@ static void log_reachability_change(const struct vrrp_peers *peers, size_t node_
     if (peers->nodes[node_index].reported_liveness.is_reachable)
         log_info("a node is reachable", "node=%s", name);
     else if (peers->nodes[node_index].peer.is_shutting_down)
-        log_info("a node is leaving", "node=%s", name);
+        log_info("a node is shutting down" LOG_ID("a node is leaving"), "node=%s", name);
     else
-        log_warning("no frames from a node any more" LOG_ID("a node has fallen silent"), "node=%s",
-                    name);
+        log_warning(
+            "a node is unreachable: its heartbeats have stopped" LOG_ID("a node has fallen silent"),
+            "node=%s", name);
 }
 
 /*
@@ -363,7 +366,8 @@ static void reject_heartbeat(struct vrrp_peers *peers, size_t node_index,
 
     node->peer.rejected_counts[drop_reason]++;
     if (log_limit_allows(&node->reject_log_limit, LOG_INTERVAL_NS, now, &suppressed_count))
-        log_warning("peer frame rejected", "reason=%s source=%s suppressed=%llu",
+        log_warning("heartbeat rejected" LOG_ID("peer frame rejected"),
+                    "reason=%s source=%s suppressed=%llu",
                     vrrp_message_heartbeat_drop_name(drop_reason),
                     address_format_host(source, text), (unsigned long long)suppressed_count);
 }
@@ -591,8 +595,9 @@ static void open_socket(struct vrrp_peers *peers, struct monotime now)
 
     if (fd < 0) {
         if (log_limit_allows(&peers->failure_log_limit, LOG_INTERVAL_NS, now, &suppressed_count))
-            log_warning("peer frames cannot be exchanged", "port=%u error=\"%s\"",
-                        peers->desired_state.port, strerror(-fd));
+            log_warning("cannot open the UDP socket for heartbeats" LOG_ID(
+                            "peer frames cannot be exchanged"),
+                        "port=%u error=\"%s\"", peers->desired_state.port, strerror(-fd));
         return;
     }
     peers->io = (struct loop_io){
@@ -624,7 +629,7 @@ int vrrp_peers_init(struct vrrp_peers *peers, struct vrrp_routers *routers, stru
     peers->io.fd = -1;
     peers->routers = routers;
     if (vrrp_crypto_init() < 0)
-        return err_set(err, EIO, "libsodium finds no randomness");
+        return err_set(err, EIO, "cannot initialize libsodium");
     peers->process_instance_id = vrrp_crypto_random_nonzero();
     loop_timer_init(&peers->heartbeat_timer, "peer frames", handle_heartbeat_timer, peers);
     loop_timer_init(&peers->liveness_timer, "peer liveness", handle_liveness_timer, peers);

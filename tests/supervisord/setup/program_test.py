@@ -257,7 +257,7 @@ def configtest(stage):
     config, good = stage.folder / FILES[2].lstrip("/"), stage.read(FILES[2])
     assert "cannot be read" not in stage.machine.run("reghad", "-t").stderr
     for wrong, cause in ((re.sub("secretkey: .*", "secretkey: mistyped", good), "the secret key is wrong"),
-                         (re.sub("bucket: .*", "bucket: other", good), "there is no such bucket")):
+                         (re.sub("bucket: .*", "bucket: other", good), "the bucket does not exist")):
         config.write_text(wrong)
         told = stage.machine.run("reghad", "-t").stderr
         assert cause in told and SECRET not in told and "mistyped" not in told, told

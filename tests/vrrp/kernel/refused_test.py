@@ -39,7 +39,7 @@ def stop(net, *clients):
 def complaints():
     """How often each sentence was said that is more than information, but for the cuts that were asked for."""
     said = re.findall(r"^(?:warning|err) regha-net: (.*?)(?: \w+=|$)", LOG.read_text(), re.M)
-    return collections.Counter(words for words in said if "a storage peer" not in words)
+    return collections.Counter(words for words in said if not words.startswith(("circuit breaker open", "circuit breaker closed")))
 
 
 def test_egress():

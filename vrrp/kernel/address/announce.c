@@ -44,7 +44,7 @@ int kernel_announce_open(struct kernel_announcer *announcer, struct err *err)
     /* With protocol 0 the socket receives nothing. */
     announcer->fd = socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (announcer->fd < 0)
-        return err_set_from_errno(err, "cannot open a packet socket for announcements");
+        return err_set_from_errno(err, "cannot open a packet socket for gratuitous ARP");
     return 0;
 }
 
@@ -128,8 +128,10 @@ static void send_batch(struct batch *batch)
     batch->count = 0;
     if (error != 0 && log_limit_allows(&batch->announcer->failure_log_limit, LOG_INTERVAL_NS,
                                        batch->now, &suppressed_count))
-        log_warning("an announcement could not be sent", "error=\"%s\" suppressed=%llu",
-                    strerror(error), (unsigned long long)suppressed_count);
+        log_warning("cannot send a gratuitous ARP or unsolicited Neighbor Advertisement" LOG_ID(
+                        "an announcement could not be sent"),
+                    "error=\"%s\" suppressed=%llu", strerror(error),
+                    (unsigned long long)suppressed_count);
 }
 
 static void queue_announcement(struct batch *batch, uint32_t address_index,

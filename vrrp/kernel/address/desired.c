@@ -59,18 +59,18 @@ static int validate_desired_state(const struct kernel_address_desired_state *des
     const unsigned max_prefix_bits = desired_state->family == AF_INET6 ? 128 : 32;
 
     if (desired_state->family != AF_INET && desired_state->family != AF_INET6)
-        return err_set(err, EINVAL, "the goal %s is of address family %u", desired_state->name,
-                       desired_state->family);
+        return err_set(err, EINVAL, "virtual router \"%s\" has the unknown address family %u",
+                       desired_state->name, desired_state->family);
     if (desired_state->interface[0] == '\0')
-        return err_set(err, EINVAL, "the goal %s names no interface", desired_state->name);
+        return err_set(err, EINVAL, "virtual router \"%s\" has no interface", desired_state->name);
     for (size_t i = 0; i < desired_state->address_count; i++)
         if (desired_state->addresses[i].family != desired_state->family ||
             desired_state->addresses[i].prefix_bits == 0 ||
             desired_state->addresses[i].prefix_bits > max_prefix_bits)
-            return err_set(err, EINVAL,
-                           "address %zu of the goal %s is of another family, or its "
-                           "prefix length is wrong",
-                           i + 1, desired_state->name);
+            return err_set(
+                err, EINVAL,
+                "address %zu of virtual router \"%s\" has the wrong family or prefix length", i + 1,
+                desired_state->name);
     return 0;
 }
 
@@ -82,7 +82,7 @@ static int validate_update(const struct kernel_desired_update *update, struct er
         if (r < 0)
             return r;
         if (find_router_in_update(update, i, update->desired_states[i]) != NULL)
-            return err_set(err, EINVAL, "the goal %s comes twice in one set",
+            return err_set(err, EINVAL, "virtual router \"%s\" is listed twice",
                            update->desired_states[i]->name);
     }
     return 0;
@@ -260,7 +260,8 @@ int kernel_desired_apply_update(struct kernel_desired_state *desired,
     for (size_t i = 0; i < update->count; i++)
         address_count += update->desired_states[i]->address_count;
     if (allocate_tables(&new_state, kept_router_count + update->count, address_count) < 0)
-        return err_set(err, ENOMEM, "no memory for %zu goals", kept_router_count + update->count);
+        return err_set(err, ENOMEM, "out of memory for %zu virtual routers",
+                       kept_router_count + update->count);
     new_state.generation = desired->generation;
     for (size_t i = 0; i < kept_router_count; i++) {
         const struct kernel_address_desired_state *updated_desired_state =

@@ -301,7 +301,8 @@ void kernel_observer_resync(struct kernel_observer *observer, struct monotime no
 
     uint64_t suppressed_count;
     if (log_limit_allows(&observer->failure_log_limit, NS_PER_S, now, &suppressed_count))
-        log_warning("the kernel's addresses could not be listed, trying again",
+        log_warning("cannot list the IP addresses of this host, retrying" LOG_ID(
+                        "the kernel's addresses could not be listed, trying again"),
                     "error=\"%s\" suppressed=%llu", strerror(-r),
                     (unsigned long long)suppressed_count);
     /* If the timer cannot be set (-ENOMEM), the next netlink event triggers another attempt. */
@@ -324,7 +325,9 @@ bool kernel_observer_read_events(struct kernel_observer *observer, struct monoti
         events_lost |= count == -ENOBUFS;
     }
     if (events_lost) {
-        log_warning("events of the kernel were lost, everything is read again", "");
+        log_warning("netlink events were lost, rereading interfaces and addresses" LOG_ID(
+                        "events of the kernel were lost, everything is read again"),
+                    "");
         kernel_observer_resync(observer, now);
     }
     return had_events;
@@ -354,7 +357,7 @@ static int subscribe_to_events(struct kernel_observer *observer, struct err *err
         return -EIO;
     if (nl_socket_add_memberships(observer->socket, RTNLGRP_LINK, RTNLGRP_IPV4_IFADDR,
                                   RTNLGRP_IPV6_IFADDR, RTNLGRP_IPV6_NETCONF, 0) < 0)
-        return err_set(err, EIO, "cannot subscribe to the kernel's events");
+        return err_set(err, EIO, "cannot subscribe to netlink events");
     observer->io = (struct loop_io){
         .name = "netlink events",
         .fd = kernel_netlink_fd(observer->socket),
@@ -363,7 +366,7 @@ static int subscribe_to_events(struct kernel_observer *observer, struct err *err
     };
     const int r = loop_io_start(observer->loop, &observer->io, LOOP_READ);
     if (r < 0)
-        return err_set(err, -r, "cannot watch the kernel's events");
+        return err_set(err, -r, "cannot monitor netlink events");
     return 0;
 }
 
@@ -374,7 +377,7 @@ int kernel_observer_open(struct loop *loop, const struct kernel_observer_params 
     struct kernel_observer *observer = calloc(1, sizeof(*observer));
 
     if (observer == NULL)
-        return err_set(err, ENOMEM, "no memory to observe the kernel");
+        return err_set(err, ENOMEM, "out of memory for the netlink monitor");
     observer->params = *params;
     observer->loop = loop;
     loop_timer_init(&observer->retry_timer, "netlink list", handle_retry_timer, observer);

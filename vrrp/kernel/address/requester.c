@@ -89,7 +89,7 @@ int kernel_address_requester_open(struct loop *loop,
     struct kernel_address_requester *requester = calloc(1, sizeof(*requester));
 
     if (requester == NULL)
-        return err_set(err, ENOMEM, "no memory for requests to the kernel");
+        return err_set(err, ENOMEM, "out of memory for netlink requests");
     requester->params = *params;
     requester->loop = loop;
     requester->socket = kernel_netlink_open(NETLINK_ROUTE, RECEIVE_BUFFER_BYTES, err);
@@ -106,11 +106,11 @@ int kernel_address_requester_open(struct loop *loop,
     const int r = loop_io_start(loop, &requester->io, LOOP_READ);
     if (r < 0) {
         kernel_address_requester_close(requester);
-        return err_set(err, -r, "cannot watch the netlink socket");
+        return err_set(err, -r, "cannot monitor the netlink socket");
     }
     const int removed_count = kernel_route_remove_placeholder_routes();
     if (removed_count > 0)
-        log_info("routes that a killed regha-net left are removed" LOG_ID(
+        log_info("removed stale routes left by a previous regha-net process" LOG_ID(
                      "routes that a former regha-net left are removed"),
                  "count=%d", removed_count);
     *ret_requester = requester;

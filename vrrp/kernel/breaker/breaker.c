@@ -96,7 +96,8 @@ static void log_peer_unblocked(const struct kernel_breaker_peer *peer)
 {
     char address_text[ADDRESS_TEXT_BYTES];
 
-    log_warning("a storage peer is no longer cut" LOG_ID("a storage peer is cut no longer"),
+    log_warning("circuit breaker closed: connections to a storage server are allowed again" LOG_ID(
+                    "a storage peer is cut no longer"),
                 "address=%s port=%u", address_format_host(&peer->address, address_text),
                 peer->port);
 }
@@ -112,7 +113,8 @@ static void log_blocked_peers(const struct kernel_breaker *breaker, struct monot
 
     for (size_t i = 0; i < breaker->desired_state.peer_count; i++)
         if (breaker->is_newly_blocked[i])
-            log_warning("connections to a storage peer are cut",
+            log_warning("circuit breaker open: connections to a storage server are blocked" LOG_ID(
+                            "connections to a storage peer are cut"),
                         "address=%s port=%u sockets=%u us=%lld",
                         address_format_host(&breaker->desired_state.peers[i].address, address_text),
                         breaker->desired_state.peers[i].port, breaker->status.peers[i].socket_count,
@@ -131,8 +133,8 @@ static int check_socket_destroy_support(struct kernel_breaker *breaker)
         return r;
     if (!breaker->has_logged_no_sock_destroy)
         log_warning(
-            "this kernel cannot end connections of its own: one to a cut peer is reset when "
-            "it next sends something",
+            "this kernel cannot destroy sockets: connections to a blocked storage server are reset only when they next send data" LOG_ID(
+                "this kernel cannot end connections of its own: one to a cut peer is reset when it next sends something"),
             "missing=CONFIG_INET_DIAG_DESTROY");
     breaker->has_logged_no_sock_destroy = true;
     return 0;
@@ -182,12 +184,13 @@ static void reset_forwarded_connections(struct kernel_breaker *breaker,
     const size_t sent_count = kernel_challenge_ack_send_spoofed_syn_acks(
         &breaker->raw_sockets, connections, count, &error);
     if (error != 0)
-        log_warning("some forwarded connections wait for their own keepalive",
-                    "address=%s connections=%zu sent=%zu error=\"%s\"",
-                    address_format_host(&peer->address, address_text), count, sent_count,
-                    strerror(error));
+        log_warning(
+            "cannot reset some forwarded connections to a blocked storage server; they stay open until their TCP keepalive" LOG_ID(
+                "some forwarded connections wait for their own keepalive"),
+            "address=%s connections=%zu sent=%zu error=\"%s\"",
+            address_format_host(&peer->address, address_text), count, sent_count, strerror(error));
     else if (count > 0)
-        log_info("forwarded connections to a cut peer are being reset" LOG_ID(
+        log_info("resetting forwarded connections to a blocked storage server" LOG_ID(
                      "forwarded connections are made to speak"),
                  "address=%s connections=%zu", address_format_host(&peer->address, address_text),
                  count);
@@ -419,7 +422,7 @@ static void handle_table_lost(void *owner, struct monotime now)
     (void)kernel_nft_check_and_clear_table_loss(breaker->nft, &was_removed);
     if (was_removed)
         log_warning(
-            "another program removed the rules of the circuit breaker, they are restored" LOG_ID(
+            "another program removed the circuit breaker's nftables rules, restoring them" LOG_ID(
                 "somebody removed the circuit breaker's rules, they are put back"),
             "");
     breaker->has_table = false;
@@ -432,7 +435,9 @@ static int open_nft(struct kernel_breaker *breaker)
     const struct kernel_nft_params params = {
         .family = NFPROTO_INET,
         .table = KERNEL_BREAKER_NFT_TABLE_NAME,
-        .rejection_log_message = "the circuit breaker's rules were refused, nothing is cut",
+        .rejection_log_message =
+            "cannot load the circuit breaker's nftables rules; no storage server is blocked" LOG_ID(
+                "the circuit breaker's rules were refused, nothing is cut"),
         .owner = breaker,
         .on_table_lost = handle_table_lost,
     };
@@ -442,7 +447,8 @@ static int open_nft(struct kernel_breaker *breaker)
         return 0;
     const int r = kernel_nft_open(breaker->loop, &params, &breaker->nft, &err);
     if (r < 0)
-        log_err("the circuit breaker does not work", "reason=\"%s\"", err.text);
+        log_err("cannot set up the circuit breaker" LOG_ID("the circuit breaker does not work"),
+                "reason=\"%s\"", err.text);
     return r;
 }
 
@@ -508,7 +514,7 @@ int kernel_breaker_open(struct loop *loop, const struct kernel_breaker_params *p
     struct kernel_breaker *breaker = calloc(1, sizeof(*breaker));
 
     if (breaker == NULL)
-        return err_set(err, ENOMEM, "no memory for the circuit breaker");
+        return err_set(err, ENOMEM, "out of memory for the circuit breaker");
     breaker->params = *params;
     breaker->loop = loop;
     loop_timer_init(&breaker->block_expiry_timer, "breaker lapse", handle_block_expiry_timer,
@@ -548,7 +554,7 @@ void kernel_breaker_remove_stale_table(struct kernel_breaker *breaker, struct nl
     if (breaker->nft != NULL || kernel_nft_query_table_exists(query_socket, NFPROTO_INET,
                                                               KERNEL_BREAKER_NFT_TABLE_NAME) != 1)
         return;
-    log_info("rules that a killed regha-net left of the circuit breaker are removed" LOG_ID(
+    log_info("removed stale circuit breaker rules left by a previous regha-net process" LOG_ID(
                  "rules of the circuit breaker that a former regha-net has left are removed"),
              "");
     if (open_nft(breaker) == 0)

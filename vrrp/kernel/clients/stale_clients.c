@@ -152,10 +152,12 @@ static bool trigger_connection_resets(struct kernel_stale_clients *clients)
     const size_t connection_count =
         clients->ipv4_connections.count + clients->ipv6_connections.count;
     if (r < 0)
-        log_warning("clients of an address that moved wait for their own keepalive", "error=\"%s\"",
-                    strerror(-r));
+        log_warning(
+            "cannot reset local connections to a VIP that moved; they stay open until their TCP keepalive" LOG_ID(
+                "clients of an address that moved wait for their own keepalive"),
+            "error=\"%s\"", strerror(-r));
     else if (connection_count > 0 && clients->reset_attempt_count == 0)
-        log_info("connections to an address that moved are being reset" LOG_ID(
+        log_info("resetting local connections to a VIP that moved" LOG_ID(
                      "clients of an address that moved are told"),
                  "connections=%zu", connection_count);
     clients->reset_attempt_count++;
@@ -202,7 +204,7 @@ int kernel_stale_clients_open(struct loop *loop, const struct kernel_lb_desired_
     struct kernel_stale_clients *clients = calloc(1, sizeof(*clients));
 
     if (clients == NULL)
-        return err_set(err, ENOMEM, "no memory for clients of addresses that move");
+        return err_set(err, ENOMEM, "out of memory for tracking connections to VIPs");
     clients->loop = loop;
     clients->lb_ports = lb_ports;
     raw_sockets_open(&clients->raw_sockets);

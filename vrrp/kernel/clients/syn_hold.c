@@ -92,7 +92,7 @@ static void handle_expiry_timer(struct loop_timer *timer, struct monotime now)
     struct kernel_syn_hold *syn_hold = timer->owner;
 
     log_warning(
-        "no word from reghad during a hand-over, waiting connections are let in" LOG_ID(
+        "no update from reghad during a switchover, accepting new connections again" LOG_ID(
             "reghad said no more of connections that wait for a hand-over, they are let in"),
         "");
     remove_table(syn_hold, now);
@@ -104,7 +104,7 @@ static int open_nft(struct kernel_syn_hold *syn_hold)
         .family = NFPROTO_INET,
         .table = NFT_TABLE_NAME,
         .rejection_log_message =
-            "the rules of a hand-over were refused, requests under way may be cut" LOG_ID(
+            "cannot load the nftables rules for a switchover; requests in flight may be interrupted" LOG_ID(
                 "the rules of a hand-over were refused, what is under way may be cut"),
         .owner = syn_hold,
         .on_table_lost = ignore_table_loss,
@@ -114,7 +114,9 @@ static int open_nft(struct kernel_syn_hold *syn_hold)
         syn_hold->nft != NULL ? 0 : kernel_nft_open(syn_hold->loop, &params, &syn_hold->nft, &err);
 
     if (r < 0)
-        log_err("connections cannot wait for a hand-over", "reason=\"%s\"", err.text);
+        log_err("cannot hold back new connections during a switchover" LOG_ID(
+                    "connections cannot wait for a hand-over"),
+                "reason=\"%s\"", err.text);
     return r;
 }
 
@@ -173,7 +175,7 @@ int kernel_syn_hold_open(struct loop *loop, struct kernel_syn_hold **ret_syn_hol
     struct kernel_syn_hold *syn_hold = calloc(1, sizeof(*syn_hold));
 
     if (syn_hold == NULL)
-        return err_set(err, ENOMEM, "no memory for hand-overs");
+        return err_set(err, ENOMEM, "out of memory for switchovers");
     syn_hold->loop = loop;
     loop_timer_init(&syn_hold->expiry_timer, "hold lapse", handle_expiry_timer, syn_hold);
     *ret_syn_hold = syn_hold;
@@ -200,7 +202,7 @@ void kernel_syn_hold_remove_stale_table(struct kernel_syn_hold *syn_hold,
     if (syn_hold->nft != NULL ||
         kernel_nft_query_table_exists(query_socket, NFPROTO_INET, NFT_TABLE_NAME) != 1)
         return;
-    log_info("rules that a killed regha-net left during a hand-over are removed" LOG_ID(
+    log_info("removed stale switchover rules left by a previous regha-net process" LOG_ID(
                  "rules of a hand-over that a former regha-net has left are removed"),
              "");
     if (open_nft(syn_hold) == 0)

@@ -174,9 +174,10 @@ static void warn_if_adverts_lack_fwmark(struct kernel_self_fencing *fencing, str
                                               NULL) > 0 &&
         log_limit_allows(&fencing->unmarked_advert_log_limit, LOG_INTERVAL_NS, now,
                          &suppressed_count))
-        log_warning("adverts leave without their mark, a rule of the packet filter takes it away",
-                    "look_at=\"nft list ruleset\" suppressed=%llu",
-                    (unsigned long long)suppressed_count);
+        log_warning(
+            "a firewall rule overwrites the fwmark that self-fencing sets on VRRP advertisements" LOG_ID(
+                "adverts leave without their mark, a rule of the packet filter takes it away"),
+            "look_at=\"nft list ruleset\" suppressed=%llu", (unsigned long long)suppressed_count);
 }
 
 /*
@@ -326,8 +327,9 @@ static void install_or_remove_table(struct kernel_self_fencing *fencing, char *t
         handle_table_rejected(fencing, was_table_lost, now);
     }
     if (was_installed != (fencing->table_text != NULL))
-        log_info(fencing->table_text != NULL ? "the guard is in force"
-                                             : "the guard is not in force",
+        log_info(fencing->table_text != NULL
+                     ? "self-fencing is enabled" LOG_ID("the guard is in force")
+                     : "self-fencing is disabled" LOG_ID("the guard is not in force"),
                  "");
 }
 
@@ -383,7 +385,7 @@ static void restore_removed_table(struct kernel_self_fencing *fencing, struct mo
 {
     char *table = fencing->table_text;
 
-    log_warning("another program removed the guard's rules, they are restored" LOG_ID(
+    log_warning("another program removed the self-fencing nftables rules, restoring them" LOG_ID(
                     "somebody removed the guard's rules, they are put back"),
                 "rebuilt=%llu", (unsigned long long)++fencing->table_restore_count);
     fencing->table_text = NULL;
@@ -415,7 +417,7 @@ static bool is_intact_after_lost_events(struct kernel_self_fencing *fencing, str
 
     if (is_intact &&
         log_limit_allows(&fencing->lost_events_log_limit, LOG_INTERVAL_NS, now, &suppressed_count))
-        log_info("events of the packet filter were lost, the guard's rules are complete" LOG_ID(
+        log_info("nftables events were lost; the self-fencing rules are intact" LOG_ID(
                      "news of the packet filter were lost, the guard's rules are all there"),
                  "suppressed=%llu", (unsigned long long)suppressed_count);
     return is_intact;
@@ -466,7 +468,7 @@ int kernel_self_fencing_open(struct loop *loop, const struct kernel_self_fencing
     struct kernel_self_fencing *fencing = calloc(1, sizeof(*fencing));
 
     if (fencing == NULL)
-        return err_set(err, ENOMEM, "no memory for the guard");
+        return err_set(err, ENOMEM, "out of memory for self-fencing");
     fencing->params = *params;
     fencing->loop = loop;
     fencing->retry_delay_ns = RETRY_DELAY_NS;
@@ -474,7 +476,9 @@ int kernel_self_fencing_open(struct loop *loop, const struct kernel_self_fencing
     const struct kernel_nft_params nft = {
         .family = NFPROTO_NETDEV,
         .table = KERNEL_FENCING_NFT_TABLE,
-        .rejection_log_message = "the guard's rules were refused, addresses are not guarded",
+        .rejection_log_message =
+            "cannot load the self-fencing nftables rules; the VIPs are not fenced" LOG_ID(
+                "the guard's rules were refused, addresses are not guarded"),
         .owner = fencing,
         .on_table_lost = handle_table_lost,
     };

@@ -288,8 +288,9 @@ static void install_routes(struct kernel_load_balancer *lb,
         table != NULL && table->installed_hash == kernel_lb_rules_hash(&table->rules));
 
     if (r < 0 && port->route_errno != -r)
-        log_err("the routes for a shared port were refused", "port=%u error=\"%s\"",
-                desired_state->port, strerror(-r));
+        log_err("cannot add the routes for a load-balanced port" LOG_ID(
+                    "the routes for a shared port were refused"),
+                "port=%u error=\"%s\"", desired_state->port, strerror(-r));
     port->route_errno = -r;
 }
 
@@ -556,8 +557,9 @@ static void prompt_clients_to_reconnect(struct kernel_load_balancer *lb,
     if (sent_count > 0)
         lb->next_spoofed_syn_ack_at = monotime_add(now, SPOOFED_SYN_ACK_INTERVAL_NS);
     if (port->syn_ack_attempts_left-- == SPOOFED_SYN_ACK_ATTEMPTS && sent_count > 0)
-        log_info("clients of a node that has left are challenged", "port=%u connections=%zu",
-                 binding->desired_state.port, sent_count);
+        log_info("prompting the clients of a lost node to reconnect" LOG_ID(
+                     "clients of a node that has left are challenged"),
+                 "port=%u connections=%zu", binding->desired_state.port, sent_count);
 }
 
 static void handle_spoofed_syn_ack_timer(struct loop_timer *timer, struct monotime now)
@@ -680,7 +682,7 @@ int kernel_lb_open(struct loop *loop, const struct kernel_lb_params *params,
     struct kernel_load_balancer *lb = calloc(1, sizeof(*lb));
 
     if (lb == NULL)
-        return err_set(err, ENOMEM, "no memory for shared ports");
+        return err_set(err, ENOMEM, "out of memory for load-balanced ports");
     lb->params = *params;
     lb->loop = loop;
     loop_timer_init(&lb->reconcile_timer, "shared ports", handle_reconcile_timer, lb);

@@ -40,9 +40,12 @@ void kernel_lb_table_close(struct kernel_lb_table *table)
 static int open_nft(struct kernel_lb_table *table)
 {
     static const char *const rejection_messages[KERNEL_LB_TABLE_KIND_COUNT] = {
-        "the ingress rules for shared ports were refused, packets take a slower way",
-        "an owned table was refused, a flush of the ruleset cuts shared connections",
-        "the rules for shared ports were refused",
+        "cannot load the nftables ingress rules for load balancing, using the slower prerouting hook" LOG_ID(
+            "the ingress rules for shared ports were refused, packets take a slower way"),
+        "cannot create an nftables table with the owner flag; a ruleset flush will interrupt load-balanced connections" LOG_ID(
+            "an owned table was refused, a flush of the ruleset cuts shared connections"),
+        "cannot load the nftables rules for load balancing" LOG_ID(
+            "the rules for shared ports were refused"),
     };
     const struct kernel_nft_params params = {
         .family = nft_family(table),
@@ -58,7 +61,8 @@ static int open_nft(struct kernel_lb_table *table)
         return 0;
     const int r = kernel_nft_open(table->loop, &params, &table->nft, &err);
     if (r < 0)
-        log_err("ports cannot be shared", "reason=\"%s\"", err.text);
+        log_err("cannot set up load balancing" LOG_ID("ports cannot be shared"), "reason=\"%s\"",
+                err.text);
     return r;
 }
 
@@ -136,7 +140,9 @@ static void check_for_table_loss(struct kernel_lb_table *table)
         !kernel_nft_check_and_clear_table_loss(table->nft, &was_removal_seen) ||
         table->installed_hash == 0 || (!was_removal_seen && table_exists(table)))
         return;
-    log_info("another program removed the rules for shared ports, they are restored", "");
+    log_info("another program removed the nftables rules for load balancing, restoring them" LOG_ID(
+                 "another program removed the rules for shared ports, they are restored"),
+             "");
     table->installed_hash = 0;
 }
 

@@ -35,7 +35,7 @@ struct nl_sock *kernel_netlink_open(int protocol, int receive_buffer_bytes, stru
     struct nl_sock *socket = nl_socket_alloc();
 
     if (socket == NULL) {
-        (void)err_set(err, ENOMEM, "no memory for a netlink socket");
+        (void)err_set(err, ENOMEM, "out of memory for a netlink socket");
         return NULL;
     }
     int r = nl_connect(socket, protocol);

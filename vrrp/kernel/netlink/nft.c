@@ -288,7 +288,7 @@ static int subscribe_to_events(struct kernel_nft *nft, struct err *err)
     if (nft->event_socket == NULL)
         return -EIO;
     if (nl_socket_add_memberships(nft->event_socket, NFNLGRP_NFTABLES, 0) < 0)
-        return err_set(err, EIO, "cannot subscribe to changes of the packet filter");
+        return err_set(err, EIO, "cannot subscribe to nftables events");
     nft->io = (struct loop_io){
         .name = "nftables events",
         .fd = kernel_netlink_fd(nft->event_socket),
@@ -297,7 +297,7 @@ static int subscribe_to_events(struct kernel_nft *nft, struct err *err)
     };
     const int r = loop_io_start(nft->loop, &nft->io, LOOP_READ);
     if (r < 0)
-        return err_set(err, -r, "cannot watch the packet filter");
+        return err_set(err, -r, "cannot monitor nftables events");
     return 0;
 }
 
@@ -307,7 +307,7 @@ int kernel_nft_open(struct loop *loop, const struct kernel_nft_params *params,
     struct kernel_nft *nft = calloc(1, sizeof(*nft));
 
     if (nft == NULL)
-        return err_set(err, ENOMEM, "no memory for the packet filter");
+        return err_set(err, ENOMEM, "out of memory for nftables");
     nft->params = *params;
     nft->loop = loop;
     loop_timer_init(&nft->table_loss_timer, "nftables loss", report_table_loss, nft);

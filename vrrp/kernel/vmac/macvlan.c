@@ -51,7 +51,7 @@ static int open_request_socket(struct link_request_socket **ret_requester, struc
     struct link_request_socket *requester = calloc(1, sizeof(*requester));
 
     if (requester == NULL)
-        return err_set(err, ENOMEM, "no memory for requests to the kernel");
+        return err_set(err, ENOMEM, "out of memory for netlink requests");
     requester->socket = kernel_netlink_open(NETLINK_ROUTE, RECEIVE_BUFFER_BYTES, err);
     if (requester->socket == NULL) {
         free(requester);
@@ -269,7 +269,7 @@ static void load_sysctls(struct kernel_macvlan_manager *manager)
                   &err) < 0)
         return;
     if (!kernel_saved_sysctls_parse(&manager->saved_sysctls, manager->boot_id, file.bytes))
-        log_info("former values of sysctls are of another boot, and ignored" LOG_ID(
+        log_info("ignoring sysctl values that were saved before the last reboot" LOG_ID(
                      "what sysctls were is of another boot, and is forgotten"),
                  "file=%s", manager->params.saved_sysctls_path);
     file_free(&file);
@@ -292,7 +292,7 @@ int kernel_macvlan_open(const struct kernel_macvlan_params *params,
     struct kernel_macvlan_manager *manager = calloc(1, sizeof(*manager));
 
     if (manager == NULL)
-        return err_set(err, ENOMEM, "no memory for virtual MAC addresses");
+        return err_set(err, ENOMEM, "out of memory for virtual MAC addresses");
     manager->params = *params;
     manager->retry_at = MONOTIME_NEVER;
     int r = read_boot_id(manager->boot_id, err);
@@ -339,7 +339,8 @@ static int set_parent_arp_sysctls(struct kernel_macvlan_manager *manager,
     if (r < 0)
         return err_set(err, -r, "cannot set arp_ignore and arp_announce of %s: %s", link->name,
                        strerror(-r));
-    log_info("an interface is prepared for virtual MAC addresses",
+    log_info("set the ARP sysctls of an interface for virtual MAC addresses" LOG_ID(
+                 "an interface is prepared for virtual MAC addresses"),
              "interface=%s arp_ignore=%u arp_announce=%u before=%u,%u", link->name,
              required_sysctls.arp_ignore, required_sysctls.arp_announce, link->sysctls.arp_ignore,
              link->sysctls.arp_announce);
@@ -367,7 +368,7 @@ static int restore_interface_sysctls(struct kernel_macvlan_manager *manager,
         if (r < 0 && r != -ENODEV)
             return err_set(err, -r, "cannot restore the sysctls of %s: %s", entry->link.name,
                            strerror(-r));
-        log_info("the sysctls of an interface are restored" LOG_ID(
+        log_info("restored the ARP sysctls of an interface" LOG_ID(
                      "the sysctls of an interface are as they were"),
                  "interface=%s arp_ignore=%u arp_announce=%u", entry->link.name,
                  restored_sysctls.arp_ignore, restored_sysctls.arp_announce);
@@ -384,7 +385,8 @@ static void log_sysctl_failure(struct kernel_macvlan_manager *manager, const cha
 
     if (log_limit_allows(&manager->sysctl_failure_log_limit, NS_PER_S, manager->now,
                          &suppressed_count))
-        log_warning("a sysctl of the virtual MAC address's device cannot be set",
+        log_warning("cannot set a sysctl of the macvlan device for a virtual MAC address" LOG_ID(
+                        "a sysctl of the virtual MAC address's device cannot be set"),
                     "sysctl=%s error=\"%s\" suppressed=%llu", path, strerror(errno),
                     (unsigned long long)suppressed_count);
 }
@@ -482,13 +484,15 @@ static int create_device(struct kernel_macvlan_manager *manager,
 
     if (!kernel_vmac_device_format_name(desired_state->family, desired_state->vrid, parent->ifindex,
                                         device.name))
-        return err_set(err, ENAMETOOLONG, "no name for a device on %s", parent->name);
+        return err_set(err, ENAMETOOLONG, "cannot derive a name for the macvlan device on %s",
+                       parent->name);
     kernel_message_get_virtual_mac(desired_state->family, desired_state->vrid, device.mac);
     const int r = create_macvlan_link(manager->requester, &device);
     if (r < 0)
-        return err_set(err, -r, "cannot make %s on %s: %s", device.name, parent->name,
+        return err_set(err, -r, "cannot create %s on %s: %s", device.name, parent->name,
                        strerror(-r));
-    log_info("a device for a virtual MAC address is made",
+    log_info("created the macvlan device for a virtual MAC address" LOG_ID(
+                 "a device for a virtual MAC address is made"),
              "device=%s interface=%s vrouter=%s vrid=%u", device.name, parent->name,
              desired_state->name, desired_state->vrid);
     return 0;
@@ -521,8 +525,8 @@ static int reconcile_device(struct kernel_macvlan_manager *manager,
     if (r == -ENODEV || r == -ENETDOWN)
         return 0; /* The device is being removed; the next event will report that. */
     if (r < 0)
-        return err_set(err, -r, "cannot prepare %s: %s", device->link.name,
-                       r == -EADDRINUSE ? "another device of the interface has that MAC address"
+        return err_set(err, -r, "cannot configure %s: %s", device->link.name,
+                       r == -EADDRINUSE ? "another device on the interface has the same MAC address"
                                         : strerror(-r));
     return 0;
 }
@@ -546,7 +550,9 @@ static int remove_device(struct kernel_macvlan_manager *manager,
 
     if (r < 0 && r != -ENODEV)
         return err_set(err, -r, "cannot remove %s: %s", link->name, strerror(-r));
-    log_info("the device of a virtual MAC address is removed", "device=%s", link->name);
+    log_info("removed the macvlan device for a virtual MAC address" LOG_ID(
+                 "the device of a virtual MAC address is removed"),
+             "device=%s", link->name);
     return 0;
 }
 
@@ -617,7 +623,8 @@ static void log_failure(struct kernel_macvlan_manager *manager, const struct err
     uint64_t suppressed_count;
 
     if (log_limit_allows(&manager->failure_log_limit, NS_PER_S, manager->now, &suppressed_count))
-        log_err("a virtual MAC address is not as wanted, trying again",
+        log_err("cannot configure a virtual MAC address, retrying" LOG_ID(
+                    "a virtual MAC address is not as wanted, trying again"),
                 "reason=\"%s\" suppressed=%llu", err->text, (unsigned long long)suppressed_count);
 }
 
@@ -690,7 +697,7 @@ void kernel_macvlan_remove_all(struct kernel_macvlan_manager *manager)
 
     if (remove_unused_devices(manager, manager->params.state, true, &err) < 0 ||
         restore_unused_parent_sysctls(manager, manager->params.state, true, &err) < 0)
-        log_err("devices or sysctls of virtual MAC addresses are left behind" LOG_ID(
+        log_err("cannot clean up the devices or sysctls of virtual MAC addresses" LOG_ID(
                     "what virtual MAC addresses need is left behind"),
                 "reason=\"%s\"", err.text);
 }
