@@ -120,6 +120,9 @@ static void write_routers_requiring_probe(const struct field_context *ctx, FILE 
     for (size_t i = 0; i < ctx->world->router_count; i++) {
         const struct settings_router *router = &ctx->world->routers[i]->settings;
 
+        /* A dual-stack virtual router has one entry per address family; list only the first. */
+        if (world_find_router(ctx->world, router->params.name, AF_UNSPEC) != ctx->world->routers[i])
+            continue;
         for (size_t j = 0; j < router->required_probe_count; j++) {
             if (strcmp(router->required_probes[j], probe->params.name) != 0)
                 continue;

@@ -118,6 +118,22 @@ static void test_shows_unknown_and_empty_state(void **state)
     }
 }
 
+static void test_probe_lists_dual_stack_router_once(void **state)
+{
+    const struct show_request show = {.world = &fixture.world, .argument = "minio-write"};
+    struct settings_router *ipv4 = &fixture.routers[0].settings;
+
+    (void)state;
+    world_fixture_init(&fixture);
+    strcpy(ipv4->required_probes[0], "minio-write");
+    ipv4->required_probe_count = 1;
+    fixture.routers[1].settings = *ipv4;
+    fixture.routers[1].settings.params.family = AF_INET6;
+    char *json = render_show(&show, SHOW_TOPIC_PROBES, true, 0);
+    assert_non_null(strstr(json, "\"required_by\":[\"registry\"]"));
+    free(json);
+}
+
 static void test_rejects_invalid_arguments(void **state)
 {
     static const struct {
@@ -248,6 +264,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_output_matches_golden_files),
         cmocka_unit_test(test_shows_unknown_and_empty_state),
+        cmocka_unit_test(test_probe_lists_dual_stack_router_once),
         cmocka_unit_test(test_rejects_invalid_arguments),
         cmocka_unit_test(test_limits_output_to_last_events),
         cmocka_unit_test(test_errors_count_from_baseline),
