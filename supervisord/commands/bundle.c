@@ -35,7 +35,7 @@ static int request_config_file_read(struct command_call *call, command_handler *
                                        &call->config_read_request_serial, &err) < 0)
         return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET, "%s", err.text);
     return command_call_set_pending(call, on_files_read, CONFIG_FILE_READ_TIMEOUT_NS,
-                                    "regha-launcher reads the files of registry %s",
+                                    "reading the configuration files of registry \"%s\"",
                                     get_registry_name(registry));
 }
 
@@ -53,9 +53,10 @@ static struct world_registry *get_registry_if_config_read_done(struct command_ca
         return NULL;
     if (registry->status.config_read_error[0] == '\0')
         return registry;
-    *ret_result = command_call_finish(
-        call, WORLD_COMMAND_PRECONDITION_UNMET, "the files of registry %s cannot be read: %s",
-        get_registry_name(registry), registry->status.config_read_error);
+    *ret_result =
+        command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
+                            "cannot read the configuration files of registry \"%s\": %s",
+                            get_registry_name(registry), registry->status.config_read_error);
     return NULL;
 }
 
@@ -84,11 +85,14 @@ static int poll_config_publish_result(struct command_call *call)
         return COMMAND_RESULT_PENDING;
     if (!publish_attempt->succeeded)
         return command_call_finish(call, WORLD_COMMAND_FAILED,
-                                   "generation %llu is not published: %s", generation,
+                                   "cannot publish configuration generation %llu: %s", generation,
                                    publish_attempt->message);
     if (publish_attempt->has_skipped_trial)
-        fputs("automatic rollback is off for this bundle; bundle retry keeps it on\n", call->out);
-    return command_call_finish(call, WORLD_COMMAND_DONE, "generation %llu is current", generation);
+        fputs("automatic rollback is off for this configuration; to keep it on, publish "
+              "with reghactl bundle retry\n",
+              call->out);
+    return command_call_finish(call, WORLD_COMMAND_DONE, "configuration generation %llu is current",
+                               generation);
 }
 
 static int start_publishing_config(struct command_call *call, struct world_registry *registry,
@@ -110,8 +114,9 @@ static int start_publishing_config(struct command_call *call, struct world_regis
     if (r < 0)
         return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET, "not published: %s",
                                    err.text);
-    return command_call_set_pending(call, poll_config_publish_result, CONFIG_PUBLISH_TIMEOUT_NS,
-                                    "the nodes agree on it");
+    return command_call_set_pending(
+        call, poll_config_publish_result, CONFIG_PUBLISH_TIMEOUT_NS,
+        "waiting for a majority of the nodes to commit the configuration");
 }
 
 static int publish_local_config_files(struct command_call *call)
@@ -172,9 +177,9 @@ int command_bundle_rollback(struct command_call *call)
     if (!registry)
         return WORLD_COMMAND_USAGE_ERROR;
     if (*end != '\0' || generation == 0)
-        return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
-                                   "\"%.40s\" is no generation; see bundle history",
-                                   call->arguments[1]);
+        return command_call_finish(
+            call, WORLD_COMMAND_USAGE_ERROR,
+            "invalid generation number \"%.40s\"; see reghactl bundle history", call->arguments[1]);
     return start_publishing_config(call, registry, generation);
 }
 
@@ -190,5 +195,6 @@ int command_bundle_resume_voting(struct command_call *call)
         return command_call_finish(
             call, r == -EALREADY ? WORLD_COMMAND_DONE : WORLD_COMMAND_PRECONDITION_UNMET, "%s",
             err.text);
-    return command_call_finish(call, WORLD_COMMAND_DONE, "this node votes again");
+    return command_call_finish(call, WORLD_COMMAND_DONE,
+                               "this node votes on configuration changes again");
 }

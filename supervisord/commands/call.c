@@ -19,6 +19,36 @@ int command_call_set_pending(struct command_call *call, command_handler *poll_ha
     return COMMAND_RESULT_PENDING;
 }
 
+int command_call_set_progress(struct command_call *call, const char *format, ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    vsnprintf(call->pending_state.description, sizeof(call->pending_state.description), format,
+              args);
+    va_end(args);
+    return COMMAND_RESULT_PENDING;
+}
+
+int command_call_set_handover_progress(struct command_call *call, const struct world_router *router)
+{
+    static const char *const activities[HANDOVER_PHASE_COUNT] = {
+        [HANDOVER_NONE] = "waiting for the handover to begin",
+        [HANDOVER_PREPARING] = "waiting for the registries on the target node",
+        [HANDOVER_FINISHING_REQUESTS] = "waiting for requests in flight",
+        [HANDOVER_RELEASING_VIPS] = "releasing the VIPs",
+        [HANDOVER_VERIFYING] = "verifying that the target node serves through the VIP",
+        [HANDOVER_REVERTING] = "taking the VIPs back",
+        [HANDOVER_DRAINING] = "waiting for the registries on the original node to exit",
+        [HANDOVER_DONE] = "waiting for the target node to confirm the takeover",
+        [HANDOVER_FAILED] = "waiting to retry the failed handover",
+    };
+
+    return command_call_set_progress(call, "virtual router \"%s\": %s",
+                                     router->settings.params.name,
+                                     activities[router->handover.phase]);
+}
+
 int command_call_finish(struct command_call *call, int result, const char *format, ...)
 {
     va_list args;
@@ -50,10 +80,10 @@ struct world_registry *command_call_find_registry(struct command_call *call, con
         nearest_name = edit_distance_pick_closer(name, nearest_name,
                                                  world->registries[i]->settings.params.name);
     if (!name)
-        fputs("which registry? see show registries\n", call->out);
+        fputs("specify the name of a registry; see reghactl show registries\n", call->out);
     else
         fprintf(call->out, "there is no registry \"%.60s\"%s%s\n", name,
-                nearest_name ? ", the nearest name is " : "; see show registries",
+                nearest_name ? "; the closest match is " : "; see reghactl show registries",
                 nearest_name ? nearest_name : "");
     return NULL;
 }

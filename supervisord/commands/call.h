@@ -150,6 +150,14 @@ __attribute__((format(printf, 4, 5))) int command_call_set_pending(struct comman
 __attribute__((format(printf, 3, 4))) int command_call_finish(struct command_call *call, int result,
                                                               const char *format, ...);
 
+/* Replaces the progress text of a pending command. Returns COMMAND_RESULT_PENDING. */
+__attribute__((format(printf, 2, 3))) int command_call_set_progress(struct command_call *call,
+                                                                    const char *format, ...);
+
+/* Like command_call_set_progress(), with the phase of the router's handover as the text. */
+int command_call_set_handover_progress(struct command_call *call,
+                                       const struct world_router *router);
+
 /* Formats the time that the command has taken so far. */
 const char *command_call_format_elapsed(const struct command_call *call,
                                         char text[DISPLAY_DURATION_TEXT_BYTES]);

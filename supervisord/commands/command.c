@@ -104,9 +104,10 @@ static int report_unknown_command(struct command_call *call)
             best_match = words;
         }
     }
-    return command_call_finish(
-        call, WORLD_COMMAND_USAGE_ERROR, "unknown command \"%s\"%s%s", call->line_text,
-        best_match ? ", the nearest one is: " : "; try: help", best_match ? best_match : "");
+    return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR, "unknown command \"%s\"%s%s",
+                               call->line_text,
+                               best_match ? "; the closest match is: " : "; see reghactl help",
+                               best_match ? best_match : "");
 }
 
 /*
@@ -123,7 +124,7 @@ static bool list_subcommands(struct command_call *call)
 
         if (input_length > 0 && strncmp(words, call->line_text, input_length) == 0 &&
             words[input_length] == ' ')
-            fprintf(call->out, "%s%s", count++ == 0 ? "incomplete; it goes on with: " : ", ",
+            fprintf(call->out, "%s%s", count++ == 0 ? "incomplete command; add one of: " : ", ",
                     words + input_length + 1);
     }
     if (count > 0)
@@ -154,9 +155,9 @@ static const struct command_definition *find_command_by_abbreviation(struct comm
     if (count == 1 && !matching_command->is_mutating)
         return matching_command;
     if (count == 1)
-        fprintf(call->out, "write it out, for it changes something:%s\n", names);
+        fprintf(call->out, "a command that makes changes cannot be abbreviated:%s\n", names);
     else if (count > 1)
-        fprintf(call->out, "ambiguous, may be:%s\n", names);
+        fprintf(call->out, "ambiguous command; it matches:%s\n", names);
     else if (!list_subcommands(call))
         (void)report_unknown_command(call);
     return NULL;
@@ -187,14 +188,14 @@ void command_count_invalid_input(struct command_context *context)
 
 static int report_permission_denied(struct command_call *call)
 {
-    static const char *const level_descriptions[] = {"none of them", "at level user",
-                                                     "at level operator", "at level admin"};
+    static const char *const level_descriptions[] = {"no access", "only level user",
+                                                     "only level operator", "level admin"};
     static const char *const allowed_users[] = {"", "members of group " COMMAND_USER_UNIX_GROUP,
                                                 "members of group " COMMAND_OPERATOR_UNIX_GROUP,
                                                 "root"};
 
     return command_call_finish(
-        call, WORLD_COMMAND_DENIED, "permission denied: \"%s\" is for %s, uid %u is %s",
+        call, WORLD_COMMAND_DENIED, "permission denied: \"%s\" is restricted to %s; uid %u has %s",
         call->definition->name, allowed_users[call->definition->required_permission],
         (unsigned)call->uid, level_descriptions[call->permission_level]);
 }
@@ -224,7 +225,7 @@ static int validate_and_dispatch_command(struct command_call *call)
 
     if (call->is_from_other_node && definition->target_node == COMMAND_RUNS_LOCALLY)
         return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
-                                   "that is not done for other nodes");
+                                   "this command cannot be run from another node");
     if (call->permission_level < definition->required_permission)
         return report_permission_denied(call);
     const int node =
@@ -234,7 +235,7 @@ static int validate_and_dispatch_command(struct command_call *call)
     if (definition->target_node == COMMAND_RUNS_ON_NAMED_NODE && node < 0 &&
         call->argument_count > definition->max_args && call->arguments[0][0] != '-')
         return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
-                                   "there is no node \"%.40s\"; see show nodes",
+                                   "there is no node \"%.40s\"; see reghactl show nodes",
                                    call->arguments[0]);
     if (call->argument_count < definition->min_args || call->argument_count > definition->max_args)
         return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR, "usage: %s%s%s",
@@ -256,11 +257,14 @@ static void log_command(struct command_call *call, int result)
     log_quote(call->line_text, quoted_line, sizeof(quoted_line));
     if (result == WORLD_COMMAND_DENIED && log_limit_allows(&call->context->denied_command_log_limit,
                                                            NS_PER_S, call->now, &suppressed_count))
-        log_warning("a command was denied", "uid=%u command=\"%s\" suppressed=%llu",
-                    (unsigned)call->uid, quoted_line, (unsigned long long)suppressed_count);
+        log_warning(
+            "control command denied: the user lacks permission" LOG_ID("a command was denied"),
+            "uid=%u command=\"%s\" suppressed=%llu", (unsigned)call->uid, quoted_line,
+            (unsigned long long)suppressed_count);
     if (result != WORLD_COMMAND_DENIED && call->definition->is_mutating)
-        log_info("a command was given", "uid=%u command=\"%s\" result=%s", (unsigned)call->uid,
-                 quoted_line, world_command_result_name((enum world_command_result)result));
+        log_info("control command executed" LOG_ID("a command was given"),
+                 "uid=%u command=\"%s\" result=%s", (unsigned)call->uid, quoted_line,
+                 world_command_result_name((enum world_command_result)result));
 }
 
 /* Finishes the command, unless it is still pending and has time left. */
@@ -273,7 +277,7 @@ static int finish_command_unless_pending(struct command_call *call, int result)
         return result;
     if (result == COMMAND_RESULT_PENDING)
         result = command_call_finish(
-            call, WORLD_COMMAND_TIMEOUT, "not done after %s: %s; see show history",
+            call, WORLD_COMMAND_TIMEOUT, "timed out after %s: %s; see reghactl show history",
             command_call_format_elapsed(call, duration), call->pending_state.description);
     const int result_for_metrics = result == COMMAND_RESULT_NO_REPLY ? WORLD_COMMAND_DONE : result;
     call->pending_state.poll_handler = NULL;

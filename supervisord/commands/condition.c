@@ -84,7 +84,7 @@ static const char *check_node_is_reachable(const struct world *world, const char
     const struct world_node *node = world_find_node(world, name);
 
     *ret_is_condition_met = node && (node->is_local || node->is_reachable);
-    return node ? "silent" : NULL;
+    return node ? "unreachable" : NULL;
 }
 
 static const struct wait_condition {
@@ -109,21 +109,22 @@ static int poll_wait_condition(struct command_call *call)
     while (condition->keyword && strcmp(condition->keyword, keyword) != 0)
         condition++;
     if (!condition->keyword)
-        return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
-                                   "\"%.40s\" is none of active, backup, ready, up, heard",
-                                   keyword);
+        return command_call_finish(
+            call, WORLD_COMMAND_USAGE_ERROR,
+            "unknown condition \"%.40s\"; expected active, backup, ready, up, heard or "
+            "redundant",
+            keyword);
     const char *current_state = condition->check(&call->context->core->world, name, &is_met);
     if (!current_state)
         return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
-                                   "there is no %s \"%s\"; see show %s", condition->object_kind,
-                                   name, condition->show_topic_name);
+                                   "there is no %s \"%s\"; see reghactl show %s",
+                                   condition->object_kind, name, condition->show_topic_name);
     if (is_met)
-        return command_call_finish(call, WORLD_COMMAND_DONE, "%s %s is %s after %s",
+        return command_call_finish(call, WORLD_COMMAND_DONE, "%s \"%s\" is %s after %s",
                                    condition->object_kind, name, keyword,
                                    command_call_format_elapsed(call, duration));
-    snprintf(call->pending_state.description, sizeof(call->pending_state.description),
-             "%s %.40s is %s, not %s", condition->object_kind, name, current_state, keyword);
-    return COMMAND_RESULT_PENDING;
+    return command_call_set_progress(call, "%s \"%.40s\" is %s, not %s", condition->object_kind,
+                                     name, current_state, keyword);
 }
 
 /* Lists the nodes for which a successful wait proves nothing about the storage. */
@@ -166,7 +167,8 @@ static int poll_redundancy(struct command_call *call)
         return COMMAND_RESULT_PENDING;
     }
     write_unchecked_storage(&core->world, call->out);
-    return command_call_finish(call, WORLD_COMMAND_DONE, "the cluster can lose a node, after %s",
+    return command_call_finish(call, WORLD_COMMAND_DONE,
+                               "the cluster can tolerate the loss of one node (waited %s)",
                                command_call_format_elapsed(call, duration));
 }
 
@@ -182,9 +184,10 @@ int command_condition_wait(struct command_call *call)
                                    call->definition->name, call->definition->argument_synopsis);
     if (duration_parse(timeout_text, &timeout_ns) < 0 || timeout_ns < 0 ||
         timeout_ns > WAIT_COMMAND_MAX_TIMEOUT_NS)
-        return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
-                                   "\"%.40s\" is no span up to 10m; write it as in 30s",
-                                   timeout_text);
+        return command_call_finish(
+            call, WORLD_COMMAND_USAGE_ERROR,
+            "invalid timeout \"%.40s\"; expected a duration such as 30s, at most 10m",
+            timeout_text);
     (void)command_call_set_pending(call, poll, timeout_ns, "%s", "");
     return poll(call);
 }

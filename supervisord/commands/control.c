@@ -59,9 +59,8 @@ static int resolve_socket_path(const char *path, char resolved_path[CONTROL_SOCK
     }
     if (bytes <= 0 || bytes >= CONTROL_SOCKET_PATH_BYTES)
         return err_set(err, ENAMETOOLONG,
-                       "the control socket's path \"%s\" has %d characters, "
-                       "must have 1 to %d",
-                       path, bytes, CONTROL_SOCKET_PATH_BYTES - 1);
+                       "the control socket path \"%s\" has %d characters, must have 1 to %d", path,
+                       bytes, CONTROL_SOCKET_PATH_BYTES - 1);
     return 0;
 }
 
@@ -93,9 +92,12 @@ static int remove_stale_socket(const char *resolved_path, const struct sockaddr_
     if (lstat(resolved_path, &file_status) < 0)
         return 0;
     if (!S_ISSOCK(file_status.st_mode))
-        return err_set(err, EEXIST, "%s exists and is no socket; it is not touched", resolved_path);
+        return err_set(err, EEXIST,
+                       "cannot create the control socket: %s exists and is not a socket",
+                       resolved_path);
     if (is_socket_in_use(address))
-        return err_set(err, EADDRINUSE, "another reghad answers on %s; is one running?",
+        return err_set(err, EADDRINUSE,
+                       "the control socket %s is in use; is another reghad running?",
                        resolved_path);
     if (unlink(resolved_path) < 0)
         return err_set_from_errno(err, "cannot remove the stale control socket %s", resolved_path);
@@ -109,8 +111,9 @@ static int set_socket_permissions(const char *resolved_path, gid_t group, struct
      * can connect.
      */
     if (group != INVALID_GID && chown(resolved_path, (uid_t)-1, group) < 0)
-        log_warning("the control socket cannot be given to its group", "group=%s error=\"%s\"",
-                    COMMAND_USER_UNIX_GROUP, strerror(errno));
+        log_warning("cannot change the group of the control socket" LOG_ID(
+                        "the control socket cannot be given to its group"),
+                    "group=%s error=\"%s\"", COMMAND_USER_UNIX_GROUP, strerror(errno));
     if (chmod(resolved_path, 0660) < 0)
         return err_set_from_errno(err, "cannot set the mode of the control socket %s",
                                   resolved_path);
@@ -139,7 +142,7 @@ static int control_socket_open(const char *path, gid_t group, struct control_soc
     CLEANUP(cleanup_close)
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0)
-        return err_set_from_errno(err, "cannot open a control socket");
+        return err_set_from_errno(err, "cannot create the control socket");
     if (bind(fd, (const struct sockaddr *)&address, sizeof(address)) < 0)
         return err_set_from_errno(err, "cannot bind the control socket to %s", new_socket.path);
     /*
@@ -149,7 +152,7 @@ static int control_socket_open(const char *path, gid_t group, struct control_soc
     if (result == 0 && listen(fd, LISTEN_BACKLOG) < 0)
         result = err_set_from_errno(err, "cannot listen on %s", new_socket.path);
     if (result == 0 && lstat(new_socket.path, &file_status) < 0)
-        result = err_set_from_errno(err, "the control socket %s has vanished", new_socket.path);
+        result = err_set_from_errno(err, "cannot stat the new control socket %s", new_socket.path);
     if (result < 0) {
         (void)unlink(new_socket.path); /* Best effort; the next start replaces a leftover socket. */
         return result;
@@ -262,8 +265,10 @@ static void refuse_client(struct control_server *control, int fd, struct monotim
     (void)send(fd, message, sizeof(message) - 1, MSG_NOSIGNAL | MSG_DONTWAIT);
     close(fd);
     if (log_limit_allows(&control->refusal_log_limit, NS_PER_S, now, &suppressed_count))
-        log_warning("the control socket has too many connections", "most=%d suppressed=%llu",
-                    CONTROL_CLIENTS_MAX, (unsigned long long)suppressed_count);
+        log_warning("connection refused: the control socket has too many connections" LOG_ID(
+                        "the control socket has too many connections"),
+                    "most=%d suppressed=%llu", CONTROL_CLIENTS_MAX,
+                    (unsigned long long)suppressed_count);
 }
 
 /*
@@ -359,7 +364,7 @@ int control_server_open(struct loop *loop, const struct control_params *params,
     int result;
 
     if (!control)
-        return err_set(err, ENOMEM, "no memory for the control socket");
+        return err_set(err, ENOMEM, "cannot create the control socket: out of memory");
     control->loop = loop;
     control->context = params->context;
     command_register_names_for_metrics(&params->context->core->world);
@@ -372,7 +377,7 @@ int control_server_open(struct loop *loop, const struct control_params *params,
     if (result == 0) {
         result = start_accepting(control);
         if (result < 0)
-            err_set(err, -result, "cannot watch the control socket");
+            err_set(err, -result, "cannot add the control socket to the event loop");
     }
     if (result < 0) {
         control_server_close(control);
@@ -410,7 +415,8 @@ int control_apply_socket_path(struct control_server *control, const char *path, 
     control_socket_close(&control->socket);
     control->socket = new_socket;
     result = start_accepting(control);
-    return result < 0 ? err_set(err, -result, "cannot watch the control socket") : 0;
+    return result < 0 ? err_set(err, -result, "cannot add the control socket to the event loop")
+                      : 0;
 }
 
 size_t control_get_client_count(const struct control_server *control)

@@ -98,7 +98,9 @@ static int poll_run(struct command_call *call, bool is_stopping)
     char summary[WORLD_GC_SUMMARY_BYTES];
 
     if (run->serial != call->gc_run_serial)
-        return write_refusal(call, "the next job has replaced the result; see show history");
+        return write_refusal(
+            call, "the result is no longer available because another job has started; see "
+                  "reghactl show history");
     if (run->job.task == GC_TASK_COLLECT)
         world_gc_format_summary(
             &(struct world_gc){.report = run->result.report, .dry_run = run->job.dry_run}, summary);
@@ -107,9 +109,7 @@ static int poll_run(struct command_call *call, bool is_stopping)
     if (!run->is_running)
         return gc_output_write(call, is_stopping ? WORLD_COMMAND_DONE : get_exit_status(run),
                                summary, run);
-    snprintf(call->pending_state.description, sizeof(call->pending_state.description), "%.127s",
-             summary);
-    return COMMAND_RESULT_PENDING;
+    return command_call_set_progress(call, "%s", summary);
 }
 
 static int poll_started_run(struct command_call *call)
@@ -127,7 +127,7 @@ static int stop_run(struct command_call *call, const struct world_registry *regi
     const struct gc_coordinator_run *run = gc_coordinator_get_run(call->context->core);
 
     if (!run->is_running || strcmp(run->result.registry, registry->settings.params.name) != 0)
-        return write_refusal(call, "no collection runs on this node");
+        return write_refusal(call, "no garbage collection is running on this node");
     gc_coordinator_abort_collection(call->context->core);
     call->gc_run_serial = run->serial;
     return command_call_set_pending(call, poll_stopped_run, GC_COMMAND_TIMEOUT_NS,
@@ -143,12 +143,13 @@ static int run_task(struct command_call *call, enum gc_task task)
     struct err err;
 
     if (!parse_options(call, &options))
-        return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR, "usage: %s %s%s",
-                                   call->definition->name, call->definition->argument_synopsis,
-                                   task == GC_TASK_COLLECT ? "; AGE is as 720h, at least 1s" : "");
+        return command_call_finish(
+            call, WORLD_COMMAND_USAGE_ERROR, "usage: %s %s%s", call->definition->name,
+            call->definition->argument_synopsis,
+            task == GC_TASK_COLLECT ? "; AGE is a duration such as 720h, at least 1s" : "");
     if (job->should_repair && call->permission_level < COMMAND_PERMISSION_ADMIN)
         return command_call_finish(call, WORLD_COMMAND_DENIED,
-                                   "permission denied: \"verify --repair\" is for root");
+                                   "permission denied: \"verify --repair\" is restricted to root");
     struct world_registry *registry = command_call_find_registry(call, options.registry_name);
     if (!registry)
         return WORLD_COMMAND_USAGE_ERROR;

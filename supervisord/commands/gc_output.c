@@ -32,7 +32,7 @@ static void format_verify_summary(const struct gc_coordinator_run *run,
                  run->job.dry_run ? "would remove" : "removed", report->removed_tag_count,
                  report->deleted.blobs);
     snprintf(text, WORLD_GC_SUMMARY_BYTES,
-             "%s: %" PRIu64 " of %" PRIu64 " tags cannot be pulled whole%s",
+             "%s: %" PRIu64 " of %" PRIu64 " tags have missing or corrupt data%s",
              report->finding_count > 0 ? "DAMAGED" : "OK", report->damaged_tag_count,
              report->tag_count, repairs);
 }
@@ -46,7 +46,8 @@ void gc_output_format_summary(const struct gc_coordinator_run *run,
     if (report->phase == GC_PHASE_FAILED)
         snprintf(text, WORLD_GC_SUMMARY_BYTES, "not completed: %s", report->reason);
     else if (run->job.task == GC_TASK_RECOVER)
-        snprintf(text, WORLD_GC_SUMMARY_BYTES, "recovery of an interrupted gc: %s",
+        snprintf(text, WORLD_GC_SUMMARY_BYTES,
+                 "recovering from an interrupted garbage collection: %s",
                  gc_message_phase_name(report->phase));
     else if (report->phase == GC_PHASE_DONE && run->job.task == GC_TASK_USAGE)
         format_usage_summary(report, text);
@@ -80,7 +81,7 @@ static void write_problems(const struct gc_result_list *list, uint64_t limit, FI
                 entry->repository[0] ? entry->repository : "storage", entry->tag[0] ? ":" : "",
                 entry->tag, entry->subject, entry->explanation);
     if (list->count > count)
-        fprintf(out, "  and %" PRIu64 " more; the log of reghad has all %" PRIu64 "\n",
+        fprintf(out, "  and %" PRIu64 " more; reghad's log lists all %" PRIu64 "\n",
                 list->count - count, list->count);
 }
 

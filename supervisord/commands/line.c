@@ -108,11 +108,11 @@ const char *line_error_text(enum line_parse_error error)
     case LINE_PARSE_OK:
         return "";
     case LINE_ERROR_CONTROL_CHARACTER:
-        return "the line holds a control character";
+        return "the command line contains a control character";
     case LINE_ERROR_UNCLOSED_QUOTE:
-        return "a quote is not closed";
+        return "the command line has an unclosed quote";
     case LINE_ERROR_TOO_MANY_ARGS:
-        return "too many words";
+        return "the command has too many arguments";
     }
     return "";
 }

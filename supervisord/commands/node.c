@@ -22,20 +22,22 @@ static int poll_operator_state_saved(struct command_call *call)
         return WORLD_COMMAND_DONE;
     if (!monotime_is_deadline_reached(call->pending_state.deadline, call->now))
         return COMMAND_RESULT_PENDING;
-    return command_call_finish(call, WORLD_COMMAND_FAILED,
-                               "it is not on the disk, and would be forgotten at a restart");
+    return command_call_finish(
+        call, WORLD_COMMAND_FAILED,
+        "the change is active but could not be saved to the state file, so a restart "
+        "would undo it; see journalctl -u reghad");
 }
 
 static int wait_until_operator_state_saved(struct command_call *call)
 {
     return command_call_set_pending(call, poll_operator_state_saved, OPERATOR_STATE_SAVE_TIMEOUT_NS,
-                                    "it is written to the disk");
+                                    "saving the state file");
 }
 
 int command_node_return_to_service(struct command_call *call)
 {
     core_operator_set_mode(call->context->core, OPERATOR_MODE_READY, call->uid, 0, call->now);
-    fputs("this node takes part again\n", call->out);
+    fputs("this node is back in service\n", call->out);
     return wait_until_operator_state_saved(call);
 }
 
@@ -47,16 +49,16 @@ int command_node_pause(struct command_call *call)
     if (call->argument_count > 0 &&
         (duration_parse(call->arguments[0], &duration_ns) < 0 || duration_ns <= 0))
         return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
-                                   "\"%.40s\" is neither a node nor a span; write a span as in 30m",
+                                   "\"%.40s\" is neither a node name nor a duration such as 30m",
                                    call->arguments[0]);
     /* A duration so long that its end time overflows is treated as a pause without a time limit. */
     if (call->argument_count > 0 &&
         __builtin_add_overflow(call->context->core->world.wall_ns, duration_ns, &until_ns))
         until_ns = OPERATOR_PAUSE_FOREVER;
     core_operator_set_pause_deadline(call->context->core, until_ns, call->uid, call->now);
-    fprintf(call->out, "paused until %s: nothing changes by itself\n",
+    fprintf(call->out, "automatic reactions to probes are paused until %s\n",
             until_ns != OPERATOR_PAUSE_FOREVER ? display_format_local_time(until_ns, text)
-                                               : "it is resumed");
+                                               : "you run reghactl resume");
     return wait_until_operator_state_saved(call);
 }
 
@@ -75,19 +77,19 @@ static int set_probe_enabled(struct command_call *call, bool should_enable, cons
     if (core_operator_set_probe_enabled(call->context->core, name, should_enable, call->uid, &err) <
         0)
         return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR, "%s", err.text);
-    fprintf(call->out, "probe %s %s\n", name, message);
+    fprintf(call->out, "probe \"%s\" %s\n", name, message);
     return wait_until_operator_state_saved(call);
 }
 
 int command_node_enable_probe(struct command_call *call)
 {
-    return set_probe_enabled(call, true, "is asked again, and counts as soon as it has told");
+    return set_probe_enabled(call, true, "is enabled and takes effect with its first result");
 }
 
 int command_node_disable_probe(struct command_call *call)
 {
     return set_probe_enabled(call, false,
-                             "is not asked and counts for nothing until it is enabled");
+                             "is disabled on this node until you run reghactl enable probe");
 }
 
 /* The `drain` and `maint` (maintenance) commands, which move all virtual routers off this node. */
@@ -101,10 +103,11 @@ static bool parse_drain_flags(struct command_call *call, unsigned *ret_flags)
         else if (strcmp(call->arguments[i], "--once") == 0)
             *ret_flags |= CORE_OPERATOR_MODE_UNTIL_RESTART;
         else if (call->arguments[i][0] != '-') {
-            fprintf(call->out, "there is no node \"%.40s\"; see show nodes\n", call->arguments[i]);
+            fprintf(call->out, "there is no node \"%.40s\"; see reghactl show nodes\n",
+                    call->arguments[i]);
             return false;
         } else {
-            fprintf(call->out, "\"%.40s\" is no option; usage: %s %s\n", call->arguments[i],
+            fprintf(call->out, "unknown option \"%.40s\"; usage: %s %s\n", call->arguments[i],
                     call->definition->name, call->definition->argument_synopsis);
             return false;
         }
@@ -128,7 +131,8 @@ static bool can_peers_take_over_all_routers(struct command_call *call)
             core_handover_choose_successor(core, router, HANDOVER_ANY_NODE, call->now) >= 0)
             continue;
         fprintf(call->out,
-                "no other node could take virtual router %s over; see show nodes, or --force\n",
+                "no other node can take over virtual router \"%s\"; see reghactl show nodes, "
+                "or use --force to release its VIPs anyway\n",
                 router->settings.params.name);
         return false;
     }
@@ -174,14 +178,15 @@ static int report_drain_complete(struct command_call *call)
     for (size_t i = 0; i < world->router_count; i++) {
         const struct vrrp_status *status = &world->routers[i]->status;
         if (world->routers[i]->has_vrrp_status)
-            fprintf(call->out, "virtual router %s is held by %s\n", status->name,
+            fprintf(call->out, "virtual router \"%s\" is Active on %s\n", status->name,
                     status->active_address.family != 0
                         ? address_format_host(&status->active_address, address)
-                        : "nobody that is heard");
+                        : "no reachable node");
     }
-    return command_call_finish(call, WORLD_COMMAND_DONE, "%s after %s; reghactl ready ends it",
-                               operator_mode_name(world->overrides.mode),
-                               command_call_format_elapsed(call, duration));
+    return command_call_finish(
+        call, WORLD_COMMAND_DONE,
+        "this node is in mode \"%s\" after %s; run reghactl ready to return it to service",
+        operator_mode_name(world->overrides.mode), command_call_format_elapsed(call, duration));
 }
 
 static int poll_drain_progress(struct command_call *call)
@@ -195,29 +200,25 @@ static int poll_drain_progress(struct command_call *call)
 
     if (world->overrides.mode == OPERATOR_MODE_READY)
         return command_call_finish(call, WORLD_COMMAND_FAILED,
-                                   "somebody said that this node is ready");
+                                   "the drain was cancelled by reghactl ready");
     if (failed_router && !world->is_override_forced) {
         core_operator_set_mode(call->context->core, call->previous_node_mode, call->uid,
                                call->previous_mode_flags, call->now);
-        return command_call_finish(call, WORLD_COMMAND_FAILED, "%s; this node stays as it was: %s",
-                                   failed_router->handover.failure_reason,
-                                   operator_mode_name(call->previous_node_mode));
+        return command_call_finish(
+            call, WORLD_COMMAND_FAILED, "the drain failed: %s; this node stays in mode \"%s\"",
+            failed_router->handover.failure_reason, operator_mode_name(call->previous_node_mode));
     }
-    if (!active_router && draining_port) {
-        snprintf(call->pending_state.description, sizeof(call->pending_state.description),
-                 "connections at port %u go on", draining_port->settings.port);
-        return COMMAND_RESULT_PENDING;
-    }
-    if (!active_router && !running_registry && !world->has_unsaved_overrides)
-        return report_drain_complete(call);
-    snprintf(call->pending_state.description, sizeof(call->pending_state.description), "%s %s",
-             active_router      ? active_router->settings.params.name
-             : running_registry ? running_registry->settings.params.name
-                                : "state",
-             active_router      ? handover_phase_name(active_router->handover.phase)
-             : running_registry ? "drains"
-                                : "is written to the disk");
-    return COMMAND_RESULT_PENDING;
+    if (active_router)
+        return command_call_set_handover_progress(call, active_router);
+    if (draining_port)
+        return command_call_set_progress(call, "waiting for the connections on port %u to finish",
+                                         draining_port->settings.port);
+    if (running_registry)
+        return command_call_set_progress(call, "waiting for registry \"%s\" to exit",
+                                         running_registry->settings.params.name);
+    if (world->has_unsaved_overrides)
+        return command_call_set_progress(call, "saving the state file");
+    return report_drain_complete(call);
 }
 
 static int wait_until_drained(struct command_call *call)
@@ -237,8 +238,9 @@ static int wait_until_drained(struct command_call *call)
     }
     if (world->lb_port_count > 0)
         longest_drain_ns += world->settings->policy.lb_drain_timeout_ns;
-    return command_call_set_pending(
-        call, poll_drain_progress, longest_drain_ns + DRAIN_TIMEOUT_MARGIN_NS, "it is handed over");
+    return command_call_set_pending(call, poll_drain_progress,
+                                    longest_drain_ns + DRAIN_TIMEOUT_MARGIN_NS,
+                                    "moving the VIPs to other nodes");
 }
 
 static int start_draining_node(struct command_call *call, enum operator_mode mode, unsigned flags)
@@ -267,7 +269,7 @@ int command_node_drain(struct command_call *call)
      */
     if (find_active_router(world) || find_running_registry(world))
         return wait_until_drained(call);
-    return command_call_finish(call, WORLD_COMMAND_DONE, "this node is %s already",
+    return command_call_finish(call, WORLD_COMMAND_DONE, "this node is already in mode \"%s\"",
                                operator_mode_name(mode));
 }
 
@@ -275,7 +277,7 @@ static int poll_storage_maintenance_query(struct command_call *call)
 {
     const struct storage_maintenance_check *reply =
         &call->context->core->world.storage_maintenance_check;
-    const char *detail = reply->text[0] ? reply->text : "no answer";
+    const char *detail = reply->text[0] ? reply->text : "no response";
     const char *product = store_kind_get(reply->store_kind)->product;
 
     if (reply->kind == STORAGE_MAINTENANCE_PENDING &&
@@ -290,16 +292,19 @@ static int poll_storage_maintenance_query(struct command_call *call)
                                    "%s is healing drives (%s); --force overrides this", product,
                                    detail);
     if (reply->kind == STORAGE_MAINTENANCE_NO_SERVER_CONFIGURED)
-        fputs("the storage was not queried: no probe of a server on this node is configured\n",
+        fputs("the storage check was skipped: no probe is configured for a storage server "
+              "on this node\n",
               call->out);
     else if (reply->kind == STORAGE_MAINTENANCE_NO_LOCAL_SERVER)
         fprintf(call->out, "the storage has no server on this node (%s)\n", detail);
     else if (reply->kind == STORAGE_MAINTENANCE_ALLOWED)
-        fprintf(call->out, "%s can spare this node (%s)\n", product, detail);
+        fprintf(call->out, "%s keeps its quorum without this node (%s)\n", product, detail);
     else
         return command_call_finish(
             call, WORLD_COMMAND_PRECONDITION_UNMET,
-            "unknown whether %s can spare this node (%s); --force overrides this", product, detail);
+            "cannot determine whether %s keeps its quorum without this node (%s); "
+            "--force overrides this",
+            product, detail);
     return start_draining_node(call, OPERATOR_MODE_MAINTENANCE, 0);
 }
 
@@ -310,8 +315,13 @@ int command_node_enter_maintenance(struct command_call *call)
 
     if (!parse_drain_flags(call, &flags))
         return WORLD_COMMAND_USAGE_ERROR;
+    /* Scripts may pass --once, which never had an effect here, so it is not an error. */
+    if (flags & CORE_OPERATOR_MODE_UNTIL_RESTART)
+        fputs("note: maint ignores --once; maintenance lasts until reghactl ready, even across "
+              "restarts\n",
+              call->out);
     if (flags & CORE_OPERATOR_MODE_FORCED)
-        return start_draining_node(call, OPERATOR_MODE_MAINTENANCE, flags);
+        return start_draining_node(call, OPERATOR_MODE_MAINTENANCE, CORE_OPERATOR_MODE_FORCED);
     if (!can_peers_take_over_all_routers(call))
         return WORLD_COMMAND_PRECONDITION_UNMET;
     maintenance_query_start(&core->maintenance_query, &core->world, call->now);

@@ -14,17 +14,17 @@ static int wait_for_registry(struct command_call *call, const struct world_regis
     return command_call_set_pending(call, poll_handler,
                                     registry->settings.params.drain_timeout_ns +
                                         registry->settings.start_timeout_ns + timeout_margin_ns,
-                                    "registry %s is told", registry->settings.params.name);
+                                    "waiting for registry \"%s\" to change its state",
+                                    registry->settings.params.name);
 }
 
 static int update_progress_description(struct command_call *call,
                                        const struct world_registry *registry)
 {
-    snprintf(call->pending_state.description, sizeof(call->pending_state.description),
-             "registry %s is %s%s", registry->settings.params.name,
-             registry_message_state_name((enum registry_state)registry->status.state),
-             registry->should_run ? ", not ready" : "");
-    return COMMAND_RESULT_PENDING;
+    return command_call_set_progress(
+        call, "registry \"%s\" is %s%s", registry->settings.params.name,
+        registry_message_state_name((enum registry_state)registry->status.state),
+        registry->should_run ? ", not ready" : "");
 }
 
 static int poll_restart_progress(struct command_call *call)
@@ -35,16 +35,17 @@ static int poll_restart_progress(struct command_call *call)
     char duration[DISPLAY_DURATION_TEXT_BYTES];
 
     if (!registry || !registry->should_run)
-        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
-                                   "registry %s is no longer to run on this node", name);
+        return command_call_finish(
+            call, WORLD_COMMAND_PRECONDITION_UNMET,
+            "restart cancelled: registry \"%s\" should no longer run on this node", name);
     if (registry->status.state == REGISTRY_FAILED)
-        return command_call_finish(call, WORLD_COMMAND_FAILED, "registry %s failed: %s", name,
+        return command_call_finish(call, WORLD_COMMAND_FAILED, "registry \"%s\" failed: %s", name,
                                    registry->status.detail);
     if (registry->status.started_ns < call->started_at.ns || registry->status.pid == 0 ||
         !world_readiness_has_passed_probe(world, registry))
         return update_progress_description(call, registry);
     return command_call_finish(
-        call, WORLD_COMMAND_DONE, "registry %s runs again as process %lld, ready after %s", name,
+        call, WORLD_COMMAND_DONE, "registry \"%s\" restarted as process %lld, ready after %s", name,
         (long long)registry->status.pid, command_call_format_elapsed(call, duration));
 }
 
@@ -54,12 +55,14 @@ static int restart_registry(struct command_call *call, const struct world_regist
     struct err err;
 
     if (!core->world.processes[WORLD_PROCESS_LAUNCHER].is_connected)
-        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
-                                   "regha-launcher is away; see journalctl -u regha-launcher");
+        return command_call_finish(
+            call, WORLD_COMMAND_PRECONDITION_UNMET,
+            "regha-launcher is not running; see journalctl -u regha-launcher");
     if (!registry->should_run)
-        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
-                                   "registry %s is not to run on this node: %s",
-                                   registry->settings.params.name, registry->run_decision_reason);
+        return command_call_finish(
+            call, WORLD_COMMAND_PRECONDITION_UNMET,
+            "cannot restart registry \"%s\", because it should not run on this node: %s",
+            registry->settings.params.name, registry->run_decision_reason);
     if (core_operator_restart_registry(core, registry->settings.params.name, &err) < 0)
         return command_call_finish(call, WORLD_COMMAND_FAILED, "%s", err.text);
     return wait_for_registry(call, registry, poll_restart_progress, RESTART_TIMEOUT_MARGIN_NS);
@@ -73,7 +76,8 @@ static int poll_registry_state_change(struct command_call *call)
     char duration[DISPLAY_DURATION_TEXT_BYTES];
 
     if (!registry)
-        return command_call_finish(call, WORLD_COMMAND_FAILED, "registry %s is gone",
+        return command_call_finish(call, WORLD_COMMAND_FAILED,
+                                   "registry \"%s\" was removed from the configuration",
                                    call->arguments[0]);
     const bool is_in_desired_state =
         registry->should_run ? registry->status.state == REGISTRY_RUNNING &&
@@ -83,7 +87,7 @@ static int poll_registry_state_change(struct command_call *call)
     if (!is_in_desired_state || world->has_unsaved_overrides)
         return update_progress_description(call, registry);
     return command_call_finish(
-        call, WORLD_COMMAND_DONE, "registry %s is %s%s after %s (%s)",
+        call, WORLD_COMMAND_DONE, "registry \"%s\" is %s%s after %s (%s)",
         registry->settings.params.name, registry->should_run ? "running" : "stopped",
         registry->should_be_readonly ? ", read-only" : "",
         command_call_format_elapsed(call, duration), registry->run_decision_reason);
@@ -114,9 +118,10 @@ int command_registry_run_action(struct command_call *call)
         r = core_operator_set_readonly_override(core, name, OPERATOR_WRITE_OVERRIDE_READWRITE,
                                                 call->uid, &err);
     else
-        return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
-                                   "\"%.40s\" is none of start, stop, restart, readonly, readwrite",
-                                   action);
+        return command_call_finish(
+            call, WORLD_COMMAND_USAGE_ERROR,
+            "unknown action \"%.40s\"; expected start, stop, restart, readonly or readwrite",
+            action);
     if (r < 0)
         return command_call_finish(call, WORLD_COMMAND_FAILED, "%s", err.text);
     return wait_for_registry(call, registry, poll_registry_state_change,
@@ -131,8 +136,9 @@ int command_registry_clear_failures(struct command_call *call)
     if (name && !command_call_find_registry(call, name))
         return WORLD_COMMAND_USAGE_ERROR;
     core_operator_clear_registry_failures(core, name, call->uid);
-    return command_call_finish(call, WORLD_COMMAND_DONE, "what failed here is forgotten%s",
+    return command_call_finish(call, WORLD_COMMAND_DONE,
+                               "the registry failures of this node are cleared%s",
                                operator_is_paused(&core->world.overrides, core->world.wall_ns)
-                                   ? "; this node is judged anew after the pause"
+                                   ? "; its health is evaluated again after the pause"
                                    : "");
 }

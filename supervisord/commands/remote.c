@@ -81,26 +81,31 @@ static int report_forwarding_failure(struct command_call *call, const char *name
 {
     switch (error_number) {
     case ETIMEDOUT:
-        return command_call_finish(call, WORLD_COMMAND_TIMEOUT,
-                                   "%s did not answer in time; whether it did it is not known",
-                                   name);
+        return command_call_finish(
+            call, WORLD_COMMAND_TIMEOUT,
+            "node %s did not respond in time; it may or may not have run the command", name);
     case EOPNOTSUPP:
-        return command_call_finish(call, WORLD_COMMAND_FAILED,
-                                   "%s cannot do that: its version does not know it", name);
+        return command_call_finish(
+            call, WORLD_COMMAND_FAILED,
+            "node %s runs a version of regha that does not support this command", name);
     case EPROTONOSUPPORT:
         return command_call_finish(
             call, WORLD_COMMAND_PRECONDITION_UNMET,
-            "%s cannot be asked: its version and this one do not understand each other", name);
+            "cannot send the command to node %s: it runs an incompatible version of regha", name);
     case EPROTO:
         return command_call_finish(
             call, WORLD_COMMAND_PRECONDITION_UNMET,
-            "%s cut the connection: it has another cluster key, or other nodes", name);
+            "node %s closed the connection: its cluster key or node list differs from "
+            "this node's",
+            name);
     case ENOKEY:
-        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
-                                   "%s cannot be asked: there is no cluster key here", name);
+        return command_call_finish(
+            call, WORLD_COMMAND_PRECONDITION_UNMET,
+            "cannot send the command to node %s: this node has no cluster key", name);
     default:
-        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET, "%s cannot be asked: %s",
-                                   name, strerror(error_number));
+        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
+                                   "cannot send the command to node %s: %s", name,
+                                   strerror(error_number));
     }
 }
 
@@ -156,8 +161,8 @@ int command_remote_forward(struct command_call *call, int node)
     }
     call->context->forwarded_command_count++;
     call->forwarded_command = forwarded;
-    return command_call_set_pending(call, poll_forwarded_command_reply, INT64_MAX, "%s does it",
-                                    name);
+    return command_call_set_pending(call, poll_forwarded_command_reply, INT64_MAX,
+                                    "running the command on node %s", name);
 }
 
 void command_remote_discard_reply(struct command_call *call)

@@ -63,9 +63,11 @@ static void log_command(const struct remote_executor *executor,
 {
     char quoted_line[256];
 
-    log_info("a command came from another node", "node=%s uid=%u command=\"%s\"",
-             executor->context->core->world.nodes[request->node]->settings.name,
-             (unsigned)request->uid, log_quote(line, quoted_line, sizeof(quoted_line)));
+    log_info(
+        "received a control command from another node" LOG_ID("a command came from another node"),
+        "node=%s uid=%u command=\"%s\"",
+        executor->context->core->world.nodes[request->node]->settings.name, (unsigned)request->uid,
+        log_quote(line, quoted_line, sizeof(quoted_line)));
 }
 
 static struct remote_command_slot *find_free_slot(struct remote_executor *executor)
@@ -84,12 +86,13 @@ static void handle_request(void *owner, const struct incoming_request *request, 
     size_t offset = 0;
 
     if (request->body_bytes >= CONTROL_LINE_MAX_BYTES) {
-        send_reply(executor, request->call_id, WORLD_COMMAND_USAGE_ERROR, "the line is too long\n");
+        send_reply(executor, request->call_id, WORLD_COMMAND_USAGE_ERROR,
+                   "the command line is too long\n");
         return;
     }
     if (!slot) {
         send_reply(executor, request->call_id, WORLD_COMMAND_FAILED,
-                   "too much is being done for other nodes\n");
+                   "the node is running too many remote commands; try again later\n");
         return;
     }
     if (request->body_bytes > 0)
@@ -100,7 +103,7 @@ static void handle_request(void *owner, const struct incoming_request *request, 
             LINE_PARSE_OK ||
         offset < request->body_bytes || command.count == 0) {
         send_reply(executor, request->call_id, WORLD_COMMAND_USAGE_ERROR,
-                   "that is not done for other nodes\n");
+                   "this command cannot be run from another node\n");
         return;
     }
     slot->call_id = request->call_id;
@@ -119,7 +122,7 @@ int remote_executor_new(struct command_context *context, struct remote_executor 
     struct remote_executor *executor = calloc(1, sizeof(*executor));
 
     if (!executor)
-        return err_set(err, ENOMEM, "no memory for commands of other nodes");
+        return err_set(err, ENOMEM, "cannot set up remote commands: out of memory");
     executor->context = context;
     loop_timer_init(&executor->poll_timer, "commands of other nodes", handle_poll_timer, executor);
     context->core->request_handlers[REQUEST_TYPE_COMMAND] =

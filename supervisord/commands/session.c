@@ -337,7 +337,7 @@ static void flush_and_run_next_command(struct session *session, struct monotime 
 
 static void reject_overlong_line(struct session *session)
 {
-    queue_error_reply(session, "the line is longer than 4095 characters");
+    queue_error_reply(session, "the command line is longer than 4095 characters");
     session->should_close = true;
 }
 

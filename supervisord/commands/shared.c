@@ -84,7 +84,9 @@ static int begin_offer(struct command_call *call, const char *base_digest)
 
     if (bundle_shared_offer(call->context->core->bundles, base_digest, call->uid, &err) < 0)
         return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET, "%s", err.text);
-    return command_call_set_pending(call, poll_offer, OFFER_TIMEOUT_NS, "the nodes vote");
+    return command_call_set_pending(
+        call, poll_offer, OFFER_TIMEOUT_NS,
+        "waiting for a majority of the nodes to commit the configuration");
 }
 
 /* `text_hash` is that of regha.conf on disk, or "" to compare only the registries' files. */
@@ -138,7 +140,8 @@ int command_shared_run(struct command_call *call)
         bundle_shared_publish(replication, call->uid);
         bundle_shared_write_outcome(replication, call->out);
     } else {
-        return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR, "unknown action");
+        return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
+                                   "unknown action for bundle admin");
     }
     return WORLD_COMMAND_DONE;
 }

@@ -47,7 +47,7 @@ static int parse_switchover_options(struct command_call *call, struct switchover
             options->target_node = command_remote_find_node(world, call->arguments[++i]);
             if (options->target_node < 0)
                 return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
-                                           "there is no node \"%.40s\"; see show nodes",
+                                           "there is no node \"%.40s\"; see reghactl show nodes",
                                            call->arguments[i]);
         } else {
             return report_usage_error(call);
@@ -94,10 +94,10 @@ static int report_unknown_router(struct command_call *call, const char *name)
     for (size_t i = 0; i < world->router_count; i++)
         nearest_name =
             edit_distance_pick_closer(name, nearest_name, world->routers[i]->settings.params.name);
-    return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
-                               "there is no virtual router \"%.40s\"%s%s", name,
-                               nearest_name ? ", the nearest name is " : "; see show routers",
-                               nearest_name ? nearest_name : "");
+    return command_call_finish(
+        call, WORLD_COMMAND_USAGE_ERROR, "there is no virtual router \"%.40s\"%s%s", name,
+        nearest_name ? "; the closest match is " : "; see reghactl show routers",
+        nearest_name ? nearest_name : "");
 }
 
 /*
@@ -132,7 +132,7 @@ static const char *get_handover_blocked_reason(const struct command_call *call,
      * router in any case, and a planned handover is better than a failover.
      */
     return !reason && !is_forced && world_candidate_config_differs(world, router, node)
-               ? "its registry would run with another configuration"
+               ? "its registry configuration differs from this node's"
                : reason;
 }
 
@@ -159,8 +159,8 @@ static int choose_handover_target(struct command_call *call, const struct world_
             (options->target_node != HANDOVER_ANY_NODE && options->target_node != (int)i))
             continue;
         if (reason)
-            fprintf(call->out, "%s cannot take virtual router %s over: %s\n", node->settings.name,
-                    options->router_name, reason);
+            fprintf(call->out, "node %s cannot take over virtual router \"%s\": %s\n",
+                    node->settings.name, options->router_name, reason);
         else if (best_node < 0 || get_node_vrrp_priority(router, node) >
                                       get_node_vrrp_priority(router, world->nodes[best_node]))
             best_node = (int)i;
@@ -192,9 +192,10 @@ static void log_forced_failover(const struct command_call *call,
         if (used_bytes < sizeof(reason))
             used_bytes += (size_t)snprintf(reason + used_bytes, sizeof(reason) - used_bytes, "%s%s",
                                            used_bytes > 0 ? " " : "", *argument);
-    log_warning("a failover is forced", "vrouter=%s to=%s uid=%u reason=\"%s\"",
-                options->router_name, call->context->core->world.nodes[target]->settings.name,
-                (unsigned)call->uid, log_quote(reason, quoted_reason, sizeof(quoted_reason)));
+    log_warning("an operator forced a failover" LOG_ID("a failover is forced"),
+                "vrouter=%s to=%s uid=%u reason=\"%s\"", options->router_name,
+                call->context->core->world.nodes[target]->settings.name, (unsigned)call->uid,
+                log_quote(reason, quoted_reason, sizeof(quoted_reason)));
 }
 
 static command_handler poll_handover_progress;
@@ -210,7 +211,7 @@ static int start_handover(struct command_call *call, struct world_router *router
     if (options->is_forced)
         log_forced_failover(call, options, target);
     return command_call_set_pending(call, poll_handover_progress, COMMAND_REMOTE_TIMEOUT_NS,
-                                    "%s is handed over", options->router_name);
+                                    "handing over virtual router \"%s\"", options->router_name);
 }
 
 /* Hands a virtual router that is Active on this node over to another node. */
@@ -221,27 +222,28 @@ static int hand_over_active_router(struct command_call *call, struct world_route
     char group[SYNC_GROUP_SUFFIX_TEXT_BYTES];
 
     if (options->target_node != HANDOVER_ANY_NODE && world->nodes[options->target_node]->is_local)
-        return command_call_finish(call, WORLD_COMMAND_DONE, "%s holds virtual router %s already",
-                                   world->nodes[options->target_node]->settings.name,
-                                   options->router_name);
+        return command_call_finish(
+            call, WORLD_COMMAND_DONE, "node %s is already Active for virtual router \"%s\"",
+            world->nodes[options->target_node]->settings.name, options->router_name);
     if (operator_is_paused(&world->overrides, world->wall_ns) && !options->is_forced)
-        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
-                                   "this node is paused: nothing changes by itself; see resume");
+        return command_call_finish(
+            call, WORLD_COMMAND_PRECONDITION_UNMET,
+            "switchover refused: the Active node is paused; run reghactl resume on it first");
     const int target = choose_handover_target(call, router, options);
     if (target < 0)
         return WORLD_COMMAND_PRECONDITION_UNMET;
     const char *target_name = world->nodes[target]->settings.name;
     if (would_preempt_after_handover(world, router, target) && !options->is_forced)
-        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
-                                   "%s would not keep it: preempt is set, and this node has the "
-                                   "higher priority; drain it instead",
-                                   target_name);
+        return command_call_finish(
+            call, WORLD_COMMAND_PRECONDITION_UNMET,
+            "node %s would lose the VIP again, because preempt is set and the Active "
+            "node has a higher priority; drain the Active node instead",
+            target_name);
     if (options->is_dry_run)
         return command_call_finish(
             call, WORLD_COMMAND_DONE,
-            "virtual router %s%s would go to %s: it is heard, %s; nothing was changed",
-            options->router_name, format_sync_group_suffix(world, router, group), target_name,
-            options->is_forced ? "and no more is asked for" : "eligible, and of one configuration");
+            "dry run: virtual router \"%s\"%s would move to %s; nothing was changed",
+            options->router_name, format_sync_group_suffix(world, router, group), target_name);
     return start_handover(call, router, options, target);
 }
 
@@ -255,15 +257,17 @@ static int run_or_forward_switchover(struct command_call *call,
         return report_unknown_router(call, options->router_name);
     const int active_node = find_active_node(world, router);
     if (active_node < 0)
-        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
-                                   "no node is known to hold virtual router %s; see show routers",
-                                   options->router_name);
+        return command_call_finish(
+            call, WORLD_COMMAND_PRECONDITION_UNMET,
+            "virtual router \"%s\" has no known Active node; see reghactl show routers",
+            options->router_name);
     if (world->nodes[active_node]->is_local)
         return hand_over_active_router(call, router, options);
     if (call->is_from_other_node)
-        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
-                                   "virtual router %s is not held here any more",
-                                   options->router_name);
+        return command_call_finish(
+            call, WORLD_COMMAND_PRECONDITION_UNMET,
+            "the Active node of virtual router \"%s\" has just changed; try again",
+            options->router_name);
     return command_remote_forward(call, active_node);
 }
 
@@ -308,12 +312,13 @@ static int report_handover_failure(struct command_call *call, const struct world
     const int target_node = handover_destination_node(&router->handover);
 
     return command_call_finish(
-        call, WORLD_COMMAND_FAILED, "the hand-over%s%s %s: %s; virtual router %s is %s",
+        call, WORLD_COMMAND_FAILED, "the handover%s%s %s: %s; virtual router \"%s\" is %s",
         target_node >= 0 ? " to " : "",
         target_node >= 0 ? call->context->core->world.nodes[target_node]->settings.name : "",
         was_rolled_back ? "was rolled back" : "failed", router->handover.failure_reason,
         call->arguments[0],
-        was_rolled_back ? "held by this node as before" : "not held by this node");
+        was_rolled_back ? "still Active on the original node"
+                        : "no longer Active on the original node");
 }
 
 static int report_handover_done(struct command_call *call, const struct world_router *router,
@@ -327,14 +332,15 @@ static int report_handover_done(struct command_call *call, const struct world_ro
     if (!is_confirmed)
         return command_call_finish(
             call, WORLD_COMMAND_FAILED,
-            "virtual router %s left this node %s ago, and %s does not say that it serves",
+            "the handover of virtual router \"%s\" began %s ago, but node %s has not "
+            "reported that it is serving; see reghactl show cluster",
             call->arguments[0], duration, target_name);
     return command_call_finish(
-        call, WORLD_COMMAND_DONE,
-        "virtual router %s%s is held by %s after %s, %s; what served here has ended",
+        call, WORLD_COMMAND_DONE, "virtual router \"%s\"%s is Active on %s after %s (%s)",
         call->arguments[0], format_sync_group_suffix(world, router, group), target_name, duration,
-        router->handover.is_successor_verified ? "which answers a read through the address"
-                                               : "by its own word");
+        router->handover.is_successor_verified
+            ? "verified by a request through the VIP"
+            : "reported by that node, not verified through the VIP");
 }
 
 static int poll_handover_progress(struct command_call *call)
@@ -344,7 +350,7 @@ static int poll_handover_progress(struct command_call *call)
 
     if (!router || router->handover.started_at.ns < call->started_at.ns)
         return command_call_finish(call, WORLD_COMMAND_FAILED,
-                                   "virtual router %s is gone from the configuration",
+                                   "virtual router \"%s\" was removed from the configuration",
                                    call->arguments[0]);
     if (router->handover.phase == HANDOVER_FAILED)
         return report_handover_failure(call, router);
@@ -357,7 +363,5 @@ static int poll_handover_progress(struct command_call *call)
         if (is_confirmed || monotime_is_deadline_reached(deadline, call->now))
             return report_handover_done(call, router, is_confirmed);
     }
-    snprintf(call->pending_state.description, sizeof(call->pending_state.description), "%s %s",
-             call->arguments[0], handover_phase_name(router->handover.phase));
-    return COMMAND_RESULT_PENDING;
+    return command_call_set_handover_progress(call, router);
 }

@@ -70,12 +70,12 @@ static int run_help(struct command_call *call)
     }
     if (count == 0)
         return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
-                                   "no command begins so; try: help");
+                                   "no such command; see reghactl help");
     if (call->argument_count > 0)
         return WORLD_COMMAND_DONE;
-    return command_call_finish(call, WORLD_COMMAND_DONE,
-                               "Words of show may be cut short; -j after them gives JSON; ';' "
-                               "separates commands.");
+    return command_call_finish(
+        call, WORLD_COMMAND_DONE,
+        "You can abbreviate show commands and add -j for JSON. ';' separates commands.");
 }
 
 static int enable_interactive_mode(struct command_call *call)
@@ -143,15 +143,16 @@ static int run_clear_counters(struct command_call *call)
         return command_call_finish(call, WORLD_COMMAND_FAILED, "out of memory");
     error_counters_free_snapshot(call->context->error_counts_at_last_clear);
     call->context->error_counts_at_last_clear = baseline;
-    return command_call_finish(call, WORLD_COMMAND_DONE,
-                               "show errors counts from now on; metrics go on");
+    return command_call_finish(
+        call, WORLD_COMMAND_DONE,
+        "the counters of show errors are reset; Prometheus counters are unchanged");
 }
 
 static int run_config_check(struct command_call *call)
 {
     if (core_check_config(call->context->core, call->out) < 0)
         return WORLD_COMMAND_FAILED;
-    return command_call_finish(call, WORLD_COMMAND_DONE, "the configuration file is right");
+    return command_call_finish(call, WORLD_COMMAND_DONE, "the configuration file is valid");
 }
 
 static int run_reload(struct command_call *call)
@@ -160,15 +161,14 @@ static int run_reload(struct command_call *call)
     struct err err = {""};
 
     if (core_reload_config(core, call->now, &err) == 0)
-        return command_call_finish(call, WORLD_COMMAND_DONE,
-                                   "the configuration has been read and applied");
+        return command_call_finish(call, WORLD_COMMAND_DONE, "the configuration was reloaded");
     const char *errors = core->world.reload_stats.errors;
     if (errors && errors[0])
         fputs(errors, call->out);
     else
         fprintf(call->out, "%s\n", err.text);
     return command_call_finish(call, WORLD_COMMAND_FAILED,
-                               "refused; the former configuration runs on");
+                               "reload refused; the previous configuration stays active");
 }
 
 static int run_support_dump(struct command_call *call)
@@ -196,64 +196,72 @@ static int run_support_dump(struct command_call *call)
         run, SHOW_TOPIC_NODE_INFO
 
 const struct command_definition command_table_entries[] = {
-    {"show info", SHOW_COMMAND_ENTRY(SHOW_TOPIC_NODE_INFO), "this node at a glance"},
-    {"show health", SHOW_COMMAND_ENTRY(SHOW_TOPIC_HEALTH), "all that is not as it should be"},
+    {"show info", SHOW_COMMAND_ENTRY(SHOW_TOPIC_NODE_INFO), "show a summary of this node"},
+    {"show health", SHOW_COMMAND_ENTRY(SHOW_TOPIC_HEALTH),
+     "list the current problems, worst first"},
     {"show cluster", SHOW_COMMAND_ENTRY(SHOW_TOPIC_CLUSTER),
-     "one row per node: role, health, registry, storage"},
-    {"show nodes", SHOW_COMMAND_ENTRY(SHOW_TOPIC_NODES), "the nodes, and when they were heard"},
-    {"show routers", SHOW_COMMAND_ENTRY(SHOW_TOPIC_ROUTERS), "virtual routers and their states"},
-    {"show vips", SHOW_COMMAND_ENTRY(SHOW_TOPIC_VIPS), "virtual addresses in the kernel"},
+     "show each node's role, health, registry and storage"},
+    {"show nodes", SHOW_COMMAND_ENTRY(SHOW_TOPIC_NODES),
+     "list the nodes and their last heartbeats"},
+    {"show routers", SHOW_COMMAND_ENTRY(SHOW_TOPIC_ROUTERS),
+     "list the virtual routers and their VRRP states"},
+    {"show vips", SHOW_COMMAND_ENTRY(SHOW_TOPIC_VIPS),
+     "show which VIPs are configured on this node"},
     {"show shares", SHOW_COMMAND_ENTRY(SHOW_TOPIC_LB_PORTS),
-     "ports that all nodes serve, and each node's part"},
-    {"show guard", SHOW_COMMAND_ENTRY(SHOW_TOPIC_SELF_FENCING), "kernel guard per virtual router"},
+     "list the load-balanced ports and each node's share"},
+    {"show guard", SHOW_COMMAND_ENTRY(SHOW_TOPIC_SELF_FENCING),
+     "show the self-fencing state of each virtual router"},
     {"show timers", SHOW_COMMAND_ENTRY(SHOW_TOPIC_TIMERS),
-     "the longest that takeovers, starts and probes may take"},
+     "show the worst-case times of failovers, starts and probes"},
     {"show probes", SHOW_COMMAND_ENTRY_WITH_ARG(SHOW_TOPIC_PROBES, "[NAME]"),
-     "probes, or all about one"},
+     "list the health probes, or show one in detail"},
     {"show breakers", SHOW_COMMAND_ENTRY(SHOW_TOPIC_CIRCUIT_BREAKERS),
-     "storage peers, and which are cut off"},
+     "show the circuit breaker of each storage server"},
     {"show bundle", SHOW_COMMAND_ENTRY(SHOW_TOPIC_CONFIG_BUNDLE),
-     "the configuration that the nodes agreed to run"},
-    {"bundle show", SHOW_COMMAND_ENTRY(SHOW_TOPIC_CONFIG_BUNDLE), "the same as show bundle"},
+     "show the state of the replicated registry configuration"},
+    {"bundle show", SHOW_COMMAND_ENTRY(SHOW_TOPIC_CONFIG_BUNDLE), "an alias of show bundle"},
     {"bundle history", SHOW_COMMAND_ENTRY(SHOW_TOPIC_BUNDLE_HISTORY),
-     "the last generations, to roll back to"},
+     "list the configuration generations available for rollback"},
     {"bundle diff",
      READ_ONLY_COMMAND("[NAME]", 0, 1, COMMAND_PERMISSION_OPERATOR, command_bundle_diff),
-     "differences between the files here and the current bundle"},
+     "compare this node's registry files with the published ones"},
     {"bundle publish",
      MUTATING_COMMAND("[NAME]", 0, 1, COMMAND_PERMISSION_ADMIN, command_bundle_publish),
-     "have the nodes agree on the files of this one"},
+     "publish this node's registry configuration to all nodes"},
     {"bundle retry",
      MUTATING_COMMAND("[NAME]", 0, 1, COMMAND_PERMISSION_ADMIN, command_bundle_retry),
-     "like bundle publish, but always with automatic rollback"},
+     "publish like bundle publish, but always with automatic rollback"},
     {"bundle rollback",
      MUTATING_COMMAND("NAME GENERATION", 2, 2, COMMAND_PERMISSION_ADMIN, command_bundle_rollback),
-     "have the nodes agree on a former generation again"},
+     "return all nodes to an earlier registry configuration"},
     {"bundle forget",
      MUTATING_COMMAND("[NAME]", 0, 1, COMMAND_PERMISSION_ADMIN, command_bundle_resume_voting),
-     "have a node that lost its memory vote, though not all are heard"},
+     "let a new or wiped node vote while another node is unreachable"},
     {"bundle admin",
      READ_ONLY_COMMAND("ACTION", 1, 2, COMMAND_PERMISSION_ADMIN, command_shared_run),
-     "used by reghactl apply and the other commands that change files"},
-    {"show registries", SHOW_COMMAND_ENTRY(SHOW_TOPIC_REGISTRIES), "registries, why they run"},
-    {"show gc", SHOW_COMMAND_ENTRY(SHOW_TOPIC_GC), "the latest collection of garbage on this node"},
-    {"show processes", SHOW_COMMAND_ENTRY(SHOW_TOPIC_PROCESSES), "the processes of regha here"},
+     "internal; used by reghactl apply and similar commands"},
+    {"show registries", SHOW_COMMAND_ENTRY(SHOW_TOPIC_REGISTRIES),
+     "show the state of this node's registries and the reason for it"},
+    {"show gc", SHOW_COMMAND_ENTRY(SHOW_TOPIC_GC),
+     "show the latest garbage collection on this node"},
+    {"show processes", SHOW_COMMAND_ENTRY(SHOW_TOPIC_PROCESSES),
+     "list regha's processes on this node"},
     {"show history", SHOW_COMMAND_ENTRY_WITH_ARG(SHOW_TOPIC_STATE_CHANGES, "[N]"),
-     "the last changes and causes"},
+     "list the last N state changes and their causes"},
     {"show events", SHOW_COMMAND_ENTRY_WITH_ARG(SHOW_TOPIC_EVENTS, "[N]"),
-     "the last events of every kind"},
-    {"show errors", SHOW_COMMAND_ENTRY(SHOW_TOPIC_ERROR_COUNTERS),
-     "counters of what should not be"},
-    {"show config", SHOW_COMMAND_ENTRY(SHOW_TOPIC_CONFIG), "the configuration in force"},
+     "list the last N events of all kinds"},
+    {"show errors", SHOW_COMMAND_ENTRY(SHOW_TOPIC_ERROR_COUNTERS), "show the error counters"},
+    {"show config", SHOW_COMMAND_ENTRY(SHOW_TOPIC_CONFIG), "print the active configuration"},
     {"show env", "", 0, 0, COMMAND_PERMISSION_OPERATOR, false, COMMAND_RUNS_LOCALLY, NULL,
-     SHOW_TOPIC_ENVIRONMENT, "the environment, without secrets"},
-    {"show version", SHOW_COMMAND_ENTRY(SHOW_TOPIC_VERSION), "versions of the programs"},
+     SHOW_TOPIC_ENVIRONMENT, "print reghad's environment, without secrets"},
+    {"show version", SHOW_COMMAND_ENTRY(SHOW_TOPIC_VERSION),
+     "print the versions of regha's programs"},
     {"reload", MUTATING_COMMAND("", 0, 0, COMMAND_PERMISSION_ADMIN, run_reload),
-     "read the configuration again"},
+     "reload regha.conf"},
     {"dump support", READ_ONLY_COMMAND("", 0, 0, COMMAND_PERMISSION_OPERATOR, run_support_dump),
-     "all that is known here as one text for a report, without secrets"},
+     "print this node's full state for a bug report, without secrets"},
     {"configcheck", READ_ONLY_COMMAND("", 0, 0, COMMAND_PERMISSION_OPERATOR, run_config_check),
-     "judge the file, change nothing"},
+     "validate regha.conf without applying it"},
     {"registry",
      MUTATING_COMMAND("NAME start|stop|restart|readonly|readwrite", 2, 2,
                       COMMAND_PERMISSION_OPERATOR, command_registry_run_action),
@@ -262,54 +270,56 @@ const struct command_definition command_table_entries[] = {
      MUTATING_COMMAND(
          "[NAME] [--dry-run] [--untagged AGE] [--readonly] [--remove-dangling-tags] [--delete-repository REPOSITORY] [--confirm] [--stop]",
          0, 9, COMMAND_PERMISSION_ADMIN, command_gc_run),
-     "delete from the storage what no image needs"},
+     "run garbage collection: delete data that no image uses"},
     {"usage", READ_ONLY_COMMAND("[NAME]", 0, 1, COMMAND_PERMISSION_OPERATOR, command_gc_usage),
      "show the space that each repository uses"},
     {"verify",
      MUTATING_COMMAND("[NAME] [--deep] [--repair [--dry-run] [--readonly] [--confirm]]", 0, 6,
                       COMMAND_PERMISSION_OPERATOR, command_gc_verify),
-     "list the tags that cannot be pulled whole"},
+     "list the tags that have missing or corrupt data"},
     {"switchover",
      COMMAND_ON_ACTIVE_NODE("VROUTER [to NODE] [--dry-run]", 1, 4, command_switch_run_switchover),
-     "hand a virtual router over to a node that was made ready"},
+     "move a virtual router's VIPs gracefully to a healthy node"},
     {"failover",
      COMMAND_ON_ACTIVE_NODE("VROUTER [to NODE] --force REASON", 3, CONTROL_LINE_MAX_ARGS,
                             command_switch_force_failover),
-     "the same at once, whether or not that node is well"},
+     "move the VIPs at once, without checking the target's health"},
     {"drain", COMMAND_ON_NAMED_NODE("[NODE] [--force] [--once]", 2, command_node_drain),
-     "hand over what this node holds, and hold nothing"},
+     "move all VIPs off a node and take it out of service"},
     {"maint", COMMAND_ON_NAMED_NODE("[NODE] [--force]", 1, command_node_enter_maintenance),
-     "check that the storage can spare this node, then drain it"},
+     "drain a node if the storage keeps its quorum without it"},
     {"ready", COMMAND_ON_NAMED_NODE("[NODE]", 0, command_node_return_to_service),
-     "take part again after drain or maint"},
+     "return a node to service after drain or maint"},
     {"pause", COMMAND_ON_NAMED_NODE("[NODE] [FOR]", 1, command_node_pause),
-     "let nothing change by itself, for a while"},
-    {"resume", COMMAND_ON_NAMED_NODE("[NODE]", 0, command_node_resume), "end a pause"},
+     "suspend automatic reactions to probes"},
+    {"resume", COMMAND_ON_NAMED_NODE("[NODE]", 0, command_node_resume),
+     "resume automatic reactions to probes after a pause"},
     {"disable probe",
      MUTATING_COMMAND("NAME", 1, 1, COMMAND_PERMISSION_OPERATOR, command_node_disable_probe),
-     "neither ask a probe nor count it, until it is enabled"},
+     "stop running a probe on this node and ignore its state"},
     {"enable probe",
      MUTATING_COMMAND("NAME", 1, 1, COMMAND_PERMISSION_OPERATOR, command_node_enable_probe),
-     "ask a probe again that was disabled"},
+     "run a disabled probe again"},
     {"clear counters", MUTATING_COMMAND("", 0, 0, COMMAND_PERMISSION_OPERATOR, run_clear_counters),
-     "count errors from now on"},
+     "reset the counters of show errors"},
     {"clear failures",
      MUTATING_COMMAND("[NAME]", 0, 1, COMMAND_PERMISSION_OPERATOR, command_registry_clear_failures),
-     "let registries that failed here be tried again"},
+     "clear this node's registry failures and allow new starts"},
     {"wait",
      READ_ONLY_COMMAND("DELAY active|backup|ready|up|heard NAME | DELAY redundant", 2, 3,
                        COMMAND_PERMISSION_USER, command_condition_wait),
-     "wait until that is so here, or DELAY is over"},
+     "wait for a condition, at most for DELAY"},
     {"nagios", READ_ONLY_COMMAND("", 0, 0, COMMAND_PERMISSION_USER, run_nagios_check),
-     "one line, and 0, 1 or 2 as result"},
+     "report the health as a Nagios plugin"},
     {"help", READ_ONLY_COMMAND("[COMMAND]", 0, 3, COMMAND_PERMISSION_NONE, run_help),
-     "these commands, or one of them"},
+     "list the commands that you may run"},
     {"prompt", READ_ONLY_COMMAND("", 0, 0, COMMAND_PERMISSION_NONE, enable_interactive_mode),
-     "more than one line, with a prompt"},
-    {"quit", READ_ONLY_COMMAND("", 0, 0, COMMAND_PERMISSION_NONE, run_quit), "end the connection"},
+     "keep the socket connection open for more commands"},
+    {"quit", READ_ONLY_COMMAND("", 0, 0, COMMAND_PERMISSION_NONE, run_quit),
+     "close the socket connection"},
     {"set exit-status",
      READ_ONLY_COMMAND("on|off", 1, 1, COMMAND_PERMISSION_NONE, run_set_exit_status_option),
-     "end each answer with a line # rc=N"},
+     "end each response with its exit status, as # rc=N"},
 };
 
 const size_t command_table_entry_count = ARRAY_SIZE(command_table_entries);

@@ -71,9 +71,9 @@ static int write_config(const struct show_request *request, bool as_json, FILE *
 static void write_health(const struct show_request *request, FILE *out)
 {
     static const char *const health_summaries[] = {
-        "well: this node does what it is for\n",
-        "degraded: this node serves, or could, with the problems above\n",
-        "down: what this node ought to serve is not served\n",
+        "well: no problems on this node\n",
+        "degraded: this node can serve, but has the problems above\n",
+        "down: this node is not serving what it should\n",
     };
     const int worst_level = health_write_issues(request->world, request->now, out);
 
@@ -98,9 +98,10 @@ static int check_probe_exists(const struct show_request *request, struct err *er
         }
     }
     if (nearest_name)
-        return err_set(err, ENOENT, "there is no probe \"%.60s\", the nearest name is %s",
+        return err_set(err, ENOENT, "there is no probe \"%.60s\"; the closest match is %s",
                        request->argument, nearest_name);
-    return err_set(err, ENOENT, "there is no probe \"%.60s\"; see show probes", request->argument);
+    return err_set(err, ENOENT, "there is no probe \"%.60s\"; see reghactl show probes",
+                   request->argument);
 }
 
 static int parse_event_count(const char *text, uint64_t default_count, uint64_t *ret_number,
@@ -117,7 +118,7 @@ static int parse_event_count(const char *text, uint64_t default_count, uint64_t 
     number = strtoul(text, &end, 10);
     if (text[0] < '0' || text[0] > '9' || *end != '\0' || errno || number == 0 ||
         number > WORLD_EVENTS_MAX)
-        return err_set(err, EINVAL, "\"%.60s\" is no number of lines, must be 1 to %d", text,
+        return err_set(err, EINVAL, "invalid number of lines \"%.60s\", must be 1 to %d", text,
                        WORLD_EVENTS_MAX);
     *ret_number = number;
     return 0;

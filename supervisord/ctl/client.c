@@ -30,17 +30,19 @@ static int set_socket_error(struct err *err, int error_number, const char *path)
     switch (error_number) {
     case ENOENT:
     case ECONNREFUSED:
-        return err_set(err, error_number,
-                       "reghad does not answer at %s: it is not running. Start it with: "
-                       "systemctl start reghad",
-                       path);
+        return err_set(
+            err, error_number,
+            "cannot connect to %s: reghad is not running. Start it with: systemctl start "
+            "reghad",
+            path);
     case EACCES:
     case EPERM:
-        return err_set(err, EACCES, "you may not use %s: be root, or a member of group regha",
+        return err_set(err, EACCES,
+                       "permission denied for %s: you must be root or a member of group regha",
                        path);
     case ETIMEDOUT:
         return err_set(err, error_number,
-                       "reghad is there but says nothing; see systemctl status reghad");
+                       "timed out waiting for a response from reghad; see systemctl status reghad");
     default:
         return err_set(err, error_number, "cannot reach reghad at %s: %s", path,
                        strerror(error_number));
@@ -60,7 +62,7 @@ static int connect_control_socket(const struct ctl_client_params *params, struct
     struct sockaddr_un address = {.sun_family = AF_UNIX};
 
     if (strlen(params->socket_path) >= sizeof(address.sun_path))
-        return err_set(err, ENAMETOOLONG, "the socket's path %s is too long", params->socket_path);
+        return err_set(err, ENAMETOOLONG, "the socket path %s is too long", params->socket_path);
     memcpy(address.sun_path, params->socket_path, strlen(params->socket_path) + 1);
 
     CLEANUP(cleanup_close)

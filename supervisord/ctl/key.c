@@ -39,10 +39,10 @@ static void print_fingerprint(const uint8_t key[CLUSTER_KEY_BYTES], FILE *out)
 static int generate_key(uint8_t key[CLUSTER_KEY_BYTES], struct err *err)
 {
     if (sodium_init() < 0)
-        return err_set(err, EIO, "libsodium cannot be used");
+        return err_set(err, EIO, "cannot initialize libsodium");
     /* getrandom() never returns fewer bytes for a request this small; see getrandom(2). */
     if (getrandom(key, CLUSTER_KEY_BYTES, 0) != CLUSTER_KEY_BYTES)
-        return err_set_from_errno(err, "the kernel gives no random bytes");
+        return err_set_from_errno(err, "cannot get random bytes from the kernel");
     return 0;
 }
 
@@ -61,7 +61,8 @@ static int chown_to_daemon_user(int fd, struct err *err)
     if (privileges_lookup_user(PROCESS_REGHAD_USER, &uid, &gid, &ignored_err) < 0)
         return 0;
     if (fchown(fd, uid, gid) < 0)
-        return err_set_from_errno(err, "cannot give the key to user %s", PROCESS_REGHAD_USER);
+        return err_set_from_errno(err, "cannot change the owner of the key file to %s",
+                                  PROCESS_REGHAD_USER);
     return 0;
 }
 
@@ -73,14 +74,14 @@ static int write_key_file(int fd, const uint8_t key[CLUSTER_KEY_BYTES], struct e
     sodium_bin2hex(text, sizeof(text), key, CLUSTER_KEY_BYTES);
     text[KEY_TEXT_BYTES - 1] = '\n';
     if (write(fd, text, sizeof(text)) != (ssize_t)sizeof(text))
-        result = err_set_from_errno(err, "cannot write the key");
+        result = err_set_from_errno(err, "cannot write the key file");
     sodium_memzero(text, sizeof(text));
     if (result == 0 && fchmod(fd, 0600) < 0)
-        result = err_set_from_errno(err, "cannot set the mode of the key");
+        result = err_set_from_errno(err, "cannot set the mode of the key file");
     if (result == 0)
         result = chown_to_daemon_user(fd, err);
     if (result == 0 && fsync(fd) < 0)
-        result = err_set_from_errno(err, "cannot bring the key to disk");
+        result = err_set_from_errno(err, "cannot sync the key file to disk");
     return result;
 }
 
@@ -105,7 +106,7 @@ int ctl_key_create(const char *path, FILE *out, struct err *err)
         (void)unlink(path); /* Do not leave a partial key behind. */
         return result;
     }
-    fprintf(out, "made %s; copy it to every node\n", path);
+    fprintf(out, "created %s; copy it to every node\n", path);
     print_fingerprint(key, out);
     sodium_memzero(key, sizeof(key));
     return 0;
@@ -116,9 +117,9 @@ static int check_file_mode(int fd, const char *path, struct err *err)
     struct stat status;
 
     if (fstat(fd, &status) < 0)
-        return err_set_from_errno(err, "cannot look at %s", path);
+        return err_set_from_errno(err, "cannot stat %s", path);
     if (!S_ISREG(status.st_mode))
-        return err_set(err, EINVAL, "%s is no ordinary file", path);
+        return err_set(err, EINVAL, "%s is not a regular file", path);
     if (status.st_mode & 077)
         return err_set(err, EPERM, "%s has mode %04o, so others can read it; must be 0600", path,
                        (unsigned)status.st_mode & 07777);
@@ -142,10 +143,11 @@ static int decode_key(const char *path, const char *text, size_t bytes,
 
     if (sodium_hex2bin(key, CLUSTER_KEY_BYTES, text, bytes, NULL, &decoded_bytes, &end) != 0 ||
         decoded_bytes != CLUSTER_KEY_BYTES || end[strspn(end, " \r\n")] != '\0')
-        return err_set(err, EINVAL, "%s is no key: it must hold 64 hexadecimal digits, and no more",
-                       path);
+        return err_set(
+            err, EINVAL,
+            "%s is not a valid cluster key: it must contain exactly 64 hexadecimal digits", path);
     if (are_all_bytes_equal(key))
-        return err_set(err, EINVAL, "%s is no key: all its bytes are equal", path);
+        return err_set(err, EINVAL, "%s is not a valid cluster key: all its bytes are equal", path);
     return 0;
 }
 
@@ -156,7 +158,7 @@ int ctl_key_check(const char *path, FILE *out, struct err *err)
     int result;
 
     if (sodium_init() < 0)
-        return err_set(err, EIO, "libsodium cannot be used");
+        return err_set(err, EIO, "cannot initialize libsodium");
     /* O_NONBLOCK, so that opening a FIFO does not block. */
     CLEANUP(cleanup_close)
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
@@ -173,7 +175,7 @@ int ctl_key_check(const char *path, FILE *out, struct err *err)
     sodium_memzero(text, sizeof(text));
     if (result < 0)
         return result;
-    fprintf(out, "%s is a key that only its owner can read\n", path);
+    fprintf(out, "%s is a valid cluster key that only its owner can read\n", path);
     print_fingerprint(key, out);
     sodium_memzero(key, sizeof(key));
     return 0;

@@ -20,24 +20,29 @@
 #define DURATION_ARGUMENT_MAX_NS (86400 * NS_PER_S)
 
 static const char usage[] =
-    "usage: reghactl [-j] [-s SOCKET] [-t TIME] [-w TIME] [WORD...]\n"
+    "usage: reghactl [-j] [-s SOCKET] [-t TIME] [-w TIME] [COMMAND...]\n"
     "\n"
-    "  -j, --json         JSON instead of tables, with show, gc, usage and verify\n"
-    "  -s, --socket PATH  reghad's control socket, " DEFAULT_SOCKET_PATH "\n"
-    "  -t, --timeout TIME give up after so long a silence, 10s\n"
-    "  -w, --watch TIME   ask again and again, \"2s\"; a bare number is seconds\n"
-    "  -h, --help         this\n"
-    "  -V, --version      the version\n"
+    "  -j, --json          print JSON instead of text, where the command supports it\n"
+    "  -s, --socket PATH   reghad's control socket (default " DEFAULT_SOCKET_PATH ")\n"
+    "  -t, --timeout TIME  give up if reghad sends nothing for TIME (default 10s)\n"
+    "  -w, --watch TIME    repeat the command every TIME, such as 500ms, 2s or 2\n"
+    "  -h, --help          print this help\n"
+    "  -V, --version       print the version\n"
     "\n"
-    "  reghactl help      what reghad can be asked, while it runs\n"
-    "  reghactl status | start | stop | restart     reghad.service, by systemctl\n"
-    "  reghactl key create FILE | key check FILE    the cluster key\n"
-    "  reghactl apply     put the files that were edited on this node into effect\n"
-    "  reghactl key rotate                          replace the keys on all nodes\n"
-    "  reghactl setup     from installed programs to the first pull; see reghactl setup --help\n"
+    "  reghactl help                               list the commands of the running reghad\n"
+    "  reghactl show health                        list the current problems\n"
+    "  reghactl status|start|stop|restart          run systemctl on reghad.service\n"
+    "  reghactl setup                              set up or join a cluster; see setup --help\n"
+    "  reghactl apply                              validate and activate this node's edited files\n"
+    "  reghactl node add|replace|remove            change the nodes of the cluster\n"
+    "  reghactl user add|remove|list               manage the registry's users\n"
+    "  reghactl certificate show|ca|renew|install  manage the registry's TLS certificate\n"
+    "  reghactl key create FILE | key check FILE   create or validate a cluster key\n"
+    "  reghactl key rotate                         replace the keys on all nodes\n"
     "\n"
-    "Without words: lines of standard input, with a prompt on a terminal.\n"
-    "Result: 0 done, 1 failed, 2 usage, 3 no reghad, 4 denied, 5 timeout, 6 precondition not met.\n";
+    "Without a command, reghactl reads commands from standard input.\n"
+    "Exit status: 0 success, 1 failure, 2 usage error, 3 reghad is not running,\n"
+    "4 permission denied, 5 timeout, 6 precondition not met.\n";
 
 struct options {
     struct ctl_session session;
@@ -86,11 +91,11 @@ static int handle_option(int option, struct options *options)
         return -1;
     case 't':
         return parse_duration_argument(optarg, &options->session.idle_timeout_ns) < 0
-                   ? print_usage_error("no time", optarg)
+                   ? print_usage_error("invalid duration", optarg)
                    : -1;
     case 'w':
         return parse_duration_argument(optarg, &options->watch_interval_ns) < 0
-                   ? print_usage_error("no time", optarg)
+                   ? print_usage_error("invalid duration", optarg)
                    : -1;
     case 'h':
         fputs(usage, stdout);
@@ -136,7 +141,7 @@ static int run_key_command(int arg_count, char **args)
     else if (arg_count == 3 && strcmp(args[1], "check") == 0)
         result = ctl_key_check(args[2], stdout, &err);
     else {
-        fprintf(stderr, "usage: reghactl key create FILE | key check FILE\n");
+        fprintf(stderr, "usage: reghactl key create FILE | key check FILE | key rotate\n");
         return CTL_RESPONSE_USAGE_ERROR;
     }
     if (result == 0)
@@ -168,8 +173,8 @@ static int exec_systemctl(const char *verb)
     snprintf(verb_arg, sizeof(verb_arg), "%s", verb);
     execvp(program, arguments);
     fprintf(stderr,
-            "reghactl: cannot run systemctl: %s; without systemd regha-init starts and stops "
-            "reghad\n",
+            "reghactl: cannot run systemctl: %s; on a host without systemd, use "
+            "regha-init to start and stop reghad\n",
             strerror(errno));
     return CTL_RESPONSE_FAILED;
 }

@@ -99,7 +99,7 @@ static int print_response(const char *response, bool is_nagios_check)
     }
     if (highest_exit_status != CTL_RESPONSE_TRUNCATED)
         return highest_exit_status;
-    fprintf(stderr, "reghactl: reghad ended the connection within its answer\n");
+    fprintf(stderr, "reghactl: reghad closed the connection before its response was complete\n");
     return CTL_RESPONSE_NO_DAEMON;
 }
 
@@ -173,13 +173,13 @@ int ctl_session_run_command(const struct ctl_session *session, char *const *args
 
     if (is_socket_control_command(args[0])) {
         fprintf(stderr,
-                "reghactl: %s is for the socket itself; reghactl without words reads "
-                "lines\n",
+                "reghactl: \"%s\" works only on a direct socket connection; for a prompt, "
+                "run reghactl without arguments\n",
                 args[0]);
         return CTL_RESPONSE_USAGE_ERROR;
     }
     if (!build_request_line(session, args, arg_count, line)) {
-        fprintf(stderr, "reghactl: the words are too long, or hold a line break\n");
+        fprintf(stderr, "reghactl: the command is too long or contains a line break\n");
         return CTL_RESPONSE_USAGE_ERROR;
     }
     return send_request_and_print_response(session, line, is_nagios_check);

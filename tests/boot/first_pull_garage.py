@@ -88,7 +88,7 @@ class Cluster(first_pull.Cluster):
 def garage_can_spare_a_node(cluster):
     cluster.nodes[0].run("reghactl", "wait", "2m", "redundant", seconds=180)
     output = cluster.nodes[2].run("reghactl", "maint", seconds=180)
-    expect("Garage can spare this node" in output, output)
+    expect("Garage keeps its quorum without this node" in output, output)
 
 
 CASES = (first_pull.three_fresh_machines, first_pull.from_readme_to_the_first_pull, first_pull.all_take_part,

@@ -62,7 +62,7 @@ def drains_first(undo):
     expect(not stopped_early, f"stopped before the drain had finished: {stopped_early}")
     expect(set(NEEDED_UNITS) <= {unit for unit, _ in events}, f"not all units were stopped: {events}")
     log = run("journalctl", f"--directory={active.root}/var/log/journal", "--output=cat", "--identifier=reghactl")
-    expect("drained after" in log and has_address(other), f"the drain failed: {log}")
+    expect('mode "drained" after' in log and has_address(other), f"the drain failed: {log}")
     return client.lost_nothing()
 
 

@@ -31,7 +31,7 @@ def wait_well(cluster):
 
 def wait_redundant(node):
     answer = node.ctl("wait", "2m", "redundant", seconds=130).stdout
-    require("the cluster can lose a node" in answer and "note:" not in answer, answer)
+    require("the cluster can tolerate the loss of one node" in answer and "note:" not in answer, answer)
     return answer.splitlines()[-1]
 
 

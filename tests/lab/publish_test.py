@@ -43,7 +43,7 @@ def unreadable_file(cluster, _):
     before = path_of(node, CONFIG).read_text()
     node.write("/etc/private/users", "# nobody\n", 0o600)
     edit(node, CONFIG, "", "auth:\n  htpasswd:\n    realm: lab\n    path: /etc/private/users\n")
-    require("cannot be read" in run(node, "bundle", "publish", status=6), "an unreadable file was published")
+    require("cannot read the configuration files" in run(node, "bundle", "publish", status=6), "an unreadable file was published")
     path_of(node, CONFIG).write_text(before)
     wait_for("the node to recover", lambda: "nothing to publish" in node.ctl("bundle", "publish", check=False).stdout,
              30, every=0.5)

@@ -120,7 +120,7 @@ def health_and_maint(cluster, _):
         output = first.ctl(*words).stdout
         require("minio" not in output.lower(), f"{' '.join(words)}: {output}")
     output = first.ctl("maint", seconds=60).stdout
-    require(f"{cluster.minio.name} can spare this node" in output, f"maint: {output}")
+    require(f"{cluster.minio.name} keeps its quorum without this node" in output, f"maint: {output}")
     wait_for("the maintenance to be known", lambda: "maintenance" in second.ctl("show", "nodes").stdout, 30, every=0.2)
     require_maint_refused(second, f"{first.name} is down or in maintenance")
     first.ctl("ready", seconds=60)

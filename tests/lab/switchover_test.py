@@ -79,7 +79,7 @@ def switch_once(cluster, at, load):
     api.stop()
     wait_for("the registry to end where it was", lambda: not primary.registry_pid(), 60)
     window = begun, kernel.now_ns()
-    was_read = "answers a read through the address" in done.stdout
+    was_read = "verified by a request through the VIP" in done.stdout
     return outage.gap_ms, outage.failed, seconds, drain_was_cut(primary), window, was_read
 
 
@@ -134,7 +134,7 @@ def dry_run(cluster, _):
     wait_eligible(cluster)
     primary = cluster.wait_primary()
     done = ask(cluster.nodes[0], "switchover", "registry", "--dry-run")
-    require(done.returncode == 0 and "would go to" in done.stdout, f"{done.returncode}: {done.stdout}")
+    require(done.returncode == 0 and "would move to" in done.stdout, f"{done.returncode}: {done.stdout}")
     require(cluster.wait_primary() is primary, "a dry run moved the address")
     return done.stdout.strip()
 

@@ -49,7 +49,7 @@ def wrong_secret(cluster, _):
     since = kernel.now_ns()
     write_secret(cluster, "wrong")
     wait_for("the former bundle to be back everywhere",
-             lambda: has(cluster, first + 2, f"came back; did not serve generation {first + 1}"), SECONDS)
+             lambda: has(cluster, first + 2, f"rolled back after the failure of generation {first + 1}"), SECONDS)
     meter.wait_good(kernel.now_ns(), 10, count=10)
     took = failed_s(meter, since)
     meter.stop()
@@ -78,7 +78,7 @@ def ends_at_once(cluster, _):
     before = kernel.now_ns()
     write_text(cluster, registry.configuration().replace("  s3:", "  s4:"))
     generation = publish(primary)
-    wait_for("the former bundle to be back", lambda: has(cluster, generation + 1, f"did not serve generation {generation}"),
+    wait_for("the former bundle to be back", lambda: has(cluster, generation + 1, f"the failure of generation {generation}"),
              SECONDS)
     cluster.wait_serving(20)
     return f"back {(kernel.now_ns() - before) / 1e9:.1f} s after bundle publish; {bundle(primary)['trial']}"
@@ -92,7 +92,7 @@ def silent_store(cluster, _):
     write_text(cluster, registry.configuration("http://192.0.2.250:9000"))
     starts = primary.metric("regha_registry_starts_total")
     generation = publish(primary)
-    wait_for("the former bundle to be back", lambda: has(cluster, generation + 1, f"did not serve generation {generation}"),
+    wait_for("the former bundle to be back", lambda: has(cluster, generation + 1, f"the failure of generation {generation}"),
              SECONDS)
     cluster.wait_serving(20)
     starts = primary.metric("regha_registry_starts_total") - starts
@@ -105,7 +105,7 @@ def people_insist(cluster, _):
     primary = cluster.wait_primary()
     write_secret(cluster, "other")
     former, generation = bundle(primary)["generation"], publish(primary)
-    require("comes back" in bundle(primary)["trial"], f"no trial: {bundle(primary)}")
+    require("a failure rolls back to" in bundle(primary)["trial"], f"no trial: {bundle(primary)}")
     require(publish(primary) == generation + 1, "it is not published once more")
     ready = f"{bundle(primary)['registry']}-read"
     wait_for("its probe to be down", lambda: primary.metric("regha_probe_up", probe=ready) == 0, SECONDS)
@@ -134,7 +134,7 @@ def behind_passwords(cluster, _):
     cluster.configure(extra='policy = { forget = "6m"; };\n')  # not reloaded: the probe's keys follow all the same
     write_secret(cluster, "wrong", AUTH)
     since, wrong = kernel.now_ns(), publish(primary)
-    wait_for("the former bundle to be back", lambda: has(cluster, wrong + 1, f"came back; did not serve generation {wrong}"), 30)
+    wait_for("the former bundle to be back", lambda: has(cluster, wrong + 1, f"rolled back after the failure of generation {wrong}"), 30)
     took = (kernel.now_ns() - since) / 1e9
     health = primary.ctl("show", "health", check=False).stdout
     require(f"{registry.PATH}: 403" in health and "SignatureDoesNotMatch" in health, f"health: {health}")

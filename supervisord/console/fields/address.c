@@ -104,14 +104,15 @@ static const struct field address_fields[] = {
      FIELD_GAUGE_METRIC("regha_vip_present", "vip", .add_labels = add_address_labels),
      .help = "Whether the kernel has the virtual address, whatever program added it."},
     {"wanted", "WANTED", ROUTER_FIELD(FLAG, address_status.should_own_addresses),
-     .valid_if = IF_KERNEL_STATUS_KNOWN, .help = "Whether this node is to hold the address."},
+     .valid_if = IF_KERNEL_STATUS_KNOWN, .help = "Whether this node should have the VIP."},
     {"settled", "SETTLED", ROUTER_FIELD(FLAG, address_status.is_converged),
      .valid_if = IF_KERNEL_STATUS_KNOWN,
      FIELD_GAUGE_METRIC("regha_vip_settled",
                         .export_if = FIELD_IF_GETTER_NONZERO(is_first_address_of_router)),
-     .help = "Whether the kernel's addresses are those that this node is to hold."},
+     .help = "Whether the kernel has exactly the VIPs that this node should have."},
     {"settled_seconds", "FOR", ROUTER_FIELD(ELAPSED, address_status.converged_at_ns),
-     .valid_if = IF_KERNEL_STATUS_KNOWN, .help = "Time since the kernel's addresses last settled."},
+     .valid_if = IF_KERNEL_STATUS_KNOWN,
+     .help = "Time since the kernel's VIPs last came to match the desired state."},
     {"announcements", "ANNOUNCED", ROUTER_FIELD(NUMBER, address_status.announcement_count),
      .valid_if = IF_KERNEL_STATUS_KNOWN,
      FIELD_COUNTER_METRIC("regha_announcements_sent_total",
@@ -131,7 +132,7 @@ static const struct field address_fields[] = {
      .valid_if = IF_KERNEL_STATUS_KNOWN,
      FIELD_COUNTER_METRIC("regha_address_conflicts_total", "vip",
                           .add_labels = add_address_labels_without_prefix),
-     .help = "Times that another host was seen to have the virtual address."},
+     .help = "Times that another host was detected using the VIP."},
     {"conflict_mac", "CLAIMED BY",
      FIELD_FROM_TEXT_WRITER(OPTIONAL_STRING, write_conflicting_host_mac),
      .help = "MAC address of the other host that has the address."},
@@ -153,9 +154,9 @@ static const struct field address_fields[] = {
 };
 
 const struct field_table address_field_table = {
-    .title = "Virtual addresses in the kernel",
+    .title = "VIPs on this node",
     .show_command = "show vips",
-    .empty_message = "no virtual addresses",
+    .empty_message = "no VIPs are configured",
     .fields = address_fields,
     .for_each_object = visit_addresses,
     .add_labels = fields_router_add_metric_labels,
@@ -178,9 +179,9 @@ static void write_fencing_inactive_reason(const struct field_context *ctx, FILE 
     if (router->settings.params.fencing_timeout_ns == 0)
         fputs("guard.enabled is false", out);
     else if (!router->has_address_status)
-        fputs("regha-net has not reported", out);
+        fputs("regha-net has not reported its status", out);
     else if (!router->address_status.has_self_fencing)
-        fputs("journalctl -u regha-net -u regha-vrrp has the reason", out);
+        fputs("see journalctl -u regha-net -u regha-vrrp", out);
 }
 
 static const struct field self_fencing_fields[] = {
@@ -188,28 +189,30 @@ static const struct field self_fencing_fields[] = {
      .help = "Name of the virtual router."},
     {"interface", "INTERFACE", ROUTER_FIELD(STRING, settings.params.interface),
      .help = "Configured interface of the virtual router."},
-    {"held", "HELD", FIELD_FROM_GETTER(FLAG, should_own_addresses),
-     .help = "Whether this node holds its addresses."},
+    {"held", "HAS VIP", FIELD_FROM_GETTER(FLAG, should_own_addresses),
+     .help = "Whether this node has the virtual router's VIPs."},
     {"guarded", "GUARDED", FIELD_FROM_GETTER(FLAG, is_self_fencing_active),
      FIELD_GAUGE_METRIC("regha_guard_active",
                         .export_if = FIELD_IF_GETTER_NONZERO(is_self_fencing_enabled)),
-     .help = "Whether the kernel drops traffic from the addresses when adverts stop."},
+     .help = "Whether self-fencing is armed: the kernel drops the VIPs' traffic if VRRP "
+             "advertisements stop."},
     {"timeout_seconds", "TIMEOUT", ROUTER_FIELD(DURATION, settings.params.fencing_timeout_ns),
      .valid_if = FIELD_IF_MEMBER_NONZERO(world_router, settings.params.fencing_timeout_ns),
-     .help = "Time after the last advert until the kernel drops this traffic."},
-    {"advert_interval_seconds", "ADVERTS EACH",
+     .help = "Time from the last advertisement until the kernel drops the VIPs' traffic."},
+    {"advert_interval_seconds", "ADVERT INTERVAL",
      ROUTER_FIELD(DURATION, settings.params.advert_interval_ns),
-     .help = "Configured time from one advert to the next."},
+     .help = "Configured interval between VRRP advertisements."},
     {"rebuilt", "REBUILT", ROUTER_FIELD(NUMBER, address_status.fencing_rebuild_count),
      FIELD_COUNTER_METRIC("regha_guard_rebuilt_total", .export_if = IF_KERNEL_STATUS_KNOWN),
-     .help = "Times that the guard's rules were removed by another program and added again."},
+     .help = "Times that the self-fencing rules were restored after another program "
+             "removed them."},
     {"why_not", "WHY NOT", FIELD_FROM_TEXT_WRITER(OPTIONAL_STRING, write_fencing_inactive_reason),
-     .help = "Why the addresses are not guarded."},
+     .help = "Why self-fencing is not armed."},
     {.help = NULL},
 };
 
 const struct field_table self_fencing_field_table = {
-    .title = "Guard",
+    .title = "Self-fencing (guard)",
     .show_command = "show guard",
     .empty_message = "no virtual routers",
     .fields = self_fencing_fields,

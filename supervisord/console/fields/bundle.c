@@ -32,16 +32,16 @@ static void write_last_publish_result(const struct field_context *ctx, FILE *out
     else if (publish_attempt->succeeded)
         fputs("was published", out);
     else
-        fprintf(out, "was not: %s", publish_attempt->message);
+        fprintf(out, "was not published: %s", publish_attempt->message);
 }
 
 static void write_config_trial_state(const struct field_context *ctx, FILE *out)
 {
     static const char *const state_texts[BUNDLE_CONFIG_TRIAL_STATE_COUNT] = {
-        [BUNDLE_CONFIG_TRIAL_IN_PROGRESS] = "has not served yet; else comes back",
-        [BUNDLE_CONFIG_TRIAL_ROLLING_BACK] = "came back, has not served yet; did not serve",
-        [BUNDLE_CONFIG_TRIAL_ROLLED_BACK] = "came back; did not serve",
-        [BUNDLE_CONFIG_TRIAL_NEW_AND_OLD_FAILED] = "has not served; nor did",
+        [BUNDLE_CONFIG_TRIAL_IN_PROGRESS] = "not verified yet; a failure rolls back to",
+        [BUNDLE_CONFIG_TRIAL_ROLLING_BACK] = "rolled back, not verified yet, after the failure of",
+        [BUNDLE_CONFIG_TRIAL_ROLLED_BACK] = "rolled back after the failure of",
+        [BUNDLE_CONFIG_TRIAL_NEW_AND_OLD_FAILED] = "failed, and so did",
     };
     const struct bundle_config_trial *config_trial =
         &((const struct world_registry *)ctx->object)->bundle.config_trial;
@@ -74,43 +74,45 @@ static const struct field bundle_fields[] = {
     {"registry", "REGISTRY", REGISTRY_FIELD(STRING, settings.params.name),
      .help = "Name of the registry."},
     {"generation", "GENERATION", REGISTRY_FIELD(NUMBER, bundle.generation),
-     .help = "Number of the bundle that the nodes agreed on; 0 if there is none."},
+     .help = "Generation number of the published bundle; 0 if there is none."},
     {"state", "STATE", FIELD_FROM_TEXT_WRITER(STRING, fields_registry_write_bundle_state),
-     .help = "State of the agreement: confirmed, unconfirmed, own files or awaited."},
+     .help = "Replication state of the bundle: confirmed, unconfirmed, own files or awaited."},
     {FIELD_FROM_GETTER(FLAG, is_confirmed_by_majority),
      FIELD_GAUGE_METRIC("regha_bundle_confirmed", .export_if = IF_REGISTRY_STATUS_KNOWN),
      .help = "Whether a majority of the nodes confirms the current generation."},
     {"digest", "DIGEST", REGISTRY_FIELD(DIGEST, bundle.digest),
-     .help = "Digest of the bundle that the nodes agreed on."},
-    {"files", "FILES", REGISTRY_FIELD(DIGEST, bundle.local_files_digest),
+     .help = "Digest of the published bundle."},
+    {"files", "LOCAL CONFIG", REGISTRY_FIELD(DIGEST, bundle.local_files_digest),
      .help = "Digest of the configuration files on this node."},
     {"differs", "DIFFERS", REGISTRY_FIELD(FLAG, bundle.differs_from_local_files),
-     .help = "Whether the files on this node differ from the agreed bundle."},
-    {"heard", "HEARD", REGISTRY_FIELD(NUMBER, bundle.reachable_count),
-     .help = "Nodes that take part in the agreement now, including this one."},
-    {"majority", "DECIDE", FIELD_FROM_GETTER(NUMBER, get_majority_size),
-     .help = "Nodes that make a majority."},
+     .help = "Whether the files on this node differ from the published bundle."},
+    {"heard", "REACHABLE", REGISTRY_FIELD(NUMBER, bundle.reachable_count),
+     .help = "Reachable nodes that can vote on a bundle, including this one."},
+    {"majority", "QUORUM", FIELD_FROM_GETTER(NUMBER, get_majority_size),
+     .help = "Number of nodes that form a majority."},
     {"nodes", "NODES", REGISTRY_FIELD(NUMBER, bundle.node_count),
      .help = "Nodes in the configuration."},
-    {"survives", "MAY BE LOST", FIELD_FROM_GETTER(NUMBER, get_tolerated_node_failures),
-     .help = "Nodes that may lose their disks before the agreed bundle is lost."},
-    {"binary", "PROGRAM", REGISTRY_FIELD(DIGEST, bundle.binary_digest),
+    {"survives", "CAN LOSE", FIELD_FROM_GETTER(NUMBER, get_tolerated_node_failures),
+     .help = "Number of nodes that can fail without the loss of the quorum or the "
+             "published bundle."},
+    {"binary", "BINARY", REGISTRY_FIELD(DIGEST, bundle.binary_digest),
      FIELD_INFO_METRIC("regha_registry_binary_info", "digest",
                        .export_if = IF_REGISTRY_STATUS_KNOWN),
-     .help = "Digest of the registry's program on this node."},
-    {"other_binaries", "ELSEWHERE", REGISTRY_FIELD(NUMBER, bundle.binary_mismatch_count),
+     .help = "Digest of the registry binary on this node."},
+    {"other_binaries", "OTHER BINARIES", REGISTRY_FIELD(NUMBER, bundle.binary_mismatch_count),
      FIELD_GAUGE_METRIC("regha_registry_binary_differs", .export_if = IF_REGISTRY_STATUS_KNOWN),
-     .help = "Nodes whose registry program differs from the one on this node."},
+     .help = "Nodes whose registry binary differs from the one on this node."},
     {"undecided", NULL, REGISTRY_FIELD(NUMBER, bundle.unresolved_vote_generation),
-     .help = "Generation whose agreement is not known yet; 0 if there is none."},
+     .help = "Generation whose vote has no known outcome yet; 0 if there is none."},
     {"blank", NULL, REGISTRY_FIELD(FLAG, bundle.lacks_vote_record),
-     .help = "Whether this node lost its record of former votes, and does not vote yet."},
+     .help = "Whether this node has no record of its earlier votes, and therefore does "
+             "not vote yet."},
     {FIELD_FROM_GETTER(FLAG, can_vote_in_config_consensus),
      FIELD_GAUGE_METRIC("regha_bundle_votes", .export_if = IF_REGISTRY_STATUS_KNOWN),
      .help = "Whether this node votes on which bundle is current."},
     {FIELD_FROM_GETTER(FLAG, was_rolled_back),
      FIELD_GAUGE_METRIC("regha_bundle_returned", .export_if = IF_REGISTRY_STATUS_KNOWN),
-     .help = "Whether new files did not serve, and the former ones came back."},
+     .help = "Whether a new registry configuration failed and was rolled back."},
     {REGISTRY_FIELD(NUMBER, bundle.node_list_mismatch_count),
      FIELD_GAUGE_METRIC("regha_bundle_strangers", .export_if = IF_REGISTRY_STATUS_KNOWN),
      .help = "Nodes ignored in votes because their configuration lists other nodes."},
@@ -128,9 +130,10 @@ static const struct field bundle_fields[] = {
     {"attempt", "LAST ATTEMPT", FIELD_FROM_TEXT_WRITER(OPTIONAL_STRING, write_last_publish_result),
      .help = "Result of the last attempt to publish a bundle."},
     {"trial", "TRIAL", FIELD_FROM_TEXT_WRITER(OPTIONAL_STRING, write_config_trial_state),
-     .help = "Whether a new configuration has served, and which one comes or came back."},
-    {"trouble", "TROUBLE", REGISTRY_FIELD(OPTIONAL_STRING, bundle.replication_issue),
-     .help = "Why the nodes cannot agree, or why this node cannot store the bundle."},
+     .help = "Whether a new configuration is still unverified or has failed, and the "
+             "other generation involved."},
+    {"trouble", "PROBLEM", REGISTRY_FIELD(OPTIONAL_STRING, bundle.replication_issue),
+     .help = "Why the nodes cannot commit a bundle, or why this node cannot store it."},
     {.help = NULL},
 };
 
@@ -171,20 +174,20 @@ static const struct field bundle_history_fields[] = {
     {"registry", "REGISTRY", REGISTRY_FIELD(STRING, settings.params.name),
      .help = "Name of the registry."},
     {"generation", "GENERATION", FIELD_FROM_MEMBER(NUMBER, world_bundle_history_entry, generation),
-     .get_containing_struct = get_history_entry, .help = "Generation of the former bundle."},
+     .get_containing_struct = get_history_entry, .help = "Generation number of the bundle."},
     {"digest", "DIGEST", FIELD_FROM_MEMBER(DIGEST, world_bundle_history_entry, digest),
-     .get_containing_struct = get_history_entry, .help = "Digest of the former bundle."},
+     .get_containing_struct = get_history_entry, .help = "Digest of the bundle."},
     {"since", "SINCE", FIELD_FROM_TEXT_WRITER(STRING, write_history_entry_time),
-     .help = "Local time when this node learnt of the bundle."},
-    {"in_force", "IN FORCE", FIELD_FROM_GETTER(FLAG, is_history_entry_current),
+     .help = "Local time when this node received the bundle."},
+    {"in_force", "CURRENT", FIELD_FROM_GETTER(FLAG, is_history_entry_current),
      .help = "Whether the bundle is the current one."},
     {.help = NULL},
 };
 
 const struct field_table bundle_history_field_table = {
-    .title = "Former bundles",
+    .title = "Bundle history",
     .show_command = "bundle history",
-    .empty_message = "nothing was published",
+    .empty_message = "no configuration has been published",
     .fields = bundle_history_fields,
     .for_each_object = visit_history_entries,
 };

@@ -106,7 +106,7 @@ static const struct field cluster_fields[] = {
      .get_containing_struct = get_node, .write_url = write_status_page_url,
      .help = "Name of the node."},
     {"self", NULL, FIELD_FROM_MEMBER(FLAG, world_node, is_local), .get_containing_struct = get_node,
-     .help = "Whether this is the node that answers."},
+     .help = "Whether this is the local node."},
     {"role", "ROLE", FIELD_FROM_MEMBER(OPTIONAL_STRING, cluster_row, role),
      .help = "Active if the node has any VIP; else its VRRP state, its operator mode, or witness."},
     {"health", "HEALTH", FIELD_FROM_MEMBER(STRING, cluster_row, health),
@@ -116,7 +116,8 @@ static const struct field cluster_fields[] = {
     {"storage", "STORAGE", FIELD_FROM_MEMBER(OPTIONAL_STRING, cluster_row, storage),
      .help = "State of the storage on that node, or as that node sees it: up, healing or down."},
     {"traffic_percent", "TRAFFIC %", FIELD_FROM_GETTER(NUMBER, get_row_traffic_percent),
-     .help = "The node's share of the data that the reachable nodes have sent on shared ports."},
+     .help = "The node's share of the data that the reachable nodes have sent on "
+             "load-balanced ports."},
     {"version", "VERSION", FIELD_FROM_MEMBER(OPTIONAL_STRING, world_node, version),
      .get_containing_struct = get_node, .help = "Version of regha that the node last reported."},
     {.help = NULL},

@@ -220,12 +220,12 @@ static void visit_nonzero_error_counters(struct field_iterator *iterator)
 
 static const struct field error_count_fields[] = {
     {"count", "COUNT", FIELD_FROM_MEMBER(NUMBER, count, count),
-     .help = "Occurrences since the last clear counters."},
+     .help = "Occurrences since the process started, or since reghactl clear counters."},
     {"kind", "KIND", FIELD_FROM_MEMBER(STRING, count, kind),
      .help = "Kind of object: router, probe, registry and so on."},
     {"object", "NAME", FIELD_FROM_MEMBER(OPTIONAL_STRING, count, object),
      .help = "Name of the object."},
-    {"what", "WHAT", FIELD_FROM_MEMBER(STRING, count, description), .help = "The error."},
+    {"what", "ERROR", FIELD_FROM_MEMBER(STRING, count, description), .help = "The error."},
     {.help = NULL},
 };
 

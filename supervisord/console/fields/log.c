@@ -103,10 +103,10 @@ static const struct field state_change_fields[] = {
     {"object", "NAME", FIELD_FROM_MEMBER(STRING, world_event, object_name),
      .help = "Name of the object."},
     {"from", "FROM", FIELD_FROM_MEMBER(OPTIONAL_STRING, world_event, from_state),
-     .help = "The former state."},
+     .help = "The previous state."},
     {"to", "TO", FIELD_FROM_MEMBER(STRING, world_event, to_state), .help = "The new state."},
     {"former_seconds", "AFTER", FIELD_FROM_GETTER(DURATION, get_previous_state_duration_ns),
-     .help = "Duration of the former state."},
+     .help = "Duration of the previous state."},
     {"cause", "CAUSE", FIELD_FROM_MEMBER(OPTIONAL_STRING, world_event, text),
      .help = "Cause of the change."},
     {.help = NULL},
@@ -115,7 +115,7 @@ static const struct field state_change_fields[] = {
 const struct field_table state_change_field_table = {
     .title = "Last changes",
     .show_command = "show history",
-    .empty_message = "nothing has happened yet",
+    .empty_message = "no events have been recorded yet",
     .fields = state_change_fields,
     .for_each_object = visit_state_changes,
 };
@@ -130,18 +130,18 @@ static const struct field event_fields[] = {
     {"object", "NAME", FIELD_FROM_MEMBER(OPTIONAL_STRING, world_event, object_name),
      .help = "Name of the object."},
     {"from", "FROM", FIELD_FROM_MEMBER(OPTIONAL_STRING, world_event, from_state),
-     .help = "The former state, if the event is a change of state."},
+     .help = "The previous state, if the event is a change of state."},
     {"to", "TO", FIELD_FROM_MEMBER(OPTIONAL_STRING, world_event, to_state),
      .help = "The new state."},
     {"text", "TEXT", FIELD_FROM_MEMBER(OPTIONAL_STRING, world_event, text),
-     .help = "The event in words, with its cause."},
+     .help = "Description of the event, with its cause."},
     {.help = NULL},
 };
 
 const struct field_table event_field_table = {
     .title = "Last events",
     .show_command = "show events",
-    .empty_message = "nothing has happened yet",
+    .empty_message = "no events have been recorded yet",
     .fields = event_fields,
     .for_each_object = visit_all_events,
 };

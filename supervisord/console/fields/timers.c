@@ -68,18 +68,18 @@ static void add_router_timer_rows(struct field_iterator *iterator, const struct 
         vrrp_params_min_active_down_ns(get_advert_interval_ns(router));
 
     add_timer_row(iterator, "advert", params->name, get_advert_interval_ns(router),
-                  "from one advert to the next");
+                  "interval between VRRP advertisements");
     add_timer_row(iterator, "skew", params->name, skew_time_ns,
-                  "this node's wait after a resignation");
+                  "this node's takeover delay after an advertisement with priority 0");
     add_timer_row(iterator, "down", params->name,
                   router->has_vrrp_status ? router->status.active_down_interval_ns
                                           : timeout_without_skew_ns + skew_time_ns,
-                  "without adverts until this node takes over");
+                  "time without advertisements until this node takes over");
     if (params->fencing_timeout_ns > 0)
         add_timer_row(iterator, "guard", params->name, params->fencing_timeout_ns,
-                      "from the last advert until the kernel silences a node that stands still");
+                      "time from the last advertisement until a hung node is fenced");
     add_timer_row(iterator, "takeover", params->name, get_worst_case_takeover_ns(settings, router),
-                  "from the last advert until the last node that is left takes over");
+                  "time from the last advertisement until the slowest node takes over");
 }
 
 /*
@@ -93,16 +93,17 @@ static void add_registry_timer_rows(struct field_iterator *iterator,
     const bool must_start_at_failover = registry->mode == RUN_MODE_ACTIVE_STANDBY;
 
     add_timer_row(iterator, "start", registry->params.name, registry->start_timeout_ns,
-                  "from its start until a failing probe counts against it");
+                  "grace period for failed probes after the registry starts");
     add_timer_row(iterator, "drain", registry->params.name, registry->params.drain_timeout_ns,
-                  "from the order to end until it is killed");
+                  "time for the registry to exit before it is killed");
     if (entry->tracked_router)
         add_timer_row(
             iterator, "service", registry->params.name,
             get_worst_case_takeover_ns(iterator->ctx.world->settings, entry->tracked_router) +
                 (must_start_at_failover ? registry->start_timeout_ns : 0),
-            must_start_at_failover ? "takeover and start: until it serves, or counts as failed"
-                                   : "takeover: it runs there already");
+            must_start_at_failover
+                ? "failover plus start, until the registry serves or counts as failed"
+                : "failover only, because the registry already runs on every node");
 }
 
 static void add_probe_timer_rows(struct field_iterator *iterator, const struct probe_set *probes)
@@ -112,10 +113,10 @@ static void add_probe_timer_rows(struct field_iterator *iterator, const struct p
 
         add_timer_row(iterator, "judged-down", params->name,
                       probe_schedule_max_time_for_attempts_ns(params, params->fall),
-                      "from when it begins to fail until it is down");
+                      "time from a failure until the probe is marked down");
         add_timer_row(iterator, "judged-up", params->name,
                       probe_schedule_max_time_for_attempts_ns(params, params->rise),
-                      "from when it is well again until it is up");
+                      "time from a recovery until the probe is marked up");
     }
 }
 
@@ -125,12 +126,12 @@ static void add_breaker_timer_rows(struct field_iterator *iterator,
     if (breaker->monitored_peer_count == 0 || breaker->max_blocked_peers == 0)
         return;
     add_timer_row(iterator, "breaker-connect", "", breaker->connect_timeout_ns,
-                  "without a connection until a peer is in doubt");
+                  "connect timeout after which a storage server is suspect");
     add_timer_row(iterator, "breaker-silence", "", breaker->min_host_unreachable_ns,
-                  "nothing heard of its host until that is silent");
+                  "time without heartbeats until a storage host counts as unreachable");
     add_timer_row(
         iterator, "breaker-answer", "", breaker->response_timeout_ns,
-        "without an answer until it is cut off though its host is heard; longer after slow answers");
+        "response timeout of a storage server on a live host; grows after slow responses");
 }
 
 static void visit_timer_rows(struct field_iterator *iterator)
@@ -147,10 +148,10 @@ static void visit_timer_rows(struct field_iterator *iterator)
 
 static const struct field timer_fields[] = {
     {"timer", "TIMER", FIELD_FROM_MEMBER(STRING, timer_row, name), .help = "Name of the timer."},
-    {"object", "OF", FIELD_FROM_MEMBER(OPTIONAL_STRING, timer_row, object_name),
+    {"object", "OBJECT", FIELD_FROM_MEMBER(OPTIONAL_STRING, timer_row, object_name),
      .help = "Virtual router, registry or probe that the timer belongs to."},
     {"span_seconds", "AT MOST", FIELD_FROM_MEMBER(DURATION, timer_row, duration_ns),
-     .help = "Longest time that it takes."},
+     .help = "Upper bound of the duration."},
     {"meaning", "MEANING", FIELD_FROM_MEMBER(STRING, timer_row, description),
      .help = "Meaning of the timer."},
     {.help = NULL},
@@ -159,7 +160,7 @@ static const struct field timer_fields[] = {
 const struct field_table timer_field_table = {
     .title = "Timers",
     .show_command = "show timers",
-    .empty_message = "nothing is waited for",
+    .empty_message = "no timers are configured",
     .fields = timer_fields,
     .for_each_object = visit_timer_rows,
 };

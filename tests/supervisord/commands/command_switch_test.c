@@ -63,7 +63,7 @@ static void rejects_invalid_arguments(void **unused)
            "usage: switchover VROUTER [to NODE] [--dry-run]");
     expect("switchover registry n1", WORLD_COMMAND_USAGE_ERROR, "usage: switchover");
     expect("switchover registry --force x", WORLD_COMMAND_USAGE_ERROR, "usage: switchover");
-    expect("switchover registri", WORLD_COMMAND_USAGE_ERROR, "the nearest name is registry");
+    expect("switchover registri", WORLD_COMMAND_USAGE_ERROR, "the closest match is registry");
     expect("switchover registry to n9", WORLD_COMMAND_USAGE_ERROR, "there is no node \"n9\"");
     expect("failover registry", WORLD_COMMAND_USAGE_ERROR,
            "usage: failover VROUTER [to NODE] --force REASON");
@@ -79,10 +79,9 @@ static void rejects_ineligible_successor(void **unused)
     (void)unused;
     reset_fixture();
     expect("switchover registry to n2", WORLD_COMMAND_DONE,
-           "n2 holds virtual router registry already");
+           "node n2 is already Active for virtual router \"registry\"");
     expect("switchover registry to n3", WORLD_COMMAND_PRECONDITION_UNMET,
-           "n3 cannot take virtual router "
-           "registry over: it is not heard");
+           "node n3 cannot take over virtual router \"registry\": it is not heard");
     n1->status_received_at.ns = 1;
     expect("switchover registry to n1", WORLD_COMMAND_PRECONDITION_UNMET,
            "its last news are too old");
@@ -109,9 +108,10 @@ static void rejects_ineligible_successor(void **unused)
     snprintf(fixture->registries[0].status.local_config_digest, REGISTRY_DIGEST_BYTES, "ours");
     fixture->registries[0].bundle.generation = 0;
     expect("switchover registry to n1", WORLD_COMMAND_PRECONDITION_UNMET,
-           "with another configuration");
+           "registry configuration differs");
     fixture->registries[0].bundle.generation = 7; /* Both nodes would start with this generation. */
-    expect("switchover registry to n1 --dry-run", WORLD_COMMAND_DONE, "registry would go to n1");
+    expect("switchover registry to n1 --dry-run", WORLD_COMMAND_DONE,
+           "\"registry\" would move to n1");
     n1->status.registry_count = 0;
     fixture->routers[0].settings.params.preempt = true;
     fixture->routers[0].settings.params.priority = 200;
@@ -126,8 +126,9 @@ static void a_dry_run_changes_nothing(void **unused)
 {
     (void)unused;
     reset_fixture();
-    expect("switchover registry --dry-run", WORLD_COMMAND_DONE, "registry would go to n1");
-    expect("switchover registry to n4 --dry-run", WORLD_COMMAND_DONE, "registry would go to n4");
+    expect("switchover registry --dry-run", WORLD_COMMAND_DONE, "\"registry\" would move to n1");
+    expect("switchover registry to n4 --dry-run", WORLD_COMMAND_DONE,
+           "\"registry\" would move to n4");
     assert_int_equal(core_fixture.handovers + core_fixture.requests_sent, 0);
 }
 
@@ -152,7 +153,7 @@ static void switchover_waits_until_successor_serves(void **unused)
     n4->status.registries[0].name_hash = peer_status_hash_name("registry");
     expect(NULL, COMMAND_RESULT_PENDING, "");
     n4->status.registries[0].flags = PEER_STATUS_REGISTRY_READY;
-    expect(NULL, WORLD_COMMAND_DONE, "virtual router registry is held by n4 after 0 s");
+    expect(NULL, WORLD_COMMAND_DONE, "virtual router \"registry\" is Active on n4 after 0 s");
     assert_null(call.pending_state.poll_handler);
 }
 
@@ -167,15 +168,17 @@ static void reports_failed_or_timed_out_switchover(void **unused)
     snprintf(handover->failure_reason, sizeof(handover->failure_reason),
              "the successor did not take over");
     expect(NULL, WORLD_COMMAND_FAILED,
-           "the hand-over to n4 was rolled back: the successor did not take over; virtual router "
-           "registry is held by this node as before");
+           "the handover to n4 was rolled back: the successor did not take over; "
+           "virtual router \"registry\" is still Active on the original node");
     expect("switchover registry to n4", COMMAND_RESULT_PENDING, "");
     handover->phase = HANDOVER_DONE;
     handover->phase_started_at = (struct monotime){fixture->now.ns - 60 * NS_PER_S};
-    expect(NULL, WORLD_COMMAND_FAILED, "n4 does not say that it serves");
+    expect(NULL, WORLD_COMMAND_FAILED, "n4 has not reported that it is serving");
     expect("switchover registry to n4", COMMAND_RESULT_PENDING, "");
     call.pending_state.deadline = fixture->now;
-    expect(NULL, WORLD_COMMAND_TIMEOUT, "not done after 0 s: registry prepares");
+    expect(NULL, WORLD_COMMAND_TIMEOUT,
+           "timed out after 0 s: virtual router \"registry\": waiting for the "
+           "registries on the target node");
 }
 
 static void forced_failover_skips_eligibility_check(void **unused)
@@ -203,11 +206,12 @@ static void switchover_is_forwarded_to_active_node(void **unused)
     core_fixture_reply(WORLD_COMMAND_PRECONDITION_UNMET, "said there");
     expect(NULL, WORLD_COMMAND_PRECONDITION_UNMET, "said there\n");
     call.is_from_other_node = true;
-    expect("switchover registry to n1", WORLD_COMMAND_PRECONDITION_UNMET, "not held here any more");
+    expect("switchover registry to n1", WORLD_COMMAND_PRECONDITION_UNMET,
+           "has just changed; try again");
     call.is_from_other_node = false;
     fixture->routers[0].status.active_address = (struct address){0};
     expect("switchover registry to n1", WORLD_COMMAND_PRECONDITION_UNMET,
-           "no node is known to hold");
+           "has no known Active node");
     assert_int_equal(core_fixture.requests_sent, 1);
 }
 
@@ -228,7 +232,7 @@ static void node_commands_are_forwarded(void **unused)
     assert_int_equal(core_fixture.requests_sent, 2);
     expect("drain n9", WORLD_COMMAND_USAGE_ERROR, "");
     core_fixture.result = -ENOKEY;
-    expect("drain n4", WORLD_COMMAND_PRECONDITION_UNMET, "there is no cluster key here");
+    expect("drain n4", WORLD_COMMAND_PRECONDITION_UNMET, "this node has no cluster key");
     call.permission_level = COMMAND_PERMISSION_USER;
     expect("drain n4", WORLD_COMMAND_DENIED, "permission denied");
     assert_int_equal(core_fixture.requests_sent, 3);
@@ -248,10 +252,10 @@ static void switchover_moves_whole_group(void **unused)
     world_sync_group_assign_leaders(world);
     other->status.state = VRRP_ACTIVE;
     expect("switchover storage --dry-run", WORLD_COMMAND_DONE,
-           "virtual router storage, with its group edge, would go to n1");
+           "virtual router \"storage\", with its group edge, would move to n1");
     fixture->routers[0].settings.params.priority = 200;
     fixture->routers[0].settings.params.preempt = other->settings.params.preempt = true;
-    expect("switchover storage", WORLD_COMMAND_PRECONDITION_UNMET, "would not keep it");
+    expect("switchover storage", WORLD_COMMAND_PRECONDITION_UNMET, "would lose the VIP again");
     other->settings.params.preempt = false; /* Then the whole group does not preempt. */
     expect("switchover storage", COMMAND_RESULT_PENDING, "");
     assert_int_equal(core_fixture.handovers, 1);
@@ -262,7 +266,7 @@ static void switchover_moves_whole_group(void **unused)
     fixture->peers[0].vrrp_state = VRRP_ACTIVE;
     /* The successor's registries never report ready. */
     fixture->now = monotime_add(fixture->now, 6 * NS_PER_S);
-    expect(NULL, WORLD_COMMAND_FAILED, "virtual router storage left this node");
+    expect(NULL, WORLD_COMMAND_FAILED, "the handover of virtual router \"storage\" began");
 }
 
 int main(void)

@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
+#include "base/strbuf.h"
 #include "supervisord/commands/command.h"
 #include "supervisord/commands/table.h"
 #include "supervisord/console/fields/error_counters.h"
@@ -92,26 +93,27 @@ static void test_resolves_abbreviations_and_typos(void **state)
     expect_same_output("show probes minio-write", "\"show\" probes minio-write");
     expect_same_output("-j show routers", "show routers -j");
     expect("show r", WORLD_COMMAND_USAGE_ERROR,
-           "ambiguous, may be: show routers, show registries\n");
-    expect("relo", WORLD_COMMAND_USAGE_ERROR, "write it out, for it changes something: reload\n");
+           "ambiguous command; it matches: show routers, show registries\n");
+    expect("relo", WORLD_COMMAND_USAGE_ERROR,
+           "a command that makes changes cannot be abbreviated: reload\n");
     expect("regi registry restart", WORLD_COMMAND_USAGE_ERROR,
-           "write it out, for it changes something: registry\n");
-    expect(
-        "show", WORLD_COMMAND_USAGE_ERROR,
-        "incomplete; it goes on with: info, health, cluster, nodes, routers, vips, shares, guard, timers, probes, breakers, bundle, registries, gc, "
-        "processes, history, events, errors, config, env, version\n");
+           "a command that makes changes cannot be abbreviated: registry\n");
+    expect("show", WORLD_COMMAND_USAGE_ERROR,
+           "incomplete command; add one of: info, health, cluster, nodes, routers, "
+           "vips, shares, guard, timers, probes, breakers, bundle, registries, gc, "
+           "processes, history, events, errors, config, env, version\n");
     expect("show rooters", WORLD_COMMAND_USAGE_ERROR,
-           "unknown command \"show rooters\", the nearest one is: show routers\n");
+           "unknown command \"show rooters\"; the closest match is: show routers\n");
     expect("shwo info", WORLD_COMMAND_USAGE_ERROR,
-           "unknown command \"shwo info\", the nearest one is: show info\n");
+           "unknown command \"shwo info\"; the closest match is: show info\n");
     expect("relaod", WORLD_COMMAND_USAGE_ERROR,
-           "unknown command \"relaod\", the nearest one is: reload\n");
+           "unknown command \"relaod\"; the closest match is: reload\n");
     expect("make coffee", WORLD_COMMAND_USAGE_ERROR,
-           "unknown command \"make coffee\"; try: help\n");
-    expect("\"\xff\"", WORLD_COMMAND_USAGE_ERROR, "unknown command \"?\"; try: help\n");
-    expect("\"\"", WORLD_COMMAND_USAGE_ERROR, "unknown command \"\"; try: help\n");
+           "unknown command \"make coffee\"; see reghactl help\n");
+    expect("\"\xff\"", WORLD_COMMAND_USAGE_ERROR, "unknown command \"?\"; see reghactl help\n");
+    expect("\"\"", WORLD_COMMAND_USAGE_ERROR, "unknown command \"\"; see reghactl help\n");
     expect("show quorum", WORLD_COMMAND_USAGE_ERROR,
-           "unknown command \"show quorum\"; try: help\n");
+           "unknown command \"show quorum\"; see reghactl help\n");
     expect("show info more", WORLD_COMMAND_USAGE_ERROR, "usage: show info\n");
     expect("registry registry", WORLD_COMMAND_USAGE_ERROR,
            "usage: registry NAME start|stop|restart|readonly|readwrite\n");
@@ -119,7 +121,7 @@ static void test_resolves_abbreviations_and_typos(void **state)
            "-j works only with show, gc, usage and verify\n");
     assert_int_equal(core_fixture.reloads, 0);
     expect("show probes minio-reed", WORLD_COMMAND_USAGE_ERROR,
-           "there is no probe \"minio-reed\", the nearest name is minio-read\n");
+           "there is no probe \"minio-reed\"; the closest match is minio-read\n");
 }
 
 /* Help lists one command, or all commands that start with the given word. */
@@ -127,25 +129,29 @@ static void test_help_for_single_command(void **state)
 {
     (void)state;
     expect("help switchover", WORLD_COMMAND_DONE,
-           "switchover VROUTER [to NODE] [--dry-run]  hand a virtual router over to a node that "
-           "was made ready\n");
+           "switchover VROUTER [to NODE] [--dry-run]  move a virtual router's VIPs "
+           "gracefully to a healthy node\n");
     expect("help clear", WORLD_COMMAND_DONE,
-           "clear counters            count errors from now on\n"
-           "clear failures [NAME]     let registries that failed here be tried again\n");
+           "clear counters            reset the counters of show errors\nclear failures "
+           "[NAME]     clear this node's registry failures and allow new starts\n");
     expect("help show vips", WORLD_COMMAND_DONE,
-           "show vips                 virtual addresses in the kernel\n");
-    expect("help coffee", WORLD_COMMAND_USAGE_ERROR, "no command begins so; try: help\n");
+           "show vips                 show which VIPs are configured on this node\n");
+    expect("help coffee", WORLD_COMMAND_USAGE_ERROR, "no such command; see reghactl help\n");
 }
 
 static void test_rejects_unknown_node(void **state)
 {
     (void)state;
-    expect("drain n9", WORLD_COMMAND_USAGE_ERROR, "there is no node \"n9\"; see show nodes\n");
+    expect("drain n9", WORLD_COMMAND_USAGE_ERROR,
+           "there is no node \"n9\"; see reghactl show nodes\n");
     expect("maint n9 --force", WORLD_COMMAND_USAGE_ERROR,
-           "there is no node \"n9\"; see show nodes\n");
-    expect("ready n9", WORLD_COMMAND_USAGE_ERROR, "there is no node \"n9\"; see show nodes\n");
-    expect("pause n9 30m", WORLD_COMMAND_USAGE_ERROR, "there is no node \"n9\"; see show nodes\n");
-    expect("resume n9", WORLD_COMMAND_USAGE_ERROR, "there is no node \"n9\"; see show nodes\n");
+           "there is no node \"n9\"; see reghactl show nodes\n");
+    expect("ready n9", WORLD_COMMAND_USAGE_ERROR,
+           "there is no node \"n9\"; see reghactl show nodes\n");
+    expect("pause n9 30m", WORLD_COMMAND_USAGE_ERROR,
+           "there is no node \"n9\"; see reghactl show nodes\n");
+    expect("resume n9", WORLD_COMMAND_USAGE_ERROR,
+           "there is no node \"n9\"; see reghactl show nodes\n");
 }
 
 static void test_denial_names_required_group(void **state)
@@ -153,18 +159,19 @@ static void test_denial_names_required_group(void **state)
     (void)state;
     call.permission_level = COMMAND_PERMISSION_NONE;
     expect("show info", WORLD_COMMAND_DENIED,
-           "permission denied: \"show info\" is for members of group "
-           "regha, uid 1000 is none of them\n");
+           "permission denied: \"show info\" is restricted to members of group regha; "
+           "uid 1000 has no access\n");
     call.permission_level = COMMAND_PERMISSION_USER;
     expect("show env", WORLD_COMMAND_DENIED,
-           "permission denied: \"show env\" is for members of group "
-           "regha-operator, uid 1000 is at level user\n");
+           "permission denied: \"show env\" is restricted to members of group "
+           "regha-operator; uid 1000 has only level user\n");
     expect("registry registry restart", WORLD_COMMAND_DENIED,
-           "permission denied: \"registry\" is for members of group regha-operator, uid 1000 is "
-           "at level user\n");
+           "permission denied: \"registry\" is restricted to members of group "
+           "regha-operator; uid 1000 has only level user\n");
     call.permission_level = COMMAND_PERMISSION_OPERATOR;
     expect("reload", WORLD_COMMAND_DENIED,
-           "permission denied: \"reload\" is for root, uid 1000 is at level operator\n");
+           "permission denied: \"reload\" is restricted to root; uid 1000 has only "
+           "level operator\n");
     assert_int_equal(core_fixture.reloads + (int)fixture->registries[0].restart_serial, 0);
 }
 
@@ -224,20 +231,21 @@ static void test_reload_reports_success_or_errors(void **state)
     char errors[] = "regha.conf:3: metrics.prot: unknown, the nearest key is port\n";
 
     (void)state;
-    expect("reload", WORLD_COMMAND_DONE, "the configuration has been read and applied\n");
+    expect("reload", WORLD_COMMAND_DONE, "the configuration was reloaded\n");
     core_fixture.result = -EINVAL;
     expect("reload", WORLD_COMMAND_FAILED,
-           "the file has a mistake\nrefused; the former configuration runs on\n");
+           "the file has a mistake\nreload refused; the previous configuration stays "
+           "active\n");
     world->reload_stats.errors = errors;
     expect("reload", WORLD_COMMAND_FAILED,
-           "regha.conf:3: metrics.prot: unknown, the nearest key is port\n"
-           "refused; the former configuration runs on\n");
+           "regha.conf:3: metrics.prot: unknown, the nearest key is port\nreload "
+           "refused; the previous configuration stays active\n");
 }
 
 static void test_configcheck_reports_success_or_errors(void **state)
 {
     (void)state;
-    expect("configcheck", WORLD_COMMAND_DONE, "the configuration file is right\n");
+    expect("configcheck", WORLD_COMMAND_DONE, "the configuration file is valid\n");
     core_fixture.result = -EINVAL;
     expect("configcheck", WORLD_COMMAND_FAILED,
            "regha.conf:3: metrics.prot: unknown, the nearest key is port\n");
@@ -249,19 +257,21 @@ static void test_registry_command_checks_preconditions(void **state)
 
     (void)state;
     expect("registry registri restart", WORLD_COMMAND_USAGE_ERROR,
-           "there is no registry \"registri\", the nearest name is registry\n");
+           "there is no registry \"registri\"; the closest match is registry\n");
     expect("registry other restart", WORLD_COMMAND_USAGE_ERROR,
-           "there is no registry \"other\"; see show registries\n");
+           "there is no registry \"other\"; see reghactl show registries\n");
     expect("registry registry freeze", WORLD_COMMAND_USAGE_ERROR,
-           "\"freeze\" is none of start, stop, restart, readonly, readwrite\n");
+           "unknown action \"freeze\"; expected start, stop, restart, readonly or "
+           "readwrite\n");
     registry->should_run = false;
     snprintf(registry->run_decision_reason, sizeof(registry->run_decision_reason),
              "registry is Backup here");
     expect("registry registry restart", WORLD_COMMAND_PRECONDITION_UNMET,
-           "registry registry is not to run on this node: registry is Backup here\n");
+           "cannot restart registry \"registry\", because it should not run on this "
+           "node: registry is Backup here\n");
     world->processes[WORLD_PROCESS_LAUNCHER].is_connected = false;
     expect("registry registry restart", WORLD_COMMAND_PRECONDITION_UNMET,
-           "regha-launcher is away; see journalctl -u regha-launcher\n");
+           "regha-launcher is not running; see journalctl -u regha-launcher\n");
     assert_int_equal(registry->restart_serial, 0);
 }
 
@@ -279,7 +289,7 @@ static void test_registry_restart_waits_until_ready(void **state)
     expect(NULL, COMMAND_RESULT_PENDING, ""); /* The probe's last success predates the start. */
     fixture->probes.states[3].last_success_started_at = fixture->now;
     expect(NULL, WORLD_COMMAND_DONE,
-           "registry registry runs again as process 4300, ready after 44 ms\n");
+           "registry \"registry\" restarted as process 4300, ready after 44 ms\n");
 }
 
 static void test_registry_restart_reports_failure(void **state)
@@ -290,16 +300,17 @@ static void test_registry_restart_reports_failure(void **state)
     expect("registry registry restart", COMMAND_RESULT_PENDING, "");
     registry->status.state = REGISTRY_FAILED;
     snprintf(registry->status.detail, sizeof(registry->status.detail), "exec: no such file");
-    expect(NULL, WORLD_COMMAND_FAILED, "registry registry failed: exec: no such file\n");
+    expect(NULL, WORLD_COMMAND_FAILED, "registry \"registry\" failed: exec: no such file\n");
     registry->status.state = REGISTRY_STOPPING;
     expect("registry registry restart", COMMAND_RESULT_PENDING, "");
     fixture->now = monotime_add(fixture->now, 45 * NS_PER_S);
     expect(NULL, WORLD_COMMAND_TIMEOUT,
-           "not done after 45 s: registry registry is stopping, not ready; see show history\n");
+           "timed out after 45 s: registry \"registry\" is stopping, not ready; see "
+           "reghactl show history\n");
     expect("registry registry restart", COMMAND_RESULT_PENDING, "");
     registry->should_run = false;
     expect(NULL, WORLD_COMMAND_PRECONDITION_UNMET,
-           "registry registry is no longer to run on this node\n");
+           "restart cancelled: registry \"registry\" should no longer run on this node\n");
 }
 
 static void test_nagios_status_reflects_health(void **state)
@@ -329,16 +340,20 @@ static void expect_event(const char *object, const char *to)
 static void test_clears_counters_and_failures(void **state)
 {
     (void)state;
-    expect("clear counters", WORLD_COMMAND_DONE, "show errors counts from now on; metrics go on\n");
+    expect("clear counters", WORLD_COMMAND_DONE,
+           "the counters of show errors are reset; Prometheus counters are unchanged\n");
     expect("show errors", WORLD_COMMAND_DONE, "no errors\n");
-    expect("clear counters", WORLD_COMMAND_DONE, "show errors counts from now on; metrics go on\n");
-    expect("clear failures", WORLD_COMMAND_DONE, "what failed here is forgotten\n");
+    expect("clear counters", WORLD_COMMAND_DONE,
+           "the counters of show errors are reset; Prometheus counters are unchanged\n");
+    expect("clear failures", WORLD_COMMAND_DONE,
+           "the registry failures of this node are cleared\n");
     expect_event("", "failures cleared");
     expect("clear failures registri", WORLD_COMMAND_USAGE_ERROR,
-           "there is no registry \"registri\", the nearest name is registry\n");
+           "there is no registry \"registri\"; the closest match is registry\n");
     world->overrides.paused_until_wall_ns = OPERATOR_PAUSE_FOREVER;
     expect("clear failures registry", WORLD_COMMAND_DONE,
-           "what failed here is forgotten; this node is judged anew after the pause\n");
+           "the registry failures of this node are cleared; its health is evaluated "
+           "again after the pause\n");
     expect_event("registry", "failures cleared");
 }
 
@@ -366,7 +381,7 @@ static void test_bundle_commands_reread_files_first(void **state)
     assert_int_equal(core_fixture.published, 1);
     fixture->registries[0].bundle.publish_attempt.is_running = false;
     fixture->registries[0].bundle.publish_attempt.succeeded = true;
-    expect(NULL, WORLD_COMMAND_DONE, "generation 7 is current\n");
+    expect(NULL, WORLD_COMMAND_DONE, "configuration generation 7 is current\n");
     status->config_read_request_id = 9;
     expect("bundle publish", COMMAND_RESULT_PENDING, "");
     expect(NULL, COMMAND_RESULT_PENDING, "");
@@ -380,16 +395,17 @@ static void test_bundle_publish_fails_if_files_unreadable(void **state)
     (void)state;
     expect("bundle publish", COMMAND_RESULT_PENDING, "");
     fixture->now = monotime_add(fixture->now, 10 * NS_PER_S);
-    expect(
-        NULL, WORLD_COMMAND_TIMEOUT,
-        "not done after 10 s: regha-launcher reads the files of registry registry; see show history\n");
+    expect(NULL, WORLD_COMMAND_TIMEOUT,
+           "timed out after 10 s: reading the configuration files of registry "
+           "\"registry\"; see reghactl show history\n");
     expect("bundle publish", COMMAND_RESULT_PENDING, "");
     status->config_read_request_id = 9;
     snprintf(status->config_read_error, sizeof(status->config_read_error),
              "config.yml: no such file");
     expect(NULL, COMMAND_RESULT_PENDING, "");
     expect(NULL, WORLD_COMMAND_PRECONDITION_UNMET,
-           "the files of registry registry cannot be read: config.yml: no such file\n");
+           "cannot read the configuration files of registry \"registry\": config.yml: "
+           "no such file\n");
     core_fixture.result = -ENOTCONN;
     expect("bundle publish", WORLD_COMMAND_PRECONDITION_UNMET,
            "regha-launcher, which reads the files, is away\n");
@@ -402,13 +418,13 @@ static void test_bundle_rollback_and_forget(void **state)
 
     (void)state;
     expect("bundle rollback registry last", WORLD_COMMAND_USAGE_ERROR,
-           "\"last\" is no generation; see bundle history\n");
+           "invalid generation number \"last\"; see reghactl bundle history\n");
     expect("bundle rollback registry 5", COMMAND_RESULT_PENDING, "");
     assert_int_equal(attempt->generation, 5);
     attempt->is_running = false;
     snprintf(attempt->message, sizeof(attempt->message), "no majority");
-    expect(NULL, WORLD_COMMAND_FAILED, "generation 5 is not published: no majority\n");
-    expect("bundle forget", WORLD_COMMAND_DONE, "this node votes again\n");
+    expect(NULL, WORLD_COMMAND_FAILED, "cannot publish configuration generation 5: no majority\n");
+    expect("bundle forget", WORLD_COMMAND_DONE, "this node votes on configuration changes again\n");
     core_fixture.result = -EALREADY;
     expect("bundle forget registry", WORLD_COMMAND_DONE, "this node votes already\n");
     core_fixture.result = -EPERM;
@@ -422,16 +438,17 @@ static void test_commands_are_counted_by_result(void **state)
     (void)state;
     while (strcmp(command_table_entries[reload_index].name, "reload") != 0)
         reload_index++;
-    expect("reload", WORLD_COMMAND_DONE, "the configuration has been read and applied\n");
+    expect("reload", WORLD_COMMAND_DONE, "the configuration was reloaded\n");
     assert_int_equal(world->command_result_counts[reload_index][WORLD_COMMAND_DONE], 1);
     core_fixture.result = -EINVAL;
     expect("reload", WORLD_COMMAND_FAILED,
-           "the file has a mistake\nrefused; the former configuration runs on\n");
+           "the file has a mistake\nreload refused; the previous configuration stays "
+           "active\n");
     assert_int_equal(world->command_result_counts[reload_index][WORLD_COMMAND_FAILED], 1);
     world->has_unsaved_overrides = true;
     expect("ready", COMMAND_RESULT_PENDING, "");
     assert_int_equal(world->command_counts[0], 1); /* A command is counted when it finishes. */
-    expect("what", WORLD_COMMAND_USAGE_ERROR, "unknown command \"what\"; try: help\n");
+    expect("what", WORLD_COMMAND_USAGE_ERROR, "unknown command \"what\"; see reghactl help\n");
     assert_int_equal(
         world->command_result_counts[WORLD_COMMANDS_MAX - 1][WORLD_COMMAND_USAGE_ERROR], 1);
     assert_int_equal(world->command_counts[0], 1);
@@ -452,23 +469,29 @@ static void test_drain_waits_for_handover_and_exit(void **state)
 {
     (void)state;
     expect("drain --hard", WORLD_COMMAND_USAGE_ERROR,
-           "\"--hard\" is no option; usage: drain [NODE] [--force] [--once]\n");
+           "unknown option \"--hard\"; usage: drain [NODE] [--force] [--once]\n");
     expect("drain", WORLD_COMMAND_PRECONDITION_UNMET,
-           "no other node could take virtual router registry over; see show nodes, or --force\n");
+           "no other node can take over virtual router \"registry\"; see reghactl show "
+           "nodes, or use --force to release its VIPs anyway\n");
     assert_int_equal(world->overrides.mode, OPERATOR_MODE_READY);
     core_fixture_make_peers_eligible();
     expect("drain", COMMAND_RESULT_PENDING, "");
     assert_int_equal(world->overrides.mode, OPERATOR_MODE_DRAINED);
     fixture->routers[0].handover.phase = HANDOVER_PREPARING;
     expect(NULL, COMMAND_RESULT_PENDING, "");
-    assert_string_equal(call.pending_state.description, "registry prepares");
+    assert_string_equal(
+        call.pending_state.description,
+        "virtual router \"registry\": waiting for the registries on the target node");
     simulate_drained();
     fixture->routers[0].handover.phase = HANDOVER_DONE;
     fixture->registries[0].status.pid = 7;
     expect(NULL, COMMAND_RESULT_PENDING, "");
-    assert_string_equal(call.pending_state.description, "registry drains");
+    assert_string_equal(call.pending_state.description,
+                        "waiting for registry \"registry\" to exit");
     fixture->registries[0].status.pid = 0;
-    expect_output_contains(NULL, "drained after 0 s; reghactl ready ends it\n");
+    expect_output_contains(
+        NULL, "this node is in mode \"drained\" after 0 s; run reghactl ready to return it "
+              "to service\n");
     assert_null(call.pending_state.poll_handler);
 }
 
@@ -485,13 +508,15 @@ static void test_failed_drain_restores_previous_mode(void **state)
                                                      .phase_started_at = fixture->now,
                                                      .failure_reason = "it went away"};
     /* The node was force-drained before, so it returns to that mode. */
-    expect(NULL, WORLD_COMMAND_FAILED, "it went away; this node stays as it was: drained\n");
+    expect(NULL, WORLD_COMMAND_FAILED,
+           "the drain failed: it went away; this node stays in mode \"drained\"\n");
     assert_int_equal(world->overrides.mode, OPERATOR_MODE_DRAINED);
     world->overrides.mode = OPERATOR_MODE_READY;
     fixture->routers[0].handover.phase = HANDOVER_NONE;
     expect("drain", COMMAND_RESULT_PENDING, "");
     fixture->routers[0].handover.phase = HANDOVER_FAILED;
-    expect(NULL, WORLD_COMMAND_FAILED, "it went away; this node stays as it was: ready\n");
+    expect(NULL, WORLD_COMMAND_FAILED,
+           "the drain failed: it went away; this node stays in mode \"ready\"\n");
     assert_int_equal(world->overrides.mode, OPERATOR_MODE_READY);
     /* A drain before shutdown keeps maintenance mode, which is the stronger override. */
     world->overrides.mode = OPERATOR_MODE_MAINTENANCE;
@@ -501,8 +526,8 @@ static void test_failed_drain_restores_previous_mode(void **state)
     assert_int_equal(world->overrides.mode, OPERATOR_MODE_MAINTENANCE);
     simulate_drained();
     fixture->routers[0].handover.phase = HANDOVER_DONE;
-    expect_output_contains(NULL, "maintenance after 0 s");
-    expect("drain --once", WORLD_COMMAND_DONE, "this node is maintenance already\n");
+    expect_output_contains(NULL, "mode \"maintenance\" after 0 s");
+    expect("drain --once", WORLD_COMMAND_DONE, "this node is already in mode \"maintenance\"\n");
 }
 
 static void test_maint_checks_minio_quorum_first(void **state)
@@ -521,14 +546,14 @@ static void test_maint_checks_minio_quorum_first(void **state)
     expect("maint", COMMAND_RESULT_PENDING, "");
     *minio_reply = (struct storage_maintenance_check){STORAGE_MAINTENANCE_INCONCLUSIVE,
                                                       "m: timeout", STORE_KIND_AUTO};
-    expect(
-        NULL, WORLD_COMMAND_PRECONDITION_UNMET,
-        "unknown whether the storage can spare this node (m: timeout); --force overrides this\n");
+    expect(NULL, WORLD_COMMAND_PRECONDITION_UNMET,
+           "cannot determine whether the storage keeps its quorum without this node (m: "
+           "timeout); --force overrides this\n");
     expect("maint", COMMAND_RESULT_PENDING, "");
     call.pending_state.deadline = fixture->now;
-    expect(
-        NULL, WORLD_COMMAND_PRECONDITION_UNMET,
-        "unknown whether the storage can spare this node (m: timeout); --force overrides this\n");
+    expect(NULL, WORLD_COMMAND_PRECONDITION_UNMET,
+           "cannot determine whether the storage keeps its quorum without this node (m: "
+           "timeout); --force overrides this\n");
     assert_int_equal(world->overrides.mode, OPERATOR_MODE_READY);
     expect("maint", COMMAND_RESULT_PENDING, "");
     *minio_reply = (struct storage_maintenance_check){STORAGE_MAINTENANCE_ALLOWED, "m: 200",
@@ -536,11 +561,25 @@ static void test_maint_checks_minio_quorum_first(void **state)
     expect(NULL, COMMAND_RESULT_PENDING, "");
     assert_int_equal(world->overrides.mode, OPERATOR_MODE_MAINTENANCE);
     simulate_drained();
-    expect_output_contains(NULL, "Garage can spare this node (m: 200)\n");
+    expect_output_contains(NULL, "Garage keeps its quorum without this node (m: 200)\n");
     *minio_reply =
         (struct storage_maintenance_check){STORAGE_MAINTENANCE_NOT_CHECKED, "", STORE_KIND_AUTO};
     expect("maint --force", COMMAND_RESULT_PENDING, ""); /* With --force MinIO is not queried. */
     assert_int_equal(minio_reply->kind, STORAGE_MAINTENANCE_NOT_CHECKED);
+}
+
+static void test_maint_accepts_once_and_reports_that_it_is_ignored(void **state)
+{
+    core_fixture_make_peers_eligible();
+    (void)state;
+    expect("maint --once", COMMAND_RESULT_PENDING, "");
+    world->storage_maintenance_check =
+        (struct storage_maintenance_check){STORAGE_MAINTENANCE_ALLOWED, "m: 200", STORE_KIND_MINIO};
+    expect(NULL, COMMAND_RESULT_PENDING, "");
+    assert_int_equal(world->overrides.mode, OPERATOR_MODE_MAINTENANCE);
+    assert_false(world->overrides.mode_is_transient);
+    simulate_drained();
+    expect_output_contains(NULL, "note: maint ignores --once");
 }
 
 /* Maintenance proceeds, but the output must not claim that MinIO agreed. */
@@ -551,7 +590,8 @@ static void test_maint_proceeds_without_minio(void **state)
         const char *expected_output;
     } rows[] = {
         {{STORAGE_MAINTENANCE_NO_SERVER_CONFIGURED, "", STORE_KIND_AUTO},
-         "the storage was not queried: no probe of a server on this node is configured\n"},
+         "the storage check was skipped: no probe is configured for a storage server "
+         "on this node\n"},
         {{STORAGE_MAINTENANCE_NO_LOCAL_SERVER, "m: connection refused", STORE_KIND_AUTO},
          "the storage has no server on this node (m: connection refused)\n"},
     };
@@ -576,10 +616,10 @@ static void test_ready_pause_and_resume_set_overrides(void **state)
     world->has_unsaved_overrides = true;
     expect(NULL, COMMAND_RESULT_PENDING, ""); /* Not saved to disk yet. */
     world->has_unsaved_overrides = false;
-    expect(NULL, WORLD_COMMAND_DONE, "this node takes part again\n");
+    expect(NULL, WORLD_COMMAND_DONE, "this node is back in service\n");
     assert_int_equal(world->overrides.mode, OPERATOR_MODE_READY);
     expect("pause soon", WORLD_COMMAND_USAGE_ERROR,
-           "\"soon\" is neither a node nor a span; write a span as in 30m\n");
+           "\"soon\" is neither a node name nor a duration such as 30m\n");
     expect("pause 30m", COMMAND_RESULT_PENDING, "");
     assert_int_equal(world->overrides.paused_until_wall_ns, world->wall_ns + 1800 * NS_PER_S);
     expect("pause", COMMAND_RESULT_PENDING, "");
@@ -587,8 +627,9 @@ static void test_ready_pause_and_resume_set_overrides(void **state)
     world->has_unsaved_overrides = true;
     call.pending_state.deadline = fixture->now;
     expect(NULL, WORLD_COMMAND_FAILED,
-           "paused until it is resumed: nothing changes by itself\n"
-           "it is not on the disk, and would be forgotten at a restart\n");
+           "automatic reactions to probes are paused until you run reghactl resume\nthe "
+           "change is active but could not be saved to the state file, so a restart "
+           "would undo it; see journalctl -u reghad\n");
     world->wall_ns = INT64_MAX - NS_PER_S; /* The end of the pause would overflow. */
     expect("pause 30m", COMMAND_RESULT_PENDING, "");
     assert_int_equal(world->overrides.paused_until_wall_ns, OPERATOR_PAUSE_FOREVER);
@@ -607,7 +648,7 @@ static void test_registry_stop_and_readonly_overrides(void **state)
     registry->should_run = false;
     expect(NULL, COMMAND_RESULT_PENDING, "");
     registry->status.pid = 0;
-    expect(NULL, WORLD_COMMAND_DONE, "registry registry is stopped after 0 s (because)\n");
+    expect(NULL, WORLD_COMMAND_DONE, "registry \"registry\" is stopped after 0 s (because)\n");
     expect("registry registry readonly", COMMAND_RESULT_PENDING, "");
     assert_int_equal(operator_registry_override(&world->overrides, "registry")->write_override,
                      OPERATOR_WRITE_OVERRIDE_READONLY);
@@ -617,12 +658,13 @@ static void test_registry_stop_and_readonly_overrides(void **state)
     registry->status.readonly = true;
     registry->status.started_ns = 1;
     expect(NULL, WORLD_COMMAND_DONE,
-           "registry registry is running, read-only after 0 s (because)\n");
+           "registry \"registry\" is running, read-only after 0 s (because)\n");
     expect("registry registry readwrite", COMMAND_RESULT_PENDING, "");
     registry->should_be_readonly = false;
     call.pending_state.deadline = fixture->now;
     expect(NULL, WORLD_COMMAND_TIMEOUT,
-           "not done after 0 s: registry registry is running, not ready; see show history\n");
+           "timed out after 0 s: registry \"registry\" is running, not ready; see "
+           "reghactl show history\n");
 }
 
 static void test_disables_and_enables_probe(void **state)
@@ -633,15 +675,16 @@ static void test_disables_and_enables_probe(void **state)
     expect("disable probe minio-read", COMMAND_RESULT_PENDING, "");
     world->has_unsaved_overrides = false;
     expect(NULL, WORLD_COMMAND_DONE,
-           "probe minio-read is not asked and counts for nothing until it is enabled\n");
+           "probe \"minio-read\" is disabled on this node until you run reghactl enable "
+           "probe\n");
     expect_output_contains("show probes minio-read", "disabled");
     expect_output_contains("show health", "probe minio-read was disabled by uid 1000, ");
     expect("enable probe minio-read", COMMAND_RESULT_PENDING, "");
     world->has_unsaved_overrides = false;
     expect(NULL, WORLD_COMMAND_DONE,
-           "probe minio-read is asked again, and counts as soon as it has told\n");
+           "probe \"minio-read\" is enabled and takes effect with its first result\n");
     expect("disable node n1", WORLD_COMMAND_USAGE_ERROR,
-           "unknown command \"disable node n1\", the nearest one is: disable probe\n");
+           "unknown command \"disable node n1\"; the closest match is: disable probe\n");
 }
 
 static void test_wait_returns_on_condition_or_timeout(void **state)
@@ -650,43 +693,49 @@ static void test_wait_returns_on_condition_or_timeout(void **state)
 
     (void)state;
     expect("wait 30s active registry", WORLD_COMMAND_DONE,
-           "virtual router registry is active after 0 s\n");
+           "virtual router \"registry\" is active after 0 s\n");
     assert_null(call.pending_state.poll_handler);
     expect("wait 0s backup storage", WORLD_COMMAND_DONE,
-           "virtual router storage is backup after 0 s\n");
+           "virtual router \"storage\" is backup after 0 s\n");
     expect("wait 0s active storage", WORLD_COMMAND_TIMEOUT,
-           "not done after 0 s: virtual router storage is backup, not active; see show history\n");
+           "timed out after 0 s: virtual router \"storage\" is backup, not active; see "
+           "reghactl show history\n");
     expect("wait 30s active storage", COMMAND_RESULT_PENDING, "");
     fixture->now = monotime_add(fixture->now, 2 * NS_PER_S);
     expect(NULL, COMMAND_RESULT_PENDING, "");
     fixture->routers[1].status.state = VRRP_ACTIVE;
-    expect(NULL, WORLD_COMMAND_DONE, "virtual router storage is active after 2.0 s\n");
+    expect(NULL, WORLD_COMMAND_DONE, "virtual router \"storage\" is active after 2.0 s\n");
     registry->status.started_ns = fixture->now.ns;
     /* The probe's last success predates the start. */
     expect("wait 10s ready registry", COMMAND_RESULT_PENDING, "");
     fixture->now = monotime_add(fixture->now, 10 * NS_PER_S);
     expect(NULL, WORLD_COMMAND_TIMEOUT,
-           "not done after 10 s: registry registry is running, not ready; see show history\n");
+           "timed out after 10 s: registry \"registry\" is running, not ready; see "
+           "reghactl show history\n");
     registry->status.started_ns = 1;
-    expect("wait 10s ready registry", WORLD_COMMAND_DONE, "registry registry is ready after 0 s\n");
+    expect("wait 10s ready registry", WORLD_COMMAND_DONE,
+           "registry \"registry\" is ready after 0 s\n");
     expect("wait 0s up minio-write", WORLD_COMMAND_TIMEOUT,
-           "not done after 0 s: probe minio-write is down, not up; see show history\n");
+           "timed out after 0 s: probe \"minio-write\" is down, not up; see reghactl "
+           "show history\n");
     expect("wait 0s heard n3", WORLD_COMMAND_TIMEOUT,
-           "not done after 0 s: node n3 is silent, not heard; see show history\n");
-    expect("wait 0s heard n1", WORLD_COMMAND_DONE, "node n1 is heard after 0 s\n");
+           "timed out after 0 s: node \"n3\" is unreachable, not heard; see reghactl "
+           "show history\n");
+    expect("wait 0s heard n1", WORLD_COMMAND_DONE, "node \"n1\" is heard after 0 s\n");
 }
 
 static void test_wait_rejects_invalid_arguments(void **state)
 {
     (void)state;
     expect("wait 30 active registry", WORLD_COMMAND_USAGE_ERROR,
-           "\"30\" is no span up to 10m; write it as in 30s\n");
+           "invalid timeout \"30\"; expected a duration such as 30s, at most 10m\n");
     expect("wait 11m active registry", WORLD_COMMAND_USAGE_ERROR,
-           "\"11m\" is no span up to 10m; write it as in 30s\n");
+           "invalid timeout \"11m\"; expected a duration such as 30s, at most 10m\n");
     expect("wait 30s great registry", WORLD_COMMAND_USAGE_ERROR,
-           "\"great\" is none of active, backup, ready, up, heard\n");
+           "unknown condition \"great\"; expected active, backup, ready, up, heard or "
+           "redundant\n");
     expect("wait 30s ready registri", WORLD_COMMAND_USAGE_ERROR,
-           "there is no registry \"registri\"; see show registries\n");
+           "there is no registry \"registri\"; see reghactl show registries\n");
     assert_null(call.pending_state.poll_handler);
     expect("wait 30s ready", WORLD_COMMAND_USAGE_ERROR,
            "usage: wait DELAY active|backup|ready|up|heard NAME | DELAY redundant\n");
@@ -710,74 +759,45 @@ static void test_registry_is_ready_if_probe_disabled(void **state)
     status->state = REGISTRY_RUNNING;
     status->pid = 4300;
     expect(NULL, WORLD_COMMAND_DONE,
-           "registry registry runs again as process 4300, ready after 0 s\n");
+           "registry \"registry\" restarted as process 4300, ready after 0 s\n");
 }
 
-/* Returns the command whose entry begins with this heading and first line of text. */
-static size_t find_entry(const char *heading, const char *text)
+/* Fails unless the manual's entry for `command` begins with its help text and names its level. */
+static void check_manual_entry(const char *manual, const struct command_definition *command)
 {
-    for (size_t i = 0; i < command_table_entry_count; i++) {
-        const struct command_definition *entry = &command_table_entries[i];
-        char expected_heading[256], expected_text[256];
+    static const char *const level_names[] = {"any", "user", "operator", "admin"};
+    const char *const level_name = level_names[command->required_permission];
+    char beginning[512];
 
-        snprintf(expected_heading, sizeof(expected_heading), "#### `%s%s%s`\n", entry->name,
-                 entry->argument_synopsis[0] ? " " : "", entry->argument_synopsis);
-        snprintf(expected_text, sizeof(expected_text), "%c%s.", entry->help[0] - 'a' + 'A',
-                 entry->help + 1);
-        if (strcmp(heading, expected_heading) == 0 &&
-            strncmp(text, expected_text, strlen(expected_text)) == 0)
-            return i;
+    snprintf(beginning, sizeof(beginning), "\n#### `%s%s%s`\n\n%c%s.", command->name,
+             command->argument_synopsis[0] ? " " : "", command->argument_synopsis,
+             command->help[0] - 'a' + 'A', command->help + 1);
+    const char *entry = strstr(manual, beginning);
+    if (!entry) {
+        fail_msg("not in the manual: %s", beginning);
+        return;
     }
-    return command_table_entry_count;
+    const char *level = strstr(entry, "Level: ");
+    const bool has_level = level && level < strstr(entry + 1, "\n##");
+
+    if (!string_has_prefix(has_level ? level + strlen("Level: ") : "user", level_name))
+        fail_msg("the manual must give level %s for %s", level_name, command->name);
 }
 
-static enum command_permission_level level_of(const char *title,
-                                              enum command_permission_level before)
-{
-    static const char *const titles[] = {"### Every level\n", "### Level user\n",
-                                         "### Level operator\n", "### Level admin\n"};
-
-    for (int i = 0; i < 4; i++) {
-        if (strcmp(title, titles[i]) == 0)
-            return (enum command_permission_level)i;
-    }
-    return before;
-}
-
-/*
- * reghactl(1) must list exactly the commands of the table, each at its level and with its help
- * text.
- */
+/* tests/lint/commands.py checks the opposite direction: that every documented command exists. */
 static void test_manual_matches_command_table(void **state)
 {
-    FILE *manual = fopen("../../../man/reghactl.1.md", "re");
-    char line[256] = "", next[256] = "";
-    enum command_permission_level level = COMMAND_PERMISSION_NONE;
-    bool seen[WORLD_COMMANDS_MAX] = {false}, in_commands_section = false;
+    FILE *file = fopen("../../../man/reghactl.1.md", "re");
+    char *manual = NULL;
+    size_t capacity = 0;
 
     (void)state;
-    assert_non_null(manual);
-    while (fgets(next, sizeof(next), manual)) {
-        if (next[0] == '\n')
-            continue;
-        in_commands_section = (in_commands_section || strcmp(next, "## COMMANDS\n") == 0) &&
-                              strcmp(next, "### Without reghad\n") != 0;
-        level = level_of(next, level);
-        if (in_commands_section && strncmp(line, "#### ", 5) == 0) {
-            const size_t row_index = find_entry(line, next);
-
-            if (row_index == command_table_entry_count)
-                fail_msg("in the manual, but not in the table: %s%s", line, next);
-            assert_int_equal(command_table_entries[row_index].required_permission, level);
-            seen[row_index] = true;
-        }
-        memcpy(line, next, sizeof(line));
-    }
-    fclose(manual);
-    for (size_t i = 0; i < command_table_entry_count; i++) {
-        if (!seen[i])
-            fail_msg("not in the manual: %s", command_table_entries[i].name);
-    }
+    assert_non_null(file);
+    assert_true(getdelim(&manual, &capacity, '\0', file) > 0);
+    fclose(file);
+    for (size_t i = 0; i < command_table_entry_count; i++)
+        check_manual_entry(manual, &command_table_entries[i]);
+    free(manual);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -805,7 +825,8 @@ static void test_wait_redundant_names_what_is_missing(void **state)
 
     (void)state;
     make_cluster_redundant();
-    expect("wait 10m redundant", WORLD_COMMAND_DONE, "the cluster can lose a node, after 0 s\n");
+    expect("wait 10m redundant", WORLD_COMMAND_DONE,
+           "the cluster can tolerate the loss of one node (waited 0 s)\n");
     fixture->peers[3].is_reachable = false;
     expect_not_redundant("node n4 is unreachable");
     fixture->peers[3].status_received_at.ns = 1;
@@ -829,9 +850,9 @@ static void test_wait_redundant_names_what_is_missing(void **state)
     assert_string_equal(call.pending_state.description, "the storage on node n4 is still healing");
     status->health = (struct peer_status_health){0};
     expect(NULL, WORLD_COMMAND_DONE,
-           "waiting: the storage on node n4 is still healing\n"
-           "note: node n4 runs an older release, so its storage was not queried\n"
-           "the cluster can lose a node, after 0 s\n");
+           "waiting: the storage on node n4 is still healing\nnote: node n4 runs an "
+           "older release, so its storage was not queried\nthe cluster can tolerate the "
+           "loss of one node (waited 0 s)\n");
 }
 
 static void test_peer_text_is_not_nagios_performance_data(void **state)
@@ -881,6 +902,7 @@ int main(void)
         TEST(test_failed_drain_restores_previous_mode),
         TEST(test_maint_checks_minio_quorum_first),
         TEST(test_maint_proceeds_without_minio),
+        TEST(test_maint_accepts_once_and_reports_that_it_is_ignored),
         TEST(test_ready_pause_and_resume_set_overrides),
         TEST(test_registry_stop_and_readonly_overrides),
         TEST(test_disables_and_enables_probe),

@@ -233,17 +233,17 @@ static void test_line_protocol_replies(void **state)
 {
     (void)state;
     expect("set exit-status on; help x; clear counters\n",
-           "no command begins so; try: help\n# rc=2\n\n"
-           "show errors counts from now on; metrics go on\n# rc=0\n\n");
-    expect("relaod\r\n", "unknown command \"relaod\", the nearest one is: reload\n\n");
+           "no such command; see reghactl help\n# rc=2\n\nthe counters of show errors "
+           "are reset; Prometheus counters are unchanged\n# rc=0\n\n");
+    expect("relaod\r\n", "unknown command \"relaod\"; the closest match is: reload\n\n");
     expect("\n", "");
     expect("quit; help x\n", "");
-    expect(
-        "prompt\nhelp x\nhelp y; help z\nquit\n",
-        "> no command begins so; try: help\n\n> no command begins so; try: help\n\nno command begins so; try: help\n\n> ");
+    expect("prompt\nhelp x\nhelp y; help z\nquit\n",
+           "> no such command; see reghactl help\n\n> no such command; see reghactl "
+           "help\n\nno such command; see reghactl help\n\n> ");
     expect("set exit-status on; registry registry restart; nagios x\n",
-           "registry registry runs again as process 4242, ready after N ms\n# rc=0\n\n"
-           "usage: nagios\n# rc=2\n\n");
+           "registry \"registry\" restarted as process 4242, ready after N ms\n# "
+           "rc=0\n\nusage: nagios\n# rc=2\n\n");
 }
 
 static void test_half_close_drops_incomplete_line(void **state)
@@ -255,7 +255,7 @@ static void test_half_close_drops_incomplete_line(void **state)
     send_text(fd, "help x\nhel", 10); /* An incomplete line is not executed. */
     shutdown(fd, SHUT_WR);
     got = read_until_eof(fd);
-    assert_string_equal(got, "no command begins so; try: help\n\n");
+    assert_string_equal(got, "no such command; see reghactl help\n\n");
     free(got);
 }
 
@@ -267,14 +267,14 @@ static void test_rejects_nul_byte_and_overlong_line(void **state)
     (void)state;
     send_text(fd, "set exit-status on; show\0info\n", 30);
     got = read_until_eof(fd);
-    assert_string_equal(got, "the line holds a control character\n\n");
+    assert_string_equal(got, "the command line contains a control character\n\n");
     free(got);
 
     memset(huge, 'x', 1024 * 1024);
     fd = connect_client();
     (void)send(fd, huge, 1024 * 1024, MSG_NOSIGNAL); /* The server closes the connection midway. */
     got = read_until_eof(fd);
-    assert_string_equal(got, "the line is longer than 4095 characters\n\n");
+    assert_string_equal(got, "the command line is longer than 4095 characters\n\n");
     free(got);
 
     huge[4095] = '\n'; /* The maximum line length. */
@@ -328,7 +328,7 @@ static void test_sends_long_reply_completely(void **state)
     (void)state;
     send_text(fd, "configcheck\n", 12);
     got = read_until_eof(fd);
-    assert_non_null(strstr(got, "line 99999\nthe configuration file is right\n\n"));
+    assert_non_null(strstr(got, "line 99999\nthe configuration file is valid\n\n"));
     /* The only empty line is the terminator. */
     assert_true(strstr(got, "\n\n") - got == (ssize_t)strlen(got) - 2);
     free(got);
@@ -448,8 +448,8 @@ static void test_open_fails_if_path_is_in_use_or_invalid(void **state)
     (void)state;
     assert_int_equal(loop_new(NS_PER_S, &loop, &err), 0);
     assert_int_equal(control_server_open(loop, &params, &second, &err), -EADDRINUSE);
-    snprintf(want, sizeof(want), "another reghad answers on %s/there/real.sock; is one running?",
-             dir);
+    snprintf(want, sizeof(want),
+             "the control socket %s/there/real.sock is in use; is another reghad running?", dir);
     assert_string_equal(err.text, want);
     params.path = dir;
     assert_int_equal(control_server_open(loop, &params, &second, &err), -EEXIST);
@@ -479,8 +479,7 @@ static void test_reload_moves_socket(void **state)
     int fd;
 
     (void)state;
-    expect("set exit-status on; reload\n",
-           "the configuration has been read and applied\n# rc=0\n\n");
+    expect("set exit-status on; reload\n", "the configuration was reloaded\n# rc=0\n\n");
     fd = try_connect(path);
     assert_int_equal(fd, -ENOENT);
     fd = try_connect(other_path);
@@ -536,10 +535,10 @@ static void test_denies_unprivileged_client(void **state)
         fd = connect_client();
         send_text(fd, "set exit-status on; show info; reload\n", 38);
         got = read_until_eof(fd);
-        _exit(strcmp(got, "permission denied: \"show info\" is for members of group regha, uid "
-                          "65534 is none of them\n# rc=4\n\n"
-                          "permission denied: \"reload\" is for root, uid 65534 is none of them\n"
-                          "# rc=4\n\n") != 0);
+        _exit(strcmp(got,
+                     "permission denied: \"show info\" is restricted to members of group regha; "
+                     "uid 65534 has no access\n# rc=4\n\npermission denied: \"reload\" is "
+                     "restricted to root; uid 65534 has no access\n# rc=4\n\n") != 0);
     }
     assert_int_equal(waitpid(child, &status, 0), child);
     assert_int_equal(status, 0);

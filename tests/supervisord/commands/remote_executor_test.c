@@ -183,11 +183,11 @@ static void command_runs_on_remote_node(void **unused)
 
     (void)unused;
     fixture->nodes[1].core.world.overrides.mode = OPERATOR_MODE_DRAINED;
-    expect(fixture, "ready n2", WORLD_COMMAND_DONE, "this node takes part again\n");
+    expect(fixture, "ready n2", WORLD_COMMAND_DONE, "this node is back in service\n");
     assert_int_equal(remote_overrides->mode, OPERATOR_MODE_READY);
     assert_int_equal(remote_overrides->mode_set_by_uid, 1000);
     assert_int_equal(fixture->nodes[0].core.world.event_count, 0);
-    expect(fixture, "drain n2 \"--hard\"", WORLD_COMMAND_USAGE_ERROR, "\"--hard\" is no option");
+    expect(fixture, "drain n2 \"--hard\"", WORLD_COMMAND_USAGE_ERROR, "unknown option \"--hard\"");
     fixture_free(fixture);
 }
 
@@ -197,7 +197,7 @@ static void waits_for_long_running_remote_command(void **unused)
     struct fixture *fixture = fixture_new();
 
     (void)unused;
-    expect(fixture, "drain n2", WORLD_COMMAND_DONE, "drained after");
+    expect(fixture, "drain n2", WORLD_COMMAND_DONE, "mode \"drained\" after");
     assert_int_equal(fixture->nodes[1].core.world.overrides.mode, OPERATOR_MODE_DRAINED);
     fixture_free(fixture);
 }
@@ -239,10 +239,10 @@ static void rejects_commands_not_allowed_remotely(void **unused)
 
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(lines); i++)
-        expect_refusal(fixture, lines[i], "that is not done for other nodes\n");
+        expect_refusal(fixture, lines[i], "this command cannot be run from another node\n");
     memset(longest, 'x', sizeof(longest) - 1);
     longest[sizeof(longest) - 1] = '\0';
-    expect_refusal(fixture, longest, "the line is too long\n");
+    expect_refusal(fixture, longest, "the command line is too long\n");
     assert_int_equal(fixture->nodes[1].core.world.event_count, 0);
     fixture_free(fixture);
 }
@@ -253,11 +253,11 @@ static void reports_why_remote_command_failed(void **unused)
 
     (void)unused;
     fixture->nodes[1].core.request_handlers[REQUEST_TYPE_COMMAND].handle = NULL;
-    expect(fixture, "ready n2", WORLD_COMMAND_FAILED, "n2 cannot do that");
+    expect(fixture, "ready n2", WORLD_COMMAND_FAILED, "does not support this command");
     request_transport_apply_settings(fixture->nodes[1].core.requests, &fixture->nodes[1].settings,
                                      key, 0);
     expect(fixture, "ready n2", WORLD_COMMAND_PRECONDITION_UNMET,
-           "n2 cannot be asked: Connection refused");
+           "cannot send the command to node n2: Connection refused");
     fixture_free(fixture);
 }
 
@@ -271,11 +271,12 @@ static void pending_remote_commands_are_limited(void **unused)
     for (int i = 0; i < COMMAND_REMOTE_MAX_PENDING_COMMANDS; i++)
         assert_int_equal(start_command(fixture, &call, "ready n2"), COMMAND_RESULT_PENDING);
     assert_int_equal(start_command(fixture, &call, "ready n2"), WORLD_COMMAND_PRECONDITION_UNMET);
-    assert_string_equal(call.output_text, "n2 cannot be asked: Device or resource busy\n");
+    assert_string_equal(call.output_text,
+                        "cannot send the command to node n2: Device or resource busy\n");
     command_cleanup(&call);
     run(fixture);
     assert_int_equal(fixture->nodes[0].desk.forwarded_command_count, 0);
-    expect(fixture, "ready n2", WORLD_COMMAND_DONE, "this node takes part again");
+    expect(fixture, "ready n2", WORLD_COMMAND_DONE, "this node is back in service");
     fixture_free(fixture);
 }
 

@@ -84,6 +84,27 @@ static void test_output_matches_golden_files(void **state)
     check_golden(&show, SHOW_TOPIC_REGISTRIES, "registries_refused");
 }
 
+static void test_bundle_and_gc_match_golden_files(void **state)
+{
+    struct world_registry *registry = &fixture.registries[0];
+
+    (void)state;
+    world_fixture_init(&fixture);
+    registry->bundle.is_startup_bundle_known = registry->bundle.is_confirmed_by_majority = true;
+    registry->bundle.generation = 7;
+    registry->bundle.node_count = 4;
+    registry->bundle.reachable_count = 3;
+    strcpy(registry->bundle.digest, "3f2a9c0de1b2");
+    strcpy(registry->bundle.local_files_digest, "3f2a9c0de1b2");
+    strcpy(registry->bundle.binary_digest, "81d4c7e05a96");
+    registry->gc.report.phase = GC_PHASE_DONE;
+    registry->gc.last_success_wall_ns = fixture.world.started_wall_ns;
+
+    const struct show_request show = {.world = &fixture.world, .now = fixture.now};
+    check_golden(&show, SHOW_TOPIC_CONFIG_BUNDLE, "bundle");
+    check_golden(&show, SHOW_TOPIC_GC, "gc");
+}
+
 /* The show commands work before any process has reported, and with nothing configured. */
 static void test_shows_unknown_and_empty_state(void **state)
 {
@@ -143,16 +164,17 @@ static void test_rejects_invalid_arguments(void **state)
         const char *message;
     } rows[] = {
         {SHOW_TOPIC_PROBES, "minio-wirte", -ENOENT,
-         "there is no probe \"minio-wirte\", the nearest name is minio-write"},
+         "there is no probe \"minio-wirte\"; the closest match is minio-write"},
         {SHOW_TOPIC_PROBES, "xxxxxxxxxxxxxx", -ENOENT,
-         "there is no probe \"xxxxxxxxxxxxxx\"; see show probes"},
-        {SHOW_TOPIC_STATE_CHANGES, "0", -EINVAL, "\"0\" is no number of lines, must be 1 to 512"},
-        {SHOW_TOPIC_STATE_CHANGES, "-1", -EINVAL, "\"-1\" is no number of lines, must be 1 to 512"},
+         "there is no probe \"xxxxxxxxxxxxxx\"; see reghactl show probes"},
+        {SHOW_TOPIC_STATE_CHANGES, "0", -EINVAL, "invalid number of lines \"0\", must be 1 to 512"},
+        {SHOW_TOPIC_STATE_CHANGES, "-1", -EINVAL,
+         "invalid number of lines \"-1\", must be 1 to 512"},
         {SHOW_TOPIC_STATE_CHANGES, "513", -EINVAL,
-         "\"513\" is no number of lines, must be 1 to 512"},
-        {SHOW_TOPIC_EVENTS, "1x", -EINVAL, "\"1x\" is no number of lines, must be 1 to 512"},
+         "invalid number of lines \"513\", must be 1 to 512"},
+        {SHOW_TOPIC_EVENTS, "1x", -EINVAL, "invalid number of lines \"1x\", must be 1 to 512"},
         {SHOW_TOPIC_EVENTS, "99999999999999999999", -EINVAL,
-         "\"99999999999999999999\" is no number of lines, must be 1 to 512"},
+         "invalid number of lines \"99999999999999999999\", must be 1 to 512"},
     };
 
     (void)state;
@@ -205,7 +227,7 @@ static void test_errors_count_from_baseline(void **state)
     fixture.routers[0].counters.discarded[VRRP_DROP_UNKNOWN_SOURCE] += 4;
     fixture.probes.states[1].failure_counts[PROBE_REASON_BAD_STATUS] = 2;
     text = render_show(&show, SHOW_TOPIC_ERROR_COUNTERS, false, 0);
-    assert_string_equal(text, "COUNT  KIND    NAME           WHAT\n"
+    assert_string_equal(text, "COUNT  KIND    NAME           ERROR\n"
                               "    4  router  registry/ipv4  discarded foreign-source\n"
                               "    2  probe   minio-write    failed status\n");
     free(text);
@@ -270,6 +292,7 @@ int main(void)
         cmocka_unit_test(test_errors_count_from_baseline),
         cmocka_unit_test(test_environment_hides_secrets),
         cmocka_unit_test(test_status_json_matches_golden_file),
+        cmocka_unit_test(test_bundle_and_gc_match_golden_files),
         cmocka_unit_test(test_cluster_matches_golden_files),
     };
 

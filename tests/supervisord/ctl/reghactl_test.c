@@ -157,7 +157,7 @@ static void test_runs_command_from_arguments(void **state)
     CTL("-j", "show", "vips");
     assert_result(0, "[{\"address\":\"10.0.0.100\"", "");
     CTL("show info; help x");
-    assert_result(2, "running for", "no command begins so");
+    assert_result(2, "running for", "no such command");
     CTL("nagios");
     assert_result(1, "REGHA WARNING - ", "");
     CTL("help");
@@ -168,21 +168,21 @@ static void test_reports_errors_and_usage(void **state)
 {
     (void)state;
     CTL("show", "infoo");
-    assert_result(2, "", "the nearest one is: show info");
+    assert_result(2, "", "the closest match is: show info");
     CTL("-x");
     assert_result(2, "", "see reghactl --help");
     CTL("-w", "soon", "nagios");
-    assert_result(2, "", "no time \"soon\"");
+    assert_result(2, "", "invalid duration \"soon\"");
     CTL("-t", "-18446744073", "nagios"); /* In nanoseconds this wraps around to 0.7 s. */
-    assert_result(2, "", "no time \"-18446744073\"");
+    assert_result(2, "", "invalid duration \"-18446744073\"");
     CTL("help\nreload");
     assert_result(2, "", "line break");
     CTL("prompt");
-    assert_result(2, "", "is for the socket itself");
+    assert_result(2, "", "works only on a direct socket connection");
     CTL("key", "make", "x");
     assert_result(2, "", "usage: reghactl key create FILE");
     CTL("registry", "registry", "restart");
-    assert_result(5, "", "not done after 1.5 s: registry registry is running, not ready");
+    assert_result(5, "", "timed out after 1.5 s: registry \"registry\" is running, not ready");
     CTL("--version");
     assert_result(0, "reghactl " REGHA_VERSION "\n", "");
     CTL("--help");
@@ -226,9 +226,9 @@ static void test_reports_missing_daemon(void **state)
     (void)state;
     unlink(path);
     CTL("show", "info");
-    assert_result(3, "", "it is not running. Start it with: systemctl start reghad");
+    assert_result(3, "", "reghad is not running. Start it with: systemctl start reghad");
     CTL("nagios");
-    assert_result(3, "REGHA UNKNOWN - reghad does not answer", "");
+    assert_result(3, "REGHA UNKNOWN - cannot connect to", "");
 }
 
 /*
@@ -247,7 +247,7 @@ static void test_reports_unresponsive_daemon(void **state)
     assert_int_equal(bind(fd, (const struct sockaddr *)&address, sizeof(address)), 0);
     assert_int_equal(listen(fd, 1), 0);
     CTL("-t", "100ms", "show", "info");
-    assert_result(5, "", "reghad is there but says nothing");
+    assert_result(5, "", "timed out waiting for a response from reghad");
     child = fork();
     if (child == 0) {
         static const char partial_reply[] = "node  n2\n";
