@@ -2,6 +2,7 @@
 #include "supervisord/setup/store.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/cleanup.h"
@@ -118,6 +119,11 @@ static int confirm_garage(const struct setup_machine *machine, struct setup_opti
                        "regha needs Garage's health endpoint: add api_bind_addr = "
                        "\"127.0.0.1:3903\" to [admin] in %.80s and restart Garage",
                        path);
+    if (garage.replication_factor > 1 && !(garage.has_metadata_fsync && garage.is_lmdb))
+        fprintf(stderr,
+                "Warning: after a power failure Garage can forget recent pushes and deletions.\n"
+                "Use db_engine = \"lmdb\" and metadata_fsync = true in %s; see regha-install(7).\n",
+                path);
     apply_garage_config(&garage, &options->answers);
     return 0;
 }

@@ -38,6 +38,10 @@ static bool apply_setting(struct setup_store_garage *garage, const char *name, c
     }
     if (strcmp(name, "replication_factor") == 0)
         garage->replication_factor = parse_digit(value);
+    else if (strcmp(name, "metadata_fsync") == 0)
+        garage->has_metadata_fsync = strcmp(value, "true") == 0;
+    else if (strcmp(name, "db_engine") == 0)
+        garage->is_lmdb = strcmp(value, "lmdb") == 0;
     else if (strcmp(name, "rpc_bind_addr") == 0)
         memcpy(garage->rpc_address, value, VALUE_BYTES);
     else if (strcmp(name, "rpc_public_addr") == 0)
@@ -72,7 +76,7 @@ static bool parse_line(struct setup_store_garage *garage, const char *line,
 
 struct setup_store_garage setup_store_garage_parse(const char *text)
 {
-    struct setup_store_garage garage = {.is_consistent = true}; /* That is Garage's default. */
+    struct setup_store_garage garage = {.is_consistent = true, .is_lmdb = true}; /* The defaults. */
     char section[NAME_BYTES] = "", line[LINE_BYTES];
 
     for (; *text != '\0'; text += strcspn(text, "\n"), text += *text == '\n') {

@@ -20,6 +20,8 @@
 struct setup_store_garage {
     unsigned replication_factor;
     bool is_consistent;
+    bool has_metadata_fsync;
+    bool is_lmdb; /* Only this db_engine flushes on every commit. */
     /* "host:port", or the path of a Unix socket. */
     char s3_address[SETUP_STORE_GARAGE_ADDRESS_BYTES];
     char rpc_address[SETUP_STORE_GARAGE_ADDRESS_BYTES];

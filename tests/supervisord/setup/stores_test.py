@@ -55,6 +55,13 @@ def with_garage(stage, program):
                         (good.partition("[admin]")[0], "needs Garage's health endpoint")):
         path.write_text(text)
         refuses(stage, error, *CLUSTER, *keys(stage))
+    replicated = good.replace("replication_factor = 1", "replication_factor = 3")
+    for text, is_warned in ((good, False), (replicated.replace("sqlite", "lmdb"), True),
+                            ("metadata_fsync = true\n" + replicated, True),
+                            ("metadata_fsync = true\n" + replicated.replace('db_engine = "sqlite"', ""), False)):
+        path.write_text(text)
+        done = stage.setup("--dry-run", "--yes", *CLUSTER, *keys(stage))
+        assert done.returncode == 0 and ("metadata_fsync = true" in done.stderr) == is_warned, text + done.stderr
     path.write_text(good)
     set_up(stage, 'store = { kind = "garage"; consistent = true; single_copy = true; spare_nodes = 0; health_url = "http://127.0.0.1:4903"; '
                   "peer_ports = ( 4901 ); }")
