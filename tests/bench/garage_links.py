@@ -28,7 +28,9 @@ def sent_bytes(cluster):
 
 
 def idle_seconds():
-    return int(pathlib.Path("/proc/stat").read_text().split()[4]) / os.sysconf("SC_CLK_TCK")
+    """Includes the time of niced processes, which yield to the lab."""
+    _, _, nice, _, idle, iowait, *_ = pathlib.Path("/proc/stat").read_text().split()
+    return (int(nice) + int(idle) + int(iowait)) / os.sysconf("SC_CLK_TCK")
 
 
 def pull_all(cluster, stock, port):
@@ -53,7 +55,7 @@ def report(what, runs, mbit):
     rate, overhead, idle = map(statistics.median, zip(*runs))
     each = ", ".join(f"{run[0] / mbit:.2f}" for run in runs)
     print(f"{what}: {rate / mbit:.2f} times one link of {mbit} Mbit/s ({each}), {overhead:.2f} bytes on the wire per byte "
-          f"pulled, CPU {100 * idle:.0f} % idle", flush=True)
+          f"pulled, CPU {100 * idle:.0f} % idle or niced", flush=True)
 
 
 def start_haproxy(cluster):
@@ -66,7 +68,7 @@ def start_haproxy(cluster):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--mbit", type=int, default=40)
+    parser.add_argument("--mbit", type=int, default=20)
     parser.add_argument("--repeat", type=int, default=3)
     options = parser.parse_args()
     garage.find_or_skip("bench/garage_links")
