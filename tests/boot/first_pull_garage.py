@@ -2,11 +2,14 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """README's first pull on three fresh machines that run Garage instead of MinIO.
 
-usage: first_pull_garage.py [PACKAGE.deb]   Needs root. The steps are those of first_pull.py.
+usage: first_pull_garage.py [PACKAGE.deb]   Needs root. The steps are those of first_pull.py, and Garage is
+started with the commands of regha-install(7).
 """
 import json
 import os
 import pathlib
+import re
+import secrets
 import shutil
 import signal
 import subprocess
@@ -16,60 +19,44 @@ import tempfile
 sys.dont_write_bytecode = True
 import first_pull
 from first_pull import ADDRESSES, PASSWORD, USER
-from machine import Lan, Machine, codename, fresh_root, in_root, run, wait_for
+from machine import Lan, Machine, codename, fresh_root, in_root, run
 from run import ROOT, expect, interrupt, say
-
-GARAGE_UNIT = """[Unit]
-After=network.target
-[Service]
-ExecStart=/usr/bin/garage server
-[Install]
-WantedBy=multi-user.target
-"""
 
 
 def from_lab(expression):
     """Evaluates an expression in tests/lab, whose module `machine` cannot be imported beside this directory's."""
-    done = subprocess.run([sys.executable, "-B", "-c", f"import garage, json; print(json.dumps({expression}))"],
+    done = subprocess.run([sys.executable, "-B", "-c", f"import garage, guide, json; print(json.dumps({expression}))"],
                           cwd=ROOT / "tests/lab", stdout=subprocess.PIPE, text=True, check=True)
     return json.loads(done.stdout)
 
 
 def prepare(machine, package, program):
-    machine.options += [f"--bind-ro={program}:/usr/bin/garage", "--tmpfs=/srv/garage"]
+    machine.options += [f"--bind-ro={program}:/usr/bin/garage"]
     machine.open()
     (machine.root / "etc/resolv.conf").unlink(missing_ok=True)
     machine.write("/etc/hosts", f"127.0.0.1 localhost\n127.0.1.1 {machine.name}\n")
-    machine.write("/etc/garage.toml", from_lab(f"garage.configuration('/srv/garage', '{machine.address}', 3)"), 0o600)
-    machine.write("/etc/systemd/system/garage.service", GARAGE_UNIT)
     in_root(machine.root, "useradd", "--create-home", "--shell", "/bin/bash", "--groups", "sudo", USER)
     run("chroot", machine.root, "sh", "-c", f"echo {USER}:{PASSWORD} | chpasswd")
-    in_root(machine.root, "systemctl", "enable", "garage")
     shutil.copy(package, machine.root / "home" / USER / pathlib.Path(package).name)
     machine.boot()
 
 
-def initialize(nodes, key, secret):
-    def garage(node, *words):
-        wait_for(f"garage {words[0]}", lambda: node.status("garage", *words) == 0, 60, 0.2)
+def start_garage(cluster):
+    """Returns the access key and the secret key."""
+    on_each_node, on_one_node = from_lab("guide.blocks('Garage', network='10.0.0.')")
+    rpc_secret = secrets.token_hex(32)
 
-    for node in nodes:
-        garage(node, "status")
-        identity = node.run("garage", "node", "id", "-q").strip()
-        if node is not nodes[0]:
-            garage(nodes[0], "node", "connect", identity)
-        garage(nodes[0], "layout", "assign", "-z", node.name, "-c", "1G", identity[:16])
-    garage(nodes[0], "layout", "apply", "--version", "1")
-    garage(nodes[0], "key", "import", "--yes", key, secret)
-    garage(nodes[0], "bucket", "create", "registry")
-    garage(nodes[0], "bucket", "allow", "--read", "--write", "registry", "--key", key)
+    def shell(node, script, *variables):
+        return node.run("env", "PATH=/usr/local/bin:/usr/sbin:/usr/bin", *variables, "bash", "-ec", script, seconds=180)
+
+    ids = cluster.all(lambda node: shell(node, on_each_node, f"ADDRESS={node.address}", f"RPC_SECRET={rpc_secret}"))
+    output = shell(cluster.nodes[0], on_one_node, "NODE_IDS=" + "".join(ids))
+    return re.search(r"Key ID: +(\w+)", output)[1], re.search(r"Secret key: +(\w+)", output)[1]
 
 
 class Cluster(first_pull.Cluster):
     def open(self):
-        program, key, secret = from_lab("[garage.find(), garage.ACCESS_KEY, garage.SECRET_KEY]")
-        first_pull.ANSWERS.update({"Addresses of all nodes": " ".join(ADDRESSES), "Access key of": key,
-                                   "secret key (not shown)": secret})
+        program = from_lab("garage.find()")
         root = fresh_root(lambda text: say("   " + text), self.release)
         first_pull.fetch_dependencies(root, self.package)
         self.lan = Lan(self.undo, first_pull.CLIENT)
@@ -78,7 +65,9 @@ class Cluster(first_pull.Cluster):
             self.undo.callback(self.nodes[-1].close)
         self.undo.callback(self.pool.shutdown)
         self.all(lambda node: prepare(node, self.package, program))
-        initialize(self.nodes, key, secret)
+        key, secret = start_garage(self)
+        first_pull.ANSWERS.update({"Addresses of all nodes": " ".join(ADDRESSES), "Access key of": key,
+                                   "secret key (not shown)": secret})
         self.terminals = [first_pull.Terminal(node, self.hands) for node in self.nodes]
         for terminal in self.terminals:
             self.undo.callback(terminal.close)
