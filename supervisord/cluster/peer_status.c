@@ -175,6 +175,8 @@ enum tag {
     TLV_IMAGE_PULL_ERROR = 12,
     /* Has no value; its presence means that the node cannot report its load-balanced ports yet. */
     TLV_LB_PORTS_NOT_READY = 13,
+    /* Pause ID (8 bytes), hash of the registry's name (4), duration in milliseconds (4). */
+    TLV_UNRECOVERED_GC_PAUSE = 14,
     /*
      * Outlier detection for a port whose TLV_LB_PORT_STATUS comes earlier: port ID (4 bytes), all,
      * slow, retransmitting and refused transfers (4 each), MTU (2), handover block (2), test loss (1),
@@ -306,6 +308,18 @@ static void encode_registry_status(struct writer *writer,
     tlv_put_digest(&tlv, registry->digest);
     tlv_put_number(&tlv, registry->name_hash, 4);
     append_tlv(writer, TLV_REGISTRY_STATUS, &tlv);
+}
+
+static void encode_gc_pause(struct writer *writer, const struct peer_status_gc_pause *pause)
+{
+    uint8_t bytes[sizeof(*pause)];
+    struct tlv tlv = {.write_buffer = bytes, .size_bytes = sizeof(bytes)};
+
+    tlv_put_number(&tlv, pause->pause_id, 8);
+    tlv_put_number(&tlv, pause->registry_name_hash, 4);
+    tlv_put_number(&tlv, pause->duration_ms, 4);
+    if (pause->pause_id != 0)
+        append_tlv(writer, TLV_UNRECOVERED_GC_PAUSE, &tlv);
 }
 
 static void encode_probe_result(struct writer *writer, const struct peer_status_probe *probe)
@@ -454,6 +468,7 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
     bytes[writer.used_bytes++] = MAGIC_BYTE_0;
     bytes[writer.used_bytes++] = MAGIC_BYTE_1;
     encode_node_status(&writer, status);
+    encode_gc_pause(&writer, &status->unrecovered_pause);
     encode_router_flag_bitmap(&writer, TLV_VRIDS_ELIGIBLE_FOR_ACTIVE, status,
                               PEER_STATUS_MAY_BECOME_ACTIVE);
     encode_router_flag_bitmap(&writer, TLV_FORCED_HANDOVERS, status, PEER_STATUS_HANDOVER_FORCED);
@@ -514,6 +529,13 @@ static void parse_registry_status(struct tlv *tlv, struct peer_status *status)
     registry->last_failure_age_ns = tlv_get_age(tlv);
     tlv_get_digest(tlv, registry->digest);
     registry->name_hash = tlv_get_number(tlv, 4);
+}
+
+static void parse_gc_pause(struct tlv *tlv, struct peer_status_gc_pause *pause)
+{
+    pause->pause_id = tlv_get_u64(tlv);
+    pause->registry_name_hash = tlv_get_number(tlv, 4);
+    pause->duration_ms = tlv_get_number(tlv, 4);
 }
 
 static void parse_probe_result(struct tlv *tlv, struct peer_status *status)
@@ -643,6 +665,8 @@ static void parse_tlv(uint8_t tag, struct tlv *tlv, struct peer_status *status)
         parse_handover_target(tlv, status);
     else if (tag == TLV_REGISTRY_STATUS)
         parse_registry_status(tlv, status);
+    else if (tag == TLV_UNRECOVERED_GC_PAUSE)
+        parse_gc_pause(tlv, &status->unrecovered_pause);
     else if (tag == TLV_PROBE_RESULT)
         parse_probe_result(tlv, status);
     else if (tag == TLV_SETTINGS_HASH)

@@ -170,6 +170,13 @@ struct peer_status_health {
     struct peer_status_issue issues[PEER_STATUS_ISSUES_MAX]; /* The most severe ones. */
 };
 
+/* A gc pause after which pushes must wait for a recovery (gc/recovery.h). Has no padding. */
+struct peer_status_gc_pause {
+    uint64_t pause_id; /* 0 if there is no such pause. */
+    uint32_t registry_name_hash;
+    uint32_t duration_ms; /* The whole duration of the pause, or 0 once it has expired. */
+};
+
 struct peer_status {
     /*
      * Sequence number that changes with each update of the status. The *_age_ns fields are relative
@@ -202,6 +209,7 @@ struct peer_status {
      * VRID.
      */
     struct peer_status_router routers[PEER_STATUS_VRID_COUNT];
+    struct peer_status_gc_pause unrecovered_pause;
     struct peer_status_health health;
 };
 

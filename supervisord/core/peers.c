@@ -212,6 +212,7 @@ static void build_local_status(const struct core *core, struct peer_status *stat
     advert_sources_add_to_node_status(&core->world, status);
     add_routers_to_status(&core->world, status);
     add_lb_ports_to_status(core, status);
+    status->unrecovered_pause = core->world.gc_pause.unrecovered;
     status->health = core->health_summary;
 }
 

@@ -25,6 +25,8 @@
 #include "supervisord/world/readiness.h"
 #include "supervisord/world/sync_group.h"
 
+#define PEER_STATUS_WAIT_HEARTBEATS 5
+
 /* Sending the desired state to regha-vrrp and regha-launcher. */
 
 /*
@@ -367,6 +369,28 @@ apply_failover_decision_to_registries(struct core *core,
     }
 }
 
+/*
+ * Returns until when the registry's start waits for the status of all peers, which may report an
+ * unrecovered gc pause. Returns 0 if there is nothing to wait for.
+ */
+static struct monotime get_peer_status_deadline(const struct world *world,
+                                                const struct world_registry *registry)
+{
+    const struct settings_store *store = &registry->settings.store;
+
+    if (!store_kind_get(store->kind)->failed_writes_may_persist || store->has_single_copy)
+        return (struct monotime){0};
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct world_node *node = world->nodes[i];
+
+        if (!node->is_local && !node->settings.is_witness && node->status_received_at.ns == 0)
+            return monotime_add(world->processes[WORLD_PROCESS_VRRP].connection_changed_at,
+                                PEER_STATUS_WAIT_HEARTBEATS *
+                                    world->settings->cluster.heartbeat_interval_ns);
+    }
+    return (struct monotime){0};
+}
+
 static struct run_policy_inputs collect_run_policy_inputs(const struct core *core,
                                                           const struct world_registry *registry,
                                                           struct monotime now)
@@ -389,6 +413,7 @@ static struct run_policy_inputs collect_run_policy_inputs(const struct core *cor
                  monotime_add(router->left_active_at, REGISTRY_STOP_DELAY_NS), now)),
         .is_config_pending = !registry->is_config_read && !world_has_bad_registry_config(registry),
         .is_bundle_unconfirmed = core->bundles && !registry->bundle.is_startup_bundle_known,
+        .is_peer_status_pending = now.ns < get_peer_status_deadline(&core->world, registry).ns,
         .is_stopped_for_gc = world_gc_pause_has_effect(
             &core->world.gc_pause, registry->settings.params.name, WORLD_GC_PAUSE_STOPS_REGISTRY),
         .is_stopped_by_operator =
@@ -453,6 +478,9 @@ static void describe_why_registry_runs_or_stops(const struct core *core,
         snprintf(text, size_bytes,
                  "waits until a majority of the nodes says which bundle is current");
         return;
+    case RUN_REASON_WAITING_FOR_PEERS:
+        snprintf(text, size_bytes, "waiting for the first heartbeats of the other nodes");
+        return;
     case RUN_REASON_DRAINING_CONNECTIONS:
         snprintf(text, size_bytes, "this node leaves, and finishes the connections that it has");
         return;
@@ -480,6 +508,10 @@ static void update_registry_should_run(struct core *core, struct world_registry 
     describe_why_registry_runs_or_stops(core, registry, decision.reason);
     if (decision.reason == RUN_REASON_RECENTLY_ACTIVE)
         schedule_delayed_registry_stop(core, registry->tracked_router->group_leader, now);
+    if (decision.reason == RUN_REASON_WAITING_FOR_PEERS)
+        (void)loop_timer_set(core->loop, &core->evaluation_timer,
+                             monotime_min(core->evaluation_timer.deadline,
+                                          get_peer_status_deadline(&core->world, registry)));
 }
 
 /*

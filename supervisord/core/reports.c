@@ -9,6 +9,7 @@
 #include "supervisord/console/format/display.h"
 #include "supervisord/core/breaker/breakers.h"
 #include "supervisord/core/exec_probes.h"
+#include "supervisord/core/gc/coordinator.h"
 #include "supervisord/core/handover/syn_hold.h"
 #include "supervisord/core/hooks.h"
 #include "supervisord/core/host_watch.h"
@@ -224,6 +225,7 @@ void reports_handle_vrrp_message(void *owner, struct channel_message *message, s
         handle_vrrp_transition(core, message->value);
     } else if (message->layout == &vrrp_message_peer) {
         peers_handle_peer_state(core, message->value, now);
+        gc_coordinator_adopt_peer_pause(core, now);
     } else if (message->layout == &vrrp_message_address_conflict) {
         handle_address_conflict(&core->world, message->value, now);
     } else if (message->layout == &vrrp_message_lb_state) {

@@ -7,6 +7,7 @@
  * is younger than both deletions. No push relies on such an object, for these reasons:
  *
  * - Before the first DELETE, every node has saved GC_REQUEST_EXTEND_PAUSE_UNTIL_RECOVERED.
+ *   A node that joins later adopts that request from its peers' heartbeats before it serves.
  * - Each batch of deletions is first written to the intent record (store/intent.h) with a quorum.
  * - A node accepts pushes again only after the record was emptied with a quorum: by the collector,
  *   which then resumes the nodes, or by a recovery on that node itself.

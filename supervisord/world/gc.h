@@ -6,6 +6,7 @@
 #ifndef SUPERVISORD_WORLD_GC_H
 #define SUPERVISORD_WORLD_GC_H
 
+#include "supervisord/cluster/peer_status.h"
 #include "supervisord/gc/message.h"
 
 #define WORLD_GC_SUMMARY_BYTES    768
@@ -48,7 +49,8 @@ struct world_gc_pause {
     struct monotime expires_at;
     /* The pause that has expired and awaits its recovery (gc/recovery.h); 0 if none. */
     uint64_t interrupted_pause_id;
-    char recovery_error[ERR_TEXT_BYTES]; /* Why the last recovery failed; empty if none has. */
+    struct peer_status_gc_pause unrecovered; /* Sent in heartbeats, for nodes that missed it. */
+    char recovery_error[ERR_TEXT_BYTES];     /* Why the last recovery failed; empty if none has. */
 };
 
 bool world_gc_pause_has_effect(const struct world_gc_pause *gc_pause, const char *registry,

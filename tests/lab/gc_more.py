@@ -122,6 +122,20 @@ def lose_leader(cluster, leader):
 
 
 @contextlib.contextmanager
+def replace_leader(cluster, leader):
+    """The collector's node returns without its record of the pause, like a new machine."""
+    leader.power_off()
+    (leader.disk / "state/regha/gc-closed").unlink(missing_ok=True)
+    cluster.revive(leader, regha=False)
+    is_interrupted = ON_GARAGE and all((node.disk / "state/regha/gc-closed").exists() for node in cluster.nodes if node is not leader)
+    cluster.start([leader])
+    yield
+    wait_for("the node to accept pushes", lambda: getattr(leader.http("POST", 5000, "/v2/gc/r0/blobs/uploads/"), "status", 0) == 202, SECONDS, every=0.02)
+    changes = [event["to"] for event in leader.ctl_json("show", "events", "200") if event["kind"] == "gc"]
+    require(not is_interrupted or "open" in changes, f"{leader.name} accepted a push before its recovery: {changes}")
+
+
+@contextlib.contextmanager
 def partition(cluster, _):
     cluster.partition(*random.sample(cluster.names, random.choice((1, 2))))
     time.sleep(random.uniform(1, 4))
@@ -130,19 +144,20 @@ def partition(cluster, _):
     cluster.wait_whole()
 
 
-def strike(cluster, client, fault):
-    """At a random moment, mostly while blobs are deleted. Returns when that was; None: the collection had ended."""
+def strike(cluster, client, fault, is_aimed):
+    """While blobs are deleted if `is_aimed`, else at a random moment. Returns when that was; None if it was missed."""
     enough = len(client.deleted) + 4
     wait_for("more garbage", lambda: len(client.deleted) >= enough, SECONDS)
     leader = random.choice(cluster.nodes)
     is_deleting = (leader.disk / "state/regha/gc-closed").exists
     command = leader.spawn("/usr/local/sbin/reghactl", "-t", "60s", "gc", log=leader.log("gc"))
-    moment = time.monotonic() + random.choice((random.uniform(0.1, 1), SECONDS, SECONDS))
+    moment = time.monotonic() + (SECONDS if is_aimed else random.uniform(0.1, 1))
     wait_for("the moment", lambda: is_deleting() or time.monotonic() > moment or command.poll() is not None, 2 * SECONDS, every=0.005)
     time.sleep(random.uniform(0, 0.05))
-    if command.poll() is not None:
-        return None
     when = "while deleting" if is_deleting() else "at other times"
+    if command.poll() is not None or (is_aimed and when != "while deleting"):
+        command.wait(2 * SECONDS)
+        return None
     with fault(cluster, leader):
         command.wait(2 * SECONDS)
     wait_open(cluster)
@@ -153,7 +168,8 @@ def strike(cluster, client, fault):
 def with_fault(fault):
     def part(cluster, repeat):
         with Clients(cluster, 1) as clients:
-            hits = collections.Counter(wait_for("a collection", lambda: strike(cluster, clients.each[0], fault), 2 * SECONDS, every=1) for _ in range(repeat))
+            hits = collections.Counter(wait_for("a collection", lambda: strike(cluster, clients.each[0], fault, number % 3 < 2), 2 * SECONDS, every=1)
+                                       for number in range(repeat))
         collect(cluster.nodes[0])
         wait_open(cluster)
         return f"{', '.join(f'{count} {when}' for when, count in hits.items())}; all opened; {clients.verify()}"
@@ -184,5 +200,5 @@ def mixed(cluster, _):
 
 if __name__ == "__main__":
     scenario.main([], only_named=[("gc/load", load), ("gc/flaky", flaky), ("gc/former", former), ("gc/mixed", mixed),
-                                  *map(with_fault, (kill_collector, kill_reghad, power_off, lose_leader, partition))],
+                                  *map(with_fault, (kill_collector, kill_reghad, power_off, lose_leader, replace_leader, partition))],
                   make=Loaded if "load" in sys.argv else Flaky if "flaky" in sys.argv else Faulty)

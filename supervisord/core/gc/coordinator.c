@@ -398,6 +398,11 @@ static void start_recovery_if_due(struct gc_coordinator *coordinator, struct mon
         record_recovery_error(coordinator, err.text, now);
 }
 
+void gc_coordinator_adopt_peer_pause(struct core *core, struct monotime now)
+{
+    gc_pause_fsm_adopt_peer_pause(core->gc_coordinator->pause_fsm, now);
+}
+
 void gc_coordinator_run_periodic_checks(struct core *core, struct monotime now)
 {
     struct gc_coordinator *coordinator = core->gc_coordinator;

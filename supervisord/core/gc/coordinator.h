@@ -45,6 +45,9 @@ const struct gc_coordinator_run *gc_coordinator_get_run(const struct core *core)
  */
 void gc_coordinator_abort_collection(struct core *core);
 
+/* Call after each heartbeat; see gc_pause_fsm_adopt_peer_pause(). */
+void gc_coordinator_adopt_peer_pause(struct core *core, struct monotime now);
+
 /* Starts recoveries and scheduled collections, and detects a hung collector. Call every second. */
 void gc_coordinator_run_periodic_checks(struct core *core, struct monotime now);
 

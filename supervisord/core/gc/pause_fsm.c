@@ -38,8 +38,8 @@ struct gc_pause_fsm {
     struct monotime state_entered_at;
     /* The collector's request that started the pause, with the `kind` of its last extension. */
     struct gc_request pause_request;
-    /* The pause was restored from the marker file; this reghad has not seen the registry stop. */
-    bool is_restored_from_marker;
+    /* The pause comes from the marker file or a peer; this reghad has not seen the registry stop. */
+    bool is_restored;
     /*
      * Pause ID in the last resume request. It is kept because a resume request may arrive before
      * the matching pause request.
@@ -63,6 +63,20 @@ static bool is_pause_in_effect(const struct gc_pause_fsm *fsm)
            fsm->state != GC_PAUSE_FSM_REGISTRY_RESUMING;
 }
 
+static void publish_unrecovered_pause(const struct gc_pause_fsm *fsm)
+{
+    const struct gc_request *request = &fsm->pause_request;
+    struct peer_status_gc_pause *pause = &fsm->core->world.gc_pause.unrecovered;
+
+    *pause = (struct peer_status_gc_pause){.pause_id = 0};
+    if (!is_pause_in_effect(fsm) || request->kind != GC_REQUEST_EXTEND_PAUSE_UNTIL_RECOVERED)
+        return;
+    pause->pause_id = request->pause_id;
+    pause->registry_name_hash = peer_status_hash_name(request->registry);
+    if (fsm->state != GC_PAUSE_FSM_AWAITING_RECOVERY)
+        pause->duration_ms = (uint32_t)(request->duration_ns / NS_PER_MS);
+}
+
 static void enter_state(struct gc_pause_fsm *fsm, enum state state, struct monotime now)
 {
     struct world_gc_pause *gc_pause = &fsm->core->world.gc_pause;
@@ -82,6 +96,7 @@ static void enter_state(struct gc_pause_fsm *fsm, enum state state, struct monot
     else
         gc_pause->effect_mask =
             state == GC_PAUSE_FSM_REGISTRY_RUNNING ? 0 : WORLD_GC_PAUSE_DELAYS_SYNS;
+    publish_unrecovered_pause(fsm);
     fsm->core->needs_reconcile = true;
 }
 
@@ -286,7 +301,7 @@ static int handle_pause_request(struct gc_pause_fsm *fsm, const struct gc_reques
     if (registry->status.draining_pid != 0)
         return err_set(err, EBUSY, "a former process of the registry still serves a request");
     fsm->pause_request = *request;
-    fsm->is_restored_from_marker = false;
+    fsm->is_restored = false;
     fsm->syn_drop_confirmed_at = (struct monotime){0};
     fsm->launcher_query_serial = 0;
     fsm->exit_count_before_pause = count_registry_exits(&registry->status);
@@ -301,12 +316,14 @@ static int handle_extend_pause_request(struct gc_pause_fsm *fsm, const struct gc
 {
     struct world *world = &fsm->core->world;
 
-    if (fsm->state != GC_PAUSE_FSM_REGISTRY_PAUSED || fsm->is_restored_from_marker ||
-        fsm->requester.on_reply || request->pause_id != fsm->pause_request.pause_id ||
+    if (fsm->state != GC_PAUSE_FSM_REGISTRY_PAUSED || fsm->is_restored || fsm->requester.on_reply ||
+        request->pause_id != fsm->pause_request.pause_id ||
         !is_registry_unable_to_write(fsm, world_find_registry(world, request->registry)))
         return err_set(err, ESTALE, "it has not stayed closed");
     world->gc_pause.expires_at = monotime_add(now, request->duration_ns);
     fsm->pause_request.kind = request->kind;
+    fsm->pause_request.duration_ns = request->duration_ns;
+    publish_unrecovered_pause(fsm);
     gc_pause_marker_update(&fsm->marker_file, request, now);
     return 0;
 }
@@ -361,6 +378,63 @@ static void handle_remote_request(void *owner, const struct incoming_request *in
             (struct gc_pause_fsm_requester){reply_to_node, fsm->core, incoming->call_id}, now);
 }
 
+/* The start of the pause is unknown, so it lasts for its whole duration again. */
+static void restore_pause(struct gc_pause_fsm *fsm, const struct gc_request *request,
+                          struct monotime now)
+{
+    fsm->pause_request = *request;
+    fsm->is_restored = true;
+    fsm->core->world.gc_pause.expires_at = monotime_add(now, request->duration_ns);
+    enter_state(fsm, GC_PAUSE_FSM_REGISTRY_PAUSED, now);
+    gc_pause_fsm_step(fsm, now);
+}
+
+static const struct world_registry *find_registry_by_hash(const struct world *world, uint32_t hash)
+{
+    for (size_t i = 0; i < world->registry_count; i++)
+        if (peer_status_hash_name(world->registries[i]->settings.params.name) == hash)
+            return world->registries[i];
+    return NULL;
+}
+
+static void adopt_pause_of_node(struct gc_pause_fsm *fsm, const struct world_node *node,
+                                struct monotime now)
+{
+    struct world *world = &fsm->core->world;
+    const struct peer_status_gc_pause *pause = &node->status.unrecovered_pause;
+    const struct world_registry *registry = find_registry_by_hash(world, pause->registry_name_hash);
+
+    if (!registry || pause->pause_id == 0 || pause->pause_id == fsm->pause_request.pause_id ||
+        pause->pause_id == fsm->last_resumed_pause_id)
+        return;
+    const struct journal_entry entry = {WORLD_EVENT_GC, LOG_LEVEL_WARNING,
+                                        registry->settings.params.name, "open", "read-only"};
+    struct gc_request request = {
+        .kind = GC_REQUEST_EXTEND_PAUSE_UNTIL_RECOVERED,
+        .readonly = true,
+        .pause_id = pause->pause_id,
+        .duration_ns = MIN(pause->duration_ms * NS_PER_MS, GC_MESSAGE_DURATION_MAX_NS),
+    };
+
+    memcpy(request.registry, registry->settings.params.name, sizeof(request.registry));
+    journal_add(world, now, &entry, "node %s reports unfinished deletions of a garbage collection",
+                node->settings.name);
+    gc_pause_marker_update(&fsm->marker_file, &request, now);
+    restore_pause(fsm, &request, now);
+}
+
+void gc_pause_fsm_adopt_peer_pause(struct gc_pause_fsm *fsm, struct monotime now)
+{
+    const struct world *world = &fsm->core->world;
+    const int self_index = world->settings->self_index;
+
+    if (self_index == SETTINGS_NO_NODE || world->nodes[self_index]->settings.is_witness)
+        return;
+    for (size_t i = 0; i < world->node_count && !is_pause_in_effect(fsm); i++)
+        if (!world->nodes[i]->is_local && world_node_has_recent_status(world->nodes[i], now))
+            adopt_pause_of_node(fsm, world->nodes[i], now);
+}
+
 struct gc_pause_fsm *gc_pause_fsm_new(struct core *core, const char *dir, struct monotime now)
 {
     struct gc_pause_fsm *fsm = calloc(1, sizeof(*fsm));
@@ -372,13 +446,8 @@ struct gc_pause_fsm *gc_pause_fsm_new(struct core *core, const char *dir, struct
         (struct core_request_handler){handle_remote_request, fsm};
     loop_timer_init(&fsm->timer, "close for gc", handle_timer, fsm);
     gc_pause_marker_init(&fsm->marker_file, core->loop, dir);
-    if (fsm->marker_file.request_on_disk.pause_id != 0) {
-        fsm->pause_request = fsm->marker_file.request_on_disk;
-        fsm->is_restored_from_marker = true;
-        core->world.gc_pause.expires_at = monotime_add(now, fsm->pause_request.duration_ns);
-        enter_state(fsm, GC_PAUSE_FSM_REGISTRY_PAUSED, now);
-        gc_pause_fsm_step(fsm, now);
-    }
+    if (fsm->marker_file.request_on_disk.pause_id != 0)
+        restore_pause(fsm, &fsm->marker_file.request_on_disk, now);
     return fsm;
 }
 

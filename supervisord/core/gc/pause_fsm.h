@@ -43,6 +43,12 @@ void gc_pause_fsm_free(struct gc_pause_fsm *fsm); /* Accepts NULL. */
 void gc_pause_fsm_handle_request(struct gc_pause_fsm *fsm, const struct gc_request *request,
                                  struct gc_pause_fsm_requester requester, struct monotime now);
 
+/*
+ * Makes the registry read-only if a peer reports a pause that needs a recovery and that this node
+ * does not know, as after `node add`. This node then waits and recovers like one that took part.
+ */
+void gc_pause_fsm_adopt_peer_pause(struct gc_pause_fsm *fsm, struct monotime now);
+
 /* Resumes pushes, because a recovery of this pause has succeeded on this node. */
 void gc_pause_fsm_finish_recovery(struct gc_pause_fsm *fsm, uint64_t pause_id, struct monotime now);
 

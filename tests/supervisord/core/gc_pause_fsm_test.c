@@ -356,6 +356,50 @@ static void interrupted_pause_refuses_pushes_until_its_recovery(void **state)
     assert_string_equal(send_order(GC_REQUEST_CHECK_GC_ALLOWED), "");
 }
 
+/* Turns this node's report into that of a peer, and this node into a newly installed one. */
+static struct world_node *replace_this_node(void)
+{
+    struct world_node *peer = world->nodes[2];
+
+    peer->status.unrecovered_pause = world->gc_pause.unrecovered;
+    peer->status_received_at = now;
+    gc_pause_fsm_free(gate);
+    unlink(marker_path);
+    world->gc_pause = (struct world_gc_pause){.effect_mask = 0};
+    gate = gc_pause_fsm_new(core, dir, now);
+    return peer;
+}
+
+static void new_node_adopts_an_unrecovered_pause(void **state)
+{
+    (void)state;
+    pause_and_stop_registry();
+    advance_time(0);
+    assert_int_equal(world->gc_pause.unrecovered.pause_id, 0);
+    for (send_order(GC_REQUEST_EXTEND_PAUSE_UNTIL_RECOVERED); strcmp(last_reply, PENDING) == 0;)
+        loop_run(core->loop);
+    replace_this_node();
+    gc_pause_fsm_adopt_peer_pause(gate, now);
+    advance_time(order.duration_ns - 1); /* The collector may still delete. */
+    assert_int_equal(world->gc_pause.effect_mask, WORLD_GC_PAUSE_MAKES_READONLY);
+    assert_int_equal(world->gc_pause.interrupted_pause_id, 0);
+    advance_time(1);
+    assert_int_equal(world->gc_pause.interrupted_pause_id, order.pause_id);
+
+    /* The peer's pause has expired, so the recovery is due at once. */
+    struct world_node *peer = replace_this_node();
+    peer->is_reachable = false;
+    gc_pause_fsm_adopt_peer_pause(gate, now);
+    assert_int_equal(world->gc_pause.effect_mask, 0);
+    peer->is_reachable = true;
+    gc_pause_fsm_adopt_peer_pause(gate, now);
+    assert_int_equal(world->gc_pause.interrupted_pause_id, order.pause_id);
+    gc_pause_fsm_finish_recovery(gate, order.pause_id, now);
+    gc_pause_fsm_adopt_peer_pause(gate, now); /* The peer has not recovered yet. */
+    assert_int_equal(world->gc_pause.effect_mask, 0);
+    assert_int_equal(world->gc_pause.unrecovered.pause_id, 0);
+}
+
 static void round_succeeds_only_if_all_nodes_confirm(void **state)
 {
     static const struct {
@@ -488,6 +532,7 @@ int main(void)
         TEST(pause_fails_if_registry_was_killed),
         TEST(pause_survives_reghad_restart),
         TEST(interrupted_pause_refuses_pushes_until_its_recovery),
+        TEST(new_node_adopts_an_unrecovered_pause),
         TEST(recovery_starts_although_a_node_is_down),
         TEST(round_succeeds_only_if_all_nodes_confirm),
         TEST(only_active_node_runs_scheduled_gc),

@@ -309,6 +309,31 @@ static void registry_start_waits_for_its_config(void **state)
     assert_true(fixture->runs[1]);
 }
 
+/* A peer might report an unrecovered gc pause. This one is down, so the wait must time out. */
+static void registry_start_on_garage_waits_for_peers(void **state)
+{
+    struct fixture *fixture = *state;
+    struct world *world = &fixture->core.world;
+    struct world_node peer = {.is_local = false}, *nodes[] = {&peer};
+    const struct monotime now = monotime_now();
+
+    world->nodes = nodes;
+    world->node_count = 1;
+    world->processes[WORLD_PROCESS_VRRP].connection_changed_at = now;
+    fixture->settings.cluster.heartbeat_interval_ns = NS_PER_S;
+    fixture->registry.settings.store.kind = STORE_KIND_GARAGE;
+    fixture->registry.is_config_read = true;
+    reconcile_run(&fixture->core, now);
+    assert_false(fixture->registry.should_run);
+    assert_true(fixture->core.evaluation_timer.deadline.ns <= now.ns + 5 * NS_PER_S);
+    reconcile_run(&fixture->core, monotime_add(now, 5 * NS_PER_S));
+    assert_true(fixture->registry.should_run);
+    fixture->registry.should_run = false;
+    peer.status_received_at = now;
+    reconcile_run(&fixture->core, now);
+    assert_true(fixture->registry.should_run);
+}
+
 static void set_registry_running(struct fixture *fixture, bool readonly)
 {
     fixture->launcher_status.should_run = true;
@@ -529,6 +554,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(node_that_steps_aside_stays_eligible, setup, teardown),
         cmocka_unit_test_setup_teardown(second_family_gets_verdict_of_first, setup, teardown),
         cmocka_unit_test_setup_teardown(registry_start_waits_for_its_config, setup, teardown),
+        cmocka_unit_test_setup_teardown(registry_start_on_garage_waits_for_peers, setup, teardown),
     };
 
     log_open("steer_test", LOG_LEVEL_ERR);
