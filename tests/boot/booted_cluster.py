@@ -95,7 +95,7 @@ class BootedCluster:
 
     def __init__(self, package=None):
         self.package, self.undo = package, contextlib.ExitStack()
-        self.nodes, self.members, self.notes = {}, [], []
+        self.nodes, self.members, self.notes, self.s3_users = {}, [], [], {}
 
     def open(self):
         root, program = make_root(lambda text: say("   " + text)), minio()
@@ -127,6 +127,7 @@ class BootedCluster:
                           "-u", f"{ACCESS_KEY}:{SECRET_KEY}", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD",
                           f"http://{ADDRESSES['n1']}:9000/minio/admin/v3/import-iam", data=archive.getvalue())
         expect(done.returncode == 0, f"MinIO does not add {access_key}: {done.stdout + done.stderr}")
+        self.s3_users[access_key] = secret_key
 
     def set_up(self, options):
         """Runs setup on n1 for the nodes n1 to n3, and returns its output."""

@@ -5,18 +5,21 @@
 usage: operate.py [--only PROCEDURE... | --upgrade OLD NEW]   Needs root; the build is in $REGHA_BUILD or build/.
 
 A client pushes and pulls without retries all the time. After each procedure no request may have failed, every node
-must be healthy, and all nodes must have the same files. The procedures take turns on the nodes.
---only: setup and these procedures. --upgrade: sets the cluster up with the package OLD, upgrades it to NEW
-and opts in. Each is a .deb file, or a commit whose package is built first.
+must be healthy, and all nodes must have the same files. The procedures take turns on the nodes. The client stops
+during a full outage, a backup and a restore.
+--only: setup and these procedures. --upgrade: sets the cluster up with the package OLD, upgrades it to NEW,
+downgrades it, upgrades it again and opts in. Each is a .deb file, or a commit whose package is built first.
 """
 import argparse
 import itertools
 import os
 import re
+import shutil
 import signal
 import ssl
 import sys
 import tempfile
+import textwrap
 import time
 
 sys.dont_write_bytecode = True
@@ -24,19 +27,25 @@ from booted_cluster import VIP, BootedCluster
 from machine import run, wait_for
 from package import make_package
 from run import ROOT, expect, interrupt, say
-from traffic import Traffic
+from traffic import Traffic, UnexpectedResponse, in_namespace
 
 REGHA_CONF, CONFIG_YML = "/etc/regha/regha.conf", "/etc/docker/registry/config.yml"
+GC_GRACE_S = 10  # longer than a push takes, including a pause of gc
+
+
+def blocks(heading, language):
+    """The code blocks in that language below a heading of the guide."""
+    text = (ROOT / "man/regha-operate.7.md").read_text()
+    section = re.search(rf"^#+ {re.escape(heading)}\n(.*?)^#+ ", text, re.M | re.S)
+    expect(section, f"the guide has no heading {heading}")
+    found = re.findall(rf"```{language}\n(.*?) *```", section[1], re.S)
+    expect(found, f"the guide has no {language} block below {heading}")
+    return [textwrap.dedent(block) for block in found]
 
 
 def guide(heading):
     """The command lines in the ```sh blocks below a heading of the guide."""
-    text = (ROOT / "man/regha-operate.7.md").read_text()
-    section = re.search(rf"^#+ {re.escape(heading)}\n(.*?)^#+ ", text, re.M | re.S)
-    expect(section, f"the guide has no heading {heading}")
-    lines = [line.strip() for block in re.findall(r"```sh\n(.*?) *```", section[1], re.S) for line in block.splitlines()]
-    expect(lines, f"the guide has no commands below {heading}")
-    return lines
+    return "".join(blocks(heading, "sh")).splitlines()
 
 
 class Operator:
@@ -57,6 +66,21 @@ class Operator:
         self.cluster.wait_healthy()
         self.traffic = Traffic(self.client)
         self.cluster.undo.callback(self.traffic.stop)
+
+    def push(self, repository, *tags):
+        for tag in tags:
+            in_namespace(self.client.namespace, self.client.push, repository, tag)
+
+    def existing_tags(self, repository, *tags):
+        """Those of `tags` that can be pulled."""
+        found = []
+        for tag in tags:
+            try:
+                in_namespace(self.client.namespace, self.client.pull, repository, tag)
+                found.append(tag)
+            except UnexpectedResponse as error:
+                expect("status 404" in str(error), f"{repository}:{tag}: {error}")
+        return found
 
     def served_certificates(self):
         return {self.client.inspect(None, node.address)[1] for node in self.cluster.members}
@@ -107,11 +131,35 @@ def set_up_with_old_package(operator):
     operator.start_traffic()
 
 
-def upgrade_node_by_node(operator):
-    for node in operator.cluster.members:
-        node.install_package(operator.new_package)
+def install_on(operator, nodes, heading, package, file_name):
+    for node in nodes:
+        shutil.copy(package, node.root / "root" / file_name)
+        node.write("/etc/apt/apt.conf.d/90yes", 'APT::Get::Assume-Yes "true";\n')
+        operator.follow(heading, node)
+        (node.root / "root" / file_name).unlink()
         operator.check_cluster()
-    operator.cluster.nodes["n4"].install_package(operator.new_package)
+
+
+def members_with_active_last(operator):
+    return sorted(operator.cluster.members, key=lambda node: node.show_json("routers")[0]["state"] == "active")
+
+
+def upgrade_node_by_node(operator):
+    nodes = [*members_with_active_last(operator), operator.cluster.nodes["n4"]]
+    install_on(operator, nodes, "Upgrade regha", operator.new_package, "regha_NEW.deb")
+    expect_version(nodes, operator.new_package)
+
+
+def downgrade_node_by_node(operator):
+    nodes = members_with_active_last(operator)
+    install_on(operator, nodes, "Downgrade regha", operator.cluster.package, "regha_OLD.deb")
+    expect_version(nodes, operator.cluster.package)
+
+
+def expect_version(nodes, package):
+    expected = run("dpkg-deb", "--field", package, "Version").strip()
+    found = {node.run("dpkg-query", "--show", "--showformat=${Version}", "regha").strip() for node in nodes}
+    expect(found == {expected}, f"expected version {expected}, found {found}")
 
 
 def opt_in(operator):
@@ -207,6 +255,19 @@ def remove_a_node(operator):
     removed.shell("systemctl disable --now reghad")
 
 
+def add_a_witness(operator):
+    node, entry = operator.next_node(), blocks("Add a witness", "text")[0].strip()
+    node.write(REGHA_CONF, re.sub(r"^(nodes = \(.*?\})\s*\);", rf"\1, {entry} );", node.read(REGHA_CONF), flags=re.M | re.S))
+    operator.cluster.paste_join_line(operator.follow("Add a witness", node), "n4")
+    operator.cluster.wait_healthy()
+    expect(re.search(r"^n4 +witness ", node.shell("reghactl show cluster"), re.M), "n4 is no witness")
+
+
+def move_the_vip(operator):
+    operator.follow("MOVE THE VIP")
+    expect(operator.cluster.nodes["n2"].show_json("routers")[0]["state"] == "active", "n2 is not Active")
+
+
 def replace_a_node(operator):
     operator.cluster.nodes["n3"].wipe()
     operator.cluster.paste_join_line(operator.follow("Replace a node", operator.next_node(other_than="n3")), "n3")
@@ -223,10 +284,93 @@ def reboot_the_active_node(operator):
     node.shell(wait_after)
 
 
+def keep_the_newest_tags(operator):
+    builds = [f"build{number}" for number in range(12)]
+    operator.push("ci/app", "latest", "v1", *builds)
+    operator.push("team/app", *builds)
+    time.sleep(GC_GRACE_S)  # Retention spares younger tags.
+    node = operator.next_node()
+    entry = blocks("Keep only the newest tags", "text")[0].replace("gc = {", f'gc = {{ grace = "{GC_GRACE_S}s";')
+    text, count = re.subn(r"^registries = \(.*?\);\n", entry, node.read(REGHA_CONF), flags=re.M | re.S)
+    expect(count == 1, "setup wrote no `registries`")
+    node.write(REGHA_CONF, text)
+    operator.follow("Keep only the newest tags", node)
+    kept = operator.existing_tags("ci/app", "latest", "v1", *builds)
+    expect(kept == ["latest", "v1", *builds[2:]], f"ci/app has {kept}")
+    expect(operator.existing_tags("team/app", *builds) == builds, "team/app has lost tags")
+
+
+def recover_from_a_full_outage(operator):
+    operator.push("outage", "before")
+    operator.traffic.stop()
+    nodes = list(operator.cluster.nodes.values())
+    for node in nodes:
+        node.power_off(orderly=False)
+    for node in reversed(nodes):
+        node.boot()
+    node = operator.next_node()
+    wait_for("reghad", lambda: node.status("reghactl", "show", "info") == 0)
+    operator.follow("Recover from a full outage", node)
+    expect(operator.existing_tags("outage", "before"), "the image is lost")
+    operator.start_traffic()
+
+
+def install_rclone(node):
+    rclone = shutil.which("rclone")
+    expect(rclone, "needs rclone")
+    shutil.copy(rclone, node.root / "usr/bin")
+    node.write("/root/.config/rclone/rclone.conf", blocks("BACK UP AND RESTORE", "text")[0], 0o600)
+
+
+def back_up(operator):
+    """Stops the traffic, because an image that is pushed meanwhile may be incomplete. Returns the node with the backup."""
+    node = operator.next_node()
+    operator.push("saved", "one", "two")
+    operator.traffic.stop()
+    install_rclone(node)
+    operator.follow("Back up", node)
+    return node
+
+
+def restore_the_images(operator):
+    node = back_up(operator)
+    node.shell("rclone delete --include '**/saved/**' --include '/blobs/**' store:registry/docker/registry/v2")
+    expect(not operator.existing_tags("saved", "one", "two"), "the images were not deleted")
+    operator.follow("Restore the images", node)
+    expect(operator.existing_tags("saved", "one", "two") == ["one", "two"], "the images are not back")
+    operator.start_traffic()
+
+
+def restore_a_lost_cluster(operator):
+    """Only /srv/backup and the client's CA and login survive."""
+    cluster, client, certificates = operator.cluster, operator.client, operator.served_certificates()
+    added_s3_users = list(cluster.s3_users.items())
+    with tempfile.TemporaryDirectory(prefix="regha-backup-") as directory:
+        run("cp", "-a", back_up(operator).root / "srv/backup", directory)
+        cluster.close()
+        cluster.open()
+        node = cluster.nodes["n2"]
+        run("cp", "-a", f"{directory}/backup", node.root / "srv")
+    client.namespace, cluster.members = cluster.client.namespace, [node]
+    for keys in added_s3_users:
+        cluster.add_s3_user(*keys)
+    install_rclone(node)
+    *restore, check = blocks("Restore a lost cluster", "sh")
+    cluster.paste_join_line(node.shell("".join(restore)), "n1", "n3")
+    node.shell(check)
+    expect(operator.existing_tags("saved", "one", "two") == ["one", "two"], "the images are not back")
+    expect(operator.served_certificates() == certificates, "the nodes serve another certificate")
+    operator.expect_status(None, 401 if client.login else 200)
+    operator.start_traffic()
+    operator.follow("Rotate the cluster key")  # The restored cluster accepts changes.
+
+
 ALL = (set_up_with_tls, require_a_login, add_a_user, renew_the_certificate, install_a_certificate, install_its_successor,
        change_regha_conf, change_config_yml, change_the_s3_keys, rotate_the_cluster_key, add_a_node, remove_a_node,
-       replace_a_node, remove_a_user, reboot_the_active_node)
-UPGRADE = (set_up_with_old_package, upgrade_node_by_node, opt_in, require_a_login, change_config_yml, add_a_node)
+       replace_a_node, remove_a_user, move_the_vip, reboot_the_active_node, keep_the_newest_tags,
+       recover_from_a_full_outage, restore_the_images, restore_a_lost_cluster, add_a_witness)
+UPGRADE = (set_up_with_old_package, upgrade_node_by_node, downgrade_node_by_node, upgrade_node_by_node, opt_in,
+           require_a_login, change_config_yml, add_a_node)
 
 
 def run_procedures(operator, procedures):
