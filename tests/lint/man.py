@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Checks the manual: broken links, references to missing pages, missing topics, and the generated man pages.
+"""Checks the manual: broken links, references to missing pages, missing topics, long paragraphs, and the
+generated man pages.
 
 man.py ROOT BUILT prints path:line: message, one per finding; exit status 1 if any. BUILT is the build's man directory.
 """
@@ -15,6 +16,7 @@ TOPICS = {"pauses of virtual machines": r"# VIRTUAL MACHINES",
           "preemption of priorities 1 to 8 despite preempt = false": r"priority\s+of\s+1\s+to\s+8"}
 # lowdown emits redundant paragraph macros, which change nothing in the output.
 HARMLESS = re.compile(r"skipping paragraph macro")
+PARAGRAPH_WORDS_MAX = 120
 
 
 def prose(page):
@@ -45,6 +47,18 @@ def check_references(page, manual):
                 yield f"{page}:{number}: there is no {name}({section})"
 
 
+def check_paragraphs(page):
+    """A list item and a table row each count as a paragraph."""
+    start = words = previous = 0
+    for number, line in prose(page):
+        if number != previous + 1 or not words or re.match(r"\s*($|[-*] |\d+\. |[|#])", line):
+            start, words = number, 0
+        previous, before = number, words
+        words += len(line.split())
+        if before <= PARAGRAPH_WORDS_MAX < words:
+            yield f"{page}:{start}: the paragraph has more than {PARAGRAPH_WORDS_MAX} words"
+
+
 def check_man_pages(sources, built):
     pages = [built / source.stem for source in sources]
     done = subprocess.run(["mandoc", "-Tlint", "-Wwarning", *pages], capture_output=True, text=True, check=False)
@@ -53,7 +67,8 @@ def check_man_pages(sources, built):
 
 def main(root, built):
     sources = sorted((root / "man").glob("*.md"))
-    findings = [finding for page in (*sources, *root.glob("*.md")) for finding in check_references(page, root / "man")]
+    findings = [finding for page in (*sources, *root.glob("*.md"))
+                for finding in (*check_references(page, root / "man"), *check_paragraphs(page))]
     manual = "".join(page.read_text() for page in sources)
     findings += [f"man:1: no page explains {topic} (/{pattern}/)" for topic, pattern in TOPICS.items()
                  if not re.search(pattern, manual)]
