@@ -37,7 +37,7 @@ def fill(stage, program):
                       f"url=http://{HERE}:9000 read_key=a credentials=store interval=300ms timeout=20s")
     printer.wait("store", "MinIO serves", 90, text="NoSuchBucket")
     signed("PUT", "registry")
-    printer.wait("empty", "without the image no blob is asked for", 60, health="up", text="library/any:latest has no blob to pull")
+    printer.wait("empty", "without the image no blob is asked for", 60, health="up", text="library/any has no blob to pull")
     printer.stop()
     push_nothing(f"http://{HERE}:5000")
     manifests = f"http://{HERE}:5000/v2/library/any/manifests"
