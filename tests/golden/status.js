@@ -14,7 +14,7 @@ async function refresh() {
     stale.hidden = true;
   } catch {
     stale.hidden = false;
-    document.title = 'no answer from reghad';
+    document.title = 'reghad is unreachable';
   }
   setTimeout(refresh, interval);
 }

@@ -45,7 +45,7 @@ def drift(cluster, _):
     wait_for(f"{standby.name} to be shown as drifted", lambda: is_drifted(standby), SECONDS)
     words = rows(standby, "registries")["registry"]["drift"]
     health = standby.ctl("show", "health", check=False).stdout
-    require("not configured identically" in health, f"show health does not say so: {health}")
+    require("has configuration drift" in health, f"show health does not say so: {health}")
     path.write_text(before)
     wait_for(f"{standby.name} to be as the others again", lambda: not is_drifted(standby), SECONDS)
     after = primary.registry_pid()

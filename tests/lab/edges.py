@@ -120,7 +120,7 @@ def damaged_words(pair):
     node.stop()
     path.write_bytes(b"\xff" * 64)
     pair.start([node])
-    return wait_said(node, "show health", "could not be read")
+    return wait_said(node, "show health", "cannot read the saved operator overrides")
 
 
 def readonly_bundles(pair):
@@ -174,7 +174,7 @@ def other_name(pair):
                "tls: {certificate: /media/both.pem, key: /media/both.pem}}\n", 0o640, "docker-registry")
     holder = pair.begin(extra=REGISTRY)
     wait_said(pair.nodes[1], "show health", "no subjectAltName for registry.example")
-    return wait_said(holder, "show health", "degraded: pulls from registry registry may fail")
+    return wait_said(holder, "show health", 'degraded: pulls from registry "registry" may fail')
 
 
 def script_of_root(pair):

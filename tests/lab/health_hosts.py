@@ -8,7 +8,7 @@ from machine import wait_for
 from pair import ip, main, wait_said
 from scenario import require
 
-NO_ANSWER = f"VIP {VIP} of virtual router web does not answer pings"
+NO_ANSWER = f'VIP {VIP} of virtual router "web" does not answer pings'
 
 
 def filter_at_switch(pair, rules):

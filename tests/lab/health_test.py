@@ -39,7 +39,7 @@ def healthy(cluster, _):
     wait_well(cluster)
     node = cluster.nodes[0]
     require(sorted(column(node, "role")) == ["active", "backup", "backup", "backup"], column(node, "role"))
-    require("note: registry registry is open" in node.ctl("show", "health").stdout, "no note on the open registry")
+    require('note: registry "registry" requires no login' in node.ctl("show", "health").stdout, "no note on the open registry")
     return wait_redundant(node)
 
 
@@ -75,7 +75,7 @@ def page(cluster, _):
     with cluster.client.inside_network():
         browser = page_test.Browser(cluster.work / "profile")
         try:
-            failures = page_test.check_page(browser, url, "All is well", [], pictures and f"{pictures}/healthy")
+            failures = page_test.check_page(browser, url, "The cluster is healthy", [], pictures and f"{pictures}/healthy")
             dead.power_off()
             failures += page_test.wait_in_page(browser, "document.querySelector('#cluster .bad')")
             failures += page_test.wait_in_page(browser, "document.querySelector('h1.fair')")

@@ -128,7 +128,7 @@ def cloned_holder(pair):
     first, second = pair.nodes
     ip(second, "address flush dev eth0", f"address add {first.address}/24 dev eth0")
     pair.start()
-    wait_said(first, "show health", f"another host has {VIP}")
+    wait_said(first, "show health", f"another host also has this node's VIP {VIP}")
     return wait_said(first, "show health", f"{first.address} is used by two machines")
 
 
@@ -148,10 +148,10 @@ def other_password(pair):
     keepalived = pair.nodes[1].spawn("keepalived", "--dont-fork")
     pair.wait_primary()
     node = pair.begin(1, interval="1s", keys='version = 2; legacy_password = "a";')
-    wait_said(node, "show health", "adverts for VRID 51 had another password")
+    wait_said(node, "show health", "for VRID 51: the password differs")
     require("well: " not in node.ctl("show", "health", check=False).stdout, "health is well while two hold the address")
     keepalived.stop()
-    wait_for("the split brain to end", lambda: "adverts are refused" not in node.ctl("show", "health").stdout, SECONDS)
+    wait_for("the split brain to end", lambda: "advertisements are rejected" not in node.ctl("show", "health").stdout, SECONDS)
 
 
 def dropped_mac(pair):
@@ -194,7 +194,7 @@ def pause_until_replaced(pair, guest, other):
 
 
 def require_named(guest, other):
-    said = wait_said(guest, "show health", "stood still")
+    said = wait_said(guest, "show health", "this machine may have been paused")
     require("this machine was paused and its clock stopped" in guest.log_text(), "the journal does not name the standstill")
     require("this machine was paused and its clock stopped" not in other.log_text(), "the other node takes the standstill for its own")
     return said

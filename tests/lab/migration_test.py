@@ -308,7 +308,7 @@ def stray(cluster, steps):
                                                                   reason="foreign-source") >= 5, 10)
         require(cluster.holders() == [holder], "a stray router deposed the holder")
         health = holder.ctl("show", "health", check=False).stdout
-        require("came from no node and were ignored" in health, f"show health says nothing of the stray: {health}")
+        require("the sender is not a node of this cluster" in health, f"show health says nothing of the stray: {health}")
         require(CLIENT in holder.log_text(), "the journal does not name the stray")
     steps.settle(len(steps.adverts.seen()))
     text = (holder.etc / "regha" / "regha.conf").read_text()

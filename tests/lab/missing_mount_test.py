@@ -64,7 +64,7 @@ def statuses(cluster):
 
 
 def is_reported(node):
-    return any("returns 404 for its probe's image" in line for line in node.own_health())
+    return any("returns 404 for a test image" in line for line in node.own_health())
 
 
 def missing_mount(cluster, _):

@@ -65,10 +65,10 @@ def eject_and_readmit(cluster, fault, name, request=b"?"):
         wait_for("ten seconds of traffic", lambda: served(results) >= 200, 60)
         with fault(cluster, bad):
             started = time.monotonic()
-            wait_for("the ejection", lambda: f"{name} gets no connections" in health(observer) and
+            wait_for("the ejection", lambda: f"{name} gets no load-balanced" in health(observer) and
                      states(observer)[name] != {"serves"}, 60, every=0.4)
             ejected_s = time.monotonic() - started
-            cause = health(observer).partition("of both: ")[2][:60]
+            cause = health(observer).partition('"both": ')[2][:60]
             wait_for("another Active node", lambda: cluster.holders() not in ([], [bad]), 30, every=0.2)
             before = collections.Counter(results)
             wait_for("30 s with the fault", lambda: time.monotonic() - started > ejected_s + 30, 60, every=0.5)

@@ -345,7 +345,7 @@ def source_check(cluster, _):
               "iifname n2 ip6 saddr != { 2001:db8::12, fe80::/10 } drop")
     wait_states([holder], n2="unreached")
     wait_only(cluster, "n1", "n3", "n4")
-    wait_for("health to say why", lambda: "n2 gets no connections of port 7000 of both: packets with a client's source"
+    wait_for("health to say why", lambda: 'n2 gets no load-balanced connections for port 7000 of virtual router "both": test packets'
              in holder.ctl("show", "health", check=False).stdout, 30, every=0.3)
     wait_states([cluster.node("n2")], n1="unreached", n3="unreached", n4="unreached")
     ask = f"exec 3<>/dev/tcp/{VIP}/7000; printf ? >&3; head -1 <&3"

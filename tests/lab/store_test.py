@@ -107,7 +107,7 @@ def down(cluster, seconds):
     until = kernel.now_ns() + seconds * 1_000_000_000
     wait_for("every node to see that the storage is down", lambda: all(
         readable(node) == {0} for node in cluster.nodes), 60, every=0.2)
-    wait_for("every node to say so", lambda: all("down: no node that is heard can read the storage" in node.ctl(
+    wait_for("every node to say so", lambda: all("down: no reachable node has been able to read the storage" in node.ctl(
         "show", "health", check=False).stdout for node in cluster.nodes), 20, every=0.2)
     wait_for("the time of the outage to be over", lambda: kernel.now_ns() > until, seconds + 5, every=0.2)
     require(cluster.holders() == [primary], f"the address is held by {[node.name for node in cluster.holders()]}")

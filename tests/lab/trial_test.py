@@ -61,7 +61,7 @@ def wrong_secret(cluster, _):
         require(f"generation {first + 1}" in health and f"{registry.PATH}: 50" in health, f"health of {node.name}: {health}")
     write_secret(cluster, minio.PASSWORD)
     primary.ctl("bundle", "diff")  # reads the files, which need not be waited for
-    wait_for("no node to report the rollback", lambda: "did not serve" not in primary.ctl("show", "health").stdout, 60, every=0.2)
+    wait_for("no node to report the rollback", lambda: "was rolled back" not in primary.ctl("show", "health").stdout, 60, every=0.2)
     return f"a wrong secret on all nodes: pulls failed for {took:.1f} s in all, and every node names it"
 
 

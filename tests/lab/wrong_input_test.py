@@ -350,7 +350,7 @@ def deaf(cluster, _):
         node.run("nft", "add table ip deaf; add chain ip deaf input { type filter hook input priority 0; }; "
                  "add rule ip deaf input ip protocol 112 drop")
     try:
-        lines = [wait_health(node, "is Active here and on node") for node in cluster.nodes]
+        lines = [wait_health(node, "been Active here and on node") for node in cluster.nodes]
         require(all(line.startswith("down: ") and "224.0.0.18" in line for line in lines), f"they say {lines}")
         require(cluster.nodes[0].http("GET", 9651, "/health").status == 503, "/health is not 503")
     finally:
@@ -358,7 +358,7 @@ def deaf(cluster, _):
             node.run("nft", "delete table ip deaf")
     cluster.wait_serving(10)
     primary = cluster.wait_primary()
-    wait_for("it to be forgotten", lambda: "is Active here and on" not in primary.ctl("show", "health", check=False).stdout, 10)
+    wait_for("it to be forgotten", lambda: "Active here and on" not in primary.ctl("show", "health", check=False).stdout, 10)
     return f'{cluster.nodes[0].name} says "{lines[0]}"'
 
 
@@ -369,7 +369,7 @@ def unseen_address(cluster, _):
     primary.run("nft", f"add table ip cloud; add chain ip cloud input {{ type filter hook input priority 0; }}; "
                 f"add rule ip cloud input iif != lo ip daddr {VIP} tcp dport 5000 drop")
     try:
-        said = wait_health(primary, "down: registry registry does not answer at its virtual address")
+        said = wait_health(primary, 'down: registry "registry" does not respond at the VIP')
         require(cluster.primary() is primary, "the address moved, though no other node would be reached")
     finally:
         primary.run("nft", "delete table ip cloud")
@@ -384,11 +384,11 @@ def other_key(cluster, _):
     key = (node.etc / "regha/cluster.key").read_text()
     try:
         node.stop()
-        wait_health(primary, f"regha on node {node.name} ({node.address}) was stopped in order")
+        wait_health(primary, f"regha on node {node.name} ({node.address}) was shut down cleanly")
         cluster.write("/etc/regha/cluster.key", "6c" * 32 + "\n", 0o600, nodes=[node], owner="regha")
         cluster.start([node])
-        said = wait_health(primary, f"node {node.name} ({node.address}) has another cluster key")
-        wait_health(node, f"node {primary.name} ({primary.address}) has another cluster key")
+        said = wait_health(primary, f"node {node.name} ({node.address}) has a different cluster key")
+        wait_health(node, f"node {primary.name} ({primary.address}) has a different cluster key")
         node.stop()
     finally:
         cluster.write("/etc/regha/cluster.key", key, 0o600, nodes=[node], owner="regha")

@@ -30,7 +30,7 @@ static void check_operator_overrides(struct health_report *report)
     if (state->mode != OPERATOR_MODE_READY)
         health_report_add_issue(
             report, HEALTH_DEGRADED, "reghactl ready",
-            "this node has been %s for %s, by uid %u: it takes no virtual address",
+            "this node has been %s for %s (set by uid %u) and does not take a VIP",
             state->mode == OPERATOR_MODE_DRAINED ? "drained" : "in maintenance",
             display_format_duration(report->world->wall_ns - state->mode_set_at_wall_ns,
                                     duration_text),
@@ -38,29 +38,34 @@ static void check_operator_overrides(struct health_report *report)
     if (operator_is_paused(state, report->world->wall_ns))
         health_report_add_issue(
             report, HEALTH_DEGRADED, "reghactl resume",
-            "paused for %s, by uid %u: nothing changes by itself until %s",
+            "this node has been paused for %s (set by uid %u): failed probes cause no failover "
+            "or registry restart until %s",
             display_format_duration(report->world->wall_ns - state->paused_at_wall_ns,
                                     duration_text),
             (unsigned)state->paused_by_uid,
             state->paused_until_wall_ns == OPERATOR_PAUSE_FOREVER
-                ? "it is resumed"
+                ? "you resume it"
                 : display_format_local_time(state->paused_until_wall_ns, time_text));
     for (size_t i = 0; i < state->disabled_probe_count; i++)
         health_report_add_issue(
-            report, HEALTH_DEGRADED, "reghactl enable probe",
-            "probe %s was disabled by uid %u, %s ago: it is not asked and counts for nothing",
+            report, HEALTH_DEGRADED, "reghactl enable probe NAME",
+            "probe \"%s\" was disabled by uid %u, %s ago: it does not run and cannot cause a "
+            "failover",
             state->disabled_probes[i].name, (unsigned)state->disabled_probes[i].disabled_by_uid,
             display_format_duration(report->world->wall_ns -
                                         state->disabled_probes[i].disabled_at_wall_ns,
                                     duration_text));
     if (report->world->are_saved_overrides_lost)
         health_report_add_issue(
-            report, HEALTH_DEGRADED, "reghactl show history; say it again, or reghactl ready",
-            "what operators said of this node before could not be read, so it takes "
-            "part, whether or not it was drained");
+            report, HEALTH_DEGRADED,
+            "reghactl show history; repeat the commands, or run reghactl ready",
+            "cannot read the saved operator overrides (such as drain or pause): this node may "
+            "take a VIP even if it was drained");
     if (report->world->has_unsaved_overrides)
-        health_report_add_issue(report, HEALTH_NOTICE, "the disk of " PROCESS_STATE_DIR,
-                                "the operator's settings for this node are not saved on the disk");
+        health_report_add_issue(
+            report, HEALTH_NOTICE, "the disk of " PROCESS_STATE_DIR,
+            "the operator overrides (such as drain or pause) are not saved to disk yet and would "
+            "be lost if reghad restarted");
 }
 
 /*
@@ -77,8 +82,8 @@ static void check_for_saved_regha_nft_tables(struct health_report *report)
     snprintf(hint, sizeof(hint), "sed -i '/^table [a-z0-9]* regha/,/^}/d' %s", path);
     health_report_add_issue(
         report, HEALTH_DEGRADED, hint,
-        "%s has regha's own rules: where one of their interfaces is missing when the "
-        "host starts, nft refuses the whole file, and there is no packet filter",
+        "%s contains a copy of regha's nftables tables: if an interface in them is missing "
+        "at boot, nft rejects the whole file and the host has no firewall",
         path);
 }
 
@@ -94,8 +99,8 @@ static void check_for_missing_cluster_key(struct health_report *report)
         health_report_add_issue(
             report, world->registry_count > 0 ? HEALTH_DEGRADED : HEALTH_NOTICE,
             world->settings->cluster.key_file,
-            "this node has no cluster key: it neither hears the other nodes nor is "
-            "heard by them; copy the key of another node, and restart reghad");
+            "this node has no cluster key and cannot exchange heartbeats with the other nodes; "
+            "copy the key from another node and restart reghad");
 }
 
 static void check_for_outdated_shared_config(struct health_report *report)
@@ -118,8 +123,9 @@ static void check_for_missing_node_address(struct health_report *report)
         snprintf(list + strlen(list), sizeof(list) - strlen(list), "%s%s", i > 0 ? ", " : "",
                  address_format_host(&settings->nodes[i].address, address));
     health_report_add_issue(
-        report, HEALTH_DOWN, "ip address; DHCP; nodes in the configuration",
-        "this host has none of the addresses in nodes (%s), so it does not know which node it is",
+        report, HEALTH_DOWN, "ip address; DHCP; \"nodes\" in regha.conf",
+        "this host has none of the node addresses in regha.conf (%s), so reghad cannot "
+        "determine which node it is",
         list);
 }
 
@@ -135,7 +141,7 @@ static void check_local_node_health(struct health_report *report)
     if (world->reload_stats.attempt_count > 0 && !world->reload_stats.last_succeeded)
         health_report_add_issue(
             report, HEALTH_DEGRADED, "reghactl configcheck",
-            "the reload of %s was refused, the former configuration runs on",
+            "the configuration reload at %s failed; the previous configuration is still active",
             display_format_local_time(world->reload_stats.last_attempt_wall_ns, text));
     check_for_missing_cluster_key(report);
     check_for_outdated_shared_config(report);
@@ -157,19 +163,18 @@ static struct process_outage_impact get_process_outage_impact(struct health_repo
                                                               int kind)
 {
     static const struct process_outage_impact impact_by_process[WORLD_PROCESS_COUNT] = {
-        [WORLD_PROCESS_VRRP] = {HEALTH_DOWN,
-                                "this node can neither take nor keep a virtual address"},
+        [WORLD_PROCESS_VRRP] = {HEALTH_DOWN, "this node cannot take or keep a VIP"},
         [WORLD_PROCESS_NET] = {HEALTH_DOWN,
-                               "no address can be taken, and those held here move after 3 s"},
+                               "this node cannot add a VIP, and its VIPs fail over after 3 s"},
         [WORLD_PROCESS_LAUNCHER] = {HEALTH_DEGRADED,
-                                    "registries run on, but are neither started nor stopped"},
+                                    "registries keep running, but cannot be started or stopped"},
     };
 
     for (size_t i = 0; kind == WORLD_PROCESS_LAUNCHER && i < report->world->registry_count; i++)
         if (world_readiness_is_registry_unstartable(report->world, report->world->registries[i],
                                                     report->now))
             return (struct process_outage_impact){
-                HEALTH_DOWN, "a registry that is to run here does not, and cannot be started"};
+                HEALTH_DOWN, "a registry that should be running here cannot be started"};
     return impact_by_process[kind];
 }
 
@@ -186,13 +191,13 @@ static void check_regha_processes_health(struct health_report *report)
         snprintf(hint, sizeof(hint), "journalctl -u %s", name);
         if (!process->is_connected)
             health_report_add_issue(
-                report, impact.level, hint, "%s is away %s: %s", name,
+                report, impact.level, hint, "%s has been unavailable %s: %s", name,
                 health_report_format_time_since(process->connection_changed_at.ns, report->now,
                                                 duration_text),
                 impact.description);
         else if (process->restart_count > 0)
             health_report_add_issue(
-                report, HEALTH_NOTICE, hint, "%s came back %s, last %s ago", name,
+                report, HEALTH_NOTICE, hint, "%s has restarted %s, most recently %s ago", name,
                 display_format_occurrence_count(process->restart_count, count_text),
                 display_format_duration(monotime_since(process->connection_changed_at, report->now),
                                         duration_text));
@@ -217,8 +222,8 @@ static void check_peer_config_matches(struct health_report *report, const struct
 
     if (peer_hash != 0 && peer_hash != report->world->settings->config_text_hash)
         health_report_add_issue(
-            report, HEALTH_DEGRADED, "reghad -t --dump and reghactl show info on both",
-            "node %s runs with another regha.conf than this one", node->settings.name);
+            report, HEALTH_DEGRADED, "reghad -t --dump and reghactl show info on both nodes",
+            "node %s runs with a different regha.conf than this node", node->settings.name);
 }
 
 /*
@@ -234,9 +239,9 @@ static void check_peer_clock_skew(struct health_report *report, const struct wor
     if (skew_ns >= CLOCK_SKEW_NOTICE_THRESHOLD_NS)
         health_report_add_issue(
             report, skew_ns < CLOCK_SKEW_DEGRADED_THRESHOLD_NS ? HEALTH_NOTICE : HEALTH_DEGRADED,
-            "timedatectl on both",
-            "the clock of node %s is %s %s this node's: S3 refuses requests of a "
-            "clock that is 15 minutes off",
+            "timedatectl on both nodes",
+            "the clock of node %s is %s %s this node's: S3 rejects requests if the clock skew "
+            "reaches 15 minutes",
             node->settings.name, display_format_duration(skew_ns, duration),
             peer_clock_ahead_ns < 0 ? "behind" : "ahead of");
 }
@@ -254,9 +259,9 @@ static void check_for_unlisted_node(struct health_report *report,
         monotime_since(local_node->unlisted_sender_seen_at, report->now) <
             REJECTED_HEARTBEAT_REPORT_DURATION_NS)
         health_report_add_issue(
-            report, HEALTH_DEGRADED, "nodes in regha.conf on every node",
-            "%s speaks with our cluster key and is not in nodes: its frames are "
-            "refused",
+            report, HEALTH_DEGRADED, "\"nodes\" in regha.conf on every node",
+            "host %s has the cluster key but is not listed as a node in regha.conf: its "
+            "heartbeats are rejected",
             address_format_host(&local_node->unlisted_sender, address));
 }
 
@@ -280,18 +285,20 @@ static void report_unreachable_peer(struct health_report *report, const struct w
     const int port = report->world->settings->cluster.port;
     char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8], hint[128];
 
-    snprintf(hint, sizeof(hint), "firewalls on both; reghactl show health on that node");
+    snprintf(hint, sizeof(hint), "the firewalls of both nodes; reghactl show health on that node");
     if (receives_adverts_from(report->world, node)) {
         health_report_add_issue(
             report, HEALTH_DEGRADED, hint,
-            "node %s (%s) is heard by its adverts alone: UDP %d does not pass, or it "
-            "has no cluster key",
+            "node %s (%s) sends VRRP advertisements, but no heartbeats arrive: UDP port %d is "
+            "blocked, or that node has no cluster key",
             node->settings.name, address, port);
         return;
     }
-    snprintf(hint, sizeof(hint), "the network, UDP %d at firewalls, and reghad on that node", port);
+    snprintf(hint, sizeof(hint), "reghad on that node; the network; UDP port %d in the firewalls",
+             port);
     health_report_add_issue(
-        report, HEALTH_DEGRADED, hint, "node %s (%s) is silent %s", node->settings.name, address,
+        report, HEALTH_DEGRADED, hint, "node %s (%s) has been unreachable %s", node->settings.name,
+        address,
         health_report_format_time_since(node->last_seen_at.ns, report->now, duration_text));
 }
 
@@ -325,17 +332,17 @@ static void check_peer_health(struct health_report *report, const struct world_n
         return;
     address_format_host(&node->settings.address, address);
     snprintf(hint, sizeof(hint),
-             "reghactl key check %s on both, and restart reghad where it was changed",
+             "reghactl key check %s on both nodes; restart reghad after a key change",
              cluster->key_file);
     if (has_different_cluster_key(report, node))
         health_report_add_issue(
             report, HEALTH_DEGRADED, hint,
-            "node %s (%s) has another cluster key: its frames come and are refused",
+            "node %s (%s) has a different cluster key: its heartbeats are rejected",
             node->settings.name, address);
     else if (node->is_shutting_down)
         health_report_add_issue(
             report, HEALTH_DEGRADED, "systemctl status regha-vrrp on that node",
-            "regha on node %s (%s) was stopped in order, and has been silent %s",
+            "regha on node %s (%s) was shut down cleanly and has been offline %s",
             node->settings.name, address,
             health_report_format_time_since(node->last_seen_at.ns, report->now, duration_text));
     else
@@ -360,9 +367,10 @@ static void check_all_peers_health(struct health_report *report)
     if (seen_peer_count == 0)
         health_report_add_issue(
             report, HEALTH_NOTICE,
-            "journalctl -u reghad -u regha-vrrp; the cluster key; UDP between the nodes",
-            "no heartbeat has arrived from any other node: VRRP continues, but configurations are not "
-            "compared");
+            "journalctl -u reghad -u regha-vrrp; the cluster key; the heartbeat port in the "
+            "firewalls",
+            "no heartbeat has arrived from any other node: VRRP still works, but this node "
+            "cannot check the other nodes' health or configuration");
     for (size_t i = 0; i < world->node_count; i++)
         check_peer_health(report, world->nodes[i]);
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #define NODE_NAMES_BYTES 128
+#define HINT_BYTES       (SETTINGS_NAME_BYTES + 32)
 
 static bool is_reporting_peer(const struct world_node *node, struct monotime now)
 {
@@ -56,40 +57,39 @@ static size_t list_reporting_nodes(const struct health_peer_issues *issues, uint
     return count;
 }
 
-static void add_issue(struct health_report *report, const struct world_node *node,
-                      const char *subject, const char *text)
+/* Makes `node` the object of the next issue, and returns the hint for that issue. */
+static const char *select_node(struct health_report *report, const struct world_node *node,
+                               char hint[HINT_BYTES])
 {
-    char hint[SETTINGS_NAME_BYTES + 32];
-
-    snprintf(hint, sizeof(hint), "reghactl show health on %s", node->settings.name);
     health_report_set_peer_object(report, "node", node->settings.name);
-    health_report_add_issue(report, HEALTH_DEGRADED, hint, "%s: %s", subject, text);
+    snprintf(hint, HINT_BYTES, "reghactl show health on %s", node->settings.name);
+    return hint;
 }
 
 /* Reports the number of issues that did not fit into the node's heartbeat. */
 static void report_omitted_issues(struct health_report *report, const struct world_node *node)
 {
     const int count = node->status.health.total_issue_count - node->status.health.issue_count;
-    char subject[SETTINGS_NAME_BYTES + 16], text[32];
+    char hint[HINT_BYTES];
 
-    if (!is_reporting_peer(node, report->now) || count <= 0)
-        return;
-    snprintf(subject, sizeof(subject), "%s reports", node->settings.name);
-    snprintf(text, sizeof(text), "%d more problem%s", count, count == 1 ? "" : "s");
-    add_issue(report, node, subject, text);
+    if (is_reporting_peer(node, report->now) && count > 0)
+        health_report_add_issue(report, HEALTH_DEGRADED, select_node(report, node, hint),
+                                "%s reports: %d more problem%s", node->settings.name, count,
+                                count == 1 ? "" : "s");
 }
 
 void health_peer_issues_report(struct health_peer_issues *issues, struct health_report *report)
 {
     for (size_t i = 0; i < issues->count; i++) {
         const struct health_peer_issue entry = issues->entries[i];
-        char names[NODE_NAMES_BYTES], subject[NODE_NAMES_BYTES + 16];
+        char names[NODE_NAMES_BYTES], hint[HINT_BYTES];
 
         if (!entry.issue)
             continue;
         const size_t node_count = list_reporting_nodes(issues, entry.issue->id, names);
-        snprintf(subject, sizeof(subject), "%s report%s", names, node_count == 1 ? "s" : "");
-        add_issue(report, entry.node, subject, entry.issue->text);
+        health_report_add_issue(report, HEALTH_DEGRADED, select_node(report, entry.node, hint),
+                                node_count == 1 ? "%s reports: %s" : "%s report: %s", names,
+                                entry.issue->text);
         health_peer_issues_remove(issues, entry.issue->id);
     }
     for (size_t i = 0; i < report->world->node_count; i++)

@@ -97,7 +97,7 @@ static void report_offline_storage_nodes(struct health_report *report,
                                          const struct probe_state *probe, const char *hint)
 {
     health_report_set_peer_object(report, "probe", probe->params.name);
-    health_report_add_issue(report, HEALTH_DEGRADED, hint, "%s has offline nodes: probe %s: %s",
+    health_report_add_issue(report, HEALTH_DEGRADED, hint, "%s has offline nodes: probe \"%s\": %s",
                             store_kind_get(probe->store_kind)->product, probe->params.name,
                             probe->text);
 }
@@ -120,7 +120,8 @@ static void check_probe_health(struct health_report *report, const struct probe_
     if (probe->health == PROBE_HEALTH_DOWN && is_storage_unreadable_on_all_nodes(report, probe))
         health_report_add_issue(
             report, HEALTH_DOWN, hint,
-            "no node that is heard can read the storage %s, so no image can be pulled: %s: %s",
+            "no reachable node has been able to read the storage %s, so all pulls fail: probe "
+            "\"%s\": %s",
             health_report_format_time_since(probe->health_changed_at.ns, report->now,
                                             duration_text),
             probe->params.name, probe->text);
@@ -129,14 +130,15 @@ static void check_probe_health(struct health_report *report, const struct probe_
              probe->read_access == PROBE_STORAGE_ACCESS_WORKS)
         health_report_add_issue(
             report, HEALTH_DEGRADED, hint,
-            "pushes fail: %s; probe %s can read the storage, and not write to it %s",
+            "pushes fail: %s; probe \"%s\" can read the storage, but its writes have been "
+            "failing %s",
             probe->text + probe->cause_text_offset, probe->params.name,
             health_report_format_time_since(probe->health_changed_at.ns, report->now,
                                             duration_text));
     else if (probe->health == PROBE_HEALTH_DOWN)
         health_report_add_issue(
-            report, HEALTH_DEGRADED, hint, "probe %s (%s, %s) is down %s: %s", probe->params.name,
-            probe_params_type_name((enum probe_type)probe->params.type),
+            report, HEALTH_DEGRADED, hint, "probe \"%s\" (type %s, scope %s) has been down %s: %s",
+            probe->params.name, probe_params_type_name((enum probe_type)probe->params.type),
             probe_params_scope_name((enum probe_failure_scope)probe->params.failure_scope),
             health_report_format_time_since(probe->health_changed_at.ns, report->now,
                                             duration_text),
@@ -144,19 +146,19 @@ static void check_probe_health(struct health_report *report, const struct probe_
     else if (probe->has_offline_storage_nodes)
         report_offline_storage_nodes(report, probe, hint);
     else if (probe->pull_error != PROBE_PULL_ERROR_NONE)
-        health_report_add_issue(report, HEALTH_DEGRADED, hint, "pulls may fail: probe %s: %s",
+        health_report_add_issue(report, HEALTH_DEGRADED, hint, "pulls may fail: probe \"%s\": %s",
                                 probe->params.name, probe->text);
     else if (probe->health == PROBE_HEALTH_UNKNOWN && probe->attempt_count > 0 &&
              monotime_since(report->world->started_at, report->now) >
                  INCONCLUSIVE_PROBE_STARTUP_GRACE_S * NS_PER_S &&
              !is_non_minio_storage(report, probe))
-        health_report_add_issue(report, HEALTH_NOTICE, hint, "probe %s has no clear result: %s",
+        health_report_add_issue(report, HEALTH_NOTICE, hint, "probe \"%s\" is inconclusive: %s",
                                 probe->params.name, probe->text);
     if (probe->storage_test_skipped && probe->health != PROBE_HEALTH_NOT_APPLICABLE)
         health_report_add_issue(
             report, HEALTH_NOTICE, hint,
-            "probe %s is shallow: the registry asks for credentials, so nothing is read from "
-            "storage (%s)",
+            "probe \"%s\" cannot check the storage, because the registry requires a login that "
+            "the probe lacks (%s)",
             probe->params.name, probe->text);
 }
 
@@ -256,20 +258,22 @@ static void check_garbage_collection(struct health_report *report,
     if (world_gc_pause_has_effect(gc_pause, name, WORLD_GC_PAUSE_STOPS_REGISTRY))
         health_report_add_issue(
             report, HEALTH_NOTICE, "reghactl show gc",
-            "registry %s is closed for gc, and opens within %s", name,
+            "registry \"%s\" is paused for garbage collection and resumes within %s", name,
             display_format_duration(monotime_since(report->now, gc_pause->expires_at), duration));
     if (gc_pause->interrupted_pause_id != 0 && strcmp(gc_pause->registry_name, name) == 0)
         health_report_add_issue(
-            report, HEALTH_DEGRADED, "man regha-gc",
-            "registry %s refuses pushes until an interrupted gc is recovered%s%s", name,
+            report, HEALTH_DEGRADED, "\"Replicated Garage\" in regha-gc(8)",
+            "registry \"%s\" refuses pushes until an interrupted gc is recovered%s%s", name,
             gc_pause->recovery_error[0] != '\0' ? ": " : "", gc_pause->recovery_error);
     if (registry->gc.is_retention_skipped)
         health_report_add_issue(
             report, HEALTH_NOTICE, "reghactl gc --dry-run",
-            "retention for registry %s was skipped, because it needs confirmation", name);
+            "the scheduled deletion of old tags (retention) in registry \"%s\" was skipped, "
+            "because it needs confirmation with reghactl gc --confirm",
+            name);
     if (registry->gc.report.phase == GC_PHASE_FAILED && !registry->gc.dry_run)
         health_report_add_issue(report, HEALTH_NOTICE, "reghactl show gc",
-                                "the last gc of registry %s failed", name);
+                                "the last garbage collection of registry \"%s\" failed", name);
 }
 
 /*
@@ -280,8 +284,21 @@ static const char *get_pull_through_cache_hint(const struct world_registry *regi
 {
     return registry->settings.is_pull_through_cache &&
                    registry->status.exit_cause == REGISTRY_EXIT_ON_ITS_OWN
-               ? "; a pull-through cache starts only while its proxy.remoteurl answers"
+               ? "; a pull-through cache can start only if its upstream (proxy.remoteurl) is "
+                 "reachable"
                : "";
+}
+
+/* Completes the sentence "the registry should be running here, but ...". */
+static const char *describe_registry_state(enum registry_state state)
+{
+    static const char *const texts[REGISTRY_STATE_COUNT] = {
+        [REGISTRY_STOPPED] = "is stopped",   [REGISTRY_STARTING] = "did not become ready in time",
+        [REGISTRY_STOPPING] = "is stopping", [REGISTRY_BACKOFF] = "is waiting to restart",
+        [REGISTRY_FAILED] = "has failed",
+    };
+
+    return state < REGISTRY_STATE_COUNT && texts[state] ? texts[state] : "is not";
 }
 
 static void check_registry_that_should_run(struct health_report *report,
@@ -295,7 +312,8 @@ static void check_registry_that_should_run(struct health_report *report,
     if (is_registry_running(report->world, registry) && are_storage_reads_failing(readiness_probe))
         health_report_add_issue(
             report, HEALTH_DOWN, hint,
-            "reads fail: %s; registry %s answers, and its storage does not serve it %s",
+            "reads fail: %s; registry \"%s\" responds, but has been unable to read its storage "
+            "%s",
             get_read_failure_cause(report, readiness_probe), name,
             health_report_format_time_since(readiness_probe->first_failure_started_at.ns != 0
                                                 ? readiness_probe->first_failure_started_at.ns
@@ -304,26 +322,28 @@ static void check_registry_that_should_run(struct health_report *report,
     else if (is_registry_running(report->world, registry) && readiness_probe &&
              readiness_probe->health == PROBE_HEALTH_DOWN)
         health_report_add_issue(
-            report, HEALTH_DOWN, hint, "registry %s runs here and does not serve %s: probe %s: %s",
+            report, HEALTH_DOWN, hint,
+            "registry \"%s\" is running, but has been failing its health check %s: probe \"%s\": "
+            "%s",
             name,
             health_report_format_time_since(readiness_probe->health_changed_at.ns, report->now,
                                             duration_text),
             readiness_probe->params.name, readiness_probe->text);
     else if (is_registry_running(report->world, registry) && readiness_probe &&
              !world_readiness_has_passed_probe(report->world, registry))
-        health_report_add_issue(report, HEALTH_DEGRADED, hint,
-                                "registry %s runs here, and whether it serves is not known yet%s%s",
-                                name, readiness_probe->text[0] != '\0' ? ": " : "",
-                                readiness_probe->text);
+        health_report_add_issue(
+            report, HEALTH_DEGRADED, hint,
+            "registry \"%s\" is running, but has not passed a health check yet%s%s", name,
+            readiness_probe->text[0] != '\0' ? ": " : "", readiness_probe->text);
     else if (is_registry_running(report->world, registry))
         return;
     else if (is_registry_within_start_timeout(registry, report->now))
         health_report_add_issue(report, HEALTH_DEGRADED, hint,
-                                "registry %s has been started and does not serve yet", name);
+                                "registry \"%s\" is starting and is not ready yet", name);
     else
         health_report_add_issue(report, HEALTH_DOWN, hint,
-                                "registry %s is to run here and is %s: %s%s", name,
-                                registry_message_state_name((enum registry_state)status->state),
+                                "registry \"%s\" should be running here, but %s: %s%s", name,
+                                describe_registry_state((enum registry_state)status->state),
                                 status->detail[0] ? status->detail : "it has not been started",
                                 get_pull_through_cache_hint(registry));
 }
@@ -340,7 +360,7 @@ static void check_registry_operator_override(struct health_report *report, const
     snprintf(hint, sizeof(hint), "reghactl registry %s %s", name,
              override->run_override == OPERATOR_RUN_OVERRIDE_STOP ? "start" : "readwrite");
     health_report_add_issue(
-        report, HEALTH_DEGRADED, hint, "registry %s was set to%s%s by uid %u", name,
+        report, HEALTH_DEGRADED, hint, "registry \"%s\" was manually set to%s%s by uid %u", name,
         override->run_override == OPERATOR_RUN_OVERRIDE_STOP ? " stop" : "",
         override->write_override == OPERATOR_WRITE_OVERRIDE_READONLY    ? " readonly"
         : override->write_override == OPERATOR_WRITE_OVERRIDE_READWRITE ? " readwrite"
@@ -363,16 +383,17 @@ static void check_for_failed_config_trial(struct health_report *report,
     if (is_rolled_back && registry->bundle.differs_from_local_files)
         health_report_add_issue(
             report, HEALTH_DEGRADED,
-            "reghactl bundle diff; bundle retry tries it again; bundle publish turns rollback off",
-            "registry %s did not serve with generation %llu of its configuration, and "
-            "has the former one back: %s",
+            "reghactl bundle diff; \"bundle retry\" tries it again, \"bundle publish\" applies "
+            "it without rollback",
+            "registry \"%s\" failed with its new configuration (generation %llu) and was rolled "
+            "back: %s",
             name, (unsigned long long)config_trial->other_version.generation,
             config_trial->failure_reason);
     if (config_trial->state == BUNDLE_CONFIG_TRIAL_NEW_AND_OLD_FAILED)
         health_report_add_issue(
             report, HEALTH_DEGRADED, "reghactl bundle history",
-            "registry %s serves neither with generation %llu of its configuration nor "
-            "with the former one: %s",
+            "registry \"%s\" fails with both its new configuration (generation %llu) and the "
+            "previous one: %s",
             name, (unsigned long long)config_trial->generation, config_trial->failure_reason);
 }
 
@@ -387,14 +408,15 @@ static void check_standby_registry(struct health_report *report,
     const char *name = registry->settings.params.name;
 
     if (status->state == REGISTRY_FAILED)
-        health_report_add_issue(report, HEALTH_DEGRADED, hint, "registry %s failed: %s%s", name,
+        health_report_add_issue(report, HEALTH_DEGRADED, hint,
+                                "registry \"%s\" has failed on this node: %s%s", name,
                                 status->detail, get_pull_through_cache_hint(registry));
     else if (status->state == REGISTRY_STOPPED &&
              (status->exit_cause == REGISTRY_EXIT_PORT_IN_USE ||
               status->exit_cause == REGISTRY_EXIT_START_REFUSED))
         health_report_add_issue(report, HEALTH_DEGRADED, hint,
-                                "registry %s does not run here, and could not be started: %s", name,
-                                status->detail);
+                                "registry \"%s\" is stopped here and would be unable to start: %s",
+                                name, status->detail);
 }
 
 /*
@@ -420,7 +442,7 @@ static bool check_for_failing_image_pulls(struct health_report *report,
     snprintf(hint, sizeof(hint), "reghactl show probes %s%s%s", registry->settings.vip_probe_name,
              reporting_node ? " on " : "", reporting_node ? reporting_node->settings.name : "");
     health_report_add_issue(report, is_down ? HEALTH_DOWN : HEALTH_DEGRADED, hint,
-                            "pulls from registry %s %s at its virtual address: %s",
+                            "pulls from registry \"%s\" %s at the VIP: %s",
                             registry->settings.params.name, is_down ? "fail" : "may fail", cause);
     return true;
 }
@@ -450,9 +472,9 @@ static void check_vip_reachability(struct health_report *report,
              fails_locally ? "" : " on these nodes");
     health_report_add_issue(
         report, reachability == WORLD_VIP_UNREACHABLE ? HEALTH_DOWN : HEALTH_DEGRADED, hint,
-        "registry %s does not answer at its virtual address when %s ask%s%s%s%s",
-        registry->settings.params.name, names, strchr(names, ',') ? "" : "s",
-        reachability == WORLD_VIP_PARTLY_REACHABLE ? ", though it answers others" : "",
+        "registry \"%s\" does not respond at the VIP when probed from %s%s%s%s",
+        registry->settings.params.name, names,
+        reachability == WORLD_VIP_PARTLY_REACHABLE ? ", but responds to other nodes" : "",
         fails_locally ? ": " : "", fails_locally ? local_vip_probe->text : "");
 }
 
@@ -471,16 +493,18 @@ static void check_certificate_expiry(struct health_report *report,
     if (expiry_s == 0 || remaining_s >= CERTIFICATE_EXPIRY_WARNING_S)
         return;
     if (remaining_s < 0)
-        health_report_add_issue(report, registry->should_run ? HEALTH_DOWN : HEALTH_DEGRADED,
-                                registry->settings.params.config_path,
-                                "the certificate of registry %s ended %s ago: clients refuse it",
-                                name, display_format_duration(-remaining_s * NS_PER_S, duration));
-    else
         health_report_add_issue(
-            report,
-            remaining_s < CERTIFICATE_EXPIRY_URGENT_WARNING_S ? HEALTH_DEGRADED : HEALTH_NOTICE,
-            registry->settings.params.config_path, "the certificate of registry %s ends in %s",
-            name, display_format_duration(remaining_s * NS_PER_S, duration));
+            report, registry->should_run ? HEALTH_DOWN : HEALTH_DEGRADED,
+            registry->settings.params.config_path,
+            "the TLS certificate of registry \"%s\" expired %s ago: clients reject it", name,
+            display_format_duration(-remaining_s * NS_PER_S, duration));
+    else
+        health_report_add_issue(report,
+                                remaining_s < CERTIFICATE_EXPIRY_URGENT_WARNING_S ? HEALTH_DEGRADED
+                                                                                  : HEALTH_NOTICE,
+                                registry->settings.params.config_path,
+                                "the TLS certificate of registry \"%s\" expires in %s", name,
+                                display_format_duration(remaining_s * NS_PER_S, duration));
 }
 
 static void check_registry_health(struct health_report *report,
@@ -495,21 +519,24 @@ static void check_registry_health(struct health_report *report,
     check_registry_operator_override(report, name);
     check_for_failed_config_trial(report, registry);
     if (registry->bundle.is_dir_unwritable)
-        health_report_add_issue(report, HEALTH_DEGRADED, "reghactl show bundle",
-                                "this node cannot vote on the configuration of registry %s: %s",
-                                name, registry->bundle.replication_issue);
+        health_report_add_issue(
+            report, HEALTH_DEGRADED, "reghactl show bundle",
+            "this node cannot store configuration changes of registry \"%s\" and does not count "
+            "towards their quorum: %s",
+            name, registry->bundle.replication_issue);
     if (registry->has_launcher_status && registry->status.readonly)
         health_report_add_issue(report, HEALTH_DEGRADED, "reghactl show history",
-                                "registry %s is read-only: pushes are refused", name);
+                                "registry \"%s\" is read-only: pushes are refused", name);
     if (registry->has_launcher_status && registry->should_run)
         check_registry_that_should_run(report, registry, hint);
     else if (registry->has_launcher_status)
         check_standby_registry(report, registry, hint);
     if (registry->image_comparison.is_missing_locally)
-        health_report_add_issue(report, HEALTH_DEGRADED, "the storage mount or bucket of this node",
-                                "registry %s returns 404 for its probe's image, which other nodes "
-                                "read: this node has different storage and gets no clients",
-                                name);
+        health_report_add_issue(
+            report, HEALTH_DEGRADED, "the storage mount or bucket of this node",
+            "registry \"%s\" returns 404 for a test image that other nodes can read: this node "
+            "uses different storage and gets no client connections",
+            name);
     report->is_cluster_wide = true;
     check_vip_reachability(report, registry);
     report->is_cluster_wide = false;
@@ -518,16 +545,15 @@ static void check_registry_health(struct health_report *report,
     if (registry->settings.is_open)
         health_report_add_issue(
             report, HEALTH_NOTICE, "reghactl user add; regha-security(7)",
-            "registry %s is open: it requires no login, so anyone who reaches "
-            "it can %s",
-            name, registry->settings.is_pull_through_cache ? "pull" : "pull and push");
+            "registry \"%s\" requires no login, so anyone who reaches it can %s", name,
+            registry->settings.is_pull_through_cache ? "pull" : "pull and push");
     if (registry->has_launcher_status && status->config_read_error[0])
         health_report_add_issue(report, HEALTH_DEGRADED, hint,
-                                "what registry %s would start with cannot be read: %s", name,
-                                status->config_read_error);
+                                "cannot read the files that registry \"%s\" needs to start: %s",
+                                name, status->config_read_error);
     if (registry->config_error[0])
         health_report_add_issue(report, HEALTH_DEGRADED, registry->settings.params.config_path,
-                                "the configuration of registry %s cannot be understood: %s", name,
+                                "cannot parse the configuration of registry \"%s\": %s", name,
                                 registry->config_error);
     /*
      * Report that the registry's configuration differs between nodes, unless the cluster key is
@@ -539,7 +565,7 @@ static void check_registry_health(struct health_report *report,
             report, HEALTH_DEGRADED,
             registry->bundle.differs_from_local_files ? "reghactl bundle diff"
                                                       : "reghactl show registries on every node",
-            "registry %s is not configured identically: %s", name, registry->drift_description);
+            "registry \"%s\" has configuration drift: %s", name, registry->drift_description);
 }
 
 void health_registry_report_issues(struct health_report *report)
@@ -562,12 +588,28 @@ static void check_for_stopped_storage_server(struct health_report *report,
     health_report_set_peer_object(report, "breaker", peer->label);
     if (peer->last_reply_at.ns == 0)
         health_report_add_issue(
-            report, HEALTH_NOTICE, "the storage service there, or breaker.peers if it has none",
+            report, HEALTH_NOTICE,
+            "the storage service on that host; set breaker.peers if it should have none",
             "no storage server runs on %s: %s refuses connections", host, peer->label);
     else if (world_has_storage_server_stopped(peer, report->now))
-        health_report_add_issue(report, HEALTH_DEGRADED, "the storage service there",
+        health_report_add_issue(report, HEALTH_DEGRADED, "the storage service on that host",
                                 "the storage server on %s has stopped: %s refuses connections",
                                 host, peer->label);
+}
+
+static const char *describe_why_breaker_is_closed(enum breaker_reason reason)
+{
+    static const char *const texts[BREAKER_REASON_COUNT] = {
+        [BREAKER_REASON_TIMEOUT_NOT_EXPIRED] = "the timeout has not expired yet",
+        [BREAKER_REASON_PEER_IS_LOCAL_HOST] = "the server is on this host",
+        [BREAKER_REASON_NO_PEER_ANSWERS] = "no other storage server responds either",
+        [BREAKER_REASON_TOO_MANY_PEERS_UNAVAILABLE] = "too many storage servers are unavailable",
+        [BREAKER_REASON_BACKOFF] = "it was open a short time ago",
+        [BREAKER_REASON_DISABLED] = "it is disabled",
+    };
+
+    return reason < BREAKER_REASON_COUNT && texts[reason] ? texts[reason]
+                                                          : breaker_reason_name(reason);
 }
 
 /* Reports the health issues of one storage server and its circuit breaker. */
@@ -580,24 +622,26 @@ static void check_storage_peer_health(struct health_report *report,
     health_report_set_current_object(report, "breaker", peer->label);
     if (peer->verdict.state == BREAKER_OPEN)
         health_report_add_issue(
-            report, HEALTH_DEGRADED, "its host, and the storage server there",
-            "storage peer %s (%s) does not answer and is cut off %s", peer->label, peer->node_name,
+            report, HEALTH_DEGRADED, "that host and its storage service",
+            "storage server %s (%s) does not respond; its circuit breaker has been open %s",
+            peer->label, peer->node_name,
             health_report_format_time_since(peer->state_entered_at.ns, report->now, text));
     else if (peer->unanswered_since.ns != 0 && peer->verdict.is_suspect &&
              monotime_since(peer->unanswered_since, report->now) >= HEALTH_STATE_MISMATCH_GRACE_NS)
         health_report_add_issue(
-            report, HEALTH_DEGRADED, "its host, and the storage server there",
-            "storage peer %s (%s) does not answer %s and is not cut off: %s", peer->label,
-            peer->node_name,
+            report, HEALTH_DEGRADED, "that host and its storage service",
+            "storage server %s (%s) has not responded %s, but its circuit breaker stays closed: "
+            "%s",
+            peer->label, peer->node_name,
             health_report_format_time_since(peer->unanswered_since.ns, report->now, text),
-            breaker_reason_name(peer->verdict.reason));
+            describe_why_breaker_is_closed(peer->verdict.reason));
     /* An idle storage may have no connections, so their absence matters only during an outage. */
     if (peer->verdict.state == BREAKER_OPEN && breakers->has_kernel_status &&
         breakers->is_supported && !world_would_breaker_affect_peer(breakers, peer))
         health_report_add_issue(
             report, HEALTH_NOTICE, "reghactl show breakers",
-            "no connection from here to storage peer %s was seen, so cutting it off has no "
-            "effect here",
+            "the open circuit breaker has no effect on this node, because no connection to "
+            "storage server %s was seen",
             peer->label);
     check_for_stopped_storage_server(report, peer);
 }
@@ -610,7 +654,8 @@ void health_registry_report_breaker_issues(struct health_report *report)
     if (breakers->peer_count > 0 && breakers->has_kernel_status && !breakers->is_supported)
         health_report_add_issue(
             report, HEALTH_DEGRADED, "journalctl -u regha-net",
-            "silent storage peers cannot be cut off on this kernel: a dead host stalls reads");
+            "this kernel does not support the circuit breaker: pulls stall if a storage host "
+            "dies");
     for (size_t i = 0; i < breakers->peer_count; i++)
         check_storage_peer_health(report, &breakers->peers[i]);
 }

@@ -42,15 +42,17 @@ static void check_kernel_addresses(struct health_report *report, const struct wo
              status->interface);
     if (status->should_own_addresses)
         health_report_add_issue(report, HEALTH_DOWN, hint,
-                                "virtual router %s is to hold %s on %s, but cannot: %s",
-                                status->name, addresses, status->interface,
-                                status->error ? strerror(status->error) : "not there yet");
+                                "virtual router \"%s\" cannot add VIP %s to %s: %s", status->name,
+                                addresses, status->interface,
+                                status->error ? strerror(status->error)
+                                              : "the kernel has not confirmed the address yet");
     else
         health_report_add_issue(
             report, HEALTH_DEGRADED, hint,
-            "virtual router %s is not to hold %s on %s, but the address is still there: %s",
-            status->name, addresses, status->interface,
-            status->error ? strerror(status->error) : "somebody else may have put it there");
+            "virtual router \"%s\" is not Active here, but VIP %s is still on %s: %s", status->name,
+            addresses, status->interface,
+            status->error ? strerror(status->error)
+                          : "another program or a user may have added it");
 }
 
 /*
@@ -79,9 +81,9 @@ static void check_split_brain(struct health_report *report, const struct world_r
         monotime_since(both_active_since, report->now) < get_split_brain_grace_ns(report->world))
         return;
     snprintf(hint, sizeof(hint),
-             "%sIP protocol 112 %s on %s, at firewalls and switches; reghad -t says what to open",
-             params->virtual_mac ? "virtual_mac, for hypervisors drop MAC addresses that are not "
-                                   "the machine's; "
+             "%sIP protocol 112 %s on %s, in firewalls and switches; reghad -t lists what to "
+             "allow",
+             params->virtual_mac ? "virtual_mac, because hypervisors drop unknown MAC addresses; "
                                  : "",
              params->transport == VRRP_TRANSPORT_UNICAST ? "between the nodes"
              : params->family == AF_INET6                ? "to ff02::12"
@@ -89,8 +91,8 @@ static void check_split_brain(struct health_report *report, const struct world_r
              params->interface);
     health_report_add_issue(
         report, HEALTH_DOWN, hint,
-        "virtual router %s is Active here and on node %s %s: both hold its addresses, "
-        "for adverts do not pass between them",
+        "split brain: virtual router \"%s\" has been Active here and on node %s %s, because "
+        "VRRP advertisements do not pass between them",
         params->name, node->settings.name,
         health_report_format_time_since(both_active_since.ns, report->now, duration_text));
 }
@@ -118,9 +120,9 @@ static void check_address_conflicts(struct health_report *report, const struct w
         health_report_add_issue(
             report, conflict_persists ? HEALTH_DOWN : HEALTH_NOTICE,
             "reghactl show vips; vrid and addresses in reghad -t --dump on every node",
-            "another host %s %s, too, which is held here%s, last seen %s ago",
+            "address conflict: another host also %s this node's VIP %s%s (last seen %s ago)",
             conflict_persists ? "has" : "had", address_format_host(own_address, address),
-            conflict_persists ? ": clients reach it or this node by chance" : "",
+            conflict_persists ? ", so clients may reach either host" : "",
             display_format_duration(
                 monotime_since((struct monotime){conflict->detected_ns}, report->now),
                 duration_text));
@@ -133,10 +135,10 @@ static void check_duplicate_node_address(struct health_report *report,
     char address[ADDRESS_TEXT_BYTES];
 
     if (world_is_address_conflict_persistent(router, &router->status.source, report->now))
-        health_report_add_issue(report, HEALTH_DOWN,
-                                "reghactl show events, for the other MAC address",
-                                "this node's address %s is used by two machines: was one cloned?",
-                                address_format_host(&router->status.source, address));
+        health_report_add_issue(
+            report, HEALTH_DOWN, "reghactl show events, for the other MAC address",
+            "this node's address %s is used by two machines; one may be a clone of the other",
+            address_format_host(&router->status.source, address));
 }
 
 static void check_recent_vrrp_stall(struct health_report *report, const struct vrrp_status *status)
@@ -148,8 +150,9 @@ static void check_recent_vrrp_stall(struct health_report *report, const struct v
     if (status->last_stall_at_ns != 0 && time_since_stall_ns < VRRP_STALL_REPORT_DURATION_NS)
         health_report_add_issue(
             report, HEALTH_NOTICE, "journalctl -u regha-vrrp; VIRTUAL MACHINES in regha-install(7)",
-            "virtual router %s stood still %s ago: was this machine paused?", status->name,
-            display_format_duration(time_since_stall_ns, duration_text));
+            "virtual router \"%s\" stalled %s ago; this machine may have been paused or "
+            "overloaded",
+            status->name, display_format_duration(time_since_stall_ns, duration_text));
 }
 
 /*
@@ -169,8 +172,8 @@ static void check_for_missing_self_fencing(struct health_report *report,
         return;
     health_report_add_issue(
         report, HEALTH_DEGRADED, "reghactl show guard; journalctl -u regha-net -u regha-vrrp",
-        "virtual router %s holds its addresses on %s unguarded: if its processes stand still, two "
-        "nodes answer for them",
+        "virtual router \"%s\" has no self-fencing on %s: if regha hangs on this node, two "
+        "nodes will have the VIP",
         status->name, status->interface);
 }
 
@@ -184,20 +187,23 @@ static const struct {
      * reason uses VRRP_ACCEPTED as the second, because that counter is always 0.
      */
     enum vrrp_drop_reason drop_reason, second_drop_reason;
-    /* `message` is the end of the sentence "N adverts for VRID N ...". */
+    /* `message` follows "discarded N VRRP advertisements for VRID N: ". */
     const char *hint, *message;
 } misconfiguration_drop_reasons[] = {
     {VRRP_DROP_UNKNOWN_SOURCE, VRRP_ACCEPTED, "reghactl show errors; another keepalived or router",
-     "came from no node and were ignored"},
-    {VRRP_DROP_OWN_SOURCE, VRRP_ACCEPTED, "ip neighbour; switch loops",
-     "came from this node's own address: another machine uses it, too, or a switch loops"},
-    {VRRP_DROP_BAD_CHECKSUM, VRRP_DROP_VERSION_MISMATCH, "reghactl show errors; version, checksum",
-     "had a wrong checksum or another version"},
-    {VRRP_DROP_AUTHENTICATION, VRRP_ACCEPTED, "reghactl show errors; legacy_password, auth_type",
-     "had another password than this node, or only one of both has one"},
+     "the sender is not a node of this cluster"},
+    {VRRP_DROP_OWN_SOURCE, VRRP_ACCEPTED, "ip neighbour; loops between switches",
+     "the source is this node's own address, so another machine uses it or the network "
+     "has a loop"},
+    {VRRP_DROP_BAD_CHECKSUM, VRRP_DROP_VERSION_MISMATCH,
+     "reghactl show errors; version and checksum in regha.conf",
+     "wrong checksum or different VRRP version"},
+    {VRRP_DROP_AUTHENTICATION, VRRP_ACCEPTED,
+     "reghactl show errors; legacy_password in regha.conf; auth_type in keepalived.conf",
+     "the password differs from this node's, or only one side has a password"},
     {VRRP_DROP_INTERVAL_MISMATCH, VRRP_DROP_ADDRESS_MISMATCH,
-     "reghactl show errors; advert_interval",
-     "had another interval or other addresses, which version 2 forbids"},
+     "reghactl show errors; advert_interval and addresses in regha.conf",
+     "the interval or the addresses differ from this node's, which VRRP version 2 forbids"},
 };
 
 /*
@@ -216,8 +222,8 @@ static void check_mismatched_adverts(struct health_report *report,
         monotime_since(router->last_advert_mismatch_at, report->now) < report_duration_ns)
         health_report_add_issue(
             report, HEALTH_DEGRADED, "reghactl show errors; regha-migrate(7)",
-            "virtual router %s is Active here and on a router whose adverts are "
-            "refused: both may hold its addresses",
+            "possible split brain: virtual router \"%s\" is Active here and on a VRRP router "
+            "with mismatched settings, whose advertisements are rejected",
             router->status.name);
 }
 
@@ -231,8 +237,9 @@ static void check_discarded_adverts(struct health_report *report, const struct w
             discard_counts[misconfiguration_drop_reasons[i].second_drop_reason];
         if (count > 0)
             health_report_add_issue(report, HEALTH_NOTICE, misconfiguration_drop_reasons[i].hint,
-                                    "%llu advert%s for VRID %u %s", count, count == 1 ? "" : "s",
-                                    router->status.vrid, misconfiguration_drop_reasons[i].message);
+                                    "discarded %llu VRRP advertisement%s for VRID %u: %s", count,
+                                    count == 1 ? "" : "s", router->status.vrid,
+                                    misconfiguration_drop_reasons[i].message);
     }
 }
 
@@ -288,15 +295,15 @@ static void check_eligibility_to_be_active(struct health_report *report,
     if (router->eligibility_cause == FAILOVER_REASON_DEPENDENCY_FAILED &&
         status->state == VRRP_ACTIVE)
         health_report_add_issue(report, HEALTH_DOWN, ineligibility_hints[router->eligibility_cause],
-                                "virtual router %s stays here: %s", name,
-                                router->ineligible_reason);
+                                "virtual router \"%s\" stays Active here despite a failure: %s",
+                                name, router->ineligible_reason);
     else if (!router->is_eligible)
         health_report_add_issue(
             report, status->state == VRRP_ACTIVE ? HEALTH_DOWN : HEALTH_DEGRADED,
             ineligibility_hints[router->eligibility_cause],
             status->state == VRRP_ACTIVE
-                ? "virtual router %s should be Active on another node, but none takes over: %s"
-                : "virtual router %s may not become Active here: %s",
+                ? "virtual router \"%s\" should fail over, but no other node takes over: %s"
+                : "virtual router \"%s\" cannot become Active here: %s",
             name, router->ineligible_reason);
 }
 
@@ -315,7 +322,8 @@ static void check_vip_ping(struct health_report *report, const struct world_rout
     health_report_add_issue(
         report, router->vip_ping.has_replied ? HEALTH_DEGRADED : HEALTH_NOTICE,
         "address filters in switches or the cloud; the Active node's firewall",
-        "VIP %s of virtual router %s does not answer pings, although the Active node does",
+        "VIP %s of virtual router \"%s\" does not answer pings, although the Active node's "
+        "own address does",
         address_format_host(vrrp_params_client_facing_address(params), address), params->name);
 }
 
@@ -330,8 +338,9 @@ void health_router_report_issues(struct health_report *report, const struct worl
     if (!router->has_vrrp_status) {
         if (report->world->processes[WORLD_PROCESS_VRRP].is_connected &&
             monotime_since(report->world->started_at, report->now) > HEALTH_STATE_MISMATCH_GRACE_NS)
-            health_report_add_issue(report, HEALTH_DEGRADED, "journalctl -u regha-vrrp",
-                                    "regha-vrrp has not reported virtual router %s", name);
+            health_report_add_issue(
+                report, HEALTH_DEGRADED, "journalctl -u regha-vrrp",
+                "regha-vrrp has not reported the state of virtual router \"%s\"", name);
         return;
     }
     const char *link_issue = world_router_interface_issue(router, reason_buffer);
@@ -339,27 +348,31 @@ void health_router_report_issues(struct health_report *report, const struct worl
     if (status->state == VRRP_INITIALIZE)
         health_report_add_issue(
             report, peer_is_active ? HEALTH_DEGRADED : HEALTH_DOWN, hint,
-            "virtual router %s takes no part in the election on %s %s%s%s%s", name,
+            "virtual router \"%s\" has been out of the VRRP election on %s %s%s%s%s", name,
             status->interface,
             health_report_format_time_since(status->state_changed_ns, report->now, duration_text),
-            peer_is_active ? "" : ", and no node holds its addresses", link_issue ? ": " : "",
+            peer_is_active ? "" : ", and no node has its VIP", link_issue ? ": " : "",
             link_issue ? link_issue : "");
     else if (status->is_missing_adverts)
         health_report_add_issue(
             report, HEALTH_DEGRADED, hint,
-            "virtual router %s hears no advert on %s, but others of its group do", name,
-            status->interface);
+            "virtual router \"%s\" receives no VRRP advertisements on %s, but others in its "
+            "group do",
+            name, status->interface);
     else if (status->state == VRRP_BACKUP && status->active_address.family == 0 &&
              monotime_since((struct monotime){status->state_changed_ns}, report->now) >
                  HEALTH_STATE_MISMATCH_GRACE_NS)
-        health_report_add_issue(report, HEALTH_DOWN, "reghactl show routers on every node",
-                                "virtual router %s is Backup here, and no Active is heard", name);
+        health_report_add_issue(
+            report, HEALTH_DOWN, "reghactl show routers on every node",
+            "virtual router \"%s\" has no Active node: this node is Backup and receives no VRRP "
+            "advertisements",
+            name);
     check_eligibility_to_be_active(report, router);
     if (status->is_reghad_lost)
         health_report_add_issue(
             report, HEALTH_DEGRADED, "journalctl -u reghad",
-            "regha-vrrp had no reghad for too long and advertises virtual router %s with "
-            "priority %u",
+            "regha-vrrp was disconnected from reghad for too long and lowered the priority of "
+            "virtual router \"%s\" to %u",
             name, status->priority);
     for (size_t i = 0; i < report->world->node_count; i++)
         check_split_brain(report, router, report->world->nodes[i]);
@@ -398,27 +411,31 @@ static void check_lb_forwarding_to_peer(const struct health_report *report,
         world_node_has_source_address(peer, &router->status.active_address))
         health_report_add_issue(
             report, HEALTH_DEGRADED,
-            "that node's link and input firewall; with policy.gateway in regha.conf, a node that receives nothing releases the address",
-            "%s is Active but answers no test packet of %s: it may send without receiving",
+            "that node's link and inbound firewall rules; set policy.gateway so that such a node "
+            "releases the VIP",
+            "node %s is Active but answers no test packets for %s: it may be able to send but "
+            "not receive",
             peer->settings.name, port);
     if (node->state == LB_NODE_FORWARDING_PATH_DOWN)
         health_report_add_issue(
             report, HEALTH_DEGRADED,
-            "checks of source addresses in switches or the cloud; output rules of "
-            "both firewalls; SHARED PORTS in reghad(8)",
-            "%s gets no connections of %s: packets with a client's source address do "
-            "not get there and back",
+            "anti-spoofing filters in switches or the cloud; outbound firewall rules on both "
+            "nodes; VIRTUAL MACHINES in regha-install(7)",
+            "node %s gets no load-balanced connections for %s: test packets with a foreign "
+            "source address are dropped on the way to it or back",
             peer->settings.name, port);
     if (node->port_status.quality.suspension_cause != LB_SUSPENSION_NONE)
         health_report_add_issue(
             report, HEALTH_NOTICE, "reghactl show health on that node",
-            "%s has suspended load balancing of %s: %s", peer->settings.name, port,
+            "node %s has suspended load balancing for %s: %s", peer->settings.name, port,
             lb_outlier_suspension_text(node->port_status.quality.suspension_cause));
     else if (node->state == LB_NODE_NOT_PARTICIPATING &&
              monotime_since(node->state_entered_at, report->now) >= LB_PEER_STARTUP_GRACE_NS)
-        health_report_add_issue(report, HEALTH_NOTICE, "its version, configuration and health",
-                                "%s gets no connections of %s: it does not share that port",
-                                peer->settings.name, port);
+        health_report_add_issue(
+            report, HEALTH_NOTICE, "that node's regha version, configuration and health",
+            "node %s gets no load-balanced connections for %s: load balancing of that port is "
+            "not set up there",
+            peer->settings.name, port);
 }
 
 static void check_lb_outlier(const struct health_report *report,
@@ -427,7 +444,7 @@ static void check_lb_outlier(const struct health_report *report,
 {
     static const char *const hints[LB_OUTLIER_CAUSE_COUNT] = {
         [LB_OUTLIER_NO_SYN_ACK] =
-            "that node's firewall and its route to the clients; SHARED PORTS in reghad(8)",
+            "that node's firewall and its route to the clients; FIREWALL in regha-install(7)",
         [LB_OUTLIER_HANDSHAKES] = "that node's route to the clients, its firewall and its link",
     };
     const struct lb_outlier_verdict verdict = lb_port->outliers.nodes[node_index].verdict;
@@ -437,36 +454,42 @@ static void check_lb_outlier(const struct health_report *report,
         health_report_add_issue(
             report, HEALTH_DEGRADED,
             hint ? hint : "that node's link: ip -s link, ethtool, tc qdisc, the switch port",
-            "%s gets %s of %s: %s", lb_port->nodes[node_index].node->settings.name,
-            verdict.is_on_trial ? "only a trial share" : "no connections", port,
-            lb_outlier_cause_text(verdict.cause));
+            "node %s gets %s for %s: %s (ejected as an outlier)",
+            lb_port->nodes[node_index].node->settings.name,
+            verdict.is_on_trial ? "only a trial share of the connections"
+                                : "no load-balanced connections",
+            port, lb_outlier_cause_text(verdict.cause));
 }
 
 void health_router_report_lb_port_issues(struct health_report *report,
                                          const struct world_lb_port *lb_port)
 {
     static const char *const failure_reasons[KERNEL_LB_STATE_COUNT] = {
-        [KERNEL_LB_NO_NODE_ADDRESS] = "its interface has no address of its own in that network",
-        [KERNEL_LB_ROUTES_REJECTED] = "the kernel refuses the routes",
-        [KERNEL_LB_RULES_REJECTED] = "the kernel refuses the rules",
+        [KERNEL_LB_NO_NODE_ADDRESS] =
+            "the interface has no address of its own in the VIP's network",
+        [KERNEL_LB_ROUTES_REJECTED] = "the kernel rejected the routes",
+        [KERNEL_LB_RULES_REJECTED] = "the kernel rejected the nftables rules",
     };
     const char *failure_reason = failure_reasons[lb_port->status.state];
-    char port[2 * SETTINGS_NAME_BYTES];
+    char port[SETTINGS_NAME_BYTES + 48];
 
-    snprintf(port, sizeof(port), "port %u of %s%s", lb_port->settings.port,
+    snprintf(port, sizeof(port), "port %u of virtual router \"%s\"%s", lb_port->settings.port,
              lb_port->settings.router, lb_port->settings.family == AF_INET6 ? " (IPv6)" : "");
     health_report_set_current_object(report, "share", lb_port->settings.router);
     if (failure_reason)
         health_report_add_issue(
-            report, HEALTH_NOTICE, "journalctl -u regha-net; SHARED PORTS in reghad(8)",
-            "%s is not shared out here, so this node serves it only while it is "
-            "Active, and alone: %s",
+            report, HEALTH_NOTICE,
+            "journalctl -u regha-net; \"Load balancing\" in regha-troubleshoot(7)",
+            "cannot set up load balancing for %s: %s; this node serves the port only while "
+            "Active, without the other nodes",
             port, failure_reason);
     if (lb_port->suspension.cause != LB_SUSPENSION_NONE) {
         health_report_add_issue(
             report, HEALTH_DEGRADED,
-            "the firewall and routes; SHARED PORTS in reghad(8); reghactl reload retries at once",
-            "load balancing of %s is suspended on this node, which serves it only while it is Active, and alone: %s",
+            "this node's firewall and routes; \"Load balancing\" in regha-troubleshoot(7); "
+            "reghactl reload retries at once",
+            "load balancing is suspended for %s: %s; this node serves the port only while "
+            "Active, without the other nodes",
             port, lb_outlier_suspension_text(lb_port->suspension.cause));
         return;
     }

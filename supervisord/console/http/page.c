@@ -85,7 +85,7 @@ static unsigned respond_with_vrrp_state_check(struct reply *reply, enum vrrp_sta
         active_count += router->has_vrrp_status && router->status.state == VRRP_ACTIVE;
     }
     if (name && match_count == 0) {
-        fputs("there is no such virtual router\n", reply->out);
+        fputs("unknown virtual router\n", reply->out);
         return 404;
     }
     return write_health_check_response(
@@ -184,13 +184,13 @@ static unsigned dispatch_request_to_route(struct reply *reply, const char **ret_
     if (!has_method(request, "GET") && !has_method(request, "HEAD") && !is_options_request) {
         *ret_allowed_methods =
             route && route->allows_options_method ? "GET, HEAD, OPTIONS" : "GET, HEAD";
-        return write_error_response(reply, 405, "only GET and HEAD are answered here");
+        return write_error_response(reply, 405, "method not allowed; use GET or HEAD");
     }
     if (!route)
         return write_error_response(
             reply, 404,
-            "there is no such page; there are /, /metrics, /api/v1/status, /active, /backup, /ready, "
-            "/live and /health");
+            "page not found; the pages are /, /metrics, /api/v1/status, /active, /backup, "
+            "/ready, /live and /health");
     if (is_options_request)
         *ret_allowed_methods = "GET, HEAD, OPTIONS";
     return route->handler(reply);

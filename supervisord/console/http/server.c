@@ -36,9 +36,9 @@ int http_server_listen(const struct address *address, uint16_t port, struct err 
      */
     if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &option_enabled, sizeof(option_enabled)) < 0 ||
         setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &option_enabled, sizeof(option_enabled)) < 0)
-        return err_set_from_errno(err, "cannot prepare a socket for metrics");
+        return err_set_from_errno(err, "cannot set the options of the metrics socket");
     if (bind(fd, (const struct sockaddr *)&storage, bytes) < 0)
-        return err_set_from_errno(err, "cannot bind metrics to %s port %u",
+        return err_set_from_errno(err, "cannot bind the metrics listener to %s port %u",
                                   address_format_host(address, text), port);
     if (listen(fd, LISTEN_BACKLOG) < 0)
         return err_set_from_errno(err, "cannot listen for metrics on %s port %u",
@@ -218,7 +218,7 @@ log_microhttpd_message(void *owner, const char *format, va_list args)
 
     (void)owner;
     vsnprintf(text, sizeof(text), format, args);
-    log_debug("the HTTP library says", "text=\"%s\"",
+    log_debug("message from libmicrohttpd" LOG_ID("the HTTP library says"), "text=\"%s\"",
               log_quote(text, quoted_text, sizeof(quoted_text)));
 }
 
@@ -313,7 +313,8 @@ static int watch_microhttpd_epoll_fd(struct listener *listener, struct err *err)
     int result;
 
     if (!info)
-        return err_set(err, ENOSYS, "the HTTP library has no epoll");
+        return err_set(err, ENOSYS,
+                       "cannot start the HTTP server: libmicrohttpd was built without epoll");
     listener->io = (struct loop_io){
         .name = "http",
         .fd = info->epoll_fd,
@@ -321,7 +322,7 @@ static int watch_microhttpd_epoll_fd(struct listener *listener, struct err *err)
         .owner = listener,
     };
     result = loop_io_start(listener->server->loop, &listener->io, LOOP_READ);
-    return result < 0 ? err_set(err, -result, "cannot watch the HTTP server") : 0;
+    return result < 0 ? err_set(err, -result, "cannot add the HTTP server to the event loop") : 0;
 }
 
 static int listener_new(struct http_server *server, const struct address *address, uint16_t port,
@@ -331,7 +332,7 @@ static int listener_new(struct http_server *server, const struct address *addres
     int fd, result;
 
     if (!listener)
-        return err_set(err, ENOMEM, "no memory for the HTTP server");
+        return err_set(err, ENOMEM, "cannot start the HTTP server: out of memory");
     listener->server = server;
     listener->address = *address;
     listener->port = port;
@@ -440,7 +441,7 @@ int http_server_open(struct loop *loop, const struct world *world, const struct 
     int result;
 
     if (!server)
-        return err_set(err, ENOMEM, "no memory for the HTTP server");
+        return err_set(err, ENOMEM, "cannot start the HTTP server: out of memory");
     server->loop = loop;
     server->world = world;
     server->request_timeout_ns = HTTP_SERVER_REQUEST_TIMEOUT_NS;

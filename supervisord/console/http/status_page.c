@@ -94,7 +94,7 @@ static const char refresh_script[] =
     "    stale.hidden = true;\n"
     "  } catch {\n"
     "    stale.hidden = false;\n"
-    "    document.title = 'no answer from reghad';\n"
+    "    document.title = 'reghad is unreachable';\n"
     "  }\n"
     "  setTimeout(refresh, interval);\n"
     "}\n"
@@ -141,8 +141,8 @@ static void write_head(const struct world *world, enum health_level level, FILE 
 
 static void write_verdict(const struct world *world, enum health_level level, FILE *out)
 {
-    static const char *const verdicts[] = {"All is well", "The cluster is degraded",
-                                           "This node is down"};
+    static const char *const verdicts[] = {"The cluster is healthy", "The cluster is degraded",
+                                           "This node is not serving"};
     size_t reachable_count = 0;
 
     for (size_t i = 0; i < world->node_count; i++)
@@ -238,7 +238,7 @@ static void write_footer(const struct show_request *request, int64_t wall_ns, FI
     fprintf(
         out,
         "<footer id=\"footer\" class=\"live\">Updated %s by reghad %s, up for %s. "
-        "For programs: <a href=\"/metrics\">/metrics</a>, "
+        "Machine-readable: <a href=\"/metrics\">/metrics</a>, "
         "<a href=\"/api/v1/status\">/api/v1/status</a>.</footer>\n",
         display_format_local_time(wall_ns, time), REGHA_VERSION,
         display_format_duration(monotime_since(request->world->started_at, request->now), uptime));
@@ -251,7 +251,7 @@ int status_page_write(const struct world *world, struct monotime now, int64_t wa
 
     write_head(world, level, out);
     fputs("<body>\n<main>\n<p id=\"stale\" class=\"bad\" role=\"alert\" hidden>"
-          "reghad does not answer. This page is out of date.</p>\n",
+          "reghad is unreachable. This page is out of date.</p>\n",
           out);
     write_verdict(world, level, out);
     fputs("<section id=\"cluster\" class=\"live\" aria-label=\"Nodes\">\n", out);

@@ -317,15 +317,15 @@ static void test_nagios_status_reflects_health(void **state)
 {
     (void)state;
     expect("nagios", 1,
-           "REGHA WARNING - mixed: probe minio-write (minio, shared) is down for 1 m 0 s: 503 in "
-           "2 ms|active=1;;;0;2\n");
+           "REGHA WARNING - mixed: probe \"minio-write\" (type minio, scope shared) has "
+           "been down for 1 m 0 s: 503 in 2 ms|active=1;;;0;2\n");
     world_fixture_init_healthy(fixture);
     *world = fixture->world;
     expect("nagios", 0, "REGHA OK - mixed|active=1;;;0;2\n");
     world->processes[WORLD_PROCESS_VRRP].is_connected = false;
     expect("nagios", 2,
-           "REGHA CRITICAL - mixed: regha-vrrp is away for 15 m 0 s: this node can neither "
-           "take nor keep a virtual address|active=1;;;0;2\n");
+           "REGHA CRITICAL - mixed: regha-vrrp has been unavailable for 15 m 0 s: this "
+           "node cannot take or keep a VIP|active=1;;;0;2\n");
 }
 
 /* Checks the last event in the journal. */
@@ -678,7 +678,7 @@ static void test_disables_and_enables_probe(void **state)
            "probe \"minio-read\" is disabled on this node until you run reghactl enable "
            "probe\n");
     expect_output_contains("show probes minio-read", "disabled");
-    expect_output_contains("show health", "probe minio-read was disabled by uid 1000, ");
+    expect_output_contains("show health", "probe \"minio-read\" was disabled by uid 1000, ");
     expect("enable probe minio-read", COMMAND_RESULT_PENDING, "");
     world->has_unsaved_overrides = false;
     expect(NULL, WORLD_COMMAND_DONE,

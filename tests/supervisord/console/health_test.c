@@ -144,11 +144,12 @@ static void test_health_while_registry_starts(void **state)
     expect_issue(0, NULL);
     fixture.probes.states[3].last_success_started_at =
         (struct monotime){registry->status.started_ns - 1};
-    expect_issue(2, "registry registry is to run here and is starting");
+    expect_issue(2, "registry \"registry\" should be running here, but did not become ready in "
+                    "time");
     registry->status.started_ns = fixture.now.ns - 50 * NS_PER_MS;
-    expect_issue(1, "registry registry has been started and does not serve yet");
+    expect_issue(1, "registry \"registry\" is starting and is not ready yet");
     registry->settings.readiness_probe[0] = '\0';
-    expect_issue(1, "does not serve yet");
+    expect_issue(1, "is not ready yet");
     registry->status.state = REGISTRY_RUNNING;
     expect_issue(0, NULL);
 }
@@ -163,8 +164,8 @@ static void test_degraded_until_first_readiness_result(void **state)
     ready->last_success_started_at = (struct monotime){0};
     ready->health = PROBE_HEALTH_UNKNOWN;
     snprintf(ready->text, sizeof(ready->text), "500 in 2 ms");
-    expect_issue(
-        1, "registry registry runs here, and whether it serves is not known yet: 500 in 2 ms");
+    expect_issue(1, "registry \"registry\" is running, but has not passed a health check yet: 500 "
+                    "in 2 ms");
 }
 
 /* Every node reports a configuration that failed its trial until its local files are changed. */
@@ -178,13 +179,11 @@ static void test_reports_failed_bundle_trial(void **state)
         9, BUNDLE_CONFIG_TRIAL_ROLLED_BACK, {8, "b"}, "/etc/config.yml: 503 in 2 ms"};
     expect_issue(0, NULL);
     bundle->differs_from_local_files = true;
-    expect_issue(
-        1, "registry registry did not serve with generation 8 of its configuration, and has "
-           "the former one back: /etc/config.yml: 503 in 2 ms; look at: reghactl bundle diff");
+    expect_issue(1, "registry \"registry\" failed with its new configuration (generation 8) and "
+                    "was rolled back: /etc/config.yml: 503 in 2 ms; look at: reghactl bundle diff");
     bundle->config_trial.state = BUNDLE_CONFIG_TRIAL_NEW_AND_OLD_FAILED;
-    expect_issue(1,
-                 "registry registry serves neither with generation 9 of its configuration nor with "
-                 "the former one: /etc/config.yml: 503 in 2 ms");
+    expect_issue(1, "registry \"registry\" fails with both its new configuration (generation 9) "
+                    "and the previous one: /etc/config.yml: 503 in 2 ms");
     bundle->config_trial.state = BUNDLE_CONFIG_TRIAL_ACCEPTED;
     expect_issue(0, NULL);
 }
@@ -202,13 +201,13 @@ static void test_reports_registry_that_could_not_start(void **state)
     registry->status.exit_cause = REGISTRY_EXIT_PORT_IN_USE;
     snprintf(registry->status.detail, sizeof(registry->status.detail),
              "port 5000 is taken by docker-registry (pid 7, docker-registry.service)");
-    expect_issue(1, "registry registry does not run here, and could not be started: port 5000 is "
-                    "taken by docker-registry (pid 7, docker-registry.service); look at: reghactl "
-                    "show registries; journalctl -t regha-registry-registry");
+    expect_issue(1, "registry \"registry\" is stopped here and would be unable to start: port "
+                    "5000 is taken by docker-registry (pid 7, docker-registry.service); look at: "
+                    "reghactl show registries; journalctl -t regha-registry-registry");
     registry->status.exit_cause = REGISTRY_EXIT_START_REFUSED;
     snprintf(registry->status.detail, sizeof(registry->status.detail),
              "regha-launcher may not start units");
-    expect_issue(1, "registry registry does not run here, and could not be started: "
+    expect_issue(1, "registry \"registry\" is stopped here and would be unable to start: "
                     "regha-launcher may not start units");
 }
 
@@ -243,7 +242,8 @@ static void test_cache_exit_hints_at_upstream(void **state)
         expect_issue(
             rows[i].wanted ? 2 : 1,
             rows[i].expects_hint
-                ? "exited with status 2; a pull-through cache starts only while its proxy.remoteurl answers; look at"
+                ? "exited with status 2; a pull-through cache can start only if its upstream "
+                  "(proxy.remoteurl) is reachable; look at"
                 : "exited with status 2; look at");
     }
 }
@@ -260,7 +260,7 @@ static void test_reports_ineligible_router(void **state)
         router->eligibility_cause = (enum failover_reason)cause;
         snprintf(router->ineligible_reason, sizeof(router->ineligible_reason), "%s",
                  failover_reason_text(router->eligibility_cause));
-        expect_issue(1, "virtual router storage may not become Active here");
+        expect_issue(1, "virtual router \"storage\" cannot become Active here");
     }
     router->eligibility_cause = FAILOVER_REASON_REGISTRY_FAILED;
     expect_issue(1, "look at: reghactl show registries\n");
@@ -276,10 +276,10 @@ static void test_down_if_readiness_probe_fails(void **state)
     ready->health = PROBE_HEALTH_DOWN;
     ready->health_changed_at.ns = fixture.now.ns - 3 * NS_PER_S;
     snprintf(ready->text, sizeof(ready->text), "500 in 2 ms");
-    expect_issue(2, "registry registry runs here and does not serve for 3.0 s: probe "
-                    "registry-read: 500 in 2 ms");
+    expect_issue(2, "registry \"registry\" is running, but has been failing its health check for "
+                    "3.0 s: probe \"registry-read\": 500 in 2 ms");
     fixture.registries[0].should_run = false;
-    expect_issue(1, "probe registry-read (registry, local) is down");
+    expect_issue(1, "probe \"registry-read\" (type registry, scope local) has been down");
 }
 
 /*
@@ -298,15 +298,16 @@ static void test_down_if_storage_reads_fail(void **state)
     snprintf(ready->text, sizeof(ready->text), "500 in 2 ms, UNKNOWN");
     expect_issue(0, NULL);
     ready->streak_length = 2;
-    expect_issue(2, "down: reads fail: 500 in 2 ms, UNKNOWN; registry registry answers, and its "
-                    "storage does not serve it for 2.0 s");
+    expect_issue(2, "down: reads fail: 500 in 2 ms, UNKNOWN; registry \"registry\" responds, but "
+                    "has been unable to read its storage for 2.0 s");
     snprintf(ready->params.storage_probe_name, sizeof(ready->params.storage_probe_name), "%s",
              store->params.name);
     store->outcome = PROBE_OUTCOME_FAILURE;
     snprintf(store->text, sizeof(store->text),
              "404 in 1 ms, NoSuchBucket: there is no such bucket");
     store->cause_text_offset = strlen("404 in 1 ms, ");
-    expect_issue(2, "down: reads fail: NoSuchBucket: there is no such bucket; registry registry");
+    expect_issue(2, "down: reads fail: NoSuchBucket: there is no such bucket; registry "
+                    "\"registry\"");
     ready->health = PROBE_HEALTH_UNKNOWN; /* Right after a start, one error is enough. */
     ready->streak_length = 0;
     expect_issue(2, "down: reads fail: NoSuchBucket");
@@ -326,8 +327,8 @@ static void test_degraded_if_storage_is_full(void **state)
     snprintf(store->text, sizeof(store->text),
              "but write 507 in 2 ms, XMinioStorageFull: it is full");
     store->cause_text_offset = strlen("but write 507 in 2 ms, ");
-    expect_issue(1, "degraded: pushes fail: XMinioStorageFull: it is full; probe minio-read can "
-                    "read the storage, and not write to it");
+    expect_issue(1, "degraded: pushes fail: XMinioStorageFull: it is full; probe \"minio-read\" "
+                    "can read the storage, but its writes have been failing");
 }
 
 /* Without the launcher, running registries continue, but stopped ones cannot be started. */
@@ -339,12 +340,12 @@ static void test_reports_disconnected_launcher(void **state)
     world_fixture_init_healthy(&fixture);
     launcher = &fixture.world.processes[WORLD_PROCESS_LAUNCHER];
     launcher->is_connected = false;
-    expect_issue(1, "registries run on, but are neither started nor stopped");
+    expect_issue(1, "registries keep running, but cannot be started or stopped");
     fixture.registries[0].status.state = REGISTRY_STOPPED;
-    expect_issue(2, "a registry that is to run here does not, and cannot be started");
+    expect_issue(2, "a registry that should be running here cannot be started");
     /* The launcher may just be restarting. */
     launcher->connection_changed_at = monotime_add(fixture.now, -2 * NS_PER_S);
-    expect_issue(2, "registries run on, but are neither started nor stopped");
+    expect_issue(2, "registries keep running, but cannot be started or stopped");
 }
 
 /* A failure on all nodes causes no failover, but must still be reported as down. */
@@ -356,34 +357,35 @@ static void test_down_if_no_node_can_read_storage(void **state)
     (void)state;
     world_fixture_init_healthy(&fixture);
     read_probe->health = PROBE_HEALTH_DOWN;
-    expect_issue(1, "probe minio-read (minio, shared) is down"); /* No peer reports this probe. */
+    expect_issue(
+        1,
+        "probe \"minio-read\" (type minio, scope shared) has been down"); /* No peer reports this probe. */
     other->status_received_at = fixture.now;
     other->status.probe_count = 1;
     other->status.probes[0] =
         (struct peer_status_probe){peer_status_hash_name("minio-read"), PROBE_HEALTH_UP, 0, -1, 0};
-    expect_issue(1, "probe minio-read (minio, shared) is down");
+    expect_issue(1, "probe \"minio-read\" (type minio, scope shared) has been down");
     other->status.probes[0].health = PROBE_HEALTH_DOWN;
-    expect_issue(
-        2, "no node that is heard can read the storage for 14 m 59 s, so no image can be pulled: "
-           "minio-read: 200 in 2 ms");
+    expect_issue(2, "no reachable node has been able to read the storage for 14 m 59 s, so all "
+                    "pulls fail: probe \"minio-read\": 200 in 2 ms");
     read_probe->params.failure_scope = PROBE_FAILURE_SCOPE_LOCAL;
-    expect_issue(1, "probe minio-read (minio, local) is down");
+    expect_issue(1, "probe \"minio-read\" (type minio, scope local) has been down");
     read_probe->params.failure_scope = PROBE_FAILURE_SCOPE_SHARED;
     other->status_received_at.ns = 1; /* Stale status: the peer's reghad is not running. */
-    expect_issue(1, "probe minio-read (minio, shared) is down");
+    expect_issue(1, "probe \"minio-read\" (type minio, scope shared) has been down");
     for (size_t i = 0; i < fixture.world.node_count; i++) /* One peer is still reachable. */
         fixture.peers[i].is_reachable = i == 3;
-    expect_issue(1, "probe minio-read (minio, shared) is down");
+    expect_issue(1, "probe \"minio-read\" (type minio, scope shared) has been down");
     /* A witness has no such probe and never holds the address. */
     fixture.peers[3].settings.is_witness = true;
-    expect_issue(2, "no node that is heard can read the storage");
+    expect_issue(2, "no reachable node has been able to read the storage");
     fixture.peers[3].is_reachable = false;
-    expect_issue(2, "no node that is heard can read the storage");
+    expect_issue(2, "no reachable node has been able to read the storage");
     fixture.world.node_count = 0; /* There is no other node. */
-    expect_issue(2, "no node that is heard can read the storage");
+    expect_issue(2, "no reachable node has been able to read the storage");
     read_probe->params.type = PROBE_TYPE_S3;
     read_probe->read_access = PROBE_STORAGE_ACCESS_WORKS; /* Readable but not writable. */
-    expect_issue(1, "probe minio-read (s3, shared) is down");
+    expect_issue(1, "probe \"minio-read\" (type s3, scope shared) has been down");
 }
 
 /* Only Backup nodes can check whether the virtual address answers. */
@@ -399,11 +401,12 @@ static void test_reports_vip_that_peers_cannot_reach(void **state)
         {{PROBE_HEALTH_UNKNOWN, PROBE_HEALTH_NOT_APPLICABLE}, 0, NULL},
         {{PROBE_HEALTH_UP, PROBE_HEALTH_DOWN},
          1,
-         "does not answer at its virtual address when n3 asks, though it answers others; look at: "
-         "reghactl show probes registry-vip on these nodes"},
+         "does not respond at the VIP when probed from n3, but responds to other "
+         "nodes; look at: reghactl show probes registry-vip on these nodes"},
         {{PROBE_HEALTH_DOWN, PROBE_HEALTH_DOWN},
          2,
-         "registry registry does not answer at its virtual address when n1, n3 ask; look at"},
+         "registry \"registry\" does not respond at the VIP when probed from n1, n3; "
+         "look at"},
     };
 
     (void)state;
@@ -434,20 +437,20 @@ static void test_reports_what_blocks_pulls(void **state)
     world_fixture_init_healthy(&fixture);
     local_probe->pull_error = PROBE_PULL_ERROR_CERT_NAME_MISMATCH;
     snprintf(local_probe->text, sizeof(local_probe->text), "the cause");
-    expect_issue(1, "pulls may fail: probe minio-read: the cause");
+    expect_issue(1, "pulls may fail: probe \"minio-read\": the cause");
     memcpy(fixture.registries[0].settings.vip_probe_name, local_probe->params.name,
            PROBE_NAME_BYTES);
-    expect_issue(1, "pulls from registry registry may fail at its virtual address: the cause");
+    expect_issue(1, "pulls from registry \"registry\" may fail at the VIP: the cause");
     local_probe->pull_error = PROBE_PULL_ERROR_NONE;
     fixture.peers[0].status_received_at = fixture.now;
     fixture.peers[0].status.probe_count = 1;
     fixture.peers[0].status.probes[0] =
         (struct peer_status_probe){peer_status_hash_name(local_probe->params.name), PROBE_HEALTH_UP,
                                    0, -1, PROBE_PULL_ERROR_REDIRECT_FAILED};
-    expect_issue(1, "may fail at its virtual address: blobs are redirected to a server");
+    expect_issue(1, "may fail at the VIP: blobs are redirected to a server");
     fixture.peers[0].status.probes[0].health = PROBE_HEALTH_DOWN;
     fixture.peers[0].status.probes[0].image_pull_error = UINT8_MAX;
-    expect_issue(2, "registry fail at its virtual address: see its probe");
+    expect_issue(2, "\"registry\" fail at the VIP: see its probe");
 }
 
 /*
@@ -464,7 +467,7 @@ static void test_explains_why_router_cannot_advertise(void **state)
     world_fixture_init_healthy(&fixture);
     router->status.state = VRRP_INITIALIZE;
     snprintf(link->interface, sizeof(link->interface), "eth9");
-    expect_issue(2, "and no node holds its addresses: there is no interface eth9");
+    expect_issue(2, "and no node has its VIP: there is no interface eth9");
     link->ifindex = 9;
     expect_issue(2, ": eth9 is down or has no carrier");
     link->is_up = true;
@@ -480,8 +483,8 @@ static void test_explains_why_router_cannot_advertise(void **state)
     fixture.peers[0].active_router_count = 1;
     fixture.peers[0].active_routers[0] =
         (struct world_node_active_router){router->settings.params.vrid, AF_INET, fixture.now};
-    expect_issue(1, "virtual router storage takes no part in the election");
-    assert_null(strstr(last_report, "no node holds"));
+    expect_issue(1, "virtual router \"storage\" has been out of the VRRP election");
+    assert_null(strstr(last_report, "no node has"));
 }
 
 /*
@@ -496,9 +499,9 @@ static void test_reports_certificate_expiry(void **state)
         const char *line;
     } rows[] = {
         {22 * DAY_S, 0, ""},
-        {20 * DAY_S, 0, "note: the certificate of registry registry ends in "},
-        {6 * DAY_S, 1, "degraded: the certificate of registry registry ends in "},
-        {-DAY_S, 2, "down: the certificate of registry registry ended "},
+        {20 * DAY_S, 0, "note: the TLS certificate of registry \"registry\" expires in "},
+        {6 * DAY_S, 1, "degraded: the TLS certificate of registry \"registry\" expires in "},
+        {-DAY_S, 2, "down: the TLS certificate of registry \"registry\" expired "},
     };
 
     (void)state;
@@ -520,10 +523,10 @@ static void test_reports_unreachable_or_mismatched_peers(void **state)
     world_fixture_init_healthy(&fixture);
     fixture.peers[3].is_reachable = false;
     fixture.peers[3].last_seen_at.ns = 0;
-    expect_issue(1, "node n4 (10.0.0.14) is silent since reghad started");
+    expect_issue(1, "node n4 (10.0.0.14) has been unreachable since reghad started");
     fixture.peers[3].is_reachable = true;
     fixture.peers[3].status.settings_hash = 7;
-    expect_issue(1, "node n4 runs with another regha.conf than this one");
+    expect_issue(1, "node n4 runs with a different regha.conf than this node");
     fixture.settings.config_text_hash = 7;
     expect_issue(0, NULL);
     fixture.peers[3].is_reachable = false;
@@ -532,19 +535,19 @@ static void test_reports_unreachable_or_mismatched_peers(void **state)
     world_fixture_init_healthy(&fixture);
     fixture.peers[3].is_reachable = false;
     fixture.peers[3].is_shutting_down = true;
-    expect_issue(1, "regha on node n4 (10.0.0.14) was stopped in order, and has been silent for");
+    expect_issue(1, "regha on node n4 (10.0.0.14) was shut down cleanly and has been offline for");
     fixture.peers[3].last_seen_at.ns = 0;
     fixture.peers[3].wrong_key_seen_at = fixture.now;
-    expect_issue(1, "node n4 (10.0.0.14) has another cluster key");
+    expect_issue(1, "node n4 (10.0.0.14) has a different cluster key");
     world_fixture_init_healthy(&fixture);
     for (int i = 0; i < 4; i++) {
         fixture.peers[i].is_reachable = false;
         fixture.peers[i].last_seen_at.ns = 0;
     }
     expect_issue(1, "no heartbeat has arrived from any other node"); /* The last node, rebooted. */
-    expect_issue(1, "degraded: node n3 (10.0.0.13) is silent since reghad started");
+    expect_issue(1, "degraded: node n3 (10.0.0.13) has been unreachable since reghad started");
     fixture.peers[0].wrong_key_seen_at = fixture.now; /* It is this node's key that is wrong. */
-    expect_issue(1, "node n1 (10.0.0.11) has another cluster key");
+    expect_issue(1, "node n1 (10.0.0.11) has a different cluster key");
 }
 
 /* A node whose adverts arrive is alive, even if its heartbeats do not. */
@@ -557,13 +560,13 @@ static void test_reports_blocked_heartbeats(void **state)
     /* n1 is Active, this node is Backup. */
     assert_true(world_node_has_source_address(&fixture.peers[0], &status->active_address));
     fixture.peers[0].is_reachable = false;
-    expect_issue(1, "node n1 (10.0.0.11) is heard by its adverts alone: UDP 9652 does not pass, "
-                    "or it has no cluster key");
+    expect_issue(1, "node n1 (10.0.0.11) sends VRRP advertisements, but no heartbeats arrive: UDP "
+                    "port 9652 is blocked, or that node has no cluster key");
     status->active_address.family = 0;
     status->state = VRRP_ACTIVE;
     fixture.peers[0].last_seen_at.ns = 0;
-    expect_issue(1, "node n1 (10.0.0.11) is silent since reghad started; look at: the network, "
-                    "UDP 9652 at firewalls, and reghad on that node");
+    expect_issue(1, "node n1 (10.0.0.11) has been unreachable since reghad started; look at: "
+                    "reghad on that node; the network; UDP port 9652 in the firewalls");
 }
 
 static void test_reports_missing_key_and_unlisted_node(void **state)
@@ -575,15 +578,15 @@ static void test_reports_missing_key_and_unlisted_node(void **state)
     fixture.registries[0].has_config_drift = true;
     snprintf(fixture.registries[0].drift_description,
              sizeof(fixture.registries[0].drift_description), "n1 has 1, here is 2");
-    expect_issue(1, "registry registry is not configured identically");
+    expect_issue(1, "registry \"registry\" has configuration drift");
     fixture.world.lacks_cluster_key = true;
     expect_issue(1, "this node has no cluster key");
     /* The drift is expected, because the registry's secret is derived from the key. */
-    assert_null(strstr(last_report, "not configured identically"));
+    assert_null(strstr(last_report, "configuration drift"));
     world_fixture_init_healthy(&fixture);
     self->unlisted_sender = fixture.peers[2].settings.address;
     self->unlisted_sender_seen_at = fixture.now;
-    expect_issue(1, "10.0.0.13 speaks with our cluster key and is not in nodes");
+    expect_issue(1, "10.0.0.13 has the cluster key but is not listed as a node");
     self->unlisted_sender_seen_at = monotime_add(fixture.now, -60 * NS_PER_S);
     expect_issue(0, NULL);
 }
@@ -593,7 +596,8 @@ static void test_reports_lost_operator_overrides(void **state)
     (void)state;
     world_fixture_init_healthy(&fixture);
     fixture.world.are_saved_overrides_lost = true;
-    expect_issue(1, "what operators said of this node before could not be read, so it takes part");
+    expect_issue(1, "cannot read the saved operator overrides (such as drain or pause): this node "
+                    "may take a VIP");
 }
 
 static void test_reports_clock_skew(void **state)
@@ -608,9 +612,9 @@ static void test_reports_clock_skew(void **state)
     node->clock_ahead_ns = 31 * NS_PER_S;
     expect_issue(0, "the clock of node n1 is 31 s ahead of this node's");
     node->clock_ahead_ns = -16 * 60 * NS_PER_S;
-    expect_issue(1, "the clock of node n1 is 16 m 0 s behind this node's: S3 refuses");
+    expect_issue(1, "the clock of node n1 is 16 m 0 s behind this node's: S3 rejects");
     node->is_reachable = false; /* The peer's clock may have been corrected since. */
-    expect_issue(1, "is heard by its adverts alone");
+    expect_issue(1, "sends VRRP advertisements, but no heartbeats arrive");
     assert_null(strstr(last_report, "clock"));
 }
 
@@ -625,11 +629,11 @@ static void test_reports_split_brain(void **state)
     other->active_router_count = 1;
     other->active_routers[0] =
         (struct world_node_active_router){51, AF_INET, {fixture.now.ns - 60 * NS_PER_S}};
-    expect_issue(2, "virtual router registry is Active here and on node n1 for 1 m 0 s: both hold "
-                    "its addresses, for adverts do not pass between them; look at: IP protocol "
+    expect_issue(2, "virtual router \"registry\" has been Active here and on node n1 for 1 m 0 s, "
+                    "because VRRP advertisements do not pass between them; look at: IP protocol "
                     "112 to 224.0.0.18 on eth0");
     other->is_reachable = false; /* The last status of an unreachable node is ignored. */
-    expect_issue(1, "node n1 (10.0.0.11) is heard by its adverts alone");
+    expect_issue(1, "node n1 (10.0.0.11) sends VRRP advertisements, but no heartbeats arrive");
     other->is_reachable = true;
     /* A handover may be in progress. */
     other->active_routers[0].active_since.ns = fixture.now.ns - NS_PER_S;
@@ -657,18 +661,19 @@ static void test_reports_address_conflict(void **state)
                                        .address = fixture.routers[0].address_status.addresses[0],
                                        .count = 1,
                                        .detected_ns = fixture.now.ns - 5 * NS_PER_S};
-    expect_issue(0, "another host had 10.0.0.100, too, which is held here, last seen 5.0 s ago");
+    expect_issue(0, "another host also had this node's VIP 10.0.0.100 (last seen 5.0 s ago)");
     conflict->previous_report_ns = fixture.now.ns - 300 * NS_PER_S;
-    expect_issue(0, "another host had 10.0.0.100");
+    expect_issue(0, "another host also had this node's VIP 10.0.0.100");
     conflict->previous_report_ns = fixture.now.ns - 16 * NS_PER_S;
-    expect_issue(2, "another host has 10.0.0.100, too, which is held here: clients reach it");
+    expect_issue(2, "another host also has this node's VIP 10.0.0.100, so clients may reach "
+                    "either");
     /* This node did not hold the address when the conflict was seen. */
     conflict->last_report.was_local_address = false;
     expect_issue(0, NULL);
     conflict->last_report.was_local_address = true;
     conflict->last_report.detected_ns -= 20 * NS_PER_S;
     conflict->previous_report_ns -= 20 * NS_PER_S;
-    expect_issue(0, "another host had 10.0.0.100");
+    expect_issue(0, "another host also had this node's VIP 10.0.0.100");
 }
 
 static void test_reports_own_rules_in_nftables_conf(void **state)
@@ -676,7 +681,7 @@ static void test_reports_own_rules_in_nftables_conf(void **state)
     (void)state;
     world_fixture_init_healthy(&fixture);
     fixture.world.boot_ruleset.path = "/etc/nftables.conf";
-    expect_issue(1, "/etc/nftables.conf has regha's own rules");
+    expect_issue(1, "/etc/nftables.conf contains a copy of regha's nftables tables");
     expect_issue(1, "look at: sed -i '/^table [a-z0-9]* regha/,/^}/d' /etc/nftables.conf");
 }
 
@@ -723,12 +728,12 @@ static void test_problem_of_several_nodes_is_listed_once(void **state)
     const struct peer_status_health summary = summarize();
     assert_int_equal(summary.level, PEER_STATUS_HEALTH_WELL); /* The fault is on n3. */
     fixture.peers[0].status.health = summary;
-    expect_issue(1, "node n3 (10.0.0.13) is silent");
+    expect_issue(1, "node n3 (10.0.0.13) has been unreachable");
     assert_null(strstr(last_report, "n1 reports"));
     init_healthy_cluster();
     world_fixture_set_vip_probe(&fixture, 0, PROBE_HEALTH_DOWN);
     fixture.peers[0].status.health = summarize();
-    expect_issue(2, "does not answer at its virtual address");
+    expect_issue(2, "does not respond at the VIP");
     assert_null(strstr(last_report, "n1 reports"));
 }
 
@@ -760,7 +765,7 @@ static void test_older_peer_and_open_registry_stay_well(void **state)
     init_healthy_cluster();
     fixture.peers[0].status.health = (struct peer_status_health){0};
     fixture.registries[0].settings.is_open = true;
-    expect_issue(0, "note: registry registry is open");
+    expect_issue(0, "note: registry \"registry\" requires no login");
     assert_int_equal(summarize().total_issue_count, 0);
 }
 
@@ -787,7 +792,7 @@ static void test_idle_storage_peer_is_no_issue(void **state)
     expect_issue(0, NULL);
     assert_string_equal(last_report, "");
     peer->verdict.state = BREAKER_OPEN;
-    expect_issue(1, "no connection from here to storage peer 10.0.0.11:9000 was seen");
+    expect_issue(1, "no connection to storage server 10.0.0.11:9000 was seen");
 }
 
 static void test_reports_vip_that_does_not_answer_pings(void **state)
@@ -797,7 +802,7 @@ static void test_reports_vip_that_does_not_answer_pings(void **state)
     fixture.routers[1].vip_ping = (struct world_vip_ping){.miss_count = 2, .has_replied = true};
     expect_issue(0, NULL);
     fixture.routers[1].vip_ping.miss_count = 3;
-    expect_issue(1, "degraded: VIP 10.0.0.101 of virtual router storage does not answer pings");
+    expect_issue(1, "degraded: VIP 10.0.0.101 of virtual router \"storage\" does not answer pings");
     fixture.routers[1].vip_ping.has_replied = false;
     expect_issue(0, "note: VIP 10.0.0.101");
 }

@@ -48,9 +48,9 @@ static void expect_role(const char *path, const char *vrouter, unsigned status, 
 static void test_routes_by_method_and_path(void **state)
 {
     static const char *const not_found_body =
-        "there is no such page; there are /, /metrics, /api/v1/status, /active, "
-        "/backup, /ready, /live and /health\n";
-    const char *bad_method_body = "only GET and HEAD are answered here\n";
+        "page not found; the pages are /, /metrics, /api/v1/status, /active, /backup, "
+        "/ready, /live and /health\n";
+    const char *bad_method_body = "method not allowed; use GET or HEAD\n";
 
     (void)state;
     world_fixture_init(&fixture);
@@ -117,7 +117,7 @@ static void test_active_and_backup_reflect_vrrp_state(void **state)
     expect_role("/active", "storage", 503, "not active\n");
     expect_role("/backup", "storage", 200, "backup\n");
     expect_role("/backup", "registry", 503, "not backup\n");
-    expect_role("/active", "other", 404, "there is no such virtual router\n");
+    expect_role("/active", "other", 404, "unknown virtual router\n");
     fixture.routers[0].status.state = VRRP_BACKUP;
     expect_role("/active", NULL, 503, "not active\n");
     expect_role("/backup", NULL, 200, "backup\n");
@@ -141,7 +141,7 @@ static void test_ready_and_health_status_codes(void **state)
     expect("GET", "/live", 200, "live\n");
     response = request_page("GET", "/health", NULL);
     assert_int_equal(response.status, 503);
-    assert_non_null(strstr(response.body, "down: regha-net is away"));
+    assert_non_null(strstr(response.body, "down: regha-net has been unavailable"));
     free(response.body);
     world_fixture_init(&fixture);
     response = request_page("GET", "/health", NULL);

@@ -210,9 +210,9 @@ static void test_serves_pipelined_requests(void **state)
 static void test_rejects_bad_path_method_or_body(void **state)
 {
     (void)state;
-    expect("GET /nothing" REQUEST_END, "HTTP/1.1 404", "no such page");
+    expect("GET /nothing" REQUEST_END, "HTTP/1.1 404", "page not found");
     expect("DELETE /metrics" REQUEST_END, "HTTP/1.1 405", "Allow: GET, HEAD\r\n");
-    expect("BREW /metrics" REQUEST_END, "HTTP/1.1 405", "only GET and HEAD");
+    expect("BREW /metrics" REQUEST_END, "HTTP/1.1 405", "use GET or HEAD");
     expect("POST /metrics HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\n\r\nbody", "HTTP/1.1 413",
            "must not have a body");
     expect("GET /live HTTP/1.1\r\nHost: x\r\nContent-Length: 1048576\r\n\r\nbegin", "HTTP/1.1 413",
@@ -348,7 +348,7 @@ static void test_reload_updates_listeners(void **state)
     assert_int_equal(http_server_apply_settings(http, &other, &err), 0);
     other.metrics.port = port; /* In use by the server in the child process. */
     assert_int_equal(http_server_apply_settings(http, &other, &err), -EADDRINUSE);
-    assert_non_null(strstr(err.text, "cannot bind metrics to 127.0.0.1 port"));
+    assert_non_null(strstr(err.text, "cannot bind the metrics listener to 127.0.0.1 port"));
     other.self_index = SETTINGS_NO_NODE;
     other.metrics.port = fixture.settings.metrics.port;
     assert_int_equal(http_server_apply_settings(http, &other, &err), 0);

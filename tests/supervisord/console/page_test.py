@@ -21,7 +21,7 @@ import urllib.error
 import urllib.request
 
 WIDTHS = {"screen": 1280, "laptop": 1600, "phone": 375}
-LONG = "registry library is to run here and is failed: " + "it ended by signal 9 (Killed) again and again, " * 4 + "x" * 120
+LONG = "registry library should be running here, but has failed: " + "killed by signal 9 (Killed) again and again, " * 4 + "x" * 120
 FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
          "--disable-component-update", "--disable-sync"]
 # What a person could not read: beyond the window or its section, or wider than its own cell.
@@ -143,7 +143,7 @@ def check_refresh(browser, url, file, new_text):
 
 
 def check_all(browser, url, folder, pictures):
-    failures = check_page(browser, f"{url}/well.html", "All is well", [], pictures and f"{pictures}/well")
+    failures = check_page(browser, f"{url}/well.html", "The cluster is healthy", [], pictures and f"{pictures}/well")
     failures += check_page(browser, f"{url}/index.html", "The cluster is degraded", ["n2", "n3"],
                            pictures and f"{pictures}/degraded")
     if "n1 http://10.0.0.11:9651/" not in browser.run(LINKS):
@@ -156,7 +156,7 @@ def main():
         print("chromium and chromium-driver are not installed")
         return 77
     page = pathlib.Path(sys.argv[1]).read_text()
-    text = re.sub(r"probe minio-write \(minio, shared\) is down[^<]*", LONG, page, count=1)
+    text = re.sub(r"probe &quot;minio-write&quot; \([^<]*", LONG, page, count=1)
     assert text != page, "the trouble that is made longer is not there"
     golden = pathlib.Path(sys.argv[1]).parent
     with tempfile.TemporaryDirectory(prefix="regha-page-") as folder:
