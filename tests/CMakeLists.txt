@@ -21,6 +21,7 @@ if(NOT REGHA_FUZZ) # whose counters are variables in every object
   regha_level(slow lint/purity)
 endif()
 regha_lint(man man.py ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR}/man)
+regha_lint(troubleshoot troubleshoot.py ${CMAKE_SOURCE_DIR})
 regha_lint(catalog catalog.py ${CMAKE_SOURCE_DIR})
 regha_lint(purity_fails purity_test.py ${CMAKE_C_COMPILER})
 set(keys ${CMAKE_SOURCE_DIR}/tests/golden/settings/keys.expected ${CMAKE_SOURCE_DIR}/man/regha.conf.5.md)

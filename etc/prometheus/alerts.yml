@@ -1,60 +1,74 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Alert rules for regha, for Prometheus. The label job is "regha", as scrape.yml sets it. Severities:
-# critical is for somebody's sleep, warning for the next morning. The label cluster tells several
-# clusters apart, as scrape.yml sets it; a single one needs none.
+# Prometheus alert rules for regha. They expect the label job="regha" and, with several clusters, the
+# label "cluster"; scrape.yml sets both. Page on "critical"; "warning" can wait for working hours.
+# runbook_url is a path in regha's source tree; regha-troubleshoot(7) shows how to make it a link.
 groups:
   - name: regha
     rules:
-      # Who is gone says nothing: without any node there is no series that the rules below could judge.
+      # Without a reachable node there are no series, so none of the rules below can fire.
       - alert: ReghaAllAway
         expr: sum by (cluster) (up{job="regha"}) == 0 or absent(up{job="regha"})
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "No reghad answers, on any node{{ with $labels.cluster }} of cluster {{ . }}{{ end }}"
-          description: "All nodes are off, or Prometheus does not reach them or has no target of the job regha. Nothing else is judged meanwhile."
+          summary: "Prometheus cannot reach reghad on any node{{ with $labels.cluster }} of cluster {{ . }}{{ end }}"
+          description: "All nodes are down or unreachable, or the job regha has no targets. The other regha alerts cannot fire meanwhile."
+          runbook: "man regha-troubleshoot, entry ReghaAllAway"
+          runbook_url: "man/regha-troubleshoot.7.md#reghaallaway"
       - alert: ReghaNobodyActive
         expr: sum by (cluster, vrouter, family) (regha_vrrp_state{state="active"}) == 0
         for: 15s
         labels: {severity: critical}
         annotations:
-          summary: "Nobody is Active for virtual router {{ $labels.vrouter }} ({{ $labels.family }}){{ with $labels.cluster }} of cluster {{ . }}{{ end }}: its address is not served"
-          description: "reghactl show routers on each node says why it does not take over."
+          summary: "No node is Active for virtual router {{ $labels.vrouter }} ({{ $labels.family }}){{ with $labels.cluster }} of cluster {{ . }}{{ end }}: the VIP is down"
+          description: "Run 'reghactl show routers' on each node to see why it does not take over."
+          runbook: "man regha-troubleshoot, entry ReghaNobodyActive"
+          runbook_url: "man/regha-troubleshoot.7.md#reghanobodyactive"
       - alert: ReghaTwoActive
         expr: sum by (cluster, vrouter, family) (regha_vrrp_state{state="active"}) > 1
         for: 45s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} nodes are Active for virtual router {{ $labels.vrouter }} ({{ $labels.family }}){{ with $labels.cluster }} of cluster {{ . }}{{ end }}"
-          description: "They do not hear each other: look at the network between them, and at a firewall that drops protocol 112."
+          summary: "Split brain: {{ $value }} nodes are Active for virtual router {{ $labels.vrouter }} ({{ $labels.family }}){{ with $labels.cluster }} of cluster {{ . }}{{ end }}"
+          description: "VRRP advertisements do not pass between the nodes. Check the network, and that the firewalls allow IP protocol 112."
+          runbook: "man regha-troubleshoot, entry ReghaTwoActive"
+          runbook_url: "man/regha-troubleshoot.7.md#reghatwoactive"
       - alert: ReghaClustersMixed
         expr: count by (cluster) (regha_peers_expected) > max by (cluster) (regha_peers_expected) + 1
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} nodes answer, more than there are in one cluster{{ with $labels.cluster }}: {{ . }}{{ end }}"
-          description: "Two clusters are taken for one, so that these rules are wrong: give the targets of each its own label cluster, as in scrape.yml."
+          summary: "Prometheus scrapes {{ $value }} nodes, more than the node list{{ with $labels.cluster }} of cluster {{ . }}{{ end }} has"
+          description: "Two clusters are treated as one, so the other regha alerts are unreliable. Give each cluster's targets their own 'cluster' label, as in scrape.yml."
+          runbook: "man regha-troubleshoot, entry ReghaClustersMixed"
+          runbook_url: "man/regha-troubleshoot.7.md#reghaclustersmixed"
       - alert: ReghaNodeAway
         expr: up{job="regha"} == 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "reghad on {{ $labels.instance }} does not answer"
-          description: "The node is off, reghad is stopped, or its port is not open."
+          summary: "Prometheus cannot reach reghad on {{ $labels.instance }}"
+          description: "The node is down, reghad is stopped, or a firewall blocks the metrics port."
+          runbook: "man regha-troubleshoot, entry ReghaNodeAway"
+          runbook_url: "man/regha-troubleshoot.7.md#reghanodeaway"
       - alert: ReghaNodeDown
         expr: regha_health{state="down"} == 1
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} does not serve what it ought to"
-          description: "reghactl show health on it says what is wrong, worst first."
+          summary: "{{ $labels.instance }} is not serving a VIP or registry that it should serve"
+          description: "Run 'reghactl show health' on that node. It lists the problems, worst first."
+          runbook: "man regha-troubleshoot, entry ReghaNodeDown"
+          runbook_url: "man/regha-troubleshoot.7.md#reghanodedown"
       - alert: ReghaNodeDegraded
         expr: regha_health{state="degraded"} == 1
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is degraded"
-          description: "reghactl show health on it says what is wrong."
+          description: "The node can serve, but has a problem. Run 'reghactl show health' on it."
+          runbook: "man regha-troubleshoot, entry ReghaNodeDegraded"
+          runbook_url: "man/regha-troubleshoot.7.md#reghanodedegraded"
       # Every node lists the problems of the others. This rule fires once per cluster, and only for a
       # problem that the two rules above do not report.
       - alert: ReghaClusterDegraded
@@ -62,171 +76,223 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "The nodes{{ with $labels.cluster }} of cluster {{ . }}{{ end }} see a problem on another node"
-          description: "Run reghactl show cluster and reghactl show health on any node."
+          summary: "The nodes{{ with $labels.cluster }} of cluster {{ . }}{{ end }} report a problem on another node"
+          description: "That node raises no health alert itself and may be unreachable. Run 'reghactl show cluster' and 'reghactl show health' on any node."
+          runbook: "man regha-troubleshoot, entry ReghaClusterDegraded"
+          runbook_url: "man/regha-troubleshoot.7.md#reghaclusterdegraded"
       - alert: ReghaProcessAway
         expr: regha_process_up == 0
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.process }} on {{ $labels.instance }} is away"
-          description: "journalctl -u {{ $labels.process }}"
+          summary: "{{ $labels.process }} on {{ $labels.instance }} is unavailable"
+          description: "reghad has no connection to this daemon. Read 'journalctl -u {{ $labels.process }}'."
+          runbook: "man regha-troubleshoot, entry ReghaProcessAway"
+          runbook_url: "man/regha-troubleshoot.7.md#reghaprocessaway"
       - alert: ReghaProcessRestarts
         expr: increase(regha_process_restarts_total[15m]) > 3
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.process }} on {{ $labels.instance }} is restarted again and again"
-          description: "journalctl -u {{ $labels.process }}"
+          summary: "{{ $labels.process }} on {{ $labels.instance }} restarts repeatedly"
+          description: "The daemon restarted more than 3 times in 15 minutes. Read 'journalctl -u {{ $labels.process }}'."
+          runbook: "man regha-troubleshoot, entry ReghaProcessRestarts"
+          runbook_url: "man/regha-troubleshoot.7.md#reghaprocessrestarts"
       - alert: ReghaAddressUnsettled
         expr: regha_vip_settled == 0
         for: 15s
         labels: {severity: critical}
         annotations:
-          summary: "The kernel of {{ $labels.instance }} does not have the addresses of {{ $labels.vrouter }} as it should"
-          description: "reghactl show vips names the address and the kernel's error."
+          summary: "{{ $labels.instance }} cannot add or remove a VIP of virtual router {{ $labels.vrouter }}"
+          description: "'reghactl show vips' shows the address and the kernel's error."
+          runbook: "man regha-troubleshoot, entry ReghaAddressUnsettled"
+          runbook_url: "man/regha-troubleshoot.7.md#reghaaddressunsettled"
       - alert: ReghaAddressRemoved
         expr: increase(regha_address_restored_total[10m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "Somebody else removes the addresses of {{ $labels.vrouter }} on {{ $labels.instance }}"
-          description: "regha put them back. Network managers do this: leave the interface to one of them."
+          summary: "Another program removed a VIP of virtual router {{ $labels.vrouter }} on {{ $labels.instance }}"
+          description: "regha restored the VIP. The usual cause is a network manager; configure it to keep foreign addresses."
+          runbook: "man regha-troubleshoot, entry ReghaAddressRemoved"
+          runbook_url: "man/regha-troubleshoot.7.md#reghaaddressremoved"
       - alert: ReghaUnguarded
         expr: regha_guard_active == 0 and on (cluster, instance, vrouter, family) regha_vrrp_state{state="active"} == 1
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} holds the addresses of {{ $labels.vrouter }} unguarded"
-          description: "If it stands still, two nodes answer for them. reghactl show guard; journalctl -u regha-net."
+          summary: "Virtual router {{ $labels.vrouter }} is Active on {{ $labels.instance }} without self-fencing"
+          description: "If regha hangs on this node, two nodes will have the VIP. Check 'reghactl show guard' and 'journalctl -u regha-net'."
+          runbook: "man regha-troubleshoot, entry ReghaUnguarded"
+          runbook_url: "man/regha-troubleshoot.7.md#reghaunguarded"
       - alert: ReghaGuardRemoved
         expr: increase(regha_guard_rebuilt_total[10m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "Somebody removes the guard's rules on {{ $labels.instance }}"
-          description: "regha put them back. A service that loads rules with \"flush ruleset\" does this."
+          summary: "Another program removed the self-fencing rules on {{ $labels.instance }}"
+          description: "regha restored the rules. The usual cause is a service that runs 'nft flush ruleset'."
+          runbook: "man regha-troubleshoot, entry ReghaGuardRemoved"
+          runbook_url: "man/regha-troubleshoot.7.md#reghaguardremoved"
       - alert: ReghaAddressConflict
         expr: increase(regha_address_conflicts_total[10m]) > 0
         labels: {severity: critical}
         annotations:
-          summary: "Another host answers for {{ $labels.vip }}"
-          description: "Clients reach it or us by chance. reghactl show vips has its MAC address."
+          summary: "Address conflict: another host also uses VIP {{ $labels.vip }}"
+          description: "Clients may reach either host. 'reghactl show vips' shows the other host's MAC address."
+          runbook: "man regha-troubleshoot, entry ReghaAddressConflict"
+          runbook_url: "man/regha-troubleshoot.7.md#reghaaddressconflict"
       - alert: ReghaGroupGap
         expr: regha_vrrp_gap == 1
         for: 30s
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} hears nobody for {{ $labels.vrouter }}, VRID {{ $labels.vrid }}, while others of its group have an Active"
-          description: "Its segment is cut between this node and the Active, or that one lacks a part of the group. reghactl show routers on both."
+          summary: "{{ $labels.instance }} receives no VRRP advertisements for virtual router {{ $labels.vrouter }} (VRID {{ $labels.vrid }}), but does for others in its group"
+          description: "The network segment to the Active node is interrupted, or that node lacks a part of the group. Compare 'reghactl show routers' on both nodes."
+          runbook: "man regha-troubleshoot, entry ReghaGroupGap"
+          runbook_url: "man/regha-troubleshoot.7.md#reghagroupgap"
       - alert: ReghaFlapping
         expr: sum by (cluster, vrouter, family) (changes(regha_vrrp_state{state="active"}[10m])) > 6
         labels: {severity: warning}
         annotations:
-          summary: "Virtual router {{ $labels.vrouter }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} moves to and fro"
-          description: "reghactl show history gives the cause of each move."
+          summary: "Virtual router {{ $labels.vrouter }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} is flapping"
+          description: "The VIP moved more than 3 times in 10 minutes. 'reghactl show history' gives the cause of each failover."
+          runbook: "man regha-troubleshoot, entry ReghaFlapping"
+          runbook_url: "man/regha-troubleshoot.7.md#reghaflapping"
       - alert: ReghaNoSuccessor
         expr: sum by (cluster, vrouter, family) (regha_vrrp_eligible) < 2
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Only {{ $value }} nodes may be Active for {{ $labels.vrouter }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }}: the next fault ends the service"
-          description: "reghactl show routers on the other nodes says why they may not."
+          summary: "Virtual router {{ $labels.vrouter }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} has no failover target (eligible nodes: {{ $value }})"
+          description: "The next failure causes an outage. Run 'reghactl show routers' on the other nodes to see why they cannot become Active."
+          runbook: "man regha-troubleshoot, entry ReghaNoSuccessor"
+          runbook_url: "man/regha-troubleshoot.7.md#reghanosuccessor"
       - alert: ReghaProbeDown
         expr: regha_probe_up == 0
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "Probe {{ $labels.probe }} on {{ $labels.instance }} is down"
-          description: "reghactl show probes {{ $labels.probe }}"
+          description: "This health check has been failing for a minute. 'reghactl show probes {{ $labels.probe }}' gives the error."
+          runbook: "man regha-troubleshoot, entry ReghaProbeDown"
+          runbook_url: "man/regha-troubleshoot.7.md#reghaprobedown"
       - alert: ReghaStoreUnreadable
         expr: max without (instance, probe) (regha_store_readable) == 0
         for: 15s
         labels: {severity: critical}
         annotations:
-          summary: "The storage{{ with $labels.cluster }} of cluster {{ . }}{{ end }} has no read quorum: no image can be pulled"
-          description: "The nodes agree on it, so no address moves. Look at the storage servers."
+          summary: "No node can read from the storage{{ with $labels.cluster }} of cluster {{ . }}{{ end }}: all pulls fail"
+          description: "A failover would not help, because all nodes are affected. Check the storage servers and their read quorum."
+          runbook: "man regha-troubleshoot, entry ReghaStoreUnreadable"
+          runbook_url: "man/regha-troubleshoot.7.md#reghastoreunreadable"
       - alert: ReghaStoreUnwritable
         expr: max without (instance, probe) (regha_store_writable) == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "The storage{{ with $labels.cluster }} of cluster {{ . }}{{ end }} has no write quorum: no image can be pushed"
-          description: "Look at the storage servers."
+          summary: "No node can write to the storage{{ with $labels.cluster }} of cluster {{ . }}{{ end }}: all pushes fail"
+          description: "The storage has lost its write quorum, is full, or rejects the key. 'reghactl show probes' gives the error."
+          runbook: "man regha-troubleshoot, entry ReghaStoreUnwritable"
+          runbook_url: "man/regha-troubleshoot.7.md#reghastoreunwritable"
       - alert: ReghaRegistryNotRunning
         expr: regha_registry_wanted == 1 and on (cluster, instance, registry) regha_registry_state{state="running"} == 0
         for: 15s
         labels: {severity: critical}
         annotations:
-          summary: "Registry {{ $labels.registry }} is to run on {{ $labels.instance }} and does not"
-          description: "reghactl show registries gives the last cause of death."
+          summary: "Registry {{ $labels.registry }} should be running on {{ $labels.instance }}, but is not"
+          description: "'reghactl show registries' gives the cause of the last exit."
+          runbook: "man regha-troubleshoot, entry ReghaRegistryNotRunning"
+          runbook_url: "man/regha-troubleshoot.7.md#regharegistrynotrunning"
       - alert: ReghaRegistryDies
         expr: sum by (cluster, instance, registry) (increase(regha_registry_exits_total{cause!="asked"}[15m])) > 2
         labels: {severity: warning}
         annotations:
-          summary: "Registry {{ $labels.registry }} on {{ $labels.instance }} dies again and again"
-          description: "reghactl show registries; journalctl"
+          summary: "Registry {{ $labels.registry }} on {{ $labels.instance }} crashes repeatedly"
+          description: "The registry exited unexpectedly more than twice in 15 minutes. Check 'reghactl show registries' and the registry's log."
+          runbook: "man regha-troubleshoot, entry ReghaRegistryDies"
+          runbook_url: "man/regha-troubleshoot.7.md#regharegistrydies"
       - alert: ReghaConfigurationDiffers
         expr: count by (cluster, registry) (count by (cluster, registry, digest) (regha_bundle_info)) > 1
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "The nodes do not have the same configuration for registry {{ $labels.registry }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }}"
-          description: "After a failover clients would meet another one. reghactl show registries on each node gives the digests."
+          summary: "The nodes{{ with $labels.cluster }} of cluster {{ . }}{{ end }} have different configurations for registry {{ $labels.registry }}"
+          description: "A failover could change what clients get. Compare 'reghactl show registries' on the nodes."
+          runbook: "man regha-troubleshoot, entry ReghaConfigurationDiffers"
+          runbook_url: "man/regha-troubleshoot.7.md#reghaconfigurationdiffers"
       - alert: ReghaConfigurationReturned
         expr: max by (cluster, registry) (regha_bundle_returned) == 1
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Registry {{ $labels.registry }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} did not serve with its new configuration and has the former one back"
-          description: "reghactl show health on any node names the file and the reason."
+          summary: "Registry {{ $labels.registry }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} failed with its new configuration and was rolled back"
+          description: "'reghactl show health' on any node names the file and the reason."
+          runbook: "man regha-troubleshoot, entry ReghaConfigurationReturned"
+          runbook_url: "man/regha-troubleshoot.7.md#reghaconfigurationreturned"
       - alert: ReghaReloadRefused
         expr: regha_reload_success == 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The configuration file on {{ $labels.instance }} was refused; the former one runs on"
-          description: "reghactl configcheck names each mistake, with which reghad would not come back after a restart, and what only root may allow."
+          summary: "The configuration reload on {{ $labels.instance }} failed"
+          description: "The previous configuration is still active, but reghad may not start after a restart. 'reghactl configcheck' prints each error, and each change that only root may allow."
+          runbook: "man regha-troubleshoot, entry ReghaReloadRefused"
+          runbook_url: "man/regha-troubleshoot.7.md#reghareloadrefused"
       - alert: ReghaForeignAdverts
         expr: sum by (cluster, instance, interface) (increase(regha_vrrp_packets_discarded_total{reason="foreign-source"}[5m])) > 0
         labels: {severity: warning}
         annotations:
-          summary: "A router that is no node sends adverts of ours on {{ $labels.interface }} of {{ $labels.instance }}"
-          description: "They are ignored. Give it another VRID, or list it in foreign."
+          summary: "A VRRP router outside the cluster uses the same VRID on {{ $labels.interface }} of {{ $labels.instance }}"
+          description: "regha ignores its advertisements. Give that router another VRID, or list it in virtual_routers.foreign."
+          runbook: "man regha-troubleshoot, entry ReghaForeignAdverts"
+          runbook_url: "man/regha-troubleshoot.7.md#reghaforeignadverts"
       - alert: ReghaAddressInUse
         expr: sum by (cluster, instance, interface) (increase(regha_vrrp_packets_discarded_total{reason="own-source"}[5m])) > 0
         labels: {severity: critical}
         annotations:
-          summary: "Somebody uses the address of {{ $labels.instance }}, or its adverts come back to it"
-          description: "Look for a second host with this address, and for a loop between switches."
+          summary: "{{ $labels.instance }} receives VRRP advertisements from its own address"
+          description: "Another host uses this node's address, or the network has a loop."
+          runbook: "man regha-troubleshoot, entry ReghaAddressInUse"
+          runbook_url: "man/regha-troubleshoot.7.md#reghaaddressinuse"
       - alert: ReghaLateAdverts
         expr: rate(regha_vrrp_advert_late_total[5m]) > 0.05
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} sends its adverts late: a needless failover is near"
-          description: "The host is overloaded, or stands still now and then. reghactl show processes"
+          summary: "{{ $labels.instance }} sends its VRRP advertisements late, which can cause a needless failover"
+          description: "The host is overloaded or is paused at times. 'reghactl show processes' shows the delays."
+          runbook: "man regha-troubleshoot, entry ReghaLateAdverts"
+          runbook_url: "man/regha-troubleshoot.7.md#reghalateadverts"
       - alert: ReghaPeerSilent
         expr: regha_peer_last_seen_seconds > 30
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has not heard node {{ $labels.node }} for {{ $value }} s"
-          description: "The node is off, or the network between them is cut."
+          summary: "{{ $labels.instance }} has received no heartbeat from node {{ $labels.node }} for {{ $value | humanizeDuration }}"
+          description: "That node is down, or the network between the nodes is interrupted."
+          runbook: "man regha-troubleshoot, entry ReghaPeerSilent"
+          runbook_url: "man/regha-troubleshoot.7.md#reghapeersilent"
       - alert: ReghaOtherKey
         expr: increase(regha_peer_frames_rejected_total{reason="seal"}[5m]) > 0
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} cannot read the frames of node {{ $labels.node }}"
-          description: "One of them has another cluster key. reghactl key check on both gives the fingerprints."
+          summary: "{{ $labels.instance }} rejects the heartbeats of node {{ $labels.node }}"
+          description: "The nodes have different cluster keys. Compare 'reghactl key check /etc/regha/cluster.key' on both."
+          runbook: "man regha-troubleshoot, entry ReghaOtherKey"
+          runbook_url: "man/regha-troubleshoot.7.md#reghaotherkey"
       - alert: ReghaStoragePeerSilent
         expr: max by (cluster, peer) (regha_breaker_state{state="open"}) == 1
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Storage peer {{ $labels.peer }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} does not answer and is cut off"
-          description: "Its host is off, or its storage server hangs. The store works without it; it may not lose another one. reghactl show breakers tells more."
+          summary: "Storage server {{ $labels.peer }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} does not respond; its circuit breaker is open"
+          description: "Its host is down, or the server hangs. The storage may not survive the loss of a second server. Check 'reghactl show breakers'."
+          runbook: "man regha-troubleshoot, entry ReghaStoragePeerSilent"
+          runbook_url: "man/regha-troubleshoot.7.md#reghastoragepeersilent"
       - alert: ReghaBreakerWithoutEffect
         expr: min by (cluster, instance) (regha_breaker_effective) == 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "On {{ $labels.instance }} the circuit breaker sees no connection to a storage peer"
-          description: "If that host loses power, reads here stall for half a minute. The storage may reach its peers by other addresses than those in reghactl show breakers."
+          summary: "The circuit breaker on {{ $labels.instance }} sees no connection to a storage server"
+          description: "The breaker could not prevent stalled pulls if that server died. The storage may use other addresses than those in 'reghactl show breakers'."
+          runbook: "man regha-troubleshoot, entry ReghaBreakerWithoutEffect"
+          runbook_url: "man/regha-troubleshoot.7.md#reghabreakerwithouteffect"

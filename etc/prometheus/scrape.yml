@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# What to add to prometheus.yml: every node is asked at its own address, never at the virtual one,
-# for what a Backup says counts as much as what the Active one does. Each of several clusters has an
-# entry of its own below static_configs, with another name in the label cluster: alerts.yml tells them
-# apart by that.
+# Add this to prometheus.yml. Scrape each node at its own address, never at the VIP, because the Backups'
+# metrics are needed too. Give each cluster its own entry in static_configs, with its own "cluster"
+# label; alerts.yml groups by that label.
 rule_files:
   - alerts.yml
 scrape_configs:
