@@ -1,5 +1,5 @@
-# A registry that stores in S3, for docker-registry 2.8 and Distribution 3.
-# The same on every node. It holds a secret: mode 0640, of the registry's group.
+# Registry configuration for S3 storage, for docker-registry 2.8 and Distribution 3.
+# Identical on every node. Contains a secret: use mode 0640 and the registry's group.
 version: 0.1
 log:
   level: warn
@@ -21,6 +21,6 @@ storage:
     enabled: true
 http:
   addr: :5000
-  draintimeout: 30s # what has begun is finished when the address moves
+  draintimeout: 30s # time to finish requests in flight when the registry stops
   headers:
     X-Content-Type-Options: [nosniff]

@@ -42,9 +42,9 @@ static void write_cluster_key_summary(const struct settings *settings, FILE *out
      */
     if (settings->node_count < 2 || access(cluster->key_file, F_OK) < 0)
         return;
-    fprintf(out, "cluster key: %s seals what this node says", cluster->key_file);
+    fprintf(out, "cluster key: this node encrypts its messages with %s", cluster->key_file);
     if (cluster->old_key_file[0] != '\0')
-        fprintf(out, "; what others seal with %s is understood, too", cluster->old_key_file);
+        fprintf(out, "; it also accepts messages encrypted with %s", cluster->old_key_file);
     fputc('\n', out);
 }
 
@@ -70,14 +70,14 @@ static void warn_about_other_vrrp_daemon(const struct settings *settings, FILE *
 
     (void)import_other_daemon_poll(&other_daemon);
     if (other_daemon.is_running && !other_daemon.has_vrids)
-        fputs("warning: another VRRP daemon runs on this machine, and " IMPORT_KEEPALIVED_CONF
-              " cannot be read\n",
+        fputs("warning: another VRRP daemon runs on this machine, and its VRIDs are "
+              "unknown because " IMPORT_KEEPALIVED_CONF " cannot be read\n",
               err);
     for (size_t i = 0; i < settings->router_count; i++)
         if (import_other_daemon_uses_vrid(&other_daemon, &settings->routers[i].params))
             fprintf(err,
-                    "warning: a keepalived on this machine holds VRID %u: virtual router %s takes "
-                    "no part here until it has gone\n",
+                    "warning: keepalived on this machine uses VRID %u, so virtual router \"%s\" "
+                    "stays inactive on this node until keepalived stops\n",
                     settings->routers[i].params.vrid, settings->routers[i].params.name);
 }
 
@@ -122,8 +122,8 @@ static void warn_if_vip_in_use(const struct settings *settings,
     }
     if (address && !is_any_peer_listening(settings))
         fprintf(err,
-                "warning: %s answers already, and regha runs on no other node: another host has "
-                "it\n",
+                "warning: another host already uses the VIP %s, and regha is not running on "
+                "any other node\n",
                 address_format_host(address, text));
 }
 

@@ -42,7 +42,7 @@ static void probe_bucket_once(const struct probe_params *probe, struct s3_config
             probe_set, (struct probe_s3_config_source){.owner = s3_config,
                                                        .get_s3_config = get_s3_credentials});
     if (!probe_set || probe_set_reconfigure(probe_set, probe, 1, &error) < 0)
-        fprintf(err, "warning: bucket %s is not tried: %s\n", probe->bucket.name, error.text);
+        fprintf(err, "warning: cannot test bucket %s: %s\n", probe->bucket.name, error.text);
     else if (loop_run(loop) == 0 &&
              probe_set_get_state(probe_set, 0)->outcome == PROBE_OUTCOME_FAILURE)
         fprintf(err, "warning: bucket %s at %s cannot be read with the keys of %s: %s\n",
@@ -96,7 +96,8 @@ static void check_local_s3_storage(const struct settings *settings,
         warn_if_bucket_unreadable(settings, registry, err);
     else
         fprintf(err,
-                "warning: nothing listens at %s, where %s stores: is the storage server running?\n",
+                "warning: cannot connect to %s, the storage endpoint in %s: is the storage "
+                "server running?\n",
                 registry_info->s3_url, registry->params.config_path);
 }
 

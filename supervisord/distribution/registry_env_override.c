@@ -264,7 +264,7 @@ static int apply_variable(struct env_override *env_override, const struct yaml_t
                        "%.100s: the registry parses the value as YAML, and that fails; put the "
                        "value in single quotes",
                        env_override->name);
-    return env_override->error < 0 ? err_set(err, ENOMEM, "no memory") : 0;
+    return env_override->error < 0 ? err_set(err, ENOMEM, "out of memory") : 0;
 }
 
 static bool is_storage_related_variable(const char *name_and_value)

@@ -223,7 +223,8 @@ static const char *describe_expected_value_if_invalid(const struct option *optio
     case OPTION_TYPE_ANY:
         return NULL;
     case OPTION_TYPE_STRING:
-        return is_scalar && value.kind == YAML_VALUE_STRING ? NULL : "a text, in quotes if need be";
+        return is_scalar && value.kind == YAML_VALUE_STRING ? NULL
+                                                            : "a string; put the value in quotes";
     case OPTION_TYPE_BOOL:
         return value.kind == YAML_VALUE_BOOL ? NULL : "true or false";
     case OPTION_TYPE_QUOTABLE_BOOL:
@@ -283,11 +284,11 @@ static void report_unknown_plugin(struct registry_validator *validator,
                                  "%s%s", length > 0 ? ", " : "", known_plugins[i].name);
     if (versions == REGISTRY_ANY)
         registry_validator_add_unknown_plugin(validator, plugin->node,
-                                              "%s: is not known, must be one of %s", plugin->path,
+                                              "%s: is unknown, must be one of %s", plugin->path,
                                               known_plugin_names);
     else
         registry_validator_reject(validator, versions, plugin->node,
-                                  "%s: is not known, must be one of %s", plugin->path,
+                                  "%s: is unknown, must be one of %s", plugin->path,
                                   known_plugin_names);
 }
 

@@ -195,10 +195,10 @@ static void validate_upload_purging(struct registry_validator *validator,
             yaml_value_parse_scalar(duration->text, duration->is_unquoted).kind !=
                 YAML_VALUE_STRING ||
             !yaml_value_parse_duration(duration->text, &duration_ns))
-            error_text = "must have age and interval, each a duration as in \"24h\"";
+            error_text = "must have age and interval, each a duration such as \"24h\"";
     }
     if (!parse_bool(yaml_tree_find(purging, "dryrun"), &bool_value))
-        error_text = "must have dryrun, true or false";
+        error_text = "must set dryrun to true or false";
     if (error_text)
         registry_validator_reject(validator, REGISTRY_ANY, purging,
                                   "storage.maintenance.uploadpurging: %s", error_text);
@@ -221,7 +221,8 @@ static void validate_storage_maintenance(struct registry_validator *validator,
         (readonly->kind != YAML_TREE_MAP || (enabled && !parse_bool(enabled, &bool_value))))
         registry_validator_reject(
             validator, REGISTRY_ANY, readonly,
-            "storage.maintenance.readonly: must be a mapping with enabled, true or false");
+            "storage.maintenance.readonly: must be a mapping that sets enabled to true "
+            "or false");
 }
 
 const struct yaml_tree_node *
@@ -243,11 +244,11 @@ static void validate_cache(struct registry_validator *validator)
     if (!*registry_validator_get_string(validator, REGISTRY_SETTING_REDIS_ADDR))
         registry_validator_reject(
             validator, REGISTRY_2, cache_type,
-            "storage.cache.blobdescriptor: is redis, must come with redis.addr");
+            "storage.cache.blobdescriptor: is redis, which requires redis.addr");
     if (!registry_validator_next_value(validator, REGISTRY_SETTING_REDIS_ADDRS, NULL))
         registry_validator_reject(
             validator, REGISTRY_3, cache_type,
-            "storage.cache.blobdescriptor: is redis, must come with redis.addrs");
+            "storage.cache.blobdescriptor: is redis, which requires redis.addrs");
 }
 
 /* Returns true if `text` has the form of an AWS region, such as eu-west-1. */
@@ -272,15 +273,14 @@ static void validate_s3(struct registry_validator *validator, const struct yaml_
 
     snprintf(path, sizeof(path), "storage.%s.region", driver);
     if (!*endpoint && (!region || !is_aws_region(region->text)))
-        registry_validator_reject(validator, REGISTRY_ANY, region ? region : options,
-                                  "%s: must be one of Amazon's as in us-east-1, for there is no "
-                                  "regionendpoint",
-                                  path);
+        registry_validator_reject(
+            validator, REGISTRY_ANY, region ? region : options,
+            "%s: must be an AWS region such as us-east-1, because regionendpoint is not set", path);
     snprintf(path, sizeof(path), "storage.%s.v4auth", driver);
     if (!registry_option_get_bool(options, "v4auth", true) &&
         (!*endpoint || strstr(endpoint, "s3.amazonaws.com")))
         registry_validator_reject(validator, REGISTRY_ANY, options,
-                                  "%s: must be true for Amazon's own storage", path);
+                                  "%s: must be true for Amazon S3", path);
 }
 
 static void validate_storage(struct registry_validator *validator)
@@ -294,13 +294,15 @@ static void validate_storage(struct registry_validator *validator)
 
     if (!*driver && (!node || node->kind != YAML_TREE_LIST)) {
         registry_validator_reject(validator, REGISTRY_ANY, node,
-                                  "storage: is missing, must have a driver");
+                                  "storage: is missing, must name a storage driver");
         return;
     }
     validate_plugin_section(validator, "storage", node, &found_plugins);
     if (tag)
-        registry_validator_reject(validator, REGISTRY_2, tag,
-                                  "storage.tag: is a second driver to this version");
+        registry_validator_reject(
+            validator, REGISTRY_2, tag,
+            "storage.tag: is not supported by this version, which treats it as a second "
+            "driver");
     validate_storage_redirect(validator, node);
     validate_storage_maintenance(validator, yaml_tree_find(node, "maintenance"));
     validate_cache(validator);
@@ -388,10 +390,9 @@ static void validate_ciphers(struct registry_validator *validator)
             (is_in_word_list(V2_CIPHER_SUITES, cipher->text) ? 0 : REGISTRY_2) |
             (is_tls13_only || is_in_word_list(V3_CIPHER_SUITES, cipher->text) ? 0 : REGISTRY_3);
         if (versions != 0)
-            registry_validator_reject(validator, versions, cipher,
-                                      "http.tls.ciphersuites: \"%.64s\" is no cipher suite that it "
-                                      "knows",
-                                      cipher->text);
+            registry_validator_reject(
+                validator, versions, cipher,
+                "http.tls.ciphersuites: \"%.64s\" is not a supported cipher suite", cipher->text);
     }
 }
 
@@ -415,9 +416,10 @@ static void validate_tls(struct registry_validator *validator)
         validate_tls_version(validator);
         validate_ciphers(validator);
     } else if (key && *key->text) {
-        registry_validator_warn(validator, key,
-                                "http.tls.key: says nothing without http.tls.certificate: the "
-                                "registry speaks plain HTTP");
+        registry_validator_warn(
+            validator, key,
+            "http.tls.key: has no effect without http.tls.certificate, so the registry "
+            "serves plain HTTP");
     }
 }
 

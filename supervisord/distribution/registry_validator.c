@@ -135,9 +135,10 @@ static void record_extracted_value(struct registry_validator *validator,
     if (!key->setting_id)
         return;
     if (validator->value_count == REGISTRY_VALIDATOR_VALUES_MAX)
-        registry_validator_reject(validator, REGISTRY_ANY, node,
-                                  "%s: names more than %d files and places", validator->key_path,
-                                  REGISTRY_VALIDATOR_VALUES_MAX);
+        registry_validator_reject(
+            validator, REGISTRY_ANY, node,
+            "%s: the configuration refers to more than %d files and endpoints", validator->key_path,
+            REGISTRY_VALIDATOR_VALUES_MAX);
     else
         validator->values[validator->value_count++] =
             (struct registry_extracted_value){key->setting_id, node};
@@ -170,7 +171,7 @@ static bool validate_duration(struct registry_validator *validator,
         return yaml_value_parse_duration(node->text, &duration_ns);
     if (value->kind != YAML_VALUE_BOOL && value->integer > 0 && value->integer < NS_PER_MS)
         registry_validator_warn(
-            validator, node, "%s: is %.16s, which the registry takes for nanoseconds: write %.16ss",
+            validator, node, "%s: is %.16s, which the registry reads as nanoseconds: write %.16ss",
             validator->key_path, node->text, node->text);
     return value->kind != YAML_VALUE_BOOL;
 }
@@ -189,7 +190,7 @@ static const char *describe_expected_scalar_if_invalid(struct registry_validator
     case REGISTRY_TYPE_NUMBER:
         return !is_string && value->kind != YAML_VALUE_BOOL ? NULL : "a number";
     case REGISTRY_TYPE_DURATION:
-        return validate_duration(validator, node, value) ? NULL : "a duration as in \"30s\"";
+        return validate_duration(validator, node, value) ? NULL : "a duration such as \"30s\"";
     case REGISTRY_TYPE_ENUM:
     case REGISTRY_TYPE_CASE_SENSITIVE_ENUM:
         return is_allowed_value(key->allowed_values, node->text,
@@ -318,7 +319,10 @@ static void validate_value(struct registry_validator *validator,
     else if (node->kind == YAML_TREE_MAP && is_map)
         validate_map(validator, key, node);
     else
-        reject_value(validator, key, node, is_list ? "a list" : is_map ? "a mapping" : "one value");
+        reject_value(validator, key, node,
+                     is_list  ? "a list"
+                     : is_map ? "a mapping"
+                              : "a single value");
 }
 
 static bool is_null(const struct yaml_tree_node *node)
@@ -334,14 +338,15 @@ void registry_validator_run(struct registry_validator *validator, const struct y
     struct map_validation_context context = {validator, keys, NULL};
 
     if (!root || (root->kind == YAML_TREE_MAP && (!version || is_null(version)))) {
-        registry_validator_reject(validator, REGISTRY_ANY, NULL,
-                                  "version: is missing, so this is no registry's configuration");
+        registry_validator_reject(
+            validator, REGISTRY_ANY, NULL,
+            "version: is missing, so this file is not a registry configuration");
         return;
     }
     if (root->kind != YAML_TREE_MAP) {
         registry_validator_reject(validator, REGISTRY_ANY, root,
-                                  "is %s, must be a registry's configuration",
-                                  root->kind == YAML_TREE_LIST ? "a list" : "one value");
+                                  "is %s, must be a mapping of registry settings",
+                                  root->kind == YAML_TREE_LIST ? "a list" : "a single value");
         return;
     }
     yaml_tree_for_each(root, validate_map_entry, &context);

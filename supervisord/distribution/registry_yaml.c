@@ -58,8 +58,8 @@ static void add_referenced_file(struct extractor *extractor, const struct yaml_t
     else if (strlen(node->text) >= REGISTRY_PATH_BYTES ||
              !string_list_add(info->referenced_files, &info->referenced_files_bytes,
                               sizeof(info->referenced_files), node->text))
-        reject_config(extractor, node,
-                      "%s: the files it names are too many or their paths too long", name);
+        reject_config(extractor, node, "%s: too many files are listed, or their paths are too long",
+                      name);
 }
 
 static void add_referenced_files(struct extractor *extractor, enum registry_setting_id setting_id,
@@ -79,7 +79,7 @@ static void copy_value(struct extractor *extractor, const struct yaml_tree_node 
     for (size_t i = 0; i < length; i++) {
         if ((unsigned char)node->text[i] >= ' ' && node->text[i] != '\x7f')
             continue;
-        reject_config(extractor, node, "%s: holds a control character", name);
+        reject_config(extractor, node, "%s: contains a control character", name);
         return;
     }
     if (length < capacity_bytes)
@@ -168,10 +168,11 @@ static void extract_listen_address(struct extractor *extractor)
         reject_config(extractor, find_setting_value(extractor, REGISTRY_SETTING_HTTP_NET),
                       "http.net: is \"unix\", must be tcp");
     else if (!node)
-        reject_config(extractor, node, "http.addr: is missing, must be host:port as in \":5000\"");
+        reject_config(extractor, node,
+                      "http.addr: is missing, must be host:port, such as \":5000\"");
     else if ((info->port = parse_listen_address(node->text, info->host)) == 0)
-        reject_config(extractor, node, "http.addr: is \"%.63s\", must be host:port as in \":5000\"",
-                      node->text);
+        reject_config(extractor, node,
+                      "http.addr: is \"%.63s\", must be host:port, such as \":5000\"", node->text);
     else
         format_listen_address(info->listen_address, info->host, info->port);
     add_endpoint(extractor, node, REGISTRY_ENDPOINT_LISTEN);
@@ -191,7 +192,7 @@ static void extract_debug_addr(struct extractor *extractor)
         format_listen_address(info->debug_address, host, info->debug_port);
     else if (!strrchr(node->text, ':') || strcmp(strrchr(node->text, ':'), ":0") != 0)
         reject_config(extractor, node,
-                      "http.debug.addr: is \"%.63s\", must be host:port as in \":5001\"",
+                      "http.debug.addr: is \"%.63s\", must be host:port, such as \":5001\"",
                       node->text);
 }
 
@@ -207,9 +208,9 @@ static void extract_url_prefix(struct extractor *extractor)
     if (!node)
         return;
     if (node->text[0] != '/' || node->text[strspn(node->text, HOSTNAME_CHARS "/~+")] != '\0')
-        reject_config(
-            extractor, node,
-            "http.prefix: must begin with / and be of letters, digits and -._~+ as in \"/registry/\"");
+        reject_config(extractor, node,
+                      "http.prefix: must begin with / and contain only letters, digits and -._~+, "
+                      "such as \"/registry/\"");
     else
         copy_value(extractor, node, "http.prefix", prefix, sizeof(extractor->info.url_prefix));
     while (*prefix && prefix[strlen(prefix) - 1] == '/')
@@ -293,19 +294,21 @@ static void extract_http_host(struct extractor *extractor)
                             !(node->text[0] >= '0' && node->text[0] <= '9');
     if (node->text[delimiter_offset] == ':' && !has_scheme)
         reject_config(extractor, node,
-                      "http.host: must be a URL as in \"https://registry.example:5000\"");
+                      "http.host: must be a URL such as \"https://registry.example:5000\"");
     else if (!strstr(node->text, "://"))
-        registry_validator_warn(&extractor->validator, node,
-                                "http.host: says nothing without http:// or https:// before it");
+        registry_validator_warn(
+            &extractor->validator, node,
+            "http.host: has no effect unless it begins with http:// or https://");
     else
         add_endpoint(extractor, node, REGISTRY_ENDPOINT_EXTERNAL_URL);
     if (strlen(node->text) < sizeof(extractor->info.external_url) && !strchr(node->text, '@'))
         memcpy(extractor->info.external_url, node->text, strlen(node->text) + 1);
     if (strncmp(node->text, "http://", strlen("http://")) == 0 &&
         find_setting_value(extractor, REGISTRY_SETTING_TLS_CERTIFICATE))
-        registry_validator_warn(&extractor->validator, node,
-                                "http.host: begins with http://, but the registry speaks TLS, so "
-                                "every push fails: write https://");
+        registry_validator_warn(
+            &extractor->validator, node,
+            "http.host: begins with http://, but the registry serves TLS, so every push "
+            "fails: use https://");
 }
 
 static void extract_http(struct extractor *extractor)
@@ -626,7 +629,7 @@ int registry_yaml_parse_with_environment(const struct registry_config_source *so
     struct arena *arena = arena_new();
     struct extractor *extractors = arena ? arena_allocate(arena, 2, sizeof(*extractors)) : NULL;
     const int r = extractors ? parse_and_extract_config(source, ret_info, arena, extractors, err)
-                             : err_set(err, ENOMEM, "no memory");
+                             : err_set(err, ENOMEM, "out of memory");
 
     /* memcpy() includes the zeroed padding, because callers compare the results with memcmp(). */
     if (extractors && r == 0 && ret_info)

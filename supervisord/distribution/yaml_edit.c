@@ -133,14 +133,14 @@ static int locate(struct edit *edit)
 
     for (size_t i = 0; i < edit->key_count && !is_null(node); i++) {
         if (node->kind != YAML_TREE_MAP)
-            return refuse(edit, "a section above it is not a mapping");
+            return refuse(edit, "a parent section is not a mapping");
         if (i > 0 && !node->is_flow)
             edit->indent_step = key_column(edit, node->first_item) - key_column(edit, edit->item);
         edit->map = node;
         edit->depth = i;
         edit->item = find_item(node, edit->keys[i]);
         if (edit->item && edit->item->is_alias)
-            return refuse(edit, "the value or a section above it is an alias");
+            return refuse(edit, "the value or a parent section is a YAML alias");
         node = edit->item ? edit->item->value : NULL;
     }
     return 0;
@@ -294,7 +294,7 @@ static int run_edit(struct edit *edit, char **ret_text)
     if (r < 0)
         return r;
     if (!edit->yaml && (!edit->item || edit->depth + 1 < edit->key_count))
-        return refuse(edit, "it comes from a merge key (<<)");
+        return refuse(edit, "the value comes from a YAML merge key (<<)");
     *ret_text = edited_text(edit);
     if (!*ret_text)
         return err_set(edit->err, ENOMEM, "out of memory");

@@ -55,7 +55,7 @@ __attribute__((format(printf, 2, 3))) static int fail_at_line(struct builder *bu
 
 static int fail_out_of_memory(struct builder *builder)
 {
-    return err_set(builder->err, ENOMEM, "no memory");
+    return err_set(builder->err, ENOMEM, "out of memory");
 }
 
 /* A quoted "<<" is an ordinary key. */
@@ -107,7 +107,7 @@ static int attach_node(struct builder *builder, const struct yaml_tree_node *nod
     if (parent->node->kind == YAML_TREE_LIST || parent->pending_key)
         return append_item(builder, parent, node);
     if (node->kind != YAML_TREE_SCALAR)
-        return fail_at_line(builder, "a list or a mapping as a name is not supported");
+        return fail_at_line(builder, "a list or a mapping cannot be used as a key");
     parent->pending_key = node;
     return 0;
 }
@@ -120,7 +120,7 @@ static int new_node(struct builder *builder, enum yaml_tree_kind kind,
     if (!node)
         return fail_out_of_memory(builder);
     if (++builder->value_count > YAML_TREE_VALUES_MAX)
-        return fail_at_line(builder, "has more than %d values", YAML_TREE_VALUES_MAX);
+        return fail_at_line(builder, "the file has more than %d values", YAML_TREE_VALUES_MAX);
     *node = (struct yaml_tree_node){.kind = kind,
                                     .line = builder->line,
                                     .env_variable_name = builder->env_variable_name,
@@ -165,7 +165,7 @@ static int handle_scalar(struct builder *builder, const yaml_event_t *event)
     struct yaml_tree_node *node;
 
     if (strlen(text) != event->data.scalar.length)
-        return fail_at_line(builder, "a value holds a NUL character");
+        return fail_at_line(builder, "a value contains a NUL character");
     int result = new_node(builder, YAML_TREE_SCALAR, &node);
     if (result < 0)
         return result;
@@ -185,9 +185,11 @@ static int handle_alias(struct builder *builder, const char *name)
     while (anchor && strcmp(anchor->name, name) != 0)
         anchor = anchor->next;
     if (!anchor)
-        return fail_at_line(builder, "*%.32s: there is no anchor &%.32s before it", name, name);
+        return fail_at_line(builder, "alias *%.32s: no anchor &%.32s is defined before it", name,
+                            name);
     if (anchor->node->subtree_height == 0)
-        return fail_at_line(builder, "*%.32s: the value of its anchor contains itself", name);
+        return fail_at_line(builder,
+                            "alias *%.32s: refers to a value that contains the alias itself", name);
     return attach_node(builder, anchor->node);
 }
 
@@ -197,7 +199,8 @@ static int begin_collection(struct builder *builder, enum yaml_tree_kind kind,
     struct yaml_tree_node *node;
 
     if (builder->depth == YAML_TREE_DEPTH_MAX)
-        return fail_at_line(builder, "is nested deeper than %d", YAML_TREE_DEPTH_MAX);
+        return fail_at_line(builder, "the YAML is nested more than %d levels deep",
+                            YAML_TREE_DEPTH_MAX);
     int result = new_node(builder, kind, &node);
     if (result == 0)
         result = register_anchor(builder, anchor, node);
@@ -227,12 +230,13 @@ static int end_collection(struct builder *builder)
         depth = MAX(item->value->subtree_height, depth);
         value_count += item->value->value_count + (item->key != NULL);
         if (value_count > YAML_TREE_VALUES_MAX)
-            return fail_at_line(builder, "has more than %d values", YAML_TREE_VALUES_MAX);
+            return fail_at_line(builder, "the file has more than %d values", YAML_TREE_VALUES_MAX);
     }
     node->subtree_height = depth + 1;
     node->value_count = value_count;
     if (node->subtree_height > YAML_TREE_DEPTH_MAX)
-        return fail_at_line(builder, "is nested deeper than %d", YAML_TREE_DEPTH_MAX);
+        return fail_at_line(builder, "the YAML is nested more than %d levels deep",
+                            YAML_TREE_DEPTH_MAX);
     return 0;
 }
 
@@ -280,7 +284,7 @@ static unsigned find_error_line(const yaml_parser_t *parser, const char *bytes, 
 /* Reports only libyaml's own message, never the file's content, which may contain secrets. */
 static int fail_with_syntax_error(struct builder *builder, const yaml_parser_t *parser)
 {
-    return fail_at_line(builder, "is no YAML: %.*s%s", PARSER_ERROR_BYTES_MAX,
+    return fail_at_line(builder, "invalid YAML: %.*s%s", PARSER_ERROR_BYTES_MAX,
                         parser->problem ? parser->problem : "cannot be parsed",
                         parser->error == YAML_READER_ERROR ? "; save the file as UTF-8" : "");
 }

@@ -15,7 +15,8 @@
 static int disconnect_from_reghad(int socket, struct err *err)
 {
     (void)shutdown(socket, SHUT_RDWR);
-    return err_set(err, EPIPE, "reghad does not answer, or is of another version");
+    return err_set(err, EPIPE,
+                   "reghad does not respond, or its version differs from that of regha-gc");
 }
 
 static bool wait_for_socket(int socket, short event, int64_t extra_timeout_ns)

@@ -95,7 +95,8 @@ int gc_cleanup_check_deletion(const struct gc_run *gc_run)
             !repository->is_removed)
             return err_set(
                 gc_run->err, EBUSY,
-                "a client has pushed to %.160s during its deletion; its remaining tags stay",
+                "a client pushed to repository %.160s while it was being deleted, so its "
+                "remaining tags were kept",
                 repository->name);
     return 0;
 }

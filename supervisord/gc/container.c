@@ -53,9 +53,12 @@ static const struct {
     enum option_effect effect;
     const char *option, *risk;
 } required_options[] = {
-    {EFFECT_HOST_NETWORK, "--network host", "an address may lead to another server"},
-    {EFFECT_NO_IMAGE_VARIABLES, "--unsetenv-all", "the image's variables may name other storage"},
-    {EFFECT_NO_IMAGE_VOLUMES, "--image-volume ignore", "the image's volumes may hide a directory"},
+    {EFFECT_HOST_NETWORK, "--network host",
+     "the storage address may reach a different server inside the container"},
+    {EFFECT_NO_IMAGE_VARIABLES, "--unsetenv-all",
+     "the image's environment variables may select different storage"},
+    {EFFECT_NO_IMAGE_VOLUMES, "--image-volume ignore",
+     "the image's volumes may hide the storage directory"},
 };
 
 struct parser {
@@ -126,7 +129,7 @@ static int parse_option(struct parser *parser, struct err *err)
     const char *value = argument[name_length] == '=' ? argument + name_length + 1 : NULL;
 
     if (!option || (value && !option->has_value))
-        return err_set(err, ENOTSUP, "the effect of %.*s on the storage is not known",
+        return err_set(err, ENOTSUP, "the effect of %.*s on the storage is unknown",
                        (int)MIN(name_length, 64), argument);
     parser->effects |= 1U << option->effect;
     if (!option->has_value)
@@ -189,13 +192,13 @@ int gc_container_parse(const char *const *arguments, const char *const *environm
     if (r < 0)
         return r;
     if (!*parser.next_argument || strcmp(*parser.next_argument++, "run") != 0)
-        return err_set(err, ENOTSUP, "the subcommand is not run");
+        return err_set(err, ENOTSUP, "the podman subcommand must be \"run\"");
     r = parse_options(&parser, err);
     if (r < 0)
         return r;
     ret_container->config_path = find_config_path(parser.next_argument);
     if (!ret_container->config_path)
-        return err_set(err, ENOTSUP, "it does not end with IMAGE [PROGRAM] serve FILE");
+        return err_set(err, ENOTSUP, "the command must end with IMAGE [PROGRAM] serve FILE");
     return check_required_options(&parser, err);
 }
 
@@ -247,9 +250,11 @@ int gc_container_check_resolver(const struct gc_container *container, struct err
         for (size_t j = 0; j < ARRAY_SIZE(paths); j++)
             if (is_same_or_below(make_path_span(paths[j], strlen(paths[j])), volume.target) &&
                 !is_same_path(volume.source, volume.target))
-                return err_set(err, ENOTSUP,
-                               "--volume %.80s replaces %s, so a name may lead to another server",
-                               container->volumes[i], paths[j]);
+                return err_set(
+                    err, ENOTSUP,
+                    "--volume %.80s replaces %s, so host names may resolve differently in the "
+                    "container",
+                    container->volumes[i], paths[j]);
     }
     return 0;
 }
@@ -273,7 +278,7 @@ int gc_container_check_path(const struct gc_container *container, const char *pa
         if (!is_same_or_below(wanted, volume.target) && !is_same_or_below(volume.target, wanted))
             continue;
         if (!is_same_path(volume.source, volume.target) || is_overlay)
-            return err_set(err, ENOTSUP, "--volume %.80s puts other files at %.80s",
+            return err_set(err, ENOTSUP, "--volume %.80s mounts different files at %.80s",
                            container->volumes[i], path);
         is_mounted |= is_same_or_below(wanted, volume.target);
     }

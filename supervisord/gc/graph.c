@@ -33,8 +33,8 @@ static void free_nothing(void *node)
 
 int gc_graph_fail_no_memory(const struct gc_mark_state *mark)
 {
-    return err_set(mark->store->err, ENOMEM, "out of memory, or more than %d keys",
-                   GRAPH_NODES_MAX);
+    return err_set(mark->store->err, ENOMEM,
+                   "out of memory, or the storage has more than %d objects", GRAPH_NODES_MAX);
 }
 
 void *gc_graph_allocate(const struct gc_mark_state *mark, size_t size_bytes)

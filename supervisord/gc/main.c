@@ -47,7 +47,8 @@ static int check_storage_is_supported(const struct registry_storage *storage, st
                        storage->version_dependent_setting);
     if (storage->cache == REGISTRY_STORAGE_CACHE_REDIS && !storage->redis.is_standalone_without_tls)
         return err_set(err, ENOTSUP,
-                       "the registry's cache can be cleared only in one Redis server without TLS");
+                       "gc cannot clear the registry's cache: only a single Redis server without "
+                       "TLS is supported");
     return 0;
 }
 
@@ -105,9 +106,9 @@ static int read_registry_storage_config(int argc, char **argv, struct registry_s
     if (program && strcmp(basename(program), "podman") == 0)
         return read_container_storage_config(argv, ret_storage, err);
     if (argc != 3 || strcmp(argv[1], "serve") != 0)
-        return err_set(
-            err, ENOTSUP,
-            "the registry's command is neither PROGRAM serve FILE nor podman, so its storage is not known for sure");
+        return err_set(err, ENOTSUP,
+                       "cannot determine the registry's storage, because its command is neither "
+                       "PROGRAM serve FILE nor podman");
     return read_storage_config(argv[2], (const char *const *)environ,
                                program ? registry_binary_detect_major_version(program) : 0,
                                ret_storage, err);
@@ -148,10 +149,11 @@ int main(int argc, char **argv)
 
     if (fstat(STDIN_FILENO, &stdin_stat) < 0 || !S_ISSOCK(stdin_stat.st_mode)) {
         if (options_parse(argc, argv, PROGRAM_NAME,
-                          "Collects the garbage in a registry's storage, for reghactl gc.",
+                          "Collects garbage in a registry's storage. Started by reghactl gc.",
                           &unused_log_level) == OPTIONS_EXIT_SUCCESSFULLY)
             return EXIT_SUCCESS;
-        fputs(PROGRAM_NAME ": is started by reghactl gc, see regha-gc(8)\n", stderr);
+        fputs(PROGRAM_NAME ": do not run this program directly; use reghactl gc, see regha-gc(8)\n",
+              stderr);
         return OPTIONS_USAGE_ERROR;
     }
     /* Prevent core dumps, because the process holds the storage credentials. */

@@ -631,7 +631,7 @@ int gc_mark_scan_all(struct gc_mark_state *mark)
     mark->use_recursive_listing = is_recursive_list_cheaper(mark);
     if (r == 0 && mark->blob_count > 0 && mark->link_count == 0 && !mark->unsafe_objects)
         return err_set(mark->store->err, EPROTO,
-                       "the store lists blobs but no repository, as if a part of it were missing");
+                       "the storage lists blobs but no repository, so part of it may be missing");
     return r < 0 ? r : gc_mark_read_manifests(mark);
 }
 
@@ -731,7 +731,7 @@ static int handle_link_missing_from_listing(void *owner, const struct gc_store_r
     (void)length;
     if (bytes && mark->is_registry_paused)
         return err_set(mark->store->err, EBADMSG,
-                       "the store's listing is incomplete: it lacks %.200s", link->key);
+                       "the storage returned an incomplete listing that omits %.200s", link->key);
     if (!bytes)
         link->fingerprint = 0;
     return 0;

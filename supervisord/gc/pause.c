@@ -98,11 +98,11 @@ static int arm_self_kill_timer(const struct gc_run *gc_run, struct monotime kill
 int gc_pause_fail_timeout(const struct gc_run *gc_run)
 {
     if (gc_run->job->readonly)
-        return err_set(gc_run->err, EIO, "the storage did not answer in time");
-    return err_set(
-        gc_run->err, EAGAIN,
-        "the manifests could not be listed within a close of %lld ms; raise gc.closed, or use --readonly",
-        (long long)(gc_run->job->settings.registry_pause_duration_ns / NS_PER_MS));
+        return err_set(gc_run->err, EIO, "the storage did not respond in time");
+    return err_set(gc_run->err, EAGAIN,
+                   "cannot list the manifests within a pause of %lld ms; raise gc.closed, or "
+                   "use --readonly",
+                   (long long)(gc_run->job->settings.registry_pause_duration_ns / NS_PER_MS));
 }
 
 static struct monotime get_self_kill_time(struct monotime end)
@@ -154,7 +154,7 @@ int gc_pause_extend(struct gc_run *gc_run, struct monotime end)
                                monotime_since(start, store->deadline) +
                                    GC_PAUSE_STORAGE_CLOCK_RESOLUTION_NS,
                                &store->storage_deadline_ns))
-        return err_set(gc_run->err, EPROTO, "the store reports an invalid time");
+        return err_set(gc_run->err, EPROTO, "the storage reports an invalid time");
     return arm_self_kill_timer(gc_run, get_self_kill_time(end));
 }
 
@@ -301,10 +301,11 @@ static int fail_unknown_listing_consistency(struct err *err)
             snprintf(products + length, sizeof(products) - length, "%s%s", length > 0 ? ", " : "",
                      info->product);
     }
-    return err_set(
-        err, ENOTSUP,
-        "the store is none of %s, so its listings may lag behind writes; if they are strongly consistent across all endpoints, set gc.consistent_listing = true in regha.conf; see regha-gc(8)",
-        products);
+    return err_set(err, ENOTSUP,
+                   "the storage is not one of %s, so its listings may lag behind writes; if "
+                   "they are strongly consistent across all endpoints, set "
+                   "gc.consistent_listing = true in regha.conf; see regha-gc(8)",
+                   products);
 }
 
 int gc_pause_acquire_lock(struct gc_run *gc_run)

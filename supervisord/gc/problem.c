@@ -73,7 +73,7 @@ static void describe_directory_hiding_object(const struct gc_store *store,
         unsafe_object->version_id[0] != '\0' && !strchr(unsafe_object->version_id, '\'');
 
     SNPRINTF_INTO_ARRAY(problem->description,
-                        "%s %.*s%s can hide the directory of that name from listings",
+                        "%s %.*s%s can hide the directory with the same name from listings",
                         has_version ? "an object or delete marker" : "the object", prefix_length,
                         store->prefix, unsafe_object->key);
     SNPRINTF_INTO_ARRAY(
@@ -238,7 +238,7 @@ static int check_tagged_manifests(struct problem_check_context *context, const s
 
         if (!defect && blob->content_state == GC_CONTENT_MISSING &&
             (blob == gc_plan_resolve_digest_alias(tag->target) || has_revision_link(blob)))
-            defect = "has no data, but this tag leads to it";
+            defect = "has no data, but this tag references it";
         blob->is_defect_reported |= defect != NULL;
         if (defect)
             r = report_defective_manifest(context, tag->current_link.key, blob, defect);
@@ -281,8 +281,9 @@ int gc_problem_report_all(const struct gc_mark_state *mark, bool allow_dangling_
         return r;
     if (context.problem_count == 1)
         return err_set(mark->store->err, EPROTO, "%.250s", context.first_problem.description);
-    return err_set(mark->store->err, EPROTO, "%llu problems in the storage, the first: %.200s",
-                   context.problem_count, context.first_problem.description);
+    return err_set(mark->store->err, EPROTO,
+                   "found %llu problems in the storage; the first: %.200s", context.problem_count,
+                   context.first_problem.description);
 }
 
 int gc_problem_report_hidden_content(const struct gc_mark_state *mark,

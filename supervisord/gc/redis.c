@@ -27,13 +27,13 @@ static int read_reply(int fd, const char *redis_command, struct err *err)
                                    : 0;
 
         if (length <= 0)
-            return err_set(err, EIO, "Redis does not answer %s", redis_command);
+            return err_set(err, EIO, "Redis did not respond to %s", redis_command);
         used_bytes += (size_t)length;
     }
     if (line[0] == '+' || line[0] == ':')
         return 0;
     /* Report only the error code, because the error message may contain the password. */
-    return err_set(err, EIO, "Redis refuses %s: %.*s", redis_command,
+    return err_set(err, EIO, "Redis rejected %s: %.*s", redis_command,
                    (int)strspn(line + 1, "ABCDEFGHIJKLMNOPQRSTUVWXYZ"), line + 1);
 }
 
@@ -56,7 +56,7 @@ static int run_redis_command(int fd, const char *redis_command, const char *firs
         fclose(out) == 0 && send(fd, request, length, MSG_NOSIGNAL) == (ssize_t)length;
     free(request);
     return is_sent ? read_reply(fd, redis_command, err)
-                   : err_set(err, EIO, "Redis does not accept %s", redis_command);
+                   : err_set(err, EIO, "cannot send %s to Redis", redis_command);
 }
 
 /* Returns the connected socket, or a negative errno. */
@@ -73,11 +73,11 @@ static int connect_to_address(const struct addrinfo *address, const struct gc_jo
     if (job->has_other_nodes && registry_endpoint_is_loopback(host))
         return err_set(
             err, ENOTSUP,
-            "each node has a Redis of its own, and those of the others cannot be cleared");
+            "each node has its own Redis, and gc cannot clear the caches on the other nodes");
     if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout)) < 0 ||
         setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) < 0 ||
         connect(fd, address->ai_addr, address->ai_addrlen) < 0)
-        return err_set_from_errno(err, "Redis at %.64s cannot be reached", host);
+        return err_set_from_errno(err, "cannot connect to Redis at %.64s", host);
     return cleanup_take_fd(&fd);
 }
 
@@ -92,7 +92,7 @@ static int connect_to_redis(const char *address, const struct gc_job *job, struc
 
     snprintf(port, sizeof(port), "%u", endpoint.port);
     if (!is_valid_endpoint || getaddrinfo(endpoint.host, port, &hints, &addresses) != 0)
-        return err_set(err, ENOENT, "the address of Redis cannot be found");
+        return err_set(err, ENOENT, "cannot resolve the host name of the Redis server");
     for (const struct addrinfo *entry = addresses; entry && fd < 0; entry = entry->ai_next)
         fd = connect_to_address(entry, job, err);
     freeaddrinfo(addresses);
@@ -147,9 +147,9 @@ int gc_redis_evict_blobs(const struct registry_storage_redis *redis, const struc
     if (!redis->address[0])
         return 0;
     if (job->readonly)
-        return err_set(
-            err, ENOTSUP,
-            "read-only registries would fill their cache in Redis again; collect without --readonly");
+        return err_set(err, ENOTSUP,
+                       "read-only registries would refill the Redis cache with deleted blobs; run "
+                       "gc without --readonly");
     CLEANUP(cleanup_close)
     int fd = connect_to_redis(redis->address, job, err);
     int r = fd < 0 ? fd : 0;

@@ -271,7 +271,7 @@ static int plan_repair(struct gc_run *gc_run)
     int r = gc_problem_report_hidden_content(&gc_run->mark, NULL, NULL);
 
     if (r > 0)
-        return err_set(gc_run->err, EPROTO, "a part of the storage cannot be listed");
+        return err_set(gc_run->err, EPROTO, "part of the storage cannot be listed");
     for (struct gc_blob *blob = gc_run->mark.graph.blobs; blob; blob = blob->next) {
         blob->needs_repair |= is_corrupt(blob);
         for (const struct gc_link_file *link = blob->links; link; link = link->next)

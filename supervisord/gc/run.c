@@ -97,7 +97,8 @@ static int rescan_while_registries_paused(struct gc_run *gc_run)
     }
     if (r == 0 && has_other_writer)
         return err_set(gc_run->err, EBUSY,
-                       "another writer uses the store: while all nodes were paused it wrote %.180s",
+                       "a program outside this cluster writes to the storage: while all nodes were "
+                       "paused, it wrote %.180s",
                        mark->newest_link_key);
     return r == -ETIME ? gc_pause_fail_timeout(gc_run) : r;
 }
@@ -199,10 +200,10 @@ static void warn_of_risky_expiry(struct gc_run *gc_run, bool has_reset_timestamp
         expired_count += gc_plan_is_expired_tag(tag) && !tag->signed_blob;
     }
     if (has_reset_timestamps)
-        snprintf(
-            report->retention_warning, sizeof(report->retention_warning),
-            "a copy seems to have reset the tags' timestamps, so the %llu expired tags may not be the oldest",
-            expired_count);
+        snprintf(report->retention_warning, sizeof(report->retention_warning),
+                 "copying the storage seems to have reset the tags' timestamps, so the %llu "
+                 "expired tags may not be the oldest",
+                 expired_count);
     else if (2 * expired_count > tag_count)
         snprintf(report->retention_warning, sizeof(report->retention_warning),
                  "%llu of all %llu tags would be removed", expired_count, tag_count);
@@ -298,7 +299,7 @@ static int measure_usage(struct gc_run *gc_run)
     if (r == 0)
         r = gc_problem_report_hidden_content(&gc_run->mark, gc_pause_send_problem, gc_run);
     if (r > 0)
-        return err_set(gc_run->err, EPROTO, "a part of the storage cannot be listed");
+        return err_set(gc_run->err, EPROTO, "part of the storage cannot be listed");
     find_garbage(gc_run);
     if (r == 0)
         r = gc_cleanup_uploads(gc_run);

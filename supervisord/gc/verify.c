@@ -37,7 +37,7 @@ static const struct {
     [DEFECT_MISSING_DATA] = {"is missing", REMEDY_REPAIR},
     [DEFECT_CORRUPT_DATA] = {"does not match its digest", REMEDY_REPAIR},
     [DEFECT_UNREADABLE_DATA] = {"cannot be read", REMEDY_READ},
-    [DEFECT_WRONG_SIZE] = {"has another size than the manifest declares", "rebuild the image"},
+    [DEFECT_WRONG_SIZE] = {"differs in size from what the manifest declares", "rebuild the image"},
     [DEFECT_INVALID_MANIFEST] = {"is not a valid manifest", "rebuild the image"},
     [DEFECT_MISSING_LINK] = {"is not linked in this repository", REMEDY_REPAIR},
     [DEFECT_DAMAGED_LINK] = {"has a damaged link in this repository", REMEDY_REPAIR},

@@ -215,7 +215,9 @@ static char *allocate_string(struct import_expander *expander, size_t length_byt
     if (expander->allocated_bytes <= IMPORT_EXPAND_BYTES_MAX)
         buffer = arena_allocate(expander->arena, 1, length_bytes + 1);
     if (buffer == NULL)
-        abort_expansion(expander, "the definitions make too much text: what follows is not read");
+        abort_expansion(
+            expander,
+            "the $ definitions expand to too much text; the rest of the file is not imported");
     return buffer;
 }
 
@@ -248,7 +250,8 @@ void import_expand_define_variable(struct import_expander *expander, const char 
         if (++expander->definition_count <= IMPORT_EXPAND_DEFINITIONS_MAX)
             entry = arena_allocate(expander->arena, 1, sizeof(*entry));
         if (entry == NULL) {
-            abort_expansion(expander, "more than 1000 definitions: what follows is not read");
+            abort_expansion(expander,
+                            "more than 1000 $ definitions; the rest of the file is not imported");
             return;
         }
         *entry = (struct import_expand_definition){.name = name, .next = expander->definitions};
@@ -393,8 +396,8 @@ static void expand_sequence(struct import_expander *expander, const char *text, 
 
     if (!iterate_sequence(text, &callback))
         import_diag_add(expander->diags, IMPORT_DIAG_INVALID_INPUT, expander->loc, text,
-                        "must be ~SEQ(name, from, step, to) or ~LST(name, values), and is not "
-                        "carried");
+                        "not imported: the syntax must be ~SEQ(name, from, step, to) or ~LST(name, "
+                        "values)");
 }
 
 static void emit_expanded_line(struct import_expander *expander, const char *text)
@@ -402,7 +405,7 @@ static void emit_expanded_line(struct import_expander *expander, const char *tex
     if (*text == '\0')
         return;
     if (++expander->line_count > IMPORT_EXPAND_LINES_MAX)
-        abort_expansion(expander, "more than 20000 lines: what follows is not read");
+        abort_expansion(expander, "more than 20000 lines; the rest of the file is not imported");
     else
         expander->emit_line(expander->owner, expander->loc, text);
 }
@@ -413,8 +416,8 @@ static void expand_text(struct import_expander *expander, const char *text, unsi
     struct variable_ref variable_ref;
 
     if (depth > IMPORT_EXPAND_DEPTH_MAX)
-        abort_expansion(expander,
-                        "definitions within definitions, too deep: what follows is not read");
+        abort_expansion(
+            expander, "$ definitions are nested too deeply; the rest of the file is not imported");
     while (text != NULL && !expander->is_aborted) {
         text = import_token_skip_whitespace(text);
         if (*text == '@') {

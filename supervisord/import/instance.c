@@ -17,23 +17,29 @@ static const struct address_option {
     enum import_diag_kind kind;
     const char *reason;
 } address_options[] = {
-    {"brd", 1, IMPORT_DIAG_SETTING_DROPPED, "brd: a virtual address needs no broadcast address"},
+    {"brd", 1, IMPORT_DIAG_SETTING_DROPPED,
+     "brd is ignored, because a VIP needs no broadcast address"},
     {"broadcast", 1, IMPORT_DIAG_SETTING_DROPPED,
-     "brd: a virtual address needs no broadcast address"},
+     "brd is ignored, because a VIP needs no broadcast address"},
     {"label", 1, IMPORT_DIAG_SETTING_DROPPED,
-     "label: there are none, \"reghactl show vips\" names the addresses"},
-    {"scope", 1, IMPORT_DIAG_SETTING_DROPPED, "scope: always global"},
-    {"peer", 1, IMPORT_DIAG_NEEDS_REVIEW, "peer: no point-to-point addresses"},
-    {"home", 0, IMPORT_DIAG_SETTING_DROPPED, "home: not set"},
-    {"-nodad", 0, IMPORT_DIAG_SETTING_DROPPED, "-nodad: virtual addresses never wait for DAD"},
-    {"mngtmpaddr", 0, IMPORT_DIAG_SETTING_DROPPED, "mngtmpaddr: not set"},
-    {"noprefixroute", 0, IMPORT_DIAG_SETTING_DROPPED, "noprefixroute: /32 and /128 make no route"},
-    {"autojoin", 0, IMPORT_DIAG_SETTING_DROPPED, "autojoin: not set"},
+     "address labels are not supported; \"reghactl show vips\" lists the VIPs"},
+    {"scope", 1, IMPORT_DIAG_SETTING_DROPPED,
+     "scope is ignored, because VIPs always have global scope"},
+    {"peer", 1, IMPORT_DIAG_NEEDS_REVIEW, "peer (a point-to-point address) is not supported"},
+    {"home", 0, IMPORT_DIAG_SETTING_DROPPED, "the address flag home is not supported"},
+    {"-nodad", 0, IMPORT_DIAG_SETTING_DROPPED,
+     "-nodad is not needed, because VIPs always skip duplicate address detection"},
+    {"mngtmpaddr", 0, IMPORT_DIAG_SETTING_DROPPED, "the address flag mngtmpaddr is not supported"},
+    {"noprefixroute", 0, IMPORT_DIAG_SETTING_DROPPED,
+     "noprefixroute is not supported; a /32 or /128 VIP creates no prefix route"},
+    {"autojoin", 0, IMPORT_DIAG_SETTING_DROPPED, "the address flag autojoin is not supported"},
     {"no_track", 0, IMPORT_DIAG_SETTING_DROPPED,
-     "no_track: an address that is taken away is put back"},
-    {"preferred_lft", 1, IMPORT_DIAG_SETTING_DROPPED, "preferred_lft: set by itself"},
-    {"use_vmac", 0, IMPORT_DIAG_SETTING_DROPPED, "use_vmac: see virtual_mac"},
-    {"track_group", 1, IMPORT_DIAG_SETTING_DROPPED, "track_group: no such groups"},
+     "no_track is not supported; regha restores a VIP that another program removes"},
+    {"preferred_lft", 1, IMPORT_DIAG_SETTING_DROPPED,
+     "preferred_lft is ignored, because regha manages address lifetimes"},
+    {"use_vmac", 0, IMPORT_DIAG_SETTING_DROPPED,
+     "use_vmac is not supported per address; set virtual_mac on the virtual router"},
+    {"track_group", 1, IMPORT_DIAG_SETTING_DROPPED, "track groups are not supported"},
 };
 
 static const struct address_option *find_address_option(const char *token)
@@ -55,8 +61,8 @@ static void check_address_interface(struct import_source_file *source,
     if (router_interface == NULL || strcmp(router_interface, quoted_interface) != 0)
         import_rule_add_diag(
             source, IMPORT_DIAG_NEEDS_REVIEW, line,
-            "dev: addresses are on the interface of the adverts; on another one they "
-            "need a virtual router of their own, in the same group");
+            "dev is ignored, because VIPs are always on the VRRP interface; for another "
+            "interface, add a virtual router in the same group");
 }
 
 static void check_address_options(struct import_source_file *source,
@@ -73,7 +79,7 @@ static void check_address_options(struct import_source_file *source,
             check_address_interface(source, line, router, line->tokens[i++]);
         } else {
             import_rule_add_diag(source, IMPORT_DIAG_SETTING_DROPPED, line,
-                                 "what follows the address");
+                                 "the options after the address are ignored");
             return;
         }
     }
@@ -91,13 +97,13 @@ static bool read_address(struct import_source_file *source, const struct import_
         return true;
     if (host == NULL || address_parse(host, ret_address) < 0) {
         import_rule_add_diag(source, IMPORT_DIAG_INVALID_INPUT, line,
-                             "is no address, and is left out");
+                             "not imported: not a valid IP address");
         return false;
     }
     import_rule_add_diag(
         source, IMPORT_DIAG_SETTING_CHANGED, line,
-        "without its prefix, which is a number up to 32, or 128 of IPv6: keepalived "
-        "does without it, too");
+        "the prefix length is ignored, as in keepalived, because it is not a number "
+        "up to 32 (128 for IPv6)");
     return true;
 }
 
@@ -114,9 +120,10 @@ static void parse_address_line(struct import_source_file *source,
     if (!is_excluded && router->family == 0)
         router->family = address.family;
     if (!is_excluded && router->family != address.family) {
-        import_rule_add_diag(source, IMPORT_DIAG_NEEDS_REVIEW, line,
-                             "left out, as by keepalived: an instance has the family of its first "
-                             "address; add it to the addresses once no keepalived is left");
+        import_rule_add_diag(
+            source, IMPORT_DIAG_NEEDS_REVIEW, line,
+            "ignored, as in keepalived, because its family differs from the instance's "
+            "first address; add it to addresses after the migration");
         return;
     }
     struct import_list *const list = is_excluded ? &router->excluded_addresses : &router->addresses;
@@ -126,8 +133,9 @@ static void parse_address_line(struct import_source_file *source,
             source->arena, list, import_model_quote_string(source->arena, address_text), line->loc))
         import_rule_add_diag(
             source, IMPORT_DIAG_NEEDS_REVIEW, line,
-            "is there already: keepalived names it twice, and drops adverts that do "
-            "not; take it out of every keepalived.conf before you migrate");
+            "duplicate address: keepalived advertises it twice and drops advertisements "
+            "that list it once; remove the duplicate from every keepalived.conf before "
+            "you migrate");
     check_address_options(source, line, 1, router);
 }
 
@@ -183,20 +191,21 @@ static void parse_priority_statement(struct import_source_file *source,
     router->original_priority = priority;
     router->is_address_owner = priority == PRIORITY_ADDRESS_OWNER;
     if (router->is_address_owner) {
-        import_rule_add_diag(
-            source, IMPORT_DIAG_SETTING_CHANGED, statement,
-            "254: 255 says that the node owns the addresses and takes them whenever it starts; "
-            "write 255 if it does");
+        import_rule_add_diag(source, IMPORT_DIAG_SETTING_CHANGED, statement,
+                             "imported as 254, because 255 marks the address owner, which preempts "
+                             "whenever it starts; set 255 if you want that");
         priority = VRRP_PRIORITY_MAX;
     }
     if (priority < 1 || priority > PRIORITY_ADDRESS_OWNER) {
-        import_rule_add_diag(source, IMPORT_DIAG_SETTING_CHANGED, statement,
-                             "100: it must be 1 to 255, and keepalived takes its default instead");
+        import_rule_add_diag(
+            source, IMPORT_DIAG_SETTING_CHANGED, statement,
+            "imported as keepalived's default of 100, because the priority must be 1 to 255");
         router->original_priority = priority = PRIORITY_DEFAULT;
     }
     if (priority < VRRP_PRIORITY_HEALTHY_MIN) {
-        import_rule_add_diag(source, IMPORT_DIAG_SETTING_CHANGED, statement,
-                             "9: lower ones say that a node is degraded");
+        import_rule_add_diag(
+            source, IMPORT_DIAG_SETTING_CHANGED, statement,
+            "imported as 9, because regha reserves priorities 1 to 8 for unhealthy nodes");
         priority = VRRP_PRIORITY_HEALTHY_MIN;
     }
     import_model_set_value(&router->priority, import_model_format_number(source->arena, priority),
@@ -212,8 +221,9 @@ static void parse_advert_interval_statement(struct import_source_file *source,
     if (!import_rule_parse_seconds(source, statement, &interval_us))
         return;
     if (interval_us < ADVERT_INTERVAL_MIN_US || interval_us > ADVERT_INTERVAL_MAX_US) {
-        import_rule_add_diag(source, IMPORT_DIAG_SETTING_DROPPED, statement,
-                             "it must be 0.01 to 255 seconds, and keepalived ignores it");
+        import_rule_add_diag(
+            source, IMPORT_DIAG_SETTING_DROPPED, statement,
+            "ignored, as in keepalived, because the interval must be 0.01 to 255 seconds");
         return;
     }
     router->advert_interval_us = interval_us;
@@ -249,7 +259,7 @@ static void parse_preempt_delay_statement(struct import_source_file *source,
                                    &delay_us) &&
         delay_us > PREEMPT_DELAY_MAX_US)
         import_rule_add_diag(source, IMPORT_DIAG_SETTING_DROPPED, statement,
-                             "keepalived ignores more than 1000 seconds");
+                             "ignored, as in keepalived, because the value exceeds 1000 seconds");
     else
         import_rule_read_nonzero_duration(source, statement,
                                           &router->values[IMPORT_SETTING_PREEMPT_DELAY]);
@@ -288,8 +298,9 @@ static void parse_password_statement(struct import_source_file *source,
     if (token == NULL)
         return;
     if (strlen(token) > PASSWORD_LENGTH_MAX)
-        import_rule_add_redacted_diag(source, IMPORT_DIAG_SETTING_CHANGED, statement,
-                                      "cut to the 8 characters that were ever sent");
+        import_rule_add_redacted_diag(
+            source, IMPORT_DIAG_SETTING_CHANGED, statement,
+            "the password is truncated to 8 characters, as keepalived does");
     import_model_set_value(
         &router->values[IMPORT_SETTING_VRRPV2_PASSWORD],
         import_model_quote_string(source->arena,
@@ -310,13 +321,13 @@ static void parse_auth_type_statement(struct import_source_file *source,
     if (strcmp(token, "AH") == 0)
         import_rule_add_diag(
             source, IMPORT_DIAG_NEEDS_REVIEW, statement,
-            "authentication by IPsec AH is refused, for no VRRP since 2004 has it: "
-            "change every keepalived.conf to PASS or to none before you migrate, else "
-            "two nodes are Active");
+            "AH authentication is not supported (RFC 3768 removed it): change every "
+            "keepalived.conf to PASS or no authentication before you migrate, to avoid a "
+            "split brain");
     else if (strcmp(token, "PASS") != 0)
-        import_rule_add_diag(
-            source, IMPORT_DIAG_SETTING_DROPPED, statement,
-            "neither PASS nor AH, so keepalived ignores it: a password is sent only with PASS");
+        import_rule_add_diag(source, IMPORT_DIAG_SETTING_DROPPED, statement,
+                             "ignored, as in keepalived, because the type is neither PASS nor AH; "
+                             "a password is sent only with PASS");
 }
 
 static void parse_authentication_statement(struct import_source_file *source,
@@ -347,14 +358,16 @@ static void check_authentication(struct import_source_file *source,
         if (strcmp(line->tokens[0], "authentication") == 0)
             statement = line;
     if (type == NULL && router->values[IMPORT_SETTING_VRRPV2_PASSWORD].text != NULL)
-        import_rule_add_diag(source, IMPORT_DIAG_SETTING_DROPPED, statement,
-                             "its password: without an auth_type keepalived sends none");
+        import_rule_add_diag(
+            source, IMPORT_DIAG_SETTING_DROPPED, statement,
+            "the password is ignored, because keepalived sends none without auth_type");
     if (type == NULL || strcmp(type, "PASS") != 0)
         router->values[IMPORT_SETTING_VRRPV2_PASSWORD].text = NULL;
     if (router->values[IMPORT_SETTING_VRRPV2_PASSWORD].text != NULL && !source->is_strict_mode)
-        import_rule_add_diag(source, IMPORT_DIAG_SETTING_CHANGED, statement,
-                             "legacy_password, in clear as it was: it travels in clear, too, and "
-                             "protects from nothing; leave it out once no keepalived is left");
+        import_rule_add_diag(
+            source, IMPORT_DIAG_SETTING_CHANGED, statement,
+            "imported as legacy_password, which is stored and sent in plain text and "
+            "gives no protection; remove it after the migration");
 }
 
 /*
@@ -372,7 +385,7 @@ static const char *parse_unicast_address(struct import_source_file *source,
 
     if (token == NULL || address_parse(token, &address) < 0) {
         import_rule_add_diag(source, IMPORT_DIAG_INVALID_INPUT, statement,
-                             "is no address, and is left out");
+                             "not imported: not a valid IP address");
         return NULL;
     }
     if (router->family == 0)
@@ -380,7 +393,7 @@ static const char *parse_unicast_address(struct import_source_file *source,
     if (router->family != address.family) {
         import_rule_add_diag(
             source, IMPORT_DIAG_INVALID_INPUT, statement,
-            "left out, as by keepalived: it is not of the family of the instance's "
+            "ignored, as in keepalived, because its family differs from the instance's "
             "first address");
         return NULL;
     }
@@ -399,8 +412,9 @@ static void parse_unicast_peers_statement(struct import_source_file *source,
             continue;
         import_model_list_append(source->arena, &router->unicast_peers, host, peer->loc);
         if (peer->token_count > 1)
-            import_rule_add_diag(source, IMPORT_DIAG_SETTING_DROPPED, peer,
-                                 "what follows the address: packets must have TTL 255");
+            import_rule_add_diag(
+                source, IMPORT_DIAG_SETTING_DROPPED, peer,
+                "the options after the address are ignored; advertisements must have TTL 255");
     }
     if (router->unicast_peers.count > 0)
         import_model_set_value(&router->values[IMPORT_SETTING_TRANSPORT], "\"unicast\"",
@@ -432,8 +446,9 @@ static void parse_virtual_mac_statement(struct import_source_file *source,
 
     import_model_set_value(&router->values[IMPORT_SETTING_VIRTUAL_MAC], "true", statement->loc);
     if (statement->token_count > 1)
-        import_rule_add_diag(source, IMPORT_DIAG_SETTING_CHANGED, statement,
-                             "virtual_mac: the interface and its MAC have fixed names");
+        import_rule_add_diag(
+            source, IMPORT_DIAG_SETTING_CHANGED, statement,
+            "imported as virtual_mac; regha chooses the interface name and MAC address");
 }
 
 static void parse_garp_repeat_statement(struct import_source_file *source,
@@ -445,7 +460,8 @@ static void parse_garp_repeat_statement(struct import_source_file *source,
     if (!import_rule_parse_number(source, statement, &repeat))
         return;
     if (repeat < 1 || repeat > GARP_REPEAT_MAX)
-        import_rule_add_diag(source, IMPORT_DIAG_SETTING_CHANGED, statement, "must be 1 to 20");
+        import_rule_add_diag(source, IMPORT_DIAG_SETTING_CHANGED, statement,
+                             "adjusted, because announce.repeat must be 1 to 20");
     repeat = repeat < 1 ? 1 : repeat > GARP_REPEAT_MAX ? GARP_REPEAT_MAX : repeat;
     import_model_set_value(&router->values[IMPORT_SETTING_GARP_REPEAT],
                            import_model_format_number(source->arena, repeat), statement->loc);
@@ -453,7 +469,7 @@ static void parse_garp_repeat_statement(struct import_source_file *source,
 
 static const struct import_keyword_rule instance_rules[] = {
     {"state", .handler = parse_initial_state_statement,
-     .reason = "nothing to set: the greatest priority decides"},
+     .reason = "regha has no initial state; the node with the highest priority becomes Active"},
     {"interface", .parse_value = import_rule_read_text, .setting = IMPORT_SETTING_INTERFACE},
     {"virtual_router_id", .handler = parse_vrid_statement},
     {"priority", .handler = parse_priority_statement},
@@ -468,7 +484,7 @@ static const struct import_keyword_rule instance_rules[] = {
     {"virtual_ipaddress virtual_ipaddress_excluded", .handler = parse_virtual_addresses_statement,
      .requires_block = true},
     {"no_virtual_ipaddress", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW,
-     .reason = "a virtual router has one address at least"},
+     .reason = "not supported; a virtual router needs at least one VIP"},
     {"unicast_peer", .handler = parse_unicast_peers_statement, .requires_block = true},
     {"unicast_src_ip", .handler = parse_source_address_statement},
     {"unicast_ttl", .handler = parse_unicast_ttl_statement},
@@ -478,51 +494,60 @@ static const struct import_keyword_rule instance_rules[] = {
     {"track_script track_process", .handler = import_track_handle_track_script,
      .requires_block = true},
     {"track_file", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW, .requires_block = true,
-     .reason =
-         "no number in a file changes a priority: a probe of type file looks at a file's age, one "
-         "of type exec at anything"},
+     .reason = "regha cannot take a priority from a file; use a file probe to check a "
+               "file's age, or an exec probe for its content"},
     {"track_bfd", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW, .requires_block = true,
-     .reason = "no BFD: a short advert_interval finds a silent node as fast"},
-    {"track_src_ip", .reason = "always: without its address a node is no candidate"},
+     .reason = "BFD is not supported; use a short advert_interval for fast failure detection"},
+    {"track_src_ip",
+     .reason = "not needed; a node that loses its own address always leaves the election"},
     {"dont_track_primary", .diag_kind = IMPORT_DIAG_SETTING_CHANGED,
-     .reason = "the interface is always watched: a node without a link is no candidate"},
+     .reason = "not supported; a node whose interface loses its link always leaves the election"},
     {"use_vmac", .handler = parse_virtual_mac_statement},
-    {"use_vmac_addr", .reason = "with virtual_mac all addresses are on the virtual MAC"},
-    {"vmac_xmit_base", .reason = "adverts choose their way by themselves"},
+    {"use_vmac_addr",
+     .reason = "not needed; with virtual_mac, all VIPs use the virtual MAC address"},
+    {"vmac_xmit_base",
+     .reason = "not needed; regha chooses the interface that sends advertisements"},
     {"use_ipvlan", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW,
-     .reason = "no ipvlan: virtual_mac is the nearest"},
+     .reason = "ipvlan is not supported; the closest option is virtual_mac"},
     {"garp_master_repeat", .handler = parse_garp_repeat_statement},
     {"garp_master_refresh", .parse_value = import_rule_read_duration,
      .setting = IMPORT_SETTING_GARP_REFRESH},
-    {"garp_*", .reason = "announcements are repeated and paced by themselves"},
+    {"garp_*", .reason = "not supported; regha sets the timing of gratuitous ARP automatically"},
     {"notify notify_master notify_backup notify_fault notify_stop",
      .handler = import_notify_handle_statement},
-    {"notify_priority_changes", .reason = "show history and the metrics tell them"},
-    {"notify_*", .reason = "no such event: the journal and the metrics tell it"},
-    {"smtp_alert", .reason = "no mail is sent: alert rules for Prometheus are shipped"},
-    {"skip_check_adv_addr", .reason = "lists are compared and counted without delay"},
+    {"notify_priority_changes",
+     .reason = "no script runs on priority changes; see \"reghactl show history\" and the "
+               "metrics"},
+    {"notify_*", .reason = "regha runs no script for this event; use the journal or the metrics"},
+    {"smtp_alert", .reason = "regha sends no email; use the included Prometheus alert rules"},
+    {"skip_check_adv_addr", .reason = "not needed; regha always compares the advertised addresses"},
     {"lower_prio_no_advert",
-     .reason = "a lower router is answered at once, RFC 9568 section 6.4.3"},
-    {"higher_prio_send_advert", .reason = "always, so that the winner announces last"},
+     .reason = "not supported; regha always replies to a lower-priority advertisement at "
+               "once (RFC 9568 section 6.4.3)"},
+    {"higher_prio_send_advert",
+     .reason = "not needed; regha always does this, so that the winner sends the last "
+               "gratuitous ARP"},
     {"strict_mode", .handler = parse_strict_mode_statement,
-     .reason = "RFC 9568 is kept, and addresses are always answered for"},
+     .reason = "not needed; regha follows RFC 9568, and always accepts traffic to the VIPs"},
     {"accept", .reason = "always"},
     {"no_accept", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW,
-     .reason = "addresses are always answered for: filter in the firewall what is to be refused"},
+     .reason = "not supported; regha always accepts traffic to the VIPs, so block unwanted "
+               "traffic in the firewall"},
     {"down_timer_adverts", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW,
-     .reason =
-         "always 3, RFC 9568 section 6.1: make it 3 in every keepalived.conf before you migrate"},
+     .reason = "regha always waits for 3 missed advertisements (RFC 9568 section 6.1): set "
+               "3 in every keepalived.conf before you migrate"},
     {"virtual_routes", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW, .requires_block = true,
-     .reason = "no routes are moved: set them from an on_transition program"},
+     .reason = "regha does not manage routes; set them from an on_transition hook"},
     {"virtual_rules", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW, .requires_block = true,
-     .reason = "no rules are moved: set them from an on_transition program"},
-    {"promote_secondaries", .reason = "addresses of /32 and /128 never take others away"},
+     .reason = "regha does not manage routing rules; set them from an on_transition hook"},
+    {"promote_secondaries",
+     .reason = "not needed; removing a /32 or /128 VIP never removes other addresses"},
     {"lvs_sync_daemon_interface", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW,
-     .reason = "no LVS: leave it to keepalived"},
-    {"native_ipv6", .reason = "the addresses say it"},
-    {"debug", .reason = "reghad --log-level"},
-    {"kernel_rx_buf_size", .reason = "sized by itself"},
-    {"linkbeat_use_polling", .reason = "the kernel tells of links"},
+     .reason = "LVS is not supported; keep using keepalived for it"},
+    {"native_ipv6", .reason = "not needed; regha takes the address family from the VIPs"},
+    {"debug", .reason = "use reghad --log-level instead"},
+    {"kernel_rx_buf_size", .reason = "not needed; regha sizes its receive buffers automatically"},
+    {"linkbeat_use_polling", .reason = "not needed; regha gets link changes from the kernel"},
     {.keyword = NULL},
 };
 
@@ -556,11 +581,13 @@ static const char *choose_router_name(struct import_source_file *source,
                                  : format_default_router_name(source, statement);
 
     if (name != NULL && strcmp(name, original_name) != 0)
-        import_rule_add_diag(source, IMPORT_DIAG_SETTING_CHANGED, statement,
-                             "a name has 31 letters, digits, '.', '_' and '-' at most");
+        import_rule_add_diag(
+            source, IMPORT_DIAG_SETTING_CHANGED, statement,
+            "renamed, because a name may have at most 31 letters, digits, '.', '_' and '-'");
     if (name != NULL && is_router_name_taken(source, name))
-        import_rule_add_diag(source, IMPORT_DIAG_NEEDS_REVIEW, statement,
-                             "another one has this name");
+        import_rule_add_diag(
+            source, IMPORT_DIAG_NEEDS_REVIEW, statement,
+            "another instance has the same name; rename one of the virtual routers");
     return name;
 }
 
@@ -573,8 +600,9 @@ static bool is_instance_accepted_by_keepalived(struct import_source_file *source
     const struct import_router *other_router = source->routers;
 
     if (statement->token_count != 2) {
-        import_rule_add_diag(source, IMPORT_DIAG_INVALID_INPUT, statement,
-                             "left out, as by keepalived: an instance has a name of one word");
+        import_rule_add_diag(
+            source, IMPORT_DIAG_INVALID_INPUT, statement,
+            "ignored, as in keepalived, because an instance needs a name of one word");
         return false;
     }
     while (other_router != NULL && strcmp(other_router->original_name, statement->tokens[1]) != 0)
@@ -582,7 +610,7 @@ static bool is_instance_accepted_by_keepalived(struct import_source_file *source
     if (other_router != NULL)
         import_rule_add_diag(
             source, IMPORT_DIAG_INVALID_INPUT, statement,
-            "left out, as by keepalived: there is an instance of this name before it");
+            "ignored, as in keepalived, because an earlier instance has the same name");
     return other_router == NULL;
 }
 
@@ -600,7 +628,7 @@ void import_instance_handle_block(struct import_source_file *source,
         count++;
     if (router == NULL || count == ROUTERS_MAX) {
         import_rule_add_diag(source, IMPORT_DIAG_NEEDS_REVIEW, statement,
-                             "more than 255 instances: left out");
+                             "not imported: regha supports at most 255 instances");
         return;
     }
     router->name = choose_router_name(source, statement);

@@ -13,11 +13,9 @@
 
 static const char usage[] =
     "usage: regha-import [--] [NAME[@ADDRESS]=]FILE ...\n"
-    "\n"
-    "Prints what keepalived.conf files say as a regha.conf; one FILE per node.\n"
-    "The same as reghad --import FILE ...: see reghad(8).\n"
-    "\n"
-    "  -h, --help     print this\n"
+    "\nConverts keepalived.conf files, one per node, and prints a regha.conf.\n"
+    "Equivalent to reghad --import FILE ...; see reghad(8).\n"
+    "\n  -h, --help     print this help\n"
     "  -V, --version  print the version\n";
 
 /*

@@ -150,9 +150,10 @@ static void infer_missing_node_addresses(struct import_merged_config *config,
         if (node->address.text == NULL)
             node->address = infer_node_address(config, sources, count, i);
         if (node->address.text == NULL)
-            import_diag_add(sources->diags, IMPORT_DIAG_NEEDS_REVIEW, node->address.loc, node->name,
-                            "its address is not in the file: complete it, or say "
-                            "NAME@ADDRESS=FILE");
+            import_diag_add(
+                sources->diags, IMPORT_DIAG_NEEDS_REVIEW, node->address.loc, node->name,
+                "the file does not contain this node's IP address; fill it in, or import the "
+                "file as NAME@ADDRESS=FILE");
     }
 }
 
@@ -168,8 +169,8 @@ static void add_unicast_peer_node(struct import_merged_config *config,
         return;
     node->address = (struct import_value){peer->text, peer->loc};
     import_diag_add(source->diags, IMPORT_DIAG_NEEDS_REVIEW, peer->loc, peer->text,
-                    "a node of which this file says no more: complete its name and its "
-                    "priority, or give its file, too");
+                    "the name and priority of this peer are unknown; fill them in, or import its "
+                    "keepalived.conf too");
 }
 
 /*
@@ -186,10 +187,11 @@ static void warn_if_peer_not_in_all_instances(const struct import_source_file *s
                              import_model_list_contains(&other->unicast_peers, peer->text)))
         other = other->next;
     if (other != NULL)
-        import_diag_add(source->diags, IMPORT_DIAG_NEEDS_REVIEW, peer->loc, peer->text,
-                        "is not a peer of every instance, but each node runs all virtual routers: "
-                        "if it is a further address of another node, move it to the addresses of "
-                        "that one");
+        import_diag_add(
+            source->diags, IMPORT_DIAG_NEEDS_REVIEW, peer->loc, peer->text,
+            "is a peer of only some instances, but in regha every node runs all virtual "
+            "routers; if this is a second address of another node, move it to that "
+            "node's addresses");
 }
 
 /* Adds nodes that appear only as unicast peers, for which only an address is known. */
@@ -248,9 +250,9 @@ static void report_difference_between_nodes(struct merge_state *merge_state, con
 
     snprintf(reason, sizeof(reason),
              is_setting_dropped
-                 ? "is not in %s:%u, and must be the same on every node: left out"
-                 : "differs from %s:%u, and must be the same on every node: that one's is "
-                   "taken",
+                 ? "not imported: it is missing from %s:%u, and must be the same on every node"
+                 : "differs from %s:%u, whose value is used because it must be the same on "
+                   "every node",
              first.file ? first.file : "", first.line);
     import_diag_add(merge_state->diags, IMPORT_DIAG_NEEDS_REVIEW, other, keyword, reason);
 }
@@ -296,14 +298,15 @@ static void report_list_differences(struct merge_state *merge_state, const char 
 {
     for (const struct import_list_item *item = other->first; item != NULL; item = item->next)
         if (!import_model_list_contains(first, item->text))
-            import_diag_add(merge_state->diags, IMPORT_DIAG_NEEDS_REVIEW, item->loc, keyword,
-                            "is not in the first node's list, and must be the same on every node: "
-                            "left out");
+            import_diag_add(
+                merge_state->diags, IMPORT_DIAG_NEEDS_REVIEW, item->loc, keyword,
+                "not imported: this entry is missing on the first node, and the list must be "
+                "the same on every node");
     for (const struct import_list_item *item = first->first; item != NULL; item = item->next)
         if (!import_model_list_contains(other, item->text))
-            import_diag_add(merge_state->diags, IMPORT_DIAG_NEEDS_REVIEW, item->loc, keyword,
-                            "is not in another node's list, and must be the same on every node: "
-                            "taken");
+            import_diag_add(
+                merge_state->diags, IMPORT_DIAG_NEEDS_REVIEW, item->loc, keyword,
+                "imported for all nodes, although this entry is missing on another node");
 }
 
 static bool is_same_vrid(const struct import_router *a, const struct import_router *b)
@@ -385,9 +388,10 @@ static struct import_router *merge_router(struct merge_state *merge_state,
 
     if (first == NULL) {
         if (source)
-            import_diag_add(merge_state->diags, IMPORT_DIAG_NEEDS_REVIEW, router->loc,
-                            router->original_name,
-                            "is not in the first node's file: regha runs it on every node");
+            import_diag_add(
+                merge_state->diags, IMPORT_DIAG_NEEDS_REVIEW, router->loc, router->original_name,
+                "this instance is missing from the first node's file, but regha runs it on "
+                "every node");
         import_model_add_router(&merge_state->config->routers, router);
         return router;
     }
@@ -453,10 +457,11 @@ static void assign_node_priorities(struct merge_state *merge_state,
         const char *const priority = find_first_router_in_group(source, router)->priority.text;
 
         if (!import_diag_streq(router->priority.text, priority))
-            import_diag_add(merge_state->diags, IMPORT_DIAG_NEEDS_REVIEW, router->priority.loc,
-                            router->original_name,
-                            "its priority differs from that of its group's first instance, and a "
-                            "group has one election: that one is taken");
+            import_diag_add(
+                merge_state->diags, IMPORT_DIAG_NEEDS_REVIEW, router->priority.loc,
+                router->original_name,
+                "the priority of the sync group's first instance is used instead of this "
+                "one's, because a group has a single election");
         if (router->merged_router != NULL && !import_diag_streq(priority, node->priority.text))
             import_model_list_append(merge_state->arena, &router->merged_router->node_priorities,
                                      import_model_format_string(
@@ -477,10 +482,10 @@ static void warn_if_priorities_collide(struct merge_state *merge_state,
             if (a->merged_router == b->merged_router &&
                 a->original_priority != b->original_priority &&
                 import_diag_streq(a->priority.text, b->priority.text))
-                import_diag_add(merge_state->diags, IMPORT_DIAG_NEEDS_REVIEW, b->priority.loc,
-                                b->original_name,
-                                "two nodes have one priority now, which keepalived told apart: "
-                                "give them others in the old order, 9 to 254");
+                import_diag_add(
+                    merge_state->diags, IMPORT_DIAG_NEEDS_REVIEW, b->priority.loc, b->original_name,
+                    "two nodes had different priorities in keepalived but now have the same; "
+                    "assign priorities from 9 to 254 in the original order");
 }
 
 /*
@@ -501,11 +506,11 @@ static void assign_node_interface(struct merge_state *merge_state,
         if (node->interface.text == NULL)
             node->interface = *node_interface;
         else if (!import_diag_streq(node->interface.text, node_interface->text))
-            import_diag_add(merge_state->diags, IMPORT_DIAG_NEEDS_REVIEW, router->loc,
-                            router->original_name,
-                            "its interface differs from node to node, and so does that of another "
-                            "one, for which a node has one key: each is put where the network of "
-                            "its first address is");
+            import_diag_add(
+                merge_state->diags, IMPORT_DIAG_NEEDS_REVIEW, router->loc, router->original_name,
+                "several instances use different interfaces on different nodes, but a node "
+                "has only one interface key; regha picks the interface whose subnet contains "
+                "the first VIP");
         merge_state->has_interface_conflict |=
             !import_diag_streq(node->interface.text, node_interface->text);
     }
@@ -555,8 +560,8 @@ static void merge_ipv4_and_ipv6_routers(struct merge_state *merge_state,
         import_model_list_append(merge_state->arena, &router->addresses, item->text, item->loc);
     import_diag_add(merge_state->diags, IMPORT_DIAG_SETTING_CHANGED, other->loc,
                     other->original_name,
-                    "has the VRID of another instance, of the other family: one virtual router "
-                    "has both");
+                    "merged into one dual-stack virtual router with the instance that has the "
+                    "same VRID in the other address family");
 }
 
 static void join_dual_stack_routers(struct merge_state *merge_state)

@@ -67,7 +67,8 @@ void import_notify_handle_statement(struct import_source_file *source,
 
     if (command == NULL || command[0] == '\0' || state == IMPORT_NOTIFY_STATE_COUNT ||
         !is_printable(command)) {
-        import_rule_add_diag(source, IMPORT_DIAG_INVALID_INPUT, statement, "names no script");
+        import_rule_add_diag(source, IMPORT_DIAG_INVALID_INPUT, statement,
+                             "the script path is missing");
         return;
     }
     if (import_token_has_curly_quote(command)) {
@@ -78,22 +79,22 @@ void import_notify_handle_statement(struct import_source_file *source,
     if (is_vrrp_state_name(import_tree_get_token(statement, 2))) {
         import_rule_add_diag(
             source, IMPORT_DIAG_INVALID_INPUT, statement,
-            "left out, as by keepalived: its second word is a user, and there is none "
-            "of this name; a command with arguments stands in quotes");
+            "ignored, as in keepalived, because the second word must be an existing "
+            "user; put a command with arguments in quotes");
         return;
     }
     if (router->notify_scripts[state].text != NULL) {
-        import_rule_add_diag(source, IMPORT_DIAG_SETTING_DROPPED, statement,
-                             "keepalived ignores it: the first line of the kind counts");
+        import_rule_add_diag(
+            source, IMPORT_DIAG_SETTING_DROPPED, statement,
+            "ignored, as in keepalived, because only the first line with this keyword is used");
         return;
     }
     router->notify_scripts[state] = (struct import_value){command, statement->loc};
     router->script_user[state] = import_tree_get_token(statement, 2);
     if (statement->token_count > 2)
-        import_rule_add_diag(
-            source, IMPORT_DIAG_SETTING_CHANGED, statement,
-            "its user: all programs run as hook_user, regha-hook if nothing is said; "
-            "where there is no such user keepalived ignores the line");
+        import_rule_add_diag(source, IMPORT_DIAG_SETTING_CHANGED, statement,
+                             "the user is ignored, because all scripts run as hook_user (default "
+                             "regha-hook); keepalived skips this line if the user does not exist");
 }
 
 static const char *get_generic_notify_script_path(const struct import_router *router)
@@ -135,8 +136,10 @@ void import_notify_report_missing_wrappers(const struct import_merged_config *co
             import_model_format_string(diags->arena, WRAPPER_SCRIPT_PATH_FORMAT, router->name);
         if (needs_wrapper_script(router) && path != NULL &&
             host->find_program(host->owner, path, found) < 0)
-            import_diag_add(diags, IMPORT_DIAG_NEEDS_REVIEW, router->loc, path,
-                            "is not there: save it on every node as it is printed, mode 0755");
+            import_diag_add(
+                diags, IMPORT_DIAG_NEEDS_REVIEW, router->loc, path,
+                "this wrapper script does not exist yet; copy it from the generated file to "
+                "every node, with mode 0755");
     }
 }
 
@@ -145,8 +148,8 @@ void import_notify_write_wrapper_script(const struct import_router *router, FILE
     if (!needs_wrapper_script(router))
         return;
     fprintf(out,
-            "\n# To be saved as " WRAPPER_SCRIPT_PATH_FORMAT
-            ", mode 0755; it is told each change:\n#\n",
+            "\n# Save this script as " WRAPPER_SCRIPT_PATH_FORMAT
+            " with mode 0755. It runs on every state change:\n#\n",
             router->name);
     fputs("#     #!/bin/sh\n#     # Arguments: INSTANCE name state priority.\n#     case $3 in\n",
           out);

@@ -131,7 +131,7 @@ int import_other_daemon_read_vrids(const struct import_host_ops *host, const cha
         .path = path, .node_name = host->name, .host = host, .arena = arena, .diags = &diags};
 
     if (arena == NULL)
-        return err_set(err, ENOMEM, "no memory");
+        return err_set(err, ENOMEM, "out of memory");
     const struct import_statement *const root = import_text_parse_file(&params, err);
     ret_vrids->count = 0;
     for (const struct import_statement *statement = root;

@@ -28,8 +28,8 @@ static void apply_default_priority(struct import_source_file *source, struct imp
     if (router->is_initial_state_master)
         import_rule_add_diag(
             source, IMPORT_DIAG_SETTING_CHANGED, instance,
-            "priority 254: without one keepalived gives \"state MASTER\" 255, which "
-            "says that the node owns the addresses; write 255 if it does");
+            "imported with priority 254; keepalived gives \"state MASTER\" without a "
+            "priority 255, which marks the address owner; set 255 if you want that");
 }
 
 /* Fills in missing values from global_defs, or else from keepalived's defaults. */
@@ -71,8 +71,9 @@ static void round_advert_interval(struct import_source_file *source, struct impo
         interval_us = resolution_us;
     if (interval_us != configured_interval_us)
         import_diag_add(source->diags, IMPORT_DIAG_SETTING_CHANGED, value->loc, "advert_int",
-                        uses_whole_seconds ? "a whole second, which is what version 2 counts"
-                                           : "a multiple of 10ms");
+                        uses_whole_seconds
+                            ? "rounded to whole seconds, which VRRP version 2 requires"
+                            : "rounded to a multiple of 10ms");
     if (interval_us * 1000 > VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS)
         import_rule_add_diag(source, IMPORT_DIAG_NEEDS_REVIEW, instance,
                              "advert_int must be at most 40s");
@@ -90,15 +91,14 @@ static void report_excluded_addresses(struct import_source_file *source,
 {
     for (const struct import_list_item *item = router->excluded_addresses.first; item;
          item = item->next)
-        import_diag_add(source->diags, IMPORT_DIAG_NEEDS_REVIEW, item->loc, item->text,
-                        (strchr(item->text, ':') != NULL) != router->has_ipv6
-                            ? "excluded: left out, for a keepalived instance has adverts of one "
-                              "family; add it to the addresses of this virtual router once no "
-                              "keepalived is left"
-                            : "excluded: left out, for all addresses are in the adverts, and "
-                              "keepalived drops those that name others; move it to "
-                              "virtual_ipaddress in every keepalived.conf first, or add it once no "
-                              "keepalived is left");
+        import_diag_add(
+            source->diags, IMPORT_DIAG_NEEDS_REVIEW, item->loc, item->text,
+            (strchr(item->text, ':') != NULL) != router->has_ipv6
+                ? "this excluded address is not imported, because a keepalived instance "
+                  "advertises only one address family; add it to addresses after the migration"
+                : "this excluded address is not imported, because regha advertises all VIPs "
+                  "and keepalived would drop those advertisements; move it to "
+                  "virtual_ipaddress in every keepalived.conf, or add it after the migration");
 }
 
 /*
@@ -113,14 +113,14 @@ static void check_unicast_ttl(struct import_source_file *source, const struct im
     if (router->unicast_ttl == 0 && router->has_ipv6)
         import_rule_add_diag(
             source, IMPORT_DIAG_NEEDS_REVIEW, instance,
-            "unicast over IPv6 leaves with the hop limit of the host, mostly 64, and "
-            "regha drops it, so two nodes are Active: write unicast_ttl 255 in every "
-            "keepalived.conf before you migrate");
+            "keepalived sends IPv6 unicast with the host's hop limit (usually 64), which "
+            "regha drops: set unicast_ttl 255 in every keepalived.conf before you "
+            "migrate, to avoid a split brain");
     if (router->unicast_ttl != 0)
         import_rule_add_diag(
             source, IMPORT_DIAG_NEEDS_REVIEW, instance,
-            "unicast_ttl must be 255, or regha drops its adverts, so two nodes are "
-            "Active: change it in every keepalived.conf before you migrate");
+            "regha drops advertisements unless unicast_ttl is 255: change it in every "
+            "keepalived.conf before you migrate, to avoid a split brain");
 }
 
 /* keepalived ignores nopreempt and preempt_delay if they conflict with other settings. */
@@ -137,16 +137,16 @@ static void check_preempt_conflicts(struct import_source_file *source, struct im
         import_diag_streq(preempt->text, "false")) {
         import_rule_add_diag(
             source, IMPORT_DIAG_SETTING_CHANGED, instance,
-            "preempt = true: with \"state MASTER\" or priority 255 keepalived ignores "
-            "nopreempt");
+            "imported with preempt = true, because keepalived ignores nopreempt with "
+            "\"state MASTER\" or priority 255");
         preempt->text = "true";
     }
     if (preempt_delay->text == NULL ||
         !(starts_as_master || is_strict || import_diag_streq(preempt->text, "false")))
         return;
-    import_diag_add(
-        source->diags, IMPORT_DIAG_SETTING_DROPPED, preempt_delay->loc, "preempt_delay",
-        "keepalived ignores it with \"state MASTER\", with nopreempt and in strict mode");
+    import_diag_add(source->diags, IMPORT_DIAG_SETTING_DROPPED, preempt_delay->loc, "preempt_delay",
+                    "ignored, as keepalived does with \"state MASTER\", with nopreempt and in "
+                    "strict mode");
     *preempt_delay = (struct import_value){0};
 }
 
@@ -162,9 +162,10 @@ static void check_instance_settings(struct import_source_file *source, struct im
         router->has_strict_mode_setting ? router->is_strict_mode : source->is_strict_mode;
 
     if (password->text != NULL && is_strict) {
-        import_rule_add_diag(source, IMPORT_DIAG_SETTING_DROPPED, instance,
-                             "its password: in strict mode keepalived 2 sends none; one that still "
-                             "does is seen in \"reghactl show errors\" as authentication");
+        import_rule_add_diag(
+            source, IMPORT_DIAG_SETTING_DROPPED, instance,
+            "the password is ignored, because keepalived 2 sends none in strict mode; if "
+            "yours does, \"reghactl show errors\" counts authentication errors");
         password->text = NULL;
     }
     check_preempt_conflicts(source, router, instance, is_strict);
@@ -172,35 +173,38 @@ static void check_instance_settings(struct import_source_file *source, struct im
         router->notify_scripts[IMPORT_NOTIFY_STATE_FAULT].text != NULL)
         import_rule_add_diag(
             source, IMPORT_DIAG_SETTING_CHANGED, instance,
-            "notify_fault is told when the link is lost; a node whose check fails is "
-            "a Backup, and notify_backup is told");
+            "notify_fault runs only when the link is lost; if a check fails, the node "
+            "becomes a Backup and notify_backup runs");
     round_advert_interval(source, router, instance);
     report_excluded_addresses(source, router);
     check_unicast_ttl(source, router, instance);
     if (password->text != NULL &&
         strcmp(router->values[IMPORT_SETTING_VRRP_VERSION].text, "2") != 0) {
-        import_rule_add_diag(source, IMPORT_DIAG_SETTING_DROPPED, instance,
-                             "its authentication: version 3 has none, keepalived did not send it");
+        import_rule_add_diag(
+            source, IMPORT_DIAG_SETTING_DROPPED, instance,
+            "authentication is ignored, as in keepalived, because VRRP version 3 has none");
         password->text = NULL;
     }
     if (router->values[IMPORT_SETTING_INTERFACE].text == NULL && router->unicast_peers.count == 0)
         import_rule_add_diag(
             source, IMPORT_DIAG_NEEDS_REVIEW, instance,
-            "names no interface, and keepalived does not start with it: see that this "
-            "is the file in use, with the node's name as in its @ lines, and name the "
-            "interface; else it is the one whose network has the first address");
+            "has no interface, so keepalived would not start: check that this is the "
+            "right file and that the node name matches its @ lines; by default regha "
+            "uses the interface whose subnet contains the first VIP");
     if (router->vrid.text == NULL)
         import_rule_add_diag(source, IMPORT_DIAG_NEEDS_REVIEW, instance,
                              "has no virtual_router_id");
     if (router->has_ipv6 && strcmp(router->values[IMPORT_SETTING_VRRP_VERSION].text, "2") == 0)
         import_rule_add_diag(source, IMPORT_DIAG_NEEDS_REVIEW, instance,
-                             "version 2 has no IPv6: say version 3");
+                             "VRRP version 2 does not support IPv6; set version 3");
     if (router->addresses.count == 0)
-        import_rule_add_diag(source, IMPORT_DIAG_NEEDS_REVIEW, instance, "has no address");
-    if (router->addresses.count > VRRP_PARAMS_ADDRESSES_MAX)
         import_rule_add_diag(source, IMPORT_DIAG_NEEDS_REVIEW, instance,
-                             "has more than 20 addresses: make two virtual routers of it, once no "
-                             "keepalived is left");
+                             "has no virtual IP address");
+    if (router->addresses.count > VRRP_PARAMS_ADDRESSES_MAX)
+        import_rule_add_diag(
+            source, IMPORT_DIAG_NEEDS_REVIEW, instance,
+            "has more than 20 addresses; split it into two virtual routers after the "
+            "migration");
 }
 
 void import_resolve_instance_settings(struct import_source_file *source,
@@ -222,8 +226,9 @@ void import_resolve_report_ignored_weights(struct import_source_file *source)
                                            !router->has_sync_group_tracking_weight;
         for (const struct import_list_item *item = router->weighted_scripts.first;
              item != NULL && (router->is_address_owner || group_ignores_weights); item = item->next)
-            import_diag_add(source->diags, IMPORT_DIAG_SETTING_CHANGED, item->loc, item->text,
-                            "required: keepalived ignores a script with a weight where the "
-                            "priority is 255 and in a vrrp_sync_group");
+            import_diag_add(
+                source->diags, IMPORT_DIAG_SETTING_CHANGED, item->loc, item->text,
+                "imported as a required probe, although keepalived ignores a script with a "
+                "weight at priority 255 or in a vrrp_sync_group");
     }
 }

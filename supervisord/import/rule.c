@@ -73,15 +73,15 @@ static void report_unknown_keyword(struct import_source_file *source,
     const enum import_diag_kind kind = is_ascii && !is_nested_block(statement)
                                            ? IMPORT_DIAG_SETTING_DROPPED
                                            : IMPORT_DIAG_INVALID_INPUT;
-    const char *reason = "has no counterpart";
+    const char *reason = "regha has no equivalent setting";
 
     if (!is_ascii)
-        reason = "left out, as by keepalived: its first word has a character that is no plain "
-                 "letter, as a no-break space copied from a page: write the line anew";
+        reason = "ignored, as in keepalived, because the keyword contains a non-ASCII or "
+                 "control character such as a no-break space; retype the line";
     else if (is_nested_block(statement))
-        reason =
-            "left out: there is no such block here, and for keepalived its lines count for the block around it and its \"}\" ends the block "
-            "around it, so it may have ignored lines that are carried: mend the file";
+        reason = "unknown block, not imported; in keepalived its \"}\" closes the enclosing "
+                 "block, so keepalived may have ignored later lines that were imported: "
+                 "correct the file";
     if (may_contain_password(statement))
         import_diag_add(source->diags, kind, statement->loc, "authentication", reason);
     else
@@ -106,7 +106,8 @@ void import_rule_apply(const struct import_keyword_rule *rules, struct import_so
     if (rule->requires_block && !statement->is_block)
         import_rule_add_diag(
             source, IMPORT_DIAG_INVALID_INPUT, statement,
-            "has no \"{ ... }\": keepalived takes what follows for it, and may not start");
+            "the \"{ ... }\" block is missing; keepalived reads the following lines as "
+            "the block, and may not start");
     if (rule->handler != NULL)
         rule->handler(source, statement, target);
     if (rule->parse_value != NULL)
@@ -133,7 +134,7 @@ bool import_rule_parse_number(struct import_source_file *source,
     if (token != NULL && import_token_parse_number(token, ret_number))
         return true;
     import_rule_add_diag(source, IMPORT_DIAG_INVALID_INPUT, statement,
-                         "must have a whole number, and is left out");
+                         "not imported: the value must be an integer");
     return false;
 }
 
@@ -145,7 +146,7 @@ bool import_rule_parse_seconds(struct import_source_file *source,
     if (token != NULL && import_token_parse_seconds(token, ret_us))
         return true;
     import_rule_add_diag(source, IMPORT_DIAG_INVALID_INPUT, statement,
-                         "must have a time in seconds, and is left out");
+                         "not imported: the value must be a time in seconds");
     return false;
 }
 
@@ -162,7 +163,7 @@ void import_rule_read_vrrp_version(struct import_source_file *source,
                                statement->loc);
     else
         import_rule_add_diag(source, IMPORT_DIAG_SETTING_DROPPED, statement,
-                             "neither 2 nor 3, and keepalived ignores it");
+                             "ignored, as in keepalived, because the version must be 2 or 3");
 }
 
 void import_rule_read_duration(struct import_source_file *source,
@@ -203,9 +204,10 @@ void import_rule_handle_multicast_group(struct import_source_file *source,
 
     (void)target;
     if (token != NULL && strcmp(token, "224.0.0.18") != 0 && strcmp(token, "ff02::12") != 0)
-        import_rule_add_diag(source, IMPORT_DIAG_NEEDS_REVIEW, statement,
-                             "the group is always 224.0.0.18 or ff02::12: change it in every "
-                             "keepalived.conf before you migrate");
+        import_rule_add_diag(
+            source, IMPORT_DIAG_NEEDS_REVIEW, statement,
+            "regha always uses the multicast group 224.0.0.18 or ff02::12: change it in "
+            "every keepalived.conf before you migrate");
 }
 
 void import_rule_handle_auth_hmac(struct import_source_file *source,
@@ -214,7 +216,6 @@ void import_rule_handle_auth_hmac(struct import_source_file *source,
     (void)target;
     import_rule_add_redacted_diag(
         source, IMPORT_DIAG_NEEDS_REVIEW, statement,
-        "adverts with such a trailer are refused, and none is sent: leave it "
-        "out in every keepalived.conf before you migrate, else two nodes are "
-        "Active");
+        "HMAC authentication is not supported: remove it from every keepalived.conf "
+        "before you migrate, to avoid a split brain");
 }

@@ -78,19 +78,18 @@ static void parse_include_statement(struct config_reader *config_reader,
         snprintf(path, sizeof(path), "%s%s", pattern[0] == '/' ? "" : config_reader->dir, pattern);
 
     if (length < 0 || (size_t)length >= sizeof(path)) {
-        report_invalid_input(config_reader, loc, pattern,
-                             "the name is too long, nothing is included");
+        report_invalid_input(config_reader, loc, pattern, "not included: the path is too long");
         return;
     }
     if (config_reader->depth >= IMPORT_TEXT_INCLUDE_DEPTH_MAX) {
         report_invalid_input(config_reader, loc, pattern,
-                             "includes within includes, too deep: not read");
+                             "not included: include files are nested too deeply");
         return;
     }
     config_reader->include_loc = loc;
     config_reader->depth++;
     if (host->find_files(host->owner, path, include_file, config_reader) < 0)
-        report_invalid_input(config_reader, loc, pattern, "there is no such file to include");
+        report_invalid_input(config_reader, loc, pattern, "no file matches this include");
     config_reader->depth--;
     config_reader->include_loc = include_loc;
 }
@@ -104,7 +103,7 @@ static void append_definition_line(struct config_reader *config_reader,
     if (config_reader->definition_bytes == 0)
         config_reader->definition_loc = loc;
     if (config_reader->definition_bytes + line_bytes + 2 > DEFINITION_BYTES_MAX) {
-        report_invalid_input(config_reader, loc, "", "a definition of more than 65535 bytes: cut");
+        report_invalid_input(config_reader, loc, "", "a $ definition was truncated to 65535 bytes");
         return;
     }
     if (config_reader->definition_bytes > 0)
@@ -163,8 +162,8 @@ static void read_line(struct config_reader *config_reader, struct import_source_
     if (strstr(line, "auth_pass") && (strstr(line, "_HASH") || strstr(line, "_BANG")))
         report_invalid_input(
             config_reader, loc, "auth_pass",
-            "keepalived 2.2.7 may end its password at $_HASH or $_BANG: see with tcpdump -v "
-            "which one it sends, and write that");
+            "keepalived 2.2.7 may truncate the password at $_HASH or $_BANG; check with "
+            "tcpdump -v which password it sends, and use that");
     if (config_reader->definition_bytes > 0 ||
         (ends_with_backslash(line) && import_expand_is_variable_definition(line))) {
         read_definition_line(config_reader, loc, line);
@@ -173,8 +172,8 @@ static void read_line(struct config_reader *config_reader, struct import_source_
     if (ends_with_backslash(line))
         report_invalid_input(
             config_reader, loc, "\\",
-            "joins lines only in a definition: keepalived takes it for a part of the word "
-            "before it, and reads the next line by itself; so it is here: mend the file");
+            "a backslash continues a line only in a $ definition; like keepalived, the "
+            "import reads the next line separately: correct the file");
     if (pattern != NULL)
         parse_include_statement(config_reader, loc, pattern);
     else
@@ -228,12 +227,12 @@ static const char *find_encoding_error(const struct file *file)
 
     if (has_nul &&
         (strncmp(file->bytes, "\xff\xfe", 2) == 0 || strncmp(file->bytes, "\xfe\xff", 2) == 0))
-        return "is UTF-16, and not read: save it as UTF-8";
+        return "not imported: the file is UTF-16; save it as UTF-8";
     if (has_nul)
-        return "no text: not read";
+        return "not imported: not a text file";
     if (strchr(file->bytes, '\r') != NULL && strchr(file->bytes, '\n') == NULL)
-        return "its lines end with CR alone, and so are one line for keepalived: save it with "
-               "those of Unix";
+        return "the lines end with CR only, so keepalived reads them as one line; save the "
+               "file with LF line endings";
     return NULL;
 }
 
@@ -244,7 +243,7 @@ static int read_config_file(struct config_reader *config_reader, const char *pat
     struct file file;
 
     if (++config_reader->file_count > IMPORT_TEXT_FILES_MAX)
-        return err_set(err, E2BIG, "more than 256 files: not read");
+        return err_set(err, E2BIG, "not imported: the limit is 256 files");
     const int r = params->host->read_file(params->host->owner, path, &file, err);
     if (r < 0)
         return r;
@@ -276,7 +275,7 @@ const struct import_statement *import_text_parse_file(const struct import_text_p
 
     if (config_reader.definition_text == NULL ||
         !import_tree_init(&config_reader.tree, params->arena, params->diags)) {
-        err_set(err, ENOMEM, "no memory");
+        err_set(err, ENOMEM, "out of memory");
         return NULL;
     }
     config_reader.expand.owner = &config_reader;

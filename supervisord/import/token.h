@@ -65,7 +65,7 @@ bool import_token_is_true_value(const char *text);
 bool import_token_has_curly_quote(const char *text);
 
 #define IMPORT_TOKEN_CURLY_QUOTES_WARNING                                                          \
-    "left out, as by keepalived: these curly quotes are part of the name, and there is no such "   \
-    "program; write plain ones"
+    "ignored, as in keepalived, because the curly quotes become part of the program's "            \
+    "name; use straight quotes"
 
 #endif

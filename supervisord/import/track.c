@@ -13,7 +13,8 @@
 #define PROCESS_NAME_LENGTH_MAX 15 /* The kernel truncates process names to this length. */
 #define SHELL_METACHARACTERS    "|&;<>()$`*?[]{}~"
 #define NO_SHELL_WARNING                                                                           \
-    "; keepalived 2 has no shell there, and hands these characters to the program as arguments"
+    "; keepalived 2 uses no shell here, and passes the shell's special characters to the "         \
+    "program as arguments"
 
 /* Appends an argument to the probe's command. */
 static void add_probe_argument(struct import_source_file *source, struct import_probe *probe,
@@ -28,7 +29,7 @@ static void add_probe_argument(struct import_source_file *source, struct import_
                                       .loc = statement->loc};
     if (probe->arguments.count++ == PROBE_ARGUMENTS_MAX)
         import_rule_add_diag(source, IMPORT_DIAG_NEEDS_REVIEW, statement,
-                             "more than 16 arguments: write a program that calls it");
+                             "an exec probe takes at most 16 arguments; use a wrapper script");
     if (probe->arguments.last != NULL)
         probe->arguments.last->next = item;
     else
@@ -79,9 +80,9 @@ static void set_shell_command(struct import_source_file *source, struct import_p
      * No warning is needed if the command starts with a redirection, because keepalived then uses a
      * shell too.
      */
-    const char *const reason =
-        import_model_format_string(source->arena, "run by %s -c%s", probe->program,
-                                   strchr("<>", command[0]) ? "" : NO_SHELL_WARNING);
+    const char *const reason = import_model_format_string(
+        source->arena, "the command now runs through %s -c%s", probe->program,
+        strchr("<>", command[0]) ? "" : NO_SHELL_WARNING);
     if (reason != NULL)
         import_rule_add_diag(source, IMPORT_DIAG_SETTING_CHANGED, statement, reason);
 }
@@ -101,7 +102,7 @@ static void set_probe_program(struct import_source_file *source, struct import_p
     }
     probe->program = import_model_format_string(source->arena, "/COMPLETE/%s", name);
     import_rule_add_diag(source, IMPORT_DIAG_NEEDS_REVIEW, statement,
-                         "this program is not on this machine: complete its path");
+                         "the program was not found on this machine; fill in its absolute path");
 }
 
 /* Returns the part of a path after its last slash. */
@@ -192,7 +193,8 @@ static void convert_script_command(struct import_source_file *source, struct imp
     probe->tcp_url = parse_port_check_command(source, command);
     if (probe->tcp_url != NULL) {
         probe->program = probe->tcp_url;
-        import_rule_add_diag(source, IMPORT_DIAG_SETTING_CHANGED, statement, "a probe of type tcp");
+        import_rule_add_diag(source, IMPORT_DIAG_SETTING_CHANGED, statement,
+                             "imported as a tcp probe");
         return;
     }
     if (needs_shell(command)) {
@@ -233,8 +235,8 @@ static void parse_script_command_statement(struct import_source_file *source,
     if (statement->token_count > 2)
         import_rule_add_diag(
             source, IMPORT_DIAG_SETTING_CHANGED, statement,
-            "the whole line: keepalived 2 runs its first word alone, for a command "
-            "with arguments stands in quotes");
+            "the whole line is imported as the command, although keepalived 2 runs only "
+            "the first word of an unquoted command");
     if (command != NULL)
         convert_script_command(source, target, command, statement);
 }
@@ -267,8 +269,9 @@ static struct import_probe *create_probe(struct import_source_file *source,
         .fall = 1,
     };
     if (probe->name != NULL && strcmp(probe->name, original_name) != 0)
-        import_rule_add_diag(source, IMPORT_DIAG_SETTING_CHANGED, statement,
-                             "a name has 31 letters, digits, '.', '_' and '-' at most");
+        import_rule_add_diag(
+            source, IMPORT_DIAG_SETTING_CHANGED, statement,
+            "renamed, because a name may have at most 31 letters, digits, '.', '_' and '-'");
     return probe->name != NULL ? probe : NULL;
 }
 
@@ -341,16 +344,16 @@ static void warn_weight_unsupported(struct import_source_file *source,
 {
     import_rule_add_diag(
         source, IMPORT_DIAG_SETTING_CHANGED, statement,
-        "no weights: while a probe that is required fails, the node is degraded and "
-        "any healthy one takes over, whatever the priorities are");
+        "weights are not supported; while a required probe fails, any healthy node "
+        "takes over, regardless of priorities");
 }
 
 static void warn_reverse_weight_unsupported(struct import_source_file *source,
                                             const struct import_statement *statement)
 {
     import_rule_add_diag(source, IMPORT_DIAG_NEEDS_REVIEW, statement,
-                         "no reverse: write a program that exits the other way round; it is not in "
-                         "requires");
+                         "reverse is not supported, so the probe was not added to requires; use a "
+                         "script that inverts the exit status");
 }
 
 static void parse_weight_statement(struct import_source_file *source,
@@ -381,12 +384,14 @@ static void apply_probe_defaults(struct import_source_file *source, struct impor
     probe->timeout_us = clamp(probe->timeout_us, PROBE_TIMEOUT_MIN_US, PROBE_TIMEOUT_MAX_US);
     if (probe->timeout_us > probe->interval_us) {
         probe->interval_us = probe->timeout_us;
-        import_rule_add_diag(source, IMPORT_DIAG_SETTING_CHANGED, statement,
-                             "its interval is its timeout: one attempt ends before the next one");
+        import_rule_add_diag(
+            source, IMPORT_DIAG_SETTING_CHANGED, statement,
+            "the interval is raised to the timeout, because checks must not overlap");
     }
     if (probe->program == NULL) {
         probe->program = "/COMPLETE";
-        import_rule_add_diag(source, IMPORT_DIAG_NEEDS_REVIEW, statement, "names no program");
+        import_rule_add_diag(source, IMPORT_DIAG_NEEDS_REVIEW, statement,
+                             "no script or process is specified");
     }
 }
 
@@ -399,8 +404,10 @@ static void parse_process_name_statement(struct import_source_file *source,
         return;
     set_pgrep_command(source, target, name, statement);
     if (statement->token_count > 2)
-        import_rule_add_diag(source, IMPORT_DIAG_SETTING_CHANGED, statement,
-                             "pgrep -x looks for the name alone; with its arguments: pgrep -f");
+        import_rule_add_diag(
+            source, IMPORT_DIAG_SETTING_CHANGED, statement,
+            "imported as pgrep -x, which matches only the process name; use pgrep -f to "
+            "match arguments");
 }
 
 static const struct import_keyword_rule vrrp_script_rules[] = {
@@ -411,10 +418,9 @@ static const struct import_keyword_rule vrrp_script_rules[] = {
     {"fall", .handler = parse_fall_statement},
     {"weight", .handler = parse_weight_statement},
     {"user", .handler = parse_script_user_statement, .diag_kind = IMPORT_DIAG_SETTING_CHANGED,
-     .reason =
-         "all programs run as hook_user, regha-hook if nothing is said; where there is no such "
-         "user keepalived ignores the script"},
-    {"init_fail", .reason = "until its first result a probe is neither up nor down"},
+     .reason = "the user is ignored, because all scripts run as hook_user (default "
+               "regha-hook); keepalived skips the script if the user does not exist"},
+    {"init_fail", .reason = "not supported; a probe is neither up nor down until its first result"},
     {.keyword = NULL},
 };
 
@@ -422,15 +428,18 @@ static const struct import_keyword_rule track_process_rules[] = {
     {"process", .handler = parse_process_name_statement},
     {"weight", .handler = parse_weight_statement},
     {"quorum*", .diag_kind = IMPORT_DIAG_SETTING_CHANGED,
-     .reason = "one such process is enough: count them in a program of your own if it is not"},
+     .reason = "the probe succeeds if at least one process matches; use your own script to "
+               "count processes"},
     {"full_command param_match", .diag_kind = IMPORT_DIAG_SETTING_CHANGED,
-     .reason = "pgrep -x looks for the name alone"},
+     .reason = "imported as pgrep -x, which matches only the process name; use pgrep -f to "
+               "match arguments"},
     {"delay", .diag_kind = IMPORT_DIAG_SETTING_CHANGED,
-     .reason = "asked each second: see rise and fall of the probe"},
+     .reason = "the process is checked every second; adjust the probe's rise and fall for a "
+               "delay"},
     {"fork_delay", .diag_kind = IMPORT_DIAG_SETTING_CHANGED,
-     .reason = "asked each second: see rise of the probe"},
+     .reason = "the process is checked every second; adjust the probe's rise for a delay"},
     {"terminate_delay", .diag_kind = IMPORT_DIAG_SETTING_CHANGED,
-     .reason = "asked each second: see fall of the probe"},
+     .reason = "the process is checked every second; adjust the probe's fall for a delay"},
     {.keyword = NULL},
 };
 
@@ -445,7 +454,7 @@ static void convert_block_to_probe(struct import_source_file *source,
 
     if (original_name == NULL)
         import_rule_add_diag(source, IMPORT_DIAG_INVALID_INPUT, statement,
-                             "has no name, and keepalived 2 does not start with it");
+                             "the name is missing, so keepalived 2 would not start");
     if (probe == NULL)
         return;
     probe->is_from_vrrp_script = rules == vrrp_script_rules;
@@ -507,18 +516,19 @@ static void convert_tracked_script(struct import_source_file *source,
 
     if (probe == NULL) {
         import_rule_add_diag(source, IMPORT_DIAG_INVALID_INPUT, line,
-                             "is defined nowhere, and is left out");
+                             "not imported: no script or process with this name is defined");
         return;
     }
     if (is_script_defined_after_use(probe, line))
         import_rule_add_diag(
             source, IMPORT_DIAG_SETTING_CHANGED, line,
-            "required: keepalived ignores a script that is defined after the instance");
+            "imported as a required probe, although keepalived ignores a script that is "
+            "defined after the instance");
     if (line->token_count > 1 && strcmp(line->tokens[1], "weight") != 0)
         import_rule_add_diag(
             source, IMPORT_DIAG_INVALID_INPUT, line,
-            "its first word is required: keepalived ignores the whole line, for each "
-            "script has a line of its own");
+            "only the first script is imported as a required probe; keepalived ignores "
+            "the whole line, because each script needs its own line");
     if (is_reverse_keyword(line, 3))
         warn_reverse_weight_unsupported(source, line);
     else if (line->token_count > 1 && get_effective_weight(line, probe) != 0)
@@ -580,7 +590,8 @@ static void convert_tracked_interface(struct import_source_file *source,
         strcmp(router_interface, import_model_quote_string(source->arena, line->tokens[0])) == 0) {
         import_rule_add_diag(
             source, IMPORT_DIAG_SETTING_DROPPED, line,
-            "its own interface is always watched: without a link it is no candidate");
+            "not needed; a node always leaves the election when the instance's own "
+            "interface loses its link");
         return;
     }
     if (is_reverse_keyword(line, 3)) {

@@ -18,8 +18,8 @@
  */
 
 #define ROOT_PRIVILEGES_WARNING                                                                    \
-    "as root it could signal other users' processes, read files that are root's alone and change " \
-    "the host"
+    "it ran as root, and can no longer signal other users' processes, read root-only "             \
+    "files or change the host"
 
 static bool is_in_directory(const char *path, const char *dir)
 {
@@ -30,9 +30,9 @@ static bool is_in_directory(const char *path, const char *dir)
 static const char *find_script_path_error(const char *path)
 {
     if (is_in_directory(path, "/root/"))
-        return "it may not enter /root: move it";
+        return "that user cannot access /root, so move the script";
     if (is_in_directory(path, "/tmp/") || is_in_directory(path, "/var/tmp/"))
-        return "regha-launcher has a /tmp of its own: move it";
+        return "regha-launcher has a private /tmp, so move the script";
     return NULL;
 }
 
@@ -71,8 +71,9 @@ static void check_script_user(struct import_source_file *source, struct import_s
     if (!ran_as_root && reason == NULL)
         return;
     const char *const text = import_model_format_string(
-        source->arena, "runs as hook_user now: %s%s%s; try it as regha-hook", reason ? reason : "",
-        reason && ran_as_root ? "; " : "", ran_as_root ? ROOT_PRIVILEGES_WARNING : "");
+        source->arena, "the script now runs as hook_user: %s%s%s; test it as user regha-hook",
+        reason ? reason : "", reason && ran_as_root ? "; " : "",
+        ran_as_root ? ROOT_PRIVILEGES_WARNING : "");
     /* Report each script once; most are the same on every node. */
     if (text != NULL && !import_diag_exists(source->diags, command, text))
         import_diag_add(source->diags, IMPORT_DIAG_NEEDS_REVIEW, loc, command, text);
@@ -87,9 +88,9 @@ static void check_script_users(struct import_source_file *source)
     if (lacks_default_script_user(source) && has_script_without_user(source))
         import_diag_add(source->diags, IMPORT_DIAG_NEEDS_REVIEW, source->script_security_loc,
                         "enable_script_security",
-                        "scripts run here: keepalived 2 ignores all that name no user, where there "
-                        "is neither a script_user nor the user keepalived_script; see that each "
-                        "one works");
+                        "regha runs all scripts, but keepalived 2 skipped those without a user, "
+                        "because neither script_user nor the user keepalived_script exists; test "
+                        "each script");
     for (const struct import_probe *probe = source->probes; probe; probe = probe->next)
         if (probe->script != NULL)
             check_script_user(source, probe->loc, probe->script, probe->user);
@@ -128,10 +129,11 @@ static void parse_sync_group_members_statement(struct import_source_file *source
             struct import_router *const router = find_router(source, line->tokens[i]);
             if (router == NULL)
                 import_rule_add_diag(source, IMPORT_DIAG_INVALID_INPUT, line,
-                                     "names no vrrp_instance");
+                                     "no vrrp_instance has this name");
             else if (router->values[IMPORT_SETTING_SYNC_GROUP].text != NULL)
-                import_rule_add_diag(source, IMPORT_DIAG_SETTING_DROPPED, line,
-                                     "is in a group already, and the first one counts");
+                import_rule_add_diag(
+                    source, IMPORT_DIAG_SETTING_DROPPED, line,
+                    "ignored, because the instance is already in an earlier sync group");
             else
                 router->values[IMPORT_SETTING_SYNC_GROUP] = (struct import_value){group, line->loc};
         }
@@ -141,18 +143,20 @@ static void parse_sync_group_members_statement(struct import_source_file *source
 static const struct import_keyword_rule sync_group_rules[] = {
     {"group", .handler = parse_sync_group_members_statement, .requires_block = true},
     {"track_interface", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW, .requires_block = true,
-     .reason = "put it to the members: what one of them requires counts for its group"},
+     .reason = "move this to a member instance; a member's required probes apply to the "
+               "whole group"},
     {"track_script track_process", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW, .requires_block = true,
-     .reason = "put the probe to requires of a member: it counts for its group"},
+     .reason = "add the probe to requires of a member; it then applies to the whole group"},
     {"track_file track_bfd", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW, .requires_block = true,
-     .reason =
-         "neither a number in a file nor BFD is watched: put a probe to requires of a member"},
+     .reason = "file tracking and BFD are not supported; add a probe to requires of a "
+               "member instead"},
     {"notify*", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW,
-     .reason =
-         "on_transition of a member tells the same, with INSTANCE and its name in place of GROUP"},
-    {"smtp_alert", .reason = "no mail is sent: alert rules for Prometheus are shipped"},
-    {"global_tracking", .reason = "what one member requires counts for its group"},
-    {"sync_group_tracking_weight", .reason = "there are no weights"},
+     .reason = "sync groups have no hooks; use on_transition of a member, which gets "
+               "INSTANCE and the member's name instead of GROUP"},
+    {"smtp_alert", .reason = "regha sends no email; use the included Prometheus alert rules"},
+    {"global_tracking",
+     .reason = "not needed; a member's required probes always apply to the whole group"},
+    {"sync_group_tracking_weight", .reason = "weights are not supported"},
     {.keyword = NULL},
 };
 
@@ -228,28 +232,30 @@ static void parse_vrrp_strict_statement(struct import_source_file *source,
     if (!import_token_is_true_value(import_tree_get_token(statement, 1)))
         import_rule_add_diag(
             source, IMPORT_DIAG_NEEDS_REVIEW, statement,
-            "taken as on, as by keepalived 2.2.7, which then sends no password; for "
-            "2.3.0 and later it is off: if yours is one of them, delete the line and "
-            "import again, else write vrrp_strict alone");
+            "treated as on, as in keepalived 2.2.7, so no password is sent; keepalived "
+            "2.3.0 and later treat it as off: for those, delete the line and import "
+            "again, otherwise write vrrp_strict without a value");
 }
 
 #define DIAG_LVS_UNSUPPORTED                                                                       \
-    "no LVS: leave it to a keepalived without vrrp_instance on this machine, or to "               \
-    "HAProxy"
-#define DIAG_EMAIL_UNSUPPORTED "no mail is sent: alert rules for Prometheus are shipped"
+    "LVS is not supported; keep a keepalived without vrrp_instance for it, or use HAProxy"
+#define DIAG_EMAIL_UNSUPPORTED "regha sends no email; use the included Prometheus alert rules"
 #define DIAG_SCRIPTS_RUN_AS_HOOK_USER                                                              \
-    "scripts run as hook_user, regha-hook if nothing is said, never as root"
+    "all scripts run as hook_user (default regha-hook), never as root"
 
 static const struct import_keyword_rule global_defs_rules[] = {
-    {"router_id", .reason = "the names are those of nodes"},
+    {"router_id", .reason = "not needed; regha identifies a machine by its name in nodes"},
     {"vrrp_version", .parse_value = import_rule_read_vrrp_version,
      .setting = IMPORT_SETTING_VRRP_VERSION},
     {"vrrp_garp_master_repeat", .parse_value = read_garp_repeat,
      .setting = IMPORT_SETTING_GARP_REPEAT},
     {"vrrp_garp_master_refresh", .parse_value = import_rule_read_duration,
      .setting = IMPORT_SETTING_GARP_REFRESH},
-    {"vrrp_garp_*", .reason = "announcements are repeated and paced by themselves"},
-    {"vrrp_gna_interval", .reason = "announcements are paced by themselves"},
+    {"vrrp_garp_*",
+     .reason = "not supported; regha sets the timing of gratuitous ARP automatically"},
+    {"vrrp_gna_interval",
+     .reason = "not supported; regha sets the timing of gratuitous ARP and neighbour "
+               "advertisements automatically"},
     {"vrrp_min_garp", .reason = "announce.repeat"},
     {"vrrp_mcast_group*", .handler = import_rule_handle_multicast_group},
     {"auth_hmac*", .handler = import_rule_handle_auth_hmac, .may_have_block = true},
@@ -260,37 +266,55 @@ static const struct import_keyword_rule global_defs_rules[] = {
     {"notification_email", .reason = DIAG_EMAIL_UNSUPPORTED, .requires_block = true},
     {"notification_email* smtp_* no_email_faults", .reason = DIAG_EMAIL_UNSUPPORTED},
     {"vrrp_strict", .handler = parse_vrrp_strict_statement,
-     .reason = "RFC 9568 is kept, and addresses are always answered for"},
-    {"vrrp_skip_check_adv_addr", .reason = "lists are compared and counted without delay"},
-    {"vrrp_check_unicast_src", .reason = "always: only nodes and what is in foreign is heard"},
+     .reason = "not needed; regha follows RFC 9568, and always accepts traffic to the VIPs"},
+    {"vrrp_skip_check_adv_addr",
+     .reason = "not needed; regha always compares the advertised addresses"},
+    {"vrrp_check_unicast_src",
+     .reason = "not needed; regha always accepts advertisements only from addresses in "
+               "nodes and foreign"},
     {"vrrp_lower_prio_no_advert",
-     .reason = "a lower router is answered at once, RFC 9568 section 6.4.3"},
-    {"vrrp_higher_prio_send_advert", .reason = "always, so that the winner announces last"},
+     .reason = "not supported; regha always replies to a lower-priority advertisement at "
+               "once (RFC 9568 section 6.4.3)"},
+    {"vrrp_higher_prio_send_advert",
+     .reason = "not needed; regha always does this, so that the winner sends the last "
+               "gratuitous ARP"},
     {"vrrp_down_timer_adverts", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW,
-     .reason =
-         "always 3, RFC 9568 section 6.1: make it 3 in every keepalived.conf before you migrate"},
+     .reason = "regha always waits for 3 missed advertisements (RFC 9568 section 6.1): set "
+               "3 in every keepalived.conf before you migrate"},
     {"vrrp_startup_delay", .parse_value = import_rule_read_nonzero_duration,
      .setting = IMPORT_SETTING_LINK_UP_DELAY},
-    {"vrrp_notify_fifo* notify_fifo*", .reason = "on_transition, in order and one at a time"},
-    {"vrrp_notify_priority_changes", .reason = "show history and the metrics tell them"},
+    {"vrrp_notify_fifo* notify_fifo*",
+     .reason = "FIFOs are not supported; use on_transition hooks, which run in order and "
+               "one at a time"},
+    {"vrrp_notify_priority_changes",
+     .reason = "no script runs on priority changes; see \"reghactl show history\" and the "
+               "metrics"},
     {"vrrp_iptables vrrp_ipsets nftables*",
-     .reason = "no rules but those of the guard, which needs nothing"},
+     .reason = "not needed; regha manages its own nftables rules"},
     {"vrrp_priority vrrp_no_swap vrrp_rt_priority vrrp_rlimit_rttime",
-     .reason = "set by the units and by itself"},
-    {"vrrp_cpu_affinity", .reason = "CPUAffinity= of regha-vrrp.service"},
-    {"max_auto_priority min_auto_priority_delay", .reason = "set by the units and by itself"},
-    {"vrrp_rx_bufs_*", .reason = "sized by itself"},
-    {"vrrp_netlink_*", .reason = "sized by itself; after a loss everything is read anew"},
-    {"dynamic_interfaces", .reason = "always: an interface may come later"},
-    {"enable_snmp* snmp_*", .reason = "metrics for Prometheus, port 9651"},
-    {"enable_traps", .reason = "alert rules for Prometheus are shipped"},
-    {"enable_dbus dbus_*", .reason = "reghactl, and its socket"},
-    {"json_*", .reason = "reghactl -j show, /api/v1/status"},
-    {"reload_*", .reason = "a reload is checked in full, and refused if it is wrong"},
-    {"startup_script*", .reason = "a unit of systemd before reghad.service"},
-    {"shutdown_script*", .reason = "a unit of systemd"},
+     .reason = "not needed; regha and its systemd units set the scheduling priority and "
+               "memory locking"},
+    {"vrrp_cpu_affinity", .reason = "set CPUAffinity= in regha-vrrp.service instead"},
+    {"max_auto_priority min_auto_priority_delay",
+     .reason = "not needed; regha and its systemd units set the scheduling priority and "
+               "memory locking"},
+    {"vrrp_rx_bufs_*", .reason = "not needed; regha sizes its receive buffers automatically"},
+    {"vrrp_netlink_*", .reason = "not needed; regha sizes its netlink buffers automatically and "
+                                 "resynchronizes after an overflow"},
+    {"dynamic_interfaces",
+     .reason = "not needed; regha always waits for a missing interface to appear"},
+    {"enable_snmp* snmp_*",
+     .reason = "SNMP is not supported; use the Prometheus metrics on port 9651"},
+    {"enable_traps",
+     .reason = "SNMP traps are not supported; use the included Prometheus alert rules"},
+    {"enable_dbus dbus_*", .reason = "D-Bus is not supported; use reghactl or its control socket"},
+    {"json_*", .reason = "use reghactl -j show or /api/v1/status for JSON output"},
+    {"reload_*", .reason = "not needed; regha always validates the configuration before a reload"},
+    {"startup_script*", .reason = "use a systemd unit that starts before reghad.service instead"},
+    {"shutdown_script*", .reason = "use a systemd unit instead"},
     {"lvs_* checker_*", .reason = DIAG_LVS_UNSUPPORTED},
-    {"bfd_*", .reason = "no BFD: a short advert_interval finds a silent node as fast"},
+    {"bfd_*",
+     .reason = "BFD is not supported; use a short advert_interval for fast failure detection"},
     {.keyword = NULL},
 };
 
@@ -302,7 +326,7 @@ static void parse_global_defs_statement(struct import_source_file *source,
 }
 
 #define DIAG_STATIC_NETWORK_UNSUPPORTED                                                            \
-    "not moved by regha: ifupdown, systemd-networkd or whatever sets your network"
+    "regha does not manage static network settings; use ifupdown, systemd-networkd or similar"
 
 /* First pass: globals, scripts and everything else that instances refer to. */
 static const struct import_keyword_rule top_level_rules[] = {
@@ -312,26 +336,27 @@ static const struct import_keyword_rule top_level_rules[] = {
     {.keyword = "vrrp_instance"},
     {.keyword = "vrrp_sync_group"},
     {"vrrp_track_file track_file", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW,
-     .reason =
-         "no number in a file changes a priority: a probe of type file looks at a file's age, one "
-         "of type exec at anything"},
+     .reason = "regha cannot take a priority from a file; use a file probe to check a "
+               "file's age, or an exec probe for its content"},
     {"virtual_server*", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW, .reason = DIAG_LVS_UNSUPPORTED},
     {"SSL", .reason = DIAG_LVS_UNSUPPORTED},
     {"static_*", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW, .reason = DIAG_STATIC_NETWORK_UNSUPPORTED},
-    {"track_group", .reason = "no such groups"},
-    {"bfd_instance", .reason = "no BFD: a short advert_interval finds a silent node as fast"},
-    {"garp_group", .reason = "announcements are paced by themselves"},
-    {"linkbeat_*", .reason = "the kernel tells of links"},
+    {"track_group", .reason = "track groups are not supported"},
+    {"bfd_instance",
+     .reason = "BFD is not supported; use a short advert_interval for fast failure detection"},
+    {"garp_group", .reason = "not supported; regha sets the timing of gratuitous ARP and neighbour "
+                             "advertisements automatically"},
+    {"linkbeat_*", .reason = "not needed; regha gets link changes from the kernel"},
     {"interface_up_down_delays", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW,
-     .reason =
-         "link_delay is the second number, of the virtual routers there; a link that goes down "
-         "counts at once"},
+     .reason = "set link_delay of the virtual routers on that interface to the up delay; a "
+               "down delay is not supported"},
     {"net_namespace*", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW,
-     .reason = "NetworkNamespacePath= of the units, or a container"},
+     .reason = "set NetworkNamespacePath= in regha's systemd units, or use a container"},
     {"instance", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW,
-     .reason = "one regha per machine or container: all virtual routers in one configuration"},
-    {"use_pid_dir", .reason = "no pid files"},
-    {"child_wait_time", .reason = "TimeoutStopSec= of the units"},
+     .reason = "only one regha runs per machine or container; put all virtual routers in "
+               "one configuration"},
+    {"use_pid_dir", .reason = "not needed; regha writes no PID files"},
+    {"child_wait_time", .reason = "set TimeoutStopSec= in regha's systemd units instead"},
     {.keyword = NULL},
 };
 
@@ -373,8 +398,8 @@ static void report_nested_blocks(struct import_source_file *source,
         else if (block->parent != NULL)
             import_rule_add_diag(
                 source, IMPORT_DIAG_INVALID_INPUT, statement,
-                "left out, for it stands within another block; keepalived reads it "
-                "all the same if it does not know that one: move it out, and import again");
+                "not imported, because it is inside another block, although keepalived reads "
+                "it if that block is unknown; move it to the top level and import again");
     }
 }
 
@@ -389,5 +414,5 @@ void import_translate_statements(struct import_source_file *source,
     check_script_users(source);
     if (source->routers == NULL)
         import_diag_add(source->diags, IMPORT_DIAG_NEEDS_REVIEW, root->loc, source->node_name,
-                        "has no vrrp_instance");
+                        "this node's file has no vrrp_instance");
 }

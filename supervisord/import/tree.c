@@ -82,7 +82,7 @@ static struct import_statement *add_nameless_block(struct import_tree *tree,
 {
     struct statement statement = {.loc = loc, .count = 1, .tokens = {""}};
 
-    report_invalid_input(tree, loc, "{", "a block without a name");
+    report_invalid_input(tree, loc, "{", "the block has no keyword");
     finish_statement(tree, &statement);
     return tree->last_statement;
 }
@@ -94,7 +94,7 @@ static void open_block(struct import_tree *tree, struct statement *statement)
         get_nesting_depth(tree->open_block) >= IMPORT_TREE_DEPTH_MAX) {
         if (tree->skipped_block_depth++ == 0)
             report_invalid_input(tree, statement->loc, "{",
-                                 "blocks within blocks, too deep: not read");
+                                 "not imported: blocks are nested too deeply");
         return;
     }
     struct import_statement *const node =
@@ -113,7 +113,7 @@ static void close_block(struct import_tree *tree, struct statement *statement)
     if (tree->skipped_block_depth > 0) {
         tree->skipped_block_depth--;
     } else if (tree->open_block->parent == NULL) {
-        report_invalid_input(tree, statement->loc, "}", "closes no block");
+        report_invalid_input(tree, statement->loc, "}", "no matching opening brace");
     } else {
         tree->open_block->last_line = statement->loc.line;
         tree->open_block = tree->open_block->parent;
@@ -123,7 +123,8 @@ static void close_block(struct import_tree *tree, struct statement *statement)
 static void add_token(struct import_tree *tree, struct statement *statement, const char *token)
 {
     if (statement->count == IMPORT_TREE_TOKENS_MAX) {
-        report_invalid_input(tree, statement->loc, statement->tokens[0], "more than 64 words: cut");
+        report_invalid_input(tree, statement->loc, statement->tokens[0],
+                             "the line was truncated to 64 words");
         return;
     }
     const char *const copy = arena_strdup(tree->arena, token);
@@ -157,9 +158,9 @@ static void add_tokens(struct import_tree *tree, struct statement *statement, co
     while ((kind = next_token(statement, &text, token)) != IMPORT_TOKEN_END_OF_LINE) {
         if (kind == IMPORT_TOKEN_TOO_LONG)
             report_invalid_input(tree, statement->loc, "",
-                                 "a word of more than 1023 characters: cut");
+                                 "a word was truncated to 1023 characters");
         if (kind == IMPORT_TOKEN_UNCLOSED_QUOTE)
-            report_invalid_input(tree, statement->loc, "", "a quote that is not closed");
+            report_invalid_input(tree, statement->loc, "", "the closing quote is missing");
         add_token(tree, statement, token);
     }
 }
@@ -190,8 +191,8 @@ void import_tree_add_line(struct import_tree *tree, struct import_source_locatio
         if (is_brace_in_password(&statement, brace)) {
             report_invalid_input(
                 tree, loc, "auth_pass",
-                "a brace ends it for keepalived, which may misread the lines behind it: "
-                "write only what is before the brace, in every keepalived.conf");
+                "keepalived ends the password at a brace and may misread the following "
+                "lines; remove the brace and the rest of the password in every keepalived.conf");
             line = "";
         } else if (*brace == '{') {
             open_block(tree, &statement);
@@ -209,8 +210,8 @@ void import_tree_finish(struct import_tree *tree)
         return;
     report_invalid_input(
         tree, tree->open_block->loc, import_tree_get_token(tree->open_block, 0),
-        "its block is not closed: keepalived takes what follows for it, even the lines of "
-        "another instance, which are left out here: add the \"}\" where it belongs");
+        "the closing \"}\" is missing, so keepalived reads the following lines as "
+        "part of this block, and any instance among them is not imported; add the brace");
     while (tree->open_block->parent != NULL) {
         tree->open_block->last_line = tree->open_block->last_child
                                           ? tree->open_block->last_child->last_line

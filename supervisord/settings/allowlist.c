@@ -30,7 +30,9 @@ static bool check_required_lines(char *required_lines, const char *allowlist, FI
          line = strtok_r(NULL, "\n", &rest)) {
         if (has_line(allowlist, line))
             continue;
-        fprintf(out, "only root may allow \"%s\": systemctl reload reghad, or HUP to regha-init\n",
+        fprintf(out,
+                "only root can authorize the program entry \"%s\": run systemctl reload "
+                "reghad, or send SIGHUP to regha-init\n",
                 line);
         is_allowed = false;
     }

@@ -64,7 +64,7 @@ static void write_value(const struct dump_writer *writer, const struct config_ke
     write_indent(writer);
     if (!origin) {
         fprintf(writer->out, "# %s is not set: %s\n", key->name,
-                key->default_description ? key->default_description : "unknown here");
+                key->default_description ? key->default_description : "unknown on this host");
         return;
     }
     /* A masked secret is commented out, because the mask would be read back as a wrong value. */
@@ -93,7 +93,7 @@ static void write_generated_environment(struct dump_writer *writer,
     }
     if (registry->redirects_disabled) {
         write_indent(writer);
-        fputs("# REGISTRY_STORAGE_REDIRECT_DISABLE=true: (no client can follow to its storage)\n",
+        fputs("# REGISTRY_STORAGE_REDIRECT_DISABLE=true: (clients cannot reach the storage)\n",
               writer->out);
     }
 }
@@ -172,13 +172,13 @@ static void write_group(struct dump_writer *writer, const struct config_key *key
 static void write_header(const struct settings *settings, FILE *out)
 {
     if (settings->self_index == SETTINGS_NO_NODE)
-        fputs("# The effective configuration; this host is none of its nodes.\n", out);
+        fputs("# The effective configuration. This host is not one of the nodes.\n", out);
     else
         fprintf(out, "# The effective configuration on %s.\n",
                 settings->nodes[settings->self_index].name);
     for (size_t i = 0; i < settings->registry_count; i++)
         if (!settings->registries[i].is_config_parsed)
-            fprintf(out, "# %s has not been read: what is derived from it is missing.\n",
+            fprintf(out, "# %s has not been read, so the settings derived from it are missing.\n",
                     settings->registries[i].params.config_path);
 }
 

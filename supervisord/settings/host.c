@@ -49,7 +49,7 @@ int host_new(struct host **ret_host, struct err *err)
     struct host *host = calloc(1, sizeof(*host));
 
     if (!host)
-        return err_set(err, ENOMEM, "no memory");
+        return err_set(err, ENOMEM, "out of memory");
     const int r = networks_new(&host->networks, err);
     if (r < 0) {
         free(host);
@@ -149,7 +149,7 @@ static int parse_config_with_environment(const struct registry_params *params,
                              : source.major_version == 3 ? REGISTRY_3
                                                          : 0;
     if (r < 0 || (info && (info->rejecting_version_mask & version) != 0))
-        return err_set(err, EACCES, "depends on its environment_file (%.180s)",
+        return err_set(err, EACCES, "cannot be validated without the environment_file (%.180s)",
                        environment_err.text);
     *err = environment_err;
     return HOST_ENVIRONMENT_FILE_UNREADABLE;
@@ -164,7 +164,7 @@ int host_parse_registry_config(const struct registry_params *params, const char 
                         .length_bytes = yaml ? strlen(yaml) : 0};
 
     if (yaml && !file.bytes)
-        return err_set(err, ENOMEM, "no memory");
+        return err_set(err, ENOMEM, "out of memory");
     const int r = yaml ? 0 : file_read(params->config_path, REGISTRY_YAML_BYTES_MAX, &file, err);
     return r < 0 ? r : parse_config_with_environment(params, &file, ret_info, ret_storage, err);
 }
@@ -178,7 +178,8 @@ static int read_registry_info(struct registry_info_entry *entry,
 
     if (r != HOST_ENVIRONMENT_FILE_UNREADABLE)
         return r == -EAGAIN ? -EIO : r;
-    snprintf(warning, sizeof(warning), "checked without its environment_file: %s", entry->err.text);
+    snprintf(warning, sizeof(warning), "validated without the environment_file: %s",
+             entry->err.text);
     (void)string_list_add(info->warnings, &info->warnings_bytes, sizeof(info->warnings), warning);
     return 0;
 }
@@ -415,10 +416,11 @@ static int read_password(void *owner, const char *path,
         memcpy(password, file.bytes, length);
     sodium_memzero(file.bytes, file.length_bytes);
     if (is_accessible_to_others)
-        return err_set(err, EPERM, "%s can be read by others than its owner, must have mode 0600",
-                       path);
-    return is_usable ? 0
-                     : err_set(err, EINVAL, "%s must hold 1 to 8 printable ASCII characters", path);
+        return err_set(err, EPERM, "%s is readable by other users, must have mode 0600", path);
+    return is_usable
+               ? 0
+               : err_set(err, EINVAL,
+                         "%s must contain a password of 1 to 8 printable ASCII characters", path);
 }
 
 struct settings_host_ops host_get_callbacks(struct host *host)

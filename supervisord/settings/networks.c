@@ -86,7 +86,7 @@ int networks_new(struct networks **ret_networks, struct err *err)
     size_t count = 1;
 
     if (!networks)
-        return err_set(err, ENOMEM, "no memory");
+        return err_set(err, ENOMEM, "out of memory");
     if (getifaddrs(&networks->ifaddrs) < 0) {
         const int r = err_set_from_errno(err, "cannot list this host's addresses");
         networks_free(networks);
@@ -97,7 +97,7 @@ int networks_new(struct networks **ret_networks, struct err *err)
     networks->addresses = calloc(count, sizeof(*networks->addresses));
     if (!networks->addresses) {
         networks_free(networks);
-        return err_set(err, ENOMEM, "no memory");
+        return err_set(err, ENOMEM, "out of memory");
     }
     for (const struct ifaddrs *entry = networks->ifaddrs; entry; entry = entry->ifa_next)
         add_local_address(networks, entry);

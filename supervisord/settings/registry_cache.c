@@ -115,14 +115,15 @@ static int parse_bundle(const uint8_t *bytes, size_t length_bytes, struct parsed
     struct bundle bundle;
 
     if (bundle_decode(bytes, length_bytes, &bundle) < 0)
-        return err_set(err, EPROTO, "what the launcher captured is no bundle");
+        return err_set(err, EPROTO,
+                       "regha-launcher sent an invalid copy of the registry's configuration");
     const struct bundle_item *config = bundle_get_config_file(&bundle);
     struct registry_config_source source = {.yaml = config->data, .yaml_bytes = config->data_bytes};
     struct arena *arena = arena_new();
     const int r = arena && fill_source_from_bundle(&bundle, arena, &source)
                       ? registry_yaml_parse_with_environment(&source, &ret_parsed->info,
                                                              &ret_parsed->storage, err)
-                      : err_set(err, ENOMEM, "no memory");
+                      : err_set(err, ENOMEM, "out of memory");
     arena_free(arena);
     return r;
 }
@@ -137,12 +138,16 @@ static int parse_memfd(int fd, size_t length_bytes, struct parsed_config *ret_pa
     struct stat status;
 
     if (fd < 0 || length_bytes == 0 || length_bytes > BUNDLE_BYTES_MAX)
-        return err_set(err, EINVAL, "the captured configuration is empty");
+        return err_set(
+            err, EINVAL,
+            "regha-launcher sent an empty or oversized copy of the registry's configuration");
     if (fstat(fd, &status) < 0 || status.st_size < (off_t)length_bytes)
-        return err_set(err, EINVAL, "the captured configuration is shorter than announced");
+        return err_set(err, EINVAL,
+                       "regha-launcher sent a truncated copy of the registry's configuration");
     void *bytes = sealed_memfd_map(fd, length_bytes);
     if (!bytes)
-        return err_set_from_errno(err, "cannot map the captured configuration");
+        return err_set_from_errno(
+            err, "cannot map regha-launcher's copy of the registry's configuration");
     const int r = parse_bundle(bytes, length_bytes, ret_parsed, err);
     (void)munmap(bytes, length_bytes);
     return r;
@@ -174,7 +179,7 @@ int registry_cache_update(struct registry_cache *cache, const char *path, int fd
     struct parsed_config parsed_config;
 
     if (!entry)
-        return err_set(err, ENOSPC, "more than %d configurations of registries",
+        return err_set(err, ENOSPC, "cannot load more than %d registry configurations",
                        REGISTRY_CACHE_ENTRIES_MAX);
     /* Zero the padding too, because the struct is compared with memcmp(). */
     memset(&parsed_config, 0, sizeof(parsed_config));

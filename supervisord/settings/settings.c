@@ -68,7 +68,7 @@ static int load_and_report(struct settings_loader *loader, FILE *errors, FILE *w
     if (result == 0)
         result = load_settings_file(loader);
     if (result == -ENOMEM)
-        fprintf(errors, "%s: cannot be read: no memory\n", loader->path);
+        fprintf(errors, "%s: cannot be read: out of memory\n", loader->path);
     else if (result < 0)
         diagnostic_write(&loader->errors, errors);
     if (result == 0 && warnings)
@@ -123,7 +123,7 @@ void settings_validate_text(const char *text, const struct settings_host_ops *ho
 
     snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
     if (!error_stream || !file || fputs(text, file) < 0 || fflush(file) != 0)
-        fputs("cannot be checked: no memory\n", out);
+        fputs("cannot validate the configuration: out of memory\n", out);
     /* The result is not needed, because settings_read() writes its errors to the stream. */
     else
         (void)settings_read(path, host, error_stream, NULL, &settings);
@@ -238,7 +238,7 @@ static void write_registry_port(const struct settings *settings,
     for (size_t i = 0; i < settings->router_count; i++) {
         const struct vrrp_params *params = &settings->routers[i].params;
         if (strcmp(params->name, registry->router_name) == 0)
-            fprintf(out, "TCP %-6s clients to %s: registry %s\n", colon + 1,
+            fprintf(out, "TCP %-6s from clients to %s: registry \"%s\"\n", colon + 1,
                     address_format_host(vrrp_params_client_facing_address(params), text),
                     registry->params.name);
     }
@@ -258,14 +258,19 @@ void settings_write_firewall_ports(const struct settings *settings, FILE *out)
             has_ipv4_multicast ? " and to 224.0.0.18" : "",
             has_ipv6_multicast ? " and to ff02::12" : "");
     if (settings->metrics.port != 0)
-        fprintf(out, "TCP %-6d monitoring and the nodes to each node: metrics and status\n",
+        fprintf(out, "TCP %-6d from monitoring and the other nodes: metrics and status page\n",
                 settings->metrics.port);
-    fprintf(out, "UDP %-6d between the nodes: what they tell each other\n", settings->cluster.port);
-    fprintf(out, "TCP %-6d between the nodes: what they ask each other\n", settings->cluster.port);
+    fprintf(out, "UDP %-6d between the nodes: heartbeats\n", settings->cluster.port);
+    fprintf(out,
+            "TCP %-6d between the nodes: remote commands, configuration replication, "
+            "garbage collection\n",
+            settings->cluster.port);
     for (size_t i = 0; i < settings->registry_count; i++)
         write_registry_port(settings, &settings->registries[i], out);
     for (size_t i = 0; i < settings->lb_port_count; i++)
-        fprintf(out, "TCP %-6u clients to the IPv%d addresses of %s, on every node: shared out\n",
+        fprintf(out,
+                "TCP %-6u from clients to the IPv%d VIPs of \"%s\", on every node: "
+                "load-balanced port\n",
                 settings->lb_ports[i].port, settings->lb_ports[i].family == AF_INET6 ? 6 : 4,
                 settings->lb_ports[i].router);
 }

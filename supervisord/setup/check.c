@@ -72,10 +72,10 @@ static int check_address_unused(const struct setup_machine *machine,
         return 0;
     const char *node = machine->settings ? NULL : find_running_node(machine, answers);
     if (node)
-        return err_set(
-            err, EEXIST,
-            "%s runs regha already, so join its cluster: paste the `reghactl setup --join` line that setup printed there",
-            node);
+        return err_set(err, EEXIST,
+                       "%s already runs regha; to join its cluster, paste the `reghactl setup "
+                       "--join` command that setup printed there",
+                       node);
     return err_set(
         err, EADDRINUSE,
         "another host uses %s; choose a free address. If that host runs regha, use --join; if it runs keepalived, see regha-migrate(7)",
@@ -125,7 +125,7 @@ int setup_check_virtual_address(const struct setup_machine *machine, struct setu
     if (machine->host_ops.find_interface_by_prefix(machine->host_ops.owner, &address, interface) <
         0)
         return err_set(err, ENETUNREACH,
-                       "%s is not in a network of this machine, whose address is %s",
+                       "%s is not in any subnet of this machine, whose address is %s",
                        answers->virtual_address, machine->local_address);
     if (is_network_or_broadcast_address(&address))
         return err_set(err, EINVAL, "%s is a network or broadcast address",

@@ -39,9 +39,11 @@ void setup_config_format_registry_yaml(const struct setup_answers *answers, stru
     strbuf_add(
         text,
         uses_directory
-            ? "# A registry that stores in a directory. The same on every node.\n"
-            : "# A registry that stores in S3, for docker-registry 2.8 and Distribution 3.\n"
-              "# The same on every node. It holds a secret: mode 0640, of the registry's group.\n");
+            ? "# Registry configuration for storage in a directory. Identical on every node.\n"
+            : "# Registry configuration for S3 storage, for docker-registry 2.8 and "
+              "Distribution 3.\n"
+              "# Identical on every node. Contains a secret: use mode 0640 and the "
+              "registry's group.\n");
     strbuf_add(text, "version: 0.1\n"
                      "log:\n"
                      "  level: warn\n"
@@ -62,7 +64,8 @@ void setup_config_format_registry_yaml(const struct setup_answers *answers, stru
                        "  addr: :",
                        answers->port, "\n", NULL);
     strbuf_add_strings(text,
-                       "  draintimeout: 30s # what has begun is finished when the address moves\n"
+                       "  draintimeout: 30s # time to finish requests in flight when the registry "
+                       "stops\n"
                        "  headers:\n"
                        "    X-Content-Type-Options: [nosniff]\n",
                        NULL);
@@ -86,9 +89,9 @@ void setup_config_format_regha_conf(const struct setup_answers *answers, struct 
                        "registries = ( " SETUP_CONFIG_REGISTRY_ENTRY " );\n",
                        NULL);
     if (answers->gateway[0] != '\0')
-        strbuf_format(
-            text,
-            "# An Active node that reaches neither another node nor this address resigns.\n"
-            "policy = { gateway = \"%s\"; };\n",
-            answers->gateway);
+        strbuf_format(text,
+                      "# An Active node releases the VIP if it can reach neither another node nor "
+                      "this gateway.\n"
+                      "policy = { gateway = \"%s\"; };\n",
+                      answers->gateway);
 }

@@ -161,7 +161,7 @@ int setup_directory_inspect(struct setup_directory *directory, struct err *err)
         if (is_same_or_below(directory->real_path, volatile_directories[i]))
             return err_set(
                 err, EINVAL,
-                "%.160s is in %s, which does not keep images; use /srv/registry, for example",
+                "%.160s is in %s, which is not persistent storage; use /srv/registry, for example",
                 directory->path, volatile_directories[i]);
     return find_mount_point(directory, err);
 }

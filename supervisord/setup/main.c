@@ -120,7 +120,8 @@ static int read_secret_key(const char *path, struct setup_answers *answers)
         return EXIT_FAILURE;
     }
     if (file.stat.st_mode & (S_IRWXG | S_IRWXO))
-        status = report_usage_error("others may read the secret file; run chmod 600 on it");
+        status =
+            report_usage_error("the secret file is readable by other users; run chmod 600 on it");
     else
         status = store_secret_key(file.bytes, answers);
     file_free(&file);

@@ -133,7 +133,8 @@ static int plan_directory(struct setup_plan *plan, struct err *err)
         (plan->machine->join || has_drop_ins))
         return err_set(
             err, ENOENT,
-            "%.120s lacks the registry's docker/registry/v2; is its file system mounted?",
+            "%.120s does not contain the registry's docker/registry/v2 directory; is its "
+            "file system mounted?",
             directory->path);
     plan->updates_drop_ins =
         setup_command_has_systemd() &&
@@ -202,7 +203,7 @@ static void print_files(const struct setup_plan *plan, FILE *out)
         line += length;
     }
     if (replaces_registry_config(plan))
-        fprintf(out, "  keep a copy of the present %s\n", machine->registry_path);
+        fprintf(out, "  keep a copy of the current %s\n", machine->registry_path);
     if (strcmp(machine->registry.storage_driver, "filesystem") == 0 && plan->tests_bucket)
         fputs("  stop serving any images in this machine's directory; they are not copied\n", out);
 }
@@ -223,7 +224,7 @@ static void print_directory(const struct setup_plan *plan, FILE *out)
         fprintf(out, "  create the directory %s/docker/registry/v2 for the user %s\n",
                 plan->directory.path, plan->directory.user);
     if (plan->changes_directory && setup_machine_is_configured(plan->machine))
-        fputs("  stop serving the images in the present storage; they are not copied\n", out);
+        fputs("  stop serving the images in the current storage; they are not copied\n", out);
     if (plan->updates_drop_ins)
         fprintf(out,
                 "  %s " SETUP_DROP_INS_NAME

@@ -16,7 +16,7 @@
 
 static int fail_no_answer(struct err *err)
 {
-    return err_set(err, ECANCELED, "no answer; nothing was changed");
+    return err_set(err, ECANCELED, "no input was given; nothing was changed");
 }
 
 static int fail_missing_option(const char *description, const char *option, struct err *err)

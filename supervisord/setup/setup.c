@@ -60,7 +60,7 @@ static int run_plan(struct setup_plan *plan, struct admin_call *call, struct err
         setup_summary_warn(plan);
     if (r == 0 && options->join_source && !joins_with_token(options) && !options->dry_run &&
         !options->keeps_join_file && unlink(options->join_source) == 0)
-        printf("Removed %s, because it holds secrets.\n", options->join_source);
+        printf("Removed %s, because it contains secrets.\n", options->join_source);
     return r;
 }
 
@@ -88,7 +88,7 @@ static int check_option_combination(const struct setup_options *options, struct 
         return err_set(err, EINVAL,
                        "--folder cannot be combined with --join or with options for S3");
     if (!options->certificate_path != !options->private_key_path)
-        return err_set(err, EINVAL, "--certificate and --certificate-key need each other");
+        return err_set(err, EINVAL, "--certificate and --certificate-key must be used together");
     if (options->certificate_path && options->dns_name_count > 0)
         return err_set(err, EINVAL, "--dns-name cannot change the names in --certificate");
     if (options->join_source && ((options->enables_tls && !options->certificate_path) ||

@@ -28,25 +28,25 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import NamedTuple
 
 SECTIONS = {
-    "To be completed or decided by hand:": "by hand",
-    "Refused by reghad -t until it is mended:": "refused",
-    "Not understood:": "broken",
-    "Carried in other words:": "changed",
-    "Not carried:": "left out",
+    "Needs manual review:": "by hand",
+    "Errors that reghad -t reports in the generated file:": "refused",
+    "Invalid input:": "broken",
+    "Imported with changes:": "changed",
+    "Not imported:": "left out",
 }
 # How a note speaks of each thing that is compared.
 WORDS = {
-    "instance": r"vrrp_instance .*(left out|not closed)",
+    "instance": r"vrrp_instance .*(ignored, as in|not imported)",
     "vrid": r"virtual_router_id",
-    "addresses": r"is no address|family of (its|the instance's) first|is there already|point-to-point|20 addresses",
-    "priority": r": priority|^priority|its priority differs",
+    "addresses": r"not a valid IP address|family differs from|duplicate address|point-to-point|20 addresses",
+    "priority": r"with priority|^priority|priority of the sync group",
     "interval": r"advert_int",
-    "version": r"^(vrrp_)?version|say version",
-    "password": r"its password|its authentication|^auth_type",
+    "version": r"^(vrrp_)?version|set version",
+    "password": r"the password is ignored|authentication is ignored|^auth_type",
     "preempt": r"nopreempt",
-    "peers": r"not a peer of every|is no address|family of the instance's first",
+    "peers": r"peer of only some|not a valid IP address|family differs from",
 }
-ASTRAY = r"ends the block around it|takes what follows for it|brace ends"  # any thing may differ then
+ASTRAY = r"closes the enclosing block|reads the following lines|password at a brace"  # any thing may differ then
 # Not every kernel has dummy interfaces. Two keywords are hidden, for they need IPVS and another namespace.
 CAGE = """
 root=$1 folder=$2 file=$3 names=$4; shift 4

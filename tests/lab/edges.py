@@ -79,7 +79,7 @@ def first_bundle(pair):
 def large_file(pair):
     with_passwords(pair, 2 << 20)
     said = [line for line in judge(pair).stderr.splitlines() if PASSWORDS in line]
-    require(any("larger than" in line for line in said), f"reghad -t says of a file of 2 MiB: {said}")
+    require(any("exceeds the 1 MiB limit" in line for line in said), f"reghad -t says of a file of 2 MiB: {said}")
 
 
 def idle_prompts(pair):
@@ -180,7 +180,7 @@ def other_name(pair):
 def script_of_root(pair):
     pair.write("/etc/regha/check", "#!/bin/sh\n", 0o700)
     pair.configure(extra='probes = ( { name = "check"; type = "exec"; url = "exec:///etc/regha/check"; } );')
-    require("may not run /etc/regha/check" in judge(pair).stderr, "reghad -t does not warn")
+    require("cannot execute /etc/regha/check" in judge(pair).stderr, "reghad -t does not warn")
 
 
 if __name__ == "__main__":

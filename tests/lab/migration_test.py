@@ -142,7 +142,7 @@ def configure(cluster, kind):
         (cluster.shared / f"{node.name}.conf").write_text(text)
         words += ["--import", f"{node.name}@{ADDRESSES[node.name]}=/media/{node.name}.conf"]
     made = cluster.nodes[0].run("/usr/local/sbin/reghad", *words, check=False)
-    left = "by hand" in made.stderr
+    left = "Needs manual review" in made.stderr
     require(made.returncode == left == (kind == "script"), f"--import: status {made.returncode}: {made.stderr}")
     cluster.write("/etc/regha/regha.conf", made.stdout, 0o640, group="regha")
     for node in cluster.nodes:
@@ -213,7 +213,7 @@ def to_regha(cluster, node):
     """regha listens as long as keepalived has the VRID, and takes part once it has gone."""
     node.start()
     judged = node.run("/usr/local/sbin/reghad", "-t").stderr
-    require("holds VRID 51" in judged, f"-t does not warn of the keepalived beside it: {judged}")
+    require("uses VRID 51" in judged, f"-t does not warn of the keepalived beside it: {judged}")
     wait_for(f"regha on {node.name} to leave the VRID to keepalived",
              lambda: "keepalived" in ((cluster.router(node) or {}).get("why_not") or ""), 15)
     cluster.stop_keepalived(node)

@@ -102,7 +102,7 @@ def configtest(cluster, _):
         done = cluster.nodes[0].run(*prefix, "/usr/local/sbin/reghad", "-t", check=False)
         return done.returncode, done.stdout + done.stderr
     status, text = run()
-    require(status == 0 and "blobdescriptor cache is disabled" in text and "cannot be read" not in text, text)
+    require(status == 0 and "disables the inmemory blobdescriptor cache" in text and "cannot be read" not in text, text)
     status, text = run("setpriv", "--reuid=regha", "--regid=docker-registry", "--clear-groups")
     require(status == 0 and "registry.env: Permission denied" in text, text)
     cluster.write_environment("export SECRET=hidden\r\n")
@@ -138,7 +138,7 @@ def deletion_is_visible(cluster):
 
 
 def cache(cluster, _):
-    require("blobdescriptor cache is disabled" in cluster.nodes[0].log_text("regha"), "the log has no warning")
+    require("disables the inmemory blobdescriptor cache" in cluster.nodes[0].log_text("regha"), "the log has no warning")
     for share, expected in (("true", True), ("false", False), ("true", True)):
         cluster.reload(share=share)
         wait_for(f"the cache setting for share = {share}", lambda: deletion_is_visible(cluster) is expected, SECONDS, every=3)

@@ -110,7 +110,10 @@ static int send_request_in_slot(struct request_slot *slot)
     };
 
     if (operation == GC_STORE_DELETE && store->intent_pause_id != 0 && !slot->request->is_in_intent)
-        return err_set(store->err, EINVAL, "the deletion of %.160s was not recorded", request.key);
+        return err_set(
+            store->err, EINVAL,
+            "refusing to delete %.160s, because the deletion was not recorded in gc-intent",
+            request.key);
     int r = gc_store_begin_request(store);
     if (r == 0)
         r = gc_http_prepare(&slot->http, &request);
@@ -512,10 +515,11 @@ static int enable_version_listings_if_needed(struct bucket *bucket)
         return MIN(r, 0);
     if (!bucket->store.is_minio)
         return 0;
-    return err_set(
-        bucket->store.err, EACCES,
-        "versions cannot be listed (status %ld), so a delete marker could hide images on %s; allow the registry's keys s3:ListBucket and s3:ListBucketVersions",
-        bucket->blocking_http.response.status, store_kind_get(bucket->kind)->product);
+    return err_set(bucket->store.err, EACCES,
+                   "cannot list object versions (status %ld), so a delete marker could hide "
+                   "images on %s; grant s3:ListBucket and s3:ListBucketVersions to the "
+                   "registry's access key",
+                   bucket->blocking_http.response.status, store_kind_get(bucket->kind)->product);
 }
 
 static int detect_bucket_properties(struct gc_store *store)
@@ -549,7 +553,7 @@ static int verify_test_object_is_listed(struct own_objects_listing listing)
         return MIN(r, 0);
     return err_set(
         listing.bucket->store.err, ESTALE,
-        "the store's listings lag behind its writes: a new object in " LISTING_TEST_KEY_PREFIX
+        "the storage's listings lag behind its writes: a new object in " LISTING_TEST_KEY_PREFIX
         " was not listed; bypass any cache or proxy that delays listings; see regha-gc(8)");
 }
 
@@ -624,7 +628,7 @@ static int read_storage_server_time(struct gc_store *store, int64_t *ret_ns)
 
     if (r == 0 && (http->response.date_header_s <= 0 ||
                    __builtin_mul_overflow(http->response.date_header_s, NS_PER_S, ret_ns)))
-        return err_set(store->err, EPROTO, "the store's responses contain no valid Date header");
+        return err_set(store->err, EPROTO, "the storage's responses contain no valid Date header");
     return r;
 }
 
@@ -641,7 +645,7 @@ static int acquire_lock(struct gc_store *store, const char *lock_owner, int64_t 
 
     if (r == 0 && response->status == 200 && strstr(response->body, "<Rule>"))
         return err_set(store->err, ENOTSUP,
-                       "the bucket is replicated, and writers at the other end cannot be paused");
+                       "the bucket is replicated, and gc cannot pause writers on the other bucket");
     /*
      * Delete old versions first, because the lock object cannot be written if it has reached the
      * storage's version limit.

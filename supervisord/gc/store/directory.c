@@ -171,7 +171,7 @@ static int read_storage_clock(struct gc_store *store, int64_t *ret_ns)
     if (futimens(directory_store->lock_fd, NULL) < 0 ||
         fstat(directory_store->lock_fd, &lock_stat) < 0)
         return err_set_from_errno(store->err,
-                                  "the time of the registry's directory cannot be read");
+                                  "cannot read the current time from the registry's file system");
     *ret_ns = get_timestamp_ns(lock_stat.st_mtim);
     gc_store_record_storage_time(store, *ret_ns);
     return 0;
@@ -295,10 +295,10 @@ static int renew_lock(struct gc_store *store)
     if (futimens(directory_store->lock_fd, NULL) < 0 ||
         fstat(directory_store->lock_fd, &locked_file_stat) < 0 ||
         stat(GC_STORE_LOCK_KEY, &lock_path_stat) < 0)
-        return err_set_from_errno(store->err, "the lock cannot be renewed");
+        return err_set_from_errno(store->err, "cannot renew the gc lock");
     if (locked_file_stat.st_ino != lock_path_stat.st_ino ||
         try_lock_file(directory_store->lock_fd) < 0)
-        return err_set(store->err, EBUSY, "another collector has taken the lock");
+        return err_set(store->err, EBUSY, "another garbage collector has taken the lock");
     gc_store_record_storage_time(store, get_timestamp_ns(locked_file_stat.st_mtim));
     return 0;
 }
@@ -322,9 +322,10 @@ static int acquire_lock(struct gc_store *store, const char *holder, int64_t life
     int second_lock_fd = open(GC_STORE_LOCK_KEY, O_RDWR | O_CLOEXEC);
     const int r = try_lock_file(directory_store->lock_fd);
     if (r == -EBUSY)
-        return err_set(store->err, EBUSY, "another collector has the lock");
+        return err_set(store->err, EBUSY, "another garbage collector has the lock");
     if (r < 0 || try_lock_file(second_lock_fd) != -EBUSY)
-        return err_set(store->err, ENOLCK, "the directory's file system has no working lock");
+        return err_set(store->err, ENOLCK,
+                       "the file system of the registry's directory does not support file locks");
     return renew_lock(store);
 }
 
@@ -353,7 +354,7 @@ int gc_directory_open(const char *root, struct gc_store **ret_store, struct err 
         skip_s3_only_step, read_storage_clock, close_directory, prune};
 
     if (chdir(root) < 0 || chdir("docker/registry/v2") < 0)
-        return err_set_from_errno(err, "%.160s/docker/registry/v2 cannot be entered", root);
+        return err_set_from_errno(err, "cannot open the directory %.160s/docker/registry/v2", root);
     struct directory_store *directory_store = calloc(1, sizeof(*directory_store));
     if (!directory_store)
         return err_set(err, ENOMEM, "out of memory");

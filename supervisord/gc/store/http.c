@@ -216,14 +216,14 @@ int gc_http_put(struct gc_http_client *http, const char *key, const char *conten
     if (r < 0 || response->status == 200)
         return r;
     if (response->status == 412)
-        return err_set(
-            http->store->err, EBUSY,
-            "another collector has taken the lock, or the store failed while it was written");
+        return err_set(http->store->err, EBUSY,
+                       "another garbage collector has taken the lock, or the storage failed while "
+                       "the lock was written");
     if (is_storage_full(response))
-        return err_set(
-            http->store->err, ENOSPC,
-            "the store is full and refuses even %.40s (status %ld); make a little room or raise its quota, and run gc again; see regha-gc(8)",
-            key, response->status);
+        return err_set(http->store->err, ENOSPC,
+                       "the storage is full and rejects even the small object %.40s (status %ld); "
+                       "free some space or raise the quota, and run gc again; see regha-gc(8)",
+                       key, response->status);
     return gc_http_set_error(http, key, "written");
 }
 

@@ -127,13 +127,14 @@ static int check_claims(struct gc_listing_lock *lock)
         if (is_dead && !delete_claim(lock, claim->key))
             return gc_http_set_error(&lock->http, claim->key, "deleted");
         r = err_set(err, is_dead || order > 0 ? EAGAIN : EBUSY,
-                    "the collector of %.*s has the lock; if it is dead, the lock ends in %lld s",
+                    "the garbage collector of %.*s has the lock; if it has died, the lock "
+                    "expires in %lld s",
                     (int)(length - 1 - strlen(DIRECTORY)), claim->key + strlen(DIRECTORY),
                     (long long)MAX(claim->expiry_s + 1 - now_s, 0));
     }
     if (r == 0 && !is_own_claim_listed)
         return err_set(err, ESTALE,
-                       "the store's listings lag behind its writes: a new object in " DIRECTORY
+                       "the storage's listings lag behind its writes: a new object in " DIRECTORY
                        " was not listed");
     return r;
 }
@@ -148,7 +149,7 @@ static int write_and_extend(struct gc_listing_lock *lock, const char *key)
         return r;
     if (lock->http.response.date_header_s <= 0)
         return err_set(lock->http.store->err, EPROTO,
-                       "the store's responses contain no valid Date header");
+                       "the storage's responses contain no valid Date header");
     lock->expires_at = monotime_add(start, lock->lifetime_s * NS_PER_S);
     lock->storage_expiry_s = lock->http.response.date_header_s + lock->lifetime_s;
     return 0;
@@ -189,13 +190,14 @@ int gc_listing_lock_renew(struct gc_listing_lock *lock)
     /* The storage's clock is checked too, because this machine's clock stops in a suspension. */
     if (monotime_is_deadline_reached(previous_expiry, monotime_now()) ||
         lock->http.response.date_header_s > previous_storage_expiry_s)
-        return err_set(err, EBUSY,
-                       "the lock was renewed too late, so another collector may have taken it");
+        return err_set(
+            err, EBUSY,
+            "the lock was renewed too late, so another garbage collector may have taken it");
     r = gc_http_perform(&lock->http, &(struct gc_http_request){.key = lock->claim_key});
     if (r < 0 || lock->http.response.status == 200)
         return r;
     return gc_http_is_not_found(&lock->http)
-               ? err_set(err, EBUSY, "another collector has taken the lock")
+               ? err_set(err, EBUSY, "another garbage collector has taken the lock")
                : gc_http_set_error(&lock->http, lock->claim_key, "read");
 }
 

@@ -62,12 +62,15 @@ static int take_over_lock(struct gc_lock *lock)
         return gc_http_set_error(&lock->http, GC_STORE_LOCK_KEY, "read");
     if (sscanf(response->body, "%6d %*16s %127[ -~]", &lifetime_s, owner_name) != 2 ||
         response->date_header_s <= 0 || response->last_modified_s <= 0)
-        return err_set(err, EPROTO, GC_STORE_LOCK_KEY " in the store is not understood");
+        return err_set(err, EPROTO,
+                       GC_STORE_LOCK_KEY
+                       " in the storage is damaged; remove it while no gc is running");
     const int64_t remaining_s =
         response->last_modified_s + lifetime_s + 1 - response->date_header_s;
     if (lifetime_s != 0 && remaining_s > 0 && strcmp(owner_name, lock->owner_name) != 0)
         return err_set(err, EBUSY,
-                       "the collector of %s has the lock; if it is dead, the lock ends in %lld s",
+                       "the garbage collector of %s has the lock; if it has died, the lock expires "
+                       "in %lld s",
                        owner_name, (long long)remaining_s);
     snprintf(condition_header, sizeof(condition_header), "If-Match: %s", response->etag);
     memcpy(lock->version_id, response->version_id, sizeof(lock->version_id));
@@ -86,7 +89,7 @@ static int verify_conditional_write_fails(struct gc_lock *lock, const char *cond
 
     if (r == 0)
         return err_set(lock->http.store->err, ENOLCK,
-                       "the store has no working lock: it ignores %.*s",
+                       "the storage cannot provide a lock, because it ignores %.*s",
                        (int)strcspn(condition_header, ":"), condition_header);
     return r == -EBUSY ? 0 : r;
 }

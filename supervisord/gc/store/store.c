@@ -21,7 +21,7 @@ int gc_store_enqueue(struct gc_store *store, enum gc_store_operation verb, void 
     const size_t length = (size_t)vsnprintf(key, sizeof(key), format, args);
     va_end(args);
     if (length >= sizeof(key))
-        return err_set(store->err, ENAMETOOLONG, "a key is too long: %.160s", key);
+        return err_set(store->err, ENAMETOOLONG, "an object key is too long: %.160s", key);
     struct gc_store_request *request = malloc(sizeof(*request) + length + 1);
     if (!request)
         return err_set(store->err, ENOMEM, "out of memory");
@@ -109,9 +109,9 @@ int gc_store_check_storage_deadline(const struct gc_store *store)
 {
     if (store->storage_deadline_ns == 0 || store->storage_time_ns <= store->storage_deadline_ns)
         return 0;
-    return err_set(
-        store->err, ESTALE,
-        "by the storage's clock the pause is over: this machine was paused, or that clock has jumped; see CAVEATS in regha-gc(8)");
+    return err_set(store->err, ESTALE,
+                   "the storage's clock shows that the gc pause has already ended: this machine "
+                   "was suspended, or that clock jumped; see CAVEATS in regha-gc(8)");
 }
 
 int gc_store_begin_request(struct gc_store *store)
@@ -126,7 +126,7 @@ int gc_store_begin_request(struct gc_store *store)
     if (r < 0)
         return r;
     if (monotime_is_deadline_reached(store->deadline, monotime_now()))
-        return err_set(store->err, ETIME, "the storage did not answer in time");
+        return err_set(store->err, ETIME, "the storage did not respond in time");
     store->request_count++;
     return 0;
 }

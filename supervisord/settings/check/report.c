@@ -83,7 +83,7 @@ static void write_compared_field(const struct settings_reporter *reporter,
         fputs(", which is ", out);
         write_value(other, finding->other_field, out);
     } else if (other->line > 0) {
-        fprintf(out, " of line %u", other->line);
+        fprintf(out, " on line %u", other->line);
     }
 }
 
@@ -98,7 +98,7 @@ static void suggest_similar_name(const char *names, size_t count, size_t stride,
             edit_distance_compute(name, best_match))
             best_match = names + i * stride;
     if (count > 0 && *best_match)
-        fprintf(out, ", the nearest is \"%s\"", best_match);
+        fprintf(out, "; did you mean \"%s\"?", best_match);
 }
 
 /* Expands a placeholder that starts with "$"; see faults.h. */

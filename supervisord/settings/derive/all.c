@@ -25,8 +25,10 @@ static void identify_local_node(struct defaults_context *defaults)
                                         defaults->host->owner, address, interface) < 0)
             continue;
         if (settings->self_index != SETTINGS_NO_NODE) {
-            report_config_warning(defaults, address,
-                                  "is local, as that of a node before is, which counts");
+            report_config_warning(
+                defaults, address,
+                "is on this host, but so is the address of an earlier node; this host runs "
+                "as the earlier node");
             continue;
         }
         settings->self_index = (int)i;
@@ -35,7 +37,7 @@ static void identify_local_node(struct defaults_context *defaults)
     if (settings->self_index == SETTINGS_NO_NODE && settings->node_count > 0)
         report_config_warning(
             defaults, &settings->nodes,
-            "none of the nodes' addresses is local, so this host is no node (yet)");
+            "this host has none of the nodes' addresses, so it is not a cluster member yet");
 }
 
 static void set_default_node_priorities(struct defaults_context *defaults)
@@ -60,9 +62,9 @@ static const char *key_file_error_text(int code)
     case -EACCES:
         return "cannot be read by this user";
     case -EPERM:
-        return "can be read by others than its owner, must have mode 0600";
+        return "is readable by other users, must have mode 0600";
     case -EINVAL:
-        return "is no key, must be 64 hexadecimal digits";
+        return "is not a valid cluster key, must be 64 hexadecimal digits";
     default:
         return "cannot be read";
     }
@@ -85,7 +87,9 @@ static bool read_cluster_key_file(struct defaults_context *defaults, const char 
     defaults->is_cluster_key_unreadable = result == -EACCES;
     settings_report_field_problem(
         &defaults->reporter, diagnostics, path, "%s %s%s", path, key_file_error_text(result),
-        is_error ? "" : ": without a key the nodes tell each other nothing but adverts");
+        is_error ? ""
+                 : "; without a cluster key the nodes exchange only VRRP advertisements, no "
+                   "heartbeats");
     return false;
 }
 

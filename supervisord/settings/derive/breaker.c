@@ -162,8 +162,9 @@ static void warn_storage_hostname(struct defaults_context *defaults, const char 
         return;
     report_config_warning(
         defaults, path,
-        "%s has its storage at the name %s, so no storage peer is known and none can be cut "
-        "off: write breaker.peers as address:port, or () for none",
+        "%s uses the storage host name %s, so the circuit breaker cannot identify "
+        "the storage servers: list them in breaker.peers as address:port, or set it "
+        "to () to turn the breaker off",
         path, url->host);
 }
 
@@ -202,7 +203,7 @@ void settings_breaker_resolve_peers(struct defaults_context *defaults)
             add_listed_peer(defaults, &peer);
         else
             report_config_error(defaults, breaker->peers[i],
-                                "must be address:port, as in \"10.0.0.11:9000\", or \"%s\"",
+                                "must be address:port, such as \"10.0.0.11:9000\", or \"%s\"",
                                 SETTINGS_BREAKER_ALL_NODES_KEYWORD);
     }
 }

@@ -70,7 +70,7 @@ static void format_registry_vip(const struct endpoint_check_context *context,
 {
     const struct settings *settings = context->defaults->settings;
 
-    snprintf(text, ADDRESS_TEXT_BYTES, "the virtual address");
+    snprintf(text, ADDRESS_TEXT_BYTES, "the VIP");
     for (size_t i = 0; i < settings->router_count; i++) {
         const struct vrrp_params *params = &settings->routers[i].params;
         if (strcmp(params->name, context->registry->router_name) == 0 && params->address_count > 0)
@@ -87,10 +87,10 @@ static void format_advice(const struct endpoint_check_context *context, enum end
     if (advice == ENDPOINT_ADVICE_USE_WILDCARD)
         snprintf(text, ADDRESS_TEXT_BYTES + 64, "addr: :%u", context->info->port);
     else if (advice == ENDPOINT_ADVICE_USE_VIP)
-        snprintf(text, ADDRESS_TEXT_BYTES + 64, "%s there", address);
+        snprintf(text, ADDRESS_TEXT_BYTES + 64, "the VIP %s", address);
     else
         snprintf(text, ADDRESS_TEXT_BYTES + 64,
-                 "127.0.0.1 there if each node has its own, else a virtual address");
+                 "127.0.0.1 if the service runs on every node, otherwise a VIP");
 }
 
 /*
@@ -126,10 +126,10 @@ static void check_endpoint(const struct endpoint_check_context *context,
     format_advice(context, rule->advice, advice);
     if (endpoint->line != 0)
         snprintf(origin, sizeof(origin), "line %u", endpoint->line);
-    report_config_warning(context->defaults, config_path,
-                          "%s, %s: %s is %s%s%s%s, and %s: write %s", config_path, origin,
-                          rule->key, endpoint->host, node ? " (node " : "", node ? node->name : "",
-                          node ? ")" : "", rule->warning_by_location[location], advice);
+    report_config_warning(context->defaults, config_path, "%s, %s: %s is %s%s%s%s, so %s; use %s",
+                          config_path, origin, rule->key, endpoint->host, node ? " (node " : "",
+                          node ? node->name : "", node ? ")" : "",
+                          rule->warning_by_location[location], advice);
 }
 
 /*
@@ -161,14 +161,15 @@ static bool check_redirect_endpoint(const struct endpoint_check_context *context
     if (version == 2)
         report_config_warning(
             context->defaults, params->config_path,
-            "%s has a redirectendpoint, which docker-registry 2.8 passes over: write a storage "
-            "middleware named redirect, with a baseurl, instead",
+            "%s sets redirectendpoint, which docker-registry 2.8 ignores: use the "
+            "storage middleware \"redirect\" with a baseurl instead",
             params->config_path);
     if (version == 0 && !context->info->has_explicit_redirect_setting)
         report_config_warning(
             context->defaults, params->config_path,
-            "%s has a redirectendpoint, and a registry before Distribution 3 sends clients to "
-            "%s all the same: write redirect: {disable: true} under storage, or false if it is a later one",
+            "%s sets redirectendpoint, but versions before Distribution 3 ignore it and "
+            "redirect clients to %s: set storage.redirect.disable to true, or to false "
+            "with Distribution 3",
             params->config_path, context->info->download_redirect_target.host);
     return version != 2;
 }
@@ -190,10 +191,11 @@ static void check_redirects(const struct endpoint_check_context *context)
         return;
     if (!registry_endpoint_is_loopback(storage_endpoint->host)) {
         if (!context->info->has_explicit_redirect_setting)
-            report_config_warning(context->defaults, config_path,
-                                  "%s, line %u: clients are sent to %s for images: write redirect: "
-                                  "{disable: true} under storage, or false if all of them reach it",
-                                  config_path, storage_endpoint->line, storage_endpoint->host);
+            report_config_warning(
+                context->defaults, config_path,
+                "%s, line %u: clients are redirected to %s to download images: set "
+                "storage.redirect.disable to true, or to false if all clients can reach that host",
+                config_path, storage_endpoint->line, storage_endpoint->host);
         return;
     }
     context->registry->redirects_disabled =
@@ -201,13 +203,13 @@ static void check_redirects(const struct endpoint_check_context *context)
                         sizeof(params->environment), DISABLE_REDIRECT_VARIABLE);
     if (!context->registry->redirects_disabled)
         report_config_error(context->defaults, context->registry->environment,
-                            "leaves no room for " DISABLE_REDIRECT_VARIABLE);
+                            "is too long for regha to add " DISABLE_REDIRECT_VARIABLE);
     else
         report_config_warning(
             context->defaults, config_path,
-            "%s, line %u: no client can follow to %s for images, so the registry is "
-            "started with " DISABLE_REDIRECT_VARIABLE
-            ": write redirect: {disable: true} under storage",
+            "%s, line %u: clients cannot follow redirects to %s, so regha starts the "
+            "registry with " DISABLE_REDIRECT_VARIABLE
+            "; set storage.redirect.disable to true to remove this warning",
             config_path, storage_endpoint->line, storage_endpoint->host);
 }
 
@@ -217,10 +219,10 @@ static void check_redirects(const struct endpoint_check_context *context)
  */
 static void check_version_accepts_config(const struct endpoint_check_context *context)
 {
-    static const char *const names[] = {[REGISTRY_2] = "docker-registry 2.8 refuses it",
-                                        [REGISTRY_3] = "Distribution 3 refuses it",
-                                        [REGISTRY_ANY] =
-                                            "no release of the registry starts with it"};
+    static const char *const names[] = {
+        [REGISTRY_2] = "docker-registry 2.8 rejects this file",
+        [REGISTRY_3] = "Distribution 3 rejects this file",
+        [REGISTRY_ANY] = "docker-registry 2.8 and Distribution 3 both reject this file"};
     const struct settings_host_ops *host = context->defaults->host;
     const struct registry_config_info *info = context->info;
     const struct registry_params *params = &context->registry->params;
@@ -258,9 +260,11 @@ static void check_storage_driver(const struct endpoint_check_context *context)
         host->detect_registry_version(host->owner, params->argv) == 0 ||
         host->has_storage_driver(host->owner, params->argv, driver))
         return;
-    report_config_error(context->defaults, params->config_path,
-                        "%s stores in %s, and %s was built without that: it does not start",
-                        params->config_path, driver, params->argv);
+    report_config_error(
+        context->defaults, params->config_path,
+        "%s uses the storage driver \"%s\", but %s was built without that driver and "
+        "cannot start",
+        params->config_path, driver, params->argv);
 }
 
 void settings_endpoints_check_reachability(struct defaults_context *defaults,

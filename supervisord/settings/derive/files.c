@@ -17,20 +17,20 @@ static void warn_cert_expiry(struct defaults_context *defaults,
 
     if (cert_validity_s < 0)
         report_config_warning(defaults, config_path,
-                              "the certificate %s has ended %lld days ago: clients refuse it", path,
-                              (long long)(-cert_validity_s / SECONDS_PER_DAY));
+                              "the certificate %s expired %lld days ago, so clients reject it",
+                              path, (long long)(-cert_validity_s / SECONDS_PER_DAY));
     else if (cert_validity_s < CERTIFICATE_EXPIRY_WARNING_S)
-        report_config_warning(defaults, config_path, "the certificate %s ends in %lld days", path,
-                              (long long)(cert_validity_s / SECONDS_PER_DAY));
+        report_config_warning(defaults, config_path, "the certificate %s expires in %lld days",
+                              path, (long long)(cert_validity_s / SECONDS_PER_DAY));
 }
 
 static void warn_file_too_large(struct defaults_context *defaults,
                                 const struct settings_registry *registry, const char *path)
 {
     if (!string_list_contains(registry->local_files, registry->local_files_bytes, path))
-        report_config_warning(defaults, registry->params.config_path,
-                              "%s is larger than the 1 MiB of a bundle: name it in local_files",
-                              path);
+        report_config_warning(
+            defaults, registry->params.config_path,
+            "%s exceeds the 1 MiB limit for replicated files: list it in local_files", path);
 }
 
 /*
@@ -48,13 +48,13 @@ static void check_registry_file(struct defaults_context *defaults,
         warn_cert_expiry(defaults, registry, path, cert_validity_s);
     else if (result == -ENOENT)
         report_config_warning(defaults, registry->params.config_path,
-                              "%s, which %s names, does not exist", path,
+                              "%s does not exist, but %s refers to it", path,
                               registry->params.config_path);
     else if (result == -EFBIG)
         warn_file_too_large(defaults, registry, path);
     else if (result != -ENOSYS && result != -EISDIR)
         report_config_warning(defaults, registry->params.config_path,
-                              "%s cannot be read by the user %s, as which the registry runs", path,
+                              "%s cannot be read by user \"%s\", which runs the registry", path,
                               registry->user);
 }
 

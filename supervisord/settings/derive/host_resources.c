@@ -15,7 +15,8 @@ static void check_interface(struct defaults_context *defaults, const char *inter
         !host->resolve_interface_name ||
         host->resolve_interface_name(host->owner, interface, name) == 0)
         return;
-    report_config_warning(defaults, interface, "there is no interface %s on this host", interface);
+    report_config_warning(defaults, interface, "interface %s does not exist on this host",
+                          interface);
 }
 
 /*
@@ -31,13 +32,15 @@ static void check_program(struct defaults_context *defaults, const char *path, c
     if (r == 0 && (!host->can_user_execute || host->can_user_execute(host->owner, user, path)))
         return;
     if (r == 0)
-        report_config_warning(defaults, field,
-                              "user %s, who runs it, may not run %s: see the modes of its path",
-                              user, path);
+        report_config_warning(
+            defaults, field,
+            "user \"%s\" cannot execute %s: check the permissions of the file and its "
+            "directories",
+            user, path);
     else if (r == -ENOENT)
-        report_config_warning(defaults, field, "there is no program %s on this host", path);
+        report_config_warning(defaults, field, "program %s does not exist on this host", path);
     else
-        report_config_warning(defaults, field, "%s is no program that this user may run", path);
+        report_config_warning(defaults, field, "%s is not executable by the current user", path);
 }
 
 static void check_hooks(struct defaults_context *defaults, const char *paths, size_t paths_bytes)

@@ -26,14 +26,14 @@ static const char *add_lb_port(struct settings *settings, const struct settings_
 
     memcpy(lb_port->router, router->params.name, sizeof(lb_port->router));
     if (is_duplicate_lb_port(settings, lb_port))
-        return "its port is shared out already at this virtual router";
+        return "the port is already load-balanced on this virtual router";
     for (size_t i = 0; i < ROUTER_FAMILY_COUNT && settings->node_count >= 2; i++) {
         lb_port->family = (uint8_t)router_address_families[i];
         if (router_family_count_addresses(&router->params, lb_port->family) == 0)
             continue;
         if (settings->lb_port_count == SETTINGS_LB_PORTS_MAX) {
             settings->lb_port_count = initial_count;
-            return "at most 8 ports are shared out, each family counted";
+            return "at most 8 ports can be load-balanced, counting IPv4 and IPv6 separately";
         }
         settings->lb_ports[settings->lb_port_count++] = *lb_port;
     }
@@ -49,14 +49,15 @@ static const char *find_load_balancing_problem(const struct registry_config_info
                                                bool is_lb_explicit)
 {
     if (info->is_pull_through_cache)
-        return "it is a pull-through cache, and each of those expires what it fetched by itself";
+        return "it is a pull-through cache, and each instance expires cached blobs independently";
     if (strcmp(info->storage_driver, "inmemory") == 0)
-        return "it stores in its own memory";
+        return "it stores images in memory";
     if (strcmp(info->storage_driver, "filesystem") == 0 && !is_lb_explicit)
-        return "it stores on a local disk; write share = true if all nodes mount that folder";
+        return "it stores images in a local directory; set share = true if all nodes mount "
+               "that directory";
     if (info->host[0] != '\0' && strcmp(info->host, "0.0.0.0") != 0 &&
         strcmp(info->host, "::") != 0)
-        return "it listens at one address only; leave the host out of its http.addr";
+        return "it listens on a single address; remove the host from http.addr";
     return NULL;
 }
 
@@ -81,11 +82,11 @@ static void disable_blob_descriptor_cache(struct defaults_context *defaults,
                                           struct settings_registry *registry)
 {
     registry->is_cache_disabled = true;
-    report_config_warning(
-        defaults, registry->params.config_path,
-        "%s: the inmemory blobdescriptor cache is disabled, because on a shared port it "
-        "would offer blobs deleted through another node: remove storage.cache or use redis",
-        registry->params.config_path);
+    report_config_warning(defaults, registry->params.config_path,
+                          "%s: regha disables the inmemory blobdescriptor cache, because with load "
+                          "balancing it would report blobs that were deleted through another node: "
+                          "remove storage.cache or use redis",
+                          registry->params.config_path);
 }
 
 void settings_lb_add_registry_port(struct defaults_context *defaults,
@@ -96,16 +97,18 @@ void settings_lb_add_registry_port(struct defaults_context *defaults,
 
     if (registry->mode != RUN_MODE_ACTIVE_ACTIVE && registry->is_load_balanced)
         report_config_error(defaults, &registry->is_load_balanced,
-                            "needs mode = \"active-active\"");
+                            "requires mode = \"active-active\"");
     if (registry->mode != RUN_MODE_ACTIVE_ACTIVE ||
         (is_lb_explicit && !registry->is_load_balanced) || defaults->settings->node_count < 2)
         return;
     const char *reason = find_load_balancing_problem(info, is_lb_explicit);
     reason = reason ? reason : add_registry_port(defaults->settings, registry, info->port);
     if (reason)
-        report_config_warning(defaults, registry->params.config_path,
-                              "%s is not shared out, so the Active node answers all clients: %s",
-                              registry->params.config_path, reason);
+        report_config_warning(
+            defaults, registry->params.config_path,
+            "the registry of %s is not load-balanced, so the Active node serves all "
+            "clients: %s",
+            registry->params.config_path, reason);
     else if (info->has_inmemory_cache)
         disable_blob_descriptor_cache(defaults, registry);
     if (is_lb_explicit)
@@ -124,8 +127,9 @@ static const char *validate_lb_health_probe(const struct settings *settings, con
         if (strcmp(settings->probes[i].name, name) == 0)
             return settings->probes[i].failure_scope == PROBE_FAILURE_SCOPE_LOCAL
                        ? NULL
-                       : "must have scope = \"local\", for it says whether this node serves";
-    return settings_probes_may_be_added_later(settings, name) ? NULL : "is no probe's name";
+                       : "must have scope = \"local\", because it decides whether this node gets "
+                         "connections";
+    return settings_probes_may_be_added_later(settings, name) ? NULL : "is not the name of a probe";
 }
 
 static void add_configured_lb_port(struct defaults_context *defaults,
@@ -142,7 +146,7 @@ static void add_configured_lb_port(struct defaults_context *defaults,
     memcpy(lb_port.probe, port->probe, sizeof(lb_port.probe));
     reason = add_lb_port(defaults->settings, router, &lb_port);
     if (reason)
-        report_config_error(defaults, &port->port, "is one too many: %s", reason);
+        report_config_error(defaults, &port->port, "cannot be load-balanced: %s", reason);
 }
 
 void settings_lb_add_configured_ports(struct defaults_context *defaults)

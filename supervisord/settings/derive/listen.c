@@ -52,9 +52,10 @@ static void warn_port_conflict(struct defaults_context *defaults,
         if (!may_listeners_collide(params->listen_address, other->params.listen_address) &&
             !may_listeners_collide(other->params.listen_address, params->listen_address))
             continue;
-        report_config_warning(defaults, params->config_path,
-                              "%s listens at %s, where %s does: on one node only one of them runs",
-                              params->config_path, params->listen_address, other->params.name);
+        report_config_warning(
+            defaults, params->config_path,
+            "%s listens on %s, as does registry \"%s\", so only one of them can run on a node",
+            params->config_path, params->listen_address, other->params.name);
         return;
     }
 }
@@ -96,8 +97,8 @@ static void warn_debug_port_conflict(struct defaults_context *defaults,
     if (port_owner)
         report_config_warning(
             defaults, config_path,
-            "%s has its http.debug.addr at %s, where %s is: it cannot run, so write "
-            "another port",
+            "%s sets http.debug.addr to %s, which conflicts with %s, so the registry "
+            "cannot start: use another port",
             config_path, info->debug_address, port_owner);
 }
 
@@ -136,8 +137,8 @@ static void warn_listen_on_vip(struct defaults_context *defaults,
         return;
     report_config_warning(
         defaults, config_path,
-        "%s listens at the virtual address %s, where it cannot be started before the node has "
-        "it: let it listen at \":%u\", or set the sysctl net.%s.ip_nonlocal_bind=1",
+        "%s listens on the VIP %s, so the registry cannot start before the node has "
+        "the VIP: set http.addr to \":%u\", or set the sysctl net.%s.ip_nonlocal_bind=1",
         config_path, info->host, info->port, family);
 }
 

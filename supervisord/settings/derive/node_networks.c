@@ -17,7 +17,7 @@ static struct settings_node_address_info *append_address_entry(struct settings_n
 static void warn_address_missing(struct defaults_context *defaults, const struct address *address)
 {
     defaults->settings->is_own_address_missing = true;
-    report_config_warning(defaults, address, "is not on this host (yet)");
+    report_config_warning(defaults, address, "is not configured on any interface of this host yet");
 }
 
 static void add_node_address(struct defaults_context *defaults, struct settings_node *node,

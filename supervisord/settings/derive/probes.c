@@ -108,36 +108,36 @@ static struct probe_params *append_probe_with_defaults(struct defaults_context *
     added_probe->fall = DEFAULT_FALL_COUNT;
     defaults_record_origin(defaults, added_probe, "rise", NULL);
     defaults_record_origin(defaults, added_probe, "fall", NULL);
-    defaults_record_origin(defaults, added_probe, "scope", "where it asks");
+    defaults_record_origin(defaults, added_probe, "scope", "the probe's target");
     return added_probe;
 }
 
 static struct probe_params *add_registry_probe(const struct registry_probe_context *context,
                                                const struct probe_params *probe)
 {
-    static const char origin_description[] = "the registry's configuration";
+    static const char origin_description[] = "the registry's config.yml";
     struct defaults_context *defaults = context->defaults;
     const struct value_origin *registry =
         value_origin_find(defaults->settings->origins, context->registry, VALUE_ORIGIN_OF_GROUP);
     struct probe_params *added_probe = append_probe_with_defaults(
         defaults, probe, registry, context->registry->params.config_path);
 
-    defaults_record_origin(defaults, added_probe, "name", "its type");
+    defaults_record_origin(defaults, added_probe, "name", "the probe's type");
     defaults_record_origin(defaults, added_probe, "type", origin_description);
     defaults_record_origin(defaults, added_probe, "url", origin_description);
     defaults_record_origin(defaults, added_probe, "tls_verify", origin_description);
     if (added_probe->ca_file[0])
         defaults_record_origin(defaults, added_probe, "ca_file", origin_description);
     if (added_probe->type == PROBE_TYPE_MINIO)
-        defaults_record_origin(defaults, added_probe, "check", "its name");
+        defaults_record_origin(defaults, added_probe, "check", "the probe's name");
     if (added_probe->credential_name[0])
         defaults_record_origin(defaults, added_probe, "credentials", "the registry's credentials");
     if (added_probe->status_range_count != 0)
-        defaults_record_origin(defaults, added_probe, "status", "its url");
+        defaults_record_origin(defaults, added_probe, "status", "the probe's url");
     if (added_probe->server_name[0])
         defaults_record_origin(defaults, added_probe, "server_name", origin_description);
     if (added_probe->storage_probe_name[0])
-        defaults_record_origin(defaults, added_probe, "depends", "the storage behind it");
+        defaults_record_origin(defaults, added_probe, "depends", "the registry's storage");
     return added_probe;
 }
 
@@ -182,12 +182,12 @@ static void add_required_probe(struct defaults_context *defaults, struct setting
         return;
     if (router->required_probe_count >= SETTINGS_REQUIRED_PROBES_MAX) {
         report_config_warning(defaults, router->params.name,
-                              "can require %d probes, and %s is one more",
+                              "can require at most %d probes, so probe \"%s\" is not required",
                               SETTINGS_REQUIRED_PROBES_MAX, name);
         return;
     }
     snprintf(router->required_probes[router->required_probe_count++], PROBE_NAME_BYTES, "%s", name);
-    defaults_record_origin(defaults, router, "requires", "what it serves");
+    defaults_record_origin(defaults, router, "requires", "the services behind its VIPs");
 }
 
 /* Formats "scheme://address:port". An IPv6 address is put in brackets, and port 0 is omitted. */
@@ -432,8 +432,8 @@ static void add_minio_probes(const struct registry_probe_context *context)
         return;
     if (url_parse(endpoint, &url) != URL_OK || url.has_path || url.scheme[0] != 'h') {
         warn_about_config(
-            context, "has a regionendpoint that is not http(s)://host:port, so no probes of the "
-                     "storage are derived");
+            context, "has a regionendpoint that is not http(s)://host:port, so regha creates no "
+                     "storage probes");
         return;
     }
     /*
@@ -503,8 +503,8 @@ static void add_upstream_probe(const struct registry_probe_context *context,
         if (!found) {
             make_unique_name(context->defaults, UPSTREAM_PROBE_NAME, probe.name);
             found = add_registry_probe(context, &probe);
-            defaults_record_origin(context->defaults, found, "interval", "its remote target");
-            defaults_record_origin(context->defaults, found, "timeout", "its remote target");
+            defaults_record_origin(context->defaults, found, "interval", "the target being remote");
+            defaults_record_origin(context->defaults, found, "timeout", "the target being remote");
         }
         memcpy(ret_name, found->name, PROBE_NAME_BYTES);
         return;
@@ -547,10 +547,11 @@ static const char *find_storage_probe_name(const struct registry_probe_context *
 static const char *find_tls_probe_problem(const struct registry_config_info *info)
 {
     if (info->requires_client_certificate)
-        return "asks for client certificates, so its probe only connects";
+        return "requires client certificates, so the registry's probe only tests the TCP "
+               "connection";
     if (info->uses_letsencrypt && info->tls_server_name[0] == '\0')
-        return "has neither http.tls.letsencrypt.hosts nor http.host, and answers nobody who asks "
-               "for no name, so its probe only connects";
+        return "sets neither http.tls.letsencrypt.hosts nor http.host, so the TLS server "
+               "name is unknown and the registry's probe only tests the TCP connection";
     return NULL;
 }
 
@@ -585,8 +586,9 @@ static void configure_read_probe(const struct registry_probe_context *context,
         probe->status_ranges[0] =
             (struct probe_status_range){V2_API_HTTP_STATUS_MIN, V2_API_HTTP_STATUS_MAX};
         path = "/v2/";
-        warn_about_config(context,
-                          "is a pull-through cache, so its probe asks for /v2/ and reads nothing");
+        warn_about_config(
+            context, "configures a pull-through cache, so the registry's probe only requests /v2/ "
+                     "and does not test the storage");
     } else {
         probe->type = PROBE_TYPE_REGISTRY;
         snprintf(probe->storage_probe_name, sizeof(probe->storage_probe_name), "%s",
@@ -594,9 +596,9 @@ static void configure_read_probe(const struct registry_probe_context *context,
         memcpy(probe->credential_name, context->registry->credential_name,
                sizeof(probe->credential_name));
         if (info->auth_backend[0] && probe->credential_name[0] == '\0')
-            warn_about_config(context,
-                              "asks for credentials, so its probe sees that it answers, but reads "
-                              "nothing (shallow)");
+            warn_about_config(
+                context, "requires a login, but the registry's probe has no credentials and cannot "
+                         "test the storage: set credentials");
     }
     snprintf(probe->url, sizeof(probe->url), "%s://%s%s%s:%u%s%s", scheme, is_ipv6 ? "[" : "",
              is_wildcard ? "127.0.0.1" : info->host, is_ipv6 ? "]" : "", info->port,
@@ -615,8 +617,8 @@ static void warn_missing_credentials(const struct registry_probe_context *contex
         if (strcmp(probe->name, context->registry->readiness_probe) == 0 &&
             probe->type == PROBE_TYPE_REGISTRY && probe->credential_name[0] == '\0')
             warn_about_config(
-                context, "asks for credentials, and its ready probe has none, so that one sees "
-                         "that it answers, but reads nothing (shallow)");
+                context, "requires a login, but the probe named in ready has no credentials and "
+                         "cannot test the storage: set that probe's credentials");
     }
 }
 
@@ -641,7 +643,7 @@ static void add_read_probe(const struct registry_probe_context *context,
         (void)add_registry_probe(context, &probe);
     }
     memcpy(registry->readiness_probe, probe.name, sizeof(registry->readiness_probe));
-    defaults_record_origin(defaults, registry, "ready", "its read probe");
+    defaults_record_origin(defaults, registry, "ready", "the registry's read probe");
     for (size_t i = 0; i < settings->router_count; i++)
         if (strcmp(settings->routers[i].params.name, registry->router_name) == 0)
             add_required_probe(defaults, &settings->routers[i], probe.name);

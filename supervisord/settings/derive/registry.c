@@ -91,14 +91,15 @@ static void set_default_user(struct defaults_context *defaults, struct settings_
     if (is_default) {
         snprintf(registry->user, sizeof(registry->user), "%s", user);
         defaults_record_origin(defaults, registry, "user",
-                               r < 0 ? "Debian's package" : "who exists here");
+                               r < 0 ? "the default of Debian's package"
+                                     : "the users on this host");
     }
     if (r == -EPERM && strcmp(user, "root") != 0) {
         report_config_error(defaults, registry->user,
-                            "is \"%s\", must be another user: this one is root by another name",
+                            "is \"%s\", must be another user, because this one has UID 0 (root)",
                             user);
     } else if (r < 0 && r != -EPERM && may_run_registry(defaults)) {
-        report_config_warning(defaults, registry->user, "there is no user \"%s\" on this host",
+        report_config_warning(defaults, registry->user, "user \"%s\" does not exist on this host",
                               user);
     }
 }
@@ -121,10 +122,11 @@ static bool set_default_command(struct defaults_context *defaults,
         (void)string_list_add(params->argv, &params->argv_bytes, sizeof(params->argv),
                               REGISTRY_BUNDLE_CONFIG_PATH);
         defaults_record_origin(defaults, registry, "command",
-                               r < 0 ? "Debian's package" : "what exists here");
+                               r < 0 ? "the default of Debian's package"
+                                     : "the programs on this host");
     }
     if (r < 0 && may_run_registry(defaults))
-        report_config_warning(defaults, params->argv, "there is no program %s on this host",
+        report_config_warning(defaults, params->argv, "program %s does not exist on this host",
                               binary);
     return is_default;
 }
@@ -143,9 +145,10 @@ static void check_command_uses_bundle(struct defaults_context *defaults,
     for (size_t i = 0; i < params->argv_bytes; i += strlen(params->argv + i) + 1) {
         if (strstr(params->argv + i, params->config_path) == NULL)
             continue;
-        report_config_error(defaults, params->argv + i,
-                            "names %s, must name " REGISTRY_BUNDLE_CONFIG_PATH,
-                            params->config_path);
+        report_config_error(
+            defaults, params->argv + i,
+            "refers to %s directly, must use the replicated copy " REGISTRY_BUNDLE_CONFIG_PATH,
+            params->config_path);
         return;
     }
 }
@@ -163,12 +166,12 @@ static void add_files_from_config(struct defaults_context *defaults,
         if (string_list_contains(registry->local_files, registry->local_files_bytes, path) ||
             string_list_add(params->files, &params->files_bytes, sizeof(params->files), path))
             continue;
-        report_config_error(defaults, params->config_path, "%s names too many files",
+        report_config_error(defaults, params->config_path, "%s refers to too many files",
                             params->config_path);
         return;
     }
     if (is_default)
-        defaults_record_origin(defaults, registry, "files", "its own configuration");
+        defaults_record_origin(defaults, registry, "files", "the registry's config.yml");
 }
 
 /*
@@ -188,7 +191,8 @@ static void set_default_overlapping_restart(struct defaults_context *defaults,
         return;
     params->supports_overlapping_restart = info && info->drain_timeout_ns > 0 && is_default_command;
     defaults_record_origin(defaults, registry, "handover",
-                           params->supports_overlapping_restart ? "its http.draintimeout" : NULL);
+                           params->supports_overlapping_restart ? "http.draintimeout in config.yml"
+                                                                : NULL);
 }
 
 /*
@@ -206,17 +210,20 @@ static void copy_environment_settings(struct defaults_context *defaults,
     if (path[0] == '\0' ||
         string_list_add(params->files, &params->files_bytes, sizeof(params->files), path))
         return;
-    report_config_error(defaults, path, "is one file too many, must be one of fewer");
+    report_config_error(defaults, path,
+                        "cannot be added, because the registry's list of files is too long");
 }
 
 static const char *find_drain_timeout_warning(int64_t drain_ns,
                                               const struct registry_config_info *info)
 {
     if (info && info->drain_timeout_ns > drain_ns)
-        return "is shorter than its own http.draintimeout, so it will be killed while it drains";
+        return "is shorter than http.draintimeout in config.yml, so the registry can be "
+               "killed while it finishes requests";
     if (drain_ns > SYSTEMD_STOP_TIMEOUT_NS)
-        return "is more than the \"5m\" of its unit and of regha-launcher.service: without a "
-               "longer TimeoutStopSec= systemd kills it at a shutdown";
+        return "exceeds systemd's stop timeout of 5 minutes: raise TimeoutStopSec= in "
+               "regha-registry@.service and regha-launcher.service, or systemd kills the "
+               "registry at shutdown";
     return NULL;
 }
 
@@ -233,7 +240,7 @@ static void set_default_drain_timeout(struct defaults_context *defaults,
         if (*drain_ns > DRAIN_TIMEOUT_MAX_NS)
             *drain_ns = DRAIN_TIMEOUT_MAX_NS;
         defaults_record_origin(defaults, registry, "drain_timeout",
-                               has_drain_timeout ? "its http.draintimeout" : NULL);
+                               has_drain_timeout ? "http.draintimeout in config.yml" : NULL);
     }
     const char *warning = find_drain_timeout_warning(*drain_ns, info);
     if (warning)
@@ -257,8 +264,8 @@ static void generate_http_secret(struct defaults_context *defaults,
     if (!defaults->has_cluster_key) {
         report_config_warning(
             defaults, params->config_path,
-            "%s has no http.secret, and without a cluster key there is none to derive: uploads "
-            "will not survive a failover",
+            "%s has no http.secret, and regha cannot derive one without a cluster key, "
+            "so a failover breaks uploads in progress",
             params->config_path);
         return;
     }
@@ -273,7 +280,7 @@ static void generate_http_secret(struct defaults_context *defaults,
         params->environment, &params->environment_bytes, sizeof(params->environment), variable);
     if (!registry->has_generated_secret)
         report_config_error(defaults, registry->environment,
-                            "leaves no room for the derived REGISTRY_HTTP_SECRET");
+                            "is too long for regha to add REGISTRY_HTTP_SECRET");
     sodium_memzero(secret, sizeof(secret));
     sodium_memzero(hex, sizeof(hex));
     sodium_memzero(variable, sizeof(variable));
@@ -286,10 +293,10 @@ static void warn_local_storage(struct defaults_context *defaults,
     if (strcmp(info->storage_driver, "filesystem") != 0 &&
         strcmp(info->storage_driver, "inmemory") != 0)
         return;
-    report_config_warning(
-        defaults, registry->params.config_path,
-        "%s stores in %s, so after a failover images are there only if all nodes share it",
-        registry->params.config_path, info->storage_driver);
+    report_config_warning(defaults, registry->params.config_path,
+                          "%s uses the storage driver \"%s\", so images remain available after a "
+                          "failover only if all nodes share that storage",
+                          registry->params.config_path, info->storage_driver);
 }
 
 static const struct registry_config_info *load_registry_info(struct defaults_context *defaults,
@@ -314,7 +321,8 @@ static const struct registry_config_info *load_registry_info(struct defaults_con
         host->get_registry_error ? host->get_registry_error(host->owner, path) : NULL;
     reason = reason ? reason : strerror(-result);
     if (result == -EACCES) {
-        report_config_warning(defaults, path, "%s %s, so what comes of it is not checked", path,
+        report_config_warning(defaults, path,
+                              "%s %s, so the settings derived from it were not validated", path,
                               reason);
         return NULL;
     }
@@ -340,7 +348,8 @@ static void warn_duplicate_config_path(struct defaults_context *defaults,
             continue;
         report_config_warning(
             defaults, params->config_path,
-            "registry %s uses %s with another environment, so probes and gc cannot distinguish their storage: give each registry its own file",
+            "registry \"%s\" also uses %s, but with a different environment, so probes "
+            "and gc cannot distinguish their storage: give each registry its own file",
             other->params.name, params->config_path);
         return;
     }
@@ -364,7 +373,8 @@ static void set_default_credentials(struct defaults_context *defaults,
         host->check_credential_file(host->owner, name, &ignored_err) < 0)
         return;
     memcpy(registry->credential_name, name, sizeof(name));
-    defaults_record_origin(defaults, registry, "credentials", "what exists here");
+    defaults_record_origin(defaults, registry, "credentials",
+                           "the files in the credentials directory");
 }
 
 static void warn_about_standby_cache(struct defaults_context *defaults,
@@ -372,10 +382,11 @@ static void warn_about_standby_cache(struct defaults_context *defaults,
 {
     if (registry->is_pull_through_cache && registry->mode == RUN_MODE_ACTIVE_STANDBY &&
         defaults->settings->node_count > 1)
-        report_config_warning(defaults, registry->params.config_path,
-                              "%s is a pull-through cache, which cannot start after a failover "
-                              "while its upstream is down: set mode = \"active-active\"",
-                              registry->params.config_path);
+        report_config_warning(
+            defaults, registry->params.config_path,
+            "%s configures a pull-through cache, which cannot start after a failover "
+            "while its upstream is down: set mode = \"active-active\"",
+            registry->params.config_path);
 }
 
 static void apply_registry_info(struct defaults_context *defaults,

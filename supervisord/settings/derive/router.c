@@ -23,7 +23,8 @@ static void use_fallback_interface(struct defaults_context *defaults,
     defaults_record_origin(defaults, router, "interface", "this node's own address");
     report_config_warning(
         defaults, params->addresses,
-        "no network of this host holds %s, so it is put on %s, where this node's address is",
+        "no subnet of this host contains the VIP %s, so regha uses %s, the interface "
+        "of this node's address",
         address_format_host(vrrp_params_client_facing_address(params), text),
         defaults->node_interface);
 }
@@ -64,7 +65,7 @@ static void select_router_interface(struct defaults_context *defaults,
                                                         interface) == 0) {
         snprintf(params->interface, sizeof(params->interface), "%s", interface);
         defaults_record_origin(defaults, router, "interface",
-                               "the prefix that holds the first address");
+                               "the subnet that contains the first VIP");
     } else {
         use_fallback_interface(defaults, router);
     }
@@ -80,7 +81,8 @@ static void set_default_advert_interval(struct defaults_context *defaults,
         value_origin_is_set_in_file(defaults->settings->origins, interval_ns))
         return;
     *interval_ns = NS_PER_S;
-    defaults_record_origin(defaults, router, "advert_interval", "version 2, which counts seconds");
+    defaults_record_origin(defaults, router, "advert_interval",
+                           "VRRP version 2, which needs whole seconds");
 }
 
 static void load_vrrp_password(struct defaults_context *defaults, struct settings_router *router)
@@ -145,8 +147,8 @@ static void warn_unknown_peer_address(struct defaults_context *defaults,
             continue;
         report_config_warning(
             defaults, router->params.interface,
-            "is %s, where not every node's address is known, so that adverts are accepted from "
-            "any sender while a node is silent: name them in the nodes' addresses",
+            "is %s, where some nodes have no known address, so advertisements are "
+            "accepted from any sender while a node is unreachable: set nodes.addresses",
             router->params.interface);
         return;
     }

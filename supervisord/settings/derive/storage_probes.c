@@ -25,9 +25,9 @@
 #define READ_PROBE_TIMEOUT_NS   (2 * NS_PER_S) /* Equal to the default timeout of a registry probe. */
 #define WRITE_PROBE_INTERVAL_NS (5 * NS_PER_S)
 
-static const char config_origin_description[] = "the registry's configuration";
-static const char write_interval_rationale[] = "how soon it is told that pushes fail";
-static const char read_timeout_rationale[] = "what a read from the registry may take";
+static const char config_origin_description[] = "the registry's config.yml";
+static const char write_interval_rationale[] = "the need to detect failing pushes quickly";
+static const char read_timeout_rationale[] = "the timeout of the registry's read probe";
 
 /*
  * Formats the URL of the S3 endpoint. If config.yml sets none, uses the regional host name of
@@ -210,7 +210,7 @@ static const char *add_dir_probe(struct defaults_context *defaults,
         return existing_probe->name;
     const struct probe_params *added_probe =
         settings_probes_add_for_registry(defaults, registry, &probe);
-    defaults_record_origin(defaults, added_probe, "room", "what a push needs");
+    defaults_record_origin(defaults, added_probe, "room", "the need for free space to push");
     defaults_record_origin(defaults, added_probe, "timeout", read_timeout_rationale);
     defaults_record_origin(defaults, added_probe, "interval", write_interval_rationale);
     return added_probe->name;

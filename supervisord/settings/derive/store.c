@@ -25,8 +25,10 @@ static void check_keys_match_kind(struct defaults_context *defaults,
         report_config_error(defaults, &store->has_single_copy, "has no effect with kind \"%s\"",
                             store_kind_names[store->kind]);
     else if (store->has_single_copy && store->spare_node_count > 0)
-        report_config_error(defaults, &store->has_single_copy,
-                            "contradicts spare_nodes, because a single copy cannot spare a node");
+        report_config_error(
+            defaults, &store->has_single_copy,
+            "conflicts with spare_nodes, because storage with a single copy cannot lose "
+            "a node");
     if (!kind->health_path && store->health_url[0] != '\0')
         report_config_error(defaults, store->health_url, "has no effect with kind \"%s\"",
                             store_kind_names[store->kind]);

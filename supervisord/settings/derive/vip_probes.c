@@ -47,11 +47,11 @@ static void record_vip_probe_origins(struct defaults_context *defaults,
             strcmp(key->name, "depends") != 0 && strcmp(key->name, "debug_url") != 0)
             defaults_record_origin(defaults, probe, key->name, readiness_probe->name);
     if (probe->test_image_pull)
-        defaults_record_origin(defaults, probe, "pull", "the virtual address");
+        defaults_record_origin(defaults, probe, "pull", "the VIP");
     if (probe->server_name[0] != '\0')
         defaults_record_origin(defaults, probe, "server_name", readiness_probe->name);
     for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
-        defaults_record_origin(defaults, probe, keys[i], "the virtual address");
+        defaults_record_origin(defaults, probe, keys[i], "the VIP");
 }
 
 /*

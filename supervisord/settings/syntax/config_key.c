@@ -117,7 +117,7 @@ void config_key_suggest_similar_name(const struct config_key *keys, const struct
 
     if (edit_distance_compute(name, nearest_key->name) > max_typos)
         (void)find_most_similar_nested_key(root, name, max_typos + 1, "", path);
-    fprintf(out, "unknown%s, the nearest key is %s", *path ? " here" : "",
+    fprintf(out, "unknown key%s; did you mean %s?", *path ? " in this group" : "",
             *path ? path : nearest_key->name);
 }
 
@@ -393,8 +393,7 @@ static void write_allowed_element_values(const struct config_key *key, FILE *out
         write_allowed_range(key, out);
         break;
     case CONFIG_KEY_KIND_INTEGER_RANGE:
-        fprintf(out,
-                "%" PRId64 " to %" PRId64 ", or a range of these as in \"%" PRId64 "-%" PRId64 "\"",
+        fprintf(out, "%" PRId64 " to %" PRId64 ", or a range such as \"%" PRId64 "-%" PRId64 "\"",
                 key->min, key->max, key->min * 2, key->min * 3 - 1);
         break;
     case CONFIG_KEY_KIND_REGEX:
@@ -404,7 +403,7 @@ static void write_allowed_element_values(const struct config_key *key, FILE *out
                 key->min, key->max);
         break;
     case CONFIG_KEY_KIND_TEXT:
-        fprintf(out, "a text of %" PRId64 " to %" PRId64 " characters", key->min, key->max);
+        fprintf(out, "a string of %" PRId64 " to %" PRId64 " characters", key->min, key->max);
         break;
     case CONFIG_KEY_KIND_NAME:
         fprintf(out, "a name of %" PRId64 " to %" PRId64 " letters, digits, '.', '_' and '-'",
@@ -414,10 +413,10 @@ static void write_allowed_element_values(const struct config_key *key, FILE *out
         fprintf(out, "an absolute path of at most %" PRId64 " characters", key->max);
         break;
     case CONFIG_KEY_KIND_HOST_ADDRESS:
-        fputs("an address as in \"10.0.0.11\"", out);
+        fputs("an IP address such as \"10.0.0.11\"", out);
         break;
     case CONFIG_KEY_KIND_CIDR_ADDRESS:
-        fputs("an address as in \"10.0.0.100\" or \"10.0.0.100/24\"", out);
+        fputs("an IP address such as \"10.0.0.100\" or \"10.0.0.100/24\"", out);
         break;
     }
 }
@@ -425,10 +424,13 @@ static void write_allowed_element_values(const struct config_key *key, FILE *out
 void config_key_write_allowed_values(const struct config_key *key, FILE *out)
 {
     if (key->arity != CONFIG_KEY_ARITY_SINGLE_VALUE && key->min_elements == key->max_elements)
-        fprintf(out, "a list of %zu, each ", key->min_elements);
+        fprintf(out, "a list of %zu items, each ", key->min_elements);
     else if (key->arity != CONFIG_KEY_ARITY_SINGLE_VALUE)
-        fprintf(out, "a list of %zu to %zu, each ", key->min_elements, key->max_elements);
-    write_allowed_element_values(key, out);
+        fprintf(out, "a list of %zu to %zu items, each ", key->min_elements, key->max_elements);
+    if (key->allowed_description)
+        fputs(key->allowed_description, out);
+    else
+        write_allowed_element_values(key, out);
     if (key->element_group_keys)
         fputs(" or a group", out);
 }

@@ -61,6 +61,8 @@ struct config_key {
     /* Allowed range: in nanoseconds for a duration, in characters for a string. */
     int64_t min, max;
     size_t min_elements, max_elements;
+    /* If set, replaces the description of the allowed values that follows from `kind`. */
+    const char *allowed_description;
     /* String lists: a single value may be written without brackets. */
     bool allows_value_without_brackets;
     /* For CONFIG_KEY_KIND_GROUP_LIST: extra list capacity for elements that regha generates. */

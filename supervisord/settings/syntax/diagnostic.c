@@ -113,7 +113,7 @@ void diagnostic_write(struct diagnostics *diagnostics, FILE *out)
     const size_t shown_count = MIN(stored_count, DIAGNOSTIC_LINES_MAX);
 
     if (fflush(diagnostics->out) != 0)
-        fputs("no memory to say what is wrong\n", out);
+        fputs("cannot report the configuration errors: out of memory\n", out);
     else if (stored_count > 0) {
         qsort(diagnostics->list, stored_count, sizeof(*diagnostics->list), compare_diagnostics);
         for (size_t i = 0; i < shown_count; i++)

@@ -237,7 +237,7 @@ static int locate(struct edit *edit)
         const bool is_found = find_entry(edit, *path ? path : NULL);
         /* An included file may hold the missing setting, and shifts the positions in a list. */
         if ((!is_found || !edit->is_group) && has_include(edit))
-            return refuse(edit, ENOTSUP, "it may be in a file that is read with @include");
+            return refuse(edit, ENOTSUP, "the setting may be in a file that is read with @include");
         if (!is_found) {
             edit->missing_path = path;
             return 0;
@@ -246,7 +246,7 @@ static int locate(struct edit *edit)
         if (*path == '\0' && edit->operation != APPEND)
             return 0;
         if (!enter_entry(edit, *path != '\0' && *path != '['))
-            return refuse(edit, EINVAL, "a setting on the path has another type");
+            return refuse(edit, EINVAL, "a parent setting has an unexpected type");
     }
 }
 

@@ -151,6 +151,20 @@ static bool has_expected_libconfig_type(const config_setting_t *setting, enum co
     return type == libconfig_types[kind] && !is_oversized_integer(setting);
 }
 
+/* Returns true for a number or a boolean that is written as a string, such as "51" or "true". */
+static bool has_needless_quotes(const struct config_key *key, const config_setting_t *setting)
+{
+    if (config_setting_type(setting) != CONFIG_TYPE_STRING ||
+        (key->arity != CONFIG_KEY_ARITY_SINGLE_VALUE &&
+         config_setting_is_group(config_setting_parent(setting))))
+        return false;
+    const char *text = config_setting_get_string(setting);
+    if (key->kind == CONFIG_KEY_KIND_BOOL)
+        return strcmp(text, "true") == 0 || strcmp(text, "false") == 0;
+    return key->kind == CONFIG_KEY_KIND_INT && text[0] != '\0' &&
+           text[strspn(text, "0123456789")] == '\0';
+}
+
 /* Suggests the correct syntax for what was probably intended. */
 static void write_syntax_hint(const struct config_key *key, const config_setting_t *setting,
                               FILE *out)
@@ -158,18 +172,20 @@ static void write_syntax_hint(const struct config_key *key, const config_setting
     const int type = config_setting_type(setting);
     int64_t duration_ns;
 
-    if (key->kind == CONFIG_KEY_KIND_DURATION && type == CONFIG_TYPE_INT)
-        fprintf(out, "; a duration has a unit, as in \"%d%s\"", config_setting_get_int(setting),
+    if (has_needless_quotes(key, setting))
+        fputs("; remove the quotes", out);
+    else if (key->kind == CONFIG_KEY_KIND_DURATION && type == CONFIG_TYPE_INT)
+        fprintf(out, "; add a unit, such as \"%d%s\"", config_setting_get_int(setting),
                 key->max < INT64_C(60000000000) ? "ms" : "s");
     else if (key->kind == CONFIG_KEY_KIND_DURATION && type == CONFIG_TYPE_STRING &&
              duration_parse(config_setting_get_string(setting), &duration_ns) == -EINVAL)
-        fputs("; units are ms, s, m and h", out);
+        fputs("; the units are ms, s, m and h", out);
     else if (key->arity != CONFIG_KEY_ARITY_SINGLE_VALUE &&
              key->kind != CONFIG_KEY_KIND_GROUP_LIST && type == CONFIG_TYPE_STRING &&
              !config_setting_is_list(config_setting_parent(setting)))
-        fputs("; a list has brackets, as in ( \"...\" )", out);
+        fputs("; write a list in parentheses: ( \"...\" )", out);
     else if (key->kind == CONFIG_KEY_KIND_GROUP_LIST && type == CONFIG_TYPE_GROUP)
-        fputs("; a list has brackets, as in ( { ... } )", out);
+        fputs("; write a list in parentheses: ( { ... } )", out);
 }
 
 static void report_invalid_value(const struct group_parse_context *context,
@@ -179,10 +195,13 @@ static void report_invalid_value(const struct group_parse_context *context,
     FILE *out = begin_error_message(context, setting, name);
 
     if (!key->is_secret) {
-        fputs("is ", out);
+        fputs(has_needless_quotes(key, setting) ? "is the string " : "is ", out);
         write_sanitized_value(setting, out);
     }
     fputs(key->is_secret ? "must be " : ", must be ", out);
+    if (key->kind == CONFIG_KEY_KIND_INT && key->arity == CONFIG_KEY_ARITY_SINGLE_VALUE &&
+        has_needless_quotes(key, setting))
+        fputs("a number from ", out);
     config_key_write_allowed_values(key, out);
     write_syntax_hint(key, setting, out);
     end_error_message(context);
@@ -268,8 +287,8 @@ static void add_element(const struct group_parse_context *context, const struct 
     element_key.arity = CONFIG_KEY_ARITY_SINGLE_VALUE;
     if (!config_key_list_has_space(key, strlen(text), context->target_struct)) {
         fprintf(begin_error_message(context, element, name),
-                "is too long, all texts of %s together have room for %zu characters", key->name,
-                key->size_bytes);
+                "is too long; all strings in %s together must have at most %zu characters",
+                key->name, key->size_bytes);
         end_error_message(context);
     } else if (!config_key_list_append(key, text, context->target_struct)) {
         report_invalid_value(context, &element_key, element, name);

@@ -38,7 +38,8 @@ static enum settings_scan_result check_value_allowed(struct settings_scanner *sc
                                 "syntax error: a name and \"=\" are missing before this value");
     if (innermost_bracket(scanner) != '{' && (scanner->last_token == SETTINGS_TOKEN_VALUE ||
                                               scanner->last_token == SETTINGS_TOKEN_STRING))
-        return set_syntax_error(scanner, location, "syntax error: a comma is missing before this");
+        return set_syntax_error(scanner, location,
+                                "syntax error: a comma is missing before this value");
     return SETTINGS_SCAN_CONTINUE;
 }
 
@@ -93,7 +94,7 @@ static enum settings_scan_result finish_value_token(struct settings_scanner *sca
                                 scanner->name, scanner->word);
     else
         return set_syntax_error(scanner, scanner->token_location,
-                                "syntax error: %s needs quotes, as in \"%s\"", scanner->word,
+                                "syntax error: %s needs quotes: \"%s\"", scanner->word,
                                 scanner->word);
     return SETTINGS_SCAN_CONTINUE;
 }
@@ -109,10 +110,10 @@ static enum settings_scan_result finish_name_token(struct settings_scanner *scan
     if (!isalpha((unsigned char)scanner->word[0]) ||
         scanner->word[strspn(scanner->word, allowed_chars)] != '\0')
         return set_syntax_error(scanner, scanner->token_location,
-                                "syntax error: %s is out of place, a name is due", scanner->word);
+                                "syntax error: unexpected %s, expected a key name", scanner->word);
     if (++scanner->key_counts_by_depth[scanner->depth] > SETTINGS_SCAN_KEYS_PER_GROUP_MAX)
         return set_syntax_error(scanner, scanner->token_location,
-                                "has too many settings in one group, at most %d",
+                                "too many settings in one group; the limit is %d",
                                 SETTINGS_SCAN_KEYS_PER_GROUP_MAX);
     scanner->last_token = SETTINGS_TOKEN_NAME;
     memcpy(scanner->name, scanner->word, sizeof(scanner->name));
@@ -131,7 +132,8 @@ static enum settings_scan_result finish_word_token(struct settings_scanner *scan
     }
     if (strcmp(scanner->word, "@include") != 0)
         return set_syntax_error(scanner, scanner->token_location,
-                                "syntax error: %s is unknown, there is @include", scanner->word);
+                                "syntax error: unknown directive %s; only @include is supported",
+                                scanner->word);
     scanner->state = SETTINGS_SCAN_BEFORE_INCLUDE_PATH;
     return SETTINGS_SCAN_CONTINUE;
 }
@@ -143,9 +145,10 @@ static enum settings_scan_result scan_open_bracket(struct settings_scanner *scan
         return SETTINGS_SCAN_ERROR;
     if (innermost_bracket(scanner) == '[')
         return set_syntax_error(scanner, location,
-                                "syntax error: a list of lists or groups is written in ( )");
+                                "syntax error: a list of lists or groups needs ( ), not [ ]");
     if (scanner->depth >= SETTINGS_SCAN_NESTING_MAX)
-        return set_syntax_error(scanner, location, "syntax error: nested too deep");
+        return set_syntax_error(scanner, location,
+                                "syntax error: groups and lists are nested too deeply");
     scanner->open_brackets[scanner->depth] = byte;
     scanner->bracket_locations[scanner->depth++] = location;
     scanner->key_counts_by_depth[scanner->depth] = 0;
@@ -177,14 +180,16 @@ static enum settings_scan_result scan_close_bracket(struct settings_scanner *sca
     if (check_no_value_pending(scanner, location) == SETTINGS_SCAN_ERROR)
         return SETTINGS_SCAN_ERROR;
     if (scanner->depth == 0)
-        return set_syntax_error(scanner, location, "syntax error: this %c closes nothing", byte);
+        return set_syntax_error(scanner, location,
+                                "syntax error: %c has no matching opening bracket", byte);
     if (innermost_bracket(scanner) != matching_open_bracket(byte))
         return set_syntax_error(
-            scanner, location, "syntax error: %c comes before the %c of line %u is closed", byte,
+            scanner, location,
+            "syntax error: unexpected %c, because the %c on line %u is not closed", byte,
             innermost_bracket(scanner), scanner->bracket_locations[scanner->depth - 1].line);
     if (byte != '}' && scanner->last_token == SETTINGS_TOKEN_COMMA)
         return set_syntax_error(scanner, location,
-                                "syntax error: the comma before %c is one too many", byte);
+                                "syntax error: remove the trailing comma before %c", byte);
     scanner->depth--;
     scanner->last_token = SETTINGS_TOKEN_VALUE;
     return SETTINGS_SCAN_CONTINUE;
@@ -194,7 +199,7 @@ static enum settings_scan_result scan_equals(struct settings_scanner *scanner, c
                                              struct source_location location)
 {
     if (scanner->last_token != SETTINGS_TOKEN_NAME)
-        return set_syntax_error(scanner, location, "syntax error: \"%c\" is out of place", byte);
+        return set_syntax_error(scanner, location, "syntax error: unexpected \"%c\"", byte);
     scanner->last_token = SETTINGS_TOKEN_EQUALS;
     scanner->equals_line = location.line;
     return SETTINGS_SCAN_CONTINUE;
@@ -209,10 +214,11 @@ static enum settings_scan_result scan_separator(struct settings_scanner *scanner
         return SETTINGS_SCAN_ERROR;
     if (byte == ';' && in_list)
         return set_syntax_error(
-            scanner, location, "syntax error: %c comes before the %c of line %u is closed", byte,
+            scanner, location,
+            "syntax error: unexpected %c, because the %c on line %u is not closed", byte,
             innermost_bracket(scanner), scanner->bracket_locations[scanner->depth - 1].line);
     if (scanner->last_token != SETTINGS_TOKEN_VALUE && scanner->last_token != SETTINGS_TOKEN_STRING)
-        return set_syntax_error(scanner, location, "syntax error: this %c is one too many", byte);
+        return set_syntax_error(scanner, location, "syntax error: remove the extra \"%c\"", byte);
     scanner->last_token = in_list ? SETTINGS_TOKEN_COMMA : SETTINGS_TOKEN_NONE;
     return SETTINGS_SCAN_CONTINUE;
 }
@@ -222,7 +228,7 @@ static enum settings_scan_result begin_string(struct settings_scanner *scanner,
 {
     if (scanner->last_token == SETTINGS_TOKEN_STRING)
         return set_syntax_error(scanner, location,
-                                "syntax error: nothing between two texts; a comma is missing");
+                                "syntax error: a comma is missing between two strings");
     if (check_value_allowed(scanner, location) == SETTINGS_SCAN_ERROR)
         return SETTINGS_SCAN_ERROR;
     scanner->token_location = location;
@@ -235,7 +241,7 @@ static enum settings_scan_result begin_word(struct settings_scanner *scanner, ch
 {
     if (byte == '@' && scanner->line_has_content)
         return set_syntax_error(scanner, location,
-                                "syntax error: @include must be the first on its line");
+                                "syntax error: @include must be at the start of a line");
     scanner->token_location = location;
     scanner->word[0] = byte;
     scanner->word_bytes = 1;
@@ -283,8 +289,8 @@ static enum settings_scan_result scan_punctuation(struct settings_scanner *scann
         return set_syntax_error(
             scanner, location,
             isprint((unsigned char)byte)
-                ? "syntax error: \"%c\" is out of place"
-                : "syntax error: a strange character (byte %#04x) outside of quotes",
+                ? "syntax error: unexpected \"%c\""
+                : "syntax error: invalid character (byte %#04x) outside of quotes",
             (unsigned char)byte);
     }
 }
@@ -313,7 +319,7 @@ static enum settings_scan_result scan_between_tokens(struct settings_scanner *sc
 static enum settings_scan_result fail_unterminated_string(struct settings_scanner *scanner)
 {
     return set_syntax_error(scanner, scanner->token_location,
-                            "syntax error: the text that begins here has no closing quote");
+                            "syntax error: the string that begins here has no closing quote");
 }
 
 static enum settings_scan_result scan_escape(struct settings_scanner *scanner, char byte, FILE *out)
@@ -345,7 +351,7 @@ static enum settings_scan_result scan_word(struct settings_scanner *scanner, cha
     if (is_word_char(byte)) {
         if (scanner->word_bytes >= sizeof(scanner->word) - 1)
             return set_syntax_error(scanner, scanner->token_location,
-                                    "syntax error: a word is too long");
+                                    "syntax error: a name or unquoted value is too long");
         scanner->word[scanner->word_bytes++] = byte;
         return SETTINGS_SCAN_CONTINUE;
     }
@@ -365,7 +371,7 @@ static enum settings_scan_result scan_after_slash(struct settings_scanner *scann
         scanner->state = SETTINGS_SCAN_IN_BLOCK_COMMENT;
     else
         return set_syntax_error(scanner, location,
-                                "syntax error: \"/\" is out of place; a path needs quotes");
+                                "syntax error: unexpected \"/\"; a path needs quotes");
     return SETTINGS_SCAN_CONTINUE;
 }
 

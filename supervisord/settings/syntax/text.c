@@ -77,11 +77,13 @@ static int expand_include(struct include_expander *expander, struct source_locat
     const char *path = resolve_include(expander, expander->scanner.include_path);
 
     if (!path)
-        return report_error(expander, location, "@include: the name is too long");
+        return report_error(expander, location, "@include: the file name is too long");
     if (depth >= SETTINGS_TEXT_INCLUDE_DEPTH_MAX)
-        return report_error(expander, location, "@include: nested too deep, at most 8 files");
+        return report_error(expander, location,
+                            "@include: files are nested too deeply; the limit is 8 levels");
     if (++expander->include_count > SETTINGS_TEXT_INCLUDES_MAX)
-        return report_error(expander, location, "@include: too many, at most 64 in all");
+        return report_error(expander, location,
+                            "@include: too many included files; the limit is 64");
     fputc('\n', expander->out);
     expander->line_count++;
     begin_text_segment(expander, path, 1);
@@ -109,7 +111,7 @@ static int scan_file_content(struct include_expander *expander, const struct fil
     for (size_t i = start; i <= file->length_bytes; i++) {
         const char byte = file->bytes[i];
         if (byte == '\0' && i < file->length_bytes)
-            return report_error(expander, location, "holds a NUL byte, must be text");
+            return report_error(expander, location, "contains a NUL byte, must be a text file");
         /* Treat the end of a file as a newline, so that no token continues into the next file. */
         const char input_byte = byte == '\0' ? '\n' : byte;
         const enum settings_scan_result result =
@@ -157,7 +159,7 @@ static int expand_main_file(struct include_expander *expander)
     expander->segments =
         arena_allocate(expander->arena, TEXT_SEGMENTS_MAX, sizeof(struct settings_text_segment));
     if (!expander->segments)
-        return report_error(expander, file_location, "cannot be read: no memory");
+        return report_error(expander, file_location, "cannot be read: out of memory");
     begin_text_segment(expander, expander->main_config_path, 1);
     const int result = expand_file(expander, expander->main_config_path, file_location, 0);
     if (result < 0)

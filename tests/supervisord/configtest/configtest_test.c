@@ -56,7 +56,7 @@ static void test_accepts_valid_config(void **state)
     assert_non_null(strstr(outcome.out, ": configuration is valid\nports to open:\n"));
     assert_non_null(strstr(outcome.out, "IP protocol 112"));
     assert_non_null(strstr(outcome.err, "warning: "));
-    assert_non_null(strstr(outcome.err, "so this host is no node (yet)\n"));
+    assert_non_null(strstr(outcome.err, "so it is not a cluster member yet\n"));
     free_outcome(&outcome);
 }
 
@@ -83,8 +83,8 @@ static void test_reports_cluster_keys_in_use(void **state)
              "virtual_routers = ( { vrid = 51; addresses = ( \"198.51.100.100\" ); } );\n",
              key);
     snprintf(wanted, sizeof(wanted),
-             "cluster key: %s seals what this node says; what others seal with /a/old is "
-             "understood, too\n",
+             "cluster key: this node encrypts its messages with %s; it also accepts messages "
+             "encrypted with /a/old\n",
              key);
     struct outcome outcome = run_configtest(configuration, false);
     assert_int_equal(outcome.status, CONFIGTEST_EXIT_VALID);

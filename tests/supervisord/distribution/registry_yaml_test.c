@@ -44,51 +44,53 @@ static void test_reports_invalid_configs(void **state)
     static const struct invalid_row rows[] = {
         {"empty", "", "is empty"},
         {"a comment", "# nothing\n",
-         "line 1: version: is missing, so this is no registry's configuration"},
+         "line 1: version: is missing, so this file is not a registry configuration"},
         {"another file", "nodes: 3\n",
-         "line 1: version: is missing, so this is no registry's configuration"},
-        {"a list", "- a\n", "line 1: is a list, must be a registry's configuration"},
-        {"a word", "registry\n", "line 1: is one value, must be a registry's configuration"},
+         "line 1: version: is missing, so this file is not a registry configuration"},
+        {"a list", "- a\n", "line 1: is a list, must be a mapping of registry settings"},
+        {"a word", "registry\n",
+         "line 1: is a single value, must be a mapping of registry settings"},
         {"empty storage class",
          VERSION_LINE "storage: {s3: {region: us-east-1, bucket: b, storageclass: ''}}\n",
          "line 2: storage.s3.storageclass: must be one of NONE STANDARD REDUCED_REDUNDANCY"},
         {"no addr", VERSION_LINE S3_LINE,
-         "line 1: http.addr: is missing, must be host:port as in \":5000\""},
+         "line 1: http.addr: is missing, must be host:port, such as \":5000\""},
         {"addr without port", VERSION_LINE S3_LINE "http:\n  addr: localhost\n",
-         "line 4: http.addr: is \"localhost\", must be host:port as in \":5000\""},
+         "line 4: http.addr: is \"localhost\", must be host:port, such as \":5000\""},
         {"addr with a port that has no such name", VERSION_LINE S3_LINE "http: {addr: \":gopher\"}",
-         "line 3: http.addr: is \":gopher\", must be host:port as in \":5000\""},
+         "line 3: http.addr: is \":gopher\", must be host:port, such as \":5000\""},
         {"addr with a blank", VERSION_LINE S3_LINE "http: {addr: \"my host:5000\"}",
-         "line 3: http.addr: is \"my host:5000\", must be host:port as in \":5000\""},
+         "line 3: http.addr: is \"my host:5000\", must be host:port, such as \":5000\""},
         {"a socket file", VERSION_LINE S3_LINE "http: {net: unix}",
          "line 3: http.net: is \"unix\", must be tcp"},
-        {"no storage", VERSION_LINE HTTP_LINE, "line 1: storage: is missing, must have a driver"},
+        {"no storage", VERSION_LINE HTTP_LINE,
+         "line 1: storage: is missing, must name a storage driver"},
         {"two drivers", VERSION_LINE "storage: {inmemory: , filesystem: {rootdirectory: /a}}",
          "line 2: storage: has both inmemory and filesystem, must have one"},
         {"an alias of nothing", VERSION_LINE "b: *x\n",
-         "line 2: *x: there is no anchor &x before it"},
+         "line 2: alias *x: no anchor &x is defined before it"},
         {"an alias of itself", VERSION_LINE "b: &x [*x]\n",
-         "line 2: *x: the value of its anchor contains itself"},
+         "line 2: alias *x: refers to a value that contains the alias itself"},
         {"a merge of no mapping", VERSION_LINE "a: {<<: 5}\n",
          "line 2: <<: must be a mapping or a list of mappings"},
         {"a tab", VERSION_LINE "http:\n\taddr: :5000\n",
-         "line 3: is no YAML: found character that cannot start any token"},
+         "line 3: invalid YAML: found character that cannot start any token"},
         {"a secret is not shown", VERSION_LINE "http:\n  secret: \"abc\n",
-         "line 4: is no YAML: found unexpected end of stream"},
+         "line 4: invalid YAML: found unexpected end of stream"},
         {"a relative path",
          VERSION_LINE S3_LINE "http: {addr: ':1', tls: {certificate: tls.pem, key: /k}}",
          "line 3: http.tls.certificate: is \"tls.pem\", must be an absolute path"},
         {"no span", VERSION_LINE "http: {draintimeout: soon}",
-         "line 2: http.draintimeout: must be a duration as in \"30s\""},
+         "line 2: http.draintimeout: must be a duration such as \"30s\""},
         {"a mapping as a name", VERSION_LINE "? {a: b}\n: c\n",
-         "line 2: a list or a mapping as a name is not supported"},
+         "line 2: a list or a mapping cannot be used as a key"},
         {"not UTF-8", VERSION_LINE "a: 1\nb: \xff\n",
-         "line 3: is no YAML: invalid leading UTF-8 octet; save the file as UTF-8"},
+         "line 3: invalid YAML: invalid leading UTF-8 octet; save the file as UTF-8"},
         {"no such word", VERSION_LINE "log: {level: trace}",
          "line 2: log.level: must be one of error warn info debug"},
         {"control characters",
          VERSION_LINE HTTP_LINE "storage: {s3: {region: r, regionendpoint: e, bucket: \"a\\nb\"}}",
-         "line 3: storage.s3.bucket: holds a control character"},
+         "line 3: storage.s3.bucket: contains a control character"},
     };
 
     (void)state;
@@ -127,14 +129,14 @@ static void test_limits_size_depth_and_alias_expansion(void **state)
     check_refused("too big", text, size_bytes, "has 1048577 bytes");
     memset(text, '[', 1000);
     memcpy(text, "a: ", 3);
-    check_refused("too deep", text, 1000, "nested deeper than 24");
+    check_refused("too deep", text, 1000, "nested more than 24 levels");
     for (size_t i = 1; i + 1 < size_bytes; i += 2)
         memcpy(text + i, "1,", 2);
     memcpy(text, "a: [1", 5);
     check_refused("too many", text, size_bytes - 1, "has more than 20000 values");
     /* Each line expands the previous one tenfold ("billion laughs"). */
-    check_refused("a bomb", bomb, strlen(bomb), "line 5: has more than 20000 values");
-    check_refused("NUL", "version: \"a\\0b\"", 15, "holds a NUL character");
+    check_refused("a bomb", bomb, strlen(bomb), "line 5: the file has more than 20000 values");
+    check_refused("NUL", "version: \"a\\0b\"", 15, "contains a NUL character");
     free(text);
 }
 
@@ -192,7 +194,7 @@ static void test_flags_unknown_storage_driver(void **state)
     (void)state;
     assert_int_equal(facts.rejecting_version_mask, REGISTRY_ANY);
     assert_string_equal(facts.reject_reason,
-                        "line 3: storage.s4: is not known, must be one of s3, s3aws, "
+                        "line 3: storage.s4: is unknown, must be one of s3, s3aws, "
                         "filesystem, inmemory, gcs, azure, swift, oss");
     assert_string_equal(facts.storage_driver, "s4");
 }
@@ -270,8 +272,9 @@ static void test_parses_distribution_3_config(void **state)
     assert_string_equal(facts.referenced_files, "/root.pem");
     /* docker-registry 2.8 treats the tag section as a second driver. */
     assert_int_equal(facts.rejecting_version_mask, REGISTRY_2);
-    assert_string_equal(facts.reject_reason,
-                        "line 5: storage.tag: is a second driver to this version");
+    assert_string_equal(
+        facts.reject_reason,
+        "line 5: storage.tag: is not supported by this version, which treats it as a second driver");
     assert_int_equal(facts.referenced_files_bytes,
                      sizeof("/root.pem\0/jwks.json\0/r.pem\0/rk.pem\0/ra.pem"));
 }

@@ -64,8 +64,8 @@ static void unsafe_edits_are_refused(void **state)
     static const struct {
         const char *text, *path, *yaml, *message;
     } cases[] = {
-        {"x: &x 1\na: *x\n", "a", "2", "is an alias"},
-        {"x: &x {b: 1}\na: *x\n", "a.b", "2", "is an alias"},
+        {"x: &x 1\na: *x\n", "a", "2", "is a YAML alias"},
+        {"x: &x {b: 1}\na: *x\n", "a.b", "2", "is a YAML alias"},
         {"x: &x {b: 1}\na: *x\n", "x.b", "2", "other keys would change"},
         {"x: &x 1\na: *x\n", "x", NULL, "other keys would change"},
         {"x: &x {b: {c: 1}}\na: {<<: *x}\n", "a.b.d", "2", "other keys would change"},

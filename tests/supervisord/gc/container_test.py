@@ -67,12 +67,12 @@ class Container(unittest.TestCase):
                 ([], "no --volume mounts"),
                 (["-v", f"{root}-other:{root}-other"], "no --volume mounts"),
                 (["-v", f"{root}/docker:{root}/docker"], "no --volume mounts"),
-                (["-v", f"named:{root}"], "puts other files"),
-                (["-v", f"{root}:{root}:O"], "puts other files"),
-                ([*self.mount, "-v", f"/other:{root}/docker"], "puts other files"),
-                ([*self.mount, "-v", f"/other:{self.bundle}/registry.yml"], "puts other files"),
-                ([*self.mount, "-v", "/other:/etc/hosts"], "another server"),
-                ([*self.mount, "-v", "/other:/etc/:ro"], "another server"),
+                (["-v", f"named:{root}"], "mounts different files"),
+                (["-v", f"{root}:{root}:O"], "mounts different files"),
+                ([*self.mount, "-v", f"/other:{root}/docker"], "mounts different files"),
+                ([*self.mount, "-v", f"/other:{self.bundle}/registry.yml"], "mounts different files"),
+                ([*self.mount, "-v", "/other:/etc/hosts"], "resolve differently"),
+                ([*self.mount, "-v", "/other:/etc/:ro"], "resolve differently"),
                 ([*self.mount, "-v", f"/other:/x/..{root}"], "plain target"),
                 ([*self.mount, "-v", f"{root}/docker"], "plain target"),
                 ([*self.mount, "--env", "REGISTRY_*"], "plain name"),
@@ -90,7 +90,7 @@ class Container(unittest.TestCase):
         self.assertIn("no --volume mounts", self.collect(self.mount, ("--volume {bundle}:{bundle}:ro", "")))
 
     def test_other_commands(self):
-        self.assertIn("not run", self.collect(self.mount, (" run ", " start ")))
+        self.assertIn('must be "run"', self.collect(self.mount, (" run ", " start ")))
         self.assertIn("serve FILE", self.collect(self.mount, (" serve ", " ")))
         self.assertIn("another machine", self.collect(self.mount, environment={"CONTAINER_HOST": "unix:///nonexistent"}))
         self.assertIn("nor podman", self.collect(self.mount, engine="/usr/bin/docker"))

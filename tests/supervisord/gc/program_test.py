@@ -310,10 +310,10 @@ class Either:
         self.assertEqual((report.reason, report.deleted, len(self.gone)), ("n2 has opened", 16, 32))
 
     def test_a_close_is_over_too_soon(self):
-        self.refuses("within a close", closed=1e-6)
+        self.refuses("within a pause", closed=1e-6)
 
     def test_a_link_later_than_the_close(self):
-        self.refuses("another writer", on=self.at_close(lambda: self.store.image(self.image), age=-600))
+        self.refuses("outside this cluster writes", on=self.at_close(lambda: self.store.image(self.image), age=-600))
 
     def test_a_writer_that_was_not_seen_in_time_is_told(self):
         self.assertIn("references a deleted blob", self.collect(on={"open": lambda: self.store.image(self.garbage) and None}).reason)
@@ -349,7 +349,7 @@ class InFolder(Either, unittest.TestCase):
         with open(self.store.tree / LOCK, "w") as file:
             fcntl.lockf(file, fcntl.LOCK_EX)
             self.refuses("has the lock")
-        self.refuses("cannot be renewed", on=self.at_close(lambda: self.store.remove(LOCK)))
+        self.refuses("cannot renew", on=self.at_close(lambda: self.store.remove(LOCK)))
 
     @unittest.skipUnless(shutil.which("redis-server"), "needs redis-server")
     def test_redis(self):
@@ -368,12 +368,12 @@ class InFolder(Either, unittest.TestCase):
         self.store.yaml += f"  cache:\n    blobdescriptor: redis\nredis:\n  addrs: ['127.0.0.1:{port}']\n  db: 3\n"
         self.refuses("NOAUTH")
         self.store.yaml += f"  password: {SECRET}\n"
-        self.refuses("a Redis of its own", peers=True)
+        self.refuses("its own Redis", peers=True)
         self.refuses("without --readonly", readonly=True)
         self.assertEqual(self.collect().deleted, 1)
         self.assertEqual(redis("keys", "*"), "other\n")
         self.store.layer("more")
-        self.refuses("cannot be reached", on=self.at_close(lambda: (server.kill(), server.wait())))
+        self.refuses("cannot connect to Redis", on=self.at_close(lambda: (server.kill(), server.wait())))
 
 
 class InBucket(Either, unittest.TestCase):
@@ -404,7 +404,7 @@ class InBucket(Either, unittest.TestCase):
             self.refuses("is incomplete")
 
     def test_a_list_is_short_and_does_not_say_so(self):
-        self.refuses("it lacks", on=self.at_close(lambda: self.fail_at("LIST", "revisions", (200, self.store.list("none", {})))))
+        self.refuses("listing that omits", on=self.at_close(lambda: self.fail_at("LIST", "revisions", (200, self.store.list("none", {})))))
 
     def one_close(self, action=lambda: None):
         """Of a collection with retention. Returns what the store was asked before the first delete."""
@@ -436,7 +436,7 @@ class InBucket(Either, unittest.TestCase):
     def test_an_unknown_store_needs_a_declaration(self):
         self.store.product = "SeaweedFS 30GB 4.18"
         self.refuses("gc.consistent_listing")
-        self.refuses("none of MinIO, Silo, Garage, Amazon S3, so")
+        self.refuses("not one of MinIO, Silo, Garage, Amazon S3, so")
         self.assertEqual(self.deletes(dry_run=True).garbage, 1)
         self.deletes(self.garbage, consistent=True)
 
@@ -482,8 +482,8 @@ class InBucket(Either, unittest.TestCase):
     def test_a_full_store(self):
         for answer in (error(507, "XMinioStorageFull"), error(400, "XMinioAdminBucketQuotaExceeded"), error(403, "QuotaExceeded")):
             self.fail_at("PUT", "", answer)
-            self.refuses("the store is full")
-            self.assertIn("make a little room", self.reghad.report.reason)
+            self.refuses("the storage is full")
+            self.assertIn("free some space", self.reghad.report.reason)
             self.assertEqual(self.deletes(dry_run=True).garbage, 1)
 
     def test_a_store_with_room_for_the_lock_only(self):
@@ -500,7 +500,7 @@ class InBucket(Either, unittest.TestCase):
     def test_the_lock_is_taken_lost_or_over(self):
         take = lambda: self.store.put(LOCK, "600 0123456789abcdef n2\n")
         self.refuses("has taken the lock", on=self.at_close(take))
-        self.refuses("the collector of n2 has the lock")
+        self.refuses("the garbage collector of n2 has the lock")
         self.store.age = 700
         take()
         self.deletes(self.garbage)
@@ -511,7 +511,7 @@ class InBucket(Either, unittest.TestCase):
             if key == "repositories/":
                 self.store.image(self.image, number=len(self.store.asked))
         self.store.fault = write
-        self.refuses("another writer")
+        self.refuses("outside this cluster writes")
 
     def test_nodes_open_early_only_if_every_delete_was_answered(self):
         for number in range(10):
@@ -532,7 +532,7 @@ class InBucket(Either, unittest.TestCase):
             self.store.ahead += 600
         for readonly in (False, True):
             self.store.ahead = 0
-            self.refuses("was paused", on={"keep": lambda: None if readonly and self.reghad.orders.count("keep") == 1 else pause()},
+            self.refuses("was suspended", on={"keep": lambda: None if readonly and self.reghad.orders.count("keep") == 1 else pause()},
                          readonly=readonly)
 
     def test_the_machine_is_paused_while_it_deletes(self):
@@ -541,7 +541,7 @@ class InBucket(Either, unittest.TestCase):
         for number in range(40):
             self.store.layer(str(number))
         self.store.fault = pause
-        self.assertIn("was paused", self.collect().reason)
+        self.assertIn("was suspended", self.collect().reason)
         self.assertLessEqual(len(self.gone), 8)
 
     def test_a_collector_that_stands_still_is_killed(self):

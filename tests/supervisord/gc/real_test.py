@@ -265,7 +265,7 @@ class Listings(Case):
         self.assertEqual(self.succeeds().deleted, 1)
         self.assertEqual([key for key, _ in self.bucket.versions("regha/")], ["regha/gc-lock", "regha/gc-untagged"])
         self.bucket.put("regha/gc-lock", "600 0123456789abcdef n2\n")
-        self.refuses("the collector of n2 has the lock")
+        self.refuses("the garbage collector of n2 has the lock")
         self.assertEqual(self.bucket.get("regha/gc-lock"), b"600 0123456789abcdef n2\n")
 
 

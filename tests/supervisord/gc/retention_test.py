@@ -169,7 +169,7 @@ class AnyStore:
         for reverse, age in ((True, 2 * DAY), (False, DAY)):
             for number, key in enumerate(sorted(self.store.keys(), reverse=reverse)):
                 self.set_times(key.__eq__, time.time() - age + number)
-            self.changes_nothing("a copy seems", rules=[Rule("ci/*", 3)])
+            self.changes_nothing("seems to have reset", rules=[Rule("ci/*", 3)])
         self.run_gc(rules=[Rule("ci/*", 3)], confirm=True)
         self.run_gc(rules=LAST_2)
         self.assertEqual(len(self.tags()), 2)
@@ -188,7 +188,7 @@ class AnyStore:
         self.assertEqual(set(self.reghad.removals), announced)
 
     def test_a_push_stops_the_deletion_of_its_repository(self):
-        self.run_gc("has pushed", delete="ci/app", on=self.at_pause(2, lambda: self.store.tag(self.images[0], "back", "ci/app")))
+        self.run_gc("a client pushed", delete="ci/app", on=self.at_pause(2, lambda: self.store.tag(self.images[0], "back", "ci/app")))
         self.assertEqual((self.tags(), all(self.is_stored(*self.images))), ({"back"}, True))
         self.assertEqual(sum(key.startswith("repositories/ci/app/_layers") for key in self.store.keys()), 5)
 
@@ -212,7 +212,7 @@ class AnyStore:
         for number, image in enumerate(self.images):
             self.store.tag(image, f"copy{number}", "prod")
         link = revision(self.images[0], "ci/app")
-        self.run_gc("has pushed", delete="ci/app", on=self.at_pause(1, lambda: self.store.put(link, f"sha256:{self.images[0]}")))
+        self.run_gc("a client pushed", delete="ci/app", on=self.at_pause(1, lambda: self.store.put(link, f"sha256:{self.images[0]}")))
         self.assertIn(link, self.store.keys())
 
     def test_a_push_by_digest_stops_the_deletion_of_a_large_repository(self):

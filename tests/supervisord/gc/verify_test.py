@@ -248,7 +248,7 @@ class FaultyStore(unittest.TestCase):
 
     def test_a_manifest_with_a_wrong_size_does_not_condemn_the_layer(self):
         self.store.image(self.layer, tag="wrong", layers=[{"digest": f"sha256:{self.layer}", "size": 6}])
-        self.assertIn("another size", self.keeps_everything(deep=False))
+        self.assertIn("differs in size", self.keeps_everything(deep=False))
 
     def test_the_rate_is_limited(self):
         for number in range(4):

@@ -252,7 +252,8 @@ static void test_output_matches_golden_files(void **state)
         compare_with_golden(rows[i].name, outcome.out);
         if (outcome.status != rows[i].status)
             fail_msg("%s: status %d", rows[i].name, outcome.status);
-        if ((strstr(outcome.err, "Refused by reghad -t") == NULL) != (rows[i].verdict == ACCEPTED))
+        if ((strstr(outcome.err, "Errors that reghad -t reports") == NULL) !=
+            (rows[i].verdict == ACCEPTED))
             fail_msg("%s: %s", rows[i].name, outcome.err);
         free_outcome(&outcome);
     }
@@ -279,33 +280,33 @@ static const struct text_row {
 } text_rows[] = {
     {"vrrp_strict off",
      "global_defs {\nvrrp_strict off\n}\n" FRONT_INSTANCE(AUTH("auth_type PASS\nauth_pass fern")),
-     IMPORT_EXIT_INCOMPLETE, "vrrp_strict off: taken as on", "fern"},
+     IMPORT_EXIT_INCOMPLETE, "vrrp_strict off: treated as on", "fern"},
     {"vrrp_strict on", "global_defs {\nvrrp_strict on\n}\n" FRONT_INSTANCE(""), IMPORT_EXIT_OK,
-     "vrid = 61", "taken as on"},
+     "vrid = 61", "treated as on"},
     {"a misspelt block that begins as keywords do",
      "global_defs {\nnotification_emails {\na@b\n}\n}\n" FRONT_INSTANCE(""), IMPORT_EXIT_INCOMPLETE,
-     "ends the block around it", "no mail"},
+     "closes the enclosing block", "no email"},
     {"a block behind a keyword that has none", FRONT_INSTANCE("priority 120 {\n}\n"),
-     IMPORT_EXIT_INCOMPLETE, "ends the block around it", NULL},
+     IMPORT_EXIT_INCOMPLETE, "closes the enclosing block", NULL},
     {"the block of mail addresses",
      "global_defs {\nnotification_email {\na@b\n}\n}\n" FRONT_INSTANCE(""), IMPORT_EXIT_OK,
-     "no mail", NULL},
+     "no email", NULL},
     {"blocks that are not carried",
      FRONT_INSTANCE("virtual_routes {\n}\nvirtual_rules {\n}\ntrack_file {\n}\ntrack_bfd {\n}\n"
                     "auth_hmac {\n}\n"),
-     IMPORT_EXIT_INCOMPLETE, "trailer", "Not understood"},
+     IMPORT_EXIT_INCOMPLETE, "HMAC authentication", "Invalid input"},
     {"an instance that is not closed",
      "vrrp_instance back {\ninterface eth0\n" INSTANCE_BODY FRONT_INSTANCE(""),
-     IMPORT_EXIT_INCOMPLETE, "not closed: keepalived takes what follows for it", NULL},
+     IMPORT_EXIT_INCOMPLETE, "is missing, so keepalived reads the following lines", NULL},
     {"an instance in an unknown block", "site {\nrack {\n" FRONT_INSTANCE("") "}\n}\n",
-     IMPORT_EXIT_INCOMPLETE, "vrrp_instance front (to line 9): left out, for it stands within",
+     IMPORT_EXIT_INCOMPLETE, "vrrp_instance front (to line 9): not imported, because it is inside",
      NULL},
     {"global_defs in an unknown block",
      "site {\nglobal_defs {\nvrrp_version 3\n}\n}\n" FRONT_INSTANCE(""), IMPORT_EXIT_INCOMPLETE,
-     "global_defs (to line 4): left out, for it stands within", NULL},
+     "global_defs (to line 4): not imported, because it is inside", NULL},
     {"no interface for this node",
      "vrrp_instance front {\n@other interface eth0\n" INSTANCE_BODY "}\n", IMPORT_EXIT_INCOMPLETE,
-     "names no interface", NULL},
+     "has no interface", NULL},
     {"auth_type holds for a second block",
      FRONT_INSTANCE(AUTH("auth_type PASS\nauth_pass moss") AUTH("auth_pass fern")), IMPORT_EXIT_OK,
      "legacy_password = \"fern\"", "sends none"},
@@ -317,7 +318,7 @@ static const struct text_row {
      "legacy_password = \"fern\"", "sends no"},
     {"an instance in an instance",
      FRONT_INSTANCE("vrrp_instance back {\nvirtual_router_id 62\n}\n"), IMPORT_EXIT_INCOMPLETE,
-     "its lines count for the block around it", NULL},
+     "unknown block, not imported", NULL},
 };
 
 static void test_imports_keepalived_edge_cases(void **state)
@@ -346,7 +347,7 @@ static void test_notes_appear_in_output_file(void **state)
     char *rest = outcome.err;
 
     (void)state;
-    assert_non_null(strstr(outcome.err, "To be completed or decided by hand:\n"));
+    assert_non_null(strstr(outcome.err, "Needs manual review:\n"));
     for (char *line = strsep(&rest, "\n"); line != NULL; line = strsep(&rest, "\n"))
         assert_non_null(strstr(outcome.out, line));
     free_outcome(&outcome);
@@ -376,7 +377,9 @@ static void test_rejects_invalid_import_arguments(void **state)
     (void)state;
     assert_int_equal(outcome.status, IMPORT_EXIT_FAILED);
     assert_string_equal(outcome.out, "");
-    assert_string_equal(outcome.err, "reghad: two nodes are called a: say --import NAME=FILE\n");
+    assert_string_equal(
+        outcome.err,
+        "reghad: two nodes are named \"a\"; give each a name with --import NAME=FILE\n");
     free_outcome(&outcome);
     outcome = run_import(missing_file, 1);
     assert_int_equal(outcome.status, IMPORT_EXIT_FAILED);

@@ -72,7 +72,7 @@ static void unsafe_edits_are_refused(void **state)
         {settings_edit_set, "a = 1; b = 2;", "a", "2 #", "value is not valid"},
         {settings_edit_set, "a = (1;", "a", "2", "line 1"},
         {settings_edit_set, "a = 1; a = 2;", "a", "3", "invalid"},
-        {settings_edit_set, "a = 1;", "a.b", "2", "another type"},
+        {settings_edit_set, "a = 1;", "a.b", "2", "unexpected type"},
         {settings_edit_set, NODES, "n[name=c].x", "2", "no such element"},
         {settings_edit_set, "@include \"x\"\n", "a", "2", "@include"},
         {remove_setting, "n = (\n@include \"x\"\n1 );", "n[0]", NULL, "@include"},

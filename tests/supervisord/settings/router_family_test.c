@@ -147,7 +147,7 @@ static void test_missing_link_local_warns_or_fails(void **state)
 
     (void)state;
     assert_non_null(parsed.settings);
-    assert_non_null(strstr(parsed.warnings, "should come with link_local"));
+    assert_non_null(strstr(parsed.warnings, "should be accompanied by link_local"));
     assert_true(router_family_build_vrrp_instance(parsed.settings, &parsed.settings->routers[0],
                                                   AF_INET6, &router));
     assert_int_equal(router.params.peer_count, 0);
@@ -158,7 +158,7 @@ static void test_missing_link_local_warns_or_fails(void **state)
     free_parsed(&parsed);
     parsed = parse_settings(NODES_WITHOUT_LINK_LOCAL ROUTER(DUAL_STACK "transport = \"unicast\";"));
     assert_null(parsed.settings);
-    assert_non_null(strstr(parsed.errors, "not every node has an address of each family"));
+    assert_non_null(strstr(parsed.errors, "needs every node's address in each address family"));
     free_parsed(&parsed);
 }
 
@@ -199,7 +199,7 @@ static void test_accepts_any_sender_if_address_unknown(void **state)
 
     (void)state;
     assert_non_null(parsed.settings);
-    assert_non_null(strstr(parsed.warnings, "is eth1, where not every node's address is known"));
+    assert_non_null(strstr(parsed.warnings, "is eth1, where some nodes have no known address"));
     assert_true(router_family_build_vrrp_instance(parsed.settings, &parsed.settings->routers[0],
                                                   AF_INET, &router));
     assert_address(&router.params.source, "10.1.0.11");
@@ -208,7 +208,7 @@ static void test_accepts_any_sender_if_address_unknown(void **state)
     parsed = parse_settings("nodes = ( { name = \"n1\"; address = \"10.0.0.11\"; addresses = ( "
                             "\"10.1.0.19\" ); } );" ROUTER(WAN));
     assert_true(parsed.settings && parsed.settings->is_own_address_missing);
-    assert_non_null(strstr(parsed.warnings, "addresses[0]: is not on this host (yet)"));
+    assert_non_null(strstr(parsed.warnings, "addresses[0]: is not configured on any interface"));
     free_parsed(&parsed);
     /*
      * Unicast needs a destination, so the node's main address is used and routing is left to the
@@ -216,7 +216,7 @@ static void test_accepts_any_sender_if_address_unknown(void **state)
      */
     parsed = parse_settings(NODES_IN_TWO_NETWORKS("") ROUTER(WAN "transport = \"unicast\";"));
     assert_non_null(parsed.settings);
-    assert_non_null(strstr(parsed.warnings, "is eth1, where not every node's address is known"));
+    assert_non_null(strstr(parsed.warnings, "is eth1, where some nodes have no known address"));
     assert_true(router_family_build_vrrp_instance(parsed.settings, &parsed.settings->routers[0],
                                                   AF_INET, &router));
     assert_address(&router.params.source, "10.1.0.11");
@@ -248,7 +248,7 @@ static void test_version_2_uses_whole_seconds(void **state)
     assert_non_null(parsed.settings);
     assert_int_equal(parsed.settings->routers[0].params.advert_interval_ns, NS_PER_S);
     assert_int_equal(parsed.settings->routers[0].params.password_bytes, 0);
-    assert_non_null(strstr(parsed.dump, "advert_interval = \"1s\"; # derived from version 2"));
+    assert_non_null(strstr(parsed.dump, "advert_interval = \"1s\"; # derived from VRRP version 2"));
     free_parsed(&parsed);
     parsed = parse_settings(
         NODES ROUTER("version = 2; addresses = ( \"10.0.0.100\" ); advert_interval = \"100ms\";"));
@@ -270,19 +270,19 @@ static void test_password_is_parsed_and_never_printed(void **state)
     assert_int_equal(params->password_bytes, 4);
     assert_memory_equal(params->password, "s3cr\0\0\0\0", 8);
     assert_non_null(strstr(parsed.dump, "# legacy_password = \"********\";"));
-    assert_non_null(strstr(parsed.warnings, "protects nothing"));
+    assert_non_null(strstr(parsed.warnings, "gives no protection"));
     assert_null(strstr(parsed.dump, "s3cr"));
     assert_null(strstr(parsed.warnings, "s3cr"));
     free_parsed(&parsed);
     parsed = parse_settings(V2_WITH("legacy_password = \"s3cr3ts3cr3t\";"));
     assert_null(parsed.settings);
-    assert_non_null(strstr(parsed.errors, "legacy_password: must be a text of 1 to 8"));
+    assert_non_null(strstr(parsed.errors, "legacy_password: must be a string of 1 to 8"));
     assert_null(strstr(parsed.errors, "s3cr"));
     free_parsed(&parsed);
     parsed =
         parse_settings(NODES ROUTER("addresses = ( \"10.0.0.100\" ); legacy_password = \"s3cr\";"));
     assert_null(parsed.settings);
-    assert_non_null(strstr(parsed.errors, "version 3 of VRRP has no password"));
+    assert_non_null(strstr(parsed.errors, "only VRRP version 2 supports a password"));
     assert_null(strstr(parsed.errors, "s3cr"));
     free_parsed(&parsed);
 }
@@ -304,7 +304,7 @@ static void test_reads_password_from_file(void **state)
     parsed = parse_settings(
         V2_WITH("legacy_password_file = \"/etc/regha/vrrp\"; legacy_password = \"a\";"));
     assert_null(parsed.settings);
-    assert_non_null(strstr(parsed.errors, "must be left out: legacy_password is given"));
+    assert_non_null(strstr(parsed.errors, "must be removed, because legacy_password is also set"));
     free_parsed(&parsed);
 }
 

@@ -314,7 +314,7 @@ static void test_rejects_special_or_oversized_files(void **state)
     write_file(path, big, FILE_MAX_BYTES + 1);
     expect_output_contains(path, "strange.conf: has 1048577 bytes, must have at most 1048576\n");
     write_file(path, "nodes = (\n\0);", 13);
-    expect_output_contains(path, "strange.conf:2: holds a NUL byte, must be text\n");
+    expect_output_contains(path, "strange.conf:2: contains a NUL byte, must be a text file\n");
     write_file(path, "\n@include \".\"\n", 14);
     expect_output_contains(path, "/. is a folder, must be a file\n");
     write_file(path, "@include \"fifo\"\n", 16);
@@ -323,7 +323,7 @@ static void test_rejects_special_or_oversized_files(void **state)
     expect_output_contains(path, "/fifo is a FIFO, must be a file\n");
     unlink(other);
     write_file(path, "@include \"strange.conf\"\n", 24);
-    expect_output_contains(path, "@include: nested too deep, at most 8 files\n");
+    expect_output_contains(path, "@include: files are nested too deeply; the limit is 8 levels\n");
     unlink(path);
     rmdir(dir);
     free(big);
@@ -355,7 +355,8 @@ static void test_limits_number_and_size_of_includes(void **state)
     expect_output_contains(path, "many.conf:1: nodes: is missing");
     add_text(text, sizeof(text), "@include \"part\"\n");
     write_file(path, text, strlen(text));
-    expect_output_contains(path, "many.conf:65: @include: too many, at most 64 in all\n");
+    expect_output_contains(path,
+                           "many.conf:65: @include: too many included files; the limit is 64\n");
     memset(big, ' ', FILE_MAX_BYTES / 2 + 1);
     write_file(part, big, FILE_MAX_BYTES / 2 + 1);
     expect_output_contains(path,
@@ -412,7 +413,7 @@ static void test_truncates_long_error_list(void **state)
     out = fopen(path, "a");
     fputs("one_more = 1;\n", out);
     fclose(out);
-    expect_output_contains(path, ":10001: has too many settings in one group, at most 10000\n");
+    expect_output_contains(path, ":10001: too many settings in one group; the limit is 10000\n");
     unlink(path);
 }
 

@@ -112,18 +112,18 @@ def wrong_answers(stage):
     refuses(stage, "the secret key is wrong", *usual, "--access-key", KEY, "--secret-file", stage.folder / "wrong")
     refuses(stage, "has no access key nobody", *usual, "--access-key", "nobody", *keys[2:])
     refuses(stage, "cannot connect to the storage at http://127.0.0.1:9009", *usual, *keys, "--minio", "http://127.0.0.1:9009")
-    refuses(stage, "is not in a network of this machine", "--nodes", NODE, "--address", "198.51.100.7", *keys)
+    refuses(stage, "is not in any subnet of this machine", "--nodes", NODE, "--address", "198.51.100.7", *keys)
     refuses(stage, "another host uses", "--nodes", NODE, "--address", TAKEN, *keys)
     refuses(stage, "own address", "--nodes", NODE, "--address", NODE, *keys)
     refuses(stage, "none of the nodes is this machine", "--nodes", "192.0.2.12", "--address", ADDRESS, *keys)
     refuses(stage, "--secret-file", *usual, "--access-key", KEY)
-    refuses(stage, "need each other", *usual, *keys, "--certificate", stage.folder / "secret")
+    refuses(stage, "must be used together", *usual, *keys, "--certificate", stage.folder / "secret")
     refuses(stage, "certificate", *usual, *keys, "--certificate", stage.folder / "secret",
             "--certificate-key", stage.folder / "secret")
     refuses(stage, "join file", "--join", stage.folder / "wrong")
     refuses(stage, "cannot be opened", "--join", stage.folder / "nowhere")
     (stage.folder / "wrong").chmod(0o644)
-    refuses(stage, "others may read", *usual, "--access-key", KEY, "--secret-file", stage.folder / "wrong")
+    refuses(stage, "readable by other users", *usual, "--access-key", KEY, "--secret-file", stage.folder / "wrong")
 
 
 def dry_run(stage, words):
@@ -249,7 +249,7 @@ def configtest(stage):
     """reghad -t warns of what setup refuses."""
     def says(text=""):
         told = stage.machine.run("reghad", "-t", *text.split()).stderr
-        return "answers already" in told, "is the storage server running?" in told
+        return "already uses the VIP" in told, "is the storage server running?" in told
     assert says() == (False, False), says()
     path = stage.folder / "etc/regha/taken.conf"
     path.write_text(stage.read(FILES[0]).replace(ADDRESS, TAKEN))
