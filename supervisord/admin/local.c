@@ -10,6 +10,8 @@
 #include "supervisord/admin/config/disk.h"
 #include "supervisord/admin/config/trial.h"
 
+#define QUORUM_TIMEOUT_NS (15 * NS_PER_S)
+
 int admin_local_check_current(const struct settings *settings, struct err *err)
 {
     if (!admin_daemon_is_true(settings, "bundle admin outdated"))
@@ -53,11 +55,25 @@ static int write_differences(const struct settings *settings, const struct admin
     return r;
 }
 
+/*
+ * reghad has no quorum for a moment after it has restarted or a node has joined. After the timeout,
+ * the attempt to publish reports the cause.
+ */
+static void wait_for_quorum(const struct settings *settings)
+{
+    const struct monotime deadline = monotime_add(monotime_now(), QUORUM_TIMEOUT_NS);
+
+    while (admin_daemon_is_true(settings, "bundle admin waiting") &&
+           !monotime_is_deadline_reached(deadline, monotime_now()))
+        admin_daemon_pause();
+}
+
 static int publish_bundles(const struct admin_local_change *change, struct err *err)
 {
     const struct settings *settings = change->settings;
     char line[64];
 
+    wait_for_quorum(settings);
     for (size_t i = 0; i < settings->registry_count; i++) {
         char *output = NULL;
 

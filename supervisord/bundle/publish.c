@@ -61,6 +61,20 @@ static int check_can_publish(const struct agreement *agreement, struct err *err)
     return r;
 }
 
+bool bundle_publish_is_waiting_for_nodes(const struct world *world)
+{
+    struct err ignored_err;
+
+    for (size_t i = 0; i < world->registry_count; i++) {
+        const struct agreement *agreement = world->registries[i]->bundle_consensus;
+
+        if (!agreement->replication->disabled_reason && !agreement->state.has_save_failed &&
+            check_can_publish(agreement, &ignored_err) < 0)
+            return true;
+    }
+    return false;
+}
+
 /* Returns a new reference to the bundle of a generation, or NULL with `err` set. */
 static struct bundle_buffer *load_bundle_of_generation(const struct agreement *agreement,
                                                        uint64_t generation, struct err *err)

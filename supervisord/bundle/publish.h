@@ -25,6 +25,9 @@ int bundle_publish_buffer(struct agreement *agreement, struct bundle_buffer *bun
 /* Checks that this node can make a proposal and that a majority can vote on it. */
 int bundle_publish_check_ready(const struct agreement *agreement, struct err *err);
 
+/* Whether publishing would be refused for a reason that messages from other nodes can remove. */
+bool bundle_publish_is_waiting_for_nodes(const struct world *world);
+
 /*
  * Implements the command "bundle forget". A node that has lost its saved votes normally votes again
  * only after it has reached all other nodes. This command lets it resume with just a majority, by

@@ -124,6 +124,10 @@ int command_shared_run(struct command_call *call)
     if (strcmp(action, "outdated") == 0)
         return command_call_finish(call, WORLD_COMMAND_DONE,
                                    has_outdated_files(replication->world, argument) ? "yes" : "no");
+    if (strcmp(action, "waiting") == 0)
+        return command_call_finish(call, WORLD_COMMAND_DONE,
+                                   bundle_publish_is_waiting_for_nodes(replication->world) ? "yes"
+                                                                                           : "no");
     if (strcmp(action, "closed") == 0)
         return command_call_finish(call, WORLD_COMMAND_DONE,
                                    requires_login(replication->world, argument) ? "yes" : "no");

@@ -65,6 +65,15 @@ def refuses_outdated_files(stage):
         expect("files differ" in stage.sh(f"{admin} {command}", 6).stderr and stage.files() == before, command)
 
 
+def waits_for_a_quorum_before_it_publishes(stage):
+    reset(stage, TWO_NODES)
+    admin = with_mock_daemon(stage, """
+        *waiting) if [ -e mock/polled ]; then touch mock/quorum; echo no; else touch mock/polled; echo yes; fi;;
+        *retry*) [ -e mock/quorum ] || exit 6;;
+        *outcome) echo serving;;""")
+    stage.sh(f"{admin} user add bob")
+
+
 def prints_no_control_characters_of_reghad(stage):
     reset(stage)
     admin = with_mock_daemon(stage, r"*outcome) printf 'failed: a\033[2Jb\n';;")
@@ -196,7 +205,8 @@ def main():
         try:
             stage.start()
             for case in (restores_the_files_after_a_failed_write, keeps_the_mode_of_regha_conf,
-                         refuses_outdated_files, prints_no_control_characters_of_reghad,
+                         refuses_outdated_files, waits_for_a_quorum_before_it_publishes,
+                         prints_no_control_characters_of_reghad,
                          keeps_the_files_of_a_former_cluster, keeps_the_login_of_the_running_registry,
                          publishes_only_edits_of_root, refuses_files_too_large_to_change,
                          ignores_unrelated_files_until_the_opt_in, refuses_directories_that_regha_can_write,
