@@ -337,13 +337,17 @@ static void identical_files_are_published_automatically(void **state)
     struct fixture *fixture = *state;
 
     publish_first_generation(fixture);
+    /* The first generation needs only a majority, so n2 may not have voted for it. */
+    const uint64_t *votes =
+        &bundle_status(fixture, 1)->offer_result_counts[BUNDLE_CONSENSUS_VOTE_YES];
+    const uint64_t earlier_votes = *votes;
     for (int i = 0; i < NODES; i++)
         capture(fixture, i, "version: 0.2");
     await_generation(fixture, 2);
     assert_string_equal(bundle_status(fixture, 2)->digest,
                         bundle_status(fixture, 2)->local_files_digest);
     assert_int_equal(bundle_status(fixture, 1)->history_count, 2);
-    assert_int_equal(bundle_status(fixture, 1)->offer_result_counts[BUNDLE_CONSENSUS_VOTE_YES], 2);
+    assert_int_equal(*votes, earlier_votes + 1);
 }
 
 static bool one_second_elapsed(struct fixture *fixture)
@@ -518,12 +522,16 @@ static void pause_blocks_automatic_publish_and_restart(void **state)
     await_generation(fixture, 1);
     assert_non_null(
         strstr(bundle_status(fixture, 0)->replication_issue, "published after the pause"));
+    /* n2 may have offered generation 1 again, if it did not know the vote of n3 yet. */
+    const uint64_t earlier_attempts = bundle_status(fixture, 1)->publish_attempt.number;
     /* An operator can still publish manually. */
     assert_int_equal(publish(fixture, 1, 0, &err), 0);
     /* A second request for the same files joins the running attempt. */
     assert_int_equal(publish(fixture, 1, 0, &err), 0);
-    assert_int_equal(bundle_status(fixture, 1)->publish_attempt.number, 1);
+    assert_int_equal(bundle_status(fixture, 1)->publish_attempt.number, earlier_attempts + 1);
+    assert_true(bundle_publish_is_waiting_for_nodes(&fixture->nodes[1].world));
     await_generation(fixture, 2);
+    assert_false(bundle_publish_is_waiting_for_nodes(&fixture->nodes[1].world));
     assert_int_equal(*serial, 0);
     assert_non_null(
         strstr(bundle_status(fixture, 0)->replication_issue, "restarted after the pause"));
