@@ -498,10 +498,10 @@ def regha_init_does_without_units(machine):
     wait_serving(machine)
     init = machine.pid("container")
     for program in UNITS:
-        before = int(machine.run("pgrep", "-x", program))
+        before = int(machine.run("pgrep", "--oldest", "-x", program))
         registry, watch = registry_pid(machine), AddressWatch(machine)
         machine.run("kill", "-KILL", before)
-        wait_for(f"another {program}", lambda: machine.output("pgrep", "-x", program)[1].strip()
+        wait_for(f"another {program}", lambda: machine.output("pgrep", "--oldest", "-x", program)[1].strip()
                  not in ("", str(before)))
         time.sleep(1)
         expect(not watch.removals() and has_address(machine), f"{program} took the address along")

@@ -8,7 +8,6 @@ connection of its own. Faults that are none of the store's (breaker_harmless) mu
 --repeat N prints median, least and most of N faults.
 """
 import datetime
-import os
 import signal
 import sys
 import time
@@ -19,7 +18,7 @@ import meter
 import scenario
 from breaker_harmless import wait_armed
 from lab import VIP
-from machine import wait_for
+from machine import send_signal, wait_for
 from scenario import require, spread
 
 # Promised are 600, 1000, 3000 ms; a stall without the breaker takes 18 s.
@@ -101,14 +100,12 @@ def freeze(node):
     """Every process of the machine stands still; its kernel goes on. Returns the instant."""
     pids = list(node.processes())
     instant = kernel.now_ns()
-    for pid in pids:
-        os.kill(pid, signal.SIGSTOP)
+    send_signal(pids, signal.SIGSTOP)
     return instant
 
 
 def thaw(node):
-    for pid in node.processes():
-        os.kill(pid, signal.SIGCONT)
+    send_signal(node.processes(), signal.SIGCONT)
 
 
 def told(name, runs, promised):

@@ -5,21 +5,17 @@ import time
 
 import scenario
 from machine import wait_for
-from node import DAEMONS, Sampler
+from node import Sampler
 from scenario import require
 
 SECONDS = 20
 PSS_LIMIT_MB, CPU_LIMIT_PERCENT = 16, 1.0
 
 
-def regha_pids(node):
-    return [pid for name in ("regha-init", *DAEMONS) for pid in node.pids(name)]
-
-
 def cost(cluster, _):
     primary = cluster.wait_primary()
     backup = next(node for node in cluster.nodes if node is not primary)
-    samplers = {role: Sampler(regha_pids(node)) for role, node in (("Active", primary), ("Backup", backup))}
+    samplers = {role: Sampler(node.regha_pids()) for role, node in (("Active", primary), ("Backup", backup))}
     begun = {role: (time.monotonic(), sampler.cpu_s()) for role, sampler in samplers.items()}
     due = time.monotonic() + SECONDS
     wait_for("the time of measuring to pass", lambda: time.monotonic() >= due, SECONDS + 5, every=0.5)

@@ -9,7 +9,7 @@ import kernel
 import scenario
 from cluster import Cluster
 from lab import VIP
-from machine import wait_for
+from machine import send_signal, wait_for
 from meter import Asker
 from node import DAEMONS
 from scenario import require, spread
@@ -197,10 +197,9 @@ def everything_of_regha(cluster, _):
     watch = Watch(cluster)
     old = watch.primary
     asker = Asker(cluster, old, VIP)
-    pids = [pid for name in ("regha-init", *DAEMONS) for pid in old.pids(name)]
+    pids = old.regha_pids()
     fault = kernel.now_ns()
-    for pid in pids:
-        os.kill(pid, signal.SIGKILL)
+    send_signal(pids, signal.SIGKILL)
     successor = cluster.wait_primary_but(old, 10)
     both = kernel.now_ns()
     wait_for(f"the kernel to drop the address of {old.name}", lambda: not old.holds_vip(), 20, every=0.01)
@@ -223,18 +222,16 @@ def everything_frozen(cluster, _):
     watch = Watch(cluster)
     old = watch.primary
     asker = Asker(cluster, old, VIP)
-    pids = [pid for name in ("regha-init", *DAEMONS) for pid in old.pids(name)]
+    pids = old.regha_pids()
     fault = kernel.now_ns()
-    for pid in pids:
-        os.kill(pid, signal.SIGSTOP)
+    send_signal(pids, signal.SIGSTOP)
     try:
         successor = cluster.wait_primary_but(old, 10)
         watch.settle(kernel.now_ns())
         due = time.monotonic() + 1
         wait_for("it to be asked for a second", lambda: time.monotonic() >= due, 5)
     finally:
-        for pid in pids:
-            os.kill(pid, signal.SIGCONT)
+        send_signal(pids, signal.SIGCONT)
     wait_for(f"{old.name} to give the address up", lambda: not old.holds_vip(), 10)
     watch.settle(kernel.now_ns())
     seen = watch.api.outage(fault)

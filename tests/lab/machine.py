@@ -41,6 +41,13 @@ def wait_for(what, condition, seconds, every=0.02):
         time.sleep(every)
 
 
+def send_signal(pids, number):
+    """Skips processes that have exited since they were listed."""
+    for pid in pids:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, number)
+
+
 def start_ticks(pid):
     """When `pid` was started, to tell it from a later process of the same number; None: gone."""
     try:
@@ -206,7 +213,9 @@ class Machine:
 
     def pids(self, name):
         """Pids of the host whose name is `name` (the kernel keeps 15 characters), oldest first."""
-        return sorted(pid for pid, comm in self.processes().items() if comm == name[:15])
+        # Process IDs wrap around several times during a check, so their order is not that of age.
+        started = ((start_ticks(pid), pid) for pid, comm in self.processes().items() if comm == name[:15])
+        return [pid for _, pid in sorted((int(ticks), pid) for ticks, pid in started if ticks)]
 
     def has_address(self, address):
         """Kernel truth, without starting a program."""

@@ -90,6 +90,10 @@ class Node(Machine):
         found = self.pids(process)
         return found[0] if found else None
 
+    def regha_pids(self):
+        """regha-init and the daemons, without their short-lived forks, which have the same names."""
+        return [pid for name in ("regha-init", *DAEMONS) if (pid := self.pid_of(name))]
+
     def wait_pid(self, process, seconds=5, other_than=None):
         def there():
             pid = self.pid_of(process)
