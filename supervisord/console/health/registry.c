@@ -604,8 +604,8 @@ static const char *describe_why_breaker_is_closed(enum breaker_reason reason)
         [BREAKER_REASON_PEER_IS_LOCAL_HOST] = "the server is on this host",
         [BREAKER_REASON_NO_PEER_ANSWERS] = "no other storage server responds either",
         [BREAKER_REASON_TOO_MANY_PEERS_UNAVAILABLE] = "too many storage servers are unavailable",
-        [BREAKER_REASON_BACKOFF] = "it was open a short time ago",
-        [BREAKER_REASON_DISABLED] = "it is disabled",
+        [BREAKER_REASON_BACKOFF] = "it was open recently and is backing off",
+        [BREAKER_REASON_DISABLED] = "it is disabled while this node cannot exchange heartbeats",
     };
 
     return reason < BREAKER_REASON_COUNT && texts[reason] ? texts[reason]

@@ -795,6 +795,21 @@ static void test_idle_storage_peer_is_no_issue(void **state)
     expect_issue(1, "no connection to storage server 10.0.0.11:9000 was seen");
 }
 
+static void test_explains_why_breaker_stays_closed(void **state)
+{
+    struct breaker_view_peer *peer = &fixture.world.breakers.peers[0];
+
+    (void)state;
+    init_healthy_cluster();
+    peer->unanswered_since = monotime_add(fixture.now, -5 * NS_PER_S);
+    peer->verdict.is_suspect = true;
+    peer->verdict.reason = BREAKER_REASON_NO_PEER_ANSWERS;
+    expect_issue(1, "has not responded for 5.0 s, but its circuit breaker stays closed: no other "
+                    "storage server responds either;");
+    peer->verdict.reason = BREAKER_REASON_NONE;
+    expect_issue(1, "its circuit breaker stays closed: none;");
+}
+
 static void test_reports_vip_that_does_not_answer_pings(void **state)
 {
     (void)state;
@@ -845,6 +860,7 @@ int main(void)
         cmocka_unit_test(test_older_peer_and_open_registry_stay_well),
         cmocka_unit_test(test_reports_stopped_or_missing_storage_server),
         cmocka_unit_test(test_idle_storage_peer_is_no_issue),
+        cmocka_unit_test(test_explains_why_breaker_stays_closed),
         cmocka_unit_test(test_reports_vip_that_does_not_answer_pings),
     };
 
