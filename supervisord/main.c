@@ -37,14 +37,14 @@ static const char usage[] =
     "       reghad [-c FILE] -t [--dump] | --policy | --describe\n"
     "       reghad --import [NAME[@ADDRESS]=]FILE ...\n"
     "\n"
-    "  -c, --config FILE    the configuration, " DEFAULT_CONFIG_PATH "\n"
-    "  -t, --test           check it, print the ports to open; exit 0 or 78\n"
-    "      --dump           with -t: print it with all defaults and their origins\n"
-    "      --policy         print the launcher's local policy\n"
-    "      --describe       print every key of the configuration\n"
-    "      --import FILE    print what a keepalived.conf says as a regha.conf; once per node\n"
-    "      --log-level L    err, warning, info or debug\n"
-    "  -h, --help           print this\n"
+    "  -c, --config FILE    configuration file, default " DEFAULT_CONFIG_PATH "\n"
+    "  -t, --test           validate the configuration and list the ports to open; exit 0 or 78\n"
+    "      --dump           with -t: print the effective configuration and each value's origin\n"
+    "      --policy         print the local policy of regha-launcher\n"
+    "      --describe       describe every configuration key\n"
+    "      --import FILE    convert a keepalived.conf to a regha.conf; give one file per node\n"
+    "      --log-level L    err, warning, info (default) or debug\n"
+    "  -h, --help           print this help\n"
     "  -V, --version        print the version\n";
 
 enum mode {
@@ -81,7 +81,7 @@ static int report_usage_error(const char *message, const char *value)
 static int add_import_path(struct options *options, char *file)
 {
     if (options->import_count == IMPORT_INPUT_FILES_MAX)
-        return report_usage_error("too many nodes: ", file);
+        return report_usage_error("too many files to import: ", file);
     options->import_paths[options->import_count++] = file;
     return 0;
 }
@@ -110,7 +110,7 @@ static int handle_option(int option, struct options *options)
         return add_import_path(options, optarg);
     case OPTION_LOG_LEVEL:
         if (log_level_parse(optarg, &options->log_level) < 0)
-            return report_usage_error("no such log level: ", optarg);
+            return report_usage_error("unknown log level: ", optarg);
         return 0;
     case 'h':
         fputs(usage, stdout);
@@ -147,12 +147,12 @@ static int parse_options(int argc, char **argv, struct options *options)
     for (; optind < argc; optind++) {
         const int argument_result = options->mode == MODE_IMPORT_KEEPALIVED
                                         ? add_import_path(options, argv[optind])
-                                        : report_usage_error("what is this: ", argv[optind]);
+                                        : report_usage_error("unexpected argument: ", argv[optind]);
         if (argument_result != 0)
             return argument_result;
     }
     if (options->dump_config && options->mode != MODE_TEST_CONFIG)
-        return report_usage_error("--dump goes with -t", "");
+        return report_usage_error("--dump requires -t", "");
     return 0;
 }
 
@@ -202,7 +202,9 @@ static void open_metrics_listener(struct daemon *daemon)
             : http_server_open(daemon->loop, world, world->settings, &daemon->http_server, &err);
 
     if (r < 0)
-        log_err("metrics are not served as configured", "reason=\"%s\"", err.text);
+        log_err(
+            "cannot apply the new metrics settings" LOG_ID("metrics are not served as configured"),
+            "reason=\"%s\"", err.text);
 }
 
 /* Moves the control socket and the HTTP listener if the new settings require it. */
@@ -213,7 +215,9 @@ static void handle_settings_change(void *owner)
     struct err err;
 
     if (control_apply_socket_path(daemon->control_server, settings->control.socket_path, &err) < 0)
-        log_err("the control socket stays where it was", "reason=\"%s\"", err.text);
+        log_err("cannot move the control socket; the previous path stays in use" LOG_ID(
+                    "the control socket stays where it was"),
+                "reason=\"%s\"", err.text);
     open_metrics_listener(daemon);
 }
 
@@ -223,7 +227,7 @@ static int open_listeners(struct daemon *daemon, struct err *err)
     int r = loop_watch_signals(daemon->loop, signals, handle_signal, daemon);
 
     if (r < 0)
-        return err_set(err, -r, "cannot take signals");
+        return err_set(err, -r, "cannot set up signal handling");
     daemon->command_context.core = &daemon->core;
     const struct control_params params = {
         .context = &daemon->command_context,

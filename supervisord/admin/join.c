@@ -222,7 +222,7 @@ size_t admin_join_print_plan(const struct admin_join *join, FILE *out)
     if (!join->shared)
         return count;
     if (join->has_former_cluster)
-        fputs("  set aside the former cluster's state in " PROCESS_STATE_DIR "\n", out);
+        fputs("  set aside the previous cluster's state in " PROCESS_STATE_DIR "\n", out);
     fputs("  install the admin key: root on any node can then change these files\n", out);
     return count + 1;
 }

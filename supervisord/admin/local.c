@@ -108,10 +108,11 @@ static void restore_files(const struct admin_local_change *change, bool have_sec
 
     if (write_differences(change->settings, change->files, change->base, &err) < 0 ||
         admin_daemon_reload(change->settings, have_secrets_changed, &err) < 0) {
-        fprintf(change->call->out, "The former files are not in effect again: %s\n", err.text);
+        fprintf(change->call->out, "Cannot put the previous files back into effect: %s\n",
+                err.text);
         return;
     }
-    fputs("The former files were restored.\n", change->call->out);
+    fputs("The previous files were restored.\n", change->call->out);
     change->call->is_changed = false;
 }
 

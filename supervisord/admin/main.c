@@ -144,7 +144,7 @@ int main(int argc, char **argv)
         return EXIT_DENIED;
     }
     if (sodium_init() < 0 || (call.out == stderr && !(call.json = json_object_new_object()))) {
-        fprintf(stderr, "reghactl %s: cannot initialize\n", command->name);
+        fprintf(stderr, "reghactl %s: initialization failed\n", command->name);
         return EXIT_FAILURE;
     }
     umask(022);

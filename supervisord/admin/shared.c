@@ -91,7 +91,9 @@ int admin_shared_export(char **ret_bytes, size_t *ret_length, struct err *err)
     if (generation->serial == 0)
         return err_set(err, EPERM, "this node has no shared configuration");
     if (generation->flags & ADMIN_GENERATION_TRIAL)
-        return err_set(err, EAGAIN, "a change is on trial; repeat the command when it has ended");
+        return err_set(
+            err, EAGAIN,
+            "another change is still being verified; repeat the command when it has finished");
     generation->flags = 0;
     generation->failure = "";
     generation->replaced.count = 0;

@@ -15,7 +15,7 @@
 static int report_not_regular_file(mode_t mode, struct err *err)
 {
     if (S_ISDIR(mode))
-        return err_set(err, EISDIR, "is a folder, must be a file");
+        return err_set(err, EISDIR, "is a directory, must be a file");
     if (S_ISFIFO(mode))
         return err_set(err, EINVAL, "is a FIFO, must be a file");
     return err_set(err, EINVAL, "is a device or a socket, must be a file");
@@ -51,12 +51,12 @@ static int read_contents(int fd, size_t max_bytes, struct file *file, struct err
                        (intmax_t)file->stat.st_size, max_bytes);
     file->bytes = malloc(capacity_bytes + 1);
     if (!file->bytes)
-        return err_set(err, ENOMEM, "cannot be read: no memory");
+        return err_set(err, ENOMEM, "cannot be read: out of memory");
     const ssize_t read_bytes = read_all(fd, file->bytes, capacity_bytes);
     if (read_bytes < 0)
         return err_set_from_errno(err, "cannot be read");
     if ((size_t)read_bytes >= capacity_bytes)
-        return err_set(err, EBUSY, "grew while it was read");
+        return err_set(err, EBUSY, "grew while it was being read");
     file->length_bytes = (size_t)read_bytes;
     file->bytes[read_bytes] = '\0';
     return 0;

@@ -258,7 +258,7 @@ static void report_dropped_lines(void)
     snprintf(pairs, sizeof(pairs), "count=%llu",
              (unsigned long long)(log_state.dropped_count - log_state.reported_drop_count));
     if (write_to_sink(LOG_LEVEL_WARNING,
-                      "log lines were dropped, for stderr was not read" LOG_ID(
+                      "log lines were dropped because stderr was blocked" LOG_ID(
                           "lines of the log were dropped, for nobody read them"),
                       pairs))
         log_state.reported_drop_count = log_state.dropped_count;

@@ -197,7 +197,7 @@ int loop_new(int64_t stall_threshold_ns, struct loop **ret_loop, struct err *err
     struct loop *loop = calloc(1, sizeof(*loop));
 
     if (!loop)
-        return err_set(err, ENOMEM, "no memory for the event loop");
+        return err_set(err, ENOMEM, "cannot create the event loop: out of memory");
     *loop = (struct loop){
         .timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK),
         .armed_deadline = MONOTIME_NEVER,
@@ -208,7 +208,7 @@ int loop_new(int64_t stall_threshold_ns, struct loop **ret_loop, struct err *err
         .signal_io.fd = -1,
     };
     if (loop->timer_fd < 0) {
-        const int code = err_set_from_errno(err, "cannot make the timer of the event loop");
+        const int code = err_set_from_errno(err, "cannot create the event loop's timer");
         free(loop);
         return code;
     }
@@ -216,7 +216,7 @@ int loop_new(int64_t stall_threshold_ns, struct loop **ret_loop, struct err *err
     if (!loop->libev_loop) {
         close(loop->timer_fd);
         free(loop);
-        return err_set(err, EMFILE, "cannot make the event loop: epoll is not to be had");
+        return err_set(err, EMFILE, "cannot create the event loop: epoll is not available");
     }
     ev_prepare_init(&loop->prepare_watcher, handle_iteration_end);
     loop->prepare_watcher.data = loop;
@@ -226,7 +226,7 @@ int loop_new(int64_t stall_threshold_ns, struct loop **ret_loop, struct err *err
     const int r = loop_io_start(loop, &loop->timer_io, LOOP_READ);
     if (r < 0) {
         loop_free(loop);
-        return err_set(err, -r, "no memory for the event loop");
+        return err_set(err, -r, "cannot create the event loop: out of memory");
     }
     *ret_loop = loop;
     return 0;

@@ -21,7 +21,7 @@ static ssize_t read_environment_file(const char *path,
     if (fd < 0 || fstat(fd, &stat) < 0)
         return err_set_from_errno(err, "cannot read %.100s", path);
     if (!S_ISREG(stat.st_mode) || (stat.st_mode & (S_IRWXG | S_IRWXO)) != 0)
-        return err_set(err, EACCES, "%.100s must be a file of mode 0600", path);
+        return err_set(err, EACCES, "%.100s must be a regular file with mode 0600", path);
     const ssize_t length = read(fd, bytes, REGISTRY_ENVIRONMENT_FILE_BYTES_MAX + 1);
     if (length < 0)
         return err_set_from_errno(err, "cannot read %.100s", path);
@@ -37,9 +37,9 @@ const char *registry_environment_file_strerror(enum registry_environment_result 
         [REGISTRY_ENVIRONMENT_OK] = "",
         [REGISTRY_ENVIRONMENT_BAD_LINE] =
             "must be NAME=value without control characters, ended by LF or CRLF",
-        [REGISTRY_ENVIRONMENT_DUPLICATE_VARIABLE] = "names a variable again",
-        [REGISTRY_ENVIRONMENT_TOO_MANY_VARIABLES] = "is one variable too many",
-        [REGISTRY_ENVIRONMENT_RESERVED_NAME] = "is for regha to say",
+        [REGISTRY_ENVIRONMENT_DUPLICATE_VARIABLE] = "sets the same variable twice",
+        [REGISTRY_ENVIRONMENT_TOO_MANY_VARIABLES] = "exceeds the maximum number of variables",
+        [REGISTRY_ENVIRONMENT_RESERVED_NAME] = "sets a variable that is reserved for regha",
     };
 
     return messages[result];
@@ -78,7 +78,7 @@ int registry_environment_file_load_and_merge(struct registry_environment_source 
         const enum registry_environment_result result =
             registry_environment_add(ret_environment, source.variables + i);
         if (result != REGISTRY_ENVIRONMENT_OK)
-            return err_set(err, EINVAL, "its environment %s",
+            return err_set(err, EINVAL, "the registry's environment %s",
                            registry_environment_file_strerror(result));
     }
     return add_variables_from_file(source.path, lines, ret_environment, err);

@@ -124,7 +124,7 @@ static void handle_save_result(void *owner, int result, struct monotime now)
         apply_saved_state(agreement, &agreement->store.job.state);
         return;
     }
-    snprintf(agreement->save_error_message, sizeof(previous_message), "%.60s cannot be written: %s",
+    snprintf(agreement->save_error_message, sizeof(previous_message), "cannot write to %.60s: %s",
              agreement->store.job.dir, strerror(-result));
     /* Log only once, because the save is retried. */
     if (strcmp(previous_message, agreement->save_error_message) != 0)
@@ -298,7 +298,8 @@ void bundle_agreement_commit_version(struct agreement *agreement,
 
     if (version->generation <= own_report->current_version.generation)
         return;
-    bundle_agreement_log(agreement, LOG_LEVEL_INFO, now, "generation %llu is current: %.12s",
+    bundle_agreement_log(agreement, LOG_LEVEL_INFO, now,
+                         "generation %llu is now current (digest %.12s)",
                          (unsigned long long)version->generation, version->digest);
     own_report->config_trial =
         bundle_consensus_is_same_version(&agreement->state.proposal_ballot.version, version)
@@ -317,7 +318,7 @@ void bundle_agreement_resume_voting(struct agreement *agreement, uint64_t genera
                                     struct monotime now)
 {
     bundle_agreement_log(agreement, LOG_LEVEL_INFO, now,
-                         "votes from now on, beyond generation %llu",
+                         "this node can vote again, on generations after %llu",
                          (unsigned long long)generation_floor);
     agreement->state.own_report.lacks_vote_record = false;
     agreement->state.own_report.highest_unvotable_generation = generation_floor;
@@ -348,11 +349,11 @@ void bundle_agreement_begin_proposal(struct agreement *agreement,
     attempt->generation = generation;
     if (uid != BUNDLE_AGREEMENT_AUTO_PUBLISH_UID)
         bundle_agreement_log(agreement, LOG_LEVEL_INFO, now,
-                             "uid %u publishes generation %llu: %.12s", (unsigned)uid, generation,
-                             version->digest);
+                             "uid %u is publishing generation %llu (digest %.12s)", (unsigned)uid,
+                             generation, version->digest);
     else
         bundle_agreement_log(agreement, LOG_LEVEL_INFO, now,
-                             "generation %llu is offered to all nodes: %.12s", generation,
+                             "generation %llu (digest %.12s) was proposed to all nodes", generation,
                              version->digest);
     if (bundle_step_check_offer(state, version) == BUNDLE_CONSENSUS_VOTE_YES)
         bundle_agreement_vote_for_version(agreement, version, bundle_data);
@@ -373,6 +374,6 @@ void bundle_agreement_end_proposal(struct agreement *agreement, bool succeeded, 
     snprintf(attempt->message, sizeof(attempt->message), "%s", message);
     if (!succeeded && !is_repeated_message)
         bundle_agreement_log(agreement, LOG_LEVEL_WARNING, now,
-                             "generation %llu is not published: %s",
+                             "generation %llu was not published: %s",
                              (unsigned long long)attempt->generation, message);
 }

@@ -203,7 +203,7 @@ void bundle_diff_write_lines(const char *old_text, const char *new_text, bool is
         write_lines_missing_in_other('-', old_text, new_text, is_regha_conf, out);
     if (removed_count + write_lines_missing_in_other('+', new_text, old_text, is_regha_conf, out) ==
         0)
-        fprintf(out, "  the same lines in another order\n");
+        fprintf(out, "  the same lines in a different order\n");
 }
 
 static size_t write_differing_items(const struct bundle *from, const struct bundle *to,
@@ -224,7 +224,7 @@ static size_t write_differing_items(const struct bundle *from, const struct bund
                 get_item_kind_name(item->kind), item->name[0] ? " " : "", item->name,
                 item->data_bytes);
         if (other)
-            fprintf(out, ", were %zu", other->data_bytes);
+            fprintf(out, ", previously %zu", other->data_bytes);
         fprintf(out, "\n");
         if (other && item->kind == BUNDLE_ITEM_CONFIG_FILE)
             bundle_diff_write_lines(other->data, item->data, false, out);

@@ -23,7 +23,8 @@ static int check_majority_reachable(const struct bundle_consensus *consensus, st
 
     return reachable_count >= majority_size
                ? 0
-               : err_set(err, EPERM, "%zu of %zu nodes are heard, %zu must be: a majority decides",
+               : err_set(err, EPERM,
+                         "no quorum: %zu of %zu nodes are reachable, but %zu are needed",
                          reachable_count, consensus->node_count, majority_size);
 }
 
@@ -38,8 +39,8 @@ int bundle_publish_check_ready(const struct agreement *agreement, struct err *er
         return err_set(err, EPERM, "%s", agreement->save_error_message);
     if (state->own_report.lacks_vote_record)
         return err_set(err, EPERM,
-                       "this node has no record of its votes, and %zu of %zu nodes are heard: all "
-                       "must be, or see bundle forget",
+                       "this node has no record of its votes and needs all nodes to be "
+                       "reachable, but only %zu of %zu are; if a node is lost, see bundle forget",
                        bundle_consensus_count_reachable_nodes(consensus), consensus->node_count);
     if (state->is_proposing_version)
         return err_set(err, EBUSY, "generation %llu is being published",
@@ -56,7 +57,7 @@ static int check_can_publish(const struct agreement *agreement, struct err *err)
     const int r = bundle_publish_check_ready(agreement, err);
 
     if (r == 0 && undecided > 0)
-        return err_set(err, EAGAIN, "generation %llu is being settled first, try again",
+        return err_set(err, EAGAIN, "the vote on generation %llu is still in progress; try again",
                        (unsigned long long)undecided);
     return r;
 }
@@ -87,10 +88,10 @@ static struct bundle_buffer *load_bundle_of_generation(const struct agreement *a
             return bundle_store_read_bundle(agreement->store.job.dir,
                                             bundle_status->history[i].digest, err);
     if (generation > 0)
-        err_set(err, ENOENT, "generation %llu is not kept; see bundle history",
+        err_set(err, ENOENT, "generation %llu is not stored on this node; see bundle history",
                 (unsigned long long)generation);
     else if (!agreement->local_bundle)
-        err_set(err, ENOENT, "its files cannot be read here");
+        err_set(err, ENOENT, "cannot read the registry's configuration files on this node");
     else
         bundle_buffer_replace_ref(&files, agreement->local_bundle);
     return files;
@@ -117,7 +118,7 @@ int bundle_publish_buffer(struct agreement *agreement, struct bundle_buffer *bun
     if (strcmp(version.digest, current.digest) == 0 &&
         !bundle_consensus_has_version_conflict(&state->consensus, &current) &&
         (cause == BUNDLE_PUBLISH_CAUSE_RETRY || !bundle_trial_is_in_progress(&state->own_report)))
-        return err_set(err, EALREADY, "generation %llu is current, and the same",
+        return err_set(err, EALREADY, "the current generation %llu already has this content",
                        (unsigned long long)current.generation);
     state->proposed_trial = bundle_trial_begin(&state->own_report, &version, cause);
     agreement->registry->bundle.publish_attempt.has_skipped_trial =
@@ -174,17 +175,17 @@ static int resume_voting(struct agreement *agreement, uid_t uid, struct err *err
     const struct monotime now = monotime_now();
 
     if (!agreement->state.own_report.lacks_vote_record)
-        return err_set(err, EALREADY, "this node knows what it acknowledged");
+        return err_set(err, EALREADY, "this node has a record of its votes and can already vote");
     if (agreement->replication->disabled_reason || agreement->state.has_save_failed)
         return err_set(err, EPERM, "%s", agreement->registry->bundle.replication_issue);
     const int r = check_majority_reachable(consensus, err);
     if (r < 0)
         return r;
-    bundle_agreement_log(
-        agreement, LOG_LEVEL_WARNING, now,
-        "uid %u lets this node vote again without a record of its votes; %zu of %zu nodes "
-        "are heard",
-        (unsigned)uid, bundle_consensus_count_reachable_nodes(consensus), consensus->node_count);
+    bundle_agreement_log(agreement, LOG_LEVEL_WARNING, now,
+                         "uid %u allowed this node to vote without a record of its earlier "
+                         "votes; %zu of %zu nodes are reachable",
+                         (unsigned)uid, bundle_consensus_count_reachable_nodes(consensus),
+                         consensus->node_count);
     bundle_agreement_resume_voting(agreement,
                                    bundle_step_highest_generation(&agreement->state) +
                                        GENERATIONS_SKIPPED_AFTER_LOST_VOTES,
@@ -213,14 +214,14 @@ int bundle_publish_write_diff(const struct world_registry *registry, FILE *out, 
     struct bundle current_bundle, local_bundle;
 
     if (!bundle_data)
-        return err_set(err, ENOENT, "no bundle of it was ever published");
+        return err_set(err, ENOENT, "no configuration bundle has been published for this registry");
     if (!files)
-        return err_set(err, ENOENT, "its files cannot be read here");
+        return err_set(err, ENOENT, "cannot read the registry's configuration files on this node");
     if (bundle_decode(bundle_data->bytes, bundle_data->length_bytes, &current_bundle) < 0 ||
         bundle_decode(files->bytes, files->length_bytes, &local_bundle) < 0)
-        return err_set(err, EPROTO, "a bundle cannot be understood");
+        return err_set(err, EPROTO, "cannot decode the configuration bundle");
     if (bundle_diff_write(&local_bundle, &current_bundle, out) == 0)
-        fprintf(out, "its files here are the current bundle\n");
+        fprintf(out, "the local files match the current bundle\n");
     return 0;
 }
 
@@ -233,13 +234,13 @@ bool bundle_publish_write_trial_outcome(const struct agreement *agreement, const
     const bool is_current = strcmp(report->current_version.digest, digest) == 0;
 
     if (agreement->state.is_proposing_version || bundle_trial_is_in_progress(report))
-        fprintf(out, "pending: registry %s has not served yet\n", name);
+        fprintf(out, "pending: registry \"%s\" has not passed its health check yet\n", name);
     else if (bundle_trial_has_failed(report, digest) ||
              (is_current && state == BUNDLE_CONFIG_TRIAL_NEW_AND_OLD_FAILED))
-        fprintf(out, "failed: registry %s did not serve: %s\n", name,
+        fprintf(out, "failed: registry \"%s\" did not become ready: %s\n", name,
                 report->config_trial.failure_reason);
     else if (!is_current)
-        fprintf(out, "pending: registry %s has another bundle\n", name);
+        fprintf(out, "pending: registry \"%s\" has a different configuration bundle\n", name);
     else
         return false;
     return true;

@@ -85,11 +85,13 @@ static void check_peer_node_list(struct bundle_replication *replication, size_t 
     const bool node_list_differs = strcmp(node_list_digest, replication->node_list_digest) != 0;
 
     if (node_list_differs != peer->node_list_differs && replication->world->registry_count > 0)
-        bundle_agreement_log(replication->world->registries[0]->bundle_consensus,
-                             node_list_differs ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO, now,
-                             node_list_differs ? "%s has another list of nodes, and does not count"
-                                               : "%s has the same list of nodes again",
-                             replication->world->nodes[node]->settings.name);
+        bundle_agreement_log(
+            replication->world->registries[0]->bundle_consensus,
+            node_list_differs ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO, now,
+            node_list_differs
+                ? "node %s has a different node list and does not count towards the quorum"
+                : "node %s has the same node list as this node again",
+            replication->world->nodes[node]->settings.name);
     peer->node_list_differs = node_list_differs;
 }
 
@@ -233,7 +235,7 @@ static void handle_vote_reply(void *owner, const struct request_reply *reply, st
                  reply->result < 0 ? strerror(-reply->result)
                  : reply->result < BUNDLE_CONSENSUS_VOTE_COUNT
                      ? bundle_consensus_vote_description((enum bundle_consensus_vote)reply->result)
-                     : "refuses it");
+                     : "rejected the bundle");
     else if (version.generation > report->last_voted_version.generation)
         report->last_voted_version = version;
     bundle_consensus_record_vote(&agreement->state.proposal_ballot, reply->node, is_yes_vote);
@@ -519,10 +521,10 @@ static void abort_proposal(struct agreement *agreement, struct monotime now)
     bundle_agreement_end_proposal(agreement, false,
                                   state->has_save_failed ? agreement->save_error_message
                                   : monotime_is_deadline_reached(state->proposal_deadline, now)
-                                      ? "not enough nodes acknowledged it in time"
+                                      ? "too few nodes acknowledged the bundle before the timeout"
                                   : agreement->last_refusal_reason[0] != '\0'
                                       ? agreement->last_refusal_reason
-                                      : "too few nodes acknowledged it",
+                                      : "too few nodes acknowledged the bundle",
                                   now);
 }
 
@@ -552,7 +554,8 @@ static void restart_registry(struct agreement *agreement, struct monotime now)
     else
         registry->restart_serial++;
     journal_add(agreement->replication->world, now, &entry,
-                "it runs %.12s, generation %llu is %.12s", registry->status.running_config_digest,
+                "the running configuration %.12s is replaced by generation %llu (digest %.12s)",
+                registry->status.running_config_digest,
                 (unsigned long long)active_version->generation, active_version->digest);
 }
 
@@ -629,7 +632,7 @@ static bool has_active_bundle_changed(const struct agreement *agreement, struct 
         (confirmation_changed || bundle_status->generation == 0))
         bundle_agreement_log(agreement,
                              state->is_confirmed_by_majority ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING,
-                             now, "generation %llu is %s by a majority",
+                             now, "generation %llu is %s by a majority of the nodes",
                              (unsigned long long)state->active_version.generation,
                              state->is_confirmed_by_majority ? "confirmed" : "not confirmed");
     return confirmation_changed ||
@@ -794,7 +797,7 @@ static void reset_peer_reports(struct agreement *agreement, size_t self_index, s
     own_report.is_reachable = agreement->state.own_report.is_reachable = true;
     consensus->reports[self_index] = own_report;
     if (agreement->state.is_proposing_version)
-        bundle_agreement_end_proposal(agreement, false, "the list of nodes has changed", now);
+        bundle_agreement_end_proposal(agreement, false, "the node list has changed", now);
 }
 
 void bundle_replication_apply_settings(struct bundle_replication *replication, bool has_cluster_key,
@@ -806,8 +809,8 @@ void bundle_replication_apply_settings(struct bundle_replication *replication, b
     const size_t self_index = is_cluster_member ? (size_t)world->settings->self_index : 0;
 
     replication->disabled_reason = world->node_count > 1 && !has_cluster_key
-                                       ? "without a cluster key nodes agree on nothing"
-                                   : !is_cluster_member ? "this host is none of the nodes"
+                                       ? "configuration replication needs a cluster key"
+                                   : !is_cluster_member ? "this host is not in the node list"
                                                         : NULL;
     if (nodes_changed)
         memset(replication->peers, 0, sizeof(replication->peers));

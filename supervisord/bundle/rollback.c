@@ -150,7 +150,7 @@ static void describe_rollback_reason(const struct agreement *agreement,
     snprintf(reason, size_bytes, "%s%s%.90s", name, name[0] != '\0' ? ": " : "",
              status->pid == 0 && status->detail[0] != '\0' ? status->detail
              : probe && probe->text[0] != '\0'             ? probe->text
-                                                           : "it does not run");
+                                                           : "the registry is not running");
 }
 
 void bundle_rollback_begin(struct agreement *agreement,
@@ -170,8 +170,9 @@ void bundle_rollback_begin(struct agreement *agreement,
     if (state->proposed_trial.state == BUNDLE_CONFIG_TRIAL_ROLLING_BACK)
         describe_rollback_reason(agreement, bundle_data, state->proposed_trial.failure_reason,
                                  sizeof(state->proposed_trial.failure_reason));
-    bundle_agreement_log(agreement, LOG_LEVEL_WARNING, now, "generation %llu does not serve%s%s",
-                         generation, state->proposed_trial.failure_reason[0] != '\0' ? ": " : "",
+    bundle_agreement_log(agreement, LOG_LEVEL_WARNING, now,
+                         "the registry failed with generation %llu%s%s", generation,
+                         state->proposed_trial.failure_reason[0] != '\0' ? ": " : "",
                          state->proposed_trial.failure_reason);
     bundle_agreement_begin_proposal(agreement, version, bundle_data,
                                     BUNDLE_AGREEMENT_AUTO_PUBLISH_UID, now);
@@ -191,6 +192,7 @@ void bundle_rollback_log_config_trial_passed(
         previous_config_trial->generation == own_report->config_trial.generation &&
         !bundle_trial_is_in_progress(own_report) &&
         agreement->state.trial_monitor.version.generation != 0)
-        bundle_agreement_log(agreement, LOG_LEVEL_INFO, now, "generation %llu serves",
+        bundle_agreement_log(agreement, LOG_LEVEL_INFO, now,
+                             "the registry is ready with generation %llu",
                              (unsigned long long)own_report->current_version.generation);
 }

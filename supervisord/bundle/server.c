@@ -63,7 +63,7 @@ static void log_bundle_offer(struct agreement *agreement, const struct incoming_
     agreement->last_logged_vote = result;
     bundle_agreement_log(
         agreement, is_accepted ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING, now,
-        "generation %llu, %.12s, offered by %s for uid %u: %s",
+        "vote on generation %llu (%.12s), proposed by %s for uid %u: %s",
         (unsigned long long)offered_version->generation, offered_version->digest,
         request->node < world->node_count ? world->nodes[request->node]->settings.name : "?",
         (unsigned)request->uid,

@@ -170,7 +170,8 @@ int bundle_shared_offer(struct bundle_replication *replication, const char *base
     CLEANUP(unref_buffer)
     struct bundle_buffer *buffer = bundle_buffer_new(file.bytes, file.length_bytes);
     if (!buffer || bundle_decode(buffer->bytes, buffer->length_bytes, &bundle) < 0)
-        return err_set(err, EPROTO, BUNDLE_SHARED_OFFER_PATH " is not a generation");
+        return err_set(err, EPROTO,
+                       BUNDLE_SHARED_OFFER_PATH " is not a valid configuration bundle");
     propose(agreement, buffer, uid);
     return 0;
 }
@@ -235,11 +236,11 @@ static bool write_unfinished_outcome(const struct agreement *agreement, FILE *ou
     const char *node = find_restarting_node(agreement);
 
     if (needs_publishing(agreement, wanted))
-        fprintf(out, "pending: the bundle of registry %s is not published yet\n", name);
+        fprintf(out, "pending: the bundle of registry \"%s\" is not published yet\n", name);
     else if (wanted && bundle_publish_write_trial_outcome(agreement, wanted->digest, out))
         return true;
     else if (node)
-        fprintf(out, "pending: registry %s has not restarted on %s yet\n", name, node);
+        fprintf(out, "pending: registry \"%s\" has not restarted on %s yet\n", name, node);
     else
         return false;
     return true;

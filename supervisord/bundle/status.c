@@ -43,8 +43,8 @@ bool bundle_status_describe_lost_votes(const struct agreement *agreement, char *
             !consensus->reports[i].lacks_vote_record)
             continue;
         snprintf(message, size_bytes,
-                 "%s has no record of its votes and does not count until all nodes are heard: "
-                 "see bundle forget, there",
+                 "node %s has no record of its votes and cannot vote until all nodes are "
+                 "reachable; see bundle forget on that node",
                  agreement->replication->world->nodes[i]->settings.name);
         return true;
     }
@@ -72,11 +72,13 @@ static void describe_replication_problem(const struct agreement *agreement, char
     else if (agreement->delay_reason)
         snprintf(message, size_bytes, "%s", agreement->delay_reason);
     else if (differing_node_index < agreement->state.consensus.node_count)
-        snprintf(message, size_bytes, "%s has another list of nodes, and does not count",
+        snprintf(message, size_bytes,
+                 "node %s has a different node list and does not count towards the quorum",
                  replication->world->nodes[differing_node_index]->settings.name);
     else if (agreement->state.own_report.lacks_vote_record)
         snprintf(message, size_bytes,
-                 "no record of its votes: it votes when all other nodes have been heard");
+                 "this node has no record of its votes and cannot vote until "
+                 "it has reached all other nodes");
     else
         (void)bundle_status_describe_lost_votes(agreement, message, size_bytes);
 }

@@ -93,7 +93,7 @@ static int read_state_file(const char *dir, const char *name, struct bundle_stor
         return err_set(err, -r, "%.150s %.90s", path, cause.text);
     const bool is_valid = parse_state_file(&file, ret_state);
     file_free(&file);
-    return is_valid ? 0 : err_set(err, EPROTO, "%.150s is not what was written", path);
+    return is_valid ? 0 : err_set(err, EPROTO, "the state file %.150s is corrupt", path);
 }
 
 int bundle_store_read_state(const char *dir, struct bundle_store_state *ret_state, struct err *err)
@@ -131,7 +131,7 @@ struct bundle_buffer *bundle_store_read_bundle(const char *dir, const char *dige
     file_free(&file);
     if (bundle_data && strcmp(bundle_data->digest, digest) == 0)
         return bundle_data;
-    err_set(err, EPROTO, "%.200s is not the bundle of its name", path);
+    err_set(err, EPROTO, "%.200s is corrupt: its digest does not match its name", path);
     bundle_buffer_unref(bundle_data);
     return NULL;
 }

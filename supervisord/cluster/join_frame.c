@@ -11,7 +11,7 @@
 static const uint8_t magic[] = {'R', 'G', 'J', 'N', 1, 0, 0, 0};
 
 _Static_assert(sizeof(magic) + JOIN_FRAME_ID_BYTES == JOIN_FRAME_REQUEST_BYTES,
-               "a request is the magic and the ID");
+               "a request consists of the magic and the ID");
 
 static const struct wire_field header_fields[] = {
     WIRE_BOUNDED_INT_FIELD(join_frame_header, status, JOIN_FRAME_WRONG_ADDRESS),

@@ -21,10 +21,10 @@ _Static_assert(crypto_aead_chacha20poly1305_ietf_ABYTES == REQUEST_CRYPTO_AUTH_T
                    crypto_kdf_KEYBYTES == REQUEST_CRYPTO_KEY_BYTES &&
                    crypto_scalarmult_BYTES == REQUEST_CRYPTO_KEY_BYTES &&
                    crypto_scalarmult_SCALARBYTES == REQUEST_CRYPTO_KEY_BYTES,
-               "what the header promises");
+               "the sizes in the header match libsodium's");
 _Static_assert(sizeof(struct request_crypto_session) <= crypto_generichash_BYTES_MAX &&
                    sizeof(struct request_crypto_session) == 2 * REQUEST_CRYPTO_KEY_BYTES,
-               "one hash is both keys");
+               "one hash provides both keys");
 
 int request_crypto_init(void)
 {

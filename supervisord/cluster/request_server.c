@@ -195,10 +195,10 @@ static void record_rejected_connection(struct request_server *server,
     server->context->counters.rejected_connection_counts[drop_reason]++;
     if (log_limit_allows(&server->rejection_log_limits[drop_reason], REJECTION_LOG_INTERVAL_NS,
                          monotime_now(), &suppressed_count))
-        log_warning("a request was rejected", "reason=%s source=%s suppressed=%llu",
-                    request_frame_drop_reason_name(drop_reason),
-                    address_format_host(source, address_text),
-                    (unsigned long long)suppressed_count);
+        log_warning(
+            "rejected a request on the cluster port" LOG_ID("a request was rejected"),
+            "reason=%s source=%s suppressed=%llu", request_frame_drop_reason_name(drop_reason),
+            address_format_host(source, address_text), (unsigned long long)suppressed_count);
 }
 
 /*
@@ -577,17 +577,17 @@ static int open_listener(const struct request_context *context, struct err *err)
     CLEANUP(cleanup_close)
     int fd = socket(local_address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0)
-        return err_set_from_errno(err, "cannot open a socket for requests");
+        return err_set_from_errno(err, "cannot open a socket for the cluster port");
     /*
      * SO_REUSEADDR allows binding while connections of a previous reghad linger. IP_FREEBIND allows
      * binding before the address is configured; see ip(7).
      */
     if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &option_enabled, sizeof(option_enabled)) < 0 ||
         setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &option_enabled, sizeof(option_enabled)) < 0)
-        return err_set_from_errno(err, "cannot prepare a socket for requests");
+        return err_set_from_errno(err, "cannot configure the socket for the cluster port");
     if (bind(fd, (const struct sockaddr *)&local_address, bytes) < 0 ||
         listen(fd, LISTEN_BACKLOG) < 0)
-        return err_set_from_errno(err, "cannot listen for requests on port %u", context->port);
+        return err_set_from_errno(err, "cannot listen on cluster port %u", context->port);
     return cleanup_take_fd(&fd);
 }
 
@@ -606,7 +606,9 @@ void request_server_reopen_listener(struct request_server *server, struct monoti
         return;
     }
     if (!server->listen_error_logged)
-        log_err("requests of other nodes are not taken", "reason=\"%s\"", err.text);
+        log_err("cannot accept requests from other nodes" LOG_ID(
+                    "requests of other nodes are not taken"),
+                "reason=\"%s\"", err.text);
     server->listen_error_logged = true;
     stop_listening(server);
     (void)loop_timer_set(get_event_loop(server), &server->listen_retry_timer,

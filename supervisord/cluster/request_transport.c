@@ -20,10 +20,10 @@ int request_transport_new(struct loop *loop, request_handler_fn *handler, void *
     struct request_transport *transport;
 
     if (request_crypto_init() < 0)
-        return err_set(err, EIO, "there is no randomness to be had");
+        return err_set(err, EIO, "cannot initialize libsodium: no random source is available");
     transport = calloc(1, sizeof(*transport));
     if (!transport)
-        return err_set(err, ENOMEM, "no memory for requests");
+        return err_set(err, ENOMEM, "cannot set up requests between nodes: out of memory");
     transport->context.loop = loop;
     request_server_init(&transport->server, &transport->context, handler, owner);
     request_client_init(&transport->client, &transport->context);

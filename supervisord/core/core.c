@@ -52,8 +52,8 @@ static void log_warnings(char *text)
 
     while ((line = strsep(&rest, "\n")))
         if (line[0] != '\0')
-            log_warning("the configuration is allowed but unwise", "text=\"%s\"",
-                        log_quote(line, quoted_line, sizeof(quoted_line)));
+            log_warning("configuration warning" LOG_ID("the configuration is allowed but unwise"),
+                        "text=\"%s\"", log_quote(line, quoted_line, sizeof(quoted_line)));
 }
 
 /*
@@ -129,7 +129,8 @@ static void record_reload_result(struct core *core, bool succeeded, struct monot
     reload->last_succeeded = succeeded;
     reload->last_attempt_wall_ns = wall_clock_ns();
     journal_add(&core->world, now, &entry, "%s",
-                succeeded ? "read again" : "the old configuration goes on");
+                succeeded ? "the configuration was reloaded"
+                          : "the reload failed; the previous configuration stays active");
 }
 
 int core_reload_config(struct core *core, struct monotime now, struct err *err)
@@ -138,7 +139,7 @@ int core_reload_config(struct core *core, struct monotime now, struct err *err)
     struct settings *settings;
 
     if (!open_memory_stream(&errors))
-        return err_set(err, ENOMEM, "no memory to read the configuration");
+        return err_set(err, ENOMEM, "cannot read the configuration: out of memory");
     int r = read_settings(core, 0, errors.out, &settings);
     if (r == 0 && !allowlist_check(settings, core->allowlist_path, errors.out)) {
         settings_free(settings);
@@ -146,7 +147,8 @@ int core_reload_config(struct core *core, struct monotime now, struct err *err)
     }
     fclose(errors.out);
     if (r < 0)
-        err_set(err, EINVAL, "refused, the old configuration goes on:\n%s", errors.text);
+        err_set(err, EINVAL, "reload refused; the previous configuration stays active:\n%s",
+                errors.text);
     else
         r = apply_settings(core, settings, err);
     record_reload_result(core, r == 0, now);
@@ -204,9 +206,10 @@ void core_recompute_default_settings(struct core *core, struct monotime now)
         read_settings(core, core->world.settings->config_text_hash, errors.out, &settings);
     fclose(errors.out);
     if (r == -ESTALE) {
-        log_defaults_update_postponed(
-            core, "what it depends on has changed, and so has the file itself: reload to apply",
-            now);
+        log_defaults_update_postponed(core,
+                                      "derived defaults are out of date, but regha.conf was also "
+                                      "edited; reload to apply both changes",
+                                      now);
     } else if (r < 0) {
         log_defaults_update_postponed(core, errors.text, now);
         save_reload_errors(&core->world.reload_stats, &errors);
@@ -256,7 +259,7 @@ static void notify_systemd_status(struct core *core)
         running_count += world->registries[i]->status.state == REGISTRY_RUNNING;
     if (world->is_waiting_for_node_address)
         systemd_notify_status(&core->systemd_notifier,
-                              "waits: none of the nodes' addresses is on this host");
+                              "waiting: this host has none of the addresses in the node list");
     else
         systemd_notify_status(&core->systemd_notifier, "%s, %zu of %zu registries running",
                               world_overall_vrrp_state_name(world), running_count,
@@ -427,7 +430,7 @@ static int start_config_replication(struct core *core, struct err *err)
     core->bundles =
         bundle_replication_new(core->loop, &core->world, core->requests, &core->registry_cache);
     if (!core->bundles)
-        return err_set(err, ENOMEM, "no memory for bundles");
+        return err_set(err, ENOMEM, "cannot set up configuration replication: out of memory");
     for (int type = REQUEST_TYPE_BUNDLE_STATE; type <= REQUEST_TYPE_BUNDLE_COMMIT; type++)
         core->request_handlers[type] =
             (struct core_request_handler){bundle_server_handle_request, core->bundles};
@@ -438,7 +441,7 @@ static int open_subsystems(struct core *core, struct err *err)
 {
     core->world.events = calloc(WORLD_EVENTS_MAX, sizeof(*core->world.events));
     if (!core->world.events)
-        return err_set(err, ENOMEM, "no memory for the events");
+        return err_set(err, ENOMEM, "cannot allocate the event log: out of memory");
     int r = probe_set_new(core->loop, reports_handle_probe_result, core, &core->world.probes, err);
     if (r == 0) {
         exec_probes_register_runner(core);

@@ -218,7 +218,7 @@ void hooks_handle_launcher_status(struct core *core, const struct registry_hook_
     struct registry_hook_status *stored_status = find_hook_status(&core->world, status);
 
     if (stored_status && status->failure_count > stored_status->failure_count)
-        journal_add(&core->world, now, &entry, "a hook failed: %s", status->last_error);
+        journal_add(&core->world, now, &entry, "a hook script failed: %s", status->last_error);
     if (stored_status)
         *stored_status = *status;
 }

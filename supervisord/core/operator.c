@@ -17,8 +17,8 @@ static void handle_save_result(void *owner, int result, struct monotime now)
     core->world.are_saved_overrides_lost &= result < 0;
     if (result < 0)
         journal_add(&core->world, now, &entry,
-                    "operator commands cannot be written to %s and would be lost at a "
-                    "restart: %s; tried again until it works",
+                    "cannot save the operator overrides to %s: %s; retrying, "
+                    "because a restart would lose them",
                     core->override_file.path, strerror(-result));
 }
 
@@ -44,7 +44,9 @@ void core_operator_load_overrides(struct core *core, const char *path)
     core->override_file.owner = core;
     world->are_saved_overrides_lost = override_file_read(path, &world->overrides, &err) < 0;
     if (world->are_saved_overrides_lost)
-        journal_add(world, monotime_now(), &entry, "this node is taken as ready: %s", err.text);
+        journal_add(world, monotime_now(), &entry,
+                    "the saved operator overrides are lost, so this node starts in mode ready: %s",
+                    err.text);
     /* An operator mode that was set only until the next restart of reghad ends now. */
     if (world->overrides.mode_is_transient)
         world->overrides.mode = OPERATOR_MODE_READY;
@@ -92,7 +94,7 @@ void core_operator_set_mode(struct core *core, enum operator_mode mode, uid_t ui
      */
     for (size_t i = 0; i < core->world.router_count; i++)
         core->world.routers[i]->pinned_until = (struct monotime){0};
-    journal_add(&core->world, now, &entry, "said by uid %u%s", (unsigned)uid,
+    journal_add(&core->world, now, &entry, "requested by uid %u%s", (unsigned)uid,
                 flags & CORE_OPERATOR_MODE_FORCED ? ", forced" : "");
     save_overrides(core, now);
 }
@@ -107,7 +109,7 @@ void core_operator_set_pause_deadline(struct core *core, int64_t until_wall_ns, 
     overrides->paused_until_wall_ns = until_wall_ns;
     overrides->paused_at_wall_ns = wall_clock_ns();
     overrides->paused_by_uid = uid;
-    journal_add(&core->world, now, &entry, "said by uid %u", (unsigned)uid);
+    journal_add(&core->world, now, &entry, "requested by uid %u", (unsigned)uid);
     save_overrides(core, now);
 }
 
@@ -125,7 +127,7 @@ get_or_add_registry_override(struct core *core, const char *name, uid_t uid, str
     }
     registry = operator_add_registry_override(&core->world.overrides, name);
     if (!registry) {
-        err_set(err, ENOSPC, "something was said of %d registries already",
+        err_set(err, ENOSPC, "too many registries have operator overrides (limit %d)",
                 OPERATOR_REGISTRY_OVERRIDES_MAX);
         return NULL;
     }
@@ -141,7 +143,7 @@ static void log_action_and_save_overrides(struct core *core, const char *name, c
                                         action};
     const struct monotime now = monotime_now();
 
-    journal_add(&core->world, now, &entry, "said by uid %u", (unsigned)uid);
+    journal_add(&core->world, now, &entry, "requested by uid %u", (unsigned)uid);
     operator_prune_overrides(&core->world.overrides);
     save_overrides(core, now);
 }
@@ -191,7 +193,8 @@ int core_operator_set_probe_enabled(struct core *core, const char *name, bool en
     if (enabled)
         operator_enable_probe(overrides, name);
     else if (!operator_disable_probe(overrides, &probe_override))
-        return err_set(err, ENOSPC, "%d probes are disabled already", OPERATOR_DISABLED_PROBES_MAX);
+        return err_set(err, ENOSPC, "too many probes are disabled (limit %d)",
+                       OPERATOR_DISABLED_PROBES_MAX);
     log_action_and_save_overrides(core, name, enabled ? "probe enabled" : "probe disabled", uid);
     return 0;
 }
@@ -215,7 +218,7 @@ void core_operator_clear_registry_failures(struct core *core, const char *name, 
         /* Restart the registry if the launcher has stopped retrying it. */
         registry->restart_serial += registry->status.state == REGISTRY_FAILED;
     }
-    journal_add(&core->world, now, &entry, "said by uid %u", (unsigned)uid);
+    journal_add(&core->world, now, &entry, "requested by uid %u", (unsigned)uid);
     core->needs_reconcile = true;
 }
 
@@ -240,7 +243,7 @@ int core_operator_restart_registry(struct core *core, const char *name, struct e
 
     if (!registry)
         return err_set(err, ENOENT, "there is no registry \"%s\"", name);
-    journal_add(&core->world, monotime_now(), &entry, "an operator asked for it");
+    journal_add(&core->world, monotime_now(), &entry, "an operator requested the restart");
     registry->restart_serial++;
     core->needs_reconcile = true;
     return 0;

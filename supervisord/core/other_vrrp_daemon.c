@@ -41,14 +41,17 @@ void other_vrrp_daemon_poll(struct core *core, struct monotime now)
         other_daemon->is_running ? "runs here" : "gone"};
 
     if (!other_daemon->is_running)
-        journal_add(&core->world, now, &entry, "its VRIDs are free for regha");
-    else if (!other_daemon->has_vrids)
         journal_add(&core->world, now, &entry,
-                    "another VRRP daemon, and " IMPORT_KEEPALIVED_CONF
-                    " cannot be read: if it holds a VRID of ours, two nodes are Active");
+                    "keepalived has stopped, so regha can use its VRIDs");
+    else if (!other_daemon->has_vrids)
+        journal_add(
+            &core->world, now, &entry,
+            "another VRRP daemon is running, and " IMPORT_KEEPALIVED_CONF
+            " is unreadable; if both use the same VRID, two nodes can be Active (split brain)");
     else if (conflicting_vrids[0] != '\0')
-        journal_add(&core->world, now, &entry, "it holds VRID %s, which regha leaves alone here",
+        journal_add(&core->world, now, &entry,
+                    "keepalived uses VRID %s, so regha stays out of that election on this node",
                     conflicting_vrids);
     else
-        journal_add(&core->world, now, &entry, "it holds no VRID of ours");
+        journal_add(&core->world, now, &entry, "keepalived uses none of regha's VRIDs");
 }

@@ -27,10 +27,12 @@
     (3 *                                                                                           \
      NS_PER_S) /* Configuration drift is reported only after this time, because a starting node needs a moment to obtain the configuration digests. */
 
-_Static_assert(PEER_STATUS_REGISTRIES_MAX == SETTINGS_REGISTRIES_MAX, "each is told of");
+_Static_assert(PEER_STATUS_REGISTRIES_MAX == SETTINGS_REGISTRIES_MAX,
+               "a heartbeat can carry every registry");
 _Static_assert(PEER_STATUS_PROBES_MAX == SETTINGS_SHARED_SCOPE_PROBES_MAX,
-               "who has more is warned");
-_Static_assert(PEER_STATUS_VRID_COUNT > SETTINGS_ROUTERS_MAX, "so is each virtual router");
+               "validation warns about probes that a heartbeat cannot carry");
+_Static_assert(PEER_STATUS_VRID_COUNT > SETTINGS_ROUTERS_MAX,
+               "a heartbeat can carry every virtual router");
 
 /* The raw cluster keys, kept in memory only while subkeys are computed from them. */
 struct cluster_keys {
@@ -49,8 +51,8 @@ static void load_cluster_key_file(struct core *core, const char *path, bool is_w
     }
     if (!is_warning_logged)
         journal_add(&core->world, monotime_now(), &entry,
-                    "no cluster key is readable there: nodes do not hear of each other; restart "
-                    "reghad when it is there");
+                    "cannot read the cluster key, so the nodes exchange no heartbeats; "
+                    "install the key and restart reghad");
     core->is_missing_cluster_key_logged = true;
 }
 
@@ -380,9 +382,9 @@ static void log_node_reachability(struct core *core, const struct world_node *no
         node->settings.name, "", node->is_reachable ? "reachable" : "silent"};
 
     journal_add(&core->world, now, &entry, "%s",
-                node->is_reachable ? "its frames are heard"
-                : is_shutting_down ? "it said that it leaves"
-                                   : "three of its frames are missing");
+                node->is_reachable ? "heartbeats from the node are arriving"
+                : is_shutting_down ? "the node announced its shutdown"
+                                   : "the node missed three heartbeats");
 }
 
 /* Whether two statuses of a peer differ in a field that can affect this node's policy decisions. */
@@ -467,7 +469,8 @@ static void describe_config_drift(const struct world *world, size_t i, char *des
     if (status->local_config_digest[0] == '\0')
         return;
     if (world->registries[i]->bundle.differs_from_local_files) {
-        snprintf(description, size_bytes, "its files are %.*s, generation %llu is %.*s",
+        snprintf(description, size_bytes,
+                 "the local files (digest %.*s) differ from generation %llu (digest %.*s)",
                  SHORT_DIGEST_LENGTH, status->local_config_digest,
                  (unsigned long long)world->registries[i]->bundle.generation, SHORT_DIGEST_LENGTH,
                  world->registries[i]->bundle.digest);
@@ -475,7 +478,8 @@ static void describe_config_drift(const struct world *world, size_t i, char *des
     }
     if (status->pid != 0 && status->running_config_digest[0] != '\0' &&
         strcmp(status->running_config_digest, status->local_config_digest) != 0) {
-        snprintf(description, size_bytes, "its files changed since it was started");
+        snprintf(description, size_bytes,
+                 "the configuration files changed after the registry started");
         return;
     }
     for (size_t node_index = 0; node_index < world->node_count; node_index++) {
@@ -486,8 +490,10 @@ static void describe_config_drift(const struct world *world, size_t i, char *des
         if (node->is_local || !node->is_reachable || !peer_registry ||
             !peer_status_config_digest_differs(peer_registry, status->local_config_digest))
             continue;
-        snprintf(description, size_bytes, "%s has %s, here is %.*s", node->settings.name,
-                 peer_registry->digest, SHORT_DIGEST_LENGTH, status->local_config_digest);
+        snprintf(description, size_bytes,
+                 "the configuration files differ: %s has digest %s, this node has %.*s",
+                 node->settings.name, peer_registry->digest, SHORT_DIGEST_LENGTH,
+                 status->local_config_digest);
         return;
     }
 }

@@ -316,7 +316,7 @@ static void apply_readonly_mode(struct core *core, struct world_registry *regist
         return; /* The restart has already been requested. */
     policy_inputs_describe(failover_inputs, now, inputs_text, sizeof(inputs_text));
     journal_add(&core->world, now, &entry, "restarted: %s",
-                is_readonly_for_gc ? "for gc" : inputs_text);
+                is_readonly_for_gc ? "read-only mode for garbage collection" : inputs_text);
     registry->readonly_switch_pid = registry->status.pid;
     registry->restart_serial++;
 }
@@ -356,9 +356,11 @@ apply_failover_decision_to_registries(struct core *core,
         const uint32_t registry_bit = UINT32_C(1) << i;
 
         if (verdict->restart_registry_mask & registry_bit)
-            journal_add(&core->world, now, &entry, "its probe fails while it runs");
+            journal_add(&core->world, now, &entry,
+                        "the registry is running, but fails its health check");
         if (verdict->retry_registry_mask & registry_bit)
-            journal_add(&core->world, now, &entry, "tried again after its failure");
+            journal_add(&core->world, now, &entry,
+                        "retrying the registry after its earlier failure");
         if ((verdict->restart_registry_mask | verdict->retry_registry_mask) & registry_bit)
             registry->restart_serial++;
         if (verdict->recovered_registry_mask & registry_bit)
@@ -455,44 +457,45 @@ static void describe_why_registry_runs_or_stops(const struct core *core,
 
     switch (reason) {
     case RUN_REASON_STOPPED_FOR_GC:
-        snprintf(text, size_bytes, "closed for gc");
+        snprintf(text, size_bytes, "paused for garbage collection");
         return;
     case RUN_REASON_STOPPED_BY_OPERATOR:
-        snprintf(text, size_bytes, "stopped by uid %u; registry %s start ends it",
+        snprintf(text, size_bytes, "stopped by uid %u; undo with reghactl registry %s start",
                  (unsigned)operator_registry_override(&core->world.overrides, name)->set_by_uid,
                  name);
         return;
     case RUN_REASON_STOPPED_FOR_HANDOVER:
-        snprintf(text, size_bytes, "%s is handed over", router_name);
+        snprintf(text, size_bytes, "virtual router %s is being handed over", router_name);
         return;
     case RUN_REASON_UNCHANGED_DURING_STARTUP:
-        snprintf(text, size_bytes, "as found: %s is not elected yet", router_name);
+        snprintf(text, size_bytes,
+                 "left unchanged until virtual router %s has elected an Active node", router_name);
         return;
     case RUN_REASON_WAITING_FOR_CONFIG:
-        snprintf(text, size_bytes, "its configuration is being read");
+        snprintf(text, size_bytes, "the registry's configuration is being read");
         return;
     case RUN_REASON_WAITING_FOR_ELECTION:
-        snprintf(text, size_bytes, "%s is not elected yet", router_name);
+        snprintf(text, size_bytes, "virtual router %s has not elected an Active node yet",
+                 router_name);
         return;
     case RUN_REASON_WAITING_FOR_BUNDLE:
         snprintf(text, size_bytes,
-                 "waits until a majority of the nodes says which bundle is current");
+                 "waiting for a majority of the nodes to confirm the current configuration bundle");
         return;
     case RUN_REASON_WAITING_FOR_PEERS:
         snprintf(text, size_bytes, "waiting for the first heartbeats of the other nodes");
         return;
     case RUN_REASON_DRAINING_CONNECTIONS:
-        snprintf(text, size_bytes, "this node leaves, and finishes the connections that it has");
+        snprintf(text, size_bytes, "this node is draining its established connections");
         return;
     case RUN_REASON_RECENTLY_ACTIVE:
         return; /* The registry is about to stop; keep the previous explanation until it does. */
     case RUN_REASON_FOLLOWS_VRRP_STATE:
-        snprintf(text, size_bytes, "%s%s is %s here%s",
-                 registry->settings.mode == RUN_MODE_ACTIVE_ACTIVE ? "on every node; " : "",
+        snprintf(text, size_bytes, "%s%s is %s on this node%s",
+                 registry->settings.mode == RUN_MODE_ACTIVE_ACTIVE ? "runs on every node; " : "",
                  router_name, vrrp_message_state_name(router->status.state),
-                 router->eligibility_verdict.is_stopped_for_storage
-                     ? "; the storage is out of order"
-                 : registry->config_error[0] ? "; its configuration cannot be understood"
+                 router->eligibility_verdict.is_stopped_for_storage ? "; the storage is down"
+                 : registry->config_error[0] ? "; the registry's configuration is invalid"
                                              : "");
         return;
     }
@@ -545,8 +548,8 @@ static void update_upload_purging(struct core *core, struct world_registry *regi
     if (run_policy_needs_restart_for_upload_purge(&purging_inputs, now, &next_check_at)) {
         registry->restart_serial++;
         registry->purge_switch_restart_at = now;
-        journal_add(&core->world, now, &entry, "from now on %s purges uploads",
-                    is_active ? "this registry" : "that of another node");
+        journal_add(&core->world, now, &entry, "%s now purges abandoned uploads",
+                    is_active ? "the registry on this node" : "the registry on another node");
     }
     (void)loop_timer_set(core->loop, &core->evaluation_timer,
                          monotime_min(core->evaluation_timer.deadline, next_check_at));
@@ -579,8 +582,8 @@ static void restart_registry_if_cache_setting_differs(struct core *core,
     }
     registry->cache_switch_pid = status->pid;
     registry->restart_serial++;
-    journal_add(&core->world, now, &entry, "restarted %s its blob descriptor cache",
-                registry->settings.is_cache_disabled ? "without" : "with");
+    journal_add(&core->world, now, &entry, "restarted to turn the blob descriptor cache %s",
+                registry->settings.is_cache_disabled ? "off" : "on");
 }
 
 /*

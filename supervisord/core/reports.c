@@ -63,7 +63,8 @@ static void handle_process_stats(struct core *core, enum world_process_kind proc
         const struct journal_entry entry = {WORLD_EVENT_PROCESS, LOG_LEVEL_WARNING,
                                             world_process_name(process_kind), "", ""};
         process->restart_count++;
-        journal_add(&core->world, now, &entry, "was restarted, pid %lld after %lld",
+        journal_add(&core->world, now, &entry,
+                    "the process was restarted (new pid %lld, previous pid %lld)",
                     (long long)stats->pid, (long long)process->stats.pid);
     }
     process->stats = *stats;
@@ -177,12 +178,14 @@ static void log_address_conflict(struct world *world, const struct vrrp_address_
 
     if (report->source.family != 0)
         (void)address_format_host(&report->source, source);
-    journal_add(world, now, &entry,
-                "another host has %s, which %s: %02x:%02x:%02x:%02x:%02x:%02x%s%s on %s, %s",
-                address_format_host(&report->address, address),
-                report->was_local_address ? "is held here" : "no node of ours holds", mac[0],
-                mac[1], mac[2], mac[3], mac[4], mac[5], source[0] != '\0' ? " " : "", source,
-                report->interface, display_format_occurrence_count(report->count, count_text));
+    journal_add(
+        world, now, &entry,
+        "address conflict: another host uses VIP %s, which %s: "
+        "%02x:%02x:%02x:%02x:%02x:%02x%s%s on %s, %s",
+        address_format_host(&report->address, address),
+        report->was_local_address ? "is assigned to this node" : "is assigned to no regha node",
+        mac[0], mac[1], mac[2], mac[3], mac[4], mac[5], source[0] != '\0' ? " " : "", source,
+        report->interface, display_format_occurrence_count(report->count, count_text));
 }
 
 /*
@@ -253,19 +256,20 @@ static void log_address_status_change(struct world *world,
                                         ""};
 
     if (status->readded_address_count > previous_status->readded_address_count)
-        journal_add(world, now, &entry, "an address was removed by somebody else on %s and is back",
+        journal_add(world, now, &entry,
+                    "another program removed a VIP from %s; the VIP was restored",
                     status->interface);
     if (previous_status->has_self_fencing && !status->has_self_fencing &&
         status->should_own_addresses)
-        journal_add(world, now, &entry, "the addresses on %s are not guarded any more",
+        journal_add(world, now, &entry, "self-fencing is no longer active for the VIPs on %s",
                     status->interface);
     if (status->fencing_rebuild_count > previous_status->fencing_rebuild_count)
         journal_add(world, now, &entry,
-                    "somebody removed the rules of the guard on %s, and they are back",
+                    "another program removed the self-fencing rules on %s; the rules were restored",
                     status->interface);
     if (status->error != 0 && status->error != previous_status->error)
-        journal_add(world, now, &entry, "the kernel refused a change on %s: %s", status->interface,
-                    strerror(status->error));
+        journal_add(world, now, &entry, "the kernel refused a change to the VIPs on %s: %s",
+                    status->interface, strerror(status->error));
 }
 
 static void handle_address_status(struct world *world, const struct kernel_status *status,
@@ -341,11 +345,12 @@ static void describe_registry_state_change(const struct world_registry *registry
     if (status->state == REGISTRY_RUNNING)
         snprintf(text, size_bytes, "pid %lld", (long long)status->pid);
     else if (status->state == REGISTRY_STOPPING && registry->should_run)
-        snprintf(text, size_bytes, "to be started anew");
+        snprintf(text, size_bytes, "stopping for a restart");
     else if (status->state == REGISTRY_STOPPING || is_normal_start)
         snprintf(text, size_bytes, "%s", registry->run_decision_reason);
     else
-        snprintf(text, size_bytes, "%s", status->detail[0] != '\0' ? status->detail : "as asked");
+        snprintf(text, size_bytes, "%s",
+                 status->detail[0] != '\0' ? status->detail : "as requested");
 }
 
 /* Logs a change of state. `registry` still holds the previous status. */
@@ -544,7 +549,9 @@ void reports_handle_ipc_connection_change(struct core *core, enum world_process_
     breakers_handle_ipc_connection_change(core, process_kind, is_connected, now);
     core->needs_reconcile = true;
     journal_add(&core->world, now, &entry, "%s",
-                is_connected ? "" : "its work goes on as it was until it is back");
+                is_connected ? ""
+                             : "the process is not connected to reghad; its last state "
+                               "stays in effect until it reconnects");
     /*
      * A restarted regha-vrrp may resume as Active, so each router's VRRP state is unknown until the
      * next status report.

@@ -226,9 +226,9 @@ static void apply_router_settings(const struct settings *settings, struct world 
         struct world_router *router = new_state->routers[i];
 
         if (has_node_list_changed)
-            abort_handover(router, "the configuration names other nodes now");
+            abort_handover(router, "a reload changed the node list");
         if (router->group_leader != router)
-            abort_handover(router, "the configuration has it in another group now");
+            abort_handover(router, "a reload moved the virtual router to a different group");
     }
 }
 
@@ -297,7 +297,8 @@ int runtime_state_rebuild_from_settings(struct core *core, struct settings *sett
     struct world new_state = {0};
     int r = reuse_or_allocate_objects(world, settings, &new_state)
                 ? 0
-                : err_set(err, ENOMEM, "no memory for %zu virtual routers", settings->router_count);
+                : err_set(err, ENOMEM, "cannot allocate %zu virtual routers: out of memory",
+                          settings->router_count);
 
     if (r == 0)
         r = probe_set_reconfigure(world->probes, settings->probes, settings->probe_count, err);

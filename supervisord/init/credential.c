@@ -102,11 +102,12 @@ static int check_secret_permissions(const char *path, struct err *err)
     struct stat st;
 
     if (stat(path, &st) < 0)
-        return err_set_from_errno(err, "cannot look at %s", path);
+        return err_set_from_errno(err, "cannot access %s", path);
     if (!S_ISREG(st.st_mode))
-        return err_set(err, EINVAL, "%s is no file", path);
+        return err_set(err, EINVAL, "%s is not a regular file", path);
     if (st.st_mode & (S_IWGRP | S_IRWXO))
-        return err_set(err, EPERM, "%s can be read by others, must have mode 0600 or 0640", path);
+        return err_set(err, EPERM, "%s is accessible to other users, must have mode 0600 or 0640",
+                       path);
     return 0;
 }
 

@@ -41,12 +41,12 @@ int init_dirs_open(const char *path, const char *user, mode_t mode, struct err *
     if (r < 0)
         return r;
     if (mkdir(path, 0700) < 0 && errno != EEXIST)
-        return err_set_from_errno(err, "cannot make the folder %s", path);
+        return err_set_from_errno(err, "cannot create the directory %s", path);
     /* Use a descriptor, because the directory's owner could replace the path with a symlink. */
     CLEANUP(cleanup_close)
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     if (fd < 0 || fchown(fd, uid, gid) < 0 || fchmod(fd, mode) < 0)
-        return err_set_from_errno(err, "cannot set up the folder %s", path);
+        return err_set_from_errno(err, "cannot set the owner and mode of the directory %s", path);
     return cleanup_take_fd(&fd);
 }
 
@@ -61,7 +61,8 @@ static int create_control_socket_symlink(struct err *err)
     if (unlink(CONTROL_SOCKET_SYMLINK) < 0 && errno != ENOENT)
         return err_set_from_errno(err, "cannot replace %s", CONTROL_SOCKET_SYMLINK);
     if (symlink(CONTROL_SYMLINK_TARGET, CONTROL_SOCKET_SYMLINK) < 0)
-        return err_set_from_errno(err, "cannot make the link %s", CONTROL_SOCKET_SYMLINK);
+        return err_set_from_errno(err, "cannot create the symbolic link %s",
+                                  CONTROL_SOCKET_SYMLINK);
     return 0;
 }
 

@@ -36,20 +36,21 @@ struct options {
 };
 
 static const char usage[] =
-    "usage: regha-init [-c FILE] [--libexec FOLDER] [--only PROGRAM]... [--log-level LEVEL]\n"
+    "usage: regha-init [-c FILE] [--libexec DIRECTORY] [--only PROGRAM]... [--log-level LEVEL]\n"
     "       regha-init [-c FILE] --write-policy\n"
     "\n"
-    "Starts regha-net, regha-vrrp, regha-launcher and reghad, restarts what dies, and stops them\n"
-    "in order: for containers, as PID 1 or below it. Needs root. See reghad(8).\n"
+    "Starts regha-net, regha-vrrp, regha-launcher and reghad, restarts any that exits, and\n"
+    "stops them in order. For containers, where it can be PID 1. Needs root. See reghad(8).\n"
     "\n"
-    "  -c, --config FILE      the configuration, /etc/regha/regha.conf\n"
-    "      --libexec FOLDER   where the programs are, this one's folder\n"
-    "      --only PROGRAM     start only this one; may be repeated\n"
-    "      --write-policy     write the launcher's local policy, start nothing\n"
-    "      --log-level LEVEL  err, warning, info (default) or debug; for all\n"
+    "  -c, --config FILE        configuration file, default /etc/regha/regha.conf\n"
+    "      --libexec DIRECTORY  directory of the programs, default that of regha-init\n"
+    "      --only PROGRAM       start only this program; may be repeated\n"
+    "      --write-policy       write the local policy of regha-launcher and exit\n"
+    "      --log-level LEVEL    err, warning, info (default) or debug, for all programs\n"
     "      --help, --version\n"
     "\n"
-    "SIGTERM or SIGINT stops, a second one kills; SIGHUP reloads the configuration.\n";
+    "SIGTERM or SIGINT stops the programs, and a second signal kills them.\n"
+    "SIGHUP reloads the configuration.\n";
 
 static int print_usage_hint(void)
 {
@@ -67,7 +68,10 @@ static int select_program(struct options *options, const char *name)
             options->is_program_selected[i] = true;
             return 0;
         }
-    fprintf(stderr, "regha-init: --only is \"%s\", which is none of its programs\n", name);
+    fprintf(stderr,
+            "regha-init: --only is \"%s\", must be regha-net, "
+            "regha-vrrp, regha-launcher or reghad\n",
+            name);
     return -EINVAL;
 }
 
@@ -129,7 +133,7 @@ static int parse_options(int argc, char **argv, struct options *options)
     }
     if (optind == argc)
         return 0;
-    fprintf(stderr, "regha-init: \"%s\" is no option\n", argv[optind]);
+    fprintf(stderr, "regha-init: unexpected argument \"%s\"\n", argv[optind]);
     return print_usage_hint();
 }
 
@@ -137,7 +141,9 @@ static int prepare_runtime_environment(const char *pidfile_path, int *ret_pidfil
                                        struct err *err)
 {
     if (geteuid() != 0)
-        return err_set(err, EPERM, "regha-init needs root: the programs change to their users");
+        return err_set(
+            err, EPERM,
+            "regha-init must run as root, because each program switches to its own user");
     umask(0022);
     int r = init_dirs_create(err);
     if (r < 0)
@@ -148,9 +154,9 @@ static int prepare_runtime_environment(const char *pidfile_path, int *ret_pidfil
     /* The PID file stays open until exit, because closing it would release its lock. */
     *ret_pidfile_fd = pidfile_fd;
     if (chdir("/") < 0)
-        return err_set_from_errno(err, "cannot change to /");
+        return err_set_from_errno(err, "cannot change the working directory to /");
     if (prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) < 0)
-        return err_set_from_errno(err, "cannot become the parent of orphans");
+        return err_set_from_errno(err, "cannot become a child subreaper");
     return 0;
 }
 
@@ -169,7 +175,7 @@ static int run_supervisor(struct options *options)
                                             .config_path = options->config_path,
                                             .log_level = options->log_level_name};
     struct loop *loop = NULL;
-    struct err err = {"memory is short"};
+    struct err err = {"out of memory"};
     int status = EXIT_FAILURE;
 
     memcpy(params.is_program_selected, options->is_program_selected,
@@ -216,12 +222,12 @@ static int generate_launcher_policy(struct loop *loop, struct options *options, 
     char path[PATH_MAX];
 
     if (policy_generator == NULL)
-        return err_set(err, ENOMEM, "memory is short");
+        return err_set(err, ENOMEM, "out of memory");
     int status = process_find_program(options->libexec_dir, "reghad", path, err);
     if (status == 0) {
         status = loop_watch_signals(loop, signals, handle_sigchld, policy_generator);
         if (status < 0)
-            err_set(err, -status, "cannot take signals: %s", strerror(-status));
+            err_set(err, -status, "cannot set up signal handling: %s", strerror(-status));
     }
     if (status == 0) {
         *policy_generator =
@@ -253,11 +259,14 @@ static int write_launcher_policy(struct options *options)
     loop_free(loop);
     /* Under regha-init, a reload also needs current copies of the secrets. */
     if (status == 0 && access(INIT_CREDENTIAL_DIR, F_OK) == 0 && init_credential_copy_all(&err) < 0)
-        log_err("reghad did not get all secrets" LOG_ID("not all secrets are handed to reghad"),
-                "reason=\"%s\"", err.text);
+        log_err(
+            "cannot pass all secret files to reghad" LOG_ID("not all secrets are handed to reghad"),
+            "reason=\"%s\"", err.text);
     if (status >= 0)
         return status;
-    log_err("the launcher's local policy was not written", "reason=\"%s\"", err.text);
+    log_err("cannot write the local policy for regha-launcher" LOG_ID(
+                "the launcher's local policy was not written"),
+            "reason=\"%s\"", err.text);
     return EXIT_FAILURE;
 }
 

@@ -29,10 +29,14 @@ static void kill_leftover_process(pid_t pid, int64_t start_ticks)
 
     if (fd < 0 || process_read_start_time_ticks(pid) != start_ticks)
         return;
-    log_warning("a program of a former regha-init still runs and is killed", "pid=%d", (int)pid);
+    log_warning("killing a program left over from a previous regha-init" LOG_ID(
+                    "a program of a former regha-init still runs and is killed"),
+                "pid=%d", (int)pid);
     if (process_send_signal(fd, pid, start_ticks, SIGKILL) < 0 ||
         poll(&exit_poll, 1, KILL_TIMEOUT_MS) != 1)
-        log_err("a program of a former regha-init does not end", "pid=%d", (int)pid);
+        log_err("cannot kill a program left over from a previous regha-init" LOG_ID(
+                    "a program of a former regha-init does not end"),
+                "pid=%d", (int)pid);
 }
 
 static void kill_listed_processes(const char *list)
@@ -55,7 +59,7 @@ int init_pidfile_lock_and_kill_leftovers(const char *path, struct err *err)
     if (fd < 0)
         return err_set_from_errno(err, "cannot open %s", path);
     if (flock(fd, LOCK_EX | LOCK_NB) < 0 && errno == EWOULDBLOCK)
-        return err_set(err, EBUSY, "another regha-init runs here: it holds %s", path);
+        return err_set(err, EBUSY, "another regha-init is already running and has locked %s", path);
     const ssize_t used_bytes = pread(fd, list, sizeof(list) - 1, 0);
     if (used_bytes < 0)
         return err_set_from_errno(err, "cannot read %s", path);

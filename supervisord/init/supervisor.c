@@ -133,8 +133,10 @@ static void kill_stopping_programs(struct init_supervisor *supervisor)
     for (size_t i = 0; i < INIT_PROGRAM_COUNT; i++)
         if (supervisor->programs[i].stop_phase == supervisor->stop_phase &&
             supervisor->programs[i].pid != 0)
-            log_warning("a program does not stop in time and is killed", "program=%s pid=%d",
-                        supervisor->programs[i].name, (int)supervisor->programs[i].pid);
+            log_warning("a program did not stop in time and is being killed" LOG_ID(
+                            "a program does not stop in time and is killed"),
+                        "program=%s pid=%d", supervisor->programs[i].name,
+                        (int)supervisor->programs[i].pid);
     supervisor->has_sent_sigkill = true;
     signal_stopping_programs(supervisor, SIGKILL);
 }
@@ -263,7 +265,7 @@ static void handle_child_exit(struct init_supervisor *supervisor, pid_t pid, int
     if (!init_admin_handle_child_exit(&supervisor->admin, pid, wait_status, now) &&
         !init_launcher_policy_handle_child_exit(&supervisor->policy_generator, pid, wait_status,
                                                 now))
-        log_debug("an orphan ended", "pid=%d", (int)pid);
+        log_debug("an orphaned process exited" LOG_ID("an orphan ended"), "pid=%d", (int)pid);
 }
 
 static void reap_children(struct init_supervisor *supervisor, struct monotime now)
@@ -358,7 +360,7 @@ int init_supervisor_start(struct init_supervisor *supervisor, struct loop *loop,
         init_admin_prepare(&supervisor->admin, loop, params->libexec_dir);
     r = loop_watch_signals(loop, signals, handle_signal, supervisor);
     if (r < 0)
-        return err_set(err, -r, "cannot take signals: %s", strerror(-r));
+        return err_set(err, -r, "cannot set up signal handling: %s", strerror(-r));
     loop_set_iteration_end_callback(loop, update_pidfile, supervisor);
     systemd_notify_init(&supervisor->systemd_notifier, loop);
     supervisor->policy_generator =

@@ -115,13 +115,15 @@ const char *bundle_consensus_vote_description(enum bundle_consensus_vote vote)
 {
     static const char *const descriptions[BUNDLE_CONSENSUS_VOTE_COUNT] = {
         [BUNDLE_CONSENSUS_VOTE_YES] = "acknowledged",
-        [BUNDLE_CONSENSUS_VOTE_DUPLICATE] = "acknowledged before",
-        [BUNDLE_CONSENSUS_VOTE_GENERATION_TOO_OLD] = "knows a newer generation",
-        [BUNDLE_CONSENSUS_VOTE_CONFLICT] = "acknowledged another bundle in this generation",
+        [BUNDLE_CONSENSUS_VOTE_DUPLICATE] = "already acknowledged",
+        [BUNDLE_CONSENSUS_VOTE_GENERATION_TOO_OLD] = "rejected, because a newer generation exists",
+        [BUNDLE_CONSENSUS_VOTE_CONFLICT] =
+            "rejected, because a different bundle has this generation number",
         [BUNDLE_CONSENSUS_VOTE_HISTORY_LOST] =
-            "has no record of its votes and has not heard all other nodes yet",
-        [BUNDLE_CONSENSUS_VOTE_NODE_LIST_DIFFERS] = "has another list of nodes",
-        [BUNDLE_CONSENSUS_VOTE_STALE_PROPOSAL] = "does not know yet that this node lost its state",
+            "cannot vote without a vote record until all nodes are reachable",
+        [BUNDLE_CONSENSUS_VOTE_NODE_LIST_DIFFERS] = "rejected, because the node lists differ",
+        [BUNDLE_CONSENSUS_VOTE_STALE_PROPOSAL] =
+            "rejected, because the proposer has not yet seen that the voter lost its state",
     };
 
     assert(vote < BUNDLE_CONSENSUS_VOTE_COUNT);

@@ -202,23 +202,24 @@ static const char *get_publish_delay_reason(const struct bundle_step_state *stat
      */
     if (!is_first_bundle &&
         monotime_since(state->unpublished_files_since, now) < inputs->auto_publish_delay_ns)
-        return "all nodes have the same new files: published once they have stayed the same";
+        return "all nodes have the same new files, which will be published if they stay unchanged";
     if (!bundle_consensus_is_auto_publisher(&state->consensus))
         return NULL;
     if (bundle_trial_has_failed(&state->own_report, state->unpublished_files_digest))
-        return "all nodes have files that did not serve: see bundle publish";
+        return "all nodes have files with which the registry failed before; see bundle publish";
     if (is_same_text(state->unpublished_files_digest,
                      state->own_report.superseded_config_files_digest))
-        return "all nodes have the same files, and another bundle was published later: see bundle "
-               "publish";
+        return "all nodes have the same files, but a different bundle was "
+               "published after them; see bundle publish";
     /*
      * Do not publish invalid files, because the running registries would be restarted with a
      * configuration that cannot start.
      */
     if (!is_first_bundle && inputs->has_config_error)
-        return "all nodes have the same new files, which cannot be understood: see bundle publish";
-    return inputs->is_paused ? "all nodes have the same new files: published after the pause"
-                             : NULL;
+        return "all nodes have the same new files, but the files are invalid; see bundle publish";
+    return inputs->is_paused
+               ? "all nodes have the same new files, which will be published after reghactl resume"
+               : NULL;
 }
 
 bool bundle_step_is_restart_pending(const struct bundle_step_state *state,
@@ -249,9 +250,9 @@ static const char *get_restart_delay_reason(const struct bundle_step_state *stat
         bundle_trial_state(&state->own_report) == BUNDLE_CONFIG_TRIAL_IN_PROGRESS ? 2 : 1;
 
     if (inputs->is_paused)
-        return "the registry runs with another one: restarted after the pause";
+        return "the registry runs an outdated bundle and will restart after reghactl resume";
     return monotime_since(state->restart_due_since, now) < delay_factor * inputs->restart_stagger_ns
-               ? "the registry runs with another one: restarted when it is this node's turn"
+               ? "the registry runs an outdated bundle and waits for its turn in the rolling restart"
                : NULL;
 }
 
@@ -263,9 +264,9 @@ const char *bundle_step_get_delay_reason(const struct bundle_step_state *state,
         return get_restart_delay_reason(state, inputs, now);
     if (bundle_step_needs_rollback(state))
         return inputs->is_paused
-                   ? "the current one does not serve: the former one comes back after the pause"
-                   : "the current one does not serve: the former one comes back once a majority "
-                     "agrees";
+                   ? "the registry fails with the current bundle; the rollback waits for reghactl resume"
+                   : "the registry fails with the current bundle; the rollback "
+                     "waits for a majority of the nodes";
     return should_publish_new_files(state, inputs, now)
                ? get_publish_delay_reason(state, inputs, now)
                : NULL;

@@ -105,10 +105,9 @@ static void fail_no_candidate(struct handover *handover, const struct handover_i
     const struct handover_peer *peer = find_peer(inputs, handover_destination_node(handover));
 
     if (peer && peer->ineligible_reason)
-        fail_with_detail(handover, "the successor cannot take over: ", peer->ineligible_reason,
-                         now);
+        fail_with_detail(handover, "the target cannot take over: ", peer->ineligible_reason, now);
     else
-        fail_handover(handover, "no other node could take over", now);
+        fail_handover(handover, "no other node can take over", now);
 }
 
 void handover_begin(struct handover *handover, int target_node, int64_t prepare_timeout_ns,
@@ -178,7 +177,7 @@ static void handle_preparing_phase(struct handover *handover, const struct hando
                     now);
     } else if (has_phase_lasted(handover, handover->prepare_timeout_ns, now) &&
                !try_next_successor(handover, inputs, now)) {
-        fail_handover(handover, "the successor did not get ready in time", now);
+        fail_handover(handover, "the target node did not become ready in time", now);
     }
 }
 
@@ -251,13 +250,13 @@ static void handle_releasing_phase(struct handover *handover, const struct hando
     else if (!is_eligible_successor(handover, peer))
         fail_no_candidate(handover, inputs, now);
     else if (has_phase_lasted(handover, HANDOVER_RELEASE_TIMEOUT_NS, now))
-        fail_handover(handover, "the successor did not take over", now);
+        fail_handover(handover, "the target node did not take over the VIP", now);
 }
 
 static void fail_because_vips_returned(struct handover *handover, struct monotime now)
 {
     handover->revert_count++;
-    fail_handover(handover, "the successor gave it back", now);
+    fail_handover(handover, "the target node released the VIP again", now);
 }
 
 /*
@@ -285,9 +284,8 @@ static void handle_verifying_phase(struct handover *handover, const struct hando
     } else if (has_phase_lasted(handover, HANDOVER_VERIFY_TIMEOUT_NS, now)) {
         handover->revert_count++;
         if (inputs->is_other_node_active)
-            fail_with_detail(handover,
-                             "no read through the address worked: ", inputs->vip_probe_result_text,
-                             now);
+            fail_with_detail(handover, "the test read through the VIP failed: ",
+                             inputs->vip_probe_result_text, now);
         else
             fail_handover(handover, no_active_node_message, now);
         enter_phase(handover, HANDOVER_REVERTING, now);
@@ -322,8 +320,9 @@ static void handle_draining_phase(struct handover *handover, const struct handov
         enter_phase(handover, HANDOVER_DONE, now);
     else if (has_phase_lasted(handover, handover->drain_timeout_ns, now))
         fail_handover(handover,
-                      inputs->is_other_node_active ? "what served here did not end in time"
-                                                   : no_active_node_message,
+                      inputs->is_other_node_active
+                          ? "the registry on this node did not stop in time"
+                          : no_active_node_message,
                       now);
 }
 

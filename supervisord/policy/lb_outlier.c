@@ -341,15 +341,16 @@ const char *lb_outlier_cause_text(enum lb_outlier_cause cause)
 {
     static const char *const texts[LB_OUTLIER_CAUSE_COUNT] = {
         [LB_OUTLIER_NONE] = "",
-        [LB_OUTLIER_NO_SYN_ACK] = "the connections sent to it got no answer",
-        [LB_OUTLIER_HANDSHAKES] = "its handshakes with clients fail more often than on other nodes",
-        [LB_OUTLIER_SLOW] = "it delivers data more slowly than other nodes",
-        [LB_OUTLIER_RETRANSMISSIONS] = "it retransmits more than other nodes",
-        [LB_OUTLIER_PACKET_LOSS] = "its link has packet loss",
+        [LB_OUTLIER_NO_SYN_ACK] = "the node does not answer the connections forwarded to it",
+        [LB_OUTLIER_HANDSHAKES] = "TCP handshakes with clients fail more often than on other nodes",
+        [LB_OUTLIER_SLOW] = "the node delivers data more slowly than other nodes",
+        [LB_OUTLIER_RETRANSMISSIONS] = "the node retransmits more than other nodes",
+        [LB_OUTLIER_PACKET_LOSS] = "the node's link has packet loss",
     };
 
-    return cause < LB_OUTLIER_CAUSE_COUNT ? texts[cause]
-                                          : "a newer release found it to be an outlier";
+    return cause < LB_OUTLIER_CAUSE_COUNT
+               ? texts[cause]
+               : "a node with a newer release ejected the node as an outlier";
 }
 
 const char *lb_outlier_suspension_text(enum lb_suspension_cause cause)
@@ -362,5 +363,6 @@ const char *lb_outlier_suspension_text(enum lb_suspension_cause cause)
         [LB_SUSPENSION_RULES_FAIL] = "handshakes succeed only if they bypass load balancing",
     };
 
-    return cause < LB_SUSPENSION_CAUSE_COUNT ? texts[cause] : "a newer release suspended it";
+    return cause < LB_SUSPENSION_CAUSE_COUNT ? texts[cause]
+                                             : "the cause is known only to a newer release";
 }

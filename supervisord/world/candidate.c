@@ -44,18 +44,19 @@ const char *world_candidate_takeover_blocker(const struct world *world,
     const uint8_t router_id = world_sync_group_router_id(group_leader);
 
     if (node->settings.is_witness)
-        return "it is a witness, which holds nothing";
+        return "the node is a witness, which never takes a VIP";
     if (!node->is_reachable)
-        return "it is not heard";
+        return "the node is unreachable";
     if (!world_node_has_recent_status(node, now))
-        return "its last news are too old";
+        return "the node's last status report is too old";
     if (node->status.operator_mode != OPERATOR_MODE_READY)
-        return node->status.operator_mode == OPERATOR_MODE_DRAINED ? "it is drained"
-                                                                   : "it is in maintenance";
+        return node->status.operator_mode == OPERATOR_MODE_DRAINED ? "the node is drained"
+                                                                   : "the node is in maintenance";
     if (is_forced_takeover || node->status.routers[router_id].flags & PEER_STATUS_MAY_BECOME_ACTIVE)
         return NULL;
-    return has_registry_failed(world, group_leader, node) ? "its registry failed there"
-                                                          : "it does not say that it is eligible";
+    return has_registry_failed(world, group_leader, node)
+               ? "the registry has failed on that node"
+               : "the node does not report itself as eligible";
 }
 
 bool world_candidate_has_ready_registries(const struct world *world,

@@ -56,14 +56,14 @@ static void write_gc_result(FILE *out, const struct gc_report *report, bool dry_
     write_blob_totals(out, dry_run ? "would free " : "freed ", freed_totals);
     if (freed_totals->manifests > 0)
         write_count_with_noun(out, " with ", freed_totals->manifests, "untagged manifest");
-    write_blob_totals(out, ", of ", &report->stored);
+    write_blob_totals(out, ", out of ", &report->stored);
     write_removals(out, report, dry_run);
     if (report->retention_warning[0] != '\0')
         fprintf(out, "; %s gc --confirm: %s",
                 dry_run ? "a real run needs" : "retention was skipped and needs",
                 report->retention_warning);
     if (report->pause_count > 0) {
-        write_count_with_noun(out, "; ", report->pause_count, "close");
+        write_count_with_noun(out, "; ", report->pause_count, "pause");
         fprintf(out, " of at most %.1f s", (double)report->longest_pause_ns / (double)NS_PER_S);
     }
     if (report->blobs_in_grace_period > 0)
@@ -72,7 +72,8 @@ static void write_gc_result(FILE *out, const struct gc_report *report, bool dry_
         write_count_with_noun(out, "; kept without a tag: ", report->untagged_manifests,
                               "manifest");
     if (report->is_bucket_versioned)
-        fputs("; the bucket is versioned, so the space comes when its old versions expire", out);
+        fputs("; the bucket is versioned, so space is freed only when the old versions expire",
+              out);
 }
 
 static void write_summary(FILE *out, const struct world_gc *gc)
@@ -80,7 +81,7 @@ static void write_summary(FILE *out, const struct world_gc *gc)
     const struct gc_report *report = &gc->report;
 
     if (report->phase == GC_PHASE_STARTING) {
-        fputs("the collector starts", out);
+        fputs("the collector is starting", out);
     } else if (report->phase == GC_PHASE_MARKING) {
         write_count_with_noun(out, "marking: found ", report->stored.blobs, "blob");
         write_count_with_noun(out, ", read ", report->stored.manifests, "manifest");
@@ -91,7 +92,7 @@ static void write_summary(FILE *out, const struct world_gc *gc)
     } else if (report->phase == GC_PHASE_DONE) {
         write_gc_result(out, report, gc->dry_run);
     } else if (report->phase == GC_PHASE_FAILED && report->may_have_deleted_objects) {
-        write_blob_totals(out, "ended after freeing at least ", &report->deleted);
+        write_blob_totals(out, "failed after freeing at least ", &report->deleted);
         write_removals(out, report, false);
         fprintf(out, ": %s", report->reason);
     } else if (report->phase == GC_PHASE_FAILED) {

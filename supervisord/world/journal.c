@@ -11,7 +11,9 @@
 static const struct log_format {
     const char *message, *object_field_name;
 } log_formats[WORLD_EVENT_KIND_COUNT] = {
-    [WORLD_EVENT_ROUTER] = {"virtual router changed its state", "vrouter"},
+    [WORLD_EVENT_ROUTER] = {"virtual router state changed" LOG_ID(
+                                "virtual router changed its state"),
+                            "vrouter"},
     [WORLD_EVENT_ADDRESS] = {"virtual address", "vrouter"},
     [WORLD_EVENT_PROBE] = {"probe state changed" LOG_ID("probe changed its mind"), "probe"},
     [WORLD_EVENT_REGISTRY] = {"registry", "registry"},
@@ -23,7 +25,7 @@ static const struct log_format {
     [WORLD_EVENT_CIRCUIT_BREAKER] = {"circuit breaker", "storage"},
     [WORLD_EVENT_CONFIG_BUNDLE] = {"bundle", "registry"},
     [WORLD_EVENT_GC] = {"garbage collection", "registry"},
-    [WORLD_EVENT_LB_PORT] = {"shared port", "peer"},
+    [WORLD_EVENT_LB_PORT] = {"load-balanced port" LOG_ID("shared port"), "peer"},
 };
 
 /*

@@ -16,10 +16,11 @@ static int check_node_is_in_service(const struct world_node *node, struct monoti
     if (!world_node_has_recent_status(node, now))
         return err_set(err, EBUSY, "reghad on node %s reports no status", name);
     if (node->status.operator_mode != OPERATOR_MODE_READY)
-        return err_set(err, EBUSY, "node %s is in mode %s; reghactl ready %s ends that", name,
+        return err_set(err, EBUSY, "node %s is in mode %s; undo that with reghactl ready %s", name,
                        operator_mode_name((enum operator_mode)node->status.operator_mode), name);
     if (node->status.is_paused)
-        return err_set(err, EBUSY, "node %s is paused; reghactl resume %s ends that", name, name);
+        return err_set(err, EBUSY, "node %s is paused; undo that with reghactl resume %s", name,
+                       name);
     return 0;
 }
 
@@ -39,8 +40,8 @@ static int check_node_serves(const struct world *world, const struct world_node 
 
         if (settings->mode == RUN_MODE_ACTIVE_ACTIVE &&
             (!registry || !(registry->flags & PEER_STATUS_REGISTRY_READY)))
-            return err_set(err, EBUSY, "registry %s is not ready on node %s", settings->params.name,
-                           name);
+            return err_set(err, EBUSY, "registry \"%s\" is not ready on node %s",
+                           settings->params.name, name);
     }
     for (size_t i = 0; i < world->router_count; i++) {
         const struct world_router *router = world->routers[i];
@@ -73,8 +74,9 @@ static int check_nodes(const struct world *world, struct monotime now, struct er
             return r;
         serving_count++;
     }
-    return serving_count >= 2 ? 0
-                              : err_set(err, EBUSY, "the cluster has no second node that serves");
+    return serving_count >= 2
+               ? 0
+               : err_set(err, EBUSY, "the cluster has no second node that can serve");
 }
 
 static int check_config_quorum(const struct world *world, struct err *err)
@@ -85,8 +87,8 @@ static int check_config_quorum(const struct world *world, struct err *err)
 
         if (bundle->reachable_count <= quorum)
             return err_set(err, EBUSY,
-                           "the configuration quorum cannot spare a node: it needs %zu, and %zu of "
-                           "%zu take part",
+                           "the configuration quorum cannot spare a node: %zu nodes are "
+                           "needed, and %zu of %zu are reachable",
                            quorum, bundle->reachable_count, bundle->node_count);
     }
     return 0;

@@ -21,21 +21,20 @@ const char *world_router_interface_issue(const struct world_router *router,
     if (link->interface[0] == '\0')
         return NULL;
     if (link->ifindex == 0)
-        snprintf(text, REASON_TEXT_BYTES, "there is no interface %s", link->interface);
+        snprintf(text, REASON_TEXT_BYTES, "interface %s does not exist", link->interface);
     else if (!link->is_up)
         snprintf(text, REASON_TEXT_BYTES, "%s is down or has no carrier", link->interface);
     else if (params->source.family != 0 && router->status.source.family == 0)
-        snprintf(text, REASON_TEXT_BYTES, "%s does not have %s, which adverts come from",
+        snprintf(text, REASON_TEXT_BYTES, "%s does not have the VRRP source address %s",
                  link->interface, address_format_host(&params->source, source));
     else if (address->family == 0)
-        snprintf(text, REASON_TEXT_BYTES,
-                 "%s has no %s address of its own, which adverts come from", link->interface,
-                 describe_source_family(router));
+        snprintf(text, REASON_TEXT_BYTES, "%s has no %s address to use as the VRRP source address",
+                 link->interface, describe_source_family(router));
     /* This host is no longer a configured node, and regha-vrrp still reports the former source. */
     else if (params->source.family == 0 && router->status.source.family != 0 &&
              router->status.state == VRRP_INITIALIZE &&
              !address_is_same(&router->status.source, address))
-        snprintf(text, REASON_TEXT_BYTES, "%s does not have %s any more, which adverts come from",
+        snprintf(text, REASON_TEXT_BYTES, "%s no longer has the VRRP source address %s",
                  link->interface, address_format_host(&router->status.source, source));
     else
         return NULL;

@@ -49,14 +49,15 @@ const struct world_node *world_vip_health_find_pull_failure(const struct world *
                                                             const char **ret_reason)
 {
     static const char *const reasons[PROBE_PULL_ERROR_COUNT] = {
-        [PROBE_PULL_ERROR_BLOB_UNAVAILABLE] = "a manifest is read, but not its blob",
+        [PROBE_PULL_ERROR_BLOB_UNAVAILABLE] = "a manifest can be read, but its blob cannot",
         [PROBE_PULL_ERROR_REDIRECT_FAILED] =
-            "blobs are redirected to a server that does not hand them out",
+            "blob downloads are redirected to a server that does not deliver them",
         [PROBE_PULL_ERROR_LOOPBACK_REDIRECT] =
-            "blobs are redirected to the loopback, the client itself",
+            "blob downloads are redirected to a loopback address, "
+            "which remote clients cannot use",
         [PROBE_PULL_ERROR_CERT_NAME_MISMATCH] =
-            "its certificate lacks the name or address that clients use",
-        [PROBE_PULL_ERROR_TOKEN_SERVER] = "its token server is away, or fails",
+            "the TLS certificate lacks the name or address that clients use",
+        [PROBE_PULL_ERROR_TOKEN_SERVER] = "the token server is unreachable or returns errors",
     };
 
     for (size_t i = 0; i < world->node_count; i++) {
@@ -69,7 +70,7 @@ const struct world_node *world_vip_health_find_pull_failure(const struct world *
             continue;
         *ret_reason = result->image_pull_error < PROBE_PULL_ERROR_COUNT
                           ? reasons[result->image_pull_error]
-                          : "see its probe";
+                          : "see reghactl show probes";
         return node;
     }
     return NULL;

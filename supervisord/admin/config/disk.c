@@ -351,7 +351,7 @@ int admin_disk_keep_copy(const char *path, FILE *out, struct err *err)
         if (is_key)
             (void)unlink(copy_path);
         if (link(path, copy_path) == 0) {
-            fprintf(out, "  kept the former file as %s\n", copy_path);
+            fprintf(out, "  kept the previous file as %s\n", copy_path);
             return 0;
         }
         if (errno != EEXIST)

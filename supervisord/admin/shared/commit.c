@@ -135,7 +135,7 @@ static int check_installed(const struct admin_commit *commit, const struct trial
     if (admin_cluster_query(commit->state, cluster, err) < 0)
         return -EINPROGRESS;
     if (strcmp(cluster->digest, trial->digest) != 0)
-        return err_set(err, ECANCELED, "another node has undone the change");
+        return err_set(err, ECANCELED, "another node has rolled the change back");
     /* Repeated, because reghad forgets it in a restart. */
     if (!admin_cluster_has_installed(cluster, admin_state_get_node_name(commit->settings)))
         (void)admin_cluster_report_installed(commit->state, cluster, err);
@@ -162,9 +162,9 @@ static int check_serving(const struct admin_commit *commit, const struct trial *
     int r = admin_cluster_query(commit->state, cluster, err);
 
     if (r == 0 && strcmp(cluster->digest, trial->digest) != 0)
-        return err_set(err, ECANCELED, "another node has undone the change");
+        return err_set(err, ECANCELED, "another node has rolled the change back");
     if (r == 0 && !cluster->has_majority)
-        return err_set(err, EPERM, "the majority was lost during the trial");
+        return err_set(err, EPERM, "the majority was lost while the change was being verified");
     r = r < 0 ? -EINPROGRESS : admin_trial_check(commit->settings, "bundle admin publish", err);
     if (r == 0 && trial->was_serving && !cluster->is_serving && !commit->call->is_forced)
         return err_set(err, EINPROGRESS, "the registry is not ready on any node");
@@ -253,7 +253,7 @@ static int settle(const struct admin_commit *commit, bool was_on_trial, struct e
     if (!was_on_trial)
         return err_set(err, state->saved_edit_count > 0 ? EPERM : EAGAIN, "%s", failure.text);
     restore_registries(commit);
-    return err_set(err, EIO, "the change was undone: %.220s",
+    return err_set(err, EIO, "the change was rolled back: %.220s",
                    final->failure[0] != '\0' ? final->failure : failure.text);
 }
 

@@ -46,7 +46,7 @@ static int install_newer(struct admin_writer *writer, struct admin_state *state,
     if (r == 0)
         fprintf(state->out, "Installed generation %llu from %s%s%s\n",
                 (unsigned long long)generation->serial, generation->origin,
-                generation->failure[0] != '\0' ? ", which undoes a change: " : "",
+                generation->failure[0] != '\0' ? ", which rolls back a change: " : "",
                 generation->failure);
     if (r == 0 || !(generation->flags & ADMIN_GENERATION_TRIAL))
         return r;
@@ -151,7 +151,7 @@ static void watch_trial(struct admin_writer *writer, struct admin_state *state, 
                    (is_reverted ? TRY_AGAIN_AFTER_NS : REVERT_AFTER_NS) &&
                admin_snapshot_differs(&trial->files, &trial->fallback, ADMIN_REGHA_DIR "/")) {
         fprintf(state->out, "No majority is reachable; trying the %s files\n",
-                is_reverted ? "new" : "former");
+                is_reverted ? "new" : "previous");
         if (admin_state_set_reverted(state, !is_reverted, &err) < 0)
             fprintf(state->out, "%s\n", err.text);
         writer->majority_seen_at = monotime_now();
@@ -171,7 +171,8 @@ static int run_step(struct admin_writer *writer, struct admin_state *state, stru
     if (has_flag(state, ADMIN_GENERATION_TRIAL)) {
         /* A verified generation that this node cannot install has already ended the trial. */
         watch_trial(writer, state, is_stable && (r == 0 || r == -EBADMSG));
-        return r == 0 || !is_stable ? err_set(err, EINPROGRESS, "a change is still on trial") : r;
+        return r == 0 || !is_stable ? err_set(err, EINPROGRESS, "a change is still being verified")
+                                    : r;
     }
     if (install_result < 0 && has_flag(state, ADMIN_GENERATION_INSTALLING))
         return err_set(err, EIO, "%s", install_err.text);

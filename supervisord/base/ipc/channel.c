@@ -595,9 +595,9 @@ static int remove_stale_socket(const struct sockaddr_un *address, struct err *er
     CLEANUP(cleanup_close) int fd = create_socket();
 
     if (fd < 0)
-        return err_set_from_errno(err, "cannot make a socket");
+        return err_set_from_errno(err, "cannot create a socket");
     if (connect(fd, (const struct sockaddr *)address, sizeof(*address)) == 0)
-        return err_set(err, EADDRINUSE, "%s is served by another process", address->sun_path);
+        return err_set(err, EADDRINUSE, "%s is in use by another process", address->sun_path);
     if (errno == ECONNREFUSED && unlink(address->sun_path) < 0)
         return err_set_from_errno(err, "cannot remove the stale socket %s", address->sun_path);
     return 0;
@@ -613,19 +613,19 @@ static int start_listening(struct channel_server *server, struct err *err)
         return r;
     fd = create_socket();
     if (fd < 0)
-        return err_set_from_errno(err, "cannot make a socket");
+        return err_set_from_errno(err, "cannot create a socket");
     if (bind(fd, (const struct sockaddr *)&server->address, sizeof(server->address)) < 0)
         return err_set_from_errno(err, "cannot bind %s", path);
     if (chmod(path, 0660) < 0 ||
         (server->params.group != (gid_t)-1 && chown(path, (uid_t)-1, server->params.group) < 0))
-        return err_set_from_errno(err, "cannot hand %s to its group", path);
+        return err_set_from_errno(err, "cannot set the group and mode of %s", path);
     if (listen(fd, LISTEN_BACKLOG) < 0)
         return err_set_from_errno(err, "cannot listen on %s", path);
     server->listen_io = (struct loop_io){
         .name = "channel listen", .fd = fd, .handler = accept_connections, .owner = server};
     r = loop_io_start(server->loop, &server->listen_io, LOOP_READ);
     if (r < 0)
-        return err_set(err, -r, "no memory to listen on %s", path);
+        return err_set(err, -r, "cannot listen on %s: out of memory", path);
     (void)cleanup_take_fd(&fd);
     return 0;
 }
@@ -636,7 +636,7 @@ int channel_server_open(struct loop *loop, const struct channel_server_params *p
     struct channel_server *server = calloc(1, sizeof(*server));
 
     if (!server)
-        return err_set(err, ENOMEM, "no memory for %s", params->path);
+        return err_set(err, ENOMEM, "cannot connect to %s: out of memory", params->path);
     server->params = *params;
     server->loop = loop;
     loop_timer_init(&server->accept_pause_timer, "channel pause", resume_accepting, server);
@@ -789,7 +789,7 @@ int channel_client_open(struct loop *loop, const struct channel_client_params *p
     struct channel_client *client = calloc(1, sizeof(*client));
 
     if (!client)
-        return err_set(err, ENOMEM, "no memory for %s", params->path);
+        return err_set(err, ENOMEM, "cannot connect to %s: out of memory", params->path);
     client->params = *params;
     client->loop = loop;
     client->reconnect_delay_ns = RECONNECT_INITIAL_DELAY_NS;

@@ -10,10 +10,12 @@ enum long_option {
 
 static void print_help(const char *program, const char *description)
 {
-    printf("usage: %s [--log-level err|warning|info|debug]\n\n"
-           "%s\n\n"
-           "      --log-level LEVEL  the least grave lines to log, info by default\n"
-           "  -h, --help             print this\n"
+    printf("usage: %s [--log-level err|warning|info|debug]\n"
+           "\n"
+           "%s\n"
+           "\n"
+           "      --log-level LEVEL  lowest severity to log, default info\n"
+           "  -h, --help             print this help\n"
            "  -V, --version          print the version\n",
            program, description);
 }
@@ -53,7 +55,7 @@ int options_parse(int argc, char **argv, const char *program, const char *descri
         }
     }
     if (r == 0 && optind < argc) {
-        fprintf(stderr, "%s: \"%s\" is no option\n", program, argv[optind]);
+        fprintf(stderr, "%s: unexpected argument \"%s\"\n", program, argv[optind]);
         r = OPTIONS_USAGE_ERROR;
     }
     if (r != 0)

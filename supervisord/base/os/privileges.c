@@ -26,8 +26,7 @@ int privileges_lookup_user(const char *user, uid_t *ret_uid, gid_t *ret_gid, str
         return err_set_from_errno(err, "cannot look up the user %s", user);
     if (entry == NULL)
         return err_set(err, ENOENT,
-                       "there is no user %s: systemd-sysusers makes it of sysusers.d/regha.conf",
-                       user);
+                       "there is no user %s; create it with systemd-sysusers regha.conf", user);
     *ret_uid = entry->pw_uid;
     *ret_gid = entry->pw_gid;
     return 0;
@@ -41,8 +40,7 @@ static int find_group(const char *group, gid_t *ret_gid, struct err *err)
         return err_set_from_errno(err, "cannot look up the group %s", group);
     if (entry == NULL)
         return err_set(err, ENOENT,
-                       "there is no group %s: systemd-sysusers makes it of sysusers.d/regha.conf",
-                       group);
+                       "there is no group %s; create it with systemd-sysusers regha.conf", group);
     *ret_gid = entry->gr_gid;
     return 0;
 }
@@ -68,7 +66,9 @@ static int select_capabilities_to_keep(const struct privileges_params *params, s
 
     for (size_t i = 0; i < params->capability_count; i++)
         if (!is_capability_permitted(params->capabilities[i]))
-            return err_set(err, EPERM, "the capability %s is missing: start as root or by the unit",
+            return err_set(err, EPERM,
+                           "the capability %s is missing; start the program as "
+                           "root or through its systemd unit",
                            capng_capability_to_name((unsigned)params->capabilities[i]));
     for (size_t i = 0; i < params->optional_capability_count; i++)
         has_optional_capability[i] = is_capability_permitted(params->optional_capabilities[i]);
@@ -106,8 +106,8 @@ static int switch_user(const struct privileges_params *params, struct err *err)
         return err_set_from_errno(err, "cannot change the supplementary groups");
     const int change_id_result = capng_change_id((int)uid, (int)gid, CAPNG_CLEAR_BOUNDING);
     if (change_id_result < 0)
-        return err_set(err, EPERM, "cannot become the user %s: libcap-ng step %d", params->user,
-                       -change_id_result);
+        return err_set(err, EPERM, "cannot switch to the user %s: libcap-ng failed at step %d",
+                       params->user, -change_id_result);
     return 0;
 }
 
@@ -129,7 +129,7 @@ static int drop_capabilities(const struct capability_state *capability_state, st
         return err_set_from_errno(err, "cannot clear the ambient capabilities");
     if (capng_apply(capability_state->may_drop_bounding_set ? CAPNG_SELECT_BOTH
                                                             : CAPNG_SELECT_CAPS) < 0)
-        return err_set(err, EPERM, "cannot give up capabilities");
+        return err_set(err, EPERM, "cannot drop capabilities");
     return 0;
 }
 
@@ -141,7 +141,7 @@ static int harden_process(const struct privileges_params *params, struct err *er
         return err_set_from_errno(err, "cannot set no_new_privs");
     /* A core dump, or a debugger of the same user, would expose the cluster key. */
     if (setrlimit(RLIMIT_CORE, &zero_limit) < 0 || prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) < 0)
-        return err_set_from_errno(err, "cannot forbid core dumps");
+        return err_set_from_errno(err, "cannot disable core dumps");
     umask(0077);
     return 0;
 }

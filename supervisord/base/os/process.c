@@ -179,7 +179,7 @@ static int find_executable_dir(char dir[PATH_MAX], struct err *err)
     const ssize_t length = readlink("/proc/self/exe", dir, PATH_MAX - 1);
 
     if (length < 0)
-        return err_set_from_errno(err, "cannot find the folder of this program");
+        return err_set_from_errno(err, "cannot find the directory of this program");
     dir[length] = '\0';
     *strrchr(dir, '/') = '\0';
     return 0;

@@ -50,12 +50,13 @@ static void log_breaker_opened(struct world *world, const struct breaker_inputs 
 
     if (peer_inputs->host_reachability == BREAKER_HOST_HEARTBEATS_MISSING &&
         peer_inputs->heartbeat_missed_at.ns != 0)
-        snprintf(host_text, sizeof(host_text), ", %s silent for %lld ms", peer->node_name,
+        snprintf(host_text, sizeof(host_text), ", %s unreachable for %lld ms", peer->node_name,
                  ms_since(peer_inputs->heartbeat_missed_at, now));
-    journal_add(world, now, &entry, "%s: %u probes in %lld ms, %s%s; %zu of %zu other peers answer",
+    journal_add(world, now, &entry,
+                "%s: %u probes failed in %lld ms (%s)%s; %zu of %zu other storage peers answer",
                 breaker_reason_name(peer->verdict.reason), peer_inputs->connect_attempt_count,
                 ms_since(peer_inputs->unanswered_since, now),
-                peer_inputs->connected_at.ns != 0 ? "connected and not answered" : "no connection",
+                peer_inputs->connected_at.ns != 0 ? "connected, but no response" : "no connection",
                 host_text, count_answering_peers(world, i), world->breakers.peer_count - 1);
 }
 
@@ -68,12 +69,14 @@ static void log_breaker_recovery(struct world *world, const struct breaker_log_c
                                         breaker_state_name(peer->verdict.state)};
 
     if (peer->verdict.state == BREAKER_HALF_OPEN)
-        journal_add(world, now, &entry, "%s: no longer cut off",
-                    peer->is_refusing_connections ? "its host refuses connections" : "it answers");
+        journal_add(world, now, &entry, "%s, so its connections are no longer blocked",
+                    peer->is_refusing_connections
+                        ? "the storage peer's host now refuses connections itself"
+                        : "the storage peer answers again");
     else if (context->previous_state == BREAKER_HALF_OPEN)
-        journal_add(world, now, &entry, "it goes on answering");
+        journal_add(world, now, &entry, "the storage peer keeps answering");
     else
-        journal_add(world, now, &entry, "no longer cut off: %s",
+        journal_add(world, now, &entry, "connections to the storage peer are no longer blocked: %s",
                     breaker_reason_name(peer->verdict.reason));
 }
 
@@ -83,11 +86,16 @@ static void log_why_breaker_stays_closed(struct world *world, const struct break
                                          struct monotime now)
 {
     static const char *const messages[BREAKER_REASON_COUNT] = {
-        [BREAKER_REASON_NO_PEER_ANSWERS] = "silent, as all are: nothing is cut off",
+        [BREAKER_REASON_NO_PEER_ANSWERS] =
+            "no storage peer answers, so the circuit breaker stays closed",
         [BREAKER_REASON_TOO_MANY_PEERS_UNAVAILABLE] =
-            "silent, and not cut off: the store may not spare one more",
-        [BREAKER_REASON_BACKOFF] = "silent again, and not cut off yet",
-        [BREAKER_REASON_DISABLED] = "silent, and nothing may be cut off",
+            "the storage peer does not answer, but the circuit breaker stays closed "
+            "because the storage might not tolerate losing another peer",
+        [BREAKER_REASON_BACKOFF] =
+            "the storage peer stopped answering again; the circuit breaker stays "
+            "closed until its backoff has expired",
+        [BREAKER_REASON_DISABLED] =
+            "the storage peer does not answer, but the circuit breaker is disabled",
     };
     const struct breaker_view_peer *peer = &world->breakers.peers[context->peer_index];
     const enum breaker_reason reason = peer->verdict.reason;
@@ -177,8 +185,9 @@ struct breakers {
 
 _Static_assert((int)BREAKER_PEERS_MAX == SETTINGS_BREAKER_PEERS_MAX &&
                    (int)BREAKER_PEERS_MAX == KERNEL_BREAKER_PEERS_MAX,
-               "all peers of the settings are watched and can be cut off");
-_Static_assert(BREAKER_BLOCK_RULE_LIFETIME_NS == KERNEL_BREAKER_BLOCK_LIFETIME_NS, "one life");
+               "every configured storage peer can be monitored and blocked");
+_Static_assert(BREAKER_BLOCK_RULE_LIFETIME_NS == KERNEL_BREAKER_BLOCK_LIFETIME_NS,
+               "the policy and regha-net agree on the lifetime of a rule");
 
 /* Schedules an evaluation of the breakers, to run after the events that are already pending. */
 static void schedule_breaker_evaluation(struct breakers *breakers, struct monotime now)
@@ -616,7 +625,7 @@ static void rebuild_displayed_breaker_status(struct breakers *breakers)
         core->heartbeat_key_count == 0 || core->world.settings->breaker.max_blocked_peers == 0;
     snprintf(display_status->disabled_reason, sizeof(display_status->disabled_reason), "%s",
              core->heartbeat_key_count == 0
-                 ? "without a cluster key nodes do not hear of each other"
+                 ? "the nodes exchange no heartbeats without a cluster key"
              : display_status->is_disabled ? "breaker.max_open is 0"
                                            : "");
 }
@@ -730,7 +739,7 @@ int breakers_new(struct core *core, struct err *err)
 {
     core->breakers = calloc(1, sizeof(*core->breakers));
     if (!core->breakers)
-        return err_set(err, ENOMEM, "no memory for the circuit breaker");
+        return err_set(err, ENOMEM, "cannot set up the circuit breaker: out of memory");
     core->breakers->core = core;
     loop_timer_init(&core->breakers->timer, "circuit breaker", handle_evaluation_timer,
                     core->breakers);

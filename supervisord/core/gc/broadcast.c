@@ -52,13 +52,14 @@ static void handle_reply(void *owner, const struct request_reply *reply, struct 
 
     (void)now;
     if (reply->result == -EOPNOTSUPP || reply->result == -EPROTONOSUPPORT)
-        (void)err_set(&err, EAGAIN, "its version of regha cannot close a registry; upgrade it");
+        (void)err_set(&err, EAGAIN,
+                      "this release of regha cannot pause a registry for gc; upgrade the node");
     else if (reply->result < 0 && reply->result > INT16_MIN)
-        (void)err_set(&err, EAGAIN, "its reghad does not answer: %s", strerror(-reply->result));
+        (void)err_set(&err, EAGAIN, "reghad does not respond: %s", strerror(-reply->result));
     else if (reply->result != WORLD_COMMAND_DONE && reply->body_bytes > 0 && reply->body[0] != '\0')
         (void)err_set(&err, EAGAIN, "%.*s", (int)reply->body_bytes, (const char *)reply->body);
     else if (reply->result != WORLD_COMMAND_DONE)
-        (void)err_set(&err, EAGAIN, "it refuses");
+        (void)err_set(&err, EAGAIN, "the node refused the request");
     record_node_reply(owner, reply->node, err.text);
 }
 

@@ -96,7 +96,8 @@ static void record_recovery_error(struct gc_coordinator *coordinator, const char
                                         "postponed"};
 
     if (pause->recovery_error[0] == '\0')
-        journal_add(world, now, &entry, "the recovery failed and is retried: %s", reason);
+        journal_add(world, now, &entry,
+                    "recovery from an interrupted gc failed and will be retried: %s", reason);
     snprintf(pause->recovery_error, sizeof(pause->recovery_error), "%s", reason);
     coordinator->next_recovery_at = monotime_add(now, RECOVERY_RETRY_DELAY_NS);
 }
@@ -195,18 +196,18 @@ static void handle_collector_request(struct gc_coordinator *coordinator,
     if (coordinator->is_stop_requested && request.kind != GC_REQUEST_RESUME_REGISTRY)
         reply_to_collector(coordinator,
                            coordinator->core->world.gc_pause.interrupted_pause_id != 0
-                               ? "it was stopped while an interrupted gc awaited its recovery"
-                               : "it was stopped by gc --stop");
+                               ? "gc was stopped while an interrupted run still needed recovery"
+                               : "stopped by gc --stop");
     else if (coordinator->run.job.task == GC_TASK_RECOVER)
         reply_to_collector(coordinator,
                            coordinator->run.job.interrupted_pause_id ==
                                    coordinator->core->world.gc_pause.interrupted_pause_id
                                ? ""
-                               : "the pause has ended");
+                               : "the gc pause has ended");
     else if (is_inspection(&coordinator->run.job))
         reply_to_collector(coordinator, request.kind == GC_REQUEST_CHECK_GC_ALLOWED
                                             ? ""
-                                            : "this job may not pause");
+                                            : "this job is not allowed to pause the registry");
     else
         gc_broadcast_start(&coordinator->broadcast_handle, coordinator->core,
                            coordinator->pause_fsm, &request, now);
@@ -228,7 +229,7 @@ static void handle_collector_message(struct loop_io *io, unsigned events, struct
         return;
     if (length <= 0)
         finish_garbage_collection(
-            coordinator, "the collector ended without a result; see the log of regha-launcher",
+            coordinator, "the collector exited without a result; see the log of regha-launcher",
             now);
     else if (wire_decode(&gc_message_report_layout, bytes, (size_t)length, &report,
                          sizeof(report)) == 0)
@@ -239,8 +240,8 @@ static void handle_collector_message(struct loop_io *io, unsigned events, struct
                          sizeof(request)) == 0)
         handle_collector_request(coordinator, &request, now);
     else
-        finish_garbage_collection(coordinator, "the collector is of another version than reghad",
-                                  now);
+        finish_garbage_collection(coordinator,
+                                  "the collector and reghad are from different releases", now);
 }
 
 static int launch_collector(struct gc_coordinator *coordinator, const struct gc_job *job,
@@ -250,7 +251,7 @@ static int launch_collector(struct gc_coordinator *coordinator, const struct gc_
     int sockets[2];
 
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sockets) < 0)
-        return err_set_from_errno(err, "cannot make a pair of sockets");
+        return err_set_from_errno(err, "cannot create a socket pair");
     CLEANUP(cleanup_close)
     int collector_fd = sockets[1];
     coordinator->io.fd = sockets[0];
@@ -268,7 +269,7 @@ static int launch_collector(struct gc_coordinator *coordinator, const struct gc_
     if (r == 0)
         return 0;
     disconnect_collector(coordinator);
-    return err_set(err, -r, "regha-launcher cannot be asked: %s", strerror(-r));
+    return err_set(err, -r, "cannot send the request to regha-launcher: %s", strerror(-r));
 }
 
 int gc_coordinator_start_collection(struct core *core, struct world_registry *registry,
@@ -286,12 +287,13 @@ int gc_coordinator_start_collection(struct core *core, struct world_registry *re
     if (r < 0)
         return r;
     if (coordinator->io.fd >= 0)
-        return err_set(err, EBUSY,
-                       coordinator->run.job.task == GC_TASK_COLLECT ||
-                               coordinator->run.job.task == GC_TASK_RECOVER
-                           ? "a collection for %s runs on this node; see show gc"
-                           : "usage or verify runs for %s on this node; gc --stop ends it",
-                       coordinator->request_template.registry);
+        return err_set(
+            err, EBUSY,
+            coordinator->run.job.task == GC_TASK_COLLECT ||
+                    coordinator->run.job.task == GC_TASK_RECOVER
+                ? "garbage collection for \"%s\" is already running on this node; see show gc"
+                : "usage or verify is running for \"%s\" on this node; stop it with gc --stop",
+            coordinator->request_template.registry);
     coordinator->request_template = request;
     coordinator->is_stop_requested = false;
     coordinator->last_message_at = now;
@@ -409,7 +411,8 @@ void gc_coordinator_run_periodic_checks(struct core *core, struct monotime now)
 
     if (coordinator->io.fd >= 0 && !coordinator->broadcast_handle.broadcast &&
         monotime_since(coordinator->last_message_at, now) > GC_PROCESS_SILENCE_TIMEOUT_NS)
-        finish_garbage_collection(coordinator, "the collector hangs, perhaps in a mount", now);
+        finish_garbage_collection(
+            coordinator, "the collector is not responding, possibly because a mount hangs", now);
     start_recovery_if_due(coordinator, now);
     for (size_t i = 0; i < core->world.registry_count; i++)
         start_scheduled_gc_if_due(core, core->world.registries[i], now);
@@ -430,7 +433,9 @@ int gc_coordinator_new(struct core *core, struct err *err)
             .broadcast_handle = {.on_done = reply_to_collector, .owner = coordinator},
         };
     core->gc_coordinator = coordinator;
-    return coordinator && coordinator->pause_fsm ? 0 : err_set(err, ENOMEM, "no memory for gc");
+    return coordinator && coordinator->pause_fsm
+               ? 0
+               : err_set(err, ENOMEM, "cannot set up garbage collection: out of memory");
 }
 
 void gc_coordinator_free(struct core *core)

@@ -125,10 +125,10 @@ static void handle_pause_deadline(struct gc_pause_fsm *fsm, struct monotime now)
     const struct journal_entry entry = {WORLD_EVENT_GC, LOG_LEVEL_WARNING,
                                         fsm->pause_request.registry, "closed", "open"};
     const char *reason = fsm->state == GC_PAUSE_FSM_DROPPING_SYNS
-                             ? "new connections could not be held in time"
+                             ? "timed out while holding back new connections for the gc pause"
                          : fsm->state == GC_PAUSE_FSM_REGISTRY_STOPPING
                              ? "the registry did not finish its requests in time"
-                             : "the close has reached its deadline";
+                             : "the gc pause reached its time limit";
 
     journal_add(&fsm->core->world, now, &entry, "%s", reason);
     resume_registry(fsm, reason, now);
@@ -136,7 +136,7 @@ static void handle_pause_deadline(struct gc_pause_fsm *fsm, struct monotime now)
 
 static void await_recovery(struct gc_pause_fsm *fsm, struct monotime now)
 {
-    static const char reason[] = "the pause was interrupted, so its deletions must be repeated";
+    static const char reason[] = "the gc pause was interrupted, so its deletions must be repeated";
     const struct journal_entry entry = {WORLD_EVENT_GC, LOG_LEVEL_WARNING,
                                         fsm->pause_request.registry, "closed", "read-only"};
 
@@ -216,8 +216,8 @@ static void enter_pause_once_writes_have_stopped(struct gc_pause_fsm *fsm,
     if (!fsm->pause_request.readonly &&
         count_registry_exits(status) != fsm->exit_count_before_pause &&
         (status->exit_cause != REGISTRY_EXIT_STOP_REQUESTED || status->exit_code != 0)) {
-        resume_registry(fsm, "the registry did not end in good order, so a write may be under way",
-                        now);
+        resume_registry(
+            fsm, "the registry did not exit cleanly, so a write may still be in progress", now);
         return;
     }
     enter_state(fsm, GC_PAUSE_FSM_REGISTRY_PAUSED, now);
@@ -233,7 +233,7 @@ static void reply_once_pause_is_persisted(struct gc_pause_fsm *fsm)
     struct err err = {""};
 
     if (fsm->marker_file.error != 0)
-        (void)err_set(&err, fsm->marker_file.error, "the close cannot be noted in %s: %s",
+        (void)err_set(&err, fsm->marker_file.error, "cannot record the gc pause in %s: %s",
                       fsm->marker_file.dir, strerror(fsm->marker_file.error));
     if (fsm->marker_file.error != 0 || gc_pause_marker_is_written(&fsm->marker_file))
         reply_to_requester(fsm, err.text);
@@ -294,12 +294,13 @@ static int handle_pause_request(struct gc_pause_fsm *fsm, const struct gc_reques
     const struct world_registry *registry = world_find_registry(world, request->registry);
 
     if (is_pause_in_effect(fsm))
-        return err_set(err, EBUSY, "an earlier close for gc has not ended; see show gc there");
+        return err_set(err, EBUSY,
+                       "an earlier gc pause is still in effect; see show gc on that node");
     if (request->pause_id == 0 || request->pause_id == fsm->last_resumed_pause_id ||
         request->pause_id == fsm->pause_request.pause_id)
-        return err_set(err, EALREADY, "that close is over");
+        return err_set(err, EALREADY, "the gc pause has already ended");
     if (registry->status.draining_pid != 0)
-        return err_set(err, EBUSY, "a former process of the registry still serves a request");
+        return err_set(err, EBUSY, "a previous registry process is still serving a request");
     fsm->pause_request = *request;
     fsm->is_restored = false;
     fsm->syn_drop_confirmed_at = (struct monotime){0};
@@ -319,7 +320,7 @@ static int handle_extend_pause_request(struct gc_pause_fsm *fsm, const struct gc
     if (fsm->state != GC_PAUSE_FSM_REGISTRY_PAUSED || fsm->is_restored || fsm->requester.on_reply ||
         request->pause_id != fsm->pause_request.pause_id ||
         !is_registry_unable_to_write(fsm, world_find_registry(world, request->registry)))
-        return err_set(err, ESTALE, "it has not stayed closed");
+        return err_set(err, ESTALE, "the registry did not stay paused");
     world->gc_pause.expires_at = monotime_add(now, request->duration_ns);
     fsm->pause_request.kind = request->kind;
     fsm->pause_request.duration_ns = request->duration_ns;
@@ -344,7 +345,7 @@ void gc_pause_fsm_handle_request(struct gc_pause_fsm *fsm, const struct gc_reque
     if (request->kind == GC_REQUEST_RESUME_REGISTRY) {
         fsm->last_resumed_pause_id = request->pause_id;
         if (is_pause_in_effect(fsm) && request->pause_id == fsm->pause_request.pause_id)
-            resume_registry(fsm, "the collector gave the close up", now);
+            resume_registry(fsm, "the collector cancelled the gc pause", now);
     }
     if (r < 0 || request->kind == GC_REQUEST_CHECK_GC_ALLOWED ||
         request->kind == GC_REQUEST_RESUME_REGISTRY)
@@ -371,7 +372,7 @@ static void handle_remote_request(void *owner, const struct incoming_request *in
 
     if (wire_decode(&gc_message_request_layout, incoming->body, incoming->body_bytes, &request,
                     sizeof(request)) < 0)
-        reply_to_node(fsm->core, incoming->call_id, "the order is not understood");
+        reply_to_node(fsm->core, incoming->call_id, "cannot decode the gc request");
     else
         gc_pause_fsm_handle_request(
             fsm, &request,
@@ -455,7 +456,7 @@ void gc_pause_fsm_free(struct gc_pause_fsm *fsm)
 {
     if (!fsm)
         return;
-    reply_to_requester(fsm, "reghad ends");
+    reply_to_requester(fsm, "reghad is shutting down");
     fsm->core->request_handlers[REQUEST_TYPE_GARBAGE_COLLECTION].handle = NULL;
     loop_timer_cancel(fsm->core->loop, &fsm->timer);
     gc_pause_marker_fini(&fsm->marker_file);

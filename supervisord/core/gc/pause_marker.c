@@ -86,7 +86,9 @@ void gc_pause_marker_init(struct gc_pause_marker *marker, struct loop *loop, con
         file_free(&file);
     }
     if (r < 0 && r != -ENOENT)
-        log_warning("the note of a close for gc cannot be read, and is ignored", "path=%s", path);
+        log_warning("ignoring the unreadable state file of a gc pause" LOG_ID(
+                        "the note of a close for gc cannot be read, and is ignored"),
+                    "path=%s", path);
     marker->request_to_persist = marker->request_on_disk;
 }
 

@@ -51,21 +51,23 @@ void gc_precondition_fill_request(const struct world *world, const struct world_
 static int check_cluster_is_stable(const struct world *world, struct err *err)
 {
     if (world->lacks_cluster_key)
-        return err_set(err, ENOKEY, "there is no cluster key, so other nodes cannot be closed");
+        return err_set(err, ENOKEY,
+                       "cannot pause the registries on other nodes without a cluster key");
     for (int kind = 0; kind < WORLD_PROCESS_COUNT; kind++)
         if (!world->processes[kind].is_connected)
-            return err_set(err, EAGAIN, "%s is away",
+            return err_set(err, EAGAIN, "%s is not running",
                            world_process_name((enum world_process_kind)kind));
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
 
         if (!node->is_local && !node->settings.is_witness && !node->is_reachable)
-            return err_set(err, EAGAIN, "node %s is not heard, and its registry might write",
+            return err_set(err, EAGAIN,
+                           "node %s is unreachable, and its registry might still write",
                            node->settings.name);
     }
     for (size_t i = 0; i < world->router_count; i++)
         if (handover_is_in_progress(&world->routers[i]->handover))
-            return err_set(err, EAGAIN, "%s is being handed over",
+            return err_set(err, EAGAIN, "virtual router %s is being handed over",
                            world->routers[i]->settings.params.name);
     return 0;
 }
@@ -83,18 +85,18 @@ static int check_storage_is_healthy(const struct world *world, struct err *err)
                                           probe->read_access == PROBE_STORAGE_ACCESS_WORKS);
 
         if (probe->healing_drive_count > 0)
-            return err_set(err, EAGAIN, "the storage is healing, says probe %s",
+            return err_set(err, EAGAIN, "the storage is healing, according to probe %s",
                            probe->params.name);
         if (probe_params_is_storage_probe(&probe->params) && probe->health == PROBE_HEALTH_DOWN &&
             !may_storage_be_full)
-            return err_set(err, EAGAIN, "the storage's probe %s is down: %s", probe->params.name,
+            return err_set(err, EAGAIN, "storage probe %s is down: %s", probe->params.name,
                            probe->text);
     }
     if (world->breakers.has_recent_peer_failure || world->breakers.open_breaker_count > 0)
-        return err_set(err, EAGAIN, "a node of the storage is silent; see show breakers");
+        return err_set(err, EAGAIN, "a storage node does not answer; see show breakers");
     for (size_t i = 0; i < world->breakers.peer_count; i++)
         if (world->breakers.peers[i].is_refusing_connections)
-            return err_set(err, EAGAIN, "the storage is degraded: %s is away",
+            return err_set(err, EAGAIN, "the storage is degraded: %s is down",
                            world->breakers.peers[i].label);
     return 0;
 }
@@ -144,7 +146,7 @@ static int check_no_other_registry_uses_storage(const struct core *core,
              (strcmp(own_config->bucket, other_config->bucket) == 0 &&
               is_same_path(own_config->root_directory, other_config->root_directory))))
             return err_set(err, ENOTSUP,
-                           "registry %s may have the same storage, and would not be closed",
+                           "registry \"%s\" may use the same storage and would not be paused",
                            other_registry->settings.params.name);
     }
     return 0;
@@ -167,10 +169,12 @@ int gc_precondition_check(const struct core *core, const struct gc_request *requ
         return err_set(err, EAGAIN, "the state of the registry is not known");
     gc_precondition_fill_request(world, registry, &local_request);
     if (strcmp(local_request.node_list_digest, request->node_list_digest) != 0)
-        return err_set(err, EAGAIN, "its list of nodes is not the collector's");
+        return err_set(err, EAGAIN, "the node list differs from that of the node that runs gc");
     if (!local_request.bundle_digest[0] ||
         strcmp(local_request.bundle_digest, request->bundle_digest) != 0)
-        return err_set(err, EAGAIN, "its bundle is not the collector's; see show bundle");
+        return err_set(err, EAGAIN,
+                       "the configuration bundle differs from that of the node "
+                       "that runs gc; see show bundle");
     if (registry->status.pid == 0 && registry->status.exit_cause == REGISTRY_EXIT_PORT_IN_USE)
         return err_set(err, EAGAIN, "another program might write: %s", registry->status.detail);
     if (may_have_orphaned_container(registry))
@@ -178,9 +182,9 @@ int gc_precondition_check(const struct core *core, const struct gc_request *requ
             err, EAGAIN,
             "the container engine did not exit cleanly, so its container might still write; start the registry again");
     if (!request->readonly && !registry->settings.has_drain_timeout)
-        return err_set(
-            err, ENOTSUP,
-            "the registry has no http.draintimeout, so a close would cut its requests; set one, or use --readonly");
+        return err_set(err, ENOTSUP,
+                       "the registry has no http.draintimeout, so a gc pause would interrupt "
+                       "its requests; set one, or use --readonly");
     r = check_no_other_registry_uses_storage(core, registry, err);
     return r < 0 ? r : check_storage_is_healthy(world, err);
 }

@@ -13,7 +13,7 @@
 #include "supervisord/world/readiness.h"
 #include "supervisord/world/sync_group.h"
 
-_Static_assert(HANDOVER_PEERS_MAX >= SETTINGS_NODES_MAX, "each node has its bit");
+_Static_assert(HANDOVER_PEERS_MAX >= SETTINGS_NODES_MAX, "the peer mask has one bit per node");
 
 #define REGISTRY_START_TIMEOUT_MARGIN_NS (5 * NS_PER_S)
 #define DRAIN_TIMEOUT_MARGIN_NS          (5 * NS_PER_S)
@@ -131,10 +131,11 @@ static int set_no_successor_error(const struct world *world, const struct world_
 
     if (node == HANDOVER_ANY_NODE)
         return err_set(err, ENOENT,
-                       "no other node could take virtual router %s over now; see show nodes", name);
+                       "no other node can take over virtual router %s now; see show nodes", name);
     reason = world_candidate_takeover_blocker(world, router, world->nodes[node], false, now);
-    return err_set(err, ENOENT, "%s cannot take virtual router %s over: %s",
-                   world->nodes[node]->settings.name, name, reason ? reason : "it is this one");
+    return err_set(err, ENOENT, "%s cannot take over virtual router %s: %s",
+                   world->nodes[node]->settings.name, name,
+                   reason ? reason : "that is the local node");
 }
 
 int core_handover_begin(struct core *core, struct world_router *router,
@@ -145,9 +146,10 @@ int core_handover_begin(struct core *core, struct world_router *router,
     const char *name = group_leader->settings.params.name;
 
     if (group_leader->status.state != VRRP_ACTIVE)
-        return err_set(err, EPERM, "virtual router %s is not held here", name);
+        return err_set(err, EPERM, "this node is not Active for virtual router %s", name);
     if (handover_is_in_progress(&group_leader->handover))
-        return err_set(err, EALREADY, "a hand-over of virtual router %s is under way", name);
+        return err_set(err, EALREADY, "a handover of virtual router %s is already in progress",
+                       name);
     if (!request->is_forced &&
         core_handover_choose_successor(core, group_leader, request->target_node, now) < 0)
         return set_no_successor_error(&core->world, group_leader, request->target_node, now, err);
@@ -168,21 +170,21 @@ static void log_handover_phase_change(struct core *core, struct world_router *ro
         router->settings.params.name, handover_phase_name(previous_phase),
         handover_phase_name(handover->phase)};
     const int node = handover_destination_node(handover);
-    const char *destination_name = node >= 0 ? core->world.nodes[node]->settings.name : "nobody";
+    const char *destination_name = node >= 0 ? core->world.nodes[node]->settings.name : "no node";
     char duration[DISPLAY_DURATION_TEXT_BYTES], retry_delay[DISPLAY_DURATION_TEXT_BYTES] = "";
     const char *reason = handover->failure_reason;
 
     if (previous_phase == HANDOVER_VERIFYING && handover->phase == HANDOVER_DRAINING)
-        reason = handover->is_successor_verified ? "it answers a read through the address"
-                                                 : "not verified by a read through the address";
+        reason = handover->is_successor_verified ? "verified by a test read through the VIP"
+                                                 : "not verified by a test read through the VIP";
     if (previous_phase == HANDOVER_FINISHING_REQUESTS && handover->were_requests_interrupted)
-        reason = "what is under way did not end in time and is cut";
+        reason = "requests in flight did not finish in time and were interrupted";
     if (has_failed && router->drain_handover_started)
         (void)display_format_duration(monotime_since(now, handover_retry_time(handover)),
                                       retry_delay);
-    journal_add(&core->world, now, &entry, "hand-over to %s, after %s%s%s%s%s", destination_name,
+    journal_add(&core->world, now, &entry, "handover to %s, after %s%s%s%s%s", destination_name,
                 display_format_duration(monotime_since(previous_phase_start, now), duration),
-                reason[0] ? ": " : "", reason, retry_delay[0] ? "; tried again in " : "",
+                reason[0] ? ": " : "", reason, retry_delay[0] ? "; next attempt in " : "",
                 retry_delay);
 }
 
@@ -197,7 +199,8 @@ static void log_handover_target_change(struct core *core, struct world_router *r
     const struct journal_entry entry = {WORLD_EVENT_ELIGIBILITY_DECISION, LOG_LEVEL_WARNING,
                                         router->settings.params.name, "", ""};
 
-    journal_add(&core->world, now, &entry, "hand-over to %s, for %s did not get ready",
+    journal_add(&core->world, now, &entry,
+                "handover to %s instead, because %s did not become ready",
                 world->nodes[router->handover.successor_node]->settings.name,
                 world->nodes[previous_successor]->settings.name);
 }

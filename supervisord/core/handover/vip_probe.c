@@ -66,7 +66,7 @@ static int create_vip_probes(struct core *core, struct world_router *router, str
     struct probe_params *params = calloc(FAILOVER_REGISTRIES_MAX, sizeof(*params));
 
     if (!params)
-        return err_set(err, ENOMEM, "no memory");
+        return err_set(err, ENOMEM, "out of memory");
     const size_t count = build_vip_probe_params(&core->world, router, params);
     int r = count == 0 ? 0
                        : probe_set_new(core->loop, handle_probe_result, core,
@@ -84,8 +84,8 @@ void vip_probe_start(struct core *core, struct world_router *router)
     vip_probe_stop(router);
     if (create_vip_probes(core, router, &err) == 0)
         return;
-    log_warning("a hand-over cannot be verified", "vrouter=%s reason=\"%s\"",
-                router->settings.params.name, err.text);
+    log_warning("cannot verify a handover" LOG_ID("a hand-over cannot be verified"),
+                "vrouter=%s reason=\"%s\"", router->settings.params.name, err.text);
     vip_probe_stop(router);
 }
 

@@ -25,13 +25,14 @@
 
 #define GATEWAY_PROBE_NAME "gateway"
 
-_Static_assert(FAILOVER_REGISTRIES_MAX >= SETTINGS_REGISTRIES_MAX, "all may follow one router");
+_Static_assert(FAILOVER_REGISTRIES_MAX >= SETTINGS_REGISTRIES_MAX,
+               "all registries may follow one router");
 _Static_assert(FAILOVER_REQUIRED_PROBES_MAX >= SETTINGS_GROUP_REQUIRED_PROBES_MAX,
-               "of a group all are judged");
-_Static_assert(FAILOVER_PEERS_MAX >= SETTINGS_NODES_MAX, "all may be peers");
+               "all required probes of a group are evaluated");
+_Static_assert(FAILOVER_PEERS_MAX >= SETTINGS_NODES_MAX, "every node may be a peer");
 _Static_assert((int)FAILOVER_NODE_DRAINED == OPERATOR_MODE_DRAINED &&
                    (int)FAILOVER_NODE_IN_MAINTENANCE == OPERATOR_MODE_MAINTENANCE,
-               "what people say means the same in both");
+               "both enums use the same values for operator modes");
 
 /*
  * Records whether `probe` succeeds on another node. If the probe fails on this node, also records

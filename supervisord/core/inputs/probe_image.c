@@ -64,7 +64,8 @@ void probe_image_handle_probe_result(struct core *core, struct monotime now)
         registry->image_comparison.is_missing_locally = is_missing;
         core->needs_reconcile = true;
         journal_add(&core->world, now, &entry, "%s",
-                    is_missing ? "404 for an image that other nodes read: this node gets no clients"
-                               : "this node no longer lacks an image that other nodes read");
+                    is_missing ? "the registry returns 404 for an image that other nodes can "
+                                 "read, so this node gets no clients"
+                               : "the registry on this node can read the missing image again");
     }
 }

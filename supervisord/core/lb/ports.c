@@ -259,7 +259,9 @@ static void set_node_lb_state(struct world *world, const struct world_lb_port *l
     if (is_lb_target != was_lb_target)
         journal_add(world, now, &entry, "port %u of %s, IPv%d: %s", lb_port->settings.port,
                     lb_port->settings.router, lb_port->settings.family == AF_INET6 ? 6 : 4,
-                    is_lb_target ? "it takes part" : "it takes no part, its connections are ended");
+                    is_lb_target
+                        ? "the node joined load balancing"
+                        : "the node left load balancing and its connections are being closed");
     if (is_lb_target && !was_lb_target)
         node->rejoined_at = now;
     if (is_lb_target || !was_lb_target)
@@ -371,9 +373,11 @@ static void evaluate_lb_port_nodes(struct world *world, struct world_lb_port *lb
 
 _Static_assert(SETTINGS_LB_PORTS_MAX == KERNEL_LB_PORTS_MAX &&
                    PEER_STATUS_LB_PORTS_MAX == KERNEL_LB_PORTS_MAX,
-               "each is sent, and told of");
-_Static_assert(SETTINGS_NODES_MAX == KERNEL_LB_NODES_MAX, "so is each node");
-_Static_assert(VRRP_PARAMS_ADDRESSES_MAX == KERNEL_LB_ADDRESSES_MAX, "and each address");
+               "every port fits into a heartbeat and into a message to regha-net");
+_Static_assert(SETTINGS_NODES_MAX == KERNEL_LB_NODES_MAX,
+               "every node fits into a message to regha-net");
+_Static_assert(VRRP_PARAMS_ADDRESSES_MAX == KERNEL_LB_ADDRESSES_MAX,
+               "every address fits into a message to regha-net");
 
 /* Creating and finding load-balanced ports. */
 

@@ -35,6 +35,7 @@ int launcher_request_config_reread(struct core *core, struct world_registry *reg
     memcpy(request.name, registry->settings.params.name, sizeof(request.name));
     *ret_serial = request.request_id = ++registry->config_reread_serial;
     return launcher_send_request(core, &registry_message_read_config_layout, &request) < 0
-               ? err_set(err, ENOTCONN, "regha-launcher, which reads the files, is away")
+               ? err_set(err, ENOTCONN,
+                         "cannot read the registry's files, because regha-launcher is not running")
                : 0;
 }

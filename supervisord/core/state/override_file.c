@@ -165,7 +165,7 @@ int override_file_read(const char *path, struct operator_overrides *ret_override
         strlen(file.bytes) == file.length_bytes && parse_file(file.bytes, ret_overrides);
     file_free(&file);
     if (!is_valid)
-        return err_set(err, EINVAL, "%s cannot be understood", path);
+        return err_set(err, EINVAL, "%s is corrupt or has an unknown format", path);
     return 0;
 }
 
