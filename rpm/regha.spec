@@ -58,8 +58,8 @@ storage or a shared directory.
 %cmake_install
 install -d %{buildroot}%{_sysconfdir}/regha/credentials
 
-# Not the macros of systemd: theirs restart all units in one go, and stop regha-drain.service, which
-# gives the addresses away.
+# The systemd macros are not used, because they restart all units at once and stop regha-drain.service,
+# which would hand the VIPs to another node.
 %post
 %{_exec_prefix}/lib/regha/after-install
 # The default label lib_t does not let systemd start these programs as services.
@@ -74,7 +74,7 @@ if [ $1 -eq 0 ] && [ -d /run/systemd/system ]; then
     systemctl disable --now reghad.service
 fi
 
-# After the files of the former version have gone.
+# Runs after the files of the previous version have been removed.
 %posttrans
 %{_exec_prefix}/lib/regha/after-install --restart
 
