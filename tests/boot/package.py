@@ -67,7 +67,7 @@ def install(machine, package):
     shutil.copy(package, machine.root / "root/regha_1_all.deb")
     command = f"cd /root && DEBIAN_FRONTEND=noninteractive {readme('apt install')} 2>&1"
     out = machine.run("sh", "-c", command, seconds=300)
-    expect("does not start again" not in out, out[-500:])
+    expect("regha: cannot restart" not in out, out[-500:])
     return out
 
 
@@ -153,7 +153,7 @@ def installs_in_a_chroot_without_proc(machine):
 def the_system_knows_it(machine):
     """Explanations of the journal, and a setting that probes need."""
     out = machine.run("journalctl", "--list-catalog")
-    expect("A virtual router changed its state" in out, "journalctl -x explains nothing")
+    expect("Virtual router changed state" in out, "journalctl -x explains nothing")
     status, out = machine.output("systemd-analyze", "verify", "--man=no", *(f"{unit}.service" for unit in UNITS))
     expect(status == 0 and not out.strip(), out.strip())
 

@@ -5,8 +5,8 @@ import re
 import subprocess
 
 PROGRAMS = ("reghad", "reghactl", "regha-vrrp", "regha-net", "regha-launcher", "regha-init")
-VALUES = {"LEVEL": "debug", "L": "debug", "TIME": "2s", "PROGRAM": "reghad", "FOLDER": "/usr", "FILE": "/etc/passwd",
-          "PATH": "/run/regha/control.sock"}
+VALUES = {"LEVEL": "debug", "L": "debug", "TIME": "2s", "PROGRAM": "reghad", "FOLDER": "/usr", "DIRECTORY": "/usr",
+          "FILE": "/etc/passwd", "PATH": "/run/regha/control.sock"}
 
 
 def run(folder, words):

@@ -50,7 +50,7 @@ def two_and_two(cluster, _):
     cluster.partition("n1", "n2")
     wait_heard(cluster.nodes, 2)
     answers = [publish(a), publish(b)]
-    require(all(code == 6 and "2 of 4 nodes are heard" in text for code, text in answers), f"published: {answers}")
+    require(all(code == 6 and "2 of 4 nodes are reachable" in text for code, text in answers), f"published: {answers}")
     cluster.heal()
     wait_heard(cluster.nodes, 4)
     cluster.wait_serving(30)
@@ -68,7 +68,7 @@ def three_and_one(cluster, _):
     wait_heard(cluster.nodes[1:], 3)
     wait_heard([one], 1)
     refused, published = publish(one), publish(three)
-    require(refused[0] == 6 and "1 of 4 nodes are heard" in refused[1], f"the one published: {refused}")
+    require(refused[0] == 6 and "1 of 4 nodes are reachable" in refused[1], f"the one published: {refused}")
     require(published[0] == 0, f"the three did not publish: {published}")
     digest = bundle(three)["digest"]
     require(bundle(one)["digest"] == before["digest"], "the one runs what it cannot know")

@@ -83,7 +83,7 @@ def without_majority(cluster, _):
     wait_for("two nodes to be missed", lambda: bundle(primary)["heard"] == 2, SECONDS)
     before, pid = bundle(primary), primary.registry_pid()
     answer = primary.ctl("bundle", "publish", check=False)
-    require(answer.returncode == 6 and "a majority decides" in answer.stdout + answer.stderr,
+    require(answer.returncode == 6 and "no quorum" in answer.stdout + answer.stderr,
             f"publishing without a majority: {answer.returncode} {answer.stdout}{answer.stderr}")
     require((bundle(primary)["state"], bundle(primary)["digest"]) == ("unconfirmed", before["digest"]),
             f"not shown as unconfirmed: {bundle(primary)}")

@@ -64,7 +64,7 @@ def address_replaced(pair):
     pair.begin()
     node = pair.nodes[1]
     ip(node, f"address del {node.address}/24 dev eth0", "address add 192.0.2.77/24 dev eth0")
-    return wait_said(node, "show health", f"does not have {node.address}")
+    return wait_said(node, "show health", f"VRRP source address {node.address}")
 
 
 if __name__ == "__main__":

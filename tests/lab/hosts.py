@@ -114,9 +114,9 @@ def why_not(pair):
     pair.configure('interface = "eth9";')
     node = pair.nodes[0]
     pair.start([node])
-    wait_router(node, why_not="there is no interface eth9")
+    wait_router(node, why_not="interface eth9 does not exist")
     ip(node, "link add eth9 type veth peer name end9", "link set eth9 up", "link set end9 up")
-    return wait_said(node, "show health", "which adverts come from")
+    return wait_said(node, "show health", "VRRP source address")
 
 
 def alternative_name(pair):

@@ -16,7 +16,7 @@ def own(cluster, _):
     took = since_s(fault)
     cluster.wait_serving(20)
     history = primary.ctl("show", "history", "12").stdout
-    require("out of reach from here only" in history, f"show history does not say why: {history}")
+    require("only this node cannot reach the storage" in history, f"show history does not say why: {history}")
     start_minio(cluster, [primary])
     cluster.wait_whole()
     settle(cluster)

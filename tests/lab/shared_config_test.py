@@ -54,7 +54,7 @@ def changes_under_load(cluster, repeat):
         require(everywhere(cluster, CONFIG, "X-Lab") and everywhere(cluster, REGHA_CONF, "6m"), "files differ")
         for node in cluster.nodes:
             require(node.http("GET", 5000, "/v2/").headers.get("X-Lab") == "one", f"{node.name} serves the old files")
-        require("saved aside" in run(n3, "apply", status=6), "n3 was not informed that its edit was replaced")
+        require("moved to backup files" in run(n3, "apply", status=6), "n3 was not informed that its edit was replaced")
         require("# not published" in take_saved_edit(n3, REGHA_CONF), "the edit on n3 is lost")
         require(json.loads(n1.ctl("-j", "apply", seconds=COMMAND_S).stdout) == {"changed": False}, "changed twice")
         for number in range(1, repeat):
@@ -103,7 +103,7 @@ def broken_registry(cluster, repeat):
     for _ in range(repeat):  # a second attempt must be rolled back as well
         started = time.monotonic()
         edit(n3, CONFIG, "/media/registry", "/proc/self/environ/registry")
-        require("did not serve" in run(n3, "apply", status=1), "the reason is missing")
+        require("did not become ready" in run(n3, "apply", status=1), "the reason is missing")
         cluster.wait_in_sync()
         require(files_of(n3) == before, "the files were not restored")
         require("/proc/self" in take_saved_edit(n3, CONFIG), "the rejected edit is lost")
@@ -134,7 +134,7 @@ def cut_off(cluster, _):
         cluster.nft(node, "table inet lab_port { chain in { type filter hook input priority 0; th dport 9700 drop; }; }")
     started = time.monotonic()
     edit(n1, REGHA_CONF, "", "cluster = { port = 9700; };\n")
-    require("undone" in run(n1, "apply", status=1), "the change was not undone")
+    require("rolled back" in run(n1, "apply", status=1), "the change was not undone")
     cluster.wait_in_sync()
     require(files_of(n1) == before, "the files were not restored")
     take_saved_edit(n1, REGHA_CONF)

@@ -56,7 +56,7 @@ def drain_was_cut(node):
     """Whether the last hand-over from here says that something under way did not end in time."""
     rows = [row for row in node.ctl_json("show", "history", "30") if row["from"] == "empties"]
     require(rows, f"{node.name} did not empty itself first")
-    return "is cut" in (rows[-1]["cause"] or "")
+    return "were interrupted" in (rows[-1]["cause"] or "")
 
 
 def switch_once(cluster, at, load):

@@ -99,7 +99,7 @@ def test_environment_file(stage, want):
                       want.status["registry"]["digest"])
     for claim, text, mode, words in (("others may read it", "A=1\n", 0o640, "mode 0600"),
                                      ("a line is wrong", f"A=1\nSECRET {SECRET}\n", 0o600, ":2: must be NAME=value"),
-                                     ("it names a variable twice", "A=1\nA=2\n", 0o600, ":2: names a variable again")):
+                                     ("it names a variable twice", "A=1\nA=2\n", 0o600, ":2: sets the same variable")):
         want.send({**goal, "run": 0})
         want.state("it is stopped", state="stopped")
         secrets(stage, text, mode)

@@ -457,7 +457,7 @@ static void rejects_second_server_on_same_path(void **state)
 
     open_server(fixture);
     assert_int_equal(channel_server_open(fixture->loop, &params, &second, &err), -EADDRINUSE);
-    assert_non_null(strstr(err.text, "is served by another process"));
+    assert_non_null(strstr(err.text, "is in use by another process"));
 }
 
 int main(void)

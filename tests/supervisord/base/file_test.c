@@ -66,7 +66,7 @@ static void test_reads_only_small_regular_files(void **state)
     assert_read_fails(path, -EINVAL, "is a FIFO, must be a file");
     unlink(path);
     assert_read_fails(path, -ENOENT, "cannot be opened: No such file or directory");
-    assert_read_fails(dir, -EISDIR, "is a folder, must be a file");
+    assert_read_fails(dir, -EISDIR, "is a directory, must be a file");
     assert_read_fails("/dev/zero", -EINVAL, "is a device or a socket, must be a file");
     rmdir(dir);
 }

@@ -144,7 +144,7 @@ static void check_full_stderr_drops_lines(void **state)
     capture_drain(capture);
     log_info("again", "");
     assert_string_equal(capture_read(capture),
-                        "warning tested: log lines were dropped, for stderr was not read "
+                        "warning tested: log lines were dropped because stderr was blocked "
                         "count=3\ninfo tested: again\n");
     log_info("once more", "");
     assert_string_equal(capture_read(capture), "info tested: once more\n");

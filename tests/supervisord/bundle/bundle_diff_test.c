@@ -44,12 +44,12 @@ static void diff_shows_changed_line(void **unused)
 
     (void)unused;
     expect_diff(&local, &current,
-                "~ configuration: 40 bytes, were 39\n"
+                "~ configuration: 40 bytes, previously 39\n"
                 "  - line 2:   level: info\n"
                 "  + line 2:   level: debug\n");
     expect_diff(&moved, &current,
-                "~ configuration: 39 bytes, were 39\n"
-                "  the same lines in another order\n");
+                "~ configuration: 39 bytes, previously 39\n"
+                "  the same lines in a different order\n");
     expect_diff(&local, &local, "");
 }
 
@@ -74,12 +74,12 @@ static void diff_hides_secrets(void **unused)
         const struct bundle current = make_bundle("", ""), local = make_bundle(lines[i][0], "");
         char want[256];
 
-        snprintf(want, sizeof(want), "~ configuration: %zu bytes, were 0\n  + line 1: %s\n",
+        snprintf(want, sizeof(want), "~ configuration: %zu bytes, previously 0\n  + line 1: %s\n",
                  strlen(lines[i][0]), lines[i][1]);
         expect_diff(&local, &current, want);
     }
     const struct bundle current = make_bundle("", "a:b\n"), local = make_bundle("", "a:hunter2\n");
-    expect_diff(&local, &current, "~ file /etc/users: 10 bytes, were 4\n");
+    expect_diff(&local, &current, "~ file /etc/users: 10 bytes, previously 4\n");
 }
 
 static void regha_conf_diff_hides_whole_lists(void **unused)

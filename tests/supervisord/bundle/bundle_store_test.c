@@ -198,7 +198,7 @@ static void test_detects_corrupt_bundle_and_state(void **test_state)
     snprintf(name, sizeof(name), "%s.bundle", fixture->bundle_data->digest);
     corrupt_file(fixture, name, 3, true);
     assert_null(bundle_store_read_bundle(fixture->job.dir, fixture->bundle_data->digest, &err));
-    assert_non_null(strstr(err.text, "is not the bundle of its name"));
+    assert_non_null(strstr(err.text, "does not match its name"));
     for (off_t i = 0; i < 200; i += 11) {
         corrupt_file(fixture, "state", i, false);
         assert_int_equal(bundle_store_read_state(fixture->job.dir, &state, &err), -EPROTO);

@@ -438,12 +438,12 @@ static void unsettled_or_invalid_files_are_not_published(void **state)
     first->auto_publish_delay_ns = TIMEOUT_NS;
     for (int i = 0; i < NODES; i++)
         capture(fixture, i, "version: 0.2");
-    fixture->expected_issue = "once they have stayed the same";
+    fixture->expected_issue = "if they stay unchanged";
     await(fixture, "the new files to be seen everywhere", reports_expected_issue);
     snprintf(fixture->nodes[0].world_registry.config_error,
              sizeof(fixture->nodes[0].world_registry.config_error), "line 1");
     first->auto_publish_delay_ns = 0;
-    fixture->expected_issue = "which cannot be understood";
+    fixture->expected_issue = "the files are invalid";
     await(fixture, "the mistake to be told", reports_expected_issue);
     assert_int_equal(bundle_status(fixture, 0)->generation, 1);
     assert_int_equal(publish(fixture, 0, 0, &err), 0);
@@ -493,7 +493,7 @@ static void active_active_registries_restart_one_by_one(void **state)
     await_trial(fixture, BUNDLE_CONFIG_TRIAL_IN_PROGRESS);
     assert_int_equal(fixture->nodes[0].world_registry.restart_serial, 1);
     assert_int_equal(fixture->nodes[1].world_registry.restart_serial, 0);
-    assert_non_null(strstr(bundle_status(fixture, 1)->replication_issue, "this node's turn"));
+    assert_non_null(strstr(bundle_status(fixture, 1)->replication_issue, "waits for its turn"));
     /* The first node gets time to prove that its registry serves. */
     evaluate_node(fixture, 1, monotime_add(monotime_now(), TIMEOUT_NS));
     assert_int_equal(fixture->nodes[1].world_registry.restart_serial, 0);
@@ -521,7 +521,7 @@ static void pause_blocks_automatic_publish_and_restart(void **state)
     await(fixture, "a second to pass", one_second_elapsed);
     await_generation(fixture, 1);
     assert_non_null(
-        strstr(bundle_status(fixture, 0)->replication_issue, "published after the pause"));
+        strstr(bundle_status(fixture, 0)->replication_issue, "published after reghactl resume"));
     /* n2 may have offered generation 1 again, if it did not know the vote of n3 yet. */
     const uint64_t earlier_attempts = bundle_status(fixture, 1)->publish_attempt.number;
     /* An operator can still publish manually. */
@@ -534,7 +534,7 @@ static void pause_blocks_automatic_publish_and_restart(void **state)
     assert_false(bundle_publish_is_waiting_for_nodes(&fixture->nodes[1].world));
     assert_int_equal(*serial, 0);
     assert_non_null(
-        strstr(bundle_status(fixture, 0)->replication_issue, "restarted after the pause"));
+        strstr(bundle_status(fixture, 0)->replication_issue, "restart after reghactl resume"));
     set_first_node_paused(fixture, false);
     evaluate_node(fixture, 0, monotime_now());
     assert_int_equal(*serial, 1);
@@ -571,7 +571,7 @@ static void failing_bundle_is_rolled_back(void **state)
     for (int pass = 0; pass < 2; pass++) /* The faulty files are copied again. */
         for (int i = 0; i < NODES; i++)
             capture(fixture, i, pass == 0 ? "version: 0.3" : "version: 0.2");
-    fixture->expected_issue = "that did not serve";
+    fixture->expected_issue = "the registry failed before";
     await(fixture, "the files to be held back", reports_expected_issue);
     assert_int_equal(bundle_status(fixture, 0)->generation, 3);
     /* An operator can still publish them manually. */
@@ -698,7 +698,7 @@ static void node_with_other_node_list_is_not_counted(void **state)
     bundle_replication_apply_settings(fixture->nodes[2].bundles, true, monotime_now());
     await(fixture, "n3 to be a stranger", third_node_list_differs);
     assert_non_null(
-        strstr(bundle_status(fixture, 0)->replication_issue, "n3 has another list of nodes"));
+        strstr(bundle_status(fixture, 0)->replication_issue, "n3 has a different node list"));
     capture(fixture, 2, "version: 3");
     assert_int_equal(publish(fixture, 2, 0, &err), -EPERM);
     capture(fixture, 0, "version: 1");
@@ -736,7 +736,7 @@ static void wiped_node_votes_only_after_reaching_all_nodes(void **state)
         assert_int_equal(publish(fixture, 0, 0, &err), -EPERM);
         assert_non_null(strstr(err.text, "n3 has no record of its votes"));
         assert_non_null(
-            strstr(bundle_status(fixture, 0)->replication_issue, "see bundle forget, there"));
+            strstr(bundle_status(fixture, 0)->replication_issue, "see bundle forget on that node"));
         capture(fixture, 2, "version: 1");
         assert_int_equal(publish(fixture, 2, 0, &err), -EPERM);
     }

@@ -118,7 +118,7 @@ static void redacts_only_secrets(void **unused)
         {"    arguments = ( \"-px\" ); # a.conf:3\nb", "    arguments = (not shown)\nb"},
         {"https://u:p@ss@host/a", "https://(not shown)@host/a"},
         {"https://host/a@b", "https://host/a@b"},
-        {"without a cluster key nodes agree on nothing", NULL},
+        {"configuration replication needs a cluster key", NULL},
         {"\"/etc/htpasswd\", \"/etc/tls.pem\"", NULL},
         {"discarded{reason=\"authentication\"} 0", NULL},
         {"", NULL},

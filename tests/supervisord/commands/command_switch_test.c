@@ -81,28 +81,29 @@ static void rejects_ineligible_successor(void **unused)
     expect("switchover registry to n2", WORLD_COMMAND_DONE,
            "node n2 is already Active for virtual router \"registry\"");
     expect("switchover registry to n3", WORLD_COMMAND_PRECONDITION_UNMET,
-           "node n3 cannot take over virtual router \"registry\": it is not heard");
+           "node n3 cannot take over virtual router \"registry\": the node is unreachable");
     n1->status_received_at.ns = 1;
     expect("switchover registry to n1", WORLD_COMMAND_PRECONDITION_UNMET,
-           "its last news are too old");
+           "last status report is too old");
     n1->status_received_at = fixture->now;
     n1->status.operator_mode = OPERATOR_MODE_MAINTENANCE;
-    expect("switchover registry to n1", WORLD_COMMAND_PRECONDITION_UNMET, "it is in maintenance");
+    expect("switchover registry to n1", WORLD_COMMAND_PRECONDITION_UNMET,
+           "the node is in maintenance");
     expect("failover registry to n1 --force x", WORLD_COMMAND_PRECONDITION_UNMET,
-           "it is in maintenance");
+           "the node is in maintenance");
     n1->status.operator_mode = OPERATOR_MODE_READY;
     n1->status.routers[vrid].flags = 0;
     expect("switchover registry to n1", WORLD_COMMAND_PRECONDITION_UNMET,
-           "it does not say that it is eligible");
+           "does not report itself as eligible");
     n1->status.routers[vrid].flags = PEER_STATUS_MAY_BECOME_ACTIVE;
     n1->settings.is_witness = true;
-    expect("switchover registry to n1", WORLD_COMMAND_PRECONDITION_UNMET, "it is a witness");
+    expect("switchover registry to n1", WORLD_COMMAND_PRECONDITION_UNMET, "the node is a witness");
     n1->settings.is_witness = false;
     n1->status.registry_count = 1;
     n1->status.registries[0].name_hash = peer_status_hash_name("registry");
     n1->status.routers[51].flags = 0;
     expect("switchover registry to n1", WORLD_COMMAND_PRECONDITION_UNMET,
-           "its registry failed there");
+           "the registry has failed on that node");
     n1->status.routers[51].flags = PEER_STATUS_MAY_BECOME_ACTIVE;
     snprintf(n1->status.registries[0].digest, PEER_STATUS_DIGEST_PREFIX_BYTES, "another");
     snprintf(fixture->registries[0].status.local_config_digest, REGISTRY_DIGEST_BYTES, "ours");

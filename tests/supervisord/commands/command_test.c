@@ -834,11 +834,12 @@ static void test_wait_redundant_names_what_is_missing(void **state)
     status->operator_mode = OPERATOR_MODE_DRAINED;
     expect_not_redundant("reghactl ready n4");
     status->registries[0].flags = 0;
-    expect_not_redundant("registry registry is not ready on node n4");
+    expect_not_redundant("registry \"registry\" is not ready on node n4");
     memset(status->routers, 0, sizeof(status->routers));
     expect_not_redundant("node n4 cannot take over virtual router registry");
     fixture->registries[0].bundle.reachable_count = 3;
-    expect_not_redundant("quorum cannot spare a node: it needs 3, and 3 of 4 take part");
+    expect_not_redundant(
+        "quorum cannot spare a node: 3 nodes are needed, and 3 of 4 are reachable");
     world->breakers.peers[1].is_refusing_connections = true;
     expect_not_redundant("storage server 10.0.0.13:9000 is not available");
     status->health.spare = PEER_STATUS_SPARE_UNKNOWN;

@@ -447,10 +447,10 @@ static void test_reports_what_blocks_pulls(void **state)
     fixture.peers[0].status.probes[0] =
         (struct peer_status_probe){peer_status_hash_name(local_probe->params.name), PROBE_HEALTH_UP,
                                    0, -1, PROBE_PULL_ERROR_REDIRECT_FAILED};
-    expect_issue(1, "may fail at the VIP: blobs are redirected to a server");
+    expect_issue(1, "may fail at the VIP: blob downloads are redirected to a server");
     fixture.peers[0].status.probes[0].health = PROBE_HEALTH_DOWN;
     fixture.peers[0].status.probes[0].image_pull_error = UINT8_MAX;
-    expect_issue(2, "\"registry\" fail at the VIP: see its probe");
+    expect_issue(2, "\"registry\" fail at the VIP: see reghactl show probes");
 }
 
 /*
@@ -467,19 +467,19 @@ static void test_explains_why_router_cannot_advertise(void **state)
     world_fixture_init_healthy(&fixture);
     router->status.state = VRRP_INITIALIZE;
     snprintf(link->interface, sizeof(link->interface), "eth9");
-    expect_issue(2, "and no node has its VIP: there is no interface eth9");
+    expect_issue(2, "and no node has its VIP: interface eth9 does not exist");
     link->ifindex = 9;
     expect_issue(2, ": eth9 is down or has no carrier");
     link->is_up = true;
-    expect_issue(2, ": eth9 has no IPv4 address of its own, which adverts come from");
+    expect_issue(2, ": eth9 has no IPv4 address to use as the VRRP source address");
     assert_string_equal(world_router_ineligible_reason(router, why),
-                        "eth9 has no IPv4 address of its own, which adverts come from");
+                        "eth9 has no IPv4 address to use as the VRRP source address");
     router->status.source = fixture.peers[1].settings.address;
     link->ipv4 = fixture.peers[3].settings.address; /* DHCP has replaced the node's address. */
-    expect_issue(2, ": eth9 does not have 10.0.0.12 any more");
+    expect_issue(2, ": eth9 no longer has the VRRP source address 10.0.0.12");
     router->settings.params.source = fixture.peers[1].settings.address;
     router->status.source.family = 0;
-    expect_issue(2, ": eth9 does not have 10.0.0.12, which adverts come from");
+    expect_issue(2, ": eth9 does not have the VRRP source address 10.0.0.12");
     fixture.peers[0].active_router_count = 1;
     fixture.peers[0].active_routers[0] =
         (struct world_node_active_router){router->settings.params.vrid, AF_INET, fixture.now};

@@ -198,17 +198,18 @@ static void pause_is_refused_if_any_precondition_fails(void **state)
     probe->params.type = PROBE_TYPE_MINIO;
     EXPECT_PAUSE_REFUSED(probe->health, PROBE_HEALTH_DOWN, "is down");
     EXPECT_PAUSE_REFUSED(probe->healing_drive_count, 1, "healing");
-    EXPECT_PAUSE_REFUSED(world->breakers.has_recent_peer_failure, true, "silent");
+    EXPECT_PAUSE_REFUSED(world->breakers.has_recent_peer_failure, true, "does not answer");
     EXPECT_PAUSE_REFUSED(world->breakers.peers[0].is_refusing_connections, true, "degraded");
-    EXPECT_PAUSE_REFUSED(world->lacks_cluster_key, true, "no cluster key");
-    EXPECT_PAUSE_REFUSED(world->nodes[2]->is_reachable, false, "n3 is not heard");
-    EXPECT_PAUSE_REFUSED(world->nodes[2]->settings.is_witness, true, "list of nodes");
-    EXPECT_PAUSE_REFUSED(world->processes[WORLD_PROCESS_LAUNCHER].is_connected, false, "is away");
+    EXPECT_PAUSE_REFUSED(world->lacks_cluster_key, true, "without a cluster key");
+    EXPECT_PAUSE_REFUSED(world->nodes[2]->is_reachable, false, "n3 is unreachable");
+    EXPECT_PAUSE_REFUSED(world->nodes[2]->settings.is_witness, true, "node list");
+    EXPECT_PAUSE_REFUSED(world->processes[WORLD_PROCESS_LAUNCHER].is_connected, false,
+                         "is not running");
     EXPECT_PAUSE_REFUSED(world->routers[0]->handover.phase, HANDOVER_RELEASING_VIPS, "handed over");
     EXPECT_PAUSE_REFUSED(order.bundle_digest[0], 'x', "bundle");
     EXPECT_PAUSE_REFUSED(order.registry[0], 'x', "not known");
     EXPECT_PAUSE_REFUSED(registry->settings.has_drain_timeout, false, "draintimeout");
-    EXPECT_PAUSE_REFUSED(registry->status.draining_pid, 1, "former process");
+    EXPECT_PAUSE_REFUSED(registry->status.draining_pid, 1, "previous registry process");
     registry->status.pid = 0;
     EXPECT_PAUSE_REFUSED(registry->status.exit_cause, REGISTRY_EXIT_PORT_IN_USE, "another program");
     memcpy(registry->settings.params.argv, "podman", sizeof("podman"));
@@ -217,7 +218,7 @@ static void pause_is_refused_if_any_precondition_fails(void **state)
     world->registries = both;
     EXPECT_PAUSE_REFUSED(world->registry_count, 2, "same storage");
     send_order(GC_REQUEST_RESUME_REGISTRY);
-    assert_string_equal(send_order(GC_REQUEST_PAUSE_REGISTRY), "that close is over");
+    assert_string_equal(send_order(GC_REQUEST_PAUSE_REGISTRY), "the gc pause has already ended");
     assert_int_equal(world->gc_pause.effect_mask, 0);
 }
 
@@ -274,12 +275,13 @@ static void pause_lasts_from_registry_exit_until_deadline(void **state)
     syn_hold_collect_endpoints(world, &desired_state);
     assert_int_equal(desired_state.endpoint_count,
                      1 + world->routers[0]->settings.params.address_count);
-    EXPECT_PAUSE_REFUSED(order.pause_id, 8, "earlier close");
-    EXPECT_WITH_VALUE(order.pause_id, 8, send_order(GC_REQUEST_EXTEND_PAUSE), "not stayed closed");
+    EXPECT_PAUSE_REFUSED(order.pause_id, 8, "earlier gc pause");
+    EXPECT_WITH_VALUE(order.pause_id, 8, send_order(GC_REQUEST_EXTEND_PAUSE),
+                      "did not stay paused");
     EXPECT_WITH_VALUE(order.pause_id, 8, send_order(GC_REQUEST_RESUME_REGISTRY), "");
     assert_int_equal(world->gc_pause.effect_mask, FULLY_PAUSED);
     advance_time(order.duration_ns);
-    assert_string_equal(send_order(GC_REQUEST_EXTEND_PAUSE), "it has not stayed closed");
+    assert_string_equal(send_order(GC_REQUEST_EXTEND_PAUSE), "the registry did not stay paused");
     advance_time(NS_PER_MINUTE);
     assert_int_equal(world->gc_pause.effect_mask, 0);
 }
@@ -299,7 +301,7 @@ static void readonly_pause_waits_for_readonly_registry(void **state)
     EXPECT_WITH_VALUE(registry->status.draining_pid, 1, advance_time(0), PENDING);
     assert_string_equal(advance_time(0), "");
     EXPECT_WITH_VALUE(registry->status.readonly, false, send_order(GC_REQUEST_EXTEND_PAUSE),
-                      "not stayed closed");
+                      "did not stay paused");
     assert_string_equal(send_keep_order(), "");
     send_order(GC_REQUEST_RESUME_REGISTRY);
     assert_int_equal(world->gc_pause.effect_mask, 0);
@@ -310,7 +312,7 @@ static void pause_fails_if_registry_was_killed(void **state)
     (void)state;
     pause_and_stop_registry();
     EXPECT_WITH_VALUE(registry->status.exit_cause, REGISTRY_EXIT_KILLED_BY_LAUNCHER,
-                      advance_time(0), "good order");
+                      advance_time(0), "did not exit cleanly");
 }
 
 static void pause_survives_reghad_restart(void **state)
@@ -318,14 +320,14 @@ static void pause_survives_reghad_restart(void **state)
     (void)state;
     pause_and_stop_registry();
     advance_time(0);
-    EXPECT_WITH_VALUE(dir[strlen("/tmp/regha")], '/', send_keep_order(), "cannot be noted");
+    EXPECT_WITH_VALUE(dir[strlen("/tmp/regha")], '/', send_keep_order(), "cannot record");
     assert_string_equal(send_keep_order(), "");
     gc_pause_fsm_free(gate);
     world->gc_pause = (struct world_gc_pause){.effect_mask = 0};
     gate = gc_pause_fsm_new(core, dir, now);
     advance_time(order.duration_ns - 1);
     assert_int_equal(world->gc_pause.effect_mask, FULLY_PAUSED);
-    assert_string_equal(send_order(GC_REQUEST_EXTEND_PAUSE), "it has not stayed closed");
+    assert_string_equal(send_order(GC_REQUEST_EXTEND_PAUSE), "the registry did not stay paused");
     advance_time(1);
     assert_int_equal(world->gc_pause.effect_mask, WORLD_GC_PAUSE_DELAYS_SYNS);
 }
@@ -406,9 +408,10 @@ static void round_succeeds_only_if_all_nodes_confirm(void **state)
         int32_t result;
         const char *message;
     } rows[] = {{WORLD_COMMAND_DONE, ""},
-                {WORLD_COMMAND_FAILED, "n4: it refuses"},
-                {-ETIMEDOUT, "n4: its reghad does not answer: Connection timed out"},
-                {-EOPNOTSUPP, "n4: its version of regha cannot close a registry; upgrade it"}};
+                {WORLD_COMMAND_FAILED, "n4: the node refused the request"},
+                {-ETIMEDOUT, "n4: reghad does not respond: Connection timed out"},
+                {-EOPNOTSUPP,
+                 "n4: this release of regha cannot pause a registry for gc; upgrade the node"}};
     struct gc_broadcast_handle client = {.on_done = record_result};
 
     (void)state;

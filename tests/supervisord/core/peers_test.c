@@ -189,8 +189,9 @@ static void differing_digest_is_drift_until_resolved(void **unused)
     assert_int_equal(peers_check_config_drift(&n2->core, now).ns, later.ns);
     assert_int_equal(peers_check_config_drift(&n2->core, later).ns, MONOTIME_NEVER.ns);
     assert_true(n2->registry.has_config_drift);
-    assert_string_equal(n2->registry.drift_description,
-                        "n1 has aaaaaaaaaaaa, here is bbbbbbbbbbbb");
+    assert_string_equal(
+        n2->registry.drift_description,
+        "the configuration files differ: n1 has digest aaaaaaaaaaaa, this node has bbbbbbbbbbbb");
     deliver_heartbeat(n1, n2, false); /* The status of an unreachable node is ignored. */
     assert_false(n2->registry.has_config_drift);
     set_digest(n2->registry.status.local_config_digest, 'a');
@@ -217,7 +218,8 @@ static void files_changed_since_start_are_drift(void **unused)
     n1->registry.status.pid = 7;
     peers_check_config_drift(&n1->core, now);
     peers_check_config_drift(&n1->core, later);
-    assert_string_equal(n1->registry.drift_description, "its files changed since it was started");
+    assert_string_equal(n1->registry.drift_description,
+                        "the configuration files changed after the registry started");
     free(n1);
 }
 

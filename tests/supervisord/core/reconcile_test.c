@@ -472,7 +472,7 @@ static void storage_failure_stops_active_active_registry(void **state)
     fixture->router.eligibility_history.is_stopped_for_storage = true;
     reconcile_run(&fixture->core, monotime_now());
     assert_false(fixture->registry.should_run);
-    assert_non_null(strstr(fixture->registry.run_decision_reason, "the storage is out of order"));
+    assert_non_null(strstr(fixture->registry.run_decision_reason, "the storage is down"));
     fixture->router.eligibility_history.is_stopped_for_storage = false;
     reconcile_run(&fixture->core, monotime_now());
     assert_true(fixture->registry.should_run);

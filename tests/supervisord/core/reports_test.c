@@ -281,23 +281,24 @@ static void registry_events_name_their_cause(void **test_state)
         enum registry_exit_cause cause;
         const char *detail, *want;
     } rows[] = {
-        {REGISTRY_STARTING, 7, REGISTRY_EXIT_CAUSE_NONE, "", "registry is active here"},
+        {REGISTRY_STARTING, 7, REGISTRY_EXIT_CAUSE_NONE, "", "registry is active on this node"},
         {REGISTRY_RUNNING, 7, REGISTRY_EXIT_CAUSE_NONE, "", "pid 7"},
-        {REGISTRY_STOPPING, 7, REGISTRY_EXIT_CAUSE_NONE, "", "to be started anew"},
+        {REGISTRY_STOPPING, 7, REGISTRY_EXIT_CAUSE_NONE, "", "stopping for a restart"},
         {REGISTRY_STOPPED, 0, REGISTRY_EXIT_STOP_REQUESTED, "ended as asked", "ended as asked"},
         {REGISTRY_STARTING, 8, REGISTRY_EXIT_STOP_REQUESTED, "ended as asked",
-         "registry is active here"},
+         "registry is active on this node"},
         {REGISTRY_RUNNING, 8, REGISTRY_EXIT_STOP_REQUESTED, "ended as asked", "pid 8"},
         {REGISTRY_STARTING, 9, REGISTRY_EXIT_SIGNALLED, "was killed", "was killed"},
         {REGISTRY_BACKOFF, 0, REGISTRY_EXIT_SIGNALLED, "was killed", "was killed"},
-        {REGISTRY_STARTING, 10, REGISTRY_EXIT_SIGNALLED, "was killed", "registry is active here"},
+        {REGISTRY_STARTING, 10, REGISTRY_EXIT_SIGNALLED, "was killed",
+         "registry is active on this node"},
     };
     struct registry_status status = {.name = "registry"};
 
     report_from_launcher(fixture, &registry_message_status_layout, &status);
     fixture->registry.should_run = true;
     snprintf(fixture->registry.run_decision_reason, sizeof(fixture->registry.run_decision_reason),
-             "registry is active here");
+             "registry is active on this node");
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         status.state = (uint8_t)rows[i].state;
         status.exit_counts[rows[i].cause] += status.pid != 0 && status.pid != rows[i].pid;
@@ -372,7 +373,7 @@ static void restored_address_is_logged(void **test_state)
     status.readded_address_count = 4;
     report_from_net(fixture, &status);
     assert_int_equal(fixture->core.world.event_count, 1);
-    assert_non_null(strstr(last_event(fixture)->text, "is back"));
+    assert_non_null(strstr(last_event(fixture)->text, "was restored"));
 }
 
 static void report_conflict(struct fixture *fixture, const struct vrrp_address_conflict *conflict)

@@ -157,7 +157,7 @@ def a_misconfigured_program_waits_for_a_reload(stage):
     stage.wait_started()
     (stage.folder / "regha-net-status").write_text("78")
     os.kill(stage.pid("regha-net"), signal.SIGKILL)
-    wait_for("held", lambda: "misconfigured" in stage.log())
+    wait_for("held", lambda: "has an invalid configuration" in stage.log())
     starts = stage.starts("regha-net")
     time.sleep(0.5)
     assert stage.starts("regha-net") == starts
@@ -216,7 +216,7 @@ def a_killed_one_leaves_nothing_to_the_next(stage):
     old = stage.pid("regha-vrrp")
     second = subprocess.run([stage.regha_init, "--libexec", stage.folder, "-c", stage.config],
                             stderr=subprocess.PIPE, text=True, timeout=60)
-    assert second.returncode == 1 and "another regha-init runs" in second.stderr, second.stderr
+    assert second.returncode == 1 and "another regha-init is already running" in second.stderr, second.stderr
     noted = pathlib.Path("/run/regha/init.pids")
     wait_for("its pid is noted", lambda: noted.exists() and str(old) in noted.read_text().split())
     stage.process.kill()
@@ -239,7 +239,7 @@ def the_launcher_can_have_its_own_regha_init(stage):
     assert not key_copy.exists()
     second = subprocess.run([stage.regha_init, "--libexec", stage.folder, "-c", stage.config, "--only", "regha-launcher"],
                             stderr=subprocess.PIPE, text=True, timeout=60)
-    assert second.returncode == 1 and "another regha-init runs" in second.stderr, second.stderr
+    assert second.returncode == 1 and "another regha-init is already running" in second.stderr, second.stderr
     stage.start("--only", "regha-net", "--only", "regha-vrrp", "--only", "reghad")
     wait_for("the other programs", lambda: all(stage.starts(name) == 2 for name in PROGRAMS))
     assert stage.stop() == 0
@@ -275,7 +275,7 @@ def secrets_of_probes_go_to_reghad(stage):
     stat = (copies / "probe_puller").stat()
     assert (stat.st_uid, oct(stat.st_mode & 0o777)) == (60000, "0o400")
     assert (copies / "probe_store").read_text() == "store:secret\n"
-    assert "credentials/open can be read by others" in stage.log(), stage.log()
+    assert "credentials/open is accessible to other users" in stage.log(), stage.log()
     (folder / "store").unlink()
     stage.process.send_signal(signal.SIGHUP)
     wait_for("what is gone goes", lambda: not (copies / "probe_store").exists())

@@ -135,7 +135,7 @@ static void tries_next_candidate_after_prepare_timeout(void **unused)
     assert_int_equal(step_at(&handover, &inputs, 2 * PREPARE_TIMEOUT_NS + NS_PER_S),
                      HANDOVER_FAILED);
     assert_int_equal(handover.successor_node, 0);
-    assert_string_equal(handover.failure_reason, "the successor did not get ready in time");
+    assert_string_equal(handover.failure_reason, "the target node did not become ready in time");
 
     handover = begin_handover(3);
     (void)step_at(&handover, &inputs, 0);
@@ -154,12 +154,13 @@ static void fails_without_eligible_successor(void **unused)
 
     (void)unused;
     assert_int_equal(step_at(&handover, &inputs, 0), HANDOVER_FAILED);
-    assert_string_equal(handover.failure_reason, "no other node could take over");
+    assert_string_equal(handover.failure_reason, "no other node can take over");
     inputs.peers[inputs.peer_count++] = (struct handover_peer){
-        .node = 3, .allows_forced_takeover = true, .ineligible_reason = "it is drained"};
+        .node = 3, .allows_forced_takeover = true, .ineligible_reason = "the node is drained"};
     handover = begin_handover(3);
     assert_int_equal(step_at(&handover, &inputs, 0), HANDOVER_FAILED);
-    assert_string_equal(handover.failure_reason, "the successor cannot take over: it is drained");
+    assert_string_equal(handover.failure_reason,
+                        "the target cannot take over: the node is drained");
     assert_int_equal(handover_destination_node(&handover), 3);
 }
 
@@ -259,7 +260,7 @@ static void rolls_back_if_verification_read_fails(void **unused)
     assert_int_equal(step_at(&handover, &inputs, verify_deadline_ns - 1), HANDOVER_VERIFYING);
     assert_int_equal(step_at(&handover, &inputs, verify_deadline_ns), HANDOVER_REVERTING);
     assert_string_equal(handover.failure_reason,
-                        "no read through the address worked: connection refused");
+                        "the test read through the VIP failed: connection refused");
     assert_int_equal(step_at(&handover, &inputs, verify_deadline_ns), HANDOVER_REVERTING);
     assert_false(handover.is_requesting_failback); /* Not before the local registry is ready. */
     inputs.are_local_registries_ready = true;

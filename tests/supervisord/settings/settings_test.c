@@ -270,7 +270,7 @@ static void test_reports_unreadable_path(void **state)
 {
     static const struct output_row rows[] = {
         {"no file", "none", "none: cannot be opened: No such file or directory\n"},
-        {"a folder", "/", "/: is a folder, must be a file\n"},
+        {"a folder", "/", "/: is a directory, must be a file\n"},
         {"a device", "/dev/null", "/dev/null: is a device or a socket, must be a file\n"},
     };
 
@@ -316,7 +316,7 @@ static void test_rejects_special_or_oversized_files(void **state)
     write_file(path, "nodes = (\n\0);", 13);
     expect_output_contains(path, "strange.conf:2: contains a NUL byte, must be a text file\n");
     write_file(path, "\n@include \".\"\n", 14);
-    expect_output_contains(path, "/. is a folder, must be a file\n");
+    expect_output_contains(path, "/. is a directory, must be a file\n");
     write_file(path, "@include \"fifo\"\n", 16);
     make_path(other, dir, "fifo");
     assert_int_equal(mkfifo(other, 0600), 0);
