@@ -13,10 +13,26 @@ import breaker_harmless
 import garage
 import scenario
 import store_faults
+from lab import say
 from machine import wait_for
 from scenario import require
 
 SUCCESS_RATE_MIN = 0.99
+
+
+def revive(cluster, node):
+    """Connects the other nodes to it, which Garage itself would retry only after 30 seconds."""
+    program = cluster.minio.program
+    cluster.forget_link(node)
+    node.power_on()
+    cluster.minio.start(node)
+    identity = node.run(program, "node", "id", "-q").stdout.strip()
+    for other in cluster.nodes:
+        if other is not node:
+            wait_for("garage node connect", lambda: other.run(program, "node", "connect", identity, check=False).returncode == 0,
+                     60, every=0.3)
+    cluster.wait_whole()
+    cluster.start([node])
 
 
 def power_off_each(cluster, repeat):
@@ -24,8 +40,10 @@ def power_off_each(cluster, repeat):
     for node in cluster.nodes * repeat:
         store_faults.push_image(cluster)
         store_faults.wait_healthy(cluster)
-        requests += store_faults.power_off_under_traffic(cluster, node)
-        cluster.revive(node)
+        latest = store_faults.power_off_under_traffic(cluster, node)
+        say(f"{node.name}: {store_faults.summarize(latest)}")
+        requests += latest
+        revive(cluster, node)
     return requests
 
 
