@@ -19,7 +19,7 @@ mount -t tmpfs tmpfs "$2" && mkdir "$2/upper" "$2/work" "$2/root"
 mount -t overlay -o "lowerdir=$1,upperdir=$2/upper,workdir=$2/work" overlay "$2/root"
 cd "$2/root"
 for path in proc sys dev; do mount --rbind /$path $path; done
-cp -rL /etc/apt /etc/resolv.conf /etc/hosts etc/
+cp --remove-destination /etc/resolv.conf /etc/hosts etc/
 cp -r "$3" root/regha
 mkdir host && pivot_root . host && umount -l /host
 exec /root/regha/tests/demo
