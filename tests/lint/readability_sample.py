@@ -1,8 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Print a reproducible random sample of the product's C comments and identifiers, for a reader to rate.
+"""Print a reproducible random sample of the product's texts, for a reader to rate.
 
-Usage: readability_sample.py SEED [COUNT]. Needs git and universal-ctags. The same tree and seed give the same sample.
+    readability_sample.py SEED [COUNT]                C comments and identifiers; needs universal-ctags
+    readability_sample.py --operator SEED [COUNT]     sentences of README and the manual, and messages
+
+The same tree and seed give the same sample.
 """
 import json
 import pathlib
@@ -14,6 +17,9 @@ from typing import NamedTuple
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 COMMENT_OR_LITERAL = re.compile(r"""/\*.*?\*/|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'""", re.S)
+STRING = r'"(?:\\.|[^"\\\n])*"'
+COMMENT_OR_STRINGS = re.compile(rf"/\*.*?\*/|'(?:\\.|[^'\\\n])*'|LOG_ID\((?:\s*{STRING})+|((?:{STRING}\s*)+)", re.S)
+PARAGRAPH = re.compile(r"^ *```.*?```$|^(?:#|    |\|)[^\n]*|^ *((?:[^\n]+\n)+?)(?=\n| *(?:- |\d+\. |```)|\Z)", re.M | re.S)
 LINES_BEFORE, LINES_AFTER = 3, 6
 
 
@@ -51,6 +57,32 @@ def identifiers(paths: list[str]) -> list[Item]:
     return sorted(found.values())
 
 
+def sentences() -> list[Item]:
+    """Sentences of four or more words, outside of headings, tables and code blocks."""
+    found = []
+    for path in [ROOT / "README.md", *sorted(ROOT.glob("man/*.md"))]:
+        text = path.read_text()
+        for match in PARAGRAPH.finditer(text):
+            line = text.count("\n", 0, match.start()) + 1
+            found += [Item(str(path.relative_to(ROOT)), line, line + match[0].count("\n") - 1, sentence)
+                      for sentence in re.split(r"(?<=[^\d][.?]) ", " ".join((match[1] or "").split()))
+                      if len(sentence.split()) >= 4]
+    return found
+
+
+def messages(paths: list[str]) -> list[Item]:
+    """Distinct string constants with three or more consecutive words. Rules for nftables are left out."""
+    found: dict[str, Item] = {}
+    for path in paths:
+        text = (ROOT / path).read_text()
+        for match in COMMENT_OR_STRINGS.finditer(text):
+            message = "".join(part[1:-1] for part in re.findall(STRING, match[1] or ""))
+            if re.search(r"[A-Za-z]+ [a-z]+ [a-z]+", message) and not path.endswith("rules.c"):
+                line = text.count("\n", 0, match.start()) + 1
+                found.setdefault(message, Item(path, line, line + match[0].rstrip().count("\n"), message))
+    return list(found.values())
+
+
 def print_item(number: str, item: Item) -> None:
     print(f"\n{number} {item.path}:{item.first_line}: {item.label}")
     lines = (ROOT / item.path).read_text().splitlines()
@@ -59,12 +91,15 @@ def print_item(number: str, item: Item) -> None:
 
 
 def main(arguments: list[str]) -> None:
+    is_for_operators = arguments[:1] == ["--operator"]
+    arguments = arguments[is_for_operators:]
     if len(arguments) not in (1, 2) or not all(argument.isdigit() for argument in arguments):
-        sys.exit("usage: readability_sample.py SEED [COUNT]")
+        sys.exit("usage: readability_sample.py [--operator] SEED [COUNT]")
     generator = random.Random(int(arguments[0]))
     count = int(arguments[1]) if len(arguments) > 1 else 100
     paths = product_sources()
-    for letter, items in (("C", comments(paths)), ("I", identifiers(paths))):
+    kinds = {"S": sentences(), "M": messages(paths)} if is_for_operators else {"C": comments(paths), "I": identifiers(paths)}
+    for letter, items in kinds.items():
         for number, item in enumerate(generator.sample(items, min(count, len(items))), 1):
             print_item(f"{letter}{number}", item)
 
