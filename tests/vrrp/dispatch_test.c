@@ -187,9 +187,11 @@ static void test_foreign_vrid_is_logged_once(void **state)
                                                0,  true,         VRRP_DROP_UNKNOWN_VRID};
 
     dispatch_row(fixture, &foreign, start);
-    assert_int_equal(count_occurrences(read_new_log(fixture), "info test: packet discarded"), 1);
+    assert_int_equal(count_occurrences(read_new_log(fixture), "info test: VRRP packet discarded"),
+                     1);
     dispatch_row(fixture, &foreign, monotime_add(start, 40 * NS_PER_S));
-    assert_int_equal(count_occurrences(read_new_log(fixture), "debug test: packet discarded"), 1);
+    assert_int_equal(count_occurrences(read_new_log(fixture), "debug test: VRRP packet discarded"),
+                     1);
 }
 
 /* Spoofed source addresses produce no more log lines than the source table has entries. */
@@ -215,9 +217,9 @@ static void test_mismatches_are_counted_and_logged_once(void **state)
 {
     struct fixture *fixture = *state;
     static const struct packets_row rows[] = {
-        {"at another interval", PACKETS_GOOD, "25:32", 0, true, VRRP_ACCEPTED},
-        {"other addresses", PACKETS_GOOD, "31:07", 0, true, VRRP_ACCEPTED},
-        {"without pseudo-header", PACKETS_GOOD, "26:a8 27:97", 0, false, VRRP_ACCEPTED},
+        {"a different advertisement interval", PACKETS_GOOD, "25:32", 0, true, VRRP_ACCEPTED},
+        {"a different list of VIPs", PACKETS_GOOD, "31:07", 0, true, VRRP_ACCEPTED},
+        {"without the pseudo-header", PACKETS_GOOD, "26:a8 27:97", 0, false, VRRP_ACCEPTED},
     };
     const struct vrrp_counters *counters = &fixture->router->counters;
 
