@@ -4,7 +4,8 @@
  * manual match the real ones.
  *
  * A configuration is a code block in a .md file that sets both nodes and virtual_routers, or a whole
- * .conf file in etc.
+ * .conf file in etc. A block that begins with another key is a fragment, which is validated inside a
+ * minimal configuration.
  */
 #include <glob.h>
 #include <setjmp.h>
@@ -19,6 +20,8 @@
 #include <cmocka.h>
 
 #include "base/file.h"
+#include "base/macro.h"
+#include "supervisord/settings/keys.h"
 #include "tests/supervisord/host_fixture.h"
 
 #define ROOT           "../../.."
@@ -59,6 +62,63 @@ static void check_configuration(const char *where, const char *text)
     settings_free(settings);
 }
 
+#define NODES                                                                                      \
+    "nodes = ( { name = \"n1\"; address = \"10.0.0.11\"; },\n"                                     \
+    "          { name = \"n2\"; address = \"10.0.0.12\"; } );\n"
+#define OPEN_ROUTER   NODES "virtual_routers = ( { vrid = 51; addresses = ( \"10.0.0.100\" );\n"
+#define MINIMAL       OPEN_ROUTER "} );\n"
+#define OPEN_REGISTRY MINIMAL "registries = ( { config = \"/etc/docker/registry/config.yml\";\n"
+
+/* The text around a fragment, by the group that has the fragment's first key. */
+static const struct {
+    const char *group, *subgroup, *before, *after;
+} surroundings[] = {
+    {NULL, NULL, MINIMAL, ""},
+    {"virtual_routers", NULL, OPEN_ROUTER,
+     "} );\nprobes = ( { name = \"minio-here\"; type = \"tcp\"; url = \"tcp://127.0.0.1:9000\"; } );"},
+    {"registries", NULL, OPEN_REGISTRY, "} );"},
+    {"registries", "gc", OPEN_REGISTRY "gc = {\n", "}; } );"},
+};
+
+/* Validates a block that begins with "KEY =" and contains a semicolon. Returns false for others. */
+static bool check_fragment(const char *where, const char *block)
+{
+    char name[64], equals[2], text[2 * BLOCK_BYTES];
+
+    if (sscanf(block, " %63[a-z_] %1[=]", name, equals) != 2 || !strchr(block, ';'))
+        return false;
+    for (size_t i = 0; i < ARRAY_SIZE(surroundings); i++) {
+        const struct config_key *keys = settings_keys_get_root_table();
+        if (surroundings[i].group)
+            keys = config_key_find(keys, surroundings[i].group)->members;
+        if (surroundings[i].subgroup)
+            keys = config_key_find(keys, surroundings[i].subgroup)->members;
+        if (!config_key_find(keys, name))
+            continue;
+        const char *before = strstr(block, "virtual_routers = ") ? NODES : surroundings[i].before;
+        snprintf(text, sizeof(text), "%s%s%s", before, block, surroundings[i].after);
+        check_configuration(where, text);
+        return true;
+    }
+    fail_msg("%s: the key %s is unknown, or its group is not in `surroundings`", where, name);
+    return false;
+}
+
+/* Returns true if the block is a configuration or a fragment of one. */
+static bool check_block(const char *where, const char *block)
+{
+    if (!strstr(block, "nodes = ") || !strstr(block, "virtual_routers = "))
+        return check_fragment(where, block);
+    check_configuration(where, block);
+    return true;
+}
+
+/* Code blocks in a list item are indented. */
+static bool is_fence(const char *line)
+{
+    return strncmp(line + strspn(line, " "), FENCE, strlen(FENCE)) == 0;
+}
+
 /* Returns the line after `line`, or NULL at the end. */
 static const char *next_line(const char *line)
 {
@@ -78,8 +138,8 @@ static void add_line(char block[BLOCK_BYTES], const char *line)
 static const char *extract_block(const char *line, char block[BLOCK_BYTES])
 {
     block[0] = '\0';
-    assert_memory_equal(line, FENCE, strlen(FENCE));
-    while ((line = next_line(line)) && strncmp(line, FENCE, strlen(FENCE)) != 0)
+    assert_true(is_fence(line));
+    while ((line = next_line(line)) && !is_fence(line))
         add_line(block, line);
     assert_non_null(line);
     return line;
@@ -95,13 +155,11 @@ static size_t check_page(const char *path, const char *text)
 
         if (shows_errors)
             line += strlen(ERRORS_MARKER);
-        if (strncmp(line, FENCE, strlen(FENCE)) != 0)
+        if (!is_fence(line))
             continue;
         line = extract_block(line, block);
-        if (!shows_errors && strstr(block, "nodes = ") && strstr(block, "virtual_routers = ")) {
-            check_configuration(path, block);
-            count++;
-        }
+        if (!shows_errors)
+            count += check_block(path, block);
     }
     return count;
 }
@@ -117,10 +175,7 @@ static size_t check_markdown(const char *path, const char *text)
             add_line(block, line);
         if (is_inside && next_line(line))
             continue;
-        if (strstr(block, "virtual_routers = ")) {
-            check_configuration(path, block);
-            count++;
-        }
+        count += check_block(path, block);
         block[0] = '\0';
     }
     return count;
@@ -152,13 +207,13 @@ static size_t check_all(const char *pattern, size_t (*check)(const char *path, c
 static void test_configs_in_man_pages_are_valid(void **state)
 {
     (void)state;
-    assert_true(check_all("man/*.md", check_page) >= 2);
+    assert_true(check_all("man/*.md", check_page) >= 8);
 }
 
 static void test_configs_in_markdown_are_valid(void **state)
 {
     (void)state;
-    assert_true(check_all("*.md", check_markdown) >= 1);
+    assert_true(check_all("*.md", check_markdown) + check_all("*.md", check_page) >= 1);
 }
 
 static void test_sample_configs_are_valid(void **state)
