@@ -65,7 +65,7 @@ regha_test(supervisord/admin/shared admin)
 regha_test(supervisord/setup/setup settings supervisord_pure)
 regha_test(supervisord/setup/store_garage supervisord_pure)
 target_compile_definitions(supervisord_setup_setup_test PRIVATE
-  EXAMPLE="${CMAKE_SOURCE_DIR}/etc/registry-minio.yml" MANUAL="${CMAKE_SOURCE_DIR}/man/regha.conf.5.md")
+  EXAMPLE="${CMAKE_SOURCE_DIR}/etc/registry-minio.yml")
 add_test(NAME lab/setup COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/setup/program_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(lab/setup PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 60)

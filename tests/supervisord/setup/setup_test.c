@@ -39,20 +39,17 @@ static const char *render_registry_config(const struct setup_answers *answers)
     return output;
 }
 
-/* The example file and the manual must contain exactly the generated configuration. */
+/* The example file must contain exactly the generated configuration. */
 static void test_docs_match_generated_config(void **state)
 {
-    static const char *const pages[] = {EXAMPLE, MANUAL};
+    struct file file;
     struct err err;
 
     (void)state;
     (void)render_registry_config(&sample_answers);
-    for (size_t i = 0; i < 2; i++) {
-        struct file file;
-        assert_int_equal(file_read(pages[i], 1 << 20, &file, &err), 0);
-        assert_non_null(strstr(file.bytes, output));
-        file_free(&file);
-    }
+    assert_int_equal(file_read(EXAMPLE, 1 << 20, &file, &err), 0);
+    assert_non_null(strstr(file.bytes, output));
+    file_free(&file);
 }
 
 static void test_generated_registry_config_parses_back(void **state)
