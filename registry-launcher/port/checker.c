@@ -257,7 +257,7 @@ static void describe_port_owner(const struct port_owner *owner, uint16_t port, c
     const struct passwd *user = owner->is_socket_found ? getpwuid(owner->uid) : NULL;
 
     if (owner->process_name[0] != '\0' && owner->systemd_unit[0] != '\0')
-        snprintf(description, size_bytes, "port %u is in use by %s (pid %d, %s)", port,
+        snprintf(description, size_bytes, "port %u is in use by %s (pid %d, %.110s)", port,
                  owner->process_name, owner->pid, owner->systemd_unit);
     else if (owner->process_name[0] != '\0')
         snprintf(description, size_bytes, "port %u is in use by %s (pid %d)", port,
