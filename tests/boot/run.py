@@ -166,11 +166,11 @@ def the_key_may_be_roots(machine):
     machine.run("systemctl", "restart", "reghad")
     wait_serving(machine)
     told = " ".join(entry["MESSAGE"] for entry in machine.journal("-t", "reghad"))
-    expect("no cluster key" not in told, "reghad does not find it")
+    expect("cannot read the cluster key" not in told, "reghad does not find it")
     machine.run("mv", "/etc/regha/cluster.key", "/etc/regha/away")
     machine.run("systemctl", "restart", "reghad")
     wait_for("a word about the missing key", lambda: any(
-        "no cluster key" in entry["MESSAGE"] for entry in machine.journal("-t", "reghad")))
+        "cannot read the cluster key" in entry["MESSAGE"] for entry in machine.journal("-t", "reghad")))
     machine.run("mv", "/etc/regha/away", "/etc/regha/cluster.key")
     machine.run("systemctl", "restart", "reghad")
     wait_serving(machine)

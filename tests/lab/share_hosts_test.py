@@ -252,7 +252,7 @@ def no_route_back(cluster, _):
     with cluster.switch_rule("iifname n2 oifname client drop"):
         with stream(cluster.remote, 60):
             for node in cluster.nodes:
-                wait_for(f"{node.name} to name n2", lambda: 'n2 gets no load-balanced connections for port 7000 of virtual router "both": its handshakes'
+                wait_for(f"{node.name} to name n2", lambda: 'n2 gets no load-balanced connections for port 7000 of virtual router "both": TCP handshakes'
                          in health(node), 60, every=0.3)
         results = burst(cluster.remote)
     require(served(results) == results.total(), f"{results}")

@@ -201,7 +201,7 @@ def no_firewall(cluster, _):
     n2.run("sysctl", "-q", "net.ipv4.conf.all.rp_filter=1")
     for node in (n2, n4):
         wait_counted(cluster, node)
-        require("a firewall may drop" not in node.log_text(), f"{node.name} blames its firewall")
+        require("a firewall may be dropping" not in node.log_text(), f"{node.name} blames its firewall")
 
 
 def drained(cluster, _):
@@ -330,7 +330,7 @@ def firewall(cluster, _):
         seen = set(pool.map(lambda address: Connection(cluster.client, address).node, [VIP, VIP6] * 50))
     require(seen <= {"n1", "n3"}, f"answered by {seen}")
     for node in map(cluster.node, closed):
-        wait_for("health to say why", lambda: "got no answer" in node.ctl("show", "health", check=False).stdout or
+        wait_for("health to say why", lambda: "does not answer the connections" in node.ctl("show", "health", check=False).stdout or
                  not count(cluster, times=5), 30)
         node.run("nft", "delete table inet wall")
     wait_for("all to serve", lambda: reload(cluster) or set(count(cluster)) == set(ADDRESSES), 30)

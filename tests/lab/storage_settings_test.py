@@ -102,7 +102,7 @@ def configtest(cluster, _):
         done = cluster.nodes[0].run(*prefix, "/usr/local/sbin/reghad", "-t", check=False)
         return done.returncode, done.stdout + done.stderr
     status, text = run()
-    require(status == 0 and "disables the inmemory blobdescriptor cache" in text and "cannot be read" not in text, text)
+    require(status == 0 and "disables the inmemory blobdescriptor cache" in text and "without the environment_file" not in text, text)
     status, text = run("setpriv", "--reuid=regha", "--regid=docker-registry", "--clear-groups")
     require(status == 0 and "registry.env: Permission denied" in text, text)
     cluster.write_environment("export SECRET=hidden\r\n")

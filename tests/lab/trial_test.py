@@ -58,7 +58,7 @@ def wrong_secret(cluster, _):
     require(cluster.holders() == [primary], "the address moved")
     for node in cluster.nodes:
         health = node.ctl("show", "health", check=False).stdout
-        require(f"generation {first + 1}" in health and f"{registry.PATH}: 50" in health, f"health of {node.name}: {health}")
+        require(f"generation {first + 1}" in health and f"{registry.PATH}: HTTP 50" in health, f"health of {node.name}: {health}")
     write_secret(cluster, minio.PASSWORD)
     primary.ctl("bundle", "diff")  # reads the files, which need not be waited for
     wait_for("no node to report the rollback", lambda: "was rolled back" not in primary.ctl("show", "health").stdout, 60, every=0.2)
@@ -137,7 +137,7 @@ def behind_passwords(cluster, _):
     wait_for("the former bundle to be back", lambda: has(cluster, wrong + 1, f"rolled back after the failure of generation {wrong}"), 30)
     took = (kernel.now_ns() - since) / 1e9
     health = primary.ctl("show", "health", check=False).stdout
-    require(f"{registry.PATH}: 403" in health and "SignatureDoesNotMatch" in health, f"health: {health}")
+    require(f"{registry.PATH}: HTTP 403" in health and "SignatureDoesNotMatch" in health, f"health: {health}")
     require(took < FAILS_S, f"it came back after {took:.1f} s")
     wait_settled(cluster, publish(primary))  # people insist: now the former one does not serve either
     wait_for("the bucket to be down", lambda: primary.metric("regha_probe_up", probe="bucket") == 0, 30)

@@ -324,7 +324,7 @@ def port_taken(cluster, _):
                          "TCP-LISTEN:5000,reuseaddr,fork", "SYSTEM:true", log=node.log("taker")) for node in others]
     wait_for("the ports to be taken", lambda: all(node.pids("socat") for node in others), 5)
     for node in others:
-        wait_health(node, "could not be started: port 5000 is in use by", 30)
+        wait_health(node, "would be unable to start: port 5000 is in use by", 30)
     primary.stop()
     successor = cluster.wait_primary_but(primary, 10)
     shown = wait_for("the holder of the port to be named",
