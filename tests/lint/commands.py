@@ -1,0 +1,116 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Checks the reghactl commands and the `show` samples in README.md and man/*.md.
+
+commands.py ROOT BIN prints path:line: message, one per finding; exit status 1 if any. BIN has the built programs.
+
+Each command and its options must exist in tests/golden/help.txt, which is the output of reghad's command table, or in
+the usage text of the program that reghactl runs for it. In reghactl(1), the output of "show TOPIC" must be an excerpt of
+tests/golden/show_TOPIC.txt: some of its lines or, for a table, some of its rows and columns.
+"""
+import pathlib
+import re
+import subprocess
+import sys
+
+OPTION = re.compile(r"(?<![\w-])--?[a-zA-Z][\w-]*")
+OPTIONS_WITH_VALUE = ("-s", "--socket", "-t", "--timeout", "-w", "--watch")
+BUILT_IN = ("status", "start", "stop", "restart", "key create", "key check")
+# A command line in a code block or code span, up to a shell operator or a comment.
+COMMAND_LINE = re.compile(r"(?:^\s*(?:[#$] )?|`|sudo |[|&] )reghactl ([^`|&<>#]*)")
+FENCED_SAMPLE = re.compile(r"^ *# (?:sudo )?reghactl show (\w+)\n(.*?)^ *(?:```|# )", re.M | re.S)
+
+
+def usage_of(program):
+    return subprocess.run([program, "--help"], capture_output=True, text=True, check=True).stdout
+
+
+def name_of(synopsis):
+    """Returns the leading lowercase words: ("node", "add") for "node add NAME ADDRESS"."""
+    return tuple(re.match(r"(?:[a-z][a-z-]*(?: |$))*", synopsis)[0].split())
+
+
+def load_commands(root, programs):
+    """Returns {words of a command: its options}."""
+    commands = {tuple(name.split()): set() for name in BUILT_IN}
+    commands["setup",] = set(OPTION.findall(usage_of(programs / "regha-setup")))
+    for line in (root / "tests/golden/help.txt").read_text().splitlines()[:-1]:
+        synopsis = line.split("  ")[0]
+        commands[name_of(synopsis)] = {"-j", *OPTION.findall(synopsis)}
+    synopses, _, common_options = usage_of(programs / "regha-admin").partition("\n\n")
+    for synopsis in re.findall(r"usage: reghactl (.*)", synopses):
+        verb, _, variants = synopsis.partition(" ")
+        for variant in re.split(r" \| (?!-)", variants):
+            options = commands.setdefault((verb, *name_of(variant)), {"--help", "--registry"})
+            options.update(OPTION.findall(variant + common_options))
+    return commands
+
+
+def command_errors(line, commands, global_options):
+    words = line.split()
+    while words and words[0].strip("[]") in global_options:
+        del words[:2 if words[0].strip("[]") in OPTIONS_WITH_VALUE else 1]
+    if not words or words[0].strip("[").isupper():
+        return
+    # Prose may name a family of commands by its first word, as in `reghactl node`.
+    matches = [options for name, options in commands.items() if name[:len(words)] == tuple(words[:len(name)])]
+    if not matches:
+        yield f"unknown command: reghactl {line}"
+        return
+    for option in OPTION.findall(" ".join(words)):
+        if not any(option in options for options in matches):
+            yield f"unknown option {option}: reghactl {line}"
+
+
+def command_lines(page):
+    """Yields (line number, arguments of reghactl). Each heading of an entry in reghactl(1) counts as one."""
+    text, in_code = page.read_text(), False
+    lines = text.splitlines()
+    for number, line in enumerate(lines, 1):
+        in_code ^= line.lstrip().startswith("```")
+        if page.name == "reghactl.1.md":
+            line = line.replace("#### `", "`reghactl ")
+        if line.startswith("reghactl ") and not in_code:
+            continue
+        end = number
+        while line.endswith("\\"):
+            line, end = line[:-1] + lines[end], end + 1
+        for arguments in COMMAND_LINE.findall(line):
+            for command in arguments.replace('"', "").split(";"):
+                yield number, command.strip()
+
+
+def sample_errors(sample, golden):
+    """Yields the lines of `sample` that are no excerpt of `golden`."""
+    def cells(text):
+        return [re.split(r" {2,}", line.strip()) for line in text.splitlines() if line.strip()]
+
+    shown, real = cells(sample), cells(golden)
+    if shown and golden.partition("\n")[0].isupper() and set(shown[0]) <= set(real[0]):
+        columns = sorted(real[0].index(heading) for heading in shown[0])
+        real = [[row[column] for column in columns] for row in real]
+    return ("  ".join(row) for row in shown if row not in real)
+
+
+def check_samples(page, golden_directory):
+    text = page.read_text()
+    for match in FENCED_SAMPLE.finditer(text):
+        golden = golden_directory / f"show_{match[1]}.txt"
+        number = text.count("\n", 0, match.start()) + 1
+        for line in sample_errors(match[2], golden.read_text() if golden.exists() else ""):
+            yield f"{page}:{number}: not in {golden.name}: {line}"
+
+
+def main(root, programs):
+    commands = load_commands(root, programs)
+    global_options = set(OPTION.findall(usage_of(programs / "reghactl").split("\n\n")[1]))
+    findings = [f"{page}:{number}: {error}"
+                for page in (root / "README.md", *sorted((root / "man").glob("*.md")))
+                for number, line in command_lines(page)
+                for error in command_errors(line, commands, global_options)]
+    findings += check_samples(root / "man/reghactl.1.md", root / "tests/golden")
+    print("\n".join(findings))
+    return 1 if findings else 0
+
+
+sys.exit(main(*map(pathlib.Path, sys.argv[1:])))
