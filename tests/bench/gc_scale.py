@@ -7,6 +7,7 @@ MinIO is one server on loopback, and both are in memory. reghad is pretended, so
 takes to end. With --peer, this build and the peer take turns on the same store, which gets the same garbage again before
 each turn, and the medians of both are printed with their ratio. With --inspect, usage and verify are compared with a dry
 run instead; the exit status is 1 if one takes over 1.5 times as long, needs 256 MiB, or grows 1.5 times faster than the store.
+--collect adds the collections to --inspect, which saves filling the store a second time.
 """
 import argparse
 import collections
@@ -137,6 +138,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--peer", metavar="BIN")
     parser.add_argument("--inspect", action="store_true")
+    parser.add_argument("--collect", action="store_true")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("bin")
     parser.add_argument("kind", choices=("folder", "minio"))
@@ -154,6 +156,8 @@ def main():
             print(f"{end} images", flush=True)
             if options.inspect:
                 is_ok &= inspect(options, store, config, end, seconds_per_image)
+                if options.collect:
+                    take_turn(options.bin, store, config)
             elif options.peer:
                 compare(options, store, config)
             else:

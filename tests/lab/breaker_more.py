@@ -9,7 +9,7 @@ from breaker_harmless import wait_armed
 from breaker_test import Reads, crowded, image_of, power_off, frozen_host, other_node, frozen_minio, timeline
 from lab import NODES
 from machine import wait_for
-from scenario import require
+from scenario import require, spread
 from store_test import registry_row
 
 OFF = 'breaker = { max_open = 0; };\npolicy = { on_store_readonly = "keep"; };\n'  # as if there were no regha
@@ -49,15 +49,15 @@ def revive(cluster, victims):
     cluster.start(victims)
 
 
-def two(cluster, extra, wanted):
-    """ms from the fault until the slowest kind of read is back, with `wanted` breakers opened. Two of four suffice."""
+def read_stall(cluster, extra, wanted, count=2):
+    """Powers `count` Backups off and requires `wanted` breakers to open. Returns the times of Reads.back()."""
     reload_with(cluster, extra)
     wait_armed(cluster)
     # Of the fault before it may be read-only still, and would be restarted in the middle of this one.
     wait_for("the registry to take pushes", lambda: not registry_row(cluster.wait_primary())["readonly"], 90, every=0.1)
     reads = Reads(cluster)
     before = {node.name: opened_at(node) for node in cluster.nodes}
-    victims, fault = silence(cluster, 2)
+    victims, fault = silence(cluster, count)
     try:
         back = reads.back(fault)
         cut = sum(opened_at(node) - before[node.name] for node in cluster.nodes if node not in victims)
@@ -67,16 +67,22 @@ def two(cluster, extra, wanted):
         revive(cluster, victims)
     print(f"    {extra.strip() or 'as it comes'}: {[f'{at:.0f}' for at in back]} ms, {cut:.0f} opened; {line}", file=sys.stderr)
     require(cut == wanted, f"{cut:.0f} breakers were opened, {wanted} were to be: {line}")
-    return max(back)
+    return back
 
 
 def two_silent(cluster, _):
     """The same fault three times: regha does nothing, as it comes (the store may spare one), and with its drives known."""
-    off, plain, known = (two(cluster, extra, wanted) for extra, wanted in ((OFF, 0), ("", 0), (DRIVES, 4)))
+    off, plain, known = (max(read_stall(cluster, extra, wanted)) for extra, wanted in ((OFF, 0), ("", 0), (DRIVES, 4)))
     require(plain < 1.5 * off and known < 1.5 * off,
             f"reads after {plain:.0f} and {known:.0f} ms with the breaker, {off:.0f} ms where regha does nothing")
     return (f"reads are back after {off:.0f} ms where regha does nothing, {plain:.0f} ms with it (0 opened), {known:.0f} ms where "
             "the drives are known (2 at each of the others)")
+
+
+def disabled(cluster, repeat):
+    """The baseline for "another node": one Backup loses power while the circuit breaker is turned off."""
+    manifest, _, done = zip(*(read_stall(cluster, OFF, 0, count=1) for _ in range(repeat)))
+    return f"first manifest {spread(manifest)}, first pull done {spread(done)}"
 
 
 def three_silent(cluster, _):
@@ -103,4 +109,4 @@ PARTS = [("lab/breaker power-off", power_off), ("lab/breaker power-off crowded",
 
 if __name__ == "__main__":
     assert len(NODES) == 4
-    scenario.main(PARTS, repeat=1)
+    scenario.main(PARTS, repeat=1, only_named=[("lab/breaker disabled", disabled)])
