@@ -95,7 +95,7 @@ int gc_cleanup_check_deletion(const struct gc_run *gc_run)
             !repository->is_removed)
             return err_set(
                 gc_run->err, EBUSY,
-                "a client pushed to repository %.160s while it was being deleted, so its "
+                "a client pushed to repository %.150s while it was being deleted, so its "
                 "remaining tags were kept",
                 repository->name);
     return 0;

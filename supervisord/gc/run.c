@@ -98,7 +98,7 @@ static int rescan_while_registries_paused(struct gc_run *gc_run)
     if (r == 0 && has_other_writer)
         return err_set(gc_run->err, EBUSY,
                        "a program outside this cluster writes to the storage: while all nodes were "
-                       "paused, it wrote %.180s",
+                       "paused, it wrote %.160s",
                        mark->newest_link_key);
     return r == -ETIME ? gc_pause_fail_timeout(gc_run) : r;
 }
