@@ -133,7 +133,7 @@ def adopted(nodes):
     path.write_bytes(note)
     log = node.log("launcher")
     launcher = node.spawn("/usr/local/sbin/regha-launcher", log=log)
-    wait_for("its adoption", lambda: f"is adopted registry=images pid={inside(runs.pid)}" in log.read_text(), 20)
+    wait_for("its adoption", lambda: f"already running registry=images pid={inside(runs.pid)}" in log.read_text(), 20)
     runs.send(signal.SIGKILL)
     wait_for("another one in its place", lambda: node.pid_of(REGISTRY) not in (None, runs.pid), 20)
     wait_for("its answer", lambda: node.http("GET", 5000, "/v2/"), 20)
