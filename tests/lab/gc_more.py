@@ -127,7 +127,7 @@ def replace_leader(cluster, leader):
     leader.power_off()
     (leader.disk / "state/regha/gc-closed").unlink(missing_ok=True)
     cluster.revive(leader, regha=False)
-    is_interrupted = ON_GARAGE and all((node.disk / "state/regha/gc-closed").exists() for node in cluster.nodes if node is not leader)
+    is_interrupted = all((node.disk / "state/regha/gc-closed").exists() for node in cluster.nodes if node is not leader)
     cluster.start([leader])
     yield
     wait_for("the node to accept pushes", lambda: getattr(leader.http("POST", 5000, "/v2/gc/r0/blobs/uploads/"), "status", 0) == 202, SECONDS, every=0.02)
@@ -199,6 +199,7 @@ def mixed(cluster, _):
 
 
 if __name__ == "__main__":
+    faults = [kill_collector, kill_reghad, power_off, lose_leader, partition] + [replace_leader] * ON_GARAGE
     scenario.main([], only_named=[("gc/load", load), ("gc/flaky", flaky), ("gc/former", former), ("gc/mixed", mixed),
-                                  *map(with_fault, (kill_collector, kill_reghad, power_off, lose_leader, replace_leader, partition))],
+                                  *map(with_fault, faults)],
                   make=Loaded if "load" in sys.argv else Flaky if "flaky" in sys.argv else Faulty)
