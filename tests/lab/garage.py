@@ -106,9 +106,16 @@ def initialize(runners):
     garage(first, "bucket", "allow", "--read", "--write", "--owner", BUCKET, "--key", ACCESS_KEY)
 
 
+def reserve_port():
+    """Leaves a port in TIME_WAIT. For a minute the kernel assigns it to no socket, but a server with SO_REUSEADDR can bind it."""
+    with socket.create_server(("127.0.0.1", 0)) as listener, socket.create_connection(listener.getsockname()) as client:
+        listener.accept()[0].close()
+        client.recv(1)
+        return listener.getsockname()[1]
+
+
 def free_ports(count):
-    with contextlib.ExitStack() as stack:
-        return [stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(count)]
+    return [reserve_port() for _ in range(count)]
 
 
 class Loopback(contextlib.ExitStack):

@@ -8,13 +8,13 @@ import pathlib
 import re
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
 import time
 import unittest
 
+import real
 from pretended import DAY, IMAGE, SECRET, Bucket, Folder, Reghad, data, error, named, revision
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
@@ -353,8 +353,7 @@ class InFolder(Either, unittest.TestCase):
 
     @unittest.skipUnless(shutil.which("redis-server"), "needs redis-server")
     def test_redis(self):
-        with socket.create_server(("127.0.0.1", 0)) as free:
-            port = str(free.getsockname()[1])
+        port = str(real.garage.reserve_port())
         server = subprocess.Popen(["redis-server", "--bind", "127.0.0.1", "--port", port, "--requirepass", SECRET, "--save", ""],
                                   stdout=subprocess.PIPE, cwd=self.folder)
         self.addCleanup(lambda: (server.kill(), server.communicate()))

@@ -31,16 +31,6 @@ HARMLESS_KEYS = ("README", "repositories/.DS_Store", "repositories/a b", "reposi
                  "repositories/{}/_manifests/notes.txt", "blobs/sha256/.DS_Store", "blobs/")
 
 
-def start_registry(version, bucket, directory):
-    """Retries because another socket may take the chosen port before the registry binds it."""
-    for attempts_left in reversed(range(5)):
-        try:
-            return real.Registry(version, bucket.yaml, directory, ACCEPT_ALL[version] + ALLOW_URLS)
-        except AssertionError as error:
-            if not attempts_left or "address already in use" not in str(error):
-                raise
-
-
 class Case:
     """One registry."""
 
@@ -278,7 +268,8 @@ def run_case(arguments, kind, make_store, version, seed):
     rng, case = random.Random(f"{version} {seed}"), None
     try:
         bucket = make_store(rng.choice(("", "/images", "/a/b/")))
-        with tempfile.TemporaryDirectory() as directory, start_registry(version, bucket, directory) as registry:
+        with tempfile.TemporaryDirectory() as directory, \
+                real.Registry(version, bucket.yaml, directory, ACCEPT_ALL[version] + ALLOW_URLS) as registry:
             case = Case(arguments.programs / "regha-gc", rng, bucket, registry, version, kind)
             case.run()
         if kind == "minio":

@@ -11,7 +11,6 @@ import os
 import pathlib
 import re
 import shutil
-import socket
 import subprocess
 import sys
 import tempfile
@@ -60,8 +59,7 @@ def send(port, method, target, body=None, headers=None):
 
 class Server:
     def __init__(self):
-        with socket.create_server(("127.0.0.1", 0)) as free:
-            self.port = free.getsockname()[1]
+        self.port = garage.reserve_port()
         self.process = None
 
     def spawn(self, argv, environment, log, is_ready):
