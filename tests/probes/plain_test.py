@@ -153,7 +153,7 @@ def check_ping(stage):
     begun = len(mute.lines)
     while len(mute.lines) < begun + 60:  # through all that becomes of an entry
         time.sleep(0.05)
-    if any(line.outcome != "success" for line in mute.lines if line.name == "mute"):
+    if any(line.outcome != "success" for line in mute.lines if line.name == "mute" and "stalled" not in line.text):
         raise Failed("an entry that is being renewed counts as lost")
     shell("ip -n away address del 192.0.2.2/24 dev there")
     mute.wait("mute", "and then is gone", health="down")

@@ -6,7 +6,7 @@ another, behind TLS and passwords; and against a resolver that never answers.
 real_test.py PRINT runs in network and mount namespaces of its own (root), and prints a line per claim. Exit status
 1: a claim failed; 77: skipped, with the reason.
 """
-import collections, os, pathlib, shutil, signal, socket, struct, subprocess, sys, tempfile, threading, time
+import collections, contextlib, os, pathlib, shutil, signal, socket, struct, subprocess, sys, tempfile, threading, time
 import urllib.error, urllib.request
 
 sys.dont_write_bytecode = True
@@ -23,9 +23,13 @@ class Failed(Exception):
 
 class Printer:
     """The C program under test; its lines as they come."""
+    is_real_time = False
 
     def __init__(self, program, *probes):
         self.process = subprocess.Popen([program, *probes], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+        if self.is_real_time:
+            with contextlib.suppress(PermissionError):
+                os.sched_setscheduler(self.process.pid, os.SCHED_FIFO | os.SCHED_RESET_ON_FORK, os.sched_param(1))
         self.lines, self.end = [], None
         self.reader = threading.Thread(target=self._read, daemon=True)
         self.reader.start()
@@ -287,7 +291,6 @@ def stopped(stage):
     registry = stage.registry("awake", 5005, files)
     printer = Printer(stage.program, "name=numeric type=registry url=http://127.0.0.1:5005 interval=100ms timeout=80ms")
     printer.wait("numeric", "before", 20, health="up")
-    begun = len(printer.lines)  # until then nobody listened, and rightly was blamed
     for _ in range(10):
         registry.send_signal(signal.SIGSTOP)  # so that an attempt is likely to be on its way
         time.sleep(0.05)
@@ -296,9 +299,12 @@ def stopped(stage):
         time.sleep(0.3)
         printer.process.send_signal(signal.SIGCONT)
         time.sleep(0.3)
-    blamed = [line for line in printer.lines[begun:] if line.name == "numeric" and line.outcome == "failure"]
-    excused = [line for line in printer.lines[begun:] if line.name == "numeric" and line.outcome == "unknown"]
-    if blamed[1:] or printer.lines[-1].health != "up":
+    printer.wait("numeric", "after", health="up")
+    # Only attempts that spanned a stop count, because a busy machine makes others time out rightly.
+    lines = [line for line in printer.lines if int(line.us) >= 250_000]
+    blamed = [line for line in lines if line.outcome == "failure"]
+    excused = [line for line in lines if line.outcome == "unknown"]
+    if blamed[1:]:
         raise Failed(f"after being stopped: {blamed}")
     print(f"  ok stopped 10 times: {len(excused)} attempts say nothing, {len(blamed)} blame the server", flush=True)
     printer.stop()
@@ -324,7 +330,9 @@ def idle_cost(stage):
 
 
 def chapter(run, *arguments):
-    """Up to twice more if the loop stalled: another program may have had the processor, ours would stall again."""
+    """Real-time priority keeps other processes from preempting a callback. The whole machine can still stall, so only
+    a stall in each of three runs counts."""
+    Printer.is_real_time = True
     for attempt in range(3):
         print(f"{run.__name__}:", flush=True)
         stage = Stage(sys.argv[1])

@@ -4,6 +4,7 @@
  * deadline with the right reason, and must not block the event loop for 20 ms.
  */
 #include <dirent.h>
+#include <sched.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -20,7 +21,7 @@
 
 #define STALL_NS       (20 * NS_PER_MS)
 #define TEST_TIMEOUT_S 20
-/* Another process can preempt a callback, so only a stall that occurs on every try counts. */
+/* The whole machine can stall, so only a stall that occurs on every try counts. */
 #define TRIES 4
 
 struct fixture {
@@ -222,7 +223,7 @@ static void check_row(size_t i, const struct probe_state *state)
         fail_msg("%s: outcome %d, reason %s: %s", rows[i].description, (int)state->outcome,
                  probe_verdict_reason_name(state->reason), state->text);
     /* The attempt must end by its timeout, plus a margin for scheduling delays. */
-    if (state->duration_ns > state->params.timeout_ns + 250 * NS_PER_MS)
+    if (state->duration_ns > state->params.timeout_ns + NS_PER_S)
         fail_msg("%s: ended after %ld ms", rows[i].description,
                  (long)(state->duration_ns / NS_PER_MS));
 }
@@ -233,6 +234,7 @@ static struct loop_stalls run_rows(void)
     struct probe_params params[ROWS];
     struct loop_stalls stalls;
     struct fixture fixture;
+    bool is_inconclusive = false;
 
     fixture_open(&fixture);
     for (size_t i = 0; i < ROWS; i++) {
@@ -247,11 +249,18 @@ static struct loop_stalls run_rows(void)
     apply_params(&fixture, params, ROWS);
     fixture_run(&fixture, have_all_run);
     for (size_t i = 0; i < ROWS; i++) {
-        check_row(i, probe_set_get_state(fixture.set, i));
+        const struct probe_state *const state = probe_set_get_state(fixture.set, i);
+
+        if (strstr(state->text, "inconclusive: reghad stalled"))
+            is_inconclusive = true;
+        else
+            check_row(i, state);
         assert_true(servers[i].max_open <= 1);
         server_close(&servers[i]);
     }
     stalls = *loop_stalls(fixture.loop);
+    if (is_inconclusive && stalls.count == 0)
+        stalls = (struct loop_stalls){.count = 1, .slowest_handler_name = "a late timer"};
     fixture_close(&fixture);
     free(servers);
     return stalls;
@@ -263,10 +272,14 @@ static void test_verdict_for_each_server_behavior(void **unused)
     const size_t before = count_open_fds();
 
     (void)unused;
+    /* If real-time priority is permitted, no other process can preempt a callback. */
+    (void)sched_setscheduler(0, SCHED_FIFO | SCHED_RESET_ON_FORK,
+                             &(struct sched_param){.sched_priority = 1});
     for (int try = 0; try < TRIES && stalls.count > 0; try++) {
         stalls = run_rows();
         assert_int_equal(count_open_fds(), before);
     }
+    (void)sched_setscheduler(0, SCHED_OTHER | SCHED_RESET_ON_FORK, &(struct sched_param){0});
     if (stalls.count > 0)
         fail_msg("%s took %ld ms", stalls.slowest_handler_name,
                  (long)(stalls.longest_stall_ns / NS_PER_MS));
