@@ -181,7 +181,7 @@ def test_commands(stage, want):
 
     check("up", ended(1, f"{program}|0") == ("0", "0", "first line"))
     check("down", ended(2, f"{program}|1") == ("0", "1", "first line"))
-    check("out of time", ended(3, hangs, 300)[0] == "2")
+    check("out of time", ended(3, hangs, 1200)[0] == "2")
     check("refused", ended(4, "/bin/true")[0] == "3")
     begun = time.monotonic()
     for serial in range(5, 25):

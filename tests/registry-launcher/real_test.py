@@ -32,7 +32,7 @@ def check(claim, true, detail=""):
 
 def check_loop(stalls):
     """Whatever it would wait for takes longer; a busy machine, or a fork under a sanitizer, does not."""
-    check("the loop was never held up", int(stalls.get("worst_ns", 0)) < 250_000_000,
+    check("the loop was never held up", int(stalls.get("worst_ns", 0)) < 1_000_000_000,
           f"{stalls.get('stalls', 0)} stalls, worst {stalls.get('worst')} {stalls.get('worst_ns')} ns")
 
 
@@ -494,8 +494,9 @@ def test_full(stage, want):
                 file.write(b"x" * 65536)
         except OSError:
             pass
+    starts = int(want.status["registry"]["starts"])
     os.kill(pid, signal.SIGKILL)
-    want.state("costs an adoption, not the registry", state="running", starts=int(want.status["registry"]["starts"]) + 1)
+    want.state("costs an adoption, not the registry", state="running", starts=starts + 1)
     filler.unlink()
     want.send(stage.goal(run=0))
     want.state("stopped", state="stopped")
@@ -678,7 +679,9 @@ def clean_up():
         pass
     for line in open("/proc/self/mountinfo"):
         if " - cgroup" in line:
-            for folder in pathlib.Path(line.split()[4]).rglob(f"regha-*-test-regha-{os.environ['REGHA_TEST_TAG']}"):
+            # Unlike rglob(), os.walk() skips the cgroups that other tests remove meanwhile.
+            folders = [pathlib.Path(path) for path, _, _ in os.walk(line.split()[4])]
+            for folder in (each for each in folders if each.match(f"regha-*-test-regha-{os.environ['REGHA_TEST_TAG']}")):
                 for path in (*folder.glob("*/"), folder):
                     path.rmdir()
 

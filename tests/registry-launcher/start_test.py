@@ -71,16 +71,18 @@ def test_own_bundle(stage, want):
     want.send(stage.goal(bundle=digest))
     want.state("it runs with that", state="running", digest=digest, bundle_error="")
     want.send()
+    want.state("it is stopped", state="stopped")  # The port is also closed while the registry is still starting.
     wait_for("it is gone", lambda: not real.is_there())
     want.status.clear()
 
 
 def secrets(stage, text, mode=0o600):
-    path = stage.folder / "secrets"
+    """Replaces the file atomically, because the launcher may read it at any time."""
+    path = stage.folder / "secrets.new"
     path.write_text(text)
     path.chmod(mode)
     os.chown(path, USER, USER)
-    return path
+    return path.replace(stage.folder / "secrets")
 
 
 def test_environment_file(stage, want):
