@@ -541,22 +541,18 @@ def test_many():
         sent = time.time()
         client.want(*(goal(name, vips[at], vrid=at + 1) for at, name in enumerate(names)))
         first, wanted = {}, {socket.inet_aton(vip) for each_vips in vips for vip in each_vips}
-
-        def enough(frames):
-            for at, data in frames[enough.seen:]:
+        while len(first) < len(wanted) and time.time() < sent + 60:
+            for at, data in ear.frames(0.2):
                 if data[28:32] in wanted:  # a neighbour may ask for whatever it likes
                     first.setdefault(data[28:32], at)
-            enough.seen = len(frames)
-            return len(first) == routers * each
-        enough.seen = 0
-        ear.frames(20, enough)
+            client.until(lambda: False, 0.05)  # Without keepalives, regha-net stops adding addresses after 3 s.
         times = sorted(at - sent for at in first.values())
         check(f"{routers} x {each}: every address announced", len(first) == routers * each,
               f"{len(first)}; first {1000 * times[0]:.2f} ms, last {1000 * times[-1]:.1f} ms")
         check("every router settled", all(client.settled(name) for name in names))
         client.until(lambda: False, 4)
-        check("no route is left in their place", client.until(lambda: early_routes() == 0), early_routes())
-        check("all are present after their first lifetime", client.until(lambda: count_tagged(client) == routers * each))
+        check("all are present after their first lifetime", client.until(lambda: count_tagged(client) == routers * each, 120))
+        check("no route is left in their place", client.until(lambda: early_routes() == 0, 120), early_routes())
         # Whether thousands of addresses are renewed in time depends on the speed of the machine.
         restored = sum(client.status[name]["restored"] for name in names)
         check("all renewed", each > 1 or not restored, f"{restored} were restored")
@@ -921,6 +917,7 @@ def test_guard_elsewhere():
     check("guarded", client.until(lambda: client.status.get("registry", {}).get("guarded")))
 
     def is_told():
+        client.want(partial=True)  # A keepalive, because the test can outlast the address's lifetime.
         run("ip", "-n", "peer", "neigh", "flush", "all")
         return stage.answers(VIP) == 1
     for interface, cable in (("eth3", ()), ("eth5", ("eth4", "eth5", "10.7.0"))):
