@@ -322,6 +322,8 @@ def with_a_certificate(cluster):
     cluster.client.run(pull)
     before = holder(cluster)
     name = json.loads(before.run("reghactl", "-j", "show", "routers"))[0]["name"]
+    # The other nodes have just restarted their registries.
+    wait_for("a node that can take over", lambda: before.status("reghactl", "switchover", name, "--dry-run") == 0, every=0.2)
     before.run("reghactl", "switchover", name)
     wait_for("another holder", lambda: holder(cluster) not in (None, before))
     cluster.client.run(pull)

@@ -28,6 +28,7 @@ MASKED = ("docker-registry.service", "apt-daily.timer", "apt-daily-upgrade.timer
           "dpkg-db-backup.timer", "e2scrub_all.timer", "e2scrub_reap.service", "fstrim.timer",
           "systemd-tmpfiles-clean.timer", "console-getty.service")
 
+BOOT_TIMEOUT_S = 120  # four machines may boot at once, beside another lab
 NUMBERS = itertools.count(1)  # of what this process makes
 
 
@@ -229,9 +230,9 @@ class Machine:
             stdin=subprocess.DEVNULL, stdout=self.log, stderr=subprocess.STDOUT,
             start_new_session=True)
         self.undo.callback(self._power_off)
-        self.leader = wait_for("the machine's first process", self._find_leader, 20)
-        wait_for("its systemd", lambda: self.status("systemctl", "show") == 0, 30, 0.2)
-        self.status("systemctl", "is-system-running", "--wait", seconds=60)
+        self.leader = wait_for("the machine's first process", self._find_leader, BOOT_TIMEOUT_S)
+        wait_for("its systemd", lambda: self.status("systemctl", "show") == 0, BOOT_TIMEOUT_S, 0.2)
+        self.status("systemctl", "is-system-running", "--wait", seconds=BOOT_TIMEOUT_S)
 
     def _find_leader(self):
         if self.nspawn.poll() is not None:

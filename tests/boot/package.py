@@ -163,8 +163,9 @@ def a_reload_with_a_mistake_fails(machine):
     status, out = machine.output("systemctl", "reload", "reghad")
     machine.write("/etc/regha/regha.conf", CONFIG)
     expect(status != 0 and "journalctl" in out, f"status {status}: {out}")
-    told = machine.run("systemctl", "status", "--no-pager", "reghad")
-    expect("vrid" in told, f"systemctl status does not name the mistake: {told[-600:]}")
+    # journald may store the message after the reload has failed.
+    wait_for("systemctl status to name the mistake",
+             lambda: "vrid" in machine.run("systemctl", "status", "--no-pager", "reghad"), every=0.1)
     machine.run("systemctl", "reload", "reghad")
     expect(answers(machine), "the registry does not answer")
 
@@ -183,8 +184,9 @@ def removed_it_leaves_what_is_yours(machine):
 def purged_it_leaves_the_key(machine):
     out = machine.run("apt-get", "purge", "-y", "regha", seconds=300)
     expect("/etc/regha/cluster.key" in out and "users" in out, f"it does not say what is left: {out[-500:]}")
-    found = machine.run("find", "/etc", "/var/lib", "/run", "/usr", "-name", "*regha*", "-not", "-path", "/run/systemd/*",
-                        "-not", "-path", "/run/udev/*").split()
+    # systemd still removes files below /run, which would make find fail.
+    found = machine.run("find", "/etc", "/var/lib", "/run", "/usr", "-ignore_readdir_race", "(", "-path", "/run/systemd",
+                        "-o", "-path", "/run/udev", ")", "-prune", "-o", "-name", "*regha*", "-print").split()
     expect(found == ["/etc/regha"], f"left: {found}")
     expect(machine.run("ls", "-A", "/etc/regha").split() == ["cluster.key"], "not the key alone")
     machine.run("id", "regha-launcher")

@@ -56,6 +56,8 @@ def has_address(machine):
 
 ASK = """import http.client, sys
 connection = http.client.HTTPConnection(sys.argv[1], 5000, timeout=2)
+connection.connect()
+connection.sock.settimeout(30)  # the kernel accepts at once, but the registry needs a processor
 connection.request("GET", "/v2/")
 print(connection.getresponse().status)
 """
@@ -63,7 +65,7 @@ print(connection.getresponse().status)
 
 def answers(machine):
     done = subprocess.run(["ip", "netns", "exec", machine.client, sys.executable, "-c", ASK, VIP],
-                          capture_output=True, text=True, timeout=20)
+                          capture_output=True, text=True, timeout=60)
     return done.stdout.strip() == "200"
 
 
@@ -447,7 +449,8 @@ def left_processes(machine):
 
 
 def left_cgroups(machine):
-    out = machine.run("find", "/sys/fs/cgroup", "-type", "d", "-name", "*regha*")
+    """find fails if systemd removes a cgroup during the search, so its error counts as a leftover."""
+    _, out = machine.output("find", "/sys/fs/cgroup", "-type", "d", "-name", "*regha*")
     return sorted({os.path.basename(path) for path in out.split()} - {"system-regha\\x2dregistry.slice"})
 
 
@@ -459,7 +462,7 @@ def stop_leaves_nothing(machine):
         machine.show(unit, "ActiveState") == "inactive" for unit in UNITS), 60, 0.1)
     wait_for("the end of all processes", lambda: not left_processes(machine), 5)
     expect(not has_address(machine), "the address is still there")
-    expect(not left_cgroups(machine), f"cgroups: {left_cgroups(machine)}")
+    wait_for("systemd to remove regha's cgroups", lambda: not left_cgroups(machine), every=0.1)
     rules = machine.run("nft", "list", "ruleset").strip()
     expect(not rules, f"rules: {rules[:200]}")
 

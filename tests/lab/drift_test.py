@@ -15,8 +15,9 @@ def rows(node, *words):
 
 def sees_all(node):
     known = rows(node, "nodes")
-    return len(known) == 4 and all(row["reachable"] and row["digest"] and row["role"] in ("active", "backup")
-                                   for row in known.values())
+    # A peer's role is as old as its last heartbeat, so the Active node may still be listed as a Backup.
+    return sorted(str(row["role"]) for row in known.values()) == ["active", "backup", "backup", "backup"] and all(
+        row["reachable"] and row["digest"] for row in known.values())
 
 
 def nodes(cluster, _):

@@ -52,7 +52,8 @@ def stopped_storage(cluster, _):
     for node in others:
         wait_said(node, "show health", f"degraded: the storage server on {stopped.name} has stopped")
         wait_said(node, "show health", f"degraded: {stopped.name} reports: ")
-        require(column(node, "storage")[cluster.nodes.index(stopped)] == "down", column(node, "storage"))
+        wait_for(f"{node.name} to show the storage of {stopped.name} as down",
+                 lambda: column(node, "storage")[cluster.nodes.index(stopped)] == "down", 30, every=0.2)
         wait_for(f"{node.name} to raise no alert", lambda: node.metric("regha_health", state="well") == 1, 30, every=0.3)
     refused = others[0].ctl("wait", "0s", "redundant", check=False)
     require(refused.returncode == TIMEOUT and "storage" in refused.stderr, refused.stderr)

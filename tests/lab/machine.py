@@ -16,6 +16,7 @@ import kernel
 
 FOLDER = pathlib.Path(__file__).resolve().parent
 PYTHON = "/usr/bin/python3"
+PF_FORKNOEXEC = 0x40  # in the flags of /proc/PID/stat
 PATH = "/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin"
 ENVIRONMENT = {"PATH": PATH, "HOME": "/root", "LANG": "C.UTF-8",
                **{key: os.environ[key] for key in ("REGHA_CHECK",) if key in os.environ}}
@@ -57,6 +58,15 @@ def start_ticks(pid):
     return text.rpartition(")")[2].split()[19]
 
 
+def is_fork(pid):
+    """Whether the process has not executed a program since it was forked. It then has its parent's name."""
+    try:
+        text = pathlib.Path(f"/proc/{pid}/stat").read_text()
+    except OSError:
+        return True
+    return bool(int(text.rpartition(")")[2].split()[6]) & PF_FORKNOEXEC)
+
+
 class Process:
     """A program running on a machine; `pid` is the host's number for it."""
 
@@ -80,6 +90,7 @@ class Process:
             self._enter.send_signal(signal.SIGCONT)
 
     def wait(self, seconds):
+        seconds = max(seconds, PATIENCE_S)
         self.wake()
         try:
             return self._enter.wait(seconds)

@@ -72,6 +72,9 @@ def problems(members):
             found.append(f"{node.name}: {done.stdout}{done.stderr}")
         elif [row["name"] for row in node.ctl_json("show", "nodes")] != [each.name for each in members]:
             found.append(f"{node.name} has another node list")
+        elif not all(row["reachable"] for row in node.ctl_json("show", "nodes")):
+            # Health ignores unreachable peers for 10 s after a start, but a change of the node list needs them.
+            found.append(f"{node.name} does not reach all nodes")
     return found + [f"{path} differs" for path in (CONF, KEY, registry.PATH)
                     if len({read(node, path) for node in members}) > 1]
 

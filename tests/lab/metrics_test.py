@@ -165,6 +165,9 @@ def endpoints(cluster, _):
     """What load balancers ask."""
     primary = cluster.wait_primary()
     backup = other(cluster, primary)
+    # The registry can answer before each reghad has received the state of its virtual router.
+    for node, state in ((primary, "active"), (backup, "backup")):
+        wait_for(f"{node.name} to be {state}", lambda: node.metric("regha_vrrp_state", state=state) == 1, 30, every=0.1)
     for node, path, status in ((primary, "/active", 200), (primary, "/backup", 503), (backup, "/active", 503),
                                (backup, "/backup", 200), (primary, "/health", 200)):
         answer = node.http("GET", 9651, path)

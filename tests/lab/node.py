@@ -10,7 +10,7 @@ import socket
 
 import kernel
 from lab import ADDRESSES, VIP
-from machine import LabError, Machine, wait_for
+from machine import PATIENCE_S, LabError, Machine, is_fork, wait_for
 
 DAEMONS = ("reghad", "regha-vrrp", "regha-net", "regha-launcher")
 NOT_RUNNING = 3  # the exit status of reghactl
@@ -87,8 +87,8 @@ class Node(Machine):
         return instant
 
     def pid_of(self, process):
-        found = self.pids(process)
-        return found[0] if found else None
+        """A daemon's fork can outlive a killed daemon, and must not be taken for its successor."""
+        return next((pid for pid in self.pids(process) if process not in DAEMONS or not is_fork(pid)), None)
 
     def regha_pids(self):
         """regha-init and the daemons, without their short-lived forks, which have the same names."""
@@ -116,7 +116,7 @@ class Node(Machine):
     def holds_vip(self, address=VIP):
         return self.is_on and self.has_address(address)
 
-    def ctl(self, *words, check=True, seconds=10):
+    def ctl(self, *words, check=True, seconds=PATIENCE_S):
         """A command that must succeed waits for a reghad that is starting: it has a pid before it has its socket."""
         def answers():
             return self.run("/usr/local/sbin/reghactl", "show", "info", check=False).returncode != NOT_RUNNING
@@ -158,7 +158,7 @@ class Node(Machine):
 
     def metrics(self):
         """{name with labels: value} of this node; an empty one when nothing answers."""
-        answer = self.http("GET", 9651, "/metrics")
+        answer = self.http("GET", 9651, "/metrics", seconds=10)
         found = {}
         for line in (answer.body if answer and answer.status == 200 else "").splitlines():
             if line and not line.startswith("#"):

@@ -53,7 +53,7 @@ def changes_under_load(cluster, repeat):
         apply_s = time.monotonic() - started
         require(everywhere(cluster, CONFIG, "X-Lab") and everywhere(cluster, REGHA_CONF, "6m"), "files differ")
         for node in cluster.nodes:
-            require(node.http("GET", 5000, "/v2/").headers.get("X-Lab") == "one", f"{node.name} serves the old files")
+            require(node.http("GET", 5000, "/v2/", seconds=30).headers.get("X-Lab") == "one", f"{node.name} serves the old files")
         require("moved to backup files" in run(n3, "apply", status=6), "n3 was not informed that its edit was replaced")
         require("# not published" in take_saved_edit(n3, REGHA_CONF), "the edit on n3 is lost")
         require(json.loads(n1.ctl("-j", "apply", seconds=COMMAND_S).stdout) == {"changed": False}, "changed twice")
@@ -121,7 +121,7 @@ def outside_file(cluster, _):
     cluster.wait_in_sync()
     require(everywhere(cluster, CONFIG, "/etc/docker/registry/users"), "the file was not copied in")
     require(not path_of(n2, "/etc/elsewhere").exists(), "a node wrote outside its directories")
-    require(all(node.http("GET", 5000, "/v2/").status == 401 for node in cluster.nodes), "the registry is open")
+    require(all(node.http("GET", 5000, "/v2/", seconds=30).status == 401 for node in cluster.nodes), "the registry is open")
     take_saved_edit(n1, CONFIG)
     path_of(n1, CONFIG).write_text(before)
     run(n1, "apply")

@@ -143,6 +143,8 @@ LISTENER = "import socket, time; own = socket.socket(); own.setsockopt(1, 2, 1);
 
 
 def take_port(node):
+    # After a switchover, the previous Active node's registry may still have the port.
+    wait_for(f"the registry on {node.name} to exit", lambda: not node.registry_pid(), 60)
     listener = node.spawn(PYTHON, "-c", LISTENER)
     wait_for("the port to be taken", lambda: ":5000" in node.run("ss", "-Hltn").stdout, 10)
     return listener
