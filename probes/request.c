@@ -36,7 +36,7 @@ static const char *validate_host(const struct probe_params *params)
         return "url has no port";
     if (is_connect_only(params) && url.path_and_query[0] != '\0' &&
         strcmp(url.path_and_query, "/") != 0)
-        return "url must not have a path for this probe type";
+        return "the probe's url must not have a path for this probe type";
     return NULL;
 }
 
@@ -102,11 +102,11 @@ static const char *validate_image_reference(const char *reference)
 
     for (const char *p = reference; *p != '\0'; p++)
         if (!is_image_reference_char(*p) || (p[0] == '.' && p[1] == '.'))
-            return "read must have the form \"repository:tag\"";
+            return "the probe's read setting must have the form \"repository:tag\"";
     if (*reference == '/' || (*reference != '\0' && separator == reference))
-        return "read has no repository name";
+        return "the probe's read setting has no repository name";
     if (*separator != '\0' && separator[1] == '\0')
-        return "read has no tag";
+        return "the probe's read setting has no tag";
     return NULL;
 }
 

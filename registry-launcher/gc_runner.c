@@ -75,8 +75,9 @@ static int start_gc_process(struct registry_gc_runner *gc_runner,
     struct registry_program_runner *runner =
         &gc_runner->runners[registry_program_runner_is_busy(&gc_runner->runners[0])];
     if (registry_program_runner_is_busy(runner))
-        return err_set(err, EBUSY,
-                       "two earlier regha-gc processes were killed but have not exited");
+        return err_set(
+            err, EBUSY,
+            "cannot start gc: two earlier regha-gc processes were killed but have not exited");
     if (registry_bundle_selector_select(&instance->bundle_selector, now, digest) !=
         REGISTRY_BUNDLE_READY)
         return err_set(err, ENOENT, "the registry's configuration bundle is not on disk yet");

@@ -459,7 +459,7 @@ static void log_router_not_ready(struct vrrp_router *router, struct monotime now
                     params->vrid, params->interface, params->family == AF_INET6 ? "IPv6" : "IPv4",
                     router->readiness == VRRP_ROUTER_LINK_DOWN
                         ? "the link"
-                        : "an address of this family on the interface, or a socket");
+                        : "an interface address of this family, or the VRRP socket");
 }
 
 /*

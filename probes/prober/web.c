@@ -446,7 +446,7 @@ static int http_prober_open(struct probe_prober *prober)
                                          REG_EXTENDED | REG_NOSUB | REG_NEWLINE) == 0;
         if (!http->has_body_pattern)
             (void)snprintf(http->setup_error, sizeof(http->setup_error),
-                           "body is not a valid regular expression");
+                           "the probe's body setting is not a valid regular expression");
     }
     if (params->type == PROBE_TYPE_REGISTRY && params->credential_name[0] != '\0') {
         http->token = calloc(1, sizeof(*http->token));

@@ -44,7 +44,7 @@ static void record_pull_error(const struct probe_observation *observation,
         return;
     }
     verdict->pull_error = PROBE_PULL_ERROR_BLOB_UNAVAILABLE;
-    probe_outcome_append_message(verdict, "the manifest is readable, but its %s is not: ",
+    probe_outcome_append_message(verdict, "the manifest is readable, but its %s is unreadable: ",
                                  observation->step == PROBE_STEP_PULL_MANIFEST ? "first image"
                                                                                : "blob");
 }

@@ -280,7 +280,8 @@ static void parse_helper_reply(struct registry_helper_process_reply *reply, cons
         memset(&result->binary, 0, sizeof(result->binary));
     if (reply->error_message != NULL)
         snprintf(result->error, sizeof(result->error),
-                 "cannot read the configuration as user %.32s: %.100s", user, reply->error_message);
+                 "cannot read the registry's configuration as user %.32s: %.100s", user,
+                 reply->error_message);
     else if (result->error[0] == '\0' &&
              (!digest_is_valid(result->digest) || result->bundle_bytes > BUNDLE_BYTES_MAX ||
               !sealed_memfd_is_valid(reply->fd, result->bundle_bytes)))

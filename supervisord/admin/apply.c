@@ -19,9 +19,10 @@ static int report_result(struct admin_call *call, struct err *err)
     if (call->is_changed)
         return 0;
     if (were_edits_displaced)
-        return err_set(err, EPERM,
-                       "another change was committed first, so this node's edits were moved to "
-                       "backup files; repeat the edits in the new files");
+        return err_set(
+            err, EPERM,
+            "another change was committed first, so this node's edits were moved to backup "
+            "files; make your edits again in the current files");
     fputs("The cluster already has these files\n", call->out);
     return 0;
 }

@@ -94,7 +94,7 @@ static int show(struct admin_target *target, const void *unused, struct err *err
     }
     if (!target->info.uses_tls || target->info.uses_letsencrypt) {
         fprintf(call->out, "No certificate: %s.\n",
-                target->info.uses_tls ? "the registry obtains one from Let's Encrypt"
+                target->info.uses_tls ? "the registry obtains its certificate from Let's Encrypt"
                                       : NO_TLS_MESSAGE);
         return 0;
     }

@@ -162,10 +162,11 @@ static int check_paths(const struct admin_change *change, const struct settings 
 
         if (file->path[0] == '/' && !admin_disk_is_writable_path(settings, file->path) &&
             !admin_snapshot_is_same_data(file, admin_snapshot_find(&change->base, file->path)))
-            return err_set(err, EPERM,
-                           "%.120s is a local file, or is outside " ADMIN_REGHA_DIR
-                           " and the directory of the registry's configuration",
-                           file->path);
+            return err_set(
+                err, EPERM,
+                "%.120s cannot be shared: it is in local_files, or is outside " ADMIN_REGHA_DIR
+                " and the directory of the registry's configuration",
+                file->path);
     }
     return 0;
 }
@@ -189,11 +190,15 @@ static int check_cluster(const struct admin_change *change, struct err *err)
     const char *text = change->catch_up_err.text;
 
     if (change->catch_up_result == -EPERM)
-        return err_set(err, EPERM, "%.150s (each node must have joined or opted in once)", text);
+        return err_set(
+            err, EPERM,
+            "%.150s (each node must have joined or have run reghactl setup --shared-config once)",
+            text);
     if (change->catch_up_result == -EBADMSG)
         return change->call->is_forced && change->has_local_edits
                    ? 0
-                   : err_set(err, EPERM, "%.150s; reghactl apply --force replaces it", text);
+                   : err_set(err, EPERM,
+                             "%.150s; run reghactl apply --force to replace that generation", text);
     return change->catch_up_result < 0 ? err_set(err, -change->catch_up_result, "%s", text) : 0;
 }
 

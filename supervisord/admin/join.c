@@ -223,7 +223,8 @@ size_t admin_join_print_plan(const struct admin_join *join, FILE *out)
         return count;
     if (join->has_former_cluster)
         fputs("  set aside the previous cluster's state in " PROCESS_STATE_DIR "\n", out);
-    fputs("  install the admin key: root on any node can then change these files\n", out);
+    fputs("  install the admin key: root on any node can then change these files on all nodes\n",
+          out);
     return count + 1;
 }
 

@@ -16,9 +16,10 @@ int admin_local_check_current(const struct settings *settings, struct err *err)
 {
     if (!admin_daemon_is_true(settings, "bundle admin outdated"))
         return 0;
-    return err_set(err, EPERM,
-                   "this node's files differ from those that the registry runs with (see reghactl "
-                   "bundle diff); publish them, or use another node");
+    return err_set(
+        err, EPERM,
+        "this node's files differ from those that the registry runs with (see reghactl bundle "
+        "diff); run reghactl bundle publish, or run this command on another node");
 }
 
 int admin_local_check_stays_closed(const struct settings *settings, struct err *err)
@@ -30,10 +31,11 @@ int admin_local_check_stays_closed(const struct settings *settings, struct err *
 
         snprintf(line, sizeof(line), "bundle admin closed %s", registry->params.name);
         if (registry->is_open && admin_daemon_is_true(settings, line))
-            return err_set(err, EPERM,
-                           "registry %s requires a login, but this node's files would remove it; "
-                           "copy the files from the node that added it, or use that node",
-                           registry->params.name);
+            return err_set(
+                err, EPERM,
+                "registry %s requires a login, but this node's files would turn the login off; "
+                "copy the files from the node that turned it on, or run the command there",
+                registry->params.name);
     }
     return 0;
 }

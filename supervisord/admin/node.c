@@ -112,16 +112,18 @@ static int check_reachable_nodes(const struct node_change *change, struct err *e
         reachable_count += change->is_reachable[i];
     const bool has_majority = reachable_count >= bundle_consensus_majority_size(node_count);
     if (!has_majority && !is_forced_removal(change))
-        return err_set(err, EPERM,
-                       "only %zu of %zu nodes are reachable, which is no majority; if the others "
-                       "are lost for good, run `reghactl node remove NAME... --force`",
-                       reachable_count, node_count);
+        return err_set(
+            err, EPERM,
+            "only %zu of %zu nodes are reachable, so there is no majority; if the others are "
+            "lost for good, run `reghactl node remove NAME... --force`",
+            reachable_count, node_count);
     for (size_t i = 0; i < node_count; i++)
         if (!change->is_reachable[i] && !change->is_leaving[i])
-            return err_set(err, EPERM,
-                           "node %s is not reachable, and a change of the node list needs every "
-                           "node that stays; start it, let it join, or remove it",
-                           change->settings->nodes[i].name);
+            return err_set(
+                err, EPERM,
+                "node %s is not reachable, and a change of the node list needs all remaining "
+                "nodes; start that node, join it to the cluster, or remove it",
+                change->settings->nodes[i].name);
     if (!has_majority)
         wait_until_majority_is_lost(change->settings);
     return 0;
@@ -241,7 +243,8 @@ static int change_node_list(struct node_change *change, struct err *err)
 static int mark_leaving(struct node_change *change, int node, struct err *err)
 {
     if (node == change->settings->self_index)
-        return err_set(err, EPERM, "%s is this node; run the command on a node that stays",
+        return err_set(err, EPERM,
+                       "%s is this node; run the command on a node that stays in the cluster",
                        change->settings->nodes[node].name);
     change->is_leaving[node] = true;
     return 0;
@@ -301,7 +304,7 @@ static int replace_node(struct node_change *change, const char *address, struct 
         r = change_node_list(change, err);
     if (r < 0)
         return r;
-    fprintf(change->call->out, "Keep regha stopped on the machine that was %s until now.\n",
+    fprintf(change->call->out, "Keep regha stopped on the old machine that was node %s.\n",
             change->name);
     return admin_invite_nodes(change->call, change->name, err);
 }
@@ -333,7 +336,8 @@ static int rotate_keys(const struct node_change *change, struct err *err)
     }
     /* The other remaining nodes still have the former list. */
     if (call->is_forced && lacks_majority(change->settings)) {
-        fputs("Run the same command on each remaining node. The last one rotates the keys.\n",
+        fputs("Run the same command on each remaining node. The run on the last node rotates the "
+              "keys.\n",
               call->out);
         return 0;
     }

@@ -17,7 +17,7 @@
 #define FETCH_TIMEOUT_NS (30 * NS_PER_S)
 #define SEND_TIMEOUT_S   10 /* SO_SNDTIMEO, which also limits connect(). */
 #define REPLY_BYTES_MAX  (JOIN_FRAME_HEADER_BYTES_MAX + JOIN_FRAME_CIPHERTEXT_BYTES_MAX)
-#define NEW_TOKEN_HINT   "`reghactl node add NAME ADDRESS` on a member prints a new one"
+#define NEW_TOKEN_HINT   "for a new token, run `reghactl node add NAME ADDRESS` on a cluster node"
 
 /* Issuing and removing tickets. */
 

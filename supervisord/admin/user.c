@@ -67,10 +67,11 @@ static int load_login(struct login *login, struct err *err)
         return err_set(err, EINVAL, "%.150s contains NUL bytes: save it as UTF-8, not UTF-16",
                        path);
     if (!login->htpasswd && is_login_on(login) && is_regular_file(path))
-        return err_set(err, EPERM,
-                       "%.120s is not part of the cluster's configuration: name it in config.yml "
-                       "and not in local_files or the environment",
-                       path);
+        return err_set(
+            err, EPERM,
+            "%.120s is not part of the cluster's configuration: set its path in config.yml, not "
+            "in the environment, and remove it from local_files",
+            path);
     return 0;
 }
 

@@ -318,7 +318,7 @@ void bundle_agreement_resume_voting(struct agreement *agreement, uint64_t genera
                                     struct monotime now)
 {
     bundle_agreement_log(agreement, LOG_LEVEL_INFO, now,
-                         "this node can vote again, on generations after %llu",
+                         "this node can vote again on configuration changes, after generation %llu",
                          (unsigned long long)generation_floor);
     agreement->state.own_report.lacks_vote_record = false;
     agreement->state.own_report.highest_unvotable_generation = generation_floor;

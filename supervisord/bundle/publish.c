@@ -38,10 +38,11 @@ int bundle_publish_check_ready(const struct agreement *agreement, struct err *er
     if (state->has_save_failed)
         return err_set(err, EPERM, "%s", agreement->save_error_message);
     if (state->own_report.lacks_vote_record)
-        return err_set(err, EPERM,
-                       "this node has no record of its votes and needs all nodes to be "
-                       "reachable, but only %zu of %zu are; if a node is lost, see bundle forget",
-                       bundle_consensus_count_reachable_nodes(consensus), consensus->node_count);
+        return err_set(
+            err, EPERM,
+            "this node has no record of its votes on configuration changes, so all nodes must "
+            "be reachable (%zu of %zu are); if one is lost, run reghactl bundle forget",
+            bundle_consensus_count_reachable_nodes(consensus), consensus->node_count);
     if (state->is_proposing_version)
         return err_set(err, EBUSY, "generation %llu is being published",
                        (unsigned long long)state->proposal_ballot.version.generation);
@@ -57,7 +58,8 @@ static int check_can_publish(const struct agreement *agreement, struct err *err)
     const int r = bundle_publish_check_ready(agreement, err);
 
     if (r == 0 && undecided > 0)
-        return err_set(err, EAGAIN, "the vote on generation %llu is still in progress; try again",
+        return err_set(err, EAGAIN,
+                       "the vote on configuration generation %llu is still in progress; try again",
                        (unsigned long long)undecided);
     return r;
 }
@@ -88,7 +90,8 @@ static struct bundle_buffer *load_bundle_of_generation(const struct agreement *a
             return bundle_store_read_bundle(agreement->store.job.dir,
                                             bundle_status->history[i].digest, err);
     if (generation > 0)
-        err_set(err, ENOENT, "generation %llu is not stored on this node; see bundle history",
+        err_set(err, ENOENT,
+                "generation %llu is not stored on this node; see reghactl bundle history",
                 (unsigned long long)generation);
     else if (!agreement->local_bundle)
         err_set(err, ENOENT, "cannot read the registry's configuration files on this node");
@@ -175,17 +178,20 @@ static int resume_voting(struct agreement *agreement, uid_t uid, struct err *err
     const struct monotime now = monotime_now();
 
     if (!agreement->state.own_report.lacks_vote_record)
-        return err_set(err, EALREADY, "this node has a record of its votes and can already vote");
+        return err_set(
+            err, EALREADY,
+            "nothing to forget: this node has a record of its votes on configuration changes "
+            "and can already vote");
     if (agreement->replication->disabled_reason || agreement->state.has_save_failed)
         return err_set(err, EPERM, "%s", agreement->registry->bundle.replication_issue);
     const int r = check_majority_reachable(consensus, err);
     if (r < 0)
         return r;
-    bundle_agreement_log(agreement, LOG_LEVEL_WARNING, now,
-                         "uid %u allowed this node to vote without a record of its earlier "
-                         "votes; %zu of %zu nodes are reachable",
-                         (unsigned)uid, bundle_consensus_count_reachable_nodes(consensus),
-                         consensus->node_count);
+    bundle_agreement_log(
+        agreement, LOG_LEVEL_WARNING, now,
+        "uid %u allowed this node to vote on configuration changes without a record of its "
+        "earlier votes; %zu of %zu nodes are reachable",
+        (unsigned)uid, bundle_consensus_count_reachable_nodes(consensus), consensus->node_count);
     bundle_agreement_resume_voting(agreement,
                                    bundle_step_highest_generation(&agreement->state) +
                                        GENERATIONS_SKIPPED_AFTER_LOST_VOTES,

@@ -43,8 +43,8 @@ bool bundle_status_describe_lost_votes(const struct agreement *agreement, char *
             !consensus->reports[i].lacks_vote_record)
             continue;
         snprintf(message, size_bytes,
-                 "node %s has no record of its votes and cannot vote until all nodes are "
-                 "reachable; see bundle forget on that node",
+                 "node %s has no record of its votes on configuration changes; it needs all nodes "
+                 "reachable, or run reghactl bundle forget there",
                  agreement->replication->world->nodes[i]->settings.name);
         return true;
     }
@@ -77,8 +77,8 @@ static void describe_replication_problem(const struct agreement *agreement, char
                  replication->world->nodes[differing_node_index]->settings.name);
     else if (agreement->state.own_report.lacks_vote_record)
         snprintf(message, size_bytes,
-                 "this node has no record of its votes and cannot vote until "
-                 "it has reached all other nodes");
+                 "this node has no record of its votes on configuration changes and cannot vote "
+                 "until it has reached all other nodes");
     else
         (void)bundle_status_describe_lost_votes(agreement, message, size_bytes);
 }

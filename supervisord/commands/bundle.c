@@ -88,8 +88,8 @@ static int poll_config_publish_result(struct command_call *call)
                                    "cannot publish configuration generation %llu: %s", generation,
                                    publish_attempt->message);
     if (publish_attempt->has_skipped_trial)
-        fputs("automatic rollback is off for this configuration; to keep it on, publish "
-              "with reghactl bundle retry\n",
+        fputs("automatic rollback is off for this configuration; to publish with rollback, run "
+              "reghactl bundle retry\n",
               call->out);
     return command_call_finish(call, WORLD_COMMAND_DONE, "configuration generation %llu is current",
                                generation);

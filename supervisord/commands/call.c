@@ -39,7 +39,7 @@ int command_call_set_handover_progress(struct command_call *call, const struct w
         [HANDOVER_RELEASING_VIPS] = "releasing the VIPs",
         [HANDOVER_VERIFYING] = "verifying that the target node serves through the VIP",
         [HANDOVER_REVERTING] = "taking the VIPs back",
-        [HANDOVER_DRAINING] = "waiting for the registries on the original node to exit",
+        [HANDOVER_DRAINING] = "waiting for the registries on the previous Active node to exit",
         [HANDOVER_DONE] = "waiting for the target node to confirm the takeover",
         [HANDOVER_FAILED] = "waiting to retry the failed handover",
     };

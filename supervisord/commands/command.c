@@ -244,7 +244,7 @@ static int validate_and_dispatch_command(struct command_call *call)
     if (call->wants_json && definition->handler && definition->handler != command_gc_run &&
         definition->handler != command_gc_usage && definition->handler != command_gc_verify)
         return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
-                                   "-j works only with show, gc, usage and verify");
+                                   "-j works only with the commands show, gc, usage and verify");
     return definition->handler ? definition->handler(call) : command_table_run_show_command(call);
 }
 

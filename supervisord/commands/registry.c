@@ -139,6 +139,6 @@ int command_registry_clear_failures(struct command_call *call)
     return command_call_finish(call, WORLD_COMMAND_DONE,
                                "the registry failures of this node are cleared%s",
                                operator_is_paused(&core->world.overrides, core->world.wall_ns)
-                                   ? "; its health is evaluated again after the pause"
+                                   ? "; the registry's health is evaluated again after the pause"
                                    : "");
 }

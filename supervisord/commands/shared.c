@@ -145,7 +145,7 @@ int command_shared_run(struct command_call *call)
         bundle_shared_write_outcome(replication, call->out);
     } else {
         return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
-                                   "unknown action for bundle admin");
+                                   "unknown action for reghactl bundle admin");
     }
     return WORLD_COMMAND_DONE;
 }

@@ -340,7 +340,7 @@ static int report_handover_done(struct command_call *call, const struct world_ro
         call->arguments[0], format_sync_group_suffix(world, router, group), target_name, duration,
         router->handover.is_successor_verified
             ? "verified by a request through the VIP"
-            : "reported by that node, not verified through the VIP");
+            : "reported by the target node, not verified through the VIP");
 }
 
 static int poll_handover_progress(struct command_call *call)

@@ -138,9 +138,8 @@ static void warn_if_store_unit_not_ordered(const char *pid, FILE *err)
         !shutdown_order_parse_cgroup_unit(line, unit) || is_drain_service_ordered_after(unit))
         return;
     fprintf(err,
-            "warning: %s runs on this node as %s, and a shutdown may stop it before the "
-            "node is drained: add that unit to After= in regha-drain.service; see UNITS "
-            "in reghad(8)\n",
+            "warning: %s runs on this node as %s, and a shutdown might stop it before the node is "
+            "drained: add that unit to After= in regha-drain.service; see UNITS in reghad(8)\n",
             store->product, unit);
 }
 

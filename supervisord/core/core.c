@@ -206,10 +206,11 @@ void core_recompute_default_settings(struct core *core, struct monotime now)
         read_settings(core, core->world.settings->config_text_hash, errors.out, &settings);
     fclose(errors.out);
     if (r == -ESTALE) {
-        log_defaults_update_postponed(core,
-                                      "derived defaults are out of date, but regha.conf was also "
-                                      "edited; reload to apply both changes",
-                                      now);
+        log_defaults_update_postponed(
+            core,
+            "derived defaults are out of date, but regha.conf was also edited; run reghactl "
+            "reload to apply both changes",
+            now);
     } else if (r < 0) {
         log_defaults_update_postponed(core, errors.text, now);
         save_reload_errors(&core->world.reload_stats, &errors);

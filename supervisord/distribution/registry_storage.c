@@ -278,7 +278,7 @@ static void extract_redis(const struct extraction_context *context,
                    redis->user, sizeof(redis->user)}};
 
     for (size_t i = 0; i < ARRAY_SIZE(fields); i++)
-        copy_value(context, "a value in redis",
+        copy_value(context, "a value in the redis section",
                    registry_validator_get_string(validator, fields[i].setting_id), fields[i].field,
                    fields[i].size_bytes);
     snprintf(redis->database, sizeof(redis->database), "%lld",

@@ -54,11 +54,11 @@ static const struct {
     const char *option, *risk;
 } required_options[] = {
     {EFFECT_HOST_NETWORK, "--network host",
-     "the storage address may reach a different server inside the container"},
+     "the storage address might reach a different server inside the container"},
     {EFFECT_NO_IMAGE_VARIABLES, "--unsetenv-all",
-     "the image's environment variables may select different storage"},
+     "the image's environment variables might select different storage"},
     {EFFECT_NO_IMAGE_VOLUMES, "--image-volume ignore",
-     "the image's volumes may hide the storage directory"},
+     "the image's volumes might hide the storage directory"},
 };
 
 struct parser {
@@ -94,8 +94,11 @@ static int add_variable(struct parser *parser, const char *value, struct err *er
     else if (is_readonly_variable || memchr(value, '*', name_length) ||
              (variable && registry_environment_add(&parser->container->environment, variable) !=
                               REGISTRY_ENVIRONMENT_OK))
-        return err_set(err, ENOTSUP, "--env %.*s is repeated, reserved or not a plain name",
-                       (int)MIN(name_length, 64), value);
+        return err_set(
+            err, ENOTSUP,
+            "--env %.*s is given twice, is reserved for regha, or is not a plain name of a "
+            "variable",
+            (int)MIN(name_length, 64), value);
     return 0;
 }
 
@@ -106,8 +109,11 @@ static int add_volume(struct gc_container *container, const char *value, struct 
     /* gc_container_check_path() compares targets as strings. */
     if (!separator || separator[1] != '/' || strstr(separator, "//") || strstr(separator, "/./") ||
         strstr(separator, "/..") || container->volume_count == ARRAY_SIZE(container->volumes))
-        return err_set(err, ENOTSUP, "--volume %.100s is not SOURCE:TARGET with a plain target",
-                       value);
+        return err_set(
+            err, ENOTSUP,
+            "--volume %.100s is not SOURCE:TARGET with a plain target path (absolute, without . "
+            "or ..)",
+            value);
     container->volumes[container->volume_count++] = value;
     return 0;
 }
@@ -187,7 +193,10 @@ int gc_container_parse(const char *const *arguments, const char *const *environm
 
     if (find_variable(environment, "CONTAINER_HOST") ||
         find_variable(environment, "CONTAINER_CONNECTION"))
-        return err_set(err, ENOTSUP, "the container may run on another machine");
+        return err_set(
+            err, ENOTSUP,
+            "CONTAINER_HOST or CONTAINER_CONNECTION is set, so the container might run on "
+            "another machine");
     int r = parse_options(&parser, err);
     if (r < 0)
         return r;
@@ -252,7 +261,7 @@ int gc_container_check_resolver(const struct gc_container *container, struct err
                 !is_same_path(volume.source, volume.target))
                 return err_set(
                     err, ENOTSUP,
-                    "--volume %.80s replaces %s, so host names may resolve differently in the "
+                    "--volume %.80s replaces %s, so host names might resolve differently in the "
                     "container",
                     container->volumes[i], paths[j]);
     }
@@ -282,6 +291,8 @@ int gc_container_check_path(const struct gc_container *container, const char *pa
                            container->volumes[i], path);
         is_mounted |= is_same_or_below(wanted, volume.target);
     }
-    return is_mounted ? 0
-                      : err_set(err, ENOTSUP, "no --volume mounts %.120s at the same path", path);
+    return is_mounted
+               ? 0
+               : err_set(err, ENOTSUP,
+                         "no --volume mounts %.120s at the same path in the container", path);
 }

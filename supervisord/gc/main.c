@@ -106,9 +106,10 @@ static int read_registry_storage_config(int argc, char **argv, struct registry_s
     if (program && strcmp(basename(program), "podman") == 0)
         return read_container_storage_config(argv, ret_storage, err);
     if (argc != 3 || strcmp(argv[1], "serve") != 0)
-        return err_set(err, ENOTSUP,
-                       "cannot determine the registry's storage, because its command is neither "
-                       "PROGRAM serve FILE nor podman");
+        return err_set(
+            err, ENOTSUP,
+            "cannot determine the registry's storage, because its command is neither \"PROGRAM "
+            "serve FILE\" nor podman");
     return read_storage_config(argv[2], (const char *const *)environ,
                                program ? registry_binary_detect_major_version(program) : 0,
                                ret_storage, err);

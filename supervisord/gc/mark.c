@@ -630,8 +630,9 @@ int gc_mark_scan_all(struct gc_mark_state *mark)
         r = check_root_directory_not_hidden(mark);
     mark->use_recursive_listing = is_recursive_list_cheaper(mark);
     if (r == 0 && mark->blob_count > 0 && mark->link_count == 0 && !mark->unsafe_objects)
-        return err_set(mark->store->err, EPROTO,
-                       "the storage lists blobs but no repository, so part of it may be missing");
+        return err_set(
+            mark->store->err, EPROTO,
+            "the storage lists blobs but no repository, so part of the data might be missing");
     return r < 0 ? r : gc_mark_read_manifests(mark);
 }
 

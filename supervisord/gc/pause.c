@@ -99,10 +99,11 @@ int gc_pause_fail_timeout(const struct gc_run *gc_run)
 {
     if (gc_run->job->readonly)
         return err_set(gc_run->err, EIO, "the storage did not respond in time");
-    return err_set(gc_run->err, EAGAIN,
-                   "cannot list the manifests within a pause of %lld ms; raise gc.closed, or "
-                   "use --readonly",
-                   (long long)(gc_run->job->settings.registry_pause_duration_ns / NS_PER_MS));
+    return err_set(
+        gc_run->err, EAGAIN,
+        "cannot list the manifests within a pause of %lld ms; raise gc.closed in regha.conf, or "
+        "run gc with --readonly",
+        (long long)(gc_run->job->settings.registry_pause_duration_ns / NS_PER_MS));
 }
 
 static struct monotime get_self_kill_time(struct monotime end)
@@ -322,7 +323,8 @@ int gc_pause_acquire_lock(struct gc_run *gc_run)
         !job->settings.has_consistent_listing)
         return err_set(
             gc_run->err, ENOTSUP,
-            "%s lists consistently only in its consistent mode; if all its nodes use that mode, set store.consistent = true in regha.conf; see regha-gc(8)",
+            "%s returns reliable listings only in its consistent mode; if all its nodes use "
+            "that mode, set store.consistent = true in regha.conf; see regha-gc(8)",
             store->kind->product);
     if (store->kind->listing == STORE_LISTING_NOT_GUARANTEED &&
         !job->settings.has_consistent_listing)

@@ -90,13 +90,14 @@ static int announce_blob(struct gc_run *gc_run, const struct gc_blob *blob)
 
     for (const struct gc_link_file *link = blob->links; link && r == 0; link = link->next)
         r = link->is_damaged
-                ? gc_pause_send_removal(gc_run, link->key, blob, "only its damaged link")
+                ? gc_pause_send_removal(gc_run, link->key, blob,
+                                        "only the damaged link file is removed, not the blob")
                 : 0;
     if (r < 0 || !is_corrupt(blob))
         return r;
     gc_run->report->deleted.blobs++;
     gc_run->report->deleted.bytes += blob->size_bytes;
-    return gc_pause_send_removal(gc_run, "", blob, "its data does not match its digest");
+    return gc_pause_send_removal(gc_run, "", blob, "the blob's data does not match its digest");
 }
 
 /* The intact links of a corrupt blob stay, so that one push heals all repositories that use it. */

@@ -200,10 +200,11 @@ static void warn_of_risky_expiry(struct gc_run *gc_run, bool has_reset_timestamp
         expired_count += gc_plan_is_expired_tag(tag) && !tag->signed_blob;
     }
     if (has_reset_timestamps)
-        snprintf(report->retention_warning, sizeof(report->retention_warning),
-                 "copying the storage seems to have reset the tags' timestamps, so the %llu "
-                 "expired tags may not be the oldest",
-                 expired_count);
+        snprintf(
+            report->retention_warning, sizeof(report->retention_warning),
+            "copying the storage seems to have reset the tags' timestamps, so the %llu expired "
+            "tags might not be the oldest",
+            expired_count);
     else if (2 * expired_count > tag_count)
         snprintf(report->retention_warning, sizeof(report->retention_warning),
                  "%llu of all %llu tags would be removed", expired_count, tag_count);

@@ -43,11 +43,11 @@ int gc_sweep_announce_tag(struct gc_run *gc_run, const struct gc_tag *tag)
     struct gc_storage_problem problem;
 
     if (tag->current_link.repository->is_being_deleted)
-        snprintf(reason, sizeof(reason), "its repository is deleted");
+        snprintf(reason, sizeof(reason), "the tag's repository is deleted");
     else if (is_dangling || gc_run->job->task == GC_TASK_VERIFY)
-        snprintf(reason, sizeof(reason), "its manifest is lost");
+        snprintf(reason, sizeof(reason), "the tag's manifest is lost");
     else if (tag->is_signature)
-        snprintf(reason, sizeof(reason), "the signed image is deleted");
+        snprintf(reason, sizeof(reason), "the tag is a signature, and the signed image is deleted");
     else
         gc_retention_explain(&gc_run->job->settings, tag, reason, sizeof(reason));
     gc_run->report->removed_tag_count++;
@@ -55,8 +55,9 @@ int gc_sweep_announce_tag(struct gc_run *gc_run, const struct gc_tag *tag)
     if (r < 0 || !is_dangling || gc_run->job->task != GC_TASK_COLLECT)
         return r;
     gc_problem_describe_dangling_tag(tag,
-                                     gc_run->job->dry_run ? "none needed, the tag would be removed"
-                                                          : "none needed, the tag was removed",
+                                     gc_run->job->dry_run
+                                         ? "no action needed, the tag would be removed"
+                                         : "no action needed, the tag was removed",
                                      &problem);
     return gc_pause_send_problem(gc_run, &problem);
 }

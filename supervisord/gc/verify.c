@@ -15,7 +15,7 @@
 
 #define REMEDY_PUSH   "push the image again"
 #define REMEDY_REPAIR "run reghactl verify --repair, then push the image again"
-#define REMEDY_READ   "check the storage, and verify again"
+#define REMEDY_READ   "check the storage, and run reghactl verify again"
 
 enum defect {
     DEFECT_NONE,
@@ -33,14 +33,14 @@ enum defect {
 static const struct {
     const char *text, *remedy;
 } defect_texts[] = {
-    [DEFECT_TAG_LINK] = {"the tag's link is missing or contains no digest", REMEDY_PUSH},
+    [DEFECT_TAG_LINK] = {"the tag's link file is missing or contains no digest", REMEDY_PUSH},
     [DEFECT_MISSING_DATA] = {"is missing", REMEDY_REPAIR},
     [DEFECT_CORRUPT_DATA] = {"does not match its digest", REMEDY_REPAIR},
     [DEFECT_UNREADABLE_DATA] = {"cannot be read", REMEDY_READ},
     [DEFECT_WRONG_SIZE] = {"differs in size from what the manifest declares", "rebuild the image"},
     [DEFECT_INVALID_MANIFEST] = {"is not a valid manifest", "rebuild the image"},
     [DEFECT_MISSING_LINK] = {"is not linked in this repository", REMEDY_REPAIR},
-    [DEFECT_DAMAGED_LINK] = {"has a damaged link in this repository", REMEDY_REPAIR},
+    [DEFECT_DAMAGED_LINK] = {"has a damaged link file in this repository", REMEDY_REPAIR},
     [DEFECT_UNREADABLE_LINK] = {"has a link that cannot be read", REMEDY_READ},
 };
 

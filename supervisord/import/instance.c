@@ -122,8 +122,8 @@ static void parse_address_line(struct import_source_file *source,
     if (!is_excluded && router->family != address.family) {
         import_rule_add_diag(
             source, IMPORT_DIAG_NEEDS_REVIEW, line,
-            "ignored, as in keepalived, because its family differs from the instance's "
-            "first address; add it to addresses after the migration");
+            "ignored, as in keepalived, because its family differs from the instance's first "
+            "address; add it to the addresses list in regha.conf after the migration");
         return;
     }
     struct import_list *const list = is_excluded ? &router->excluded_addresses : &router->addresses;
@@ -525,8 +525,8 @@ static const struct import_keyword_rule instance_rules[] = {
      .reason = "not supported; regha always replies to a lower-priority advertisement at "
                "once (RFC 9568 section 6.4.3)"},
     {"higher_prio_send_advert",
-     .reason = "not needed; regha always does this, so that the winner sends the last "
-               "gratuitous ARP"},
+     .reason = "not needed; regha always sends this advertisement, so that the election's winner "
+               "sends the last gratuitous ARP"},
     {"strict_mode", .handler = parse_strict_mode_statement,
      .reason = "not needed; regha follows RFC 9568, and always accepts traffic to the VIPs"},
     {"accept", .reason = "always"},

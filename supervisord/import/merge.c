@@ -189,9 +189,9 @@ static void warn_if_peer_not_in_all_instances(const struct import_source_file *s
     if (other != NULL)
         import_diag_add(
             source->diags, IMPORT_DIAG_NEEDS_REVIEW, peer->loc, peer->text,
-            "is a peer of only some instances, but in regha every node runs all virtual "
-            "routers; if this is a second address of another node, move it to that "
-            "node's addresses");
+            "is a unicast peer of only some instances, but in regha every node runs all virtual "
+            "routers; if this is a second address of another node, move it to that node's "
+            "addresses");
 }
 
 /* Adds nodes that appear only as unicast peers, for which only an address is known. */
@@ -485,7 +485,7 @@ static void warn_if_priorities_collide(struct merge_state *merge_state,
                 import_diag_add(
                     merge_state->diags, IMPORT_DIAG_NEEDS_REVIEW, b->priority.loc, b->original_name,
                     "two nodes had different priorities in keepalived but now have the same; "
-                    "assign priorities from 9 to 254 in the original order");
+                    "assign priorities from 9 to 254 that keep the nodes' original order");
 }
 
 /*

@@ -79,7 +79,7 @@ void import_notify_handle_statement(struct import_source_file *source,
     if (is_vrrp_state_name(import_tree_get_token(statement, 2))) {
         import_rule_add_diag(
             source, IMPORT_DIAG_INVALID_INPUT, statement,
-            "ignored, as in keepalived, because the second word must be an existing "
+            "ignored, as in keepalived, because the second word on the line must be an existing "
             "user; put a command with arguments in quotes");
         return;
     }

@@ -28,8 +28,8 @@ static void apply_default_priority(struct import_source_file *source, struct imp
     if (router->is_initial_state_master)
         import_rule_add_diag(
             source, IMPORT_DIAG_SETTING_CHANGED, instance,
-            "imported with priority 254; keepalived gives \"state MASTER\" without a "
-            "priority 255, which marks the address owner; set 255 if you want that");
+            "imported with priority 254; keepalived uses 255 (the address owner) for \"state "
+            "MASTER\" without a priority; set 255 to keep that");
 }
 
 /* Fills in missing values from global_defs, or else from keepalived's defaults. */
@@ -95,7 +95,8 @@ static void report_excluded_addresses(struct import_source_file *source,
             source->diags, IMPORT_DIAG_NEEDS_REVIEW, item->loc, item->text,
             (strchr(item->text, ':') != NULL) != router->has_ipv6
                 ? "this excluded address is not imported, because a keepalived instance "
-                  "advertises only one address family; add it to addresses after the migration"
+                  "advertises only one address family; add it to the addresses list in "
+                  "regha.conf after the migration"
                 : "this excluded address is not imported, because regha advertises all VIPs "
                   "and keepalived would drop those advertisements; move it to "
                   "virtual_ipaddress in every keepalived.conf, or add it after the migration");
@@ -164,8 +165,8 @@ static void check_instance_settings(struct import_source_file *source, struct im
     if (password->text != NULL && is_strict) {
         import_rule_add_diag(
             source, IMPORT_DIAG_SETTING_DROPPED, instance,
-            "the password is ignored, because keepalived 2 sends none in strict mode; if "
-            "yours does, \"reghactl show errors\" counts authentication errors");
+            "the password is ignored, because keepalived 2 sends none in strict mode; if your "
+            "keepalived does send one, \"reghactl show errors\" counts authentication errors");
         password->text = NULL;
     }
     check_preempt_conflicts(source, router, instance, is_strict);

@@ -206,7 +206,7 @@ void import_rule_handle_multicast_group(struct import_source_file *source,
     if (token != NULL && strcmp(token, "224.0.0.18") != 0 && strcmp(token, "ff02::12") != 0)
         import_rule_add_diag(
             source, IMPORT_DIAG_NEEDS_REVIEW, statement,
-            "regha always uses the multicast group 224.0.0.18 or ff02::12: change it in "
+            "regha always uses the multicast group 224.0.0.18 or ff02::12: set that group in "
             "every keepalived.conf before you migrate");
 }
 

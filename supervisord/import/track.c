@@ -351,9 +351,10 @@ static void warn_weight_unsupported(struct import_source_file *source,
 static void warn_reverse_weight_unsupported(struct import_source_file *source,
                                             const struct import_statement *statement)
 {
-    import_rule_add_diag(source, IMPORT_DIAG_NEEDS_REVIEW, statement,
-                         "reverse is not supported, so the probe was not added to requires; use a "
-                         "script that inverts the exit status");
+    import_rule_add_diag(
+        source, IMPORT_DIAG_NEEDS_REVIEW, statement,
+        "reverse is not supported, so the probe was not added to the requires list; use a "
+        "script that inverts the exit status");
 }
 
 static void parse_weight_statement(struct import_source_file *source,
@@ -434,12 +435,14 @@ static const struct import_keyword_rule track_process_rules[] = {
      .reason = "imported as pgrep -x, which matches only the process name; use pgrep -f to "
                "match arguments"},
     {"delay", .diag_kind = IMPORT_DIAG_SETTING_CHANGED,
-     .reason = "the process is checked every second; adjust the probe's rise and fall for a "
-               "delay"},
+     .reason = "the process is checked every second; adjust the probe's rise and fall to delay its "
+               "reaction"},
     {"fork_delay", .diag_kind = IMPORT_DIAG_SETTING_CHANGED,
-     .reason = "the process is checked every second; adjust the probe's rise for a delay"},
+     .reason =
+         "the process is checked every second; adjust the probe's rise to delay its reaction"},
     {"terminate_delay", .diag_kind = IMPORT_DIAG_SETTING_CHANGED,
-     .reason = "the process is checked every second; adjust the probe's fall for a delay"},
+     .reason =
+         "the process is checked every second; adjust the probe's fall to delay its reaction"},
     {.keyword = NULL},
 };
 

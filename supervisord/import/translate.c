@@ -18,7 +18,8 @@
  */
 
 #define ROOT_PRIVILEGES_WARNING                                                                    \
-    "it ran as root, and can no longer signal other users' processes, read root-only "             \
+    "the script ran as root under keepalived, and can no longer signal other users' processes, "   \
+    "read root-only "                                                                              \
     "files or change the host"
 
 static bool is_in_directory(const char *path, const char *dir)
@@ -30,7 +31,7 @@ static bool is_in_directory(const char *path, const char *dir)
 static const char *find_script_path_error(const char *path)
 {
     if (is_in_directory(path, "/root/"))
-        return "that user cannot access /root, so move the script";
+        return "hook_user cannot access /root, so move the script";
     if (is_in_directory(path, "/tmp/") || is_in_directory(path, "/var/tmp/"))
         return "regha-launcher has a private /tmp, so move the script";
     return NULL;
@@ -143,16 +144,18 @@ static void parse_sync_group_members_statement(struct import_source_file *source
 static const struct import_keyword_rule sync_group_rules[] = {
     {"group", .handler = parse_sync_group_members_statement, .requires_block = true},
     {"track_interface", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW, .requires_block = true,
-     .reason = "move this to a member instance; a member's required probes apply to the "
-               "whole group"},
+     .reason =
+         "move this setting to an instance in the sync group; a member's required probes apply "
+         "to the whole group"},
     {"track_script track_process", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW, .requires_block = true,
-     .reason = "add the probe to requires of a member; it then applies to the whole group"},
+     .reason = "add the probe to the requires list of one virtual router in the group; it then "
+               "applies to the whole group"},
     {"track_file track_bfd", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW, .requires_block = true,
-     .reason = "file tracking and BFD are not supported; add a probe to requires of a "
-               "member instead"},
+     .reason = "file tracking and BFD are not supported; add a probe to the requires list of a "
+               "virtual router in the group instead"},
     {"notify*", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW,
-     .reason = "sync groups have no hooks; use on_transition of a member, which gets "
-               "INSTANCE and the member's name instead of GROUP"},
+     .reason = "sync groups have no hooks; set on_transition on a member, whose hook gets the "
+               "arguments INSTANCE and the member's name instead of GROUP"},
     {"smtp_alert", .reason = "regha sends no email; use the included Prometheus alert rules"},
     {"global_tracking",
      .reason = "not needed; a member's required probes always apply to the whole group"},
@@ -232,9 +235,9 @@ static void parse_vrrp_strict_statement(struct import_source_file *source,
     if (!import_token_is_true_value(import_tree_get_token(statement, 1)))
         import_rule_add_diag(
             source, IMPORT_DIAG_NEEDS_REVIEW, statement,
-            "treated as on, as in keepalived 2.2.7, so no password is sent; keepalived "
-            "2.3.0 and later treat it as off: for those, delete the line and import "
-            "again, otherwise write vrrp_strict without a value");
+            "treated as on, as in keepalived 2.2.7, so no password is sent. With keepalived "
+            "2.3.0 or later, which treats it as off, delete the line and import again; with an "
+            "older one, write vrrp_strict without a value");
 }
 
 #define DIAG_LVS_UNSUPPORTED                                                                       \
@@ -244,7 +247,7 @@ static void parse_vrrp_strict_statement(struct import_source_file *source,
     "all scripts run as hook_user (default regha-hook), never as root"
 
 static const struct import_keyword_rule global_defs_rules[] = {
-    {"router_id", .reason = "not needed; regha identifies a machine by its name in nodes"},
+    {"router_id", .reason = "not needed; regha identifies a machine by its name in the nodes list"},
     {"vrrp_version", .parse_value = import_rule_read_vrrp_version,
      .setting = IMPORT_SETTING_VRRP_VERSION},
     {"vrrp_garp_master_repeat", .parse_value = read_garp_repeat,
@@ -270,14 +273,15 @@ static const struct import_keyword_rule global_defs_rules[] = {
     {"vrrp_skip_check_adv_addr",
      .reason = "not needed; regha always compares the advertised addresses"},
     {"vrrp_check_unicast_src",
-     .reason = "not needed; regha always accepts advertisements only from addresses in "
-               "nodes and foreign"},
+     .reason =
+         "not needed; regha always accepts advertisements only from addresses in the nodes and "
+         "foreign lists"},
     {"vrrp_lower_prio_no_advert",
      .reason = "not supported; regha always replies to a lower-priority advertisement at "
                "once (RFC 9568 section 6.4.3)"},
     {"vrrp_higher_prio_send_advert",
-     .reason = "not needed; regha always does this, so that the winner sends the last "
-               "gratuitous ARP"},
+     .reason = "not needed; regha always sends this advertisement, so that the election's winner "
+               "sends the last gratuitous ARP"},
     {"vrrp_down_timer_adverts", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW,
      .reason = "regha always waits for 3 missed advertisements (RFC 9568 section 6.1): set "
                "3 in every keepalived.conf before you migrate"},
@@ -311,7 +315,8 @@ static const struct import_keyword_rule global_defs_rules[] = {
     {"json_*", .reason = "use reghactl -j show or /api/v1/status for JSON output"},
     {"reload_*", .reason = "not needed; regha always validates the configuration before a reload"},
     {"startup_script*", .reason = "use a systemd unit that starts before reghad.service instead"},
-    {"shutdown_script*", .reason = "use a systemd unit instead"},
+    {"shutdown_script*",
+     .reason = "shutdown scripts are not supported; use a systemd unit instead"},
     {"lvs_* checker_*", .reason = DIAG_LVS_UNSUPPORTED},
     {"bfd_*",
      .reason = "BFD is not supported; use a short advert_interval for fast failure detection"},
@@ -348,8 +353,9 @@ static const struct import_keyword_rule top_level_rules[] = {
                              "advertisements automatically"},
     {"linkbeat_*", .reason = "not needed; regha gets link changes from the kernel"},
     {"interface_up_down_delays", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW,
-     .reason = "set link_delay of the virtual routers on that interface to the up delay; a "
-               "down delay is not supported"},
+     .reason =
+         "to keep the up delay, set link_delay on the virtual routers of that interface; a down "
+         "delay is not supported"},
     {"net_namespace*", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW,
      .reason = "set NetworkNamespacePath= in regha's systemd units, or use a container"},
     {"instance", .diag_kind = IMPORT_DIAG_NEEDS_REVIEW,
@@ -398,8 +404,8 @@ static void report_nested_blocks(struct import_source_file *source,
         else if (block->parent != NULL)
             import_rule_add_diag(
                 source, IMPORT_DIAG_INVALID_INPUT, statement,
-                "not imported, because it is inside another block, although keepalived reads "
-                "it if that block is unknown; move it to the top level and import again");
+                "not imported, because it is inside another block (keepalived does read it "
+                "inside an unknown block); move it to the top level and import again");
     }
 }
 

@@ -120,10 +120,11 @@ const char *bundle_consensus_vote_description(enum bundle_consensus_vote vote)
         [BUNDLE_CONSENSUS_VOTE_CONFLICT] =
             "rejected, because a different bundle has this generation number",
         [BUNDLE_CONSENSUS_VOTE_HISTORY_LOST] =
-            "cannot vote without a vote record until all nodes are reachable",
+            "the node has no record of earlier votes and cannot vote until all nodes are reachable",
         [BUNDLE_CONSENSUS_VOTE_NODE_LIST_DIFFERS] = "rejected, because the node lists differ",
         [BUNDLE_CONSENSUS_VOTE_STALE_PROPOSAL] =
-            "rejected, because the proposer has not yet seen that the voter lost its state",
+            "rejected, because the publishing node has not yet seen that the voting node lost "
+            "its state file",
     };
 
     assert(vote < BUNDLE_CONSENSUS_VOTE_COUNT);

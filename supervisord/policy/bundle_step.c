@@ -206,17 +206,19 @@ static const char *get_publish_delay_reason(const struct bundle_step_state *stat
     if (!bundle_consensus_is_auto_publisher(&state->consensus))
         return NULL;
     if (bundle_trial_has_failed(&state->own_report, state->unpublished_files_digest))
-        return "all nodes have files with which the registry failed before; see bundle publish";
+        return "all nodes have files with which the registry failed before; to use them anyway, "
+               "run reghactl bundle publish";
     if (is_same_text(state->unpublished_files_digest,
                      state->own_report.superseded_config_files_digest))
-        return "all nodes have the same files, but a different bundle was "
-               "published after them; see bundle publish";
+        return "all nodes have the same files, but a different bundle was published after them; "
+               "to use the files, run reghactl bundle publish";
     /*
      * Do not publish invalid files, because the running registries would be restarted with a
      * configuration that cannot start.
      */
     if (!is_first_bundle && inputs->has_config_error)
-        return "all nodes have the same new files, but the files are invalid; see bundle publish";
+        return "all nodes have the same new files, but the files are invalid, so they are not "
+               "published automatically";
     return inputs->is_paused
                ? "all nodes have the same new files, which will be published after reghactl resume"
                : NULL;

@@ -760,7 +760,7 @@ const char *failover_reason_text(enum failover_reason cause)
         [FAILOVER_REASON_MAINTENANCE] = "in maintenance",
         [FAILOVER_REASON_HANDING_OVER] = "handing the VIP over to another node",
         [FAILOVER_REASON_PEER_HANDOVER] = "a handover between other nodes is in progress",
-        [FAILOVER_REASON_DEPENDENCY_FAILED] = "the storage fails and no other node can serve",
+        [FAILOVER_REASON_DEPENDENCY_FAILED] = "the storage is failing and no other node can serve",
     };
     return texts[cause];
 }

@@ -350,7 +350,8 @@ const char *lb_outlier_cause_text(enum lb_outlier_cause cause)
 
     return cause < LB_OUTLIER_CAUSE_COUNT
                ? texts[cause]
-               : "a node with a newer release ejected the node as an outlier";
+               : "the node was ejected as an outlier for a reason that only a newer regha "
+                 "release knows";
 }
 
 const char *lb_outlier_suspension_text(enum lb_suspension_cause cause)
@@ -364,5 +365,5 @@ const char *lb_outlier_suspension_text(enum lb_suspension_cause cause)
     };
 
     return cause < LB_SUSPENSION_CAUSE_COUNT ? texts[cause]
-                                             : "the cause is known only to a newer release";
+                                             : "the cause is known only to a newer regha release";
 }

@@ -69,7 +69,7 @@ const struct config_key settings_keys_for_probe[] = {
      CONFIG_KEY_DEFAULT_DESCRIPTION("\"GET\" for an http or s3 probe"), CONFIG_KEY_OMIT_IF_UNSET,
      CONFIG_KEY_HELP("the request method of an http or s3 probe")},
     {"host", CONFIG_KEY_TEXT(probe_params, host_header),
-     CONFIG_KEY_DEFAULT_DESCRIPTION("the host in url"), CONFIG_KEY_OMIT_IF_UNSET,
+     CONFIG_KEY_DEFAULT_DESCRIPTION("the host name in the probe's url"), CONFIG_KEY_OMIT_IF_UNSET,
      CONFIG_KEY_HELP("the Host header that an http probe sends")},
     {"header", CONFIG_KEY_TEXT(probe_params, expected.header),
      CONFIG_KEY_DEFAULT_DESCRIPTION("none"), CONFIG_KEY_OMIT_IF_UNSET,
@@ -140,10 +140,10 @@ const struct config_key settings_keys_for_probe[] = {
      CONFIG_KEY_OMIT_IF_UNSET,
      CONFIG_KEY_HELP("the PEM file with the probe's client certificate and its chain")},
     {"key_file", CONFIG_KEY_PATH(probe_params, key_file),
-     CONFIG_KEY_DEFAULT_DESCRIPTION("the key in cert_file"), CONFIG_KEY_OMIT_IF_UNSET,
+     CONFIG_KEY_DEFAULT_DESCRIPTION("the private key inside cert_file"), CONFIG_KEY_OMIT_IF_UNSET,
      CONFIG_KEY_HELP("the file with the private key of the client certificate")},
     {"server_name", CONFIG_KEY_NAME(probe_params, server_name),
-     CONFIG_KEY_DEFAULT_DESCRIPTION("the host in url"), CONFIG_KEY_OMIT_IF_UNSET,
+     CONFIG_KEY_DEFAULT_DESCRIPTION("the host name in the probe's url"), CONFIG_KEY_OMIT_IF_UNSET,
      CONFIG_KEY_HELP("the TLS server name that the probe sends and requires in the certificate")},
     {"tls_verify", CONFIG_KEY_BOOL(probe_params, tls_verify), CONFIG_KEY_DEFAULT("true"),
      CONFIG_KEY_HELP("whether the probe verifies the server's TLS certificate")},
@@ -313,7 +313,7 @@ static const struct config_key registry_config_keys[] = {
                                CONFIG_KEY_MAX_LENGTH(settings_registry, params.name) -
                                    READ_PROBE_NAME_SUFFIX_LENGTH),
      CONFIG_KEY_DEFAULT_DESCRIPTION(
-         "registry for the first entry, then registry2, registry3 and so on"),
+         "\"registry\" for the first entry, then \"registry2\", \"registry3\" and so on"),
      CONFIG_KEY_HELP("the name that identifies the registry in commands and metrics")},
     {"config", CONFIG_KEY_PATH(settings_registry, params.config_path), CONFIG_KEY_REQUIRED,
      CONFIG_KEY_HELP(
@@ -526,7 +526,7 @@ static const struct config_key lb_port_keys[] = {
 
 static const struct config_key router_config_keys[] = {
     {"name", CONFIG_KEY_NAME(settings_router, params.name),
-     CONFIG_KEY_DEFAULT_DESCRIPTION("vr followed by the VRID, such as vr51"),
+     CONFIG_KEY_DEFAULT_DESCRIPTION("\"vr\" followed by the VRID, such as \"vr51\""),
      CONFIG_KEY_HELP("the name that identifies the virtual router in commands and metrics")},
     {"vrid", CONFIG_KEY_INT(settings_router, params.vrid), CONFIG_KEY_RANGE(1, 255),
      CONFIG_KEY_REQUIRED,
@@ -552,7 +552,8 @@ static const struct config_key router_config_keys[] = {
      CONFIG_KEY_GROUP_LIST(settings_router, priorities, priority_count, settings_priority_override,
                            priority_config_keys),
      CONFIG_KEY_LIST_LENGTH(0, SETTINGS_NODES_MAX),
-     CONFIG_KEY_DEFAULT_DESCRIPTION("the priorities in nodes"), CONFIG_KEY_OMIT_IF_UNSET,
+     CONFIG_KEY_DEFAULT_DESCRIPTION("each node's priority in the nodes list"),
+     CONFIG_KEY_OMIT_IF_UNSET,
      CONFIG_KEY_HELP("the node priorities that override nodes.priority for this virtual router")},
     {"preempt", CONFIG_KEY_BOOL(settings_router, params.preempt), CONFIG_KEY_DEFAULT("false"),
      CONFIG_KEY_HELP(
@@ -603,7 +604,7 @@ static const struct config_key router_config_keys[] = {
      CONFIG_KEY_LIST_LENGTH(0, SETTINGS_REQUIRED_PROBES_MAX),
      CONFIG_KEY_RANGE(1, PROBE_NAME_BYTES - 1),
      CONFIG_KEY_DEFAULT_DESCRIPTION(
-         "the read probes of the registries that follow this virtual router"),
+         "the read probes of the registries that use this virtual router"),
      CONFIG_KEY_HELP("the probes whose failure makes a node give the VIPs to a healthy node")},
     {"on_transition",
      CONFIG_KEY_PACKED_STRINGS(CONFIG_KEY_KIND_PATH, settings_router, hook_paths, hook_paths_bytes),
@@ -676,7 +677,7 @@ static const struct config_key policy_config_keys[] = {
      CONFIG_KEY_CHOICES(isolation_action_names), CONFIG_KEY_DEFAULT("hold-if-gateway"),
      CONFIG_KEY_HELP("what a node does with its VIPs when it can reach no other node")},
     {"gateway", CONFIG_KEY_HOST_ADDRESS(settings_failover_policy, gateway),
-     CONFIG_KEY_DEFAULT_DESCRIPTION("none, so the connection is assumed to work"),
+     CONFIG_KEY_DEFAULT_DESCRIPTION("none, so the node's network connection is assumed to work"),
      CONFIG_KEY_HELP("the address that an isolated node pings to test its own network connection")},
     {"handover_hold", CONFIG_KEY_DURATION(settings_failover_policy, handover_max_syn_drop_ns),
      CONFIG_KEY_RANGE(0, 10 * NS_PER_S), CONFIG_KEY_DEFAULT("600ms"),

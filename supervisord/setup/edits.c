@@ -182,7 +182,8 @@ static int edit_virtual_address(char **text, const struct vrrp_params *router, c
         router->address_count > 1 + address_is_link_local(&router->addresses[0]))
         return err_set(
             err, ENOTSUP,
-            "setup can only replace a single virtual IP with one of the same address family; " EDIT_BY_HAND);
+            "setup can change the virtual IP only if there is just one and the new one has the "
+            "same address family; " EDIT_BY_HAND);
     new.prefix_bits = old->prefix_bits;
     if (new.prefix_bits < 8 * address_size_bytes(&new))
         host = address_format(&new, value);

@@ -93,8 +93,10 @@ static int check_option_combination(const struct setup_options *options, struct 
         return err_set(err, EINVAL, "--dns-name cannot change the names in --certificate");
     if (options->join_source && ((options->enables_tls && !options->certificate_path) ||
                                  options->login_user[0] != '\0' || options->enables_shared_config))
-        return err_set(err, EINVAL,
-                       "--join takes TLS, login and sharing from the cluster; omit those options");
+        return err_set(
+            err, EINVAL,
+            "--join takes the TLS, login and shared-configuration settings from the cluster; "
+            "omit those options");
     return 0;
 }
 

@@ -58,7 +58,9 @@ static int wait_for_another_node(const struct settings *settings, struct err *er
         if (monotime_is_deadline_reached(deadline, monotime_now()))
             return err_set(
                 err, ETIMEDOUT,
-                "this node is set up but reaches no other node on port %d, so several nodes may hold the virtual IP. Check each node's firewall: `reghactl setup --open-firewall` opens ufw and firewalld, and `reghad -t` lists the ports",
+                "this node is set up but reaches no other node on port %d, so several nodes "
+                "might hold the virtual IP. Check each node's firewall: `reghactl setup "
+                "--open-firewall` opens ufw and firewalld, and `reghad -t` lists the ports",
                 settings->cluster.port);
         admin_daemon_pause();
     }

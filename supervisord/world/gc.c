@@ -67,7 +67,8 @@ static void write_gc_result(FILE *out, const struct gc_report *report, bool dry_
         fprintf(out, " of at most %.1f s", (double)report->longest_pause_ns / (double)NS_PER_S);
     }
     if (report->blobs_in_grace_period > 0)
-        write_count_with_noun(out, "; kept for gc.grace: ", report->blobs_in_grace_period, "blob");
+        write_count_with_noun(out, "; kept as newer than gc.grace: ", report->blobs_in_grace_period,
+                              "blob");
     if (report->untagged_manifests > 0)
         write_count_with_noun(out, "; kept without a tag: ", report->untagged_manifests,
                               "manifest");

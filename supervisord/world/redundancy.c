@@ -99,7 +99,8 @@ static int check_storage(const struct world *world, struct monotime now, struct 
     static const char *const reasons[PEER_STATUS_SPARE_COUNT] = {
         [PEER_STATUS_SPARE_NO_QUORUM] = "would lose its quorum without that node",
         [PEER_STATUS_SPARE_HEALING] = "is still healing",
-        [PEER_STATUS_SPARE_NO_REPLY] = "does not report whether it can spare that node",
+        [PEER_STATUS_SPARE_NO_REPLY] =
+            "does not report whether it keeps its quorum without that node",
     };
     bool is_pending = false;
 

@@ -71,8 +71,8 @@ static struct storage_maintenance_check check_store(const struct world *world,
         check.kind = STORAGE_MAINTENANCE_NO_SERVER_CONFIGURED;
     } else {
         check.kind = STORAGE_MAINTENANCE_ALLOWED;
-        snprintf(check.text, sizeof(check.text), "%d of %d spare nodes in use", unavailable_count,
-                 spare_count);
+        snprintf(check.text, sizeof(check.text), "%d of %d spare nodes in use (store.spare_nodes)",
+                 unavailable_count, spare_count);
     }
     return check;
 }

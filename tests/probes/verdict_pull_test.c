@@ -94,8 +94,10 @@ static const struct {
     const char *text;
 } redirect_cases[] = {
     {STORAGE_URL, DONE, 200, "", false, PROBE_PULL_ERROR_NONE, "pulled a blob from s3.example"},
-    {"", DONE, 404, "", false, PROBE_PULL_ERROR_BLOB_UNAVAILABLE, "but its blob is not: HTTP 404"},
-    {"", DONE, 500, "", true, PROBE_PULL_ERROR_BLOB_UNAVAILABLE, "but its blob is not: HTTP 500"},
+    {"", DONE, 404, "", false, PROBE_PULL_ERROR_BLOB_UNAVAILABLE,
+     "but its blob is unreadable: HTTP 404"},
+    {"", DONE, 500, "", true, PROBE_PULL_ERROR_BLOB_UNAVAILABLE,
+     "but its blob is unreadable: HTTP 500"},
     {"", DONE, 307, "", false, PROBE_PULL_ERROR_BLOB_UNAVAILABLE,
      "307 with a missing or unusable Location"},
     {STORAGE_URL, DONE, 403, "<Code>AccessDenied<", false, PROBE_PULL_ERROR_REDIRECT_FAILED,

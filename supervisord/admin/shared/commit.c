@@ -82,12 +82,16 @@ static int check_node_lists(const struct admin_commit *commit, struct err *err)
     if (!old)
         return err_set(err, EPERM, "the current regha.conf is invalid on this node");
     if (commit->settings->self_index == SETTINGS_NO_NODE)
-        return err_set(err, EPERM, "this node is not in the new node list; use another node");
+        return err_set(err, EPERM,
+                       "this node is not in the new node list; run the command on another node");
     for (size_t i = 0; i < old->node_count; i++)
         if (!find_node(commit->settings, old->nodes[i].name) &&
             !is_excused(commit, old->nodes[i].name))
-            return err_set(err, EPERM, "node %s is no longer listed; use reghactl node remove",
-                           old->nodes[i].name);
+            return err_set(
+                err, EPERM,
+                "node %s is no longer listed in regha.conf; to remove a node, run reghactl node "
+                "remove",
+                old->nodes[i].name);
     return 0;
 }
 
@@ -99,10 +103,11 @@ int admin_commit_check(const struct admin_commit *commit, struct err *err)
         const char *name = commit->settings->nodes[i].name;
 
         if (is_needed(commit, name) && !admin_cluster_is_reachable(&commit->writer->cluster, name))
-            return err_set(err, EPERM,
-                           "node %s is not reachable, and a change of the port, the keys or the "
-                           "node list needs every node",
-                           name);
+            return err_set(
+                err, EPERM,
+                "node %s is not reachable, and a change of the port, the keys or the node list "
+                "needs every node to be reachable",
+                name);
     }
     return r;
 }
@@ -145,10 +150,11 @@ static int check_installed(const struct admin_commit *commit, const struct trial
         if (trial->may_lose_nodes && !admin_cluster_is_reachable(cluster, name))
             continue;
         if (trial->is_node_needed[i] && !admin_cluster_has_installed(cluster, name))
-            return err_set(err, EINPROGRESS, "node %s %s", name,
-                           admin_cluster_is_reachable(cluster, name)
-                               ? "has not installed the files; see its log of regha-sync"
-                               : "is not reachable with the new files");
+            return err_set(
+                err, EINPROGRESS, "node %s %s", name,
+                admin_cluster_is_reachable(cluster, name)
+                    ? "has not installed the files; see the log of regha-sync on that node"
+                    : "is not reachable with the new files");
     }
     return cluster->is_stable && cluster->has_majority
                ? 0
@@ -194,7 +200,7 @@ static int run_trial(const struct admin_commit *commit, struct trial *trial,
     struct admin_cluster *cluster = &commit->writer->cluster;
 
     memcpy(trial->digest, cluster->digest, sizeof(trial->digest));
-    fprintf(commit->call->out, "Generation %llu is on trial\n",
+    fprintf(commit->call->out, "Generation %llu is on trial and is rolled back if it fails\n",
             (unsigned long long)generation->serial);
     int r = admin_writer_install(commit->state, generation, err);
     if (r == 0)
@@ -244,10 +250,10 @@ static int settle(const struct admin_commit *commit, bool was_on_trial, struct e
 
     if (admin_writer_catch_up(commit->writer, state,
                               was_on_trial ? SETTLE_TIMEOUT_NS : MAJORITY_TIMEOUT_NS, err) < 0)
-        return err_set(err, ETIMEDOUT,
-                       "%.120s; the outcome is open until a majority is reachable: repeat the "
-                       "command then",
-                       failure.text);
+        return err_set(
+            err, ETIMEDOUT,
+            "%.120s; the outcome is unknown; repeat the command when a majority is reachable",
+            failure.text);
     if (!admin_snapshot_differs(&final->files, commit->files, ""))
         return 0;
     if (!was_on_trial)

@@ -77,10 +77,11 @@ static int copy_in(struct admin_snapshot *files, struct arena *arena,
         count = r < 0 ? r : count + r;
     }
     if (count <= 0)
-        return err_set(err, EPERM,
-                       "%.120s cannot be shared: move it next to the registry's configuration, or "
-                       "name it in local_files",
-                       file.path);
+        return err_set(
+            err, EPERM,
+            "%.120s cannot be shared: move it next to the registry's configuration, or list it "
+            "in local_files",
+            file.path);
     admin_snapshot_remove(files, file.path);
     file.path = target;
     return admin_snapshot_put(files, arena, &file, err);
@@ -166,11 +167,12 @@ int admin_edits_check_owners(struct admin_snapshot *files, const struct admin_sn
         if (!old || admin_snapshot_is_same_data(file, old))
             continue;
         if (strcmp(file->user, PROCESS_REGHAD_USER) == 0)
-            return err_set(err, EPERM,
-                           "%.100s has changed, and user " PROCESS_REGHAD_USER " can write it; if "
-                           "the edit is yours, run chown root on it, otherwise reghactl apply "
-                           "--discard",
-                           file->path);
+            return err_set(
+                err, EPERM,
+                "%.100s has changed, and user " PROCESS_REGHAD_USER
+                " can write it; if the edit is yours, run chown root on the file, otherwise run "
+                "reghactl apply --discard",
+                file->path);
         if (strcmp(old->user, PROCESS_REGHAD_USER) == 0)
             file->user = old->user;
     }

@@ -92,9 +92,10 @@ static int follow_cluster(struct admin_writer *writer, struct admin_state *state
         return r == 0 || r == -EAGAIN ? -EINPROGRESS : r;
     }
     if (admin_snapshot_differs(&generation.files, &state->generation.files, ""))
-        return err_set(err, EBADMSG,
-                       "the cluster's generation %llu differs from the one on this node",
-                       (unsigned long long)generation.serial);
+        return err_set(
+            err, EBADMSG,
+            "the cluster's configuration generation %llu differs from the one on this node",
+            (unsigned long long)generation.serial);
     return admin_cluster_report_installed(state, &writer->cluster, err);
 }
 
@@ -150,7 +151,7 @@ static void watch_trial(struct admin_writer *writer, struct admin_state *state, 
     } else if (monotime_since(writer->majority_seen_at, now) >
                    (is_reverted ? TRY_AGAIN_AFTER_NS : REVERT_AFTER_NS) &&
                admin_snapshot_differs(&trial->files, &trial->fallback, ADMIN_REGHA_DIR "/")) {
-        fprintf(state->out, "No majority is reachable; trying the %s files\n",
+        fprintf(state->out, "No majority is reachable; trying the %s configuration files\n",
                 is_reverted ? "new" : "previous");
         if (admin_state_set_reverted(state, !is_reverted, &err) < 0)
             fprintf(state->out, "%s\n", err.text);
@@ -179,7 +180,8 @@ static int run_step(struct admin_writer *writer, struct admin_state *state, stru
     if (r < 0 || is_stable)
         return r;
     return writer->cluster.has_majority
-               ? err_set(err, EINPROGRESS, "the nodes have not agreed on a generation yet")
+               ? err_set(err, EINPROGRESS,
+                         "the nodes have not agreed on a configuration generation yet")
                : err_set(err, EPERM, NO_MAJORITY_TEXT);
 }
 
@@ -205,7 +207,8 @@ int admin_writer_catch_up(struct admin_writer *writer, struct admin_state *state
         if (monotime_since(progress_at, now) > UNSTABLE_TIMEOUT_NS)
             return -ETIMEDOUT;
         if (is_trial && !has_announced && !find_failure(writer, state))
-            fprintf(state->out, "Waiting for a change from %s\n", state->generation.origin);
+            fprintf(state->out, "Waiting for a configuration change from %s\n",
+                    state->generation.origin);
         has_announced |= is_trial;
     }
 }

@@ -87,7 +87,7 @@ static const struct field breaker_fields[] = {
      FIELD_FROM_MEMBER(OPTIONAL_ELAPSED, breaker_view_peer, state_entered_at),
      .help = "Time since the circuit breaker last changed its state."},
     {"probe", "PROBE", FIELD_FROM_TEXT_WRITER(STRING, write_probe_result),
-     .help = "Result of probing the peer: answers, refuses, silent or unknown."},
+     .help = "Result of probing the storage peer: answers, refuses, silent or unknown."},
     {FIELD_FROM_GETTER(FLAG, is_peer_answering_probes),
      FIELD_GAUGE_METRIC("regha_breaker_peer_answering"),
      .help = "Whether the storage peer answers its probes."},
@@ -103,8 +103,8 @@ static const struct field breaker_fields[] = {
              "peer."},
     {"effect", "AFFECTS", FIELD_FROM_TEXT_WRITER(STRING, write_traffic_blocked_if_open),
      .valid_if = FIELD_IF_GETTER_NONZERO(is_breaker_status_known),
-     .help = "Connections that opening the circuit breaker would reset: this host's, "
-             "forwarded ones, or none."},
+     .help = "Which connections an open circuit breaker would reset: this host's own, forwarded "
+             "ones, or none."},
     {FIELD_FROM_GETTER(FLAG, would_open_breaker_block_traffic),
      .valid_if = FIELD_IF_GETTER_NONZERO(is_breaker_status_known),
      FIELD_GAUGE_METRIC("regha_breaker_effective"),

@@ -41,7 +41,7 @@ static void write_config_trial_state(const struct field_context *ctx, FILE *out)
         [BUNDLE_CONFIG_TRIAL_IN_PROGRESS] = "not verified yet; a failure rolls back to",
         [BUNDLE_CONFIG_TRIAL_ROLLING_BACK] = "rolled back, not verified yet, after the failure of",
         [BUNDLE_CONFIG_TRIAL_ROLLED_BACK] = "rolled back after the failure of",
-        [BUNDLE_CONFIG_TRIAL_NEW_AND_OLD_FAILED] = "failed, and so did",
+        [BUNDLE_CONFIG_TRIAL_NEW_AND_OLD_FAILED] = "failed, and so did the rollback to",
     };
     const struct bundle_config_trial *config_trial =
         &((const struct world_registry *)ctx->object)->bundle.config_trial;
@@ -76,10 +76,11 @@ static const struct field bundle_fields[] = {
     {"generation", "GENERATION", REGISTRY_FIELD(NUMBER, bundle.generation),
      .help = "Generation number of the published bundle; 0 if there is none."},
     {"state", "STATE", FIELD_FROM_TEXT_WRITER(STRING, fields_registry_write_bundle_state),
-     .help = "Replication state of the bundle: confirmed, unconfirmed, own files or awaited."},
+     .help = "Replication state of the configuration bundle: confirmed, unconfirmed, own files "
+             "(never published) or awaited."},
     {FIELD_FROM_GETTER(FLAG, is_confirmed_by_majority),
      FIELD_GAUGE_METRIC("regha_bundle_confirmed", .export_if = IF_REGISTRY_STATUS_KNOWN),
-     .help = "Whether a majority of the nodes confirms the current generation."},
+     .help = "Whether a majority of the nodes confirms the current configuration generation."},
     {"digest", "DIGEST", REGISTRY_FIELD(DIGEST, bundle.digest),
      .help = "Digest of the published bundle."},
     {"files", "LOCAL CONFIG", REGISTRY_FIELD(DIGEST, bundle.local_files_digest),
@@ -87,7 +88,7 @@ static const struct field bundle_fields[] = {
     {"differs", "DIFFERS", REGISTRY_FIELD(FLAG, bundle.differs_from_local_files),
      .help = "Whether the files on this node differ from the published bundle."},
     {"heard", "REACHABLE", REGISTRY_FIELD(NUMBER, bundle.reachable_count),
-     .help = "Reachable nodes that can vote on a bundle, including this one."},
+     .help = "Reachable nodes that can vote on a configuration change, including this one."},
     {"majority", "QUORUM", FIELD_FROM_GETTER(NUMBER, get_majority_size),
      .help = "Number of nodes that form a majority."},
     {"nodes", "NODES", REGISTRY_FIELD(NUMBER, bundle.node_count),
@@ -103,24 +104,27 @@ static const struct field bundle_fields[] = {
      FIELD_GAUGE_METRIC("regha_registry_binary_differs", .export_if = IF_REGISTRY_STATUS_KNOWN),
      .help = "Nodes whose registry binary differs from the one on this node."},
     {"undecided", NULL, REGISTRY_FIELD(NUMBER, bundle.unresolved_vote_generation),
-     .help = "Generation whose vote has no known outcome yet; 0 if there is none."},
+     .help = "Configuration generation that was proposed but is not known to be committed; 0 if "
+             "there is none."},
     {"blank", NULL, REGISTRY_FIELD(FLAG, bundle.lacks_vote_record),
-     .help = "Whether this node has no record of its earlier votes, and therefore does "
-             "not vote yet."},
+     .help = "Whether this node lacks the record of its votes on configuration changes, and so "
+             "cannot vote yet."},
     {FIELD_FROM_GETTER(FLAG, can_vote_in_config_consensus),
      FIELD_GAUGE_METRIC("regha_bundle_votes", .export_if = IF_REGISTRY_STATUS_KNOWN),
-     .help = "Whether this node votes on which bundle is current."},
+     .help = "Whether this node counts towards the quorum for configuration changes."},
     {FIELD_FROM_GETTER(FLAG, was_rolled_back),
      FIELD_GAUGE_METRIC("regha_bundle_returned", .export_if = IF_REGISTRY_STATUS_KNOWN),
      .help = "Whether a new registry configuration failed and was rolled back."},
     {REGISTRY_FIELD(NUMBER, bundle.node_list_mismatch_count),
      FIELD_GAUGE_METRIC("regha_bundle_strangers", .export_if = IF_REGISTRY_STATUS_KNOWN),
-     .help = "Nodes ignored in votes because their configuration lists other nodes."},
+     .help =
+         "Nodes that do not count towards the quorum, because their node list differs from this "
+         "node's."},
     {FIELD_FROM_COUNTER_ARRAY(COUNTER_ARRAY, world_registry, bundle.offer_result_counts,
                               get_bundle_offer_result_name, 0, WORLD_BUNDLE_OFFER_RESULT_COUNT),
      FIELD_COUNTER_METRIC("regha_bundle_offers_total", "result",
                           .export_if = IF_REGISTRY_STATUS_KNOWN),
-     .help = "Bundles that other nodes offered to this one, by result."},
+     .help = "Configuration bundles that other nodes offered to this one, by result."},
     {FIELD_FROM_COUNTER_ARRAY(COUNTER_ARRAY, world_registry, bundle.corrupt_bundle_counts,
                               get_corrupt_bundle_origin_name, 0,
                               WORLD_BUNDLE_CORRUPTION_SOURCE_COUNT),
@@ -130,8 +134,8 @@ static const struct field bundle_fields[] = {
     {"attempt", "LAST ATTEMPT", FIELD_FROM_TEXT_WRITER(OPTIONAL_STRING, write_last_publish_result),
      .help = "Result of the last attempt to publish a bundle."},
     {"trial", "TRIAL", FIELD_FROM_TEXT_WRITER(OPTIONAL_STRING, write_config_trial_state),
-     .help = "Whether a new configuration is still unverified or has failed, and the "
-             "other generation involved."},
+     .help = "Whether a new configuration is unverified or has failed, with the generation that it "
+             "replaced or that failed."},
     {"trouble", "PROBLEM", REGISTRY_FIELD(OPTIONAL_STRING, bundle.replication_issue),
      .help = "Why the nodes cannot commit a bundle, or why this node cannot store it."},
     {.help = NULL},

@@ -108,13 +108,16 @@ static const struct field cluster_fields[] = {
     {"self", NULL, FIELD_FROM_MEMBER(FLAG, world_node, is_local), .get_containing_struct = get_node,
      .help = "Whether this is the local node."},
     {"role", "ROLE", FIELD_FROM_MEMBER(OPTIONAL_STRING, cluster_row, role),
-     .help = "Active if the node has any VIP; else its VRRP state, its operator mode, or witness."},
+     .help = "Active if the node has a VIP; otherwise its VRRP state, its mode (such as drain), or "
+             "witness."},
     {"health", "HEALTH", FIELD_FROM_MEMBER(STRING, cluster_row, health),
      .help = "Health of the node itself: well, degraded, down, unreachable or unknown."},
     {"registry", "REGISTRY", FIELD_FROM_MEMBER(OPTIONAL_STRING, cluster_row, registry),
      .help = "State of the node's first registry."},
     {"storage", "STORAGE", FIELD_FROM_MEMBER(OPTIONAL_STRING, cluster_row, storage),
-     .help = "State of the storage on that node, or as that node sees it: up, healing or down."},
+     .help =
+         "State of the storage server on the node, or of the remote storage that it probes: up, "
+         "healing or down."},
     {"traffic_percent", "TRAFFIC %", FIELD_FROM_GETTER(NUMBER, get_row_traffic_percent),
      .help = "The node's share of the data that the reachable nodes have sent on "
              "load-balanced ports."},

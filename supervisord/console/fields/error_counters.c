@@ -220,7 +220,8 @@ static void visit_nonzero_error_counters(struct field_iterator *iterator)
 
 static const struct field error_count_fields[] = {
     {"count", "COUNT", FIELD_FROM_MEMBER(NUMBER, count, count),
-     .help = "Occurrences since the process started, or since reghactl clear counters."},
+     .help = "Occurrences since the process started, or since an operator ran reghactl clear "
+             "counters."},
     {"kind", "KIND", FIELD_FROM_MEMBER(STRING, count, kind),
      .help = "Kind of object: router, probe, registry and so on."},
     {"object", "NAME", FIELD_FROM_MEMBER(OPTIONAL_STRING, count, object),

@@ -16,7 +16,7 @@ FIELD_DEFINE_ENUM_NAME_FN(get_health_level_name, health_level_name, health_level
 
 static const struct field health_issue_fields[] = {
     {"level", "LEVEL", FIELD_FROM_ENUM_MEMBER(health_issue, level, get_health_level_name),
-     .help = "Severity: down, degraded, or note, which does not lower the health."},
+     .help = "Severity of the problem: down, degraded or note (information only)."},
     {"kind", "KIND", FIELD_FROM_MEMBER(STRING, health_issue, object_kind),
      .help = "Kind of the object."},
     {"object", "NAME", FIELD_FROM_MEMBER(OPTIONAL_STRING, health_issue, object_name),

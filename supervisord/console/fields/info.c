@@ -26,7 +26,7 @@ FIELD_DEFINE_STRUCT_GETTER(get_field_context, world, ctx)
 FIELD_DEFINE_TEXT_WRITER(write_version, world, REGHA_VERSION)
 FIELD_DEFINE_TEXT_WRITER(write_overall_vrrp_state, world, world_overall_vrrp_state_name(object))
 FIELD_DEFINE_TEXT_WRITER(write_reload_result, world,
-                         object->reload_stats.attempt_count == 0 ? "never asked for"
+                         object->reload_stats.attempt_count == 0 ? "no reload yet"
                          : object->reload_stats.last_succeeded   ? "done"
                                                                  : "refused")
 FIELD_DEFINE_NUMBER_GETTER(get_node_health_level, world,
@@ -155,7 +155,8 @@ static const struct field node_info_fields[] = {
     {"health", "health", FIELD_FROM_GETTER(STATE, get_node_health_level),
      .get_enum_name = get_health_status_name, .enum_end = HEALTH_DOWN + 1,
      FIELD_GAUGE_METRIC("regha_cluster_health", "state"),
-     .help = "Health as in reghactl show health, which includes the problems of other nodes."},
+     .help = "Overall health as reghactl show health reports it, including the problems of other "
+             "nodes."},
     {"own_health", NULL, FIELD_FROM_GETTER(STATE, get_own_health_level),
      .get_enum_name = get_health_status_name, .enum_end = HEALTH_DOWN + 1,
      FIELD_GAUGE_METRIC("regha_health", "state"),
@@ -173,15 +174,16 @@ static const struct field node_info_fields[] = {
      .help = "Time since an operator set the mode."},
     {"mode_uid", "mode set by uid", DAEMON_STATE_FIELD(NUMBER, overrides.mode_set_by_uid),
      .valid_if = FIELD_IF_MEMBER_NONZERO(world, overrides.mode_set_at_wall_ns),
-     .help = "User ID of that operator."},
+     .help = "User ID of the operator who set the mode."},
     {FIELD_FROM_GETTER(FLAG, is_automation_paused), FIELD_GAUGE_METRIC("regha_paused"),
-     .help = "Whether an operator paused automatic changes."},
+     .help = "Whether an operator paused automatic reactions to probes."},
     {"paused_until", "paused until", DAEMON_STATE_FIELD(WALL_TIME, overrides.paused_until_wall_ns),
      .valid_if = FIELD_IF_GETTER_NONZERO(is_automation_paused), .infinite_time_text = "resumed",
-     .help = "End of the pause, or the word resumed if it lasts until reghactl resume."},
+     .help = "Time when the pause ends, or the value resumed if the pause lasts until reghactl "
+             "resume is run."},
     {"paused_uid", "paused by uid", DAEMON_STATE_FIELD(NUMBER, overrides.paused_by_uid),
      .valid_if = FIELD_IF_GETTER_NONZERO(is_automation_paused),
-     .help = "User ID of the operator who paused automatic changes."},
+     .help = "User ID of the operator who paused automatic reactions to probes."},
     {"started", "started", DAEMON_STATE_FIELD(WALL_TIME, started_wall_ns),
      FIELD_GAUGE_METRIC("process_start_time_seconds"), .help = "Time when reghad was started."},
     {"uptime_seconds", "running for", DAEMON_STATE_FIELD(ELAPSED, started_at),
@@ -206,10 +208,10 @@ static const struct field node_info_fields[] = {
     {"probes_late_p99_seconds", "probe delay p99", .kind = FIELD_KIND_QUANTILE, .percentile = 99,
      .get_containing_struct = get_probe_start_delay_histogram,
      FIELD_HISTOGRAM_METRIC("regha_probe_lateness_seconds"),
-     .help = "Delay of probe attempts after the time they were due."},
+     .help = "How late probe attempts started, compared with their schedule."},
     {FIELD_GAUGE_METRIC("regha_probe_disabled", "probe",
                         .write_samples = write_disabled_probe_samples),
-     .help = "Probes that an operator disabled; the others have no series."},
+     .help = "Probes that an operator disabled; enabled probes are not listed."},
     {"nodes", "nodes", DAEMON_STATE_FIELD(NUMBER, node_count),
      .help = "Nodes in the configuration, including this one."},
     {"processes", "processes running",

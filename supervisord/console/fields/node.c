@@ -69,7 +69,7 @@ static const struct field node_fields[] = {
     {"self", "SELF", FIELD_FROM_MEMBER(FLAG, world_node, is_local),
      .help = "Whether this is the local node."},
     {"witness", "WITNESS", FIELD_FROM_MEMBER(FLAG, world_node, settings.is_witness),
-     .help = "Whether the node is a witness, which votes but never has a VIP."},
+     .help = "Whether the node is a witness, which counts towards the quorum but never has a VIP."},
     {"reachable", "REACHABLE", FIELD_FROM_GETTER(FLAG, is_reachable),
      .help = "Whether heartbeats arrive from the node."},
     {"seen_seconds", "LAST SEEN", FIELD_FROM_GETTER(OPTIONAL_ELAPSED, get_last_seen_ns),
@@ -77,7 +77,7 @@ static const struct field node_fields[] = {
      .help = "Time since the last heartbeat from the node."},
     {FIELD_COUNTER_METRIC("regha_peer_frames_rejected_total", "reason",
                           .write_samples = write_rejected_heartbeat_samples),
-     .help = "Rejected heartbeats from the node; for the local node, heartbeats from "
+     .help = "Heartbeats from the node that were rejected; the local node's row counts those from "
              "unknown addresses."},
     {"mode", "MODE", FIELD_FROM_TEXT_WRITER(STRING, write_operator_mode),
      .valid_if = FIELD_IF_GETTER_NONZERO(is_node_status_known),
@@ -91,7 +91,7 @@ static const struct field node_fields[] = {
      .help = "State of the node's first registry."},
     {"digest", "CONFIG", FIELD_FROM_MEMBER(OPTIONAL_STRING, world_node, config_digest),
      .valid_if = FIELD_IF_GETTER_NONZERO(is_node_status_known),
-     .help = "First digits of the digest of that registry's configuration."},
+     .help = "First digits of the digest of the configuration of the node's first registry."},
     {"version", "VERSION", FIELD_FROM_MEMBER(OPTIONAL_STRING, world_node, version),
      .valid_if = FIELD_IF_GETTER_NONZERO(is_node_status_known),
      .help = "Version of regha on the node."},

@@ -87,7 +87,7 @@ static const struct field process_fields[] = {
      .help = "Callbacks that blocked the event loop for too long."},
     {FIELD_COUNTER_METRIC("regha_loop_stalled_callbacks_total", "callback",
                           .write_samples = write_stalled_callback_samples),
-     .help = "Blocking callbacks by name, for the first eight of each process."},
+     .help = "Callbacks that blocked the event loop, by name; at most eight names per process."},
     {"worst_stall_seconds", "LONGEST STALL",
      FIELD_FROM_MEMBER(DURATION, world_process, stats.longest_stall_ns),
      .help = "Duration of the longest blocking callback."},

@@ -102,8 +102,9 @@ static void add_registry_timer_rows(struct field_iterator *iterator,
             get_worst_case_takeover_ns(iterator->ctx.world->settings, entry->tracked_router) +
                 (must_start_at_failover ? registry->start_timeout_ns : 0),
             must_start_at_failover
-                ? "failover plus start, until the registry serves or counts as failed"
-                : "failover only, because the registry already runs on every node");
+                ? "failover time plus registry start time, until the registry serves or counts "
+                  "as failed"
+                : "failover time only, because the registry already runs on every node");
 }
 
 static void add_probe_timer_rows(struct field_iterator *iterator, const struct probe_set *probes)
@@ -126,12 +127,12 @@ static void add_breaker_timer_rows(struct field_iterator *iterator,
     if (breaker->monitored_peer_count == 0 || breaker->max_blocked_peers == 0)
         return;
     add_timer_row(iterator, "breaker-connect", "", breaker->connect_timeout_ns,
-                  "connect timeout after which a storage server is suspect");
+                  "connect timeout after which a storage server is suspected to be down");
     add_timer_row(iterator, "breaker-silence", "", breaker->min_host_unreachable_ns,
                   "time without heartbeats until a storage host counts as unreachable");
     add_timer_row(
         iterator, "breaker-answer", "", breaker->response_timeout_ns,
-        "response timeout of a storage server on a live host; grows after slow responses");
+        "response timeout for a storage server whose host is up; increases after slow responses");
 }
 
 static void visit_timer_rows(struct field_iterator *iterator)

@@ -58,7 +58,8 @@ static void check_operator_overrides(struct health_report *report)
     if (report->world->are_saved_overrides_lost)
         health_report_add_issue(
             report, HEALTH_DEGRADED,
-            "reghactl show history; repeat the commands, or run reghactl ready",
+            "reghactl show history, then repeat the lost commands, or run reghactl ready to "
+            "accept the loss",
             "cannot read the saved operator overrides (such as drain or pause): this node may "
             "take a VIP even if it was drained");
     if (report->world->has_unsaved_overrides)
@@ -222,7 +223,8 @@ static void check_peer_config_matches(struct health_report *report, const struct
 
     if (peer_hash != 0 && peer_hash != report->world->settings->config_text_hash)
         health_report_add_issue(
-            report, HEALTH_DEGRADED, "reghad -t --dump and reghactl show info on both nodes",
+            report, HEALTH_DEGRADED,
+            "reghactl show info, then compare the output of reghad -t --dump on both nodes",
             "node %s runs with a different regha.conf than this node", node->settings.name);
 }
 
@@ -239,7 +241,7 @@ static void check_peer_clock_skew(struct health_report *report, const struct wor
     if (skew_ns >= CLOCK_SKEW_NOTICE_THRESHOLD_NS)
         health_report_add_issue(
             report, skew_ns < CLOCK_SKEW_DEGRADED_THRESHOLD_NS ? HEALTH_NOTICE : HEALTH_DEGRADED,
-            "timedatectl on both nodes",
+            "the output of timedatectl on both nodes",
             "the clock of node %s is %s %s this node's: S3 rejects requests if the clock skew "
             "reaches 15 minutes",
             node->settings.name, display_format_duration(skew_ns, duration),
@@ -285,7 +287,8 @@ static void report_unreachable_peer(struct health_report *report, const struct w
     const int port = report->world->settings->cluster.port;
     char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8], hint[128];
 
-    snprintf(hint, sizeof(hint), "the firewalls of both nodes; reghactl show health on that node");
+    snprintf(hint, sizeof(hint),
+             "the firewalls of both nodes, then run reghactl show health on that node");
     if (receives_adverts_from(report->world, node)) {
         health_report_add_issue(
             report, HEALTH_DEGRADED, hint,
@@ -331,9 +334,10 @@ static void check_peer_health(struct health_report *report, const struct world_n
     if (node->is_local || node->is_reachable)
         return;
     address_format_host(&node->settings.address, address);
-    snprintf(hint, sizeof(hint),
-             "reghactl key check %s on both nodes; restart reghad after a key change",
-             cluster->key_file);
+    snprintf(
+        hint, sizeof(hint),
+        "the output of reghactl key check %s on both nodes; restart reghad if you change the key",
+        cluster->key_file);
     if (has_different_cluster_key(report, node))
         health_report_add_issue(
             report, HEALTH_DEGRADED, hint,
@@ -367,8 +371,8 @@ static void check_all_peers_health(struct health_report *report)
     if (seen_peer_count == 0)
         health_report_add_issue(
             report, HEALTH_NOTICE,
-            "journalctl -u reghad -u regha-vrrp; the cluster key; the heartbeat port in the "
-            "firewalls",
+            "journalctl -u reghad -u regha-vrrp, then check the cluster key and that the "
+            "firewalls allow the heartbeat port",
             "no heartbeat has arrived from any other node: VRRP still works, but this node "
             "cannot check the other nodes' health or configuration");
     for (size_t i = 0; i < world->node_count; i++)

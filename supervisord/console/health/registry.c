@@ -383,8 +383,8 @@ static void check_for_failed_config_trial(struct health_report *report,
     if (is_rolled_back && registry->bundle.differs_from_local_files)
         health_report_add_issue(
             report, HEALTH_DEGRADED,
-            "reghactl bundle diff; \"bundle retry\" tries it again, \"bundle publish\" applies "
-            "it without rollback",
+            "reghactl bundle diff; to try again, run reghactl bundle retry, or reghactl bundle "
+            "publish to apply it without rollback",
             "registry \"%s\" failed with its new configuration (generation %llu) and was rolled "
             "back: %s",
             name, (unsigned long long)config_trial->other_version.generation,
@@ -544,7 +544,7 @@ static void check_registry_health(struct health_report *report,
     check_garbage_collection(report, registry);
     if (registry->settings.is_open)
         health_report_add_issue(
-            report, HEALTH_NOTICE, "reghactl user add; regha-security(7)",
+            report, HEALTH_NOTICE, "reghactl user add, which turns the login on",
             "registry \"%s\" requires no login, so anyone who reaches it can %s", name,
             registry->settings.is_pull_through_cache ? "pull" : "pull and push");
     if (registry->has_launcher_status && status->config_read_error[0])
@@ -589,7 +589,8 @@ static void check_for_stopped_storage_server(struct health_report *report,
     if (peer->last_reply_at.ns == 0)
         health_report_add_issue(
             report, HEALTH_NOTICE,
-            "the storage service on that host; set breaker.peers if it should have none",
+            "the storage service on that host; if that host should run no storage, list the "
+            "storage servers in breaker.peers",
             "no storage server runs on %s: %s refuses connections", host, peer->label);
     else if (world_has_storage_server_stopped(peer, report->now))
         health_report_add_issue(report, HEALTH_DEGRADED, "the storage service on that host",
@@ -604,8 +605,9 @@ static const char *describe_why_breaker_is_closed(enum breaker_reason reason)
         [BREAKER_REASON_PEER_IS_LOCAL_HOST] = "the server is on this host",
         [BREAKER_REASON_NO_PEER_ANSWERS] = "no other storage server responds either",
         [BREAKER_REASON_TOO_MANY_PEERS_UNAVAILABLE] = "too many storage servers are unavailable",
-        [BREAKER_REASON_BACKOFF] = "it was open recently and is backing off",
-        [BREAKER_REASON_DISABLED] = "it is disabled while this node cannot exchange heartbeats",
+        [BREAKER_REASON_BACKOFF] = "the breaker was open recently and is backing off",
+        [BREAKER_REASON_DISABLED] =
+            "the breaker is disabled while this node cannot exchange heartbeats",
     };
 
     return reason < BREAKER_REASON_COUNT && texts[reason] ? texts[reason]

@@ -80,15 +80,17 @@ static void check_split_brain(struct health_report *report, const struct world_r
     if (router->status.state != VRRP_ACTIVE || peer_active_since.ns == 0 ||
         monotime_since(both_active_since, report->now) < get_split_brain_grace_ns(report->world))
         return;
-    snprintf(hint, sizeof(hint),
-             "%sIP protocol 112 %s on %s, in firewalls and switches; reghad -t lists what to "
-             "allow",
-             params->virtual_mac ? "virtual_mac, because hypervisors drop unknown MAC addresses; "
-                                 : "",
-             params->transport == VRRP_TRANSPORT_UNICAST ? "between the nodes"
-             : params->family == AF_INET6                ? "to ff02::12"
-                                                         : "to 224.0.0.18",
-             params->interface);
+    snprintf(
+        hint, sizeof(hint),
+        "%sIP protocol 112 %s on %s, which firewalls and switches must allow; run reghad -t to "
+        "list all required ports",
+        params->virtual_mac
+            ? "the virtual_mac setting, because hypervisors can drop unknown MAC addresses; "
+            : "",
+        params->transport == VRRP_TRANSPORT_UNICAST ? "between the nodes"
+        : params->family == AF_INET6                ? "to ff02::12"
+                                                    : "to 224.0.0.18",
+        params->interface);
     health_report_add_issue(
         report, HEALTH_DOWN, hint,
         "split brain: virtual router \"%s\" has been Active here and on node %s %s, because "
@@ -119,7 +121,8 @@ static void check_address_conflicts(struct health_report *report, const struct w
             continue;
         health_report_add_issue(
             report, conflict_persists ? HEALTH_DOWN : HEALTH_NOTICE,
-            "reghactl show vips; vrid and addresses in reghad -t --dump on every node",
+            "reghactl show vips, then run reghad -t --dump on every node and compare the keys "
+            "vrid and addresses",
             "address conflict: another host also %s this node's VIP %s%s (last seen %s ago)",
             conflict_persists ? "has" : "had", address_format_host(own_address, address),
             conflict_persists ? ", so clients may reach either host" : "",
@@ -136,7 +139,7 @@ static void check_duplicate_node_address(struct health_report *report,
 
     if (world_is_address_conflict_persistent(router, &router->status.source, report->now))
         health_report_add_issue(
-            report, HEALTH_DOWN, "reghactl show events, for the other MAC address",
+            report, HEALTH_DOWN, "reghactl show events, which lists the other host's MAC address",
             "this node's address %s is used by two machines; one may be a clone of the other",
             address_format_host(&router->status.source, address));
 }
@@ -149,7 +152,8 @@ static void check_recent_vrrp_stall(struct health_report *report, const struct v
 
     if (status->last_stall_at_ns != 0 && time_since_stall_ns < VRRP_STALL_REPORT_DURATION_NS)
         health_report_add_issue(
-            report, HEALTH_NOTICE, "journalctl -u regha-vrrp; VIRTUAL MACHINES in regha-install(7)",
+            report, HEALTH_NOTICE,
+            "journalctl -u regha-vrrp, then read VIRTUAL MACHINES in regha-install(7)",
             "virtual router \"%s\" stalled %s ago; this machine may have been paused or "
             "overloaded",
             status->name, display_format_duration(time_since_stall_ns, duration_text));
@@ -190,19 +194,24 @@ static const struct {
     /* `message` follows "discarded N VRRP advertisements for VRID N: ". */
     const char *hint, *message;
 } misconfiguration_drop_reasons[] = {
-    {VRRP_DROP_UNKNOWN_SOURCE, VRRP_ACCEPTED, "reghactl show errors; another keepalived or router",
+    {VRRP_DROP_UNKNOWN_SOURCE, VRRP_ACCEPTED,
+     "reghactl show errors, then check whether another keepalived or router uses this VRID",
      "the sender is not a node of this cluster"},
-    {VRRP_DROP_OWN_SOURCE, VRRP_ACCEPTED, "ip neighbour; loops between switches",
+    {VRRP_DROP_OWN_SOURCE, VRRP_ACCEPTED,
+     "the output of ip neighbour, then check for a loop between switches",
      "the source is this node's own address, so another machine uses it or the network "
      "has a loop"},
     {VRRP_DROP_BAD_CHECKSUM, VRRP_DROP_VERSION_MISMATCH,
-     "reghactl show errors; version and checksum in regha.conf",
+     "reghactl show errors, then compare the keys version and checksum in regha.conf with the "
+     "sender's settings",
      "wrong checksum or different VRRP version"},
     {VRRP_DROP_AUTHENTICATION, VRRP_ACCEPTED,
-     "reghactl show errors; legacy_password in regha.conf; auth_type in keepalived.conf",
+     "reghactl show errors, then compare legacy_password in regha.conf with the authentication "
+     "block in keepalived.conf",
      "the password differs from this node's, or only one side has a password"},
     {VRRP_DROP_INTERVAL_MISMATCH, VRRP_DROP_ADDRESS_MISMATCH,
-     "reghactl show errors; advert_interval and addresses in regha.conf",
+     "reghactl show errors, then compare the keys advert_interval and addresses in regha.conf "
+     "with the sender's settings",
      "the interval or the addresses differ from this node's, which VRRP version 2 forbids"},
 };
 
@@ -221,7 +230,7 @@ static void check_mismatched_adverts(struct health_report *report,
     if (router->status.state == VRRP_ACTIVE && router->last_advert_mismatch_at.ns != 0 &&
         monotime_since(router->last_advert_mismatch_at, report->now) < report_duration_ns)
         health_report_add_issue(
-            report, HEALTH_DEGRADED, "reghactl show errors; regha-migrate(7)",
+            report, HEALTH_DEGRADED, "reghactl show errors, then read regha-migrate(7)",
             "possible split brain: virtual router \"%s\" is Active here and on a VRRP router "
             "with mismatched settings, whose advertisements are rejected",
             router->status.name);
@@ -246,8 +255,8 @@ static void check_discarded_adverts(struct health_report *report, const struct w
 /* Hints for the operator, indexed by the reason why this node may not become Active. */
 static const char *const ineligibility_hints[FAILOVER_REASON_COUNT] = {
     [FAILOVER_REASON_HEALTHY] = "reghactl show history",
-    [FAILOVER_REASON_WITNESS] = "witness in regha.conf(5)",
-    [FAILOVER_REASON_VRID_IN_USE] = "systemctl status keepalived; regha-migrate(7)",
+    [FAILOVER_REASON_WITNESS] = "the key witness in regha.conf(5)",
+    [FAILOVER_REASON_VRID_IN_USE] = "systemctl status keepalived, then read regha-migrate(7)",
     [FAILOVER_REASON_STARTING] = "reghactl show probes",
     [FAILOVER_REASON_REQUIRED_PROBE_DOWN] = "reghactl show probes",
     [FAILOVER_REASON_LOCAL_STORAGE_DOWN] = "reghactl show probes",
@@ -257,8 +266,9 @@ static const char *const ineligibility_hints[FAILOVER_REASON_COUNT] = {
     [FAILOVER_REASON_LAUNCHER_UNAVAILABLE] = "journalctl -u regha-launcher",
     [FAILOVER_REASON_CONFIG_UNREADABLE] = "journalctl -u regha-launcher",
     [FAILOVER_REASON_REGISTRY_STOPPED] = "reghactl show registries",
-    [FAILOVER_REASON_ISOLATED] = "reghactl show nodes; the network",
-    [FAILOVER_REASON_WRONG_NETWORK] = "ip address; interface in regha.conf(5)",
+    [FAILOVER_REASON_ISOLATED] = "reghactl show nodes, then check the network between the nodes",
+    [FAILOVER_REASON_WRONG_NETWORK] =
+        "the output of ip address, then check the key interface in regha.conf",
     [FAILOVER_REASON_DRAINED] = "reghactl ready",
     [FAILOVER_REASON_MAINTENANCE] = "reghactl ready",
     [FAILOVER_REASON_HANDING_OVER] = "reghactl show history",
@@ -411,16 +421,16 @@ static void check_lb_forwarding_to_peer(const struct health_report *report,
         world_node_has_source_address(peer, &router->status.active_address))
         health_report_add_issue(
             report, HEALTH_DEGRADED,
-            "that node's link and inbound firewall rules; set policy.gateway so that such a node "
-            "releases the VIP",
+            "that node's link and inbound firewall rules; set policy.gateway so that an "
+            "isolated node releases the VIP",
             "node %s is Active but answers no test packets for %s: it may be able to send but "
             "not receive",
             peer->settings.name, port);
     if (node->state == LB_NODE_FORWARDING_PATH_DOWN)
         health_report_add_issue(
             report, HEALTH_DEGRADED,
-            "anti-spoofing filters in switches or the cloud; outbound firewall rules on both "
-            "nodes; VIRTUAL MACHINES in regha-install(7)",
+            "anti-spoofing filters in switches or the cloud and the outbound firewall rules on "
+            "both nodes; see VIRTUAL MACHINES in regha-install(7)",
             "node %s gets no load-balanced connections for %s: test packets with a foreign "
             "source address are dropped on the way to it or back",
             peer->settings.name, port);
@@ -444,7 +454,7 @@ static void check_lb_outlier(const struct health_report *report,
 {
     static const char *const hints[LB_OUTLIER_CAUSE_COUNT] = {
         [LB_OUTLIER_NO_SYN_ACK] =
-            "that node's firewall and its route to the clients; FIREWALL in regha-install(7)",
+            "that node's firewall and its route to the clients; see FIREWALL in regha-install(7)",
         [LB_OUTLIER_HANDSHAKES] = "that node's route to the clients, its firewall and its link",
     };
     const struct lb_outlier_verdict verdict = lb_port->outliers.nodes[node_index].verdict;
@@ -453,7 +463,9 @@ static void check_lb_outlier(const struct health_report *report,
     if (verdict.cause != LB_OUTLIER_NONE)
         health_report_add_issue(
             report, HEALTH_DEGRADED,
-            hint ? hint : "that node's link: ip -s link, ethtool, tc qdisc, the switch port",
+            hint ? hint
+                 : "that node's link: run ip -s link, ethtool and tc qdisc there, and check the "
+                   "switch port",
             "node %s gets %s for %s: %s (ejected as an outlier)",
             lb_port->nodes[node_index].node->settings.name,
             verdict.is_on_trial ? "only a trial share of the connections"
@@ -486,8 +498,8 @@ void health_router_report_lb_port_issues(struct health_report *report,
     if (lb_port->suspension.cause != LB_SUSPENSION_NONE) {
         health_report_add_issue(
             report, HEALTH_DEGRADED,
-            "this node's firewall and routes; \"Load balancing\" in regha-troubleshoot(7); "
-            "reghactl reload retries at once",
+            "this node's firewall and routes; see \"Load balancing\" in regha-troubleshoot(7), "
+            "and run reghactl reload to retry at once",
             "load balancing is suspended for %s: %s; this node serves the port only while "
             "Active, without the other nodes",
             port, lb_outlier_suspension_text(lb_port->suspension.cause));

@@ -197,7 +197,7 @@ static void handle_collector_request(struct gc_coordinator *coordinator,
         reply_to_collector(coordinator,
                            coordinator->core->world.gc_pause.interrupted_pause_id != 0
                                ? "gc was stopped while an interrupted run still needed recovery"
-                               : "stopped by gc --stop");
+                               : "stopped by reghactl gc --stop");
     else if (coordinator->run.job.task == GC_TASK_RECOVER)
         reply_to_collector(coordinator,
                            coordinator->run.job.interrupted_pause_id ==
@@ -207,7 +207,7 @@ static void handle_collector_request(struct gc_coordinator *coordinator,
     else if (is_inspection(&coordinator->run.job))
         reply_to_collector(coordinator, request.kind == GC_REQUEST_CHECK_GC_ALLOWED
                                             ? ""
-                                            : "this job is not allowed to pause the registry");
+                                            : "this gc job is not allowed to pause the registry");
     else
         gc_broadcast_start(&coordinator->broadcast_handle, coordinator->core,
                            coordinator->pause_fsm, &request, now);
@@ -229,8 +229,8 @@ static void handle_collector_message(struct loop_io *io, unsigned events, struct
         return;
     if (length <= 0)
         finish_garbage_collection(
-            coordinator, "the collector exited without a result; see the log of regha-launcher",
-            now);
+            coordinator,
+            "the garbage collector exited without a result; see the log of regha-launcher", now);
     else if (wire_decode(&gc_message_report_layout, bytes, (size_t)length, &report,
                          sizeof(report)) == 0)
         handle_collector_report(coordinator, &report, now);
@@ -240,8 +240,8 @@ static void handle_collector_message(struct loop_io *io, unsigned events, struct
                          sizeof(request)) == 0)
         handle_collector_request(coordinator, &request, now);
     else
-        finish_garbage_collection(coordinator,
-                                  "the collector and reghad are from different releases", now);
+        finish_garbage_collection(coordinator, "regha-gc and reghad are from different releases",
+                                  now);
 }
 
 static int launch_collector(struct gc_coordinator *coordinator, const struct gc_job *job,
@@ -291,8 +291,10 @@ int gc_coordinator_start_collection(struct core *core, struct world_registry *re
             err, EBUSY,
             coordinator->run.job.task == GC_TASK_COLLECT ||
                     coordinator->run.job.task == GC_TASK_RECOVER
-                ? "garbage collection for \"%s\" is already running on this node; see show gc"
-                : "usage or verify is running for \"%s\" on this node; stop it with gc --stop",
+                ? "garbage collection for \"%s\" is already running on this node; see reghactl "
+                  "show gc"
+                : "reghactl usage or verify is running for \"%s\" on this node; stop it with "
+                  "reghactl gc --stop",
             coordinator->request_template.registry);
     coordinator->request_template = request;
     coordinator->is_stop_requested = false;
@@ -412,7 +414,8 @@ void gc_coordinator_run_periodic_checks(struct core *core, struct monotime now)
     if (coordinator->io.fd >= 0 && !coordinator->broadcast_handle.broadcast &&
         monotime_since(coordinator->last_message_at, now) > GC_PROCESS_SILENCE_TIMEOUT_NS)
         finish_garbage_collection(
-            coordinator, "the collector is not responding, possibly because a mount hangs", now);
+            coordinator, "the garbage collector is not responding, possibly because a mount hangs",
+            now);
     start_recovery_if_due(coordinator, now);
     for (size_t i = 0; i < core->world.registry_count; i++)
         start_scheduled_gc_if_due(core, core->world.registries[i], now);

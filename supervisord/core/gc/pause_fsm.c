@@ -295,7 +295,7 @@ static int handle_pause_request(struct gc_pause_fsm *fsm, const struct gc_reques
 
     if (is_pause_in_effect(fsm))
         return err_set(err, EBUSY,
-                       "an earlier gc pause is still in effect; see show gc on that node");
+                       "an earlier gc pause is still in effect; see reghactl show gc on that node");
     if (request->pause_id == 0 || request->pause_id == fsm->last_resumed_pause_id ||
         request->pause_id == fsm->pause_request.pause_id)
         return err_set(err, EALREADY, "the gc pause has already ended");

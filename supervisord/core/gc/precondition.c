@@ -61,9 +61,10 @@ static int check_cluster_is_stable(const struct world *world, struct err *err)
         const struct world_node *node = world->nodes[i];
 
         if (!node->is_local && !node->settings.is_witness && !node->is_reachable)
-            return err_set(err, EAGAIN,
-                           "node %s is unreachable, and its registry might still write",
-                           node->settings.name);
+            return err_set(
+                err, EAGAIN,
+                "node %s is unreachable, and its registry might still write to the storage",
+                node->settings.name);
     }
     for (size_t i = 0; i < world->router_count; i++)
         if (handover_is_in_progress(&world->routers[i]->handover))
@@ -93,7 +94,7 @@ static int check_storage_is_healthy(const struct world *world, struct err *err)
                            probe->text);
     }
     if (world->breakers.has_recent_peer_failure || world->breakers.open_breaker_count > 0)
-        return err_set(err, EAGAIN, "a storage node does not answer; see show breakers");
+        return err_set(err, EAGAIN, "a storage node does not answer; see reghactl show breakers");
     for (size_t i = 0; i < world->breakers.peer_count; i++)
         if (world->breakers.peers[i].is_refusing_connections)
             return err_set(err, EAGAIN, "the storage is degraded: %s is down",
@@ -146,7 +147,7 @@ static int check_no_other_registry_uses_storage(const struct core *core,
              (strcmp(own_config->bucket, other_config->bucket) == 0 &&
               is_same_path(own_config->root_directory, other_config->root_directory))))
             return err_set(err, ENOTSUP,
-                           "registry \"%s\" may use the same storage and would not be paused",
+                           "registry \"%s\" might use the same storage and would not be paused",
                            other_registry->settings.params.name);
     }
     return 0;
@@ -172,15 +173,18 @@ int gc_precondition_check(const struct core *core, const struct gc_request *requ
         return err_set(err, EAGAIN, "the node list differs from that of the node that runs gc");
     if (!local_request.bundle_digest[0] ||
         strcmp(local_request.bundle_digest, request->bundle_digest) != 0)
-        return err_set(err, EAGAIN,
-                       "the configuration bundle differs from that of the node "
-                       "that runs gc; see show bundle");
+        return err_set(
+            err, EAGAIN,
+            "the configuration bundle differs from that of the node that runs gc; see reghactl "
+            "show bundle");
     if (registry->status.pid == 0 && registry->status.exit_cause == REGISTRY_EXIT_PORT_IN_USE)
-        return err_set(err, EAGAIN, "another program might write: %s", registry->status.detail);
+        return err_set(err, EAGAIN, "another program might write to the storage: %s",
+                       registry->status.detail);
     if (may_have_orphaned_container(registry))
         return err_set(
             err, EAGAIN,
-            "the container engine did not exit cleanly, so its container might still write; start the registry again");
+            "the container engine did not exit cleanly, so its container might still write to "
+            "the storage; start the registry again");
     if (!request->readonly && !registry->settings.has_drain_timeout)
         return err_set(err, ENOTSUP,
                        "the registry has no http.draintimeout, so a gc pause would interrupt "

@@ -131,11 +131,12 @@ static int set_no_successor_error(const struct world *world, const struct world_
 
     if (node == HANDOVER_ANY_NODE)
         return err_set(err, ENOENT,
-                       "no other node can take over virtual router %s now; see show nodes", name);
+                       "no other node can take over virtual router %s now; see reghactl show nodes",
+                       name);
     reason = world_candidate_takeover_blocker(world, router, world->nodes[node], false, now);
     return err_set(err, ENOENT, "%s cannot take over virtual router %s: %s",
                    world->nodes[node]->settings.name, name,
-                   reason ? reason : "that is the local node");
+                   reason ? reason : "the target is the local node");
 }
 
 int core_handover_begin(struct core *core, struct world_router *router,

@@ -112,7 +112,8 @@ static int send_request_in_slot(struct request_slot *slot)
     if (operation == GC_STORE_DELETE && store->intent_pause_id != 0 && !slot->request->is_in_intent)
         return err_set(
             store->err, EINVAL,
-            "refusing to delete %.160s, because the deletion was not recorded in gc-intent",
+            "refusing to delete %.160s, because the deletion was not recorded in the gc-intent "
+            "log first",
             request.key);
     int r = gc_store_begin_request(store);
     if (r == 0)
@@ -715,7 +716,8 @@ int gc_bucket_open(const struct s3_config *config, struct gc_store **ret_store, 
         curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK ||
         !(bucket->curl_multi = curl_multi_init())) {
         free(bucket);
-        return err_set(err, ENOMEM, "out of memory, or rootdirectory is too long");
+        return err_set(err, ENOMEM,
+                       "out of memory, or the storage option rootdirectory is too long");
     }
     const struct gc_http_client http = {.store = &bucket->store, .config = config};
     bucket->store = (struct gc_store){.driver = &driver,

@@ -322,7 +322,7 @@ static int acquire_lock(struct gc_store *store, const char *holder, int64_t life
     int second_lock_fd = open(GC_STORE_LOCK_KEY, O_RDWR | O_CLOEXEC);
     const int r = try_lock_file(directory_store->lock_fd);
     if (r == -EBUSY)
-        return err_set(store->err, EBUSY, "another garbage collector has the lock");
+        return err_set(store->err, EBUSY, "another garbage collector has the lock on the storage");
     if (r < 0 || try_lock_file(second_lock_fd) != -EBUSY)
         return err_set(store->err, ENOLCK,
                        "the file system of the registry's directory does not support file locks");

@@ -29,8 +29,8 @@ REFUSED(VERSION_2_IPV6,
 REFUSED(LINK_LOCAL_ORDER,
         "must be the first IPv6 address of its virtual router (RFC 9568 section 5.2.9)")
 REFUSED(LINK_LOCAL_NO_SPACE,
-        "must be a link-local address, because VRRP over IPv6 needs one first and the list "
-        "is too full to add one")
+        "must be a link-local address, because VRRP over IPv6 needs one as the first address and "
+        "the list has no room for regha to add one")
 REFUSED(DUPLICATE_PASSWORD, "must be removed, because legacy_password is also set")
 REFUSED(PASSWORD_VERSION, "must be removed, because only VRRP version 2 supports a password")
 WARNED(PASSWORD_WEAK,
@@ -42,9 +42,10 @@ REFUSED(NO_FAMILY,
 WARNED(NO_IPV4, "should be an IPv4 address; otherwise IPv4 advertisements are accepted from any "
                 "sender while a node is unreachable")
 WARNED(NO_LINK_LOCAL,
-       "should be accompanied by link_local; otherwise IPv6 advertisements are accepted "
-       "from any sender while a node is unreachable")
-REFUSED(NODE_LINK_LOCAL, "must not be a link-local address; put that in link_local")
+       "should be set together with the node's link_local address; otherwise IPv6 advertisements "
+       "are accepted from any sender while a node is unreachable")
+REFUSED(NODE_LINK_LOCAL,
+        "must not be a link-local address; put a link-local address in the key link_local")
 REFUSED(NOT_LINK_LOCAL, "must be an IPv6 link-local address (fe80::/10)")
 WARNED(OWNER_PRIORITY,
        "should be at most 254, because 255 marks the address owner, which preempts the "
@@ -59,8 +60,8 @@ WARNED(SHARED_REQUIRED,
        "should be a probe with scope \"local\", because a failure that affects all nodes "
        "causes no failover")
 WARNED(TOO_MANY_SHARED_PROBES,
-       "should be used by at most 24 probes, because nodes exchange only 24 results and "
-       "cannot detect that this probe fails on just one node")
+       "should be set on at most 24 probes, because heartbeats carry only 24 probe results, so the "
+       "nodes cannot detect that this probe fails on just one node")
 REFUSED(UNKNOWN_ROUTER, "must be the name of a virtual router$router")
 REFUSED(AMBIGUOUS_ROUTER,
         "must be set to the name of a virtual router, because there is more than one")
@@ -70,8 +71,10 @@ REFUSED(URL_SCHEME_MISSING, "must begin with http://, https:// or tcp://")
 REFUSED(URL_HOST, "must have a host name or an address after ://")
 REFUSED(URL_BYTES, "must contain only ASCII characters and no spaces")
 REFUSED(URL_PORT, "must have a port from 1 to 65535 after the host")
-REFUSED(URL_USER,
-        "must not contain a user name or password, because URLs appear in logs; use credentials")
+REFUSED(
+    URL_USER,
+    "must not contain a user name or password, because URLs appear in logs; set the credentials "
+    "key instead")
 REFUSED(URL_QUERY, "must not contain a query (?) or fragment (#)")
 REFUSED(URL_PATH, "must not contain a path, because the probe type determines the path")
 REFUSED(URL_NOT_HTTP, "must begin with http:// or https:// for this probe type")
@@ -96,13 +99,13 @@ REFUSED(NO_TLS, "must be removed, because this probe type does not use TLS")
 REFUSED(NOT_HTTPS, "must be removed, because the probe's url does not use TLS")
 REFUSED(KEY_WITHOUT_CERTIFICATE, "requires cert_file to be set too")
 REFUSED(S3_INCOMPLETE, "requires bucket, read_key and credentials to be set too")
-REFUSED(NO_CONFIG, "must be the config path of an entry in registries")
+REFUSED(NO_CONFIG, "must be the path of the config.yml of one of the configured registries")
 REFUSED(OBJECT_FORM,
         "must contain only letters, digits, '.', '_' and '-'; an object key may also have "
         "single '/' separators")
 REFUSED(HEADER_FORM, "must be \"Name\" or \"Name: value\"")
 REFUSED(POINTER_FORM, "must be a JSON pointer that begins with /, such as \"/status\"")
-REFUSED(VALUE_WITHOUT_JSON, "requires json, the JSON pointer to the value, to be set too")
+REFUSED(VALUE_WITHOUT_JSON, "requires the key json (the JSON pointer to the value) to be set too")
 REFUSED(HEAD_BODY, "must be \"GET\" to check the body, because a HEAD response has none")
 REFUSED(DEBUG_URL, "must be http://host:port or https://host:port")
 REFUSED(READ_FORM, "must be repository:tag, such as \"library/any:latest\", or repository@digest")

@@ -50,7 +50,7 @@ static void set_default_node_priorities(struct defaults_context *defaults)
         if (defaults_is_field_set(defaults, &node->priority) || node->priority != 0)
             continue;
         node->priority = MAX(priority, VRRP_PRIORITY_HEALTHY_MIN);
-        defaults_record_origin(defaults, node, "priority", "the position in the list");
+        defaults_record_origin(defaults, node, "priority", "the node's position in the nodes list");
     }
 }
 

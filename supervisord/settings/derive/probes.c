@@ -181,13 +181,16 @@ static void add_required_probe(struct defaults_context *defaults, struct setting
     if (value_origin_is_set_in_file(defaults->settings->origins, router->required_probes))
         return;
     if (router->required_probe_count >= SETTINGS_REQUIRED_PROBES_MAX) {
-        report_config_warning(defaults, router->params.name,
-                              "can require at most %d probes, so probe \"%s\" is not required",
-                              SETTINGS_REQUIRED_PROBES_MAX, name);
+        report_config_warning(
+            defaults, router->params.name,
+            "can require at most %d probes, so probe \"%s\" is left out and its failure does "
+            "not move the VIP",
+            SETTINGS_REQUIRED_PROBES_MAX, name);
         return;
     }
     snprintf(router->required_probes[router->required_probe_count++], PROBE_NAME_BYTES, "%s", name);
-    defaults_record_origin(defaults, router, "requires", "the services behind its VIPs");
+    defaults_record_origin(defaults, router, "requires",
+                           "the probes of the services on this virtual router's VIPs");
 }
 
 /* Formats "scheme://address:port". An IPv6 address is put in brackets, and port 0 is omitted. */
@@ -503,8 +506,10 @@ static void add_upstream_probe(const struct registry_probe_context *context,
         if (!found) {
             make_unique_name(context->defaults, UPSTREAM_PROBE_NAME, probe.name);
             found = add_registry_probe(context, &probe);
-            defaults_record_origin(context->defaults, found, "interval", "the target being remote");
-            defaults_record_origin(context->defaults, found, "timeout", "the target being remote");
+            defaults_record_origin(context->defaults, found, "interval",
+                                   "the default for a probe of a remote server");
+            defaults_record_origin(context->defaults, found, "timeout",
+                                   "the default for a probe of a remote server");
         }
         memcpy(ret_name, found->name, PROBE_NAME_BYTES);
         return;
@@ -597,8 +602,9 @@ static void configure_read_probe(const struct registry_probe_context *context,
                sizeof(probe->credential_name));
         if (info->auth_backend[0] && probe->credential_name[0] == '\0')
             warn_about_config(
-                context, "requires a login, but the registry's probe has no credentials and cannot "
-                         "test the storage: set credentials");
+                context,
+                "requires a login, but the registry's probe has no credentials and cannot test "
+                "the storage: set credentials for the registry in regha.conf");
     }
     snprintf(probe->url, sizeof(probe->url), "%s://%s%s%s:%u%s%s", scheme, is_ipv6 ? "[" : "",
              is_wildcard ? "127.0.0.1" : info->host, is_ipv6 ? "]" : "", info->port,
@@ -617,8 +623,9 @@ static void warn_missing_credentials(const struct registry_probe_context *contex
         if (strcmp(probe->name, context->registry->readiness_probe) == 0 &&
             probe->type == PROBE_TYPE_REGISTRY && probe->credential_name[0] == '\0')
             warn_about_config(
-                context, "requires a login, but the probe named in ready has no credentials and "
-                         "cannot test the storage: set that probe's credentials");
+                context,
+                "requires a login, but the probe named by the key ready has no credentials and "
+                "cannot test the storage: set that probe's credentials");
     }
 }
 

@@ -92,7 +92,7 @@ static void set_default_user(struct defaults_context *defaults, struct settings_
         snprintf(registry->user, sizeof(registry->user), "%s", user);
         defaults_record_origin(defaults, registry, "user",
                                r < 0 ? "the default of Debian's package"
-                                     : "the users on this host");
+                                     : "the user accounts that exist on this host");
     }
     if (r == -EPERM && strcmp(user, "root") != 0) {
         report_config_error(defaults, registry->user,
@@ -123,7 +123,7 @@ static bool set_default_command(struct defaults_context *defaults,
                               REGISTRY_BUNDLE_CONFIG_PATH);
         defaults_record_origin(defaults, registry, "command",
                                r < 0 ? "the default of Debian's package"
-                                     : "the programs on this host");
+                                     : "the registry programs that are installed on this host");
     }
     if (r < 0 && may_run_registry(defaults))
         report_config_warning(defaults, params->argv, "program %s does not exist on this host",

@@ -26,7 +26,8 @@
 #define WRITE_PROBE_INTERVAL_NS (5 * NS_PER_S)
 
 static const char config_origin_description[] = "the registry's config.yml";
-static const char write_interval_rationale[] = "the need to detect failing pushes quickly";
+static const char write_interval_rationale[] =
+    "the default for write probes, which detects failing pushes quickly";
 static const char read_timeout_rationale[] = "the timeout of the registry's read probe";
 
 /*
@@ -210,7 +211,8 @@ static const char *add_dir_probe(struct defaults_context *defaults,
         return existing_probe->name;
     const struct probe_params *added_probe =
         settings_probes_add_for_registry(defaults, registry, &probe);
-    defaults_record_origin(defaults, added_probe, "room", "the need for free space to push");
+    defaults_record_origin(defaults, added_probe, "room",
+                           "the default for a storage directory, because pushes need free space");
     defaults_record_origin(defaults, added_probe, "timeout", read_timeout_rationale);
     defaults_record_origin(defaults, added_probe, "interval", write_interval_rationale);
     return added_probe->name;

@@ -735,8 +735,8 @@ static void wiped_node_votes_only_after_reaching_all_nodes(void **state)
         capture(fixture, 0, "version: 1");
         assert_int_equal(publish(fixture, 0, 0, &err), -EPERM);
         assert_non_null(strstr(err.text, "n3 has no record of its votes"));
-        assert_non_null(
-            strstr(bundle_status(fixture, 0)->replication_issue, "see bundle forget on that node"));
+        assert_non_null(strstr(bundle_status(fixture, 0)->replication_issue,
+                               "run reghactl bundle forget there"));
         capture(fixture, 2, "version: 1");
         assert_int_equal(publish(fixture, 2, 0, &err), -EPERM);
     }

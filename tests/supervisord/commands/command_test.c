@@ -118,7 +118,7 @@ static void test_resolves_abbreviations_and_typos(void **state)
     expect("registry registry", WORLD_COMMAND_USAGE_ERROR,
            "usage: registry NAME start|stop|restart|readonly|readwrite\n");
     expect("-j reload", WORLD_COMMAND_USAGE_ERROR,
-           "-j works only with show, gc, usage and verify\n");
+           "-j works only with the commands show, gc, usage and verify\n");
     assert_int_equal(core_fixture.reloads, 0);
     expect("show probes minio-reed", WORLD_COMMAND_USAGE_ERROR,
            "there is no probe \"minio-reed\"; the closest match is minio-read\n");
@@ -132,8 +132,9 @@ static void test_help_for_single_command(void **state)
            "switchover VROUTER [to NODE] [--dry-run]  move a virtual router's VIPs "
            "gracefully to a healthy node\n");
     expect("help clear", WORLD_COMMAND_DONE,
-           "clear counters            reset the counters of show errors\nclear failures "
-           "[NAME]     clear this node's registry failures and allow new starts\n");
+           "clear counters            reset the error counters that `show errors` prints\nclear "
+           "failures "
+           "[NAME]     clear this node's registry failures so that it can start again\n");
     expect("help show vips", WORLD_COMMAND_DONE,
            "show vips                 show which VIPs are configured on this node\n");
     expect("help coffee", WORLD_COMMAND_USAGE_ERROR, "no such command; see reghactl help\n");
@@ -340,11 +341,13 @@ static void expect_event(const char *object, const char *to)
 static void test_clears_counters_and_failures(void **state)
 {
     (void)state;
-    expect("clear counters", WORLD_COMMAND_DONE,
-           "the counters of show errors are reset; Prometheus counters are unchanged\n");
+    expect(
+        "clear counters", WORLD_COMMAND_DONE,
+        "the error counters (reghactl show errors) are reset; Prometheus counters are unchanged\n");
     expect("show errors", WORLD_COMMAND_DONE, "no errors\n");
-    expect("clear counters", WORLD_COMMAND_DONE,
-           "the counters of show errors are reset; Prometheus counters are unchanged\n");
+    expect(
+        "clear counters", WORLD_COMMAND_DONE,
+        "the error counters (reghactl show errors) are reset; Prometheus counters are unchanged\n");
     expect("clear failures", WORLD_COMMAND_DONE,
            "the registry failures of this node are cleared\n");
     expect_event("", "failures cleared");
@@ -352,7 +355,7 @@ static void test_clears_counters_and_failures(void **state)
            "there is no registry \"registri\"; the closest match is registry\n");
     world->overrides.paused_until_wall_ns = OPERATOR_PAUSE_FOREVER;
     expect("clear failures registry", WORLD_COMMAND_DONE,
-           "the registry failures of this node are cleared; its health is evaluated "
+           "the registry failures of this node are cleared; the registry's health is evaluated "
            "again after the pause\n");
     expect_event("registry", "failures cleared");
 }
@@ -671,7 +674,7 @@ static void test_disables_and_enables_probe(void **state)
 {
     (void)state;
     expect("disable probe minio-reed", WORLD_COMMAND_USAGE_ERROR,
-           "there is no probe \"minio-reed\"; see show probes\n");
+           "there is no probe \"minio-reed\"; see reghactl show probes\n");
     expect("disable probe minio-read", COMMAND_RESULT_PENDING, "");
     world->has_unsaved_overrides = false;
     expect(NULL, WORLD_COMMAND_DONE,

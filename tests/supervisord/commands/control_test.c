@@ -233,8 +233,8 @@ static void test_line_protocol_replies(void **state)
 {
     (void)state;
     expect("set exit-status on; help x; clear counters\n",
-           "no such command; see reghactl help\n# rc=2\n\nthe counters of show errors "
-           "are reset; Prometheus counters are unchanged\n# rc=0\n\n");
+           "no such command; see reghactl help\n# rc=2\n\nthe error counters (reghactl show "
+           "errors) are reset; Prometheus counters are unchanged\n# rc=0\n\n");
     expect("relaod\r\n", "unknown command \"relaod\"; the closest match is: reload\n\n");
     expect("\n", "");
     expect("quit; help x\n", "");

@@ -147,7 +147,8 @@ static void test_missing_link_local_warns_or_fails(void **state)
 
     (void)state;
     assert_non_null(parsed.settings);
-    assert_non_null(strstr(parsed.warnings, "should be accompanied by link_local"));
+    assert_non_null(
+        strstr(parsed.warnings, "should be set together with the node's link_local address"));
     assert_true(router_family_build_vrrp_instance(parsed.settings, &parsed.settings->routers[0],
                                                   AF_INET6, &router));
     assert_int_equal(router.params.peer_count, 0);
