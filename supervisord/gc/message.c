@@ -83,6 +83,7 @@ static const struct wire_field report_fields[] = {
     WIRE_INT_FIELD(gc_report, checksummed_bytes),
     WIRE_INT_FIELD(gc_report, bytes_to_checksum),
     WIRE_TEXT_FIELD(gc_report, retention_warning),
+    WIRE_INT_FIELD(gc_report, tags_in_grace_period),
     WIRE_END_OF_FIELDS,
 };
 

@@ -121,6 +121,7 @@ struct gc_report {
     uint64_t checksummed_bytes, bytes_to_checksum;
     /* Why retention needs confirmation. A scheduled run has then skipped it. */
     char retention_warning[ERR_TEXT_BYTES];
+    uint64_t tags_in_grace_period; /* Tags that no retention rule keeps, but gc.grace does. */
 };
 
 /*

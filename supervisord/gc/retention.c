@@ -93,7 +93,7 @@ static struct gc_tag **sort_tags(const struct gc_mark_state *mark, size_t *ret_c
 }
 
 /*
- * Counts the tag, and returns true if it is kept. Call for the tags in sorted order. A tag with the
+ * Counts the tag, and returns true if a rule keeps it. Call for the tags in sorted order. A tag with the
  * same timestamp as the last of the newest is kept too, because their order is unknown.
  */
 static bool count_and_check_if_kept(const struct gc_retention *retention, const struct gc_tag *tag)
@@ -110,7 +110,12 @@ static bool count_and_check_if_kept(const struct gc_retention *retention, const 
     }
     return (policy.keep_last > 0 && tag->written_ns == repository->oldest_counted_tag_ns) ||
            policy.is_kept_by_pattern ||
-           age_ns < MAX(policy.keep_younger_than_ns, retention->settings->min_blob_age_ns);
+           (policy.keep_younger_than_ns > 0 && age_ns < policy.keep_younger_than_ns);
+}
+
+static bool is_in_grace_period(const struct gc_retention *retention, const struct gc_tag *tag)
+{
+    return retention->now_ns - tag->written_ns < retention->settings->min_blob_age_ns;
 }
 
 /*
@@ -157,8 +162,13 @@ int gc_retention_expire_tags(struct gc_retention *retention)
          repository = repository->next)
         for (size_t i = 0; i < settings->retention_rule_count; i++)
             repository->allows_release |= applies_to(&settings->retention_rules[i], repository);
-    for (size_t i = 0; i < count; i++)
-        tags[i]->is_expired = !count_and_check_if_kept(retention, tags[i]);
+    for (size_t i = 0; i < count; i++) {
+        const bool is_kept = count_and_check_if_kept(retention, tags[i]),
+                   is_new = is_in_grace_period(retention, tags[i]);
+
+        tags[i]->is_expired = !is_kept && !is_new;
+        retention->tags_in_grace_period += !is_kept && is_new;
+    }
     retention->has_reset_timestamps = has_reset_timestamps(retention, tags, count);
     free(tags);
     return 0;
@@ -174,7 +184,8 @@ int gc_retention_review(struct gc_retention *retention)
     for (struct gc_tag *tag = retention->mark->graph.tags; tag; tag = tag->next)
         tag->is_expired &= is_ordinary_tag(retention->mark, tag);
     for (size_t i = 0; i < count; i++)
-        tags[i]->is_expired &= !count_and_check_if_kept(retention, tags[i]);
+        tags[i]->is_expired &=
+            !count_and_check_if_kept(retention, tags[i]) && !is_in_grace_period(retention, tags[i]);
     free(tags);
     return 0;
 }

@@ -22,7 +22,8 @@ struct gc_retention {
     const struct settings_gc *settings;
     int64_t now_ns; /* Start of the run, by the storage's clock. */
     int64_t confirmed_until_ns;
-    bool has_reset_timestamps; /* A copy seems to have reset the timestamp of an expired tag. */
+    bool has_reset_timestamps;     /* A copy seems to have reset the timestamp of an expired tag. */
+    uint64_t tags_in_grace_period; /* Tags that only gc.grace keeps. */
 };
 
 void gc_retention_parse_file(struct gc_retention *retention, const char *bytes, size_t length);
@@ -30,7 +31,7 @@ int gc_retention_load(struct gc_retention *retention);
 /* Needs the result of a preview by gc_plan_find_garbage(). */
 int gc_retention_save(const struct gc_retention *retention);
 
-/* Sets `is_expired` of each tag that no rule keeps. Call once, after the first scan. */
+/* Sets `is_expired` of each tag that is older than gc.grace and that no rule keeps. Call once, after the first scan. */
 int gc_retention_expire_tags(struct gc_retention *retention);
 
 /*

@@ -494,7 +494,7 @@ static void skipped_retention_warns_until_a_run_applies_it(void **state)
                                                  "5 of all 9 tags would be removed"},
                                   failed = {.phase = GC_PHASE_FAILED,
                                             .reason = "the store is full"},
-                                  applied = {.phase = GC_PHASE_DONE};
+                                  applied = {.phase = GC_PHASE_DONE, .tags_in_grace_period = 2};
 
     (void)state;
     schedule_hourly();
@@ -507,6 +507,7 @@ static void skipped_retention_warns_until_a_run_applies_it(void **state)
     assert_true(registry->gc.is_retention_skipped);
     run_scheduled_gc(&applied);
     assert_int_equal(last_log_level, LOG_LEVEL_INFO);
+    assert_non_null(strstr(last_log_fields, "kept for gc.grace, despite retention: 2 tags"));
     assert_false(registry->gc.is_retention_skipped);
 }
 

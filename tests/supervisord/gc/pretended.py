@@ -254,6 +254,7 @@ class Reghad:
                     self.report = Report(*struct.unpack_from("<B14Q2?", got, 4), *texts(got[4 + 115:], 1))
                     if rest := got[4 + 115 + 2 + len(self.report.reason.encode()):]:
                         self.totals = Totals(*struct.unpack_from("<9Q", rest), *texts(rest[72:], 1))
+                        self.tags_in_grace_period = int.from_bytes(rest[-8:], "little")
                     continue
                 self.orders.append(("ask", "close", "keep", "open", "keep until recovered")[got[4]])
                 self.pause_id = int.from_bytes(got[6:14], "little") or self.pause_id

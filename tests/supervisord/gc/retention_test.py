@@ -99,6 +99,7 @@ class AnyStore:
         self.assertEqual(self.tags(), {"t1", "t2", "t3", "future"})
         self.changes_nothing(rules=[Rule("ci/*", 3)])
         self.changes_nothing(rules=[Rule("ci/*", 1)], grace=9.5 * DAY)
+        self.assertEqual(self.reghad.tags_in_grace_period, 2)
 
     def test_tags_with_equal_timestamps_stay_together(self):
         self.set_times(lambda key: "/tags/t1/" in key or "/tags/t2/" in key, time.time() - 8 * DAY)
