@@ -145,7 +145,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} receives no VRRP advertisements for virtual router {{ $labels.vrouter }} (VRID {{ $labels.vrid }}), but does for others in its group"
-          description: "The network segment to the Active node is interrupted, or that node lacks a part of the group. Compare 'reghactl show routers' on both nodes."
+          description: "The network segment to the Active node is interrupted, or that node's configuration lacks this virtual router. Compare 'reghactl show routers' on both nodes."
           runbook: "man regha-troubleshoot, entry ReghaGroupGap"
           runbook_url: "man/regha-troubleshoot.7.md#reghagroupgap"
       - alert: ReghaFlapping
