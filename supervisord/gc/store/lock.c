@@ -89,7 +89,7 @@ static int verify_conditional_write_fails(struct gc_lock *lock, const char *cond
 
     if (r == 0)
         return err_set(lock->http.store->err, ENOLCK,
-                       "the storage cannot provide a lock, because it ignores the header %.*s",
+                       "the storage cannot provide a lock, because it ignores %.*s",
                        (int)strcspn(condition_header, ":"), condition_header);
     return r == -EBUSY ? 0 : r;
 }
