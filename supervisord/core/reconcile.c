@@ -372,25 +372,37 @@ apply_failover_decision_to_registries(struct core *core,
 }
 
 /*
- * Returns until when the registry's start waits for the status of all peers, which may report an
+ * Returns until when the registry's start waits for the status of the peers, which may report an
  * unrecovered gc pause. Returns 0 if there is nothing to wait for.
+ *
+ * A node that is new in an existing cluster has no marker file of such a pause, so it waits without
+ * a limit for the first status. The first node of a new cluster must start alone.
  */
 static struct monotime get_peer_status_deadline(const struct world *world,
                                                 const struct world_registry *registry)
 {
     const struct settings_store *store = &registry->settings.store;
+    bool is_status_missing = false, has_any_status = false;
+    bool cluster_exists = registry->bundle.generation > 0;
 
     if (!store_kind_get(store->kind)->failed_writes_may_persist || store->has_single_copy)
         return (struct monotime){0};
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
 
-        if (!node->is_local && !node->settings.is_witness && node->status_received_at.ns == 0)
-            return monotime_add(world->processes[WORLD_PROCESS_VRRP].connection_changed_at,
-                                PEER_STATUS_WAIT_HEARTBEATS *
-                                    world->settings->cluster.heartbeat_interval_ns);
+        if (node->is_local || node->settings.is_witness)
+            continue;
+        is_status_missing |= node->status_received_at.ns == 0;
+        has_any_status |= node->status_received_at.ns != 0;
+        cluster_exists |= node->is_reachable;
     }
-    return (struct monotime){0};
+    if (!is_status_missing)
+        return (struct monotime){0};
+    if (registry->bundle.lacks_vote_record && cluster_exists && !has_any_status)
+        return MONOTIME_NEVER;
+    return monotime_add(world->processes[WORLD_PROCESS_VRRP].connection_changed_at,
+                        PEER_STATUS_WAIT_HEARTBEATS *
+                            world->settings->cluster.heartbeat_interval_ns);
 }
 
 static struct run_policy_inputs collect_run_policy_inputs(const struct core *core,
@@ -483,7 +495,8 @@ static void describe_why_registry_runs_or_stops(const struct core *core,
                  "waiting for a majority of the nodes to confirm the current configuration bundle");
         return;
     case RUN_REASON_WAITING_FOR_PEERS:
-        snprintf(text, size_bytes, "waiting for the first heartbeats of the other nodes");
+        snprintf(text, size_bytes,
+                 "waiting for reghad on another node, to learn of an interrupted gc");
         return;
     case RUN_REASON_DRAINING_CONNECTIONS:
         snprintf(text, size_bytes, "this node is draining its established connections");

@@ -492,9 +492,8 @@ void health_router_report_lb_port_issues(struct health_report *report,
         health_report_add_issue(
             report, HEALTH_NOTICE,
             "journalctl -u regha-net; \"Load balancing\" in regha-troubleshoot(7)",
-            "cannot set up load balancing for %s: %s; this node serves the port only while "
-            "Active, without the other nodes",
-            port, failure_reason);
+            "cannot set up load balancing for %s: %s; this node serves it only while Active", port,
+            failure_reason);
     if (lb_port->suspension.cause != LB_SUSPENSION_NONE) {
         health_report_add_issue(
             report, HEALTH_DEGRADED,

@@ -334,6 +334,35 @@ static void registry_start_on_garage_waits_for_peers(void **state)
     assert_true(fixture->registry.should_run);
 }
 
+static void new_node_on_garage_waits_until_a_peer_reports(void **state)
+{
+    struct fixture *fixture = *state;
+    struct world *world = &fixture->core.world;
+    struct world_node peer = {.is_reachable = true}, dead_peer = {.is_reachable = false},
+                      *nodes[] = {&peer, &dead_peer};
+    const struct monotime now = monotime_now();
+
+    world->nodes = nodes;
+    world->node_count = 2;
+    fixture->registry.settings.store.kind = STORE_KIND_GARAGE;
+    fixture->registry.is_config_read = true;
+    fixture->registry.bundle.lacks_vote_record = true;
+    reconcile_run(&fixture->core, now); /* The peer's reghad is down. */
+    assert_false(fixture->registry.should_run);
+    peer.is_reachable = false;
+    fixture->registry.bundle.generation = 1; /* From a witness. */
+    reconcile_run(&fixture->core, now);
+    assert_false(fixture->registry.should_run);
+    fixture->registry.bundle.generation = 0; /* The first node of a new cluster. */
+    reconcile_run(&fixture->core, now);
+    assert_true(fixture->registry.should_run);
+    fixture->registry.should_run = false;
+    peer.is_reachable = true;
+    peer.status_received_at = now;
+    reconcile_run(&fixture->core, now);
+    assert_true(fixture->registry.should_run);
+}
+
 static void set_registry_running(struct fixture *fixture, bool readonly)
 {
     fixture->launcher_status.should_run = true;
@@ -555,6 +584,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(second_family_gets_verdict_of_first, setup, teardown),
         cmocka_unit_test_setup_teardown(registry_start_waits_for_its_config, setup, teardown),
         cmocka_unit_test_setup_teardown(registry_start_on_garage_waits_for_peers, setup, teardown),
+        cmocka_unit_test_setup_teardown(new_node_on_garage_waits_until_a_peer_reports, setup,
+                                        teardown),
     };
 
     log_open("steer_test", LOG_LEVEL_ERR);
