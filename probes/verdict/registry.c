@@ -121,8 +121,8 @@ static bool select_pull_step(const struct probe_observation *observation,
     if (next_object == PROBE_JSON_PULL_NOTHING ||
         (next_object == PROBE_JSON_PULL_MANIFEST && observation->step == PROBE_STEP_PULL_MANIFEST))
         return probe_outcome_set_success(
-            verdict, "HTTP %d in %s, %s has no blob to pull", observation->reply->status,
-            probe_outcome_format_duration(observation->elapsed_ns).text,
+            verdict, "HTTP %d in %s; %s has no blob to pull, which is not an error",
+            observation->reply->status, probe_outcome_format_duration(observation->elapsed_ns).text,
             probe_request_get_image_reference(observation->params));
     verdict->next_step =
         next_object == PROBE_JSON_PULL_MANIFEST ? PROBE_STEP_PULL_MANIFEST : PROBE_STEP_PULL_BLOB;

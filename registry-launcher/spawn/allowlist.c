@@ -45,7 +45,8 @@ static ssize_t read_allowlist_file(const char *path,
     CLEANUP(cleanup_close)
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
     if (fd < 0 || fstat(fd, &stat) < 0)
-        return err_set_from_errno(err, "cannot read the launcher's local policy %s", path);
+        return err_set_from_errno(
+            err, "cannot read the launcher's local policy (its list of allowed commands) %s", path);
     if (!S_ISREG(stat.st_mode) || stat.st_uid != 0 || (stat.st_mode & (S_IWGRP | S_IWOTH)) != 0)
         return err_set(err, EACCES,
                        "the launcher's local policy %s must be a file that only root can write",

@@ -45,7 +45,7 @@ static void print_ca_commands(const char *authority, const char *ca_certificate,
             get_sudo_prefix(), authority);
     admin_client_print_ca(ca_certificate, out);
     fputs("EOF\ndone\n"
-          "# Remove a hosts.toml that allowed plain HTTP from that directory of containerd.\n",
+          "# If containerd used plain HTTP until now, also delete its hosts.toml there.\n",
           out);
 }
 

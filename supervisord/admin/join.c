@@ -223,8 +223,7 @@ size_t admin_join_print_plan(const struct admin_join *join, FILE *out)
         return count;
     if (join->has_former_cluster)
         fputs("  set aside the previous cluster's state in " PROCESS_STATE_DIR "\n", out);
-    fputs("  install the admin key: root on any node can then change these files on all nodes\n",
-          out);
+    fputs("  let root on any node change these files on all nodes (installs the admin key)\n", out);
     return count + 1;
 }
 

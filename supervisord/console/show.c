@@ -71,7 +71,7 @@ static int write_config(const struct show_request *request, bool as_json, FILE *
 static void write_health(const struct show_request *request, FILE *out)
 {
     static const char *const health_summaries[] = {
-        "well: no problems on this node\n",
+        "well: no problems on this node, and none reported by other nodes\n",
         "degraded: this node can serve, but has the problems above\n",
         "down: this node is not serving what it should\n",
     };

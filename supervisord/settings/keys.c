@@ -672,7 +672,7 @@ static const struct config_key policy_config_keys[] = {
     {"readonly_hold", CONFIG_KEY_DURATION(settings_failover_policy, readonly_delay_ns),
      CONFIG_KEY_RANGE(0, 10 * NS_PER_MINUTE), CONFIG_KEY_DEFAULT("10s"),
      CONFIG_KEY_HELP(
-         "how long a storage failure or recovery must last before the registries react")},
+         "how long a storage failure or recovery must last before the registries enter or leave read-only mode")},
     {"on_isolated", CONFIG_KEY_ENUM(settings_failover_policy, on_isolated),
      CONFIG_KEY_CHOICES(isolation_action_names), CONFIG_KEY_DEFAULT("hold-if-gateway"),
      CONFIG_KEY_HELP("what a node does with its VIPs when it can reach no other node")},

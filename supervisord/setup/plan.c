@@ -205,7 +205,9 @@ static void print_files(const struct setup_plan *plan, FILE *out)
     if (replaces_registry_config(plan))
         fprintf(out, "  keep a copy of the current %s\n", machine->registry_path);
     if (strcmp(machine->registry.storage_driver, "filesystem") == 0 && plan->tests_bucket)
-        fputs("  stop serving any images in this machine's directory; they are not copied\n", out);
+        fputs(
+            "  stop using the registry's local image directory; any images in it are not copied\n",
+            out);
 }
 
 static void print_port_limit(const struct setup_plan *plan, FILE *out)

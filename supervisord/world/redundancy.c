@@ -119,7 +119,9 @@ static int check_storage(const struct world *world, struct monotime now, struct 
         is_pending |= health->level != PEER_STATUS_HEALTH_UNKNOWN &&
                       health->spare == PEER_STATUS_SPARE_UNKNOWN;
     }
-    return is_pending ? err_set(err, EBUSY, "the storage is being queried on all nodes") : 0;
+    return is_pending ? err_set(err, EBUSY,
+                                "the nodes are still checking whether the storage can lose a node")
+                      : 0;
 }
 
 int world_redundancy_check(const struct world *world, struct monotime now, struct err *err)

@@ -200,7 +200,7 @@ static int run_trial(const struct admin_commit *commit, struct trial *trial,
     struct admin_cluster *cluster = &commit->writer->cluster;
 
     memcpy(trial->digest, cluster->digest, sizeof(trial->digest));
-    fprintf(commit->call->out, "Generation %llu is on trial and is rolled back if it fails\n",
+    fprintf(commit->call->out, "Testing the change (configuration generation %llu)\n",
             (unsigned long long)generation->serial);
     int r = admin_writer_install(commit->state, generation, err);
     if (r == 0)
@@ -301,7 +301,7 @@ int admin_commit_run(const struct admin_commit *commit, struct err *err)
         fputs("Warning: the registry is not ready on any node; see reghactl show health\n",
               commit->call->out);
     if (r == 0)
-        fprintf(commit->call->out, "Generation %llu is in effect\n",
+        fprintf(commit->call->out, "The change is in effect (configuration generation %llu)\n",
                 (unsigned long long)serial + 1);
     return r;
 }

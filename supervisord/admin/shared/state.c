@@ -147,8 +147,8 @@ static int save_aside(struct admin_state *state, const char *path, const struct 
     }
     if (r < 0)
         return err_set(err, -r, "cannot save the local edit of %.150s: %s", path, strerror(-r));
-    fprintf(state->out, "This node's version of %s was not published; it is saved as %s\n", path,
-            copy);
+    fprintf(state->out, "The cluster's version replaces %s; this node's version is saved as %s\n",
+            path, copy);
     state->saved_edit_count++;
     return 0;
 }

@@ -172,8 +172,9 @@ static int run_step(struct admin_writer *writer, struct admin_state *state, stru
     if (has_flag(state, ADMIN_GENERATION_TRIAL)) {
         /* A verified generation that this node cannot install has already ended the trial. */
         watch_trial(writer, state, is_stable && (r == 0 || r == -EBADMSG));
-        return r == 0 || !is_stable ? err_set(err, EINPROGRESS, "a change is still being verified")
-                                    : r;
+        return r == 0 || !is_stable
+                   ? err_set(err, EINPROGRESS, "the last configuration change is still on trial")
+                   : r;
     }
     if (install_result < 0 && has_flag(state, ADMIN_GENERATION_INSTALLING))
         return err_set(err, EIO, "%s", install_err.text);

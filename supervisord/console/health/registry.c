@@ -593,7 +593,7 @@ static void check_for_stopped_storage_server(struct health_report *report,
             "storage servers in breaker.peers",
             "no storage server runs on %s: %s refuses connections", host, peer->label);
     else if (world_has_storage_server_stopped(peer, report->now))
-        health_report_add_issue(report, HEALTH_DEGRADED, "the storage service on that host",
+        health_report_add_issue(report, HEALTH_DEGRADED, "the storage server's log on that host",
                                 "the storage server on %s has stopped: %s refuses connections",
                                 host, peer->label);
 }

@@ -39,8 +39,8 @@ WARNED(PASSWORD_WEAK,
 REFUSED(NO_FAMILY,
         "must be \"multicast\", because unicast needs every node's address in each address "
         "family of the virtual router (for IPv6, set link_local)")
-WARNED(NO_IPV4, "should be an IPv4 address; otherwise IPv4 advertisements are accepted from any "
-                "sender while a node is unreachable")
+WARNED(NO_IPV4, "should be an IPv4 address; otherwise regha cannot identify the node's IPv4 "
+                "advertisements, and accepts those of any sender while a node is unreachable")
 WARNED(NO_LINK_LOCAL,
        "should be set together with the node's link_local address; otherwise IPv6 advertisements "
        "are accepted from any sender while a node is unreachable")

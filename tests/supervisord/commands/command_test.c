@@ -846,7 +846,7 @@ static void test_wait_redundant_names_what_is_missing(void **state)
     world->breakers.peers[1].is_refusing_connections = true;
     expect_not_redundant("storage server 10.0.0.13:9000 is not available");
     status->health.spare = PEER_STATUS_SPARE_UNKNOWN;
-    expect_not_redundant("the storage is being queried");
+    expect_not_redundant("still checking whether the storage");
     status->health.spare = PEER_STATUS_SPARE_NO_QUORUM;
     expect_not_redundant("the storage on node n4 would lose its quorum");
     status->health.spare = PEER_STATUS_SPARE_HEALING;
