@@ -31,7 +31,7 @@ def from_lab(expression):
 
 
 def prepare(machine, package, program):
-    machine.options += [f"--bind-ro={program}:/usr/bin/garage"]
+    machine.options += [f"--bind-ro={program}:/usr/local/bin/garage"]
     machine.open()
     (machine.root / "etc/resolv.conf").unlink(missing_ok=True)
     machine.write("/etc/hosts", f"127.0.0.1 localhost\n127.0.1.1 {machine.name}\n")
