@@ -27,22 +27,26 @@ def sent_bytes(cluster):
                for node in cluster.nodes)
 
 
-def idle_seconds():
-    """Includes the time of niced processes, which yield to the lab."""
-    _, _, nice, _, idle, iowait, *_ = pathlib.Path("/proc/stat").read_text().split()
-    return (int(nice) + int(idle) + int(iowait)) / os.sysconf("SC_CLK_TCK")
+def cpu_seconds(pid):
+    """The CPU time of a process and all its descendants, including those that have exited."""
+    try:
+        ticks = sum(map(int, pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[11:15]))
+        children = [child for path in pathlib.Path(f"/proc/{pid}/task").glob("*/children") for child in path.read_text().split()]
+    except (FileNotFoundError, ProcessLookupError):
+        return 0
+    return ticks / os.sysconf("SC_CLK_TCK") + sum(map(cpu_seconds, children))
 
 
 def pull_all(cluster, stock, port):
-    """Returns Mbit/s, bytes sent by the nodes per byte pulled, and the fraction of CPU time that was idle."""
+    """Returns Mbit/s, bytes sent by the nodes per byte pulled, and the cores that the lab used."""
     jobs = [(stock[i % len(stock)], cluster.ram / f"pulled-{i}") for i in range(PULLS)]
-    sent, idle, start = sent_bytes(cluster), idle_seconds(), time.monotonic()
+    sent, cpu, start = sent_bytes(cluster), cpu_seconds(os.getpid()), time.monotonic()
     processes = [cluster.client.spawn(*("600s" if word == "100s" else word
                                         for word in images.pull_words(image, f"{VIP}:{port}", target)))
                  for image, target in jobs]
     failures = sum(process.wait(600) != 0 for process in processes)
     seconds, size = time.monotonic() - start, sum(image.size_bytes for image, _ in jobs)
-    result = size * 8 / seconds / 1e6, (sent_bytes(cluster) - sent) / size, (idle_seconds() - idle) / seconds / os.cpu_count()
+    result = size * 8 / seconds / 1e6, (sent_bytes(cluster) - sent) / size, (cpu_seconds(os.getpid()) - cpu) / seconds
     if failures:
         sys.exit(f"{failures} of {PULLS} pulls failed")
     for image, target in jobs:
@@ -52,10 +56,10 @@ def pull_all(cluster, stock, port):
 
 
 def report(what, runs, mbit):
-    rate, overhead, idle = map(statistics.median, zip(*runs))
+    rate, overhead, cores = map(statistics.median, zip(*runs))
     each = ", ".join(f"{run[0] / mbit:.2f}" for run in runs)
     print(f"{what}: {rate / mbit:.2f} times one link of {mbit} Mbit/s ({each}), {overhead:.2f} bytes on the wire per byte "
-          f"pulled, CPU {100 * idle:.0f} % idle or niced", flush=True)
+          f"pulled, the lab used {cores:.2f} of {os.cpu_count()} cores", flush=True)
 
 
 def start_haproxy(cluster):
@@ -68,7 +72,7 @@ def start_haproxy(cluster):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--mbit", type=int, default=20)
+    parser.add_argument("--mbit", type=int, default=30)
     parser.add_argument("--repeat", type=int, default=3)
     options = parser.parse_args()
     garage.find_or_skip("bench/garage_links")
