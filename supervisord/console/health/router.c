@@ -302,6 +302,8 @@ static void check_eligibility_to_be_active(struct health_report *report,
     const struct vrrp_status *status = &router->status;
     const char *name = router->settings.params.name;
 
+    if (router->eligibility_cause == FAILOVER_REASON_WITNESS && status->state != VRRP_ACTIVE)
+        return; /* A witness is ineligible by design. */
     if (router->eligibility_cause == FAILOVER_REASON_DEPENDENCY_FAILED &&
         status->state == VRRP_ACTIVE)
         health_report_add_issue(report, HEALTH_DOWN, ineligibility_hints[router->eligibility_cause],

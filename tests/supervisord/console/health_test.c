@@ -260,7 +260,10 @@ static void test_reports_ineligible_router(void **state)
         router->eligibility_cause = (enum failover_reason)cause;
         snprintf(router->ineligible_reason, sizeof(router->ineligible_reason), "%s",
                  failover_reason_text(router->eligibility_cause));
-        expect_issue(1, "virtual router \"storage\" cannot become Active here");
+        if (cause == FAILOVER_REASON_WITNESS)
+            expect_issue(0, NULL);
+        else
+            expect_issue(1, "virtual router \"storage\" cannot become Active here");
     }
     router->eligibility_cause = FAILOVER_REASON_REGISTRY_FAILED;
     expect_issue(1, "look at: reghactl show registries\n");
