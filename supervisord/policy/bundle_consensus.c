@@ -123,8 +123,7 @@ const char *bundle_consensus_vote_description(enum bundle_consensus_vote vote)
             "the node has no record of earlier votes and cannot vote until all nodes are reachable",
         [BUNDLE_CONSENSUS_VOTE_NODE_LIST_DIFFERS] = "rejected, because the node lists differ",
         [BUNDLE_CONSENSUS_VOTE_STALE_PROPOSAL] =
-            "rejected, because the publishing node has not yet seen that the voting node lost "
-            "its state file",
+            "rejected, because the publisher does not know yet that the voter lost its state file",
     };
 
     assert(vote < BUNDLE_CONSENSUS_VOTE_COUNT);
