@@ -29,7 +29,7 @@ def power_off(cluster, _):
     cluster.wait_serving(30)
     cluster.pull(image)
     cluster.push(cluster.make_images({"later": [200_000]})[0])
-    wait_for("health to report the offline node", lambda: "Garage has offline nodes" in store_faults.health(survivors[0])[1],
+    wait_for("health to report the offline node", lambda: "Garage has offline nodes" in store_faults.health(survivors[0]),
              30, every=0.2)
     store_faults.require_maint_refused(survivors[0], f"{victim.name} is down")
     return "RPC connections reset in both directions; pull and push work; health and maint report the offline node"

@@ -96,14 +96,13 @@ def summarize(requests):
 
 
 def health(node):
-    done = node.ctl("show", "health", check=False)
-    return done.returncode, done.stdout
+    return node.ctl("show", "health", check=False).stdout
 
 
 def wait_healthy(cluster):
     wait_armed(cluster)
     for node in cluster.nodes:
-        wait_for(f"good health on {node.name}", lambda: health(node)[0] == 0, 90, every=0.5)
+        wait_for(f"good health on {node.name}", lambda: node.ctl("nagios", check=False).returncode == 0, 90, every=0.5)
 
 
 def require_maint_refused(node, reason):
