@@ -536,6 +536,8 @@ static void parse_gc_pause(struct tlv *tlv, struct peer_status_gc_pause *pause)
     pause->pause_id = tlv_get_u64(tlv);
     pause->registry_name_hash = tlv_get_number(tlv, 4);
     pause->duration_ms = tlv_get_number(tlv, 4);
+    if (pause->pause_id == 0) /* There is no pause, so the other fields have no meaning. */
+        *pause = (struct peer_status_gc_pause){.pause_id = 0};
 }
 
 static void parse_probe_result(struct tlv *tlv, struct peer_status *status)
