@@ -398,10 +398,21 @@ static int run_edit(struct edit *edit, char **ret_text)
     return !have_same_settings(edit, &after, false);
 }
 
+/* A missing key is written as the path spells it, so its name must not contain syntax. */
+static bool has_syntax_in_a_name(const char *path)
+{
+    for (; *path != '\0'; path = next_step(path))
+        if (*path != '[' && strcspn(path, BLANKS PUNCTUATION "=:#/@\"") < strcspn(path, ".["))
+            return true;
+    return false;
+}
+
 static int edit_text(char **text, struct edit edit)
 {
     char *result = NULL;
 
+    if (has_syntax_in_a_name(edit.path))
+        return err_set(edit.err, EINVAL, "\"%.100s\" is not a valid key", edit.path);
     edit.text = *text;
     const int r = run_edit(&edit, &result);
     free_document(&edit.document);
