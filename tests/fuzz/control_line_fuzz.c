@@ -9,6 +9,7 @@
 
 #include "supervisord/commands/command.h"
 #include "supervisord/console/fields/error_counters.h"
+#include "supervisord/core/gc/coordinator.h"
 #include "tests/supervisord/core_fixture.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
@@ -51,11 +52,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
                                 .permission_level = COMMAND_PERMISSION_ADMIN};
     char line[CONTROL_LINE_MAX_BYTES + 1];
     size_t offset = 0;
+    struct err err;
 
     if (size > CONTROL_LINE_MAX_BYTES)
         size = CONTROL_LINE_MAX_BYTES;
     memcpy(line, bytes, size);
     core_fixture_init();
+    if (loop_new(NS_PER_S, &core_fixture.core.loop, &err) < 0 ||
+        gc_coordinator_new(&core_fixture.core, &err) < 0)
+        abort();
     do {
         struct parsed_command command;
         const enum line_parse_error error = line_parse_next_command(line, size, &offset, &command);
@@ -70,6 +75,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
             complete_remote_command(&call, offset % 2 == 0);
     } while (offset < size);
     command_cleanup(&call);
+    gc_coordinator_free(&core_fixture.core);
+    loop_free(core_fixture.core.loop);
     assert(dispatcher.forwarded_command_count == 0);
     error_counters_free_snapshot(dispatcher.error_counts_at_last_clear);
     return 0;
