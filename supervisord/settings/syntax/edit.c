@@ -402,7 +402,7 @@ static int run_edit(struct edit *edit, char **ret_text)
 static bool has_syntax_in_a_name(const char *path)
 {
     for (; *path != '\0'; path = next_step(path))
-        if (*path != '[' && strcspn(path, BLANKS PUNCTUATION "=:#/@\"") < strcspn(path, ".["))
+        if (*path != '[' && strcspn(path, BLANKS PUNCTUATION "#/\"") < strcspn(path, ".["))
             return true;
     return false;
 }
