@@ -11,7 +11,7 @@ import scenario
 from lab import ADDRESSES, CLIENT, VIP
 from machine import wait_for
 from scenario import require
-from share_routed import REMOTE, Routed, ask_all, burst, chain, health, open_socket, served, stream
+from share_routed import CLIENT_PORTS, REMOTE, Routed, ask_all, burst, chain, health, open_socket, served, stream
 from sharing import PORT, VIP6, states, wait_states
 
 BOUND_PORT = 7002
@@ -71,6 +71,18 @@ def synproxy(cluster):
     with cluster.rules(cluster.nodes, "inet", rules), \
             cluster.sysctls(cluster.nodes, "net.netfilter.nf_conntrack_tcp_loose=0"):
         yield both_families(cluster)
+
+
+@contextlib.contextmanager
+def reused_client_ports(cluster):
+    """The second connection from each port meets the conntrack entry of the first, which the client has reset."""
+    def measure():
+        endpoints = [(address, next(CLIENT_PORTS)) for address in (VIP, VIP6) for _ in range(30)]
+        rounds = (ask_all([open_socket(cluster.remote, address, client_port=port) for address, port in endpoints])
+                  for _ in range(2))
+        return sum(rounds, collections.Counter())
+    with cluster.rules(cluster.nodes, "inet", chain("input", 0, "meta l4proto tcp ct state invalid drop")):
+        yield measure
 
 
 @contextlib.contextmanager
@@ -139,8 +151,8 @@ def ttl_filter(cluster):
 
 
 # For each setting, None if all nodes must serve, or the reason for which sharing must be suspended.
-SETTINGS = {policy_routing: None, untracked_syn_cookies: None, synproxy: None, jumbo_frames: None,
-            high_client_ttl: None, listener_on_the_vip: None, second_interface: None,
+SETTINGS = {policy_routing: None, untracked_syn_cookies: None, synproxy: None, reused_client_ports: None,
+            jumbo_frames: None, high_client_ttl: None, listener_on_the_vip: None, second_interface: None,
             ttl_set_in_postrouting: "changes the TTL", only_local_addresses: "fail on most nodes",
             ttl_filter: "only if they bypass"}
 

@@ -3,6 +3,7 @@
 import collections
 import contextlib
 import errno
+import itertools
 import selectors
 import socket
 import struct
@@ -15,6 +16,10 @@ from machine import FOLDER, PATIENCE_S, PYTHON, wait_for
 from sharing import PORT, VIP6, Sharing, ipv6_of, wait_states
 
 REMOTE = "198.51.100.6"
+
+# Clients take their ports in order, below the ephemeral range. The kernel would sometimes pick the port of a
+# connection that has just been reset, and SYNPROXY fails on its conntrack entry even without load balancing.
+CLIENT_PORTS = itertools.cycle(range(10000, 32768))
 
 
 class Routed(Sharing):
@@ -99,12 +104,13 @@ def served(results):
     return sum(count for name, count in results.items() if name in ADDRESSES)
 
 
-def open_socket(machine, address=VIP, port=PORT):
+def open_socket(machine, address=VIP, port=PORT, client_port=None):
     """Returns a non-blocking socket that has sent its SYN."""
     with machine.inside_network():
         client = socket.socket(socket.AF_INET6 if ":" in address else socket.AF_INET)
     client.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
     client.setblocking(False)
+    client.bind(("", client_port or next(CLIENT_PORTS)))
     client.connect_ex((address, port))
     return client
 
