@@ -107,6 +107,23 @@ static void unchanged_addresses_keep_their_state(void **state)
     kernel_desired_fini(&wanted);
 }
 
+static void reannouncement_survives_a_new_router(void **state)
+{
+    struct kernel_address_desired_state a = desired_state("a", "eth0", 2);
+    const struct kernel_address_desired_state b = desired_state("b", "eth0", 1);
+    const struct kernel_announce_schedule later = {.is_running = true, .due_at = {NS_PER_S}};
+    struct kernel_desired_state wanted = {0};
+
+    (void)state;
+    apply_desired_states(&wanted, &a, NULL, false);
+    wanted.announce_schedules[0] = wanted.announce_schedules[1] = later;
+    a.reannounce_counters[1]++;
+    apply_desired_states(&wanted, &b, &a, false);
+    assert_int_equal(wanted.announce_schedules[1].due_at.ns, later.due_at.ns);
+    assert_int_equal(wanted.announce_schedules[2].due_at.ns, 0);
+    kernel_desired_fini(&wanted);
+}
+
 static void interface_change_resets_address_state(void **state)
 {
     const struct kernel_address_desired_state on_eth0 = desired_state("a", "eth0", 1),
@@ -269,6 +286,7 @@ int main(void)
         cmocka_unit_test(full_set_replaces_all_desired_states),
         cmocka_unit_test(partial_set_replaces_only_listed_desired_states),
         cmocka_unit_test(unchanged_addresses_keep_their_state),
+        cmocka_unit_test(reannouncement_survives_a_new_router),
         cmocka_unit_test(interface_change_resets_address_state),
         cmocka_unit_test(failover_updates_entries_in_place),
         cmocka_unit_test(hold_change_does_not_rebuild_guard),

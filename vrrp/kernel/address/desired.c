@@ -142,15 +142,15 @@ static void inherit_address_history(struct kernel_desired_state *desired, size_t
                                     const struct kernel_desired_router *old_entry)
 {
     struct kernel_desired_address *desired_address = &desired->addresses[address_index];
-    const struct kernel_address_desired_state *desired_state =
-        &desired->routers[desired->router_indexes[address_index]].desired_state;
+    const struct kernel_desired_router *router =
+        &desired->routers[desired->router_indexes[address_index]];
+    const struct kernel_address_desired_state *desired_state = &router->desired_state;
 
     if (strcmp(old_entry->desired_state.interface, desired_state->interface) != 0 ||
         old_entry->desired_state.virtual_mac != desired_state->virtual_mac)
         return;
-    for (size_t old_index = old_entry->first_address_index;
-         old_index < old_entry->first_address_index + old_entry->desired_state.address_count;
-         old_index++) {
+    for (size_t i = 0; i < old_entry->desired_state.address_count; i++) {
+        const size_t old_index = old_entry->first_address_index + i;
         const struct kernel_desired_address *old_address = &previous_state->addresses[old_index];
 
         if (!address_is_same(&old_address->address, &desired_address->address) ||
@@ -159,6 +159,9 @@ static void inherit_address_history(struct kernel_desired_state *desired, size_t
         *desired_address = *old_address;
         desired_address->should_be_present = desired_state->should_own_addresses;
         desired->announce_schedules[address_index] = previous_state->announce_schedules[old_index];
+        if (old_entry->desired_state.reannounce_counters[i] !=
+            desired_state->reannounce_counters[address_index - router->first_address_index])
+            kernel_announce_rate_make_due_now(&desired->announce_schedules[address_index]);
     }
 }
 
