@@ -167,7 +167,7 @@ static int fork_detached_helper(void *socket)
     if (dup2(*(const int *)socket, STDIN_FILENO) < 0 ||
         close_range(STDIN_FILENO + 1, UINT_MAX, 0) < 0)
         return 1;
-    return process_start_child(helper_main, NULL) < 0;
+    return process_start_child(helper_main, NULL, NULL) < 0;
 }
 
 /*
@@ -180,7 +180,7 @@ static int start_helper(void)
 
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds) < 0)
         return -errno;
-    child = process_start_child(fork_detached_helper, &fds[1]);
+    child = process_start_child(fork_detached_helper, &fds[1], NULL);
     close(fds[1]);
     /* The intermediate child forks and exits at once, so this wait is short. */
     r = child < 0 ? child : process_reap_child(child);

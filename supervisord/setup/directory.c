@@ -73,7 +73,7 @@ static int run_as_user(child_function *function, struct setup_directory *directo
     call->directory = *directory;
     call->result =
         err_set(&call->err, EIO, "the process that checks %.160s failed", directory->path);
-    const int fd = process_start_child(run_child, call);
+    const int fd = process_start_child(run_child, call, NULL);
     if (fd >= 0)
         (void)process_reap_child(fd);
     const int r = call->result;

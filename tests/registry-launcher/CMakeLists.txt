@@ -31,10 +31,10 @@ if(NOT REGHA_SANITIZE) # whose runtime the machine does not have
 endif()
 # The same where pidfd_open is refused (tests/vrrp/kernel/refusing.c).
 if(NOT REGHA_SANITIZE) # whose runtime must be the first library
-  foreach(folder supervisord/base registry-launcher)
-    string(MAKE_C_IDENTIFIER ${folder}_process_test name)
-    add_test(NAME ${folder}/process_without_pidfd COMMAND ${name})
-    set_tests_properties(${folder}/process_without_pidfd PROPERTIES TIMEOUT 120 LABELS unit
+  foreach(module supervisord/base/child_job supervisord/base/process registry-launcher/process)
+    string(MAKE_C_IDENTIFIER ${module}_test name)
+    add_test(NAME ${module}_without_pidfd COMMAND ${name})
+    set_tests_properties(${module}_without_pidfd PROPERTIES TIMEOUT 120 LABELS unit
       ENVIRONMENT "LD_PRELOAD=$<TARGET_FILE:refusing>;REGHA_REFUSE=pidfd")
   endforeach()
   add_test(NAME lab/launcher_refused COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/refused_test.py

@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include "base/os/process.h"
-#include "base/os/system.h"
 
 static int reap_child(struct child_job *child_job)
 {
@@ -33,7 +32,7 @@ static void handle_timeout(struct loop_timer *timer, struct monotime now)
 
     (void)now;
     /* Kill the child; handle_child_exit() reaps it and reports the result. */
-    (void)pidfd_send_signal(child_job->child_exit_io.fd, SIGKILL, NULL, 0);
+    (void)kill(child_job->pid, SIGKILL);
 }
 
 void child_job_init(struct child_job *child_job, struct loop *loop, const char *name)
@@ -52,7 +51,7 @@ void child_job_fini(struct child_job *child_job)
         (void)reap_child(child_job);
         return;
     }
-    (void)pidfd_send_signal(child_job->child_exit_io.fd, SIGKILL, NULL, 0);
+    (void)kill(child_job->pid, SIGKILL);
     loop_io_stop(child_job->loop, &child_job->child_exit_io);
     loop_timer_cancel(child_job->loop, &child_job->timeout_timer);
     close(child_job->child_exit_io.fd); /* Do not wait for the killed child; init reaps it. */
@@ -67,7 +66,7 @@ bool child_job_is_busy(const struct child_job *child_job)
 int child_job_start(struct child_job *child_job, struct monotime now)
 {
     assert(!child_job_is_busy(child_job));
-    const int fd = process_start_child(child_job->run, child_job->argument);
+    const int fd = process_start_child(child_job->run, child_job->argument, &child_job->pid);
 
     if (fd < 0)
         return fd;
@@ -78,7 +77,7 @@ int child_job_start(struct child_job *child_job, struct monotime now)
                            monotime_add(now, child_job->timeout_ns));
     if (r < 0) {
         if (child_job->timeout_ns != CHILD_JOB_NO_TIMEOUT)
-            (void)pidfd_send_signal(fd, SIGKILL, NULL, 0);
+            (void)kill(child_job->pid, SIGKILL);
         /* Block until the child exits, because the event loop is not watching it. */
         (void)reap_child(child_job);
     }

@@ -10,6 +10,7 @@
 #define SUPERVISORD_BASE_OS_CHILD_JOB_H
 
 #include <stdbool.h>
+#include <sys/types.h>
 
 #include "base/loop.h"
 
@@ -17,7 +18,8 @@
 
 struct child_job {
     struct loop *loop;            /* NULL until initialised. */
-    struct loop_io child_exit_io; /* A pidfd; fd is -1 while no job is running. */
+    struct loop_io child_exit_io; /* fd is -1 while no job is running. */
+    pid_t pid; /* Cannot be reused by another process until the child is reaped. */
     struct loop_timer timeout_timer;
     int64_t timeout_ns;
     int (*run)(void *argument); /* Runs in the child; the result (0 to 255) is its exit status. */

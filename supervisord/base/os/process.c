@@ -342,7 +342,7 @@ int process_send_signal(int fd, pid_t pid, int64_t start_time_ticks, int signal)
     return kill(pid, signal) < 0 ? -errno : 0;
 }
 
-int process_start_child(int (*run)(void *argument), void *argument)
+int process_start_child(int (*run)(void *argument), void *argument, pid_t *ret_pid)
 {
     const pid_t pid = fork();
 
@@ -354,6 +354,8 @@ int process_start_child(int (*run)(void *argument), void *argument)
     /* Wait for the child now, because without a descriptor its exit could not be detected later. */
     if (fd < 0)
         (void)waitpid(pid, NULL, 0);
+    else if (ret_pid)
+        *ret_pid = pid;
     return fd;
 }
 

@@ -104,9 +104,9 @@ int process_send_signal(int fd, pid_t pid, int64_t start_time_ticks, int signal)
 /*
  * Runs `run` in a child process, for work that may block, such as disk I/O. The return value of
  * `run` is the child's exit status. Returns a descriptor for process_reap_child() that becomes
- * readable when the child exits, or a negative errno.
+ * readable when the child exits, or a negative errno. `ret_pid` may be NULL.
  */
-int process_start_child(int (*run)(void *argument), void *argument);
+int process_start_child(int (*run)(void *argument), void *argument, pid_t *ret_pid);
 
 /*
  * Reaps the child, blocking if necessary, and closes `fd`. Returns its exit status, or a negative

@@ -129,7 +129,8 @@ static int return_seven(void *argument)
 
 static void reports_child_exit_status(void **state)
 {
-    struct pollfd exit_poll = {.fd = process_start_child(return_seven, NULL), .events = POLLIN};
+    struct pollfd exit_poll = {.fd = process_start_child(return_seven, NULL, NULL),
+                               .events = POLLIN};
 
     (void)state;
     assert_true(exit_poll.fd >= 0);

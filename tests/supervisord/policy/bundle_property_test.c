@@ -344,7 +344,7 @@ static struct bundle_step_inputs gather_inputs(const struct model *model, size_t
     };
 }
 
-/* The registry runs on the Active node and starts with the bundle in force. */
+/* The registry runs on the Active node and starts with the current bundle. */
 static void run_registry(struct model *model, size_t node_index)
 {
     struct node *node = &model->nodes[node_index];
