@@ -215,6 +215,10 @@ def doors(stage):
     (stage.folder / "htpasswd").write_text("")
     stage.registry("auth", 5002, files, f"auth: {{htpasswd: {{realm: lab, path: {stage.folder}/htpasswd}}}}\n")
     fast = "type=registry interval=200ms timeout=1s"
+    # Three refused connections would leave the probe without a CA file down, and no later attempt would change that.
+    starting = Printer(stage.program, f"name=tls url=https://127.0.0.1:5001 tls_verify=false {fast}")
+    starting.wait("tls", "the registry with TLS has started", health="up")
+    starting.stop()
     printer = Printer(stage.program, f"name=trusted url=https://127.0.0.1:5001 ca_file={pem} {fast}",
                       f"name=unverified url=https://127.0.0.1:5001 tls_verify=false {fast}",
                       f"name=system url=https://127.0.0.1:5001 {fast}",

@@ -21,6 +21,8 @@
 
 #define STALL_NS       (20 * NS_PER_MS)
 #define TEST_TIMEOUT_S 20
+/* Only attempts that must time out use a timeout that a busy machine could reach. */
+#define SHORT_TIMEOUT_NS (300 * NS_PER_MS)
 /* The whole machine can stall, so only a stall that occurs on every try counts. */
 #define TRIES 4
 
@@ -94,7 +96,7 @@ make_params(const char *name, enum probe_type type, const char *url, ...)
                                   .status_ranges = {{200, 299}},
                                   .tls_verify = true,
                                   .interval_ns = 60 * NS_PER_S,
-                                  .timeout_ns = 300 * NS_PER_MS,
+                                  .timeout_ns = 10 * NS_PER_S,
                                   .rise = 2,
                                   .fall = 3};
     va_list args;
@@ -245,6 +247,8 @@ static struct loop_stalls run_rows(void)
         params[i] =
             make_params(name, rows[i].type, "%s://127.0.0.1:%d", rows[i].scheme, servers[i].port);
         params[i].minio_check = (uint8_t)rows[i].check;
+        if (rows[i].reason == PROBE_REASON_TIMEOUT)
+            params[i].timeout_ns = SHORT_TIMEOUT_NS;
     }
     apply_params(&fixture, params, ROWS);
     fixture_run(&fixture, have_all_run);
@@ -444,7 +448,6 @@ static void test_down_and_up_again(void **unused)
     server_open(&server, fixture.loop, BEHAVIOR_RESPOND, registry_pages);
     params = make_params("registry", PROBE_TYPE_REGISTRY, "http://127.0.0.1:%d", server.port);
     params.interval_ns = 40 * NS_PER_MS;
-    params.timeout_ns = 20 * NS_PER_MS;
     apply_params(&fixture, &params, 1);
     state = probe_set_get_state(fixture.set, 0);
     fixture_run(&fixture, is_up);
@@ -550,6 +553,7 @@ static void test_inapplicable_probe_does_not_run(void **unused)
     server_open(&server, fixture.loop, BEHAVIOR_SILENCE, NULL);
     params[0] = make_params("registry", PROBE_TYPE_REGISTRY, "http://127.0.0.1:%d", server.port);
     params[1] = make_params("port", PROBE_TYPE_TCP, "tcp://127.0.0.1:%d", server.port);
+    params[0].timeout_ns = SHORT_TIMEOUT_NS;
     params[1].interval_ns = 50 * NS_PER_MS;
     apply_params(&fixture, params, 2);
     state = probe_set_find_state(fixture.set, "registry");
@@ -633,16 +637,17 @@ static void test_probe_now_during_attempt_runs_again(void **unused)
     params[0] = make_params("slow", PROBE_TYPE_HTTP, "http://127.0.0.1:%d", servers[0].port);
     params[1] = make_params("quick", PROBE_TYPE_REGISTRY, "http://127.0.0.1:%d", servers[1].port);
     params[0].interval_ns = 10 * NS_PER_S;
+    params[0].timeout_ns = SHORT_TIMEOUT_NS;
     fixture.on_ended = request_slow_probe_now;
     apply_params(&fixture, params, 2);
-    fixture_run(&fixture, has_slow_run_twice);
+    fixture_run(&fixture, have_all_run);
     slow = probe_set_find_state(fixture.set, "slow");
-    assert_int_equal(slow->streak_length, 2);
+    const struct monotime first_started_at = slow->attempt_started_at;
+    fixture_run(&fixture, has_slow_run_twice);
+    assert_int_equal(slow->failure_counts[PROBE_REASON_TIMEOUT], 2);
     /* The first attempt ran to its timeout, followed by a pause of 1/20 of the interval. */
-    assert_true(monotime_since(slow->first_failure_started_at, slow->attempt_started_at) >=
-                800 * NS_PER_MS);
-    assert_true(monotime_since(slow->first_failure_started_at, slow->attempt_started_at) <
-                4 * NS_PER_S);
+    assert_true(monotime_since(first_started_at, slow->attempt_started_at) >= 800 * NS_PER_MS);
+    assert_true(monotime_since(first_started_at, slow->attempt_started_at) < 4 * NS_PER_S);
     assert_int_equal(servers[0].max_open, 1);
     server_close(&servers[0]);
     server_close(&servers[1]);

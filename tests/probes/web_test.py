@@ -16,6 +16,7 @@ warnings.filterwarnings("ignore", category=DeprecationWarning)
 import crypt
 
 FAST = "interval=200ms timeout=1s"
+PATIENT = "interval=200ms timeout=20s"  # a write that times out can leave a version behind
 
 
 def openssl(*arguments, **options):
@@ -69,6 +70,7 @@ class Server:
         class Listener(http.server.ThreadingHTTPServer):
             address_family = socket.AF_INET6 if ":" in address else socket.AF_INET
             daemon_threads = True
+            request_queue_size = 128  # a dropped SYN is repeated only after the probe's timeout
 
             def handle_error(self, *_):
                 pass
@@ -124,7 +126,7 @@ def versions(stage, minio):
     stage.spawn("minio", minio, "server", "--quiet", "--address", "127.0.0.1:9000", "--console-address", "127.0.0.1:9001",
                 str(drive), **ACCOUNT)
     printer = Printer(stage.program, "name=keeps type=s3 url=http://127.0.0.1:9000 bucket=registry read_key=regha/read "
-                      f"write_key=regha/write credentials=store {FAST}")
+                      f"write_key=regha/write credentials=store {PATIENT}")
     printer.wait("keeps", "a store without the bucket", 30, text="NoSuchBucket")
     signed("PUT", "registry")
     signed("PUT", "registry?versioning=", "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
@@ -147,7 +149,7 @@ def retention(stage, minio):
     secret(stage, "store", *ACCOUNT.values())
     stage.spawn("minio", minio, "server", "--quiet", "--address", "127.0.0.1:9000", "--console-address", "127.0.0.1:9001",
                 str(drive), **ACCOUNT)
-    probe = f"type=s3 url=http://127.0.0.1:9000 bucket=registry read_key=regha/read credentials=store {FAST}"
+    probe = f"type=s3 url=http://127.0.0.1:9000 bucket=registry read_key=regha/read credentials=store {PATIENT}"
     printer = Printer(stage.program, f"name=read {probe}")
     printer.wait("read", "a store without the bucket", 30, text="NoSuchBucket")
     printer.stop()
