@@ -129,9 +129,7 @@ static void io_runs_before_timers(void **unused)
     fixture_free(fixture);
 }
 
-/*
- * On its first call, stalls until the timer's deadline has passed, then makes more input available.
- */
+/* On its first call, sets the timer, stalls past its deadline and makes more input available. */
 static void handle_readable_slowly(struct loop_io *io, unsigned events, struct monotime now)
 {
     struct fixture *fixture = io->owner;
@@ -139,6 +137,7 @@ static void handle_readable_slowly(struct loop_io *io, unsigned events, struct m
     handle_readable(io, events, now);
     if (fixture->count > 1)
         return;
+    loop_timer_set(fixture->loop, &fixture->timers[0], monotime_add(now, 3 * NS_PER_MS));
     while (monotime_since(now, monotime_now()) < 4 * NS_PER_MS)
         continue;
     assert_int_equal(write(fixture->pipe[1], "x", 1), 1);
@@ -160,7 +159,6 @@ static void polls_io_again_before_late_timer(void **unused)
     loop_io_start(fixture->loop, &fixture->io, LOOP_READ);
     assert_int_equal(write(fixture->pipe[1], "x", 1), 1);
     loop_timer_init(&fixture->timers[0], "stop", record_and_stop, fixture);
-    loop_timer_set(fixture->loop, &fixture->timers[0], monotime_add(monotime_now(), 3 * NS_PER_MS));
     loop_run(fixture->loop);
     assert_int_equal(fixture->count, 3);
     assert_int_equal(fixture->order[1], -1);
@@ -233,8 +231,10 @@ static void signals_arrive_through_the_loop(void **unused)
 static void stall_loop(struct loop_timer *timer, struct monotime now)
 {
     struct fixture *fixture = timer->owner;
+    /* An earlier handler may have been preempted, and this one must be the slowest. */
+    const int64_t stall_ns = loop_stalls(fixture->loop)->longest_stall_ns + 2 * NS_PER_MS;
 
-    while (monotime_since(now, monotime_now()) < 2 * NS_PER_MS)
+    while (monotime_since(now, monotime_now()) < stall_ns)
         continue;
     loop_stop(fixture->loop, 0);
 }

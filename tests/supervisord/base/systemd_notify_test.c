@@ -121,17 +121,23 @@ static void sends_status_only_on_change(void **state)
 static void pings_watchdog_three_times_per_period(void **state)
 {
     struct fixture fixture;
-    int count = 0;
+    struct monotime earliest = monotime_now();
 
     (void)state;
     fixture_open(&fixture, "30000");
     systemd_notify_init(&fixture.service, fixture.loop);
     assert_int_equal(fixture.service.watchdog_timeout_ns, 30 * NS_PER_MS);
-    run_for(&fixture, 95 * NS_PER_MS);
-    while (strcmp(receive_notification(&fixture), "WATCHDOG=1") == 0)
-        count++;
-    /* One ping immediately and one every 10 ms; fewer on a busy machine. */
-    assert_in_range(count, 3, 10);
+    for (int i = 0; i < 4; i++) {
+        const struct monotime due = fixture.service.watchdog_timer.deadline;
+
+        /* Each ping schedules the next one 10 ms later, however late it was itself. */
+        assert_string_equal(receive_notification(&fixture), "WATCHDOG=1");
+        assert_string_equal(receive_notification(&fixture), "");
+        assert_in_range(due.ns - 10 * NS_PER_MS, earliest.ns, monotime_now().ns);
+        loop_timer_set(fixture.loop, &fixture.stop_timer, due);
+        loop_run(fixture.loop);
+        earliest = due;
+    }
     fixture_close(&fixture);
 }
 
