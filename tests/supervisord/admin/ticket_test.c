@@ -20,6 +20,7 @@
 #include "supervisord/cluster/join_server.h"
 #include "supervisord/cluster/request_server.h"
 #include "supervisord/cluster/request_transport.h"
+#include "tests/supervisord/reserved_port.h"
 
 #define SERVER        "127.0.0.2"
 #define CLIENT        "127.0.0.1" /* The source address that the kernel chooses. */
@@ -56,17 +57,6 @@ static int bind_socket(const char *text)
     assert_int_equal(
         bind(fd, (struct sockaddr *)&local, address_to_sockaddr(&address, 0, 0, &local)), 0);
     return fd;
-}
-
-static uint16_t find_free_port(void)
-{
-    struct sockaddr_in local;
-    socklen_t length = sizeof(local);
-    const int fd = bind_socket(SERVER);
-
-    assert_int_equal(getsockname(fd, (struct sockaddr *)&local, &length), 0);
-    close(fd);
-    return ntohs(local.sin_port);
 }
 
 static struct request_transport *new_node(struct fixture *fixture, struct loop *loop, int index)
@@ -115,7 +105,7 @@ static int set_up(void **state)
     fixture->params = (struct admin_ticket_params){.dir = fixture->dir,
                                                    .reader_group = getegid(),
                                                    .server = parse_address(SERVER),
-                                                   .port = find_free_port()};
+                                                   .port = reserve_port()};
     for (size_t i = 0; i < PAYLOAD_BYTES; i++)
         fixture->payload[i] = (uint8_t)(i % 251);
     *state = fixture;

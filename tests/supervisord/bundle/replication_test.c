@@ -24,6 +24,7 @@
 #include "supervisord/bundle/replication.h"
 #include "supervisord/bundle/server.h"
 #include "tests/supervisord/pointers.h"
+#include "tests/supervisord/reserved_port.h"
 
 #define NODES      3
 #define TIMEOUT_NS (60 * NS_PER_S)
@@ -86,20 +87,6 @@ static const struct world_bundle *bundle_status(const struct fixture *fixture, i
     return &fixture->nodes[node_index].world_registry.bundle;
 }
 
-static int find_free_port(const struct address *address)
-{
-    struct sockaddr_storage own;
-    struct sockaddr_in ipv4;
-    socklen_t bytes = sizeof(ipv4);
-    const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-
-    assert_int_equal(bind(fd, (struct sockaddr *)&own, address_to_sockaddr(address, 0, 0, &own)),
-                     0);
-    assert_int_equal(getsockname(fd, (struct sockaddr *)&ipv4, &bytes), 0);
-    close(fd);
-    return ntohs(ipv4.sin_port);
-}
-
 /* Starts a node the way reghad does at startup. */
 static void start_node(struct fixture *fixture, int self)
 {
@@ -145,7 +132,7 @@ static void init_node(struct fixture *fixture, int self)
         node->nodes[i].is_local = i == self;
     }
     if (fixture->port == 0)
-        fixture->port = find_free_port(&node->node_settings[0].address);
+        fixture->port = reserve_port();
     snprintf(node->registry.params.name, sizeof(node->registry.params.name), NAME);
     node->registry.publish_mode = SETTINGS_PUBLISH_WHEN_ALL_AGREE;
     node->registry.start_timeout_ns = TIMEOUT_NS;

@@ -14,6 +14,7 @@
 
 #include "supervisord/cluster/request_context.h"
 #include "supervisord/cluster/request_transport.h"
+#include "tests/supervisord/reserved_port.h"
 
 #define NODES        3
 #define UNKNOWN_HOST 9 /* 127.0.0.9 is not a configured node. */
@@ -95,21 +96,6 @@ static void handle_answer(void *owner, const struct request_reply *reply, struct
     loop_stop(fixture->loop, 0);
 }
 
-/* Returns a TCP port that is free on the nodes' addresses. */
-static int find_free_port(void)
-{
-    struct sockaddr_storage own;
-    struct sockaddr_in ipv4;
-    socklen_t bytes = sizeof(ipv4);
-    const struct address first = loopback_address(1);
-    const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-
-    assert_int_equal(bind(fd, (struct sockaddr *)&own, address_to_sockaddr(&first, 0, 0, &own)), 0);
-    assert_int_equal(getsockname(fd, (struct sockaddr *)&ipv4, &bytes), 0);
-    close(fd);
-    return ntohs(ipv4.sin_port);
-}
-
 static struct fixture *fixture_new(void)
 {
     struct fixture *fixture = calloc(1, sizeof(*fixture));
@@ -118,7 +104,7 @@ static struct fixture *fixture_new(void)
     assert_int_equal(loop_new(NS_PER_S, &fixture->loop, &err), 0);
     loop_timer_init(&fixture->timeout_timer, "limit", handle_timeout, fixture);
     loop_timer_init(&fixture->poll_timer, "patience", handle_poll_timer, fixture);
-    fixture->port = find_free_port();
+    fixture->port = reserve_port();
     for (int i = 0; i < NODES; i++)
         fixture->node_settings[i].address = loopback_address(i + 1);
     for (int i = 0; i < NODES; i++) {
@@ -277,6 +263,7 @@ static void detects_major_version_mismatch(void **unused)
     const int listen_fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
     (void)unused;
+    assert_int_equal(setsockopt(listen_fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)), 0);
     assert_int_equal(bind(listen_fd, (struct sockaddr *)&own,
                           address_to_sockaddr(&third, (uint16_t)fixture->port, 0, &own)),
                      0);

@@ -411,8 +411,7 @@ static void test_long_command_list_does_not_starve_others(void **state)
     static const char command[] = "configcheck;";
     char line[4080] = "", buffer[65536];
     const int fd = connect_client();
-    struct pollfd wait = {.events = POLLIN};
-    int status;
+    struct pollfd waits[] = {{.fd = fd, .events = POLLIN}, {.events = POLLIN}};
 
     (void)state;
     for (size_t used = 0; used + sizeof(command) < sizeof(line); used += sizeof(command) - 1)
@@ -420,19 +419,17 @@ static void test_long_command_list_does_not_starve_others(void **state)
     line[strlen(line) - 1] = '\n';
     *configcheck_count = 0;
     send_text(fd, line, strlen(line));
-    const pid_t reader = fork();
-    if (reader == 0) {
-        while (read(fd, buffer, sizeof(buffer)) > 0)
-            continue;
-        _exit(0);
+    assert_true(read(fd, buffer, sizeof(buffer)) > 0);
+    waits[1].fd = connect_client();
+    send_text(waits[1].fd, "show vips\n", 10);
+    /* The server advances only while this process reads, so a pause here adds no commands. */
+    while (waits[1].revents == 0) {
+        assert_true(poll(waits, ARRAY_SIZE(waits), TIMEOUT_MS) > 0);
+        if (waits[0].revents != 0)
+            assert_true(read(fd, buffer, sizeof(buffer)) > 0);
     }
-    wait.fd = connect_client();
-    send_text(wait.fd, "show vips\n", 10);
-    assert_int_equal(poll(&wait, 1, TIMEOUT_MS), 1);
-    assert_in_range(*configcheck_count, 0, 50); /* Out of 339 commands. */
-    close(wait.fd);
-    kill(reader, SIGKILL);
-    waitpid(reader, &status, 0);
+    assert_in_range(*configcheck_count, 1, 50); /* Out of 339 commands. */
+    close(waits[1].fd);
     close(fd);
     expect_server_responds();
 }

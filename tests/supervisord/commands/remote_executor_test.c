@@ -17,6 +17,7 @@
 #include "supervisord/commands/remote_executor.h"
 #include "supervisord/world/event.h"
 #include "tests/supervisord/pointers.h"
+#include "tests/supervisord/reserved_port.h"
 
 #define NODES      2
 #define TIMEOUT_NS (20 * NS_PER_S)
@@ -53,20 +54,6 @@ static void dispatch(void *owner, const struct incoming_request *call, struct mo
         handler->handle(handler->owner, call, now);
     else
         request_transport_send_reply(core->requests, call->call_id, -EOPNOTSUPP, NULL, 0);
-}
-
-static int find_free_port(const struct address *address)
-{
-    struct sockaddr_storage own;
-    struct sockaddr_in ipv4;
-    socklen_t bytes = sizeof(ipv4);
-    const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-
-    assert_int_equal(bind(fd, (struct sockaddr *)&own, address_to_sockaddr(address, 0, 0, &own)),
-                     0);
-    assert_int_equal(getsockname(fd, (struct sockaddr *)&ipv4, &bytes), 0);
-    close(fd);
-    return ntohs(ipv4.sin_port);
 }
 
 static void node_init(struct fixture *fixture, int self, int port)
@@ -127,7 +114,7 @@ static struct fixture *fixture_new(void)
         snprintf(fixture->node_settings[i].name, SETTINGS_NAME_BYTES, "n%d", i + 1);
         fixture->node_settings[i].address = address_from_ipv4(ipv4);
     }
-    const int port = find_free_port(&fixture->node_settings[0].address);
+    const int port = reserve_port();
     for (int i = 0; i < NODES; i++)
         node_init(fixture, i, port);
     return fixture;

@@ -16,6 +16,7 @@
 #include <cmocka.h>
 
 #include "supervisord/console/http/server.h"
+#include "tests/supervisord/reserved_port.h"
 #include "tests/supervisord/world_fixture.h"
 
 #define TIMEOUT_MS 10000
@@ -33,22 +34,7 @@ static struct address parse_address(const char *text)
     return address;
 }
 
-/* Returns a free port. The kernel picks it, and the caller must use it immediately. */
-static uint16_t find_free_port(void)
-{
-    const struct address address = parse_address("127.0.0.1");
-    struct sockaddr_in found = {0};
-    socklen_t bytes = sizeof(found);
-    struct err err;
-    const int fd = http_server_listen(&address, 0, &err);
-
-    assert_true(fd >= 0);
-    assert_int_equal(getsockname(fd, (struct sockaddr *)&found, &bytes), 0);
-    close(fd);
-    return ntohs(found.sin_port);
-}
-
-static int serve(int ready_fd)
+static int serve(int ready_fd, int64_t request_timeout_ns)
 {
     struct http_server *http = NULL;
     struct loop *loop = NULL;
@@ -63,28 +49,40 @@ static int serve(int ready_fd)
         fprintf(stderr, "%s\n", err.text);
         return 1;
     }
-    http_server_set_timeout(http, 400 * NS_PER_MS);
+    http_server_set_timeout(http, request_timeout_ns);
     if (write(ready_fd, "r", 1) != 1)
         return 1;
     return loop_run(loop);
 }
 
-static int start_server(void **state)
+static int start_server(int64_t request_timeout_ns)
 {
     int ready[2];
     char byte;
 
-    (void)state;
-    port = find_free_port();
+    port = reserve_port();
     assert_int_equal(pipe(ready), 0);
     server = fork();
     assert_true(server >= 0);
     if (server == 0)
-        _exit(serve(ready[1]));
+        _exit(serve(ready[1], request_timeout_ns));
     close(ready[1]);
     assert_int_equal(read(ready[0], &byte, 1), 1);
     close(ready[0]);
     return 0;
+}
+
+static int start_with_long_timeout(void **state)
+{
+    (void)state;
+    return start_server(60 * NS_PER_S);
+}
+
+/* Only tests that depend on the timeout use one that a busy machine could reach. */
+static int start_with_short_timeout(void **state)
+{
+    (void)state;
+    return start_server(NS_PER_S);
 }
 
 static int stop_server(void **state)
@@ -341,7 +339,7 @@ static void test_reload_updates_listeners(void **state)
     (void)state;
     world_fixture_init(&fixture);
     fixture.nodes[1].address = parse_address("127.0.0.2");
-    fixture.settings.metrics.port = find_free_port();
+    fixture.settings.metrics.port = reserve_port();
     assert_int_equal(loop_new(NS_PER_S, &loop, &err), 0);
     assert_int_equal(http_server_open(loop, &fixture.world, &fixture.settings, &http, &err), 0);
     other = fixture.settings;
@@ -380,7 +378,9 @@ static void test_binds_nonlocal_address(void **state)
     }
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, start_server, stop_server)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, start_with_long_timeout, stop_server)
+#define TIMEOUT_TEST(name)                                                                         \
+    cmocka_unit_test_setup_teardown(name, start_with_short_timeout, stop_server)
 
 int main(void)
 {
@@ -391,9 +391,9 @@ int main(void)
         TEST(test_serves_pipelined_requests),
         TEST(test_rejects_bad_path_method_or_body),
         TEST(test_rejects_oversized_requests),
-        TEST(test_disconnects_slow_client),
-        TEST(test_closes_idle_connections),
-        TEST(test_survives_early_disconnects),
+        TIMEOUT_TEST(test_disconnects_slow_client),
+        TIMEOUT_TEST(test_closes_idle_connections),
+        TIMEOUT_TEST(test_survives_early_disconnects),
         TEST(test_reload_updates_listeners),
         TEST(test_binds_nonlocal_address),
     };
