@@ -40,7 +40,7 @@ echo posted
 while head -c 1024 /dev/zero; read -rt 0.2; [ $? -gt 128 ]; do :; done |
     curl -s -o /dev/null -w '%{{http_code}}' -X PATCH -T - -H 'Expect: 100-continue' -H 'Content-Type: application/octet-stream' "$at"
 """
-HELD_UP_NS = 250_000_000  # what it would wait for takes longer, a busy machine does not
+HELD_UP_NS = 1_000_000_000  # what it would wait for takes longer, a busy machine does not
 
 
 class Failed(Exception):
