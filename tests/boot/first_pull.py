@@ -5,7 +5,8 @@
 usage: first_pull.py [RELEASE [PACKAGE.deb]]   Needs root. RELEASE: bookworm, or another one of Debian.
 
 The commands are taken out of README.md. Typing counts as five characters a second, and what a machine has printed
-is pasted in three; what machines do counts as long as it takes. package.py runs this, too, with its package.
+is pasted in three; what machines do counts as long as it takes. package.py runs this, too, with its package,
+but without the time limit, because that depends on the machine's speed.
 """
 import concurrent.futures
 import contextlib
@@ -247,18 +248,17 @@ def from_readme_to_the_first_pull(cluster):
     lap("pushed and pulled")
     cluster.span = hands.seconds() + time.monotonic() - begun
     cluster.notes.append(", ".join(f"{name} {span:.1f} s" for name, span in spans.items()))
+    cluster.notes.append(f"{cluster.span:.0f} s, of them {hands.typed / KEYS_A_SECOND:.0f} s for {hands.typed} characters "
+                         f"and {hands.pasted * PASTE_S} s for what was pasted")
     expect(cluster.client.anonymous_push("https") == "401", "anyone can push")
 
 
 def it_took_less_than_the_limit(cluster):
     """Three nodes share this machine's processors; where others kept them busy before, more proves nothing."""
-    hands, is_late = cluster.hands, cluster.span >= LIMIT_S
-    cluster.notes.append(f"{cluster.span:.0f} s, of them {hands.typed / KEYS_A_SECOND:.0f} s for {hands.typed} characters "
-                         f"and {hands.pasted * PASTE_S} s for what was pasted")
-    if is_late and cluster.load > 2 * os.cpu_count():
+    if cluster.load > 2 * os.cpu_count():
         cluster.notes.append(f"not judged: the load was {cluster.load:.0f} before it began")
     else:
-        expect(not is_late, "; ".join(cluster.notes))
+        expect(cluster.span < LIMIT_S, f"{cluster.span:.0f} s")
 
 
 def all_take_part(cluster):
@@ -353,9 +353,8 @@ def holder(cluster):
     return next((node for node in cluster.nodes if VIP in run("ip", "-n", node.name, "-4", "address", "show", "eth0")), None)
 
 
-CASES = (three_fresh_machines, from_readme_to_the_first_pull, it_took_less_than_the_limit, all_take_part,
-         the_registry_logs_no_errors, again_it_changes_nothing, an_upgrade_loses_no_request, with_a_certificate,
-         with_yes_and_a_join_file)
+CASES = (three_fresh_machines, from_readme_to_the_first_pull, all_take_part, the_registry_logs_no_errors,
+         again_it_changes_nothing, an_upgrade_loses_no_request, with_a_certificate, with_yes_and_a_join_file)
 
 
 def run_case(case, cluster):
@@ -369,13 +368,13 @@ def run_case(case, cluster):
     return True
 
 
-def run_cases(release, package):
+def run_cases(release, package, cases=CASES):
     """A result for each case; without the first two the others make no sense."""
     results = []
     with tempfile.TemporaryDirectory(prefix="regha-first-pull-") as folder:
         cluster = Cluster(release, package, pathlib.Path(folder))
         try:
-            for case in CASES:
+            for case in cases:
                 if all(results[:2]):
                     results.append(run_case(case, cluster))
         finally:
@@ -410,7 +409,7 @@ def main(release=codename(), package=None):
     for number in (signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, interrupt)
     with tempfile.TemporaryDirectory(prefix="regha-package-") as folder:
-        results = run_cases(release, package or package_of(release, folder))
+        results = run_cases(release, package or package_of(release, folder), (*CASES, it_took_less_than_the_limit))
     return False in results
 
 
