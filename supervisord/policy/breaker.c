@@ -407,9 +407,14 @@ static enum breaker_reason decide_whether_to_open_breaker(const struct breaker *
 {
     const enum breaker_reason reason = classify_peer_failure(breaker, inputs, i, now);
     const struct breaker_peer_state *peer_state = &breaker->peers[i];
+    /* The timeouts do not run while all peers are unreachable, so they are not the reason. */
+    const bool is_isolated = breaker->all_peers_unreachable_at.ns == now.ns;
 
-    if (reason == BREAKER_REASON_NONE || reason == BREAKER_REASON_TIMEOUT_NOT_EXPIRED)
+    if (reason == BREAKER_REASON_NONE)
         return reason;
+    if (reason == BREAKER_REASON_TIMEOUT_NOT_EXPIRED)
+        return is_isolated && !inputs->peers[i].is_local_host ? BREAKER_REASON_NO_PEER_ANSWERS
+                                                              : reason;
     if (inputs->peers[i].is_local_host)
         return BREAKER_REASON_PEER_IS_LOCAL_HOST;
     if (inputs->is_disabled)

@@ -327,6 +327,21 @@ static void test_state_and_reason_for_each_rule(void **unused)
     }
 }
 
+static void test_isolated_node_reports_that_no_peer_answers(void **unused)
+{
+    const struct row row = {SILENT_HOST};
+    struct breaker_inputs inputs = make_inputs(&row);
+    struct breaker breaker = {0};
+
+    (void)unused;
+    inputs.peers[1] = inputs.peers[2] = inputs.peers[0];
+    const struct breaker_decision verdict =
+        breaker_evaluate(&breaker, &inputs, (struct monotime){NOW + 10 * NS_PER_S});
+    assert_int_equal(verdict.open_breaker_count, 0);
+    for (size_t i = 0; i < inputs.peer_count; i++)
+        assert_int_equal(verdict.peers[i].reason, BREAKER_REASON_NO_PEER_ANSWERS);
+}
+
 /*
  * A flapping peer doubles the reopen delay each time: 1, 2, 4 ... 60 s after the breaker leaves the
  * open state.
@@ -652,6 +667,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_state_and_reason_for_each_rule),
+        cmocka_unit_test(test_isolated_node_reports_that_no_peer_answers),
         cmocka_unit_test(test_reopen_delay_doubles_up_to_limit),
         cmocka_unit_test(test_state_follows_peer_when_list_changes),
         cmocka_unit_test(test_slowest_response_time_expires),
