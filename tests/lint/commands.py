@@ -16,6 +16,7 @@ import sys
 OPTION = re.compile(r"(?<![\w-])--?[a-zA-Z][\w-]*")
 OPTIONS_WITH_VALUE = ("-s", "--socket", "-t", "--timeout", "-w", "--watch")
 BUILT_IN = ("status", "start", "stop", "restart", "key create", "key check")
+HOST_DEPENDENT_TOPICS = ("version", "env")  # these have no golden file
 # A command line in a code block or code span, up to a shell operator or a comment.
 COMMAND_LINE = re.compile(r"(?:^\s*(?:[#$] )?|`|sudo |[|&] )reghactl ([^`|&<>#]*)")
 FENCED_SAMPLE = re.compile(r"^ *# (?:sudo )?reghactl show (\w+)\n(.*?)^ *(?:```|# )", re.M | re.S)
@@ -95,6 +96,8 @@ def sample_errors(sample, golden):
 def check_samples(page, golden_directory):
     text = page.read_text()
     for match in FENCED_SAMPLE.finditer(text):
+        if match[1] in HOST_DEPENDENT_TOPICS:
+            continue
         golden = golden_directory / f"show_{match[1]}.txt"
         number = text.count("\n", 0, match.start()) + 1
         for line in sample_errors(match[2], golden.read_text() if golden.exists() else ""):
