@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Add this to prometheus.yml. Scrape each node at its own address, never at the VIP, because the Backups'
-# metrics are needed too. Give each cluster its own entry in static_configs, with its own "cluster"
-# label; alerts.yml groups by that label.
+# Add these entries to the sections of the same name in prometheus.yml.
+# Scrape each node at its own address, never at the VIP, because the Backups' metrics are needed too.
+# Give each cluster its own entry in static_configs, with its own "cluster" label; alerts.yml groups by
+# that label.
 rule_files:
   - alerts.yml
 scrape_configs:
