@@ -453,6 +453,25 @@ static void schedule_delayed_registry_stop(struct core *core, const struct world
                              monotime_min(core->evaluation_timer.deadline, stop_at));
 }
 
+static void describe_vrrp_state_as_reason(const struct world_registry *registry, char *text,
+                                          size_t size_bytes)
+{
+    const struct world_router *router = registry->tracked_router->group_leader;
+    const struct failover_decision *verdict = &router->eligibility_verdict;
+    const bool is_active_active = registry->settings.mode == RUN_MODE_ACTIVE_ACTIVE;
+
+    if (is_active_active && !registry->should_run && !verdict->may_become_active)
+        snprintf(text, size_bytes, "this node cannot become Active: %s",
+                 failover_reason_text(verdict->cause));
+    else
+        snprintf(text, size_bytes, "%s%s is %s on this node%s",
+                 is_active_active && registry->should_run ? "runs on every node; " : "",
+                 registry->settings.router_name, vrrp_message_state_name(router->status.state),
+                 verdict->is_stopped_for_storage ? "; the storage is down"
+                 : registry->config_error[0]     ? "; the registry's configuration is invalid"
+                                                 : "");
+}
+
 /*
  * Writes to `registry->run_decision_reason` a human-readable explanation of why the registry runs
  * or is stopped.
@@ -461,7 +480,6 @@ static void describe_why_registry_runs_or_stops(const struct core *core,
                                                 struct world_registry *registry,
                                                 enum registry_run_reason reason)
 {
-    const struct world_router *router = registry->tracked_router->group_leader;
     const char *name = registry->settings.params.name,
                *router_name = registry->settings.router_name;
     char *text = registry->run_decision_reason;
@@ -504,12 +522,7 @@ static void describe_why_registry_runs_or_stops(const struct core *core,
     case RUN_REASON_RECENTLY_ACTIVE:
         return; /* The registry is about to stop; keep the previous explanation until it does. */
     case RUN_REASON_FOLLOWS_VRRP_STATE:
-        snprintf(text, size_bytes, "%s%s is %s on this node%s",
-                 registry->settings.mode == RUN_MODE_ACTIVE_ACTIVE ? "runs on every node; " : "",
-                 router_name, vrrp_message_state_name(router->status.state),
-                 router->eligibility_verdict.is_stopped_for_storage ? "; the storage is down"
-                 : registry->config_error[0] ? "; the registry's configuration is invalid"
-                                             : "");
+        describe_vrrp_state_as_reason(registry, text, size_bytes);
         return;
     }
 }

@@ -490,6 +490,21 @@ static void override_affects_only_its_registry(void **state)
     fixture->core.world.registry_count = 0;
 }
 
+static void stopped_active_active_registry_names_the_cause(void **state)
+{
+    struct fixture *fixture = *state;
+
+    fixture->registry.settings.mode = RUN_MODE_ACTIVE_ACTIVE;
+    fixture->registry.is_config_read = fixture->registry.has_launcher_status =
+        fixture->registry.should_run = true;
+    fixture->router.status.state = VRRP_BACKUP;
+    fixture->core.world.overrides.mode = OPERATOR_MODE_DRAINED;
+    reconcile_run(&fixture->core, monotime_now());
+    assert_false(fixture->registry.should_run);
+    assert_string_equal(fixture->registry.run_decision_reason,
+                        "this node cannot become Active: drained");
+}
+
 /* This applies to the Active node as well as to all others. */
 static void storage_failure_stops_active_active_registry(void **state)
 {
@@ -579,6 +594,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(override_affects_only_its_registry, setup, teardown),
         cmocka_unit_test_setup_teardown(disabled_probe_is_ignored, setup, teardown),
         cmocka_unit_test_setup_teardown(storage_failure_stops_active_active_registry, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(stopped_active_active_registry_names_the_cause, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(node_that_steps_aside_stays_eligible, setup, teardown),
         cmocka_unit_test_setup_teardown(second_family_gets_verdict_of_first, setup, teardown),
