@@ -4,6 +4,7 @@
 
 usage: run.py [CASE...]   Needs root; the build is in $REGHA_BUILD, by default build/ of this tree.
 """
+import itertools
 import json
 import os
 import pathlib
@@ -519,16 +520,25 @@ def regha_init_does_without_units(machine):
 
 
 def power_off_gives_the_address_away(machine):
+    """No unit waits for a timeout, and the bus outlives the launcher, which needs it to see its registry exit."""
     machine.run("systemctl", "start", "reghad")
     wait_serving(machine)
+    machine.run("journalctl", "--sync")
+    cursor = machine.journal("--lines=1")[0]["__CURSOR"]
     begun = time.monotonic()
     os.kill(machine.leader, signal.SIGRTMIN + 4)
     wait_for("the loss of the address", lambda: not has_address(machine), 5)
     gone = time.monotonic() - begun
-    machine.nspawn.wait(30)
-    expect(time.monotonic() - begun < 9, f"{time.monotonic() - begun:.1f} s: somebody waits for "
-           "what has stopped already")
+    machine.nspawn.wait(60)
     machine.notes.append(f"the address was gone after {gone:.2f} s, the machine after {time.monotonic() - begun:.2f} s")
+    entries = [json.loads(line) for line in run("journalctl", "--directory", machine.root / "var/log/journal", "--output=json",
+                                                "--after-cursor", cursor).splitlines()]
+    timeouts = [entry["UNIT"] for entry in entries if entry.get("UNIT_RESULT") == "timeout"]
+    expect(not timeouts, f"the stop timed out: {timeouts}")
+    stops = [entry["UNIT"] for entry in entries
+             if entry.get("JOB_TYPE") == "stop" and entry["UNIT"] in ("regha-launcher.service", "dbus.service")]
+    expect([unit for unit, _ in itertools.groupby(stops)] == ["regha-launcher.service", "dbus.service"],
+           f"the order of the stop jobs is {stops}")
 
 
 CASES = (it_is_installed, units_are_well_formed, sandboxes_are_tight, all_start, the_folder_takes_pushes,
