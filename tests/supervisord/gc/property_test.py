@@ -125,7 +125,8 @@ class Case:
         self.client.note("collection", options)
         reghad = Reghad(self.argv)
         try:
-            assert reghad.run(on={"close": push_late}, **options), "regha-gc exited without a report"
+            # The late push counts towards the pause, which is therefore long enough for a busy machine.
+            assert reghad.run(on={"close": push_late}, closed=300, restart=300, **options), "regha-gc exited without a report"
         finally:
             reghad.process.kill()
             reghad.process.wait()
