@@ -14,8 +14,10 @@ import json, os, pathlib, shutil, signal, subprocess, sys, tempfile, time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "vrrp"))
 
 import decode
+from cases import STALL_S, TRIES
 from column import CELLS, Column, Spec, all_specs
 from peers import FRR
+from stalls import Stalls
 
 AT_ONCE = 6
 COLUMN_S = 240
@@ -52,16 +54,26 @@ def ended(running):
         time.sleep(0.05)
 
 def run_all(programs, words, folder):
+    """A column runs again only if it failed while the machine stalled, because a stall causes a correct failover."""
     waiting, running, results = list(words), [], {}
+    stalls, longest_stall_s, tries = Stalls(), {}, dict.fromkeys(words, TRIES)
     try:
         while waiting or running:
             while waiting and len(running) < AT_ONCE:
                 running.append(start_column(programs, waiting.pop(0), folder))
-            one = ended(running)
+            one = word, path, _, process = ended(running)
+            stall_s = stalls.longest()
+            longest_stall_s = {other: max(longest_stall_s.get(other, 0), stall_s) for other, *_ in running}
             running.remove(one)
-            results[one[0]] = json.loads(one[1].read_text()) if one[1].exists() else {
-                "figures": {}, "faults": [f"ended with status {one[3].returncode}"], "frames": []}
+            results[word] = json.loads(path.read_text()) if path.exists() else {
+                "figures": {}, "faults": [f"ended with status {process.returncode}"], "frames": []}
+            path.unlink(missing_ok=True)
+            tries[word] -= 1
+            if (stall_s := longest_stall_s.pop(word)) >= STALL_S and results[word]["faults"] and tries[word]:
+                print(f"{word}: repeated after a stall of {stall_s:.2f} s: {results[word]['faults']}", flush=True)
+                waiting.append(word)
     finally:
+        stalls.close()
         for one in running:
             one[3].terminate()
             one[3].wait(30)
