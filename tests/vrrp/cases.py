@@ -21,10 +21,16 @@ def say(what, since_ns, until_ns):
     print(f"    {what}: {(until_ns - since_ns) / MS:.1f} ms", flush=True)
 
 
-def pair_of(lan):
+def wait_for_election(lan):
+    """The Active and the Backup. Both must name the same Active, because two nodes can time out at the same moment."""
     one, two = lan.nodes[:2]
-    lan.wait("an active and a backup", lambda: {one.state(), two.state()} == {"active", "backup"})
-    active, backup = (one, two) if one.state() == "active" else (two, one)
+    lan.wait("an active and a backup that follows it", lambda: {one.state(), two.state()} == {"active", "backup"} and
+             one.reghad.status["active"] == two.reghad.status["active"] is not None)
+    return (one, two) if one.state() == "active" else (two, one)
+
+
+def pair_of(lan):
+    active, backup = wait_for_election(lan)
     lan.wait("the address is at the active", lambda: has_vip_only(active, backup))
     return active, backup
 
@@ -65,9 +71,7 @@ def start_ipv6_pair(lan, addresses, **changes):
         node.run("ip", "address", "add", f"fd00:db8::{node.number}/64", "dev", "eth0", "nodad", check=False)
         node.start_regha(priority, [f"fd00:db8::{other.number}"] if changes.get("transport") else [],
                          source=f"fd00:db8::{node.number}", family=socket.AF_INET6, addresses=addresses, **changes)
-    lan.wait("an active and a backup that follows it", lambda: {one.state(), two.state()} == {"active", "backup"} and
-             one.reghad.status["active"] == two.reghad.status["active"] is not None)
-    return (one, two) if one.state() == "active" else (two, one)
+    return wait_for_election(lan)
 
 
 KEEPALIVED = """
