@@ -110,10 +110,9 @@ def two_interfaces(lan):
     at = now_ns()
     active.plug(False)
     lan.wait("both have moved", lambda: all_in(backup, "active", 2) and addresses_of(backup) == both and
-             not addresses_of(active))
+             all_in(active, "initialize", 2) and not addresses_of(active))
     assert backup.last()[2] == "peer-resigned", backup.last()
     say("both taken over after", at, max(moves[-1][3] for moves in backup.reghad.moves.values()))
-    assert all_in(active, "initialize", 2)
     moves = {vrid: list(one) for vrid, one in backup.reghad.moves.items()}
     active.plug(True)
     lan.wait("it listens", lambda: all_in(active, "backup", 2))

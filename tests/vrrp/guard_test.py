@@ -38,6 +38,7 @@ def silenced(programs, how):
     def case(lan):
         active, backup = start_pair(lan)
         prober = start_asking(lan, active)
+        lan.wait("an advert is recorded", lambda: prober.count("advert"))
         at = now_ns()
         for program in programs:
             active.processes[program].send_signal(how)

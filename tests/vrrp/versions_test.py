@@ -49,11 +49,11 @@ def version_2_with_another_password(lan):
     """Each drops what the other says: both are active, and we say why."""
     ours, theirs = lan.nodes[:2]
     start_keepalived(lan, theirs, 100, PASSWORD.format("2222"), version=2, seconds=1)
-    ours.start_regha(150, [], foreign=[theirs.address], version=2, password=b"1111", interval_ns=1000 * MS,
+    ours.start_regha(150, [], foreign=[theirs.address], version=2, password=b"Kq7wZx4J", interval_ns=1000 * MS,
                      guard_ns=3000 * MS)
     lan.wait("both are active", lambda: ours.state() == "active" and has(theirs, "192.0.2.100"))
     lan.wait("it is in the log", lambda: "reason=authentication" in lan.logs())
-    assert "1111" not in lan.logs().replace("--- ", ""), "the password is in a log"
+    assert "Kq7wZx4J" not in lan.logs(), "the password is in a log"
 
 @with_keepalived
 def over_ipv6(lan):

@@ -205,7 +205,7 @@ def guarded(lan):
     prober = Prober(lan, lan.nodes[2], active, MAC)
     lan.wait("it is asked", lambda: prober.count("asked") > 20)
     backup.end("regha-vrrp")
-    lan.wait("it answers", lambda: prober.count("icmp") > 20)
+    lan.wait("it answers and advertises", lambda: prober.count("icmp") > 20 and prober.count("advert"))
     active.processes["regha-vrrp"].send_signal(signal.SIGSTOP)
     at = now_ns()
     lan.wait("it is asked for long enough", lambda: prober.count("asked", at + 2 * PATIENCE_NS))
