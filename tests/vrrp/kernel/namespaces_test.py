@@ -599,7 +599,7 @@ def test_many_killed():
     check("the next one removes them", wait_for(lambda: early_routes() == 0) is not None, early_routes())
     check("and nobody answers", falls_silent(late))
     client.want(goal("registry", [VIP]))
-    check("strays go, too", wait_for(lambda: sum(found["tagged"] for found in stage.dump()) == 1) is not None)
+    check("strays go, too", wait_for(lambda: count_tagged(client) == 1) is not None)
     stop(net, client)
 
 
@@ -873,12 +873,16 @@ def test_guard_ipv6():
     wide, local = "fd00:9::100", "fe80::200:5eff:fe00:233"
     run("ip", "-n", "peer", "addr", "replace", "fd00:9::2/64", "dev", "eth1", "nodad")
     run("ip", "addr", "replace", "fd00:9::1/64", "dev", "eth0", "nodad")
+
+    def is_fenced(vip):
+        """A lost ping alone is no proof, because the kernel joins a new address's multicast group asynchronously."""
+        return "expires" not in stage.nft("list", "set", "netdev", "regha", "alive_6_51") and stage.answers(vip) == 0
     for virtual_mac in (False, True):
         net, client = start()
         client.want(goal("six", [local, wide], guard_ns=GUARD_NS, virtual_mac=virtual_mac))
         check("guarded", client.settled("six") and client.until(lambda: client.status["six"]["guarded"]))
         for vip in (wide, f"{local}%eth1"):
-            check(f"{vip}: silent without adverts", client.until(lambda: stage.answers(vip) == 0) and heard("fd00:9::1", 1))
+            check(f"{vip}: silent without adverts", client.until(lambda: is_fenced(vip)) and heard("fd00:9::1", 1))
             run("ip", "-n", "peer", "neigh", "flush", "dev", "eth1")
             check("nor are neighbours told of it", stage.answers(vip) == 0)
             adverts = stage.Adverts(family=10)
