@@ -171,9 +171,11 @@ class Sequence:
         wait_for("one node list", lambda: len({node.read(REGHA_CONF) for node in members if node is not n4}) == 1 and
                  members[0].try_shell("reghactl apply --dry-run")[0] == 0, 300, 1)
         is_listed = '"n4"' in members[0].read(REGHA_CONF)
-        if is_listed and n4 not in members:
+        if is_listed and (n4 not in members or '"n4"' not in n4.read(REGHA_CONF)):
             self.join(n4, members[0])
-        elif not is_listed and n4 in members:
+        elif is_listed:  # an interrupted removal leaves the node drained
+            wait_for("n4 to be ready", lambda: n4.try_shell("reghactl ready")[0] == 0, 300, 1)
+        elif n4 in members:
             members.remove(n4)
             n4.wipe()
 

@@ -8,6 +8,7 @@ the check omits.
 import contextlib
 import json
 import re
+import signal
 import sys
 import time
 
@@ -278,6 +279,20 @@ def opt_in(cluster, _):
     return result
 
 
+def interrupted_removal(cluster, _):
+    """The command dies after n4 has left. The others roll back, and n4 rejoins as the guide describes."""
+    n1, n2, _, n4 = cluster.nodes
+    command = n1.spawn("reghactl", "node", "remove", "n4")
+    wait_for("n4 to leave", lambda: '"n4"' not in read(n4, CONF), 60, every=0.005)
+    command.send(signal.SIGKILL)
+    wait_for("the rollback", lambda: "rolls back a change" in n2.log_text() and
+             ctl(n2, "apply", "--dry-run", check=False).returncode == 0, 120, every=0.5)
+    require('"n4"' in read(n2, CONF), "the removal was not rolled back")
+    join(cluster, n4, token_of(ctl(n2, "node", "replace", "n4")))
+    wait_healthy(cluster, cluster.nodes)
+    can_commit(cluster, n4, cluster.nodes)
+
+
 def two_survivors(cluster, _):
     """Two of four nodes are no majority."""
     n1, n2, n3, n4 = cluster.nodes
@@ -322,5 +337,6 @@ if __name__ == "__main__":
                   only_named=(("membership/new cluster: readmit", readmit), ("membership/new cluster: replace", replace),
                               ("membership/new cluster: lost majority", lost_majority),
                               ("membership/other clusters: opt in", opt_in),
+                              ("membership/other clusters: interrupted removal", interrupted_removal),
                               ("membership/other clusters: two survivors", two_survivors),
                               ("membership/other clusters: a node never joins", never_joins)))
