@@ -141,17 +141,22 @@ def cut_off(cluster, _):
     return f"undone in {time.monotonic() - started:.0f} s"
 
 
-def command_dies(cluster, _):
-    """The node that makes a change which cuts everybody off loses power: the others undo it by themselves."""
+def lose_power_during_apply(cluster, is_installed):
+    """The node that makes a change which cuts everybody off loses power: all nodes undo it by themselves."""
     n1, *others = cluster.nodes
     before = files_of(n1)
     for node in cluster.nodes:
         cluster.nft(node, "table inet lab_port { chain in { type filter hook input priority 0; th dport 9700 drop; }; }")
     edit(n1, REGHA_CONF, "", "cluster = { port = 9700; };\n")
+    base = status_of(n1)["generation"]
     n1.spawn(ADMIN, "apply")
-    wait_for("the new port everywhere", lambda: everywhere(cluster, REGHA_CONF, "9700"), 30)
+    if is_installed:
+        wait_for("n1 to use the new port", lambda: ":9700" in n1.run("ss", "-Hlnu").stdout, 30)
+    else:  # A node installs a change of the port 1.5 s after the vote.
+        wait_for("the vote", lambda: all(status_of(node)["generation"] != base for node in others), 30)
     started = time.monotonic()
     n1.power_off()
+    wait_for("the new port everywhere", lambda: everywhere(cluster, REGHA_CONF, "9700"), 30)
     cluster.wait_in_sync(others)
     took = time.monotonic() - started
     cluster.revive(n1)
@@ -159,6 +164,14 @@ def command_dies(cluster, _):
     require(files_of(n1) == before, "the files were not restored")
     require("9700" in take_saved_edit(n1, REGHA_CONF), "the rejected edit is lost")
     return f"undone in {took:.0f} s"
+
+
+def command_dies(cluster, _):
+    return lose_power_during_apply(cluster, is_installed=True)
+
+
+def command_dies_after_the_vote(cluster, _):
+    return lose_power_during_apply(cluster, is_installed=False)
 
 
 def node_down(cluster, _):
@@ -286,4 +299,5 @@ if __name__ == "__main__":
                   make=SharedCluster,
                   only_named=[(f"lab/shared long {group} {part.__name__.replace('_', ' ')}", part) for group, parts in (
                       ("input", (refusals, outside_file, concurrent_changes, unauthorized)),
-                      ("faults", (cut_off, command_dies, node_down, writer_crashes))) for part in parts])
+                      ("faults", (cut_off, command_dies, command_dies_after_the_vote, node_down, writer_crashes)))
+                      for part in parts])

@@ -272,6 +272,24 @@ static int commit_without_trial(const struct admin_commit *commit,
     return r < 0 ? r : admin_writer_install(commit->state, generation, err);
 }
 
+/*
+ * Local edits are on the disk before this node has recorded their trial. After a power failure in
+ * between, reghad would start with them, and could stay cut off while the others roll back.
+ */
+static int commit_trial(const struct admin_commit *commit,
+                        const struct admin_generation *generation, struct err *err)
+{
+    struct admin_state *state = commit->state;
+    struct err ignored_err;
+    int r = commit->has_local_edits ? admin_state_discard_edits_after_crash(state, true, err) : 0;
+
+    if (r == 0)
+        r = admin_cluster_commit(state, &commit->writer->cluster, generation, err);
+    if (r < 0 && commit->has_local_edits)
+        (void)admin_state_discard_edits_after_crash(state, false, &ignored_err);
+    return r;
+}
+
 int admin_commit_run(const struct admin_commit *commit, struct err *err)
 {
     const struct admin_generation *base = &commit->state->generation;
@@ -289,7 +307,7 @@ int admin_commit_run(const struct admin_commit *commit, struct err *err)
     generation.flags |=
         ADMIN_GENERATION_TRIAL | (commit->has_local_edits ? ADMIN_GENERATION_EDITED : 0);
     generation.fallback = base->files;
-    int r = admin_cluster_commit(commit->state, &commit->writer->cluster, &generation, err);
+    int r = commit_trial(commit, &generation, err);
     if (r < 0)
         return r == -EAGAIN || r == -ETIMEDOUT ? settle(commit, false, err) : r;
     r = run_trial(commit, &trial, &generation, err);

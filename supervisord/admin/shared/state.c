@@ -92,21 +92,28 @@ static int create_state_dir(const struct file *file)
                                                                                            : 0;
 }
 
-static int save(struct admin_state *state, const struct admin_generation *generation,
-                struct err *err)
+/* The caller frees `ret_file`, which receives the written bytes. */
+static int write_state_file(const struct admin_generation *generation, struct file *ret_file,
+                            struct err *err)
 {
     const struct file_replace_params params = {.path = STATE_PATH, .mode = 0600, .flags = DURABLE};
-    CLEANUP(file_free) struct file file = {.bytes = NULL};
-    int r = admin_generation_encode(generation, &file.bytes, &file.length_bytes, err);
+    int r = admin_generation_encode(generation, &ret_file->bytes, &ret_file->length_bytes, err);
 
     if (r < 0)
         return r;
     r = access(PROCESS_SHARED_CONFIG_DIR, F_OK) == 0
-            ? file_replace(AT_FDCWD, &params, file.bytes, file.length_bytes)
-            : create_state_dir(&file);
-    if (r < 0)
-        return err_set(err, -r, "cannot write " STATE_PATH ": %s", strerror(-r));
-    return set_generation(state, &file, err);
+            ? file_replace(AT_FDCWD, &params, ret_file->bytes, ret_file->length_bytes)
+            : create_state_dir(ret_file);
+    return r < 0 ? err_set(err, -r, "cannot write " STATE_PATH ": %s", strerror(-r)) : 0;
+}
+
+static int save(struct admin_state *state, const struct admin_generation *generation,
+                struct err *err)
+{
+    CLEANUP(file_free) struct file file = {.bytes = NULL};
+    const int r = write_state_file(generation, &file, err);
+
+    return r < 0 ? r : set_generation(state, &file, err);
 }
 
 /* Local edits. */
@@ -296,6 +303,20 @@ int admin_state_discard_edits(struct admin_state *state, struct err *err)
     if (!(generation->flags & ADMIN_GENERATION_INSTALLING))
         generation->replaced = *admin_generation_get_active(generation);
     return finish_install(state, false, err);
+}
+
+int admin_state_discard_edits_after_crash(const struct admin_state *state, bool is_enabled,
+                                          struct err *err)
+{
+    CLEANUP(file_free) struct file file = {.bytes = NULL};
+    struct admin_generation generation = state->generation;
+
+    /* The next run takes this for an interrupted installation of the current files. */
+    if (is_enabled && !(generation.flags & ADMIN_GENERATION_INSTALLING)) {
+        generation.flags |= ADMIN_GENERATION_INSTALLING;
+        generation.replaced = *admin_generation_get_active(&generation);
+    }
+    return write_state_file(&generation, &file, err);
 }
 
 static int validate(const struct admin_state *state, const struct admin_snapshot *files,

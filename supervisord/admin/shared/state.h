@@ -43,6 +43,13 @@ int admin_state_finish_install(struct admin_state *state, struct err *err);
 /* Saves the local edits aside and writes the installed files again. */
 int admin_state_discard_edits(struct admin_state *state, struct err *err);
 
+/*
+ * Sets whether the next run discards the local edits if this process dies. The next installation
+ * turns that off.
+ */
+int admin_state_discard_edits_after_crash(const struct admin_state *state, bool is_enabled,
+                                          struct err *err);
+
 /* Whether an installation has saved local edits aside since admin_state_clear_displaced_edits(). */
 bool admin_state_has_displaced_edits(void);
 void admin_state_clear_displaced_edits(void);
