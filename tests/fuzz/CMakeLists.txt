@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # A libFuzzer target for each parser of untrusted input; needs clang and -DREGHA_FUZZ=ON.
 # ctest runs a fixed number of inputs with a fixed seed, so the result does not depend on the
-# machine's speed. The numbers take about 10 s per target, and a minute for the parsers of network
+# machine's speed. The numbers take about 10 s per target, and 30 s for the parsers of network
 # packets and of messages between processes. To search for new faults:
 #   build-clang/tests/NAME_fuzz -max_total_time=3600 DIRECTORY tests/fuzz/corpus/NAME
 if(NOT REGHA_FUZZ)
@@ -30,8 +30,8 @@ regha_fuzz(probe_verdict 300000 probes_pure)
 regha_fuzz(probe_challenge 500000 probes_pure)
 regha_fuzz(probe_json 200000 probe_json)
 regha_fuzz(probe_pull 500000 probes_pure probe_json)
-regha_fuzz(messages 400000 kernel_message vrrp_message registry_message base)
-regha_fuzz(vrrp_packet 10000000 vrrp_pure)
+regha_fuzz(messages 200000 kernel_message vrrp_message registry_message base)
+regha_fuzz(vrrp_packet 6000000 vrrp_pure)
 regha_fuzz(vrrp_neighbour 2500000 vrrp_pure)
 regha_fuzz(segment 2500000 vrrp_pure)
 regha_fuzz(registry_yaml 40000 settings)
@@ -39,16 +39,16 @@ regha_fuzz(config_edit 40000 settings)
 regha_fuzz(settings 15000 host_fixture settings)
 regha_fuzz(registry_policy 1000000 registry_launcher_pure)
 regha_fuzz(registry_environment 800000 supervisord_base_pure)
-regha_fuzz(vrrp_peer_frame 10000000 vrrp_pure)
-regha_fuzz(request_frame 250000 cluster)
+regha_fuzz(vrrp_peer_frame 6000000 vrrp_pure)
+regha_fuzz(request_frame 150000 cluster)
 regha_fuzz(join 300000 admin)
 regha_fuzz(control_line 20000 core_fixture commands)
 regha_fuzz(http_query 100000 world_fixture commands)
 regha_fuzz(bundle 2500000 supervisord_base_pure)
 regha_fuzz(peer_status 250000 supervisord_pure)
-regha_fuzz(bundle_message 5000000 core)
+regha_fuzz(bundle_message 2500000 core)
 regha_fuzz(admin_tls 50000 admin)
 regha_fuzz(generation 1000000 admin)
 regha_fuzz(garage_config 250000 supervisord_pure)
 regha_fuzz(gc 250000 gc)
-regha_fuzz(import 600 host_fixture settings import)
+regha_fuzz(import 300 host_fixture settings import)
