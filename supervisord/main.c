@@ -21,7 +21,6 @@
 #include "supervisord/console/fields/error_counters.h"
 #include "supervisord/console/http/server.h"
 #include "supervisord/core/core.h"
-#include "supervisord/import/import.h"
 #include "supervisord/settings/host.h"
 
 #define DEFAULT_CONFIG_PATH "/etc/regha/regha.conf"
@@ -61,7 +60,7 @@ struct options {
     bool dump_config;
     enum log_level log_level;
     size_t import_count;
-    char *import_paths[IMPORT_INPUT_FILES_MAX];
+    char *import_paths[SETTINGS_NODES_MAX];
 };
 
 enum long_option {
@@ -80,7 +79,7 @@ static int report_usage_error(const char *message, const char *value)
 
 static int add_import_path(struct options *options, char *file)
 {
-    if (options->import_count == IMPORT_INPUT_FILES_MAX)
+    if (options->import_count == SETTINGS_NODES_MAX)
         return report_usage_error("too many files to import: ", file);
     options->import_paths[options->import_count++] = file;
     return 0;
@@ -326,7 +325,7 @@ static int print_allowlist(const char *path)
 static int import_keepalived_files(struct options *options)
 {
     char path[PATH_MAX], end_of_options[] = "--";
-    char *arguments[IMPORT_INPUT_FILES_MAX + 3] = {path, end_of_options};
+    char *arguments[SETTINGS_NODES_MAX + 3] = {path, end_of_options};
     struct err err;
 
     memcpy(arguments + 2, options->import_paths, sizeof(options->import_paths));
@@ -335,7 +334,7 @@ static int import_keepalived_files(struct options *options)
         err_set_from_errno(&err, "cannot run %s", path);
     }
     fprintf(stderr, "reghad: %s\n", err.text);
-    return IMPORT_EXIT_FAILED;
+    return EXIT_INVALID_CONFIG;
 }
 
 int main(int argc, char **argv)

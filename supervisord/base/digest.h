@@ -10,6 +10,8 @@
 
 /* Size of a SHA-256 digest as text: 64 hexadecimal digits and a NUL. */
 #define DIGEST_TEXT_BYTES 65
+/* Size of "ALGORITHM:HEX", with up to 15 characters of algorithm, 128 hex digits and a NUL. */
+#define DIGEST_WITH_ALGORITHM_BYTES 145
 
 void digest_compute(const void *bytes, size_t length_bytes, char ret_text[DIGEST_TEXT_BYTES]);
 

@@ -5,12 +5,12 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/net/tcp_probe.h"
 #include "supervisord/configtest/shutdown_order.h"
 #include "supervisord/configtest/storage.h"
 #include "supervisord/configtest/tls.h"
-#include "supervisord/import/other_daemon.h"
+#include "supervisord/keepalived/other_daemon.h"
 #include "supervisord/settings/host.h"
-#include "supervisord/setup/tcp_probe.h"
 
 /*
  * At most this many virtual addresses are tested for use by another host, because each test may
@@ -66,15 +66,15 @@ static void write_success_summary(const char *path, const struct settings *setti
  */
 static void warn_about_other_vrrp_daemon(const struct settings *settings, FILE *err)
 {
-    struct import_other_vrrp_daemon other_daemon = {.is_running = false};
+    struct keepalived_other_vrrp_daemon other_daemon = {.is_running = false};
 
-    (void)import_other_daemon_poll(&other_daemon);
+    (void)keepalived_other_daemon_poll(&other_daemon);
     if (other_daemon.is_running && !other_daemon.has_vrids)
         fputs("warning: another VRRP daemon runs on this machine, and its VRIDs are "
-              "unknown because " IMPORT_KEEPALIVED_CONF " cannot be read\n",
+              "unknown because " KEEPALIVED_CONF " cannot be read\n",
               err);
     for (size_t i = 0; i < settings->router_count; i++)
-        if (import_other_daemon_uses_vrid(&other_daemon, &settings->routers[i].params))
+        if (keepalived_other_daemon_uses_vrid(&other_daemon, &settings->routers[i].params))
             fprintf(err,
                     "warning: keepalived on this machine uses VRID %u, so virtual router \"%s\" "
                     "stays inactive on this node until keepalived stops\n",
@@ -85,8 +85,8 @@ static bool is_any_peer_listening(const struct settings *settings)
 {
     for (int i = 0; i < (int)settings->node_count; i++)
         if (i != settings->self_index &&
-            setup_tcp_probe_connect(&settings->nodes[i].address,
-                                    (uint16_t)settings->cluster.port) == SETUP_TCP_PROBE_CONNECTED)
+            tcp_probe_connect(&settings->nodes[i].address, (uint16_t)settings->cluster.port) ==
+                TCP_PROBE_CONNECTED)
             return true;
     return false;
 }
@@ -101,8 +101,7 @@ static bool is_address_used_by_other_host(const struct settings *settings,
     return !address_is_link_local(address) &&
            host->find_interface_by_address(host->owner, address, interface) < 0 &&
            host->find_interface_by_prefix(host->owner, address, interface) == 0 &&
-           setup_tcp_probe_connect(address, (uint16_t)settings->cluster.port) !=
-               SETUP_TCP_PROBE_NO_RESPONSE;
+           tcp_probe_connect(address, (uint16_t)settings->cluster.port) != TCP_PROBE_NO_RESPONSE;
 }
 
 /*

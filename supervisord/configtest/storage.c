@@ -6,11 +6,11 @@
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/loop.h"
+#include "base/net/tcp_probe.h"
 #include "base/net/url.h"
 #include "probes/message.h"
+#include "supervisord/settings/garage_toml.h"
 #include "supervisord/settings/host.h"
-#include "supervisord/setup/store_garage.h"
-#include "supervisord/setup/tcp_probe.h"
 
 static int get_s3_credentials(void *owner, const char *config, struct s3_config *ret_s3_config)
 {
@@ -92,7 +92,7 @@ static void check_local_s3_storage(const struct settings *settings,
         url_parse(registry_info->s3_url, &url) != URL_OK || address_parse(url.host, &address) < 0 ||
         host->find_interface_by_address(host->owner, &address, interface) < 0)
         return;
-    if (setup_tcp_probe_connect(&address, url.port) == SETUP_TCP_PROBE_CONNECTED)
+    if (tcp_probe_connect(&address, url.port) == TCP_PROBE_CONNECTED)
         warn_if_bucket_unreadable(settings, registry, err);
     else
         fprintf(err,
@@ -121,18 +121,18 @@ bool configtest_storage_check_consistency(const struct settings *settings, FILE 
         expects_single_copy |= store->has_single_copy && store->is_on_nodes;
     }
     if (!has_local_garage ||
-        file_read(SETUP_STORE_GARAGE_PATH, SETUP_STORE_GARAGE_BYTES_MAX, &file, &ignored_err) < 0)
+        file_read(GARAGE_TOML_PATH, GARAGE_TOML_BYTES_MAX, &file, &ignored_err) < 0)
         return true;
-    const struct setup_store_garage garage = setup_store_garage_parse(file.bytes);
+    const struct garage_toml garage = garage_toml_parse(file.bytes);
     if (!garage.is_consistent) {
-        fputs(SETUP_STORE_GARAGE_PATH ": consistency_mode must be \"consistent\", because Garage "
-                                      "can lose images in any other mode\n",
+        fputs(GARAGE_TOML_PATH ": consistency_mode must be \"consistent\", because Garage "
+                               "can lose images in any other mode\n",
               err);
         return false;
     }
     if (expects_single_copy && garage.replication_factor != 1) {
-        fputs(SETUP_STORE_GARAGE_PATH ": replication_factor is not 1, so remove store.single_copy "
-                                      "from regha.conf\n",
+        fputs(GARAGE_TOML_PATH ": replication_factor is not 1, so remove store.single_copy "
+                               "from regha.conf\n",
               err);
         return false;
     }

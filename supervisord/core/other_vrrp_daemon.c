@@ -17,7 +17,7 @@ static const char *format_conflicting_vrids(const struct world *world, char text
     for (size_t i = 0; i < world->router_count && used_bytes + 8 < VRID_LIST_BYTES; i++) {
         const struct vrrp_params *const params = &world->routers[i]->settings.params;
         if (params->vrid == previous_vrid ||
-            !import_other_daemon_uses_vrid(&world->other_vrrp_daemon, params))
+            !keepalived_other_daemon_uses_vrid(&world->other_vrrp_daemon, params))
             continue;
         /* The IPv4 and IPv6 routers of a dual-stack pair have the same VRID; list it once. */
         previous_vrid = params->vrid;
@@ -29,10 +29,10 @@ static const char *format_conflicting_vrids(const struct world *world, char text
 
 void other_vrrp_daemon_poll(struct core *core, struct monotime now)
 {
-    const struct import_other_vrrp_daemon *const other_daemon = &core->world.other_vrrp_daemon;
+    const struct keepalived_other_vrrp_daemon *const other_daemon = &core->world.other_vrrp_daemon;
     char vrids[VRID_LIST_BYTES];
 
-    if (!import_other_daemon_poll(&core->world.other_vrrp_daemon))
+    if (!keepalived_other_daemon_poll(&core->world.other_vrrp_daemon))
         return;
     const char *const conflicting_vrids = format_conflicting_vrids(&core->world, vrids);
     const struct journal_entry entry = {
@@ -46,7 +46,7 @@ void other_vrrp_daemon_poll(struct core *core, struct monotime now)
     else if (!other_daemon->has_vrids)
         journal_add(
             &core->world, now, &entry,
-            "another VRRP daemon is running, and " IMPORT_KEEPALIVED_CONF
+            "another VRRP daemon is running, and " KEEPALIVED_CONF
             " is unreadable; if both use the same VRID, two nodes can be Active (split brain)");
     else if (conflicting_vrids[0] != '\0')
         journal_add(&core->world, now, &entry,

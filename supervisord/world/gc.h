@@ -6,8 +6,8 @@
 #ifndef SUPERVISORD_WORLD_GC_H
 #define SUPERVISORD_WORLD_GC_H
 
+#include "supervisord/cluster/gc_message.h"
 #include "supervisord/cluster/peer_status.h"
-#include "supervisord/gc/message.h"
 
 #define WORLD_GC_SUMMARY_BYTES    768
 #define WORLD_GC_SIZE_BYTES       16

@@ -13,7 +13,7 @@
 #include "base/os/process.h"
 #include "probes/message.h"
 #include "registry-launcher/message.h"
-#include "supervisord/import/other_daemon.h"
+#include "supervisord/keepalived/other_daemon.h"
 #include "supervisord/policy/breaker.h"
 #include "supervisord/policy/operator.h"
 #include "supervisord/settings/settings.h"
@@ -276,7 +276,7 @@ struct world {
     bool is_waiting_for_node_address; /* None of the configured node addresses is local yet. */
     /* Counters of requests between nodes; NULL if requests are not accepted. */
     const struct request_counters *request_counters;
-    struct import_other_vrrp_daemon other_vrrp_daemon; /* Another VRRP daemon on this host. */
+    struct keepalived_other_vrrp_daemon other_vrrp_daemon; /* Another VRRP daemon on this host. */
     /* Detects regha's tables in the nftables ruleset that is loaded at boot. */
     struct boot_ruleset boot_ruleset;
     /* `lacks_cluster_key` is set if other nodes are configured, but there is no cluster key. */

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "supervisord/admin/ca.h"
-#include "supervisord/admin/htpasswd.h"
+#include "supervisord/tools/admin/ca.h"
+#include "supervisord/tools/admin/htpasswd.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 

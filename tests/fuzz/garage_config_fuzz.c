@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "supervisord/setup/store_garage.h"
+#include "supervisord/settings/garage_toml.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
@@ -15,10 +15,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 
     assert(text);
     memcpy(text, bytes, size);
-    const struct setup_store_garage garage = setup_store_garage_parse(text);
-    (void)setup_store_garage_get_port(garage.admin_address);
+    const struct garage_toml garage = garage_toml_parse(text);
+    (void)garage_toml_get_port(garage.admin_address);
     memcpy(text + strlen(text), degraded, sizeof(degraded));
-    assert(!setup_store_garage_parse(text).is_consistent);
+    assert(!garage_toml_parse(text).is_consistent);
     free(text);
     return 0;
 }

@@ -4,11 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "supervisord/gc/mark.h"
-#include "supervisord/gc/retention.h"
-#include "supervisord/gc/store/intent.h"
-#include "supervisord/gc/store/page.h"
-#include "supervisord/gc/untagged.h"
+#include "supervisord/tools/gc/mark.h"
+#include "supervisord/tools/gc/retention.h"
+#include "supervisord/tools/gc/store/intent.h"
+#include "supervisord/tools/gc/store/page.h"
+#include "supervisord/tools/gc/untagged.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length);
 

@@ -9,7 +9,7 @@
 
 #include <sodium.h>
 
-#include "supervisord/admin/shared/seal.h"
+#include "supervisord/tools/admin/shared/seal.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 

@@ -11,7 +11,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "supervisord/import/import.h"
+#include "supervisord/tools/import/import.h"
 #include "tests/supervisord/host_fixture.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
@@ -51,10 +51,10 @@ static int find_files(void *owner, const char *pattern,
     return 0;
 }
 
-static int find_program(void *owner, const char *name, char path[IMPORT_HOST_PATH_BYTES])
+static int find_program(void *owner, const char *name, char path[KEEPALIVED_HOST_PATH_BYTES])
 {
     (void)owner;
-    snprintf(path, IMPORT_HOST_PATH_BYTES, "/bin/%.32s", name);
+    snprintf(path, KEEPALIVED_HOST_PATH_BYTES, "/bin/%.32s", name);
     return strlen(name) % 2 == 0 ? 0 : -ENOENT;
 }
 
@@ -94,12 +94,12 @@ static void check_syntax(const char *text)
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
     struct input input = {bytes, size};
-    const struct import_host_ops host = {.owner = &input,
-                                         .name = "here",
-                                         .read_file = read_file,
-                                         .find_files = find_files,
-                                         .find_program = find_program,
-                                         .find_interface_address = find_address};
+    const struct keepalived_host_ops host = {.owner = &input,
+                                             .name = "here",
+                                             .read_file = read_file,
+                                             .find_files = find_files,
+                                             .find_program = find_program,
+                                             .find_interface_address = find_address};
     static const char *const requests[] = {"/etc/keepalived.conf", "n2=/etc/keepalived.conf"};
     char *outputs[2] = {NULL, NULL};
     size_t outputs_bytes[2];

@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "supervisord/admin/join_file.h"
-#include "supervisord/admin/token.h"
 #include "supervisord/cluster/join_server.h"
+#include "supervisord/tools/admin/join_file.h"
+#include "supervisord/tools/admin/token.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 

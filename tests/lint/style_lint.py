@@ -15,8 +15,8 @@ PUBLIC = {"message.h", "params.h"}  # all that one folder may see of another
 # folder: (prefix of its exported names, folders of which it may include what is PUBLIC)
 FOLDERS = {
     BASE: ("", ()),
-    "supervisord/ctl": ("ctl_", ()),
-    "supervisord/init": ("init_", ()),
+    "supervisord/tools/ctl": ("ctl_", ()),
+    "supervisord/tools/init": ("init_", ()),
     "supervisord": ("", ("vrrp", "vrrp/kernel", "probes", "registry-launcher")),
     "vrrp": ("vrrp_", ("vrrp/kernel",)),
     "vrrp/kernel": ("kernel_", ()),
@@ -24,9 +24,10 @@ FOLDERS = {
     "registry-launcher": ("registry_", ()),
 }
 # The folders of supervisord from the ground up. Each includes only itself and what is in a row before it.
-# A subdirectory belongs to the layer that contains it.
-FLOORS = (("base",), ("policy", "distribution"), ("settings",), ("cluster", "gc", "import"), ("world",),
-          ("bundle",), ("admin",), ("setup",), ("console",), ("configtest",), ("core",), ("commands",), ("",))
+# A subdirectory belongs to the layer that contains it. reghad includes nothing of tools/.
+FLOORS = (("base",), ("policy", "distribution"), ("settings",), ("cluster", "keepalived"),
+          ("world", "tools/gc", "tools/import"), ("bundle",), ("console", "tools/admin"), ("configtest", "tools/setup"),
+          ("core",), ("commands",), ("",))
 BANNED = re.compile(r"\b(sprintf|strcpy|strncpy|strcat|strtok|gets|atoi|localtime|system|popen|sleep|usleep|signal|alloca)\s*\(")
 LIBRARY_TYPE = r"\bMHD_\w+"  # types of the libraries whose callbacks exceed MAX_PARAMETERS
 # Words that have a standard replacement; CONTRIBUTING.md lists those.
@@ -100,14 +101,16 @@ def check_functions(path, lines, tags):
 def floor_of(path):
     """(number, folder) of a file of reghad; None of others."""
     parts = pathlib.PurePath(path).parts
-    folder = parts[1] if len(parts) > 2 else ""
+    folder = "/".join(parts[1:-1][:2 if parts[1] == "tools" else 1])
     return next(((number, folder) for number, floor in enumerate(FLOORS) if folder in floor), None)
 
 def runs_upwards(path, name):
     if folder_of(path) != "supervisord" or not name.startswith("supervisord/"):
         return False
     mine, theirs = floor_of(path), floor_of(name)
-    return mine is None or theirs is None or theirs[0] >= mine[0] and theirs != mine
+    if mine is None or theirs is None:
+        return True
+    return theirs[1].startswith("tools/") and not mine[1].startswith("tools/") or theirs[0] >= mine[0] and theirs != mine
 
 def may_include(path, name):
     if name.startswith("base/") or ".." in name:

@@ -22,9 +22,9 @@ ROWS = [  # file, its text, the only finding (None: it is fine)
     ("supervisord/policy/failover.c", '#include "supervisord/base/err.h"', "supervisord may not include supervisord/base/err.h"),
     ("supervisord/policy/failover.c", '#include "role.h"', "supervisord may not include role.h"),
     ("supervisord/policy/failover.c", '#include "base/../../vrrp/protocol/fsm.h"', "supervisord may not include base/../../vrrp/protocol/fsm.h"),
-    ("supervisord/ctl/main.c", '#include "supervisord/ctl/table.h"\n#include "base/err.h"', None),
-    ("supervisord/ctl/main.c", '#include "vrrp/message.h"', "supervisord/ctl may not include vrrp/message.h"),
-    ("supervisord/ctl/main.c", '#include "supervisord/params.h"', "supervisord/ctl may not include supervisord/params.h"),
+    ("supervisord/tools/ctl/main.c", '#include "supervisord/tools/ctl/table.h"\n#include "base/err.h"', None),
+    ("supervisord/tools/ctl/main.c", '#include "vrrp/message.h"', "supervisord/tools/ctl may not include vrrp/message.h"),
+    ("supervisord/tools/ctl/main.c", '#include "supervisord/params.h"', "supervisord/tools/ctl may not include supervisord/params.h"),
     ("supervisord/base/err.c", '#include "vrrp/params.h"', "supervisord/base may not include vrrp/params.h"),
     ("supervisord/world/world.c", '#include "supervisord/settings/settings.h"', None),
     ("vrrp/protocol/packet.h", "/* packet - bytes. Pure. */", None),
@@ -56,8 +56,9 @@ ROWS = [  # file, its text, the only finding (None: it is fine)
 ]
 
 # An include that runs upwards is refused in every folder of reghad: (folder, one above it).
-UPWARDS = [("policy", "settings"), ("distribution", "settings"), ("configtest", "core"), ("settings", "cluster"), ("cluster", "import"), ("import", "cluster"),
-           ("import", "world"), ("world", "bundle"), ("bundle", "console"), ("console", "core"), ("core", "commands")]
+UPWARDS = [("policy", "settings"), ("distribution", "settings"), ("configtest", "core"), ("settings", "cluster"), ("cluster", "keepalived"), ("keepalived", "cluster"),
+           ("tools/import", "world"), ("tools/admin", "tools/setup"), ("core", "tools/gc"),
+           ("world", "bundle"), ("bundle", "console"), ("console", "core"), ("core", "commands")]
 ROWS += [(f"supervisord/{low}/a.c", f'#include "supervisord/{high}/b.h"',
           f"supervisord/{low} may not include supervisord/{high}/b.h, which is not below it") for low, high in UPWARDS]
 

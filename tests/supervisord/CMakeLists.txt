@@ -63,7 +63,6 @@ regha_test(supervisord/admin/join_file admin)
 regha_test(supervisord/admin/ticket admin)
 regha_test(supervisord/admin/shared admin)
 regha_test(supervisord/setup/setup settings supervisord_pure)
-regha_test(supervisord/setup/store_garage supervisord_pure)
 target_compile_definitions(supervisord_setup_setup_test PRIVATE
   EXAMPLE="${CMAKE_SOURCE_DIR}/etc/registry-minio.yml")
 add_test(NAME lab/setup COMMAND Python3::Interpreter

@@ -10,7 +10,7 @@
 #define SUPERVISORD_CORE_GC_PAUSE_MARKER_H
 
 #include "base/os/child_job.h"
-#include "supervisord/gc/message.h"
+#include "supervisord/cluster/gc_message.h"
 
 struct gc_pause_marker {
     const char *dir;

@@ -6,7 +6,7 @@
 #define SUPERVISORD_CORE_GC_RESULT_H
 
 #include "base/arena.h"
-#include "supervisord/gc/message.h"
+#include "supervisord/cluster/gc_message.h"
 
 /* Further entries of a list are only counted and logged, so that the reply fits reghactl's limit. */
 #define GC_RESULT_ENTRIES_MAX 30000

@@ -465,7 +465,7 @@ static void gather_sync_group_inputs(const struct core *core, const struct world
         if (world->routers[i]->group_leader != router)
             continue;
         gather_required_probes(core, world->routers[i], collected_failover_inputs, now);
-        collected_failover_inputs->inputs.vrid_in_use |= import_other_daemon_uses_vrid(
+        collected_failover_inputs->inputs.vrid_in_use |= keepalived_other_daemon_uses_vrid(
             &world->other_vrrp_daemon, &world->routers[i]->settings.params);
     }
 }

@@ -11,7 +11,7 @@
 
 #include "base/macro.h"
 #include "base/strbuf.h"
-#include "supervisord/admin/htpasswd.h"
+#include "supervisord/tools/admin/htpasswd.h"
 
 static struct err err;
 

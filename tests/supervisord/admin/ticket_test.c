@@ -16,10 +16,10 @@
 #include "base/file.h"
 #include "base/macro.h"
 #include "base/wall_clock.h"
-#include "supervisord/admin/ticket.h"
 #include "supervisord/cluster/join_server.h"
 #include "supervisord/cluster/request_server.h"
 #include "supervisord/cluster/request_transport.h"
+#include "supervisord/tools/admin/ticket.h"
 #include "tests/supervisord/reserved_port.h"
 
 #define SERVER        "127.0.0.2"

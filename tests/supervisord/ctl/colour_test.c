@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/ctl/colour.h"
+#include "supervisord/tools/ctl/colour.h"
 
 #define GREEN(word)  "\033[32m" word "\033[0m"
 #define RED(word)    "\033[31m" word "\033[0m"

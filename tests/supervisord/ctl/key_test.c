@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/ctl/key.h"
+#include "supervisord/tools/ctl/key.h"
 
 static char dir[] = "/tmp/regha-key-XXXXXX";
 static char path[64];

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/ctl/response.h"
+#include "supervisord/tools/ctl/response.h"
 
 static void test_splits_responses_at_result_codes(void **state)
 {

@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/ctl/table_fit.h"
+#include "supervisord/tools/ctl/table_fit.h"
 
 static char *fit_to_width(const char *text, size_t width)
 {

@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/import/other_daemon.h"
+#include "supervisord/keepalived/other_daemon.h"
 
 #define OWN_UID 990
 
@@ -53,7 +53,7 @@ static void test_detects_vrrp_socket_of_other_daemon(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-        if (import_other_daemon_is_other_user_socket(rows[i].line, 112, OWN_UID) !=
+        if (keepalived_other_daemon_is_other_user_socket(rows[i].line, 112, OWN_UID) !=
             rows[i].is_other_daemon)
             fail_msg("%s", rows[i].rule);
 }
@@ -70,7 +70,7 @@ static int read_file(void *owner, const char *path, struct file *ret_file, struc
     return 0;
 }
 
-static int find_no_program(void *owner, const char *name, char path[IMPORT_HOST_PATH_BYTES])
+static int find_no_program(void *owner, const char *name, char path[KEEPALIVED_HOST_PATH_BYTES])
 {
     (void)owner;
     (void)name;
@@ -97,9 +97,9 @@ static void test_detects_vrids_used_by_keepalived(void **state)
         {"keepalived reads on in a block that it does not know", 10, "eth0", true, AF_INET},
         {"also in one within an instance", 11, "eth0", true, AF_INET},
     };
-    const struct import_host_ops host = {
+    const struct keepalived_host_ops host = {
         .name = "n1", .read_file = read_file, .find_program = find_no_program};
-    struct import_other_vrrp_daemon other_daemon = {.is_running = true};
+    struct keepalived_other_vrrp_daemon other_daemon = {.is_running = true};
     struct err err;
 
     (void)state;
@@ -108,7 +108,7 @@ static void test_detects_vrids_used_by_keepalived(void **state)
                   "@n2 vrrp_instance c {\n@n2 virtual_router_id 9\n@n2 }\n"
                   "site {\nvrrp_instance d {\nvirtual_router_id 10\n}\n}\n"
                   "vrrp_instance e {\nextra {\nvirtual_router_id 11\n}\n}\n";
-    assert_int_equal(import_other_daemon_read_vrids(&host, "k", &other_daemon.vrids, &err), 0);
+    assert_int_equal(keepalived_other_daemon_read_vrids(&host, "k", &other_daemon.vrids, &err), 0);
     other_daemon.has_vrids = true;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct vrrp_params params = {
@@ -117,14 +117,14 @@ static void test_detects_vrids_used_by_keepalived(void **state)
             .addresses = {{.family = rows[i].family}},
         };
         snprintf(params.interface, sizeof(params.interface), "%s", rows[i].interface);
-        if (import_other_daemon_uses_vrid(&other_daemon, &params) != rows[i].is_in_use)
+        if (keepalived_other_daemon_uses_vrid(&other_daemon, &params) != rows[i].is_in_use)
             fail_msg("%s", rows[i].rule);
         other_daemon.is_running = false;
-        assert_false(import_other_daemon_uses_vrid(&other_daemon, &params));
+        assert_false(keepalived_other_daemon_uses_vrid(&other_daemon, &params));
         other_daemon.is_running = true;
     }
     config_text = NULL;
-    assert_int_equal(import_other_daemon_read_vrids(&host, "k", &other_daemon.vrids, &err),
+    assert_int_equal(keepalived_other_daemon_read_vrids(&host, "k", &other_daemon.vrids, &err),
                      -EACCES);
 }
 

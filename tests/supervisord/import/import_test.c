@@ -15,17 +15,17 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/import/import.h"
+#include "supervisord/tools/import/import.h"
 #include "tests/supervisord/host_fixture.h"
 
 #define GOLDEN_DIR "../../golden/import/"
 #define PEOPLE_DIR GOLDEN_DIR "people/"
 #define FILES_MAX  4
 
-static int find_program(void *owner, const char *name, char path[IMPORT_HOST_PATH_BYTES])
+static int find_program(void *owner, const char *name, char path[KEEPALIVED_HOST_PATH_BYTES])
 {
     (void)owner;
-    snprintf(path, IMPORT_HOST_PATH_BYTES, "/usr/bin/%.64s", name);
+    snprintf(path, KEEPALIVED_HOST_PATH_BYTES, "/usr/bin/%.64s", name);
     return strcmp(name, "pidof") == 0 || strcmp(name, "/etc/regha/notify-saved") == 0 ? 0 : -ENOENT;
 }
 
@@ -46,9 +46,9 @@ static void find_errors(void *owner, const char *text, FILE *out)
     settings_validate_text(text, &host, out);
 }
 
-static struct import_host_ops make_host(void)
+static struct keepalived_host_ops make_host(void)
 {
-    struct import_host_ops host = import_host_get_local_ops();
+    struct keepalived_host_ops host = keepalived_host_get_local_ops();
 
     strcpy(host.name, "here");
     host.find_program = find_program;
@@ -62,7 +62,7 @@ struct outcome {
     char *out, *err;
 };
 
-static struct outcome run_import_on(struct import_host_ops host, const char *const *requests,
+static struct outcome run_import_on(struct keepalived_host_ops host, const char *const *requests,
                                     size_t count)
 {
     struct outcome outcome = {0};
@@ -324,7 +324,7 @@ static const struct text_row {
 static void test_imports_keepalived_edge_cases(void **state)
 {
     static const char *const requests[] = {"n1@10.0.0.11=text.conf"};
-    struct import_host_ops host = make_host();
+    struct keepalived_host_ops host = make_host();
 
     (void)state;
     host.read_file = read_text;

@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/import/text.h"
+#include "supervisord/keepalived/text.h"
 
 struct mock_files {
     const char *text;     /* Content of main.conf. */
@@ -44,9 +44,9 @@ static int find_files(void *owner, const char *pattern,
 }
 
 /* Prints a parse tree in the form "a b{c;d;}e;". */
-static void print_tree(const struct import_statement *block, FILE *out)
+static void print_tree(const struct keepalived_statement *block, FILE *out)
 {
-    for (const struct import_statement *node = block->first_child; node != NULL;
+    for (const struct keepalived_statement *node = block->first_child; node != NULL;
          node = node->next) {
         for (size_t i = 0; i < node->token_count; i++)
             fprintf(out, "%s%s", i > 0 ? " " : "", node->tokens[i]);
@@ -64,21 +64,21 @@ static void print_tree(const struct import_statement *block, FILE *out)
 static char *parse_text(const char *text, const char *included, size_t *ret_notes)
 {
     struct mock_files mock_files = {text, included};
-    const struct import_host_ops host = {
+    const struct keepalived_host_ops host = {
         .owner = &mock_files, .read_file = read_file, .find_files = find_files};
     struct arena *const arena = arena_new();
-    struct import_diag_list notes = {.arena = arena};
-    const struct import_text_params params = {.path = "/etc/main.conf",
-                                              .node_name = "n1",
-                                              .host = &host,
-                                              .arena = arena,
-                                              .diags = &notes};
+    struct keepalived_diag_list notes = {.arena = arena};
+    const struct keepalived_text_params params = {.path = "/etc/main.conf",
+                                                  .node_name = "n1",
+                                                  .host = &host,
+                                                  .arena = arena,
+                                                  .diags = &notes};
     char *tree = NULL;
     size_t tree_bytes = 0;
     FILE *const out = open_memstream(&tree, &tree_bytes);
     struct err err;
 
-    const struct import_statement *const root = import_text_parse_file(&params, &err);
+    const struct keepalived_statement *const root = keepalived_text_parse_file(&params, &err);
     assert_non_null(root);
     print_tree(root, out);
     fclose(out);

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/log.h"
-#include "supervisord/init/launcher_policy.h"
+#include "supervisord/tools/init/launcher_policy.h"
 
 struct fixture {
     struct loop *loop;

@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/init/restart.h"
+#include "supervisord/tools/init/restart.h"
 
 struct row {
     const char *description;

@@ -12,8 +12,8 @@
 #include "base/file.h"
 #include "base/macro.h"
 #include "supervisord/distribution/registry_yaml.h"
-#include "supervisord/setup/config.h"
-#include "supervisord/setup/minio_volumes.h"
+#include "supervisord/tools/setup/config.h"
+#include "supervisord/tools/setup/minio_volumes.h"
 
 static const struct setup_answers sample_answers = {
     .node_count = 2,

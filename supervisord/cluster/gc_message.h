@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * gc_message - the messages between regha-gc, reghad and the other nodes.
+ *
+ * reghad sends one gc_job to regha-gc, followed by one message for each retention rule. regha-gc may
+ * send gc_report, gc_storage_problem, gc_removal and gc_repository_usage at any time. To pause and resume the registries it sends a gc_request, which reghad forwards to every
+ * node and answers with one gc_reply. A pause is a period in which no registry can write to the
+ * storage. Requests are sent between nodes, so their layout must stay compatible across versions.
+ */
+#ifndef SUPERVISORD_CLUSTER_GC_MESSAGE_H
+#define SUPERVISORD_CLUSTER_GC_MESSAGE_H
+
+#include <stdbool.h>
+
+#include "base/digest.h"
+#include "base/err.h"
+#include "base/ipc/wire.h"
+#include "base/monotime.h"
+#include "registry-launcher/params.h"
+#include "supervisord/settings/model/gc.h"
+
+#define GC_MESSAGE_NODE_NAME_BYTES 32
+#define GC_MESSAGE_DURATION_MAX_NS (2 * NS_PER_HOUR)
+/*
+ * How long reghad waits for the nodes' replies. GC_REQUEST_PAUSE_REGISTRY uses its own
+ * `duration_ns` instead.
+ */
+#define GC_MESSAGE_REPLY_TIMEOUT_NS (3 * NS_PER_S)
+
+#define GC_MESSAGE_REPOSITORY_BYTES 256
+#define GC_MESSAGE_TAG_BYTES        129
+
+enum gc_task { GC_TASK_COLLECT, GC_TASK_USAGE, GC_TASK_VERIFY, GC_TASK_RECOVER };
+
+struct gc_job {
+    struct settings_gc settings;
+    bool dry_run, readonly;
+    bool has_other_nodes;       /* Other nodes may run this registry too. */
+    int64_t restart_timeout_ns; /* Maximum duration of a registry restart. */
+    char node_name[GC_MESSAGE_NODE_NAME_BYTES];
+    char node_list_digest[DIGEST_TEXT_BYTES];
+    bool remove_dangling_tags;
+    uint8_t task; /* An enum gc_task. A task that only reads also sets `dry_run`. */
+    bool is_deep; /* Verification reads all blobs and links. */
+    bool should_repair;
+    bool is_confirmed; /* The operator has confirmed a removal that needs confirmation. */
+    bool is_scheduled;
+    char repository_to_delete[GC_MESSAGE_REPOSITORY_BYTES]; /* Empty if none. */
+    bool has_single_copy;                                   /* The value of store.single_copy. */
+    uint64_t interrupted_pause_id; /* For GC_TASK_RECOVER, which also sets `readonly`. */
+};
+
+enum gc_request_kind {
+    GC_REQUEST_CHECK_GC_ALLOWED, /* Check that the node allows garbage collection to run. */
+    GC_REQUEST_PAUSE_REGISTRY, /* Pause the registry. The node replies once no registry process can write. */
+    /*
+     * Confirm that the registry has stayed paused, and keep it paused for `duration_ns`, even
+     * across a reboot.
+     */
+    GC_REQUEST_EXTEND_PAUSE,
+    GC_REQUEST_RESUME_REGISTRY,
+    /*
+     * Like GC_REQUEST_EXTEND_PAUSE, but after `duration_ns` the registry stays read-only until the
+     * node has completed a recovery (tools/gc/recovery.h). This is not a flag, which older nodes would ignore.
+     */
+    GC_REQUEST_EXTEND_PAUSE_UNTIL_RECOVERED,
+};
+
+struct gc_request {
+    uint8_t kind;
+    bool readonly;     /* Block only pushes; the registry keeps serving pulls. */
+    uint64_t pause_id; /* Random ID that is the same in all requests for one registry pause. */
+    /* A node resumes its registry by itself this long after it receives the request. */
+    int64_t duration_ns;
+    /* reghad fills in the remaining members before it forwards the request. */
+    char registry[REGISTRY_NAME_BYTES];
+    char bundle_digest[DIGEST_TEXT_BYTES];
+    char node_list_digest[DIGEST_TEXT_BYTES];
+};
+
+struct gc_reply {
+    /* Why a node refused the request; empty if every node executed it. */
+    char refusal_reason[ERR_TEXT_BYTES];
+};
+
+enum gc_phase {
+    GC_PHASE_NONE,
+    GC_PHASE_STARTING,
+    GC_PHASE_MARKING,
+    GC_PHASE_SWEEPING,
+    GC_PHASE_DONE,
+    GC_PHASE_FAILED,
+    GC_PHASE_COUNT,
+};
+
+struct gc_blob_totals {
+    uint64_t blobs, bytes;
+    uint64_t manifests; /* How many of the counted blobs are manifests. */
+};
+
+struct gc_report {
+    uint8_t phase;
+    struct gc_blob_totals stored, garbage, deleted;
+    /* Number of unreferenced blobs that are kept because they are younger than gc.grace. */
+    uint64_t blobs_in_grace_period;
+    uint64_t untagged_manifests; /* Number of untagged manifests that are kept. */
+    uint64_t request_count, pause_count;
+    int64_t longest_pause_ns;
+    /* At least one DELETE request may have been sent to the storage. */
+    bool may_have_deleted_objects;
+    /* The S3 bucket has versioning, so it keeps deleted objects as old versions. */
+    bool is_bucket_versioned;
+    char reason[ERR_TEXT_BYTES]; /* Error message if `phase` is GC_PHASE_FAILED. */
+    uint64_t tag_count;
+    /* What the run has removed, or would remove if it is a dry run. */
+    uint64_t removed_tag_count, removed_repository_count;
+    uint64_t abandoned_upload_count, abandoned_upload_bytes;
+    /* Verification: tags that cannot be pulled whole, and all findings. */
+    uint64_t damaged_tag_count, finding_count;
+    uint64_t checksummed_bytes, bytes_to_checksum;
+    /* Why retention needs confirmation. A scheduled run has then skipped it. */
+    char retention_warning[ERR_TEXT_BYTES];
+    uint64_t tags_in_grace_period; /* Tags that no retention rule keeps, but gc.grace does. */
+};
+
+/*
+ * Describes an object in the storage that blocks garbage collection, or a dangling tag (one without
+ * a manifest) that is removed. Any string may be empty.
+ */
+struct gc_storage_problem {
+    char repository[GC_MESSAGE_REPOSITORY_BYTES];
+    char tag[GC_MESSAGE_TAG_BYTES];
+    char description[1280];
+    char remedy[1536];
+};
+
+/*
+ * Announces the removal of a tag, of a repository (no tag and no digest) or of a damaged object (no
+ * tag). A tag is announced before its deletion, so that a crash leaves no removed tag unlogged.
+ */
+struct gc_removal {
+    char repository[GC_MESSAGE_REPOSITORY_BYTES];
+    char tag[GC_MESSAGE_TAG_BYTES];
+    char digest[DIGEST_WITH_ALGORITHM_BYTES];
+    char reason[192];
+};
+
+struct gc_repository_usage {
+    char name[GC_MESSAGE_REPOSITORY_BYTES];
+    uint64_t tag_count;
+    uint64_t bytes; /* Size of its manifests and all that they reference, each counted once. */
+    uint64_t exclusive_bytes; /* The part of `bytes` that no other repository uses. */
+    int64_t last_push_ns;     /* By the storage's clock; 0 if the repository has no manifest. */
+};
+
+extern const struct wire_layout gc_message_retention_rule_layout, gc_message_removal_layout,
+    gc_message_usage_layout;
+extern const struct wire_layout gc_message_job_layout, gc_message_request_layout,
+    gc_message_reply_layout, gc_message_report_layout, gc_message_storage_problem_layout;
+
+/* Encodes `value` and sends it without blocking. Returns 0 or a negative errno. */
+int gc_message_send(int socket, const struct wire_layout *layout, const void *value);
+
+/* Returns the name of the phase, for example "marking". */
+const char *gc_message_phase_name(enum gc_phase phase);
+
+#endif

@@ -1,0 +1,264 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/admin/change.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "base/os/process.h"
+#include "base/string_list.h"
+#include "supervisord/tools/admin/config/disk.h"
+#include "supervisord/tools/admin/config/report.h"
+#include "supervisord/tools/admin/config/stage.h"
+#include "supervisord/tools/admin/local.h"
+#include "supervisord/tools/admin/shared/commit.h"
+#include "supervisord/tools/admin/shared/edits.h"
+
+/* Covers a restart of reghad on this node or on another one. */
+#define MAJORITY_TIMEOUT_NS (3 * NS_PER_S)
+
+static int load_base(struct admin_change *change, struct err *err)
+{
+    FILE *out = change->call->out;
+
+    change->lock_fd = admin_disk_lock(err);
+    int r = change->lock_fd < 0 ? change->lock_fd : admin_state_load(out, &change->state, err);
+    if (r < 0)
+        return r;
+    change->is_shared = change->state->generation.serial > 0;
+    if (change->is_shared) {
+        change->catch_up_result = admin_writer_catch_up(&change->writer, change->state,
+                                                        MAJORITY_TIMEOUT_NS, &change->catch_up_err);
+        change->base = *admin_generation_get_proven(&change->state->generation);
+    } else {
+        r = admin_disk_read_used(&change->base, change->arena, out, err);
+    }
+    change->files = change->base;
+    if (r < 0 || !admin_snapshot_find(&change->base, ADMIN_REGHA_CONF))
+        return r;
+    return admin_stage_parse(&change->base, out, &change->settings, err);
+}
+
+int admin_change_begin(struct admin_call *call, struct admin_change **ret_change, struct err *err)
+{
+    struct admin_change *change = calloc(1, sizeof(*change));
+
+    if (!change)
+        return err_set(err, ENOMEM, "out of memory");
+    change->call = call;
+    change->lock_fd = -1;
+    change->arena = arena_new();
+    const int r = change->arena ? load_base(change, err) : err_set(err, ENOMEM, "out of memory");
+    if (r < 0) {
+        admin_change_free(change);
+        return r;
+    }
+    *ret_change = change;
+    return 0;
+}
+
+void admin_change_free(struct admin_change *change)
+{
+    if (!change)
+        return;
+    cleanup_close(&change->lock_fd);
+    settings_free(change->settings);
+    admin_writer_free(&change->writer);
+    admin_state_free(&change->state);
+    arena_free(change->arena);
+    free(change);
+}
+
+const struct admin_file *admin_change_get(struct admin_change *change, const char *path)
+{
+    struct err ignored_err;
+
+    /* Without a shared configuration, a file that nothing names yet is only on the disk. */
+    if (!change->is_shared && !admin_snapshot_find(&change->files, path) &&
+        !admin_snapshot_find(&change->base, path) &&
+        admin_disk_read_file(&change->base, change->arena, path, &ignored_err) == 0)
+        (void)admin_disk_read_file(&change->files, change->arena, path, &ignored_err);
+    const struct admin_file *file = admin_snapshot_find(&change->files, path);
+    struct admin_file *copy = file ? arena_allocate(change->arena, 1, sizeof(*copy)) : NULL;
+    return copy ? memcpy(copy, file, sizeof(*copy)) : file;
+}
+
+int admin_change_put(struct admin_change *change, const char *path, const char *text,
+                     enum admin_access access, struct err *err)
+{
+    static const struct admin_file templates[] = {
+        [ADMIN_ACCESS_PUBLIC] = {.user = "root", .group = "root", .mode = 0644},
+        [ADMIN_ACCESS_ROOT] = {.user = "root", .group = "root", .mode = 0600},
+        [ADMIN_ACCESS_DAEMON] = {.user = PROCESS_REGHAD_USER,
+                                 .group = PROCESS_SOCKET_GROUP,
+                                 .mode = 0600},
+        [ADMIN_ACCESS_REGISTRY] = {.user = "root", .group = ADMIN_REGISTRY_GROUP, .mode = 0640},
+    };
+    /* This also loads the former file, which a failed change must restore. */
+    const struct admin_file *former = admin_change_get(change, path);
+    /* The operator may have restricted regha.conf, because `environment` can hold secrets. */
+    struct admin_file file = former && access == ADMIN_ACCESS_PUBLIC ? *former : templates[access];
+
+    file.path = path;
+    file.data = text;
+    file.length = strlen(text);
+    return admin_snapshot_put(&change->files, change->arena, &file, err);
+}
+
+void admin_change_remove(struct admin_change *change, const char *path)
+{
+    (void)admin_change_get(change, path);
+    admin_snapshot_remove(&change->files, path);
+}
+
+int admin_change_take_local_edits(struct admin_change *change, struct err *err)
+{
+    change->has_local_edits = true;
+    if (!change->settings)
+        return err_set(err, ENOENT, ADMIN_REGHA_CONF " does not exist");
+    if (!change->is_shared)
+        return 0;
+    admin_edits_print_saved(&change->base, change->call->out);
+    change->files.count = 0;
+    const int r =
+        admin_edits_read(&change->files, &change->base, change->arena, change->call->out, err);
+    return r < 0 ? r : admin_edits_check_owners(&change->files, &change->base, err);
+}
+
+int admin_change_discard_local_edits(struct admin_change *change, struct err *err)
+{
+    int r = change->is_shared
+                ? 0
+                : err_set(err, EPERM, "this node has no shared configuration to restore");
+
+    for (size_t i = 0; r == 0 && i < change->base.count; i++) {
+        const struct admin_file *file = &change->base.files[i];
+
+        if (file->path[0] != '/' || admin_disk_has_file(file))
+            continue;
+        fprintf(change->call->out, "restore %s\n", file->path);
+        change->call->is_changed = true;
+    }
+    if (r < 0 || !change->call->is_changed || change->call->is_dry_run)
+        return r;
+    r = admin_state_discard_edits(change->state, err);
+    admin_state_clear_displaced_edits();
+    return r;
+}
+
+void admin_change_excuse_node(struct admin_change *change, const char *name)
+{
+    /* The list has room for all nodes. */
+    (void)string_list_add(change->excused_nodes, &change->excused_nodes_bytes,
+                          sizeof(change->excused_nodes), name);
+}
+
+static int check_paths(const struct admin_change *change, const struct settings *settings,
+                       struct err *err)
+{
+    for (size_t i = 0; i < change->files.count; i++) {
+        const struct admin_file *file = &change->files.files[i];
+
+        if (file->path[0] == '/' && !admin_disk_is_writable_path(settings, file->path) &&
+            !admin_snapshot_is_same_data(file, admin_snapshot_find(&change->base, file->path)))
+            return err_set(
+                err, EPERM,
+                "%.120s cannot be shared: it is in local_files, or is outside " ADMIN_REGHA_DIR
+                " and the directory of the registry's configuration",
+                file->path);
+    }
+    return 0;
+}
+
+static int prepare_shared_files(struct admin_change *change, const struct settings *settings,
+                                struct err *err)
+{
+    const char *node = admin_state_get_node_name(settings);
+    int r = admin_edits_check_vanished(&change->files, &change->base, settings, err);
+
+    if (r == 0 && change->has_local_edits && !change->call->is_forced)
+        r = admin_edits_check_undo(&change->files, &change->base, node, change->call->out, err);
+    if (r == 0)
+        r = admin_edits_build_bundles(&change->files, change->arena, settings, err);
+    admin_edits_record_author(&change->files, &change->base, node);
+    return r;
+}
+
+static int check_cluster(const struct admin_change *change, struct err *err)
+{
+    const char *text = change->catch_up_err.text;
+
+    if (change->catch_up_result == -EPERM)
+        return err_set(
+            err, EPERM,
+            "%.150s (each node must have joined or have run reghactl setup --shared-config once)",
+            text);
+    if (change->catch_up_result == -EBADMSG)
+        return change->call->is_forced && change->has_local_edits
+                   ? 0
+                   : err_set(err, EPERM,
+                             "%.150s; run reghactl apply --force to replace that generation", text);
+    return change->catch_up_result < 0 ? err_set(err, -change->catch_up_result, "%s", text) : 0;
+}
+
+static int commit_shared(struct admin_change *change, const struct settings *settings,
+                         struct err *err)
+{
+    struct admin_call *call = change->call;
+    const struct admin_commit commit = {.call = call,
+                                        .state = change->state,
+                                        .writer = &change->writer,
+                                        .files = &change->files,
+                                        .settings = settings,
+                                        .has_local_edits = change->has_local_edits,
+                                        .excused_nodes = change->excused_nodes,
+                                        .excused_nodes_bytes = change->excused_nodes_bytes};
+    int r = prepare_shared_files(change, settings, err);
+
+    if (r < 0)
+        return r;
+    const bool differs = admin_snapshot_differs(&change->base, &change->files, "");
+    /* Without a majority this node may be outdated, so equal files prove nothing to `apply`. */
+    if (!differs && (!change->has_local_edits || change->catch_up_result == 0))
+        return 0;
+    admin_report_differences(&change->base, &change->files, settings, call->out);
+    if (change->without_majority && change->catch_up_result == -EPERM) {
+        r = admin_commit_force(&commit, err);
+    } else {
+        r = check_cluster(change, err);
+        if (r == 0)
+            r = admin_commit_check(&commit, err);
+        if (r == 0 && !call->is_dry_run)
+            r = admin_commit_run(&commit, err);
+    }
+    call->is_changed |= r == 0;
+    return r;
+}
+
+int admin_change_commit(struct admin_change *change, struct err *err)
+{
+    CLEANUP(admin_stage_free_settings) struct settings *settings = NULL;
+    struct admin_call *call = change->call;
+    int r = admin_stage_validate(&change->files, call->out, &settings, err);
+
+    if (r == 0)
+        r = check_paths(change, settings, err);
+    if (r < 0)
+        return r;
+    if (change->is_shared)
+        return commit_shared(change, settings, err);
+    const struct admin_local_change local = {call, &change->base, &change->files, settings};
+    if (change->has_local_edits)
+        return admin_local_apply_edits(&local, err);
+    if (!admin_snapshot_differs(&change->base, &change->files, ""))
+        return 0;
+    r = admin_local_check_stays_closed(settings, err);
+    if (r == 0 && change->needs_current_files && settings->node_count > 1)
+        r = admin_local_check_current(settings, err);
+    if (r < 0)
+        return r;
+    call->is_changed = true;
+    admin_report_differences(&change->base, &change->files, settings, call->out);
+    return call->is_dry_run ? 0 : admin_local_commit(&local, err);
+}

@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/admin/config/daemon.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <poll.h>
+#include <spawn.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+
+#include "base/cleanup.h"
+#include "base/file.h"
+#include "base/os/process.h"
+
+#define OUTPUT_BYTES_MAX  (4 * 1024 * 1024)
+#define ARGUMENTS_MAX     8
+#define POLL_INTERVAL_MS  200
+#define EXIT_NO_DAEMON    3
+#define EXIT_PRECONDITION 6
+
+/* Runs a program with its output going to `fd`. Returns the exit status or a negative errno. */
+static int run_with_output(const char *const *arguments, size_t count, int fd)
+{
+    char *argv[ARGUMENTS_MAX + 1] = {NULL};
+    posix_spawn_file_actions_t actions;
+    pid_t pid;
+    int status;
+
+    memcpy(argv, arguments, count * sizeof(*argv));
+    int r = posix_spawn_file_actions_init(&actions);
+    if (r != 0)
+        return -r;
+    r = posix_spawn_file_actions_adddup2(&actions, fd, STDOUT_FILENO);
+    if (r == 0)
+        r = posix_spawn_file_actions_adddup2(&actions, fd, STDERR_FILENO);
+    if (r == 0)
+        r = posix_spawnp(&pid, argv[0], &actions, NULL, argv, environ);
+    posix_spawn_file_actions_destroy(&actions);
+    if (r != 0)
+        return -r;
+    if (waitpid(pid, &status, 0) < 0)
+        return -errno;
+    return WIFEXITED(status) ? WEXITSTATUS(status) : -EINTR;
+}
+
+/* `arguments` ends with NULL. If the program fails, `err` holds its output as one line. */
+static int run_program(const char *const *arguments, char **ret_output, struct err *err)
+{
+    CLEANUP(cleanup_close) int fd = memfd_create("output", MFD_CLOEXEC);
+    CLEANUP(file_free) struct file output = {.bytes = NULL};
+    char path[32];
+    size_t count = 0;
+
+    while (arguments[count])
+        count++;
+    const int status = fd < 0 ? -errno : run_with_output(arguments, count, fd);
+    if (status < 0)
+        return err_set(err, EIO, "cannot run %.150s: %s", arguments[0], strerror(-status));
+    snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+    if (file_read(path, OUTPUT_BYTES_MAX, &output, err) < 0)
+        return -EIO;
+    /* reghad is unprivileged, and its text reaches root's terminal and the signed generations. */
+    for (char *c = output.bytes; *c != '\0'; c++)
+        if (iscntrl((unsigned char)*c) && *c != '\n')
+            *c = ' ';
+    if (status == 0 && ret_output) {
+        *ret_output = output.bytes;
+        output.bytes = NULL;
+    }
+    if (status == 0)
+        return 0;
+    for (char *c = output.bytes; *c != '\0'; c++)
+        if (*c == '\n')
+            *c = c[1] == '\0' ? '\0' : ' ';
+    const int code = status == EXIT_NO_DAEMON      ? ECONNREFUSED
+                     : status == EXIT_PRECONDITION ? EPERM
+                                                   : EIO;
+    return err_set(err, code, "%s", output.bytes);
+}
+
+int admin_daemon_command(const struct settings *settings, const char *line, char **ret_output,
+                         struct err *err)
+{
+    char program[PATH_MAX], words[256], *rest = words;
+    const char *arguments[ARGUMENTS_MAX + 1] = {program, "-s",
+                                                settings ? settings->control.socket_path
+                                                         : PROCESS_RUNTIME_DIR "/control.sock"};
+
+    if (process_find_program("", "reghactl", program, err) < 0)
+        return -EIO;
+    snprintf(words, sizeof(words), "%s", line);
+    for (size_t i = 3; i < ARGUMENTS_MAX; i++)
+        arguments[i] = strsep(&rest, " ");
+    return run_program(arguments, ret_output, err);
+}
+
+bool admin_daemon_is_running(const struct settings *settings)
+{
+    struct err ignored_err;
+
+    return admin_daemon_command(settings, "show version", NULL, &ignored_err) != -ECONNREFUSED;
+}
+
+bool admin_daemon_is_true(const struct settings *settings, const char *line)
+{
+    CLEANUP(cleanup_free_string) char *output = NULL;
+    struct err ignored_err;
+
+    return admin_daemon_command(settings, line, &output, &ignored_err) == 0 &&
+           strcmp(output, "yes\n") == 0;
+}
+
+bool admin_daemon_have_secrets_changed(const struct admin_snapshot *a,
+                                       const struct admin_snapshot *b)
+{
+    const char *key_path = ADMIN_REGHA_DIR "/cluster.key";
+
+    return admin_snapshot_differs(a, b, ADMIN_CREDENTIALS_DIR "/") ||
+           !admin_snapshot_is_same_data(admin_snapshot_find(a, key_path),
+                                        admin_snapshot_find(b, key_path));
+}
+
+static int restart_unit(struct err *err)
+{
+    /* Before systemd 252, a generator lists the credentials in the unit. */
+    const char *const regenerate[] = {"systemctl", "daemon-reload", NULL};
+    const char *const restart[] = {"systemctl", "restart", "reghad.service", NULL};
+    const int r = run_program(regenerate, NULL, err);
+
+    return r == 0 && run_program(restart, NULL, err) == 0 ? 0 : -EIO;
+}
+
+int admin_daemon_reload(const struct settings *settings, bool have_secrets_changed, struct err *err)
+{
+    const char *const is_failed[] = {"systemctl", "is-failed", "reghad.service", NULL};
+    const char *const is_active[] = {"systemctl", "is-active", "reghad.service", NULL};
+    const bool has_systemd = access("/run/systemd/system", F_OK) == 0;
+    char init[PATH_MAX];
+    const char *const write_policy[] = {init, "--write-policy", NULL};
+
+    /* A reghad that the operator has stopped stays stopped. */
+    if (has_systemd && (run_program(is_failed, NULL, err) == 0 ||
+                        (have_secrets_changed && run_program(is_active, NULL, err) == 0)))
+        return restart_unit(err);
+    if (process_find_program("", "regha-init", init, err) < 0 ||
+        run_program(write_policy, NULL, err) < 0)
+        return admin_daemon_is_running(settings) ? -EIO : -ECONNREFUSED;
+    return admin_daemon_command(settings, "reload", NULL, err);
+}
+
+void admin_daemon_pause(void)
+{
+    (void)poll(NULL, 0, POLL_INTERVAL_MS);
+}

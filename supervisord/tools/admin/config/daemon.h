@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* daemon - sends commands to this node's reghad, and makes it read changed files. */
+#ifndef SUPERVISORD_ADMIN_CONFIG_DAEMON_H
+#define SUPERVISORD_ADMIN_CONFIG_DAEMON_H
+
+#include "supervisord/settings/settings.h"
+#include "supervisord/tools/admin/config/snapshot.h"
+
+/*
+ * Runs one command line, as reghactl does. `ret_output`, unless NULL, receives the output of a
+ * successful command, which the caller frees. Returns 0, -ECONNREFUSED if reghad is not running,
+ * -EPERM if a precondition is not met, or -EIO. `settings` supplies the socket and may be NULL.
+ */
+int admin_daemon_command(const struct settings *settings, const char *line, char **ret_output,
+                         struct err *err);
+
+bool admin_daemon_is_running(const struct settings *settings);
+
+/* Runs a command that prints "yes" or "no". Returns false if reghad does not answer. */
+bool admin_daemon_is_true(const struct settings *settings, const char *line);
+
+/* Whether keys or credentials differ, which systemd passes to reghad only when it starts. */
+bool admin_daemon_have_secrets_changed(const struct admin_snapshot *a,
+                                       const struct admin_snapshot *b);
+
+/* Makes reghad use the files on disk. Returns -ECONNREFUSED if reghad is not running. */
+int admin_daemon_reload(const struct settings *settings, bool have_secrets_changed,
+                        struct err *err);
+
+/* Waits between two queries of a condition. */
+void admin_daemon_pause(void);
+
+#endif

@@ -1,0 +1,379 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/admin/config/stage.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+
+#include "base/bundle.h"
+#include "base/cleanup.h"
+#include "base/file.h"
+#include "base/net/certificate.h"
+#include "base/registry_environment_file.h"
+#include "supervisord/settings/host.h"
+
+/* The state behind the host callbacks, which read the snapshot instead of the disk. */
+struct stage {
+    const struct admin_snapshot *snapshot;
+    struct settings_host_ops disk_ops;
+    char dir[32]; /* Stands for "/": holds a private copy of the files below /etc/regha. */
+    size_t info_count;
+    struct registry_config_info infos[SETTINGS_REGISTRIES_MAX];
+    struct err registry_err;
+};
+
+void admin_stage_free_settings(struct settings **settings)
+{
+    settings_free(*settings);
+}
+
+/*
+ * Points `params` at a memory file with the snapshot's environment_file. Returns its descriptor, or
+ * -1 if the file on disk is to be used.
+ */
+static int stage_environment_file(const struct admin_snapshot *snapshot,
+                                  struct registry_params *params)
+{
+    const struct admin_file *file = admin_snapshot_find(snapshot, params->environment_file);
+    CLEANUP(cleanup_close) int fd = file ? memfd_create("environment", MFD_CLOEXEC) : -1;
+
+    if (fd < 0 || fchmod(fd, 0600) < 0 ||
+        write(fd, file->data, file->length) != (ssize_t)file->length)
+        return -1;
+    snprintf(params->environment_file, sizeof(params->environment_file), "/proc/self/fd/%d", fd);
+    return cleanup_take_fd(&fd);
+}
+
+int admin_stage_parse_registry(const struct admin_snapshot *snapshot,
+                               const struct registry_params *params,
+                               struct registry_config_info *ret_info, struct err *err)
+{
+    return admin_stage_parse_storage(snapshot, params, ret_info, NULL, err);
+}
+
+int admin_stage_parse_storage(const struct admin_snapshot *snapshot,
+                              const struct registry_params *params,
+                              struct registry_config_info *ret_info,
+                              struct registry_storage *ret_storage, struct err *err)
+{
+    const struct admin_file *config = admin_snapshot_find(snapshot, params->config_path);
+    struct registry_params staged = *params;
+    CLEANUP(cleanup_close)
+    __attribute__((unused)) int fd = stage_environment_file(snapshot, &staged);
+    const int r = host_parse_registry_config(&staged, config ? config->data : NULL, ret_info,
+                                             ret_storage, err);
+
+    return r == 0 ? 0 : -EINVAL;
+}
+
+/* Host callbacks. */
+
+static int get_registry_info(void *owner, const struct registry_params *params,
+                             const struct registry_config_info **ret_info)
+{
+    struct stage *stage = host_get_user_data(owner);
+
+    if (stage->info_count == SETTINGS_REGISTRIES_MAX)
+        return -ENOMEM;
+    struct registry_config_info *info = &stage->infos[stage->info_count++];
+    *ret_info = info;
+    return admin_stage_parse_registry(stage->snapshot, params, info, &stage->registry_err);
+}
+
+static const char *get_registry_error(void *owner, const char *path)
+{
+    const struct stage *stage = host_get_user_data(owner);
+
+    (void)path;
+    return stage->registry_err.text;
+}
+
+static const char *map_path(const struct stage *stage, const char *path, char buffer[PATH_MAX])
+{
+    if (!admin_snapshot_is_below(path, ADMIN_REGHA_DIR) ||
+        !admin_snapshot_find(stage->snapshot, path))
+        return path;
+    snprintf(buffer, PATH_MAX, "%s%s", stage->dir, path);
+    return buffer;
+}
+
+static int read_cluster_key(void *owner, const char *path, uint8_t key[HOST_CLUSTER_KEY_BYTES])
+{
+    char buffer[PATH_MAX];
+
+    return host_read_cluster_key(map_path(host_get_user_data(owner), path, buffer), key);
+}
+
+static int read_password(void *owner, const char *path,
+                         char password[VRRP_PARAMS_PASSWORD_BYTES + 1], struct err *err)
+{
+    const struct stage *stage = host_get_user_data(owner);
+    char buffer[PATH_MAX];
+
+    return stage->disk_ops.read_password(owner, map_path(stage, path, buffer), password, err);
+}
+
+static int check_credential_file(void *owner, const char *name, struct err *err)
+{
+    const struct stage *stage = host_get_user_data(owner);
+    char path[PATH_MAX];
+
+    snprintf(path, sizeof(path), ADMIN_CREDENTIALS_DIR "/%s", name);
+    const struct admin_file *file = admin_snapshot_find(stage->snapshot, path);
+    if (!file)
+        return err_set(err, ENOENT, "%.200s does not exist", path);
+    if (file->mode & (S_IWGRP | S_IRWXO))
+        return err_set(err, EPERM, "%.200s must have mode 0600 or 0640", path);
+    return file->length > 0 ? 0 : err_set(err, EINVAL, "%.200s is empty", path);
+}
+
+static int check_file_readable(void *owner, const char *path, struct err *err)
+{
+    const struct stage *stage = host_get_user_data(owner);
+    char buffer[PATH_MAX];
+
+    return stage->disk_ops.check_file_readable(owner, map_path(stage, path, buffer), err);
+}
+
+static int check_executable(void *owner, const char *path)
+{
+    const struct stage *stage = host_get_user_data(owner);
+    const struct admin_file *file = admin_snapshot_find(stage->snapshot, path);
+
+    if (!file)
+        return stage->disk_ops.check_executable(owner, path);
+    return file->mode & S_IXUSR ? 0 : -EACCES;
+}
+
+static bool can_user_execute(void *owner, const char *user, const char *path)
+{
+    const struct stage *stage = host_get_user_data(owner);
+
+    return admin_snapshot_find(stage->snapshot, path) ||
+           stage->disk_ops.can_user_execute(owner, user, path);
+}
+
+static struct settings_host_ops get_callbacks(const struct stage *stage, bool is_full_check)
+{
+    struct settings_host_ops ops = stage->disk_ops;
+
+    ops.get_registry_info = is_full_check ? get_registry_info : host_get_registry_info_stub;
+    ops.get_registry_error = get_registry_error;
+    ops.read_cluster_key = ops.read_http_secret = read_cluster_key;
+    ops.read_password = read_password;
+    ops.check_credential_file = is_full_check ? check_credential_file : NULL;
+    ops.check_file_readable = is_full_check ? check_file_readable : NULL;
+    ops.check_executable = check_executable;
+    ops.can_user_execute = can_user_execute;
+    ops.check_file_as_user = NULL; /* It only warns, and about the files on disk. */
+    return ops;
+}
+
+/* The private copy. */
+
+static int copy_file(const struct stage *stage, const struct admin_file *file)
+{
+    char path[PATH_MAX];
+    const struct file_replace_params params = {
+        .path = path, .mode = file->mode, .flags = FILE_REPLACE_IGNORE_UMASK};
+
+    snprintf(path, sizeof(path), "%s%s", stage->dir, file->path);
+    const int r = file_make_parent_dirs(path);
+    return r < 0 ? r : file_replace(AT_FDCWD, &params, file->data, file->length);
+}
+
+static int copy_files(const struct stage *stage, struct err *err)
+{
+    for (size_t i = 0; i < stage->snapshot->count; i++) {
+        const struct admin_file *file = &stage->snapshot->files[i];
+        const int r =
+            admin_snapshot_is_below(file->path, ADMIN_REGHA_DIR) ? copy_file(stage, file) : 0;
+
+        if (r < 0)
+            return err_set(err, -r, "cannot write to %s: %s", stage->dir, strerror(-r));
+    }
+    return 0;
+}
+
+static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *ftw)
+{
+    (void)status;
+    (void)type;
+    (void)ftw;
+    return remove(path);
+}
+
+/* Prints the errors with the paths that the operator knows. */
+static int report_errors(const struct stage *stage, char *errors, FILE *out, struct err *err)
+{
+    const size_t length = strlen(stage->dir);
+
+    for (char *match; (match = strstr(errors, stage->dir));)
+        memmove(match, match + length, strlen(match + length) + 1);
+    fputs(errors, out);
+    return err_set(err, EINVAL, "invalid configuration: %.*s", (int)strcspn(errors, "\n"), errors);
+}
+
+static int read_copy(struct stage *stage, bool is_full_check, FILE *out,
+                     struct settings **ret_settings, struct err *err)
+{
+    char path[PATH_MAX], *errors = NULL;
+    size_t errors_bytes;
+    struct host *host;
+    int r = host_new(&host, err);
+
+    if (r < 0)
+        return r;
+    host_set_user_data(host, stage);
+    stage->disk_ops = host_get_callbacks(host);
+    const struct settings_host_ops ops = get_callbacks(stage, is_full_check);
+    snprintf(path, sizeof(path), "%s" ADMIN_REGHA_CONF, stage->dir);
+    FILE *stream = open_memstream(&errors, &errors_bytes);
+    r = stream ? settings_read(path, &ops, stream, NULL, ret_settings) : -ENOMEM;
+    if (stream)
+        fclose(stream);
+    if (r < 0)
+        r = errors ? report_errors(stage, errors, out, err) : err_set(err, ENOMEM, "out of memory");
+    free(errors);
+    host_free(host);
+    return r;
+}
+
+static int read_settings(const struct admin_snapshot *snapshot, bool is_full_check, FILE *out,
+                         struct settings **ret_settings, struct err *err)
+{
+    struct stage *stage = calloc(1, sizeof(*stage));
+    int r;
+
+    if (!stage)
+        return err_set(err, ENOMEM, "out of memory");
+    stage->snapshot = snapshot;
+    snprintf(stage->dir, sizeof(stage->dir), "/run/regha-stage.XXXXXX");
+    if (mkdtemp(stage->dir)) {
+        r = copy_files(stage, err);
+        if (r == 0)
+            r = read_copy(stage, is_full_check, out, ret_settings, err);
+        (void)nftw(stage->dir, remove_entry, 8, FTW_DEPTH | FTW_PHYS);
+    } else {
+        r = err_set_from_errno(err, "cannot create a directory in /run");
+    }
+    free(stage);
+    return r;
+}
+
+int admin_stage_parse(const struct admin_snapshot *snapshot, FILE *out,
+                      struct settings **ret_settings, struct err *err)
+{
+    return read_settings(snapshot, false, out, ret_settings, err);
+}
+
+static int check_tls_pair(const struct admin_snapshot *snapshot,
+                          const struct registry_params *params, struct err *err)
+{
+    struct registry_config_info info;
+
+    if (admin_stage_parse_registry(snapshot, params, &info, err) < 0)
+        return 0;
+    const struct admin_file *certificate = admin_snapshot_find(snapshot, info.certificate_path);
+    const struct admin_file *key = admin_snapshot_find(snapshot, info.key_path);
+    const char *problem =
+        certificate && key ? certificate_find_pair_problem(certificate->data, key->data) : NULL;
+    return problem ? err_set(err, EINVAL, "the registry cannot start with %.70s and %.70s: %s",
+                             certificate->path, key->path, problem)
+                   : 0;
+}
+
+int admin_stage_validate(const struct admin_snapshot *snapshot, FILE *out,
+                         struct settings **ret_settings, struct err *err)
+{
+    CLEANUP(admin_stage_free_settings) struct settings *settings = NULL;
+    int r = read_settings(snapshot, true, out, &settings, err);
+
+    for (size_t i = 0; r == 0 && settings && i < settings->registry_count; i++)
+        r = check_tls_pair(snapshot, &settings->registries[i].params, err);
+    if (r == 0) {
+        *ret_settings = settings;
+        settings = NULL;
+    }
+    return r;
+}
+
+/* Building a registry's bundle. The counterpart is registry-launcher/bundle/config_capture.c. */
+
+static void add_files(const struct admin_snapshot *snapshot, const struct registry_params *params,
+                      struct bundle *bundle)
+{
+    for (size_t i = 0; i < params->files_bytes; i += strlen(params->files + i) + 1) {
+        const char *path = params->files + i;
+        const struct admin_file *file = admin_snapshot_find(snapshot, path);
+        struct bundle_item item = {BUNDLE_ITEM_MISSING_FILE, path, "", 0};
+        struct stat status;
+
+        if (file)
+            item = (struct bundle_item){BUNDLE_ITEM_FILE, path, file->data, file->length};
+        else if (stat(path, &status) == 0 && S_ISDIR(status.st_mode))
+            item.kind = BUNDLE_ITEM_DIRECTORY;
+        (void)bundle_add(bundle, &item); /* The string lists are shorter than a bundle. */
+    }
+}
+
+static int add_command_line(const struct admin_snapshot *snapshot, struct arena *arena,
+                            const struct registry_params *params, struct bundle *bundle,
+                            struct err *err)
+{
+    char *lines = arena_allocate(arena, 1, REGISTRY_ENVIRONMENT_FILE_BYTES_MAX + 1);
+    struct registry_params staged = *params;
+    CLEANUP(cleanup_close)
+    __attribute__((unused)) int fd = stage_environment_file(snapshot, &staged);
+    struct registry_environment environment;
+
+    if (!lines)
+        return err_set(err, ENOMEM, "out of memory");
+    const int r = registry_environment_file_load_and_merge(
+        REGISTRY_PARAMS_ENVIRONMENT_SOURCE(&staged), lines, &environment, err);
+    if (r < 0)
+        return r;
+    for (size_t i = 0; i < params->argv_bytes; i += strlen(params->argv + i) + 1)
+        (void)bundle_add(bundle, &(struct bundle_item){BUNDLE_ITEM_ARGUMENT, "", params->argv + i,
+                                                       strlen(params->argv + i)});
+    for (size_t i = 0; i < environment.count; i++) {
+        char *value = arena_strdup(arena, environment.variables[i]);
+        const char *name = strsep(&value, "=");
+
+        if (!value)
+            return err_set(err, ENOMEM, "out of memory");
+        (void)bundle_add(
+            bundle, &(struct bundle_item){BUNDLE_ITEM_ENV_VARIABLE, name, value, strlen(value)});
+    }
+    return 0;
+}
+
+int admin_stage_add_bundle(struct admin_snapshot *snapshot, struct arena *arena,
+                           const struct registry_params *params, struct err *err)
+{
+    const struct admin_file *config = admin_snapshot_find(snapshot, params->config_path);
+    char name[sizeof(ADMIN_STAGE_BUNDLE_PREFIX) + REGISTRY_NAME_BYTES];
+    struct bundle bundle = {.count = 0};
+
+    if (!config)
+        return err_set(err, ENOENT, "%.200s does not exist", params->config_path);
+    (void)bundle_add(
+        &bundle, &(struct bundle_item){BUNDLE_ITEM_CONFIG_FILE, "", config->data, config->length});
+    add_files(snapshot, params, &bundle);
+    const int r = add_command_line(snapshot, arena, params, &bundle, err);
+    if (r < 0)
+        return r;
+    bundle_sort(&bundle);
+    const size_t size_bytes = bundle_get_encoded_size(&bundle);
+    uint8_t *bytes = arena_allocate(arena, 1, size_bytes);
+    if (!bytes || bundle_encode(&bundle, bytes, size_bytes) < 0)
+        return err_set(err, EFBIG, "the files of registry %s are larger than %d KiB together",
+                       params->name, BUNDLE_BYTES_MAX / 1024);
+    snprintf(name, sizeof(name), ADMIN_STAGE_BUNDLE_PREFIX "%s", params->name);
+    const struct admin_file entry = {.path = name, .data = (char *)bytes, .length = size_bytes};
+    return admin_snapshot_put(snapshot, arena, &entry, err);
+}

@@ -1,0 +1,225 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/admin/htpasswd.h"
+
+#include <crypt.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <sodium.h>
+
+#include "base/strbuf.h"
+
+/*
+ * The registry computes the hash for every request, and each step of the cost doubles that time: 1
+ * ms at cost 4. A generated password has 143 bits and needs no slow hash.
+ */
+#define GENERATED_PASSWORD_COST   4
+#define CHOSEN_PASSWORD_COST      8
+#define GENERATED_PASSWORD_LENGTH 24
+
+#define ALPHANUMERIC    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
+#define WHITE_SPACE     " \t\r\v\f"
+#define NAME_LENGTH_MAX 255
+#define HASH_LENGTH     60
+
+static bool is_control_character(char c)
+{
+    return (unsigned char)c < ' ' || c == '\x7f';
+}
+
+bool admin_htpasswd_next(const char **cursor, struct admin_htpasswd_entry *ret_entry)
+{
+    while (*cursor && **cursor != '\0') {
+        const char *line = *cursor, *name = line + strspn(line, WHITE_SPACE);
+        const char *end = strchrnul(name, '\n'), *colon = memchr(name, ':', (size_t)(end - name));
+
+        *cursor = end + (*end == '\n');
+        if (!colon || name[0] == '#')
+            continue;
+        while (strchr(WHITE_SPACE, end[-1]))
+            end--;
+        *ret_entry = (struct admin_htpasswd_entry){.line = line,
+                                                   .name = name,
+                                                   .name_length = (size_t)(colon - name),
+                                                   .hash = colon + 1,
+                                                   .hash_length = (size_t)(end - colon - 1)};
+        return true;
+    }
+    return false;
+}
+
+static bool has_name(const struct admin_htpasswd_entry *entry, const char *name)
+{
+    return entry->name_length == strlen(name) && memcmp(entry->name, name, entry->name_length) == 0;
+}
+
+static bool find_user(const char *text, const char *name, struct admin_htpasswd_entry *ret_entry)
+{
+    struct admin_htpasswd_entry entry;
+    bool is_found = false;
+
+    while (admin_htpasswd_next(&text, &entry)) {
+        if (has_name(&entry, name)) {
+            *ret_entry = entry;
+            is_found = true;
+        }
+    }
+    return is_found;
+}
+
+bool admin_htpasswd_has_user(const char *text, const char *name)
+{
+    struct admin_htpasswd_entry entry;
+
+    return find_user(text, name, &entry);
+}
+
+bool admin_htpasswd_is_bcrypt(const struct admin_htpasswd_entry *entry)
+{
+    return entry->hash_length == HASH_LENGTH && string_has_prefix(entry->hash, "$2");
+}
+
+int admin_htpasswd_validate_name(const char *name, struct err *err)
+{
+    if (name[0] == '\0' || name[0] == '#' || strlen(name) > NAME_LENGTH_MAX)
+        return err_set(err, EINVAL, "a user name must have 1 to %d bytes and not start with #",
+                       NAME_LENGTH_MAX);
+    for (const char *p = name; *p; p++)
+        if (*p == ':' || *p == ' ' || is_control_character(*p))
+            return err_set(err, EINVAL,
+                           "a user name cannot contain a colon, a space or a control character");
+    if (strcmp(name, ADMIN_HTPASSWD_PROBE_USER) == 0)
+        return err_set(err, EINVAL, "the user %s is reserved for regha's probes", name);
+    return 0;
+}
+
+void admin_htpasswd_generate_password(struct admin_htpasswd_password *ret_password)
+{
+    *ret_password = (struct admin_htpasswd_password){.is_generated = true};
+    for (size_t i = 0; i < GENERATED_PASSWORD_LENGTH; i++)
+        ret_password->text[i] = ALPHANUMERIC[randombytes_uniform(sizeof(ALPHANUMERIC) - 1)];
+}
+
+int admin_htpasswd_parse_password(const char *bytes, size_t length,
+                                  struct admin_htpasswd_password *ret_password, struct err *err)
+{
+    length -= length > 0 && bytes[length - 1] == '\n';
+    length -= length > 0 && bytes[length - 1] == '\r';
+    if (length == 0)
+        return err_set(err, EINVAL, "the password is empty");
+    if (length >= sizeof(ret_password->text))
+        return err_set(err, EINVAL, "the password is longer than the %zu bytes that bcrypt checks",
+                       sizeof(ret_password->text) - 1);
+    for (size_t i = 0; i < length; i++)
+        if (is_control_character(bytes[i]))
+            return err_set(err, EINVAL, "the password must be one line without control characters");
+    *ret_password = (struct admin_htpasswd_password){.is_generated = false};
+    memcpy(ret_password->text, bytes, length);
+    return 0;
+}
+
+/* `setting` is a salt or a complete hash. */
+static bool compute_hash(const char *password, const char *setting, char hash[HASH_LENGTH + 1])
+{
+    struct crypt_data data = {.initialized = 0};
+    const char *result = crypt_rn(password, setting, &data, sizeof(data));
+    const bool is_valid = result && strlen(result) == HASH_LENGTH;
+
+    if (is_valid)
+        memcpy(hash, result, HASH_LENGTH + 1);
+    explicit_bzero(&data, sizeof(data));
+    return is_valid;
+}
+
+static bool has_password(const char *text, const char *name, const char *password)
+{
+    char stored[HASH_LENGTH + 1] = "", computed[HASH_LENGTH + 1];
+    struct admin_htpasswd_entry entry;
+
+    if (!find_user(text, name, &entry) || !admin_htpasswd_is_bcrypt(&entry))
+        return false;
+    memcpy(stored, entry.hash, HASH_LENGTH);
+    return compute_hash(password, stored, computed) && strcmp(stored, computed) == 0;
+}
+
+/* Removes all lines of the user, and appends a new one unless `hash` is NULL. */
+static int replace_lines(char **text, const char *name, const char *hash, struct err *err)
+{
+    const char *cursor = *text ? *text : "", *copied_until = cursor;
+    const size_t size = strlen(cursor) + strlen(name) + HASH_LENGTH + sizeof("\n:\n");
+    struct admin_htpasswd_entry entry;
+    char *edited = malloc(size);
+
+    if (!edited)
+        return err_set(err, ENOMEM, "out of memory");
+    struct strbuf buffer = strbuf_from_buffer(edited, size);
+    while (admin_htpasswd_next(&cursor, &entry)) {
+        if (has_name(&entry, name)) {
+            strbuf_add_bytes(&buffer, copied_until, (size_t)(entry.line - copied_until));
+            copied_until = cursor;
+        }
+    }
+    strbuf_add(&buffer, copied_until);
+    if (hash)
+        strbuf_format(&buffer, "%s%s:%s\n",
+                      buffer.length > 0 && edited[buffer.length - 1] != '\n' ? "\n" : "", name,
+                      hash);
+    free(*text);
+    *text = edited;
+    return 1;
+}
+
+int admin_htpasswd_set_user(char **text, const char *name,
+                            const struct admin_htpasswd_password *password, struct err *err)
+{
+    const unsigned long cost =
+        password->is_generated ? GENERATED_PASSWORD_COST : CHOSEN_PASSWORD_COST;
+    char salt[CRYPT_GENSALT_OUTPUT_SIZE], hash[HASH_LENGTH + 1];
+
+    if (has_password(*text, name, password->text))
+        return 0;
+    if (!crypt_gensalt_rn("$2y$", cost, NULL, 0, salt, sizeof(salt)) ||
+        !compute_hash(password->text, salt, hash))
+        return err_set_from_errno(err, "cannot compute a bcrypt hash");
+    return replace_lines(text, name, hash, err);
+}
+
+int admin_htpasswd_remove_user(char **text, const char *name, struct err *err)
+{
+    return admin_htpasswd_has_user(*text, name) ? replace_lines(text, name, NULL, err) : 0;
+}
+
+static int generate_credential(char **ret_credential, struct err *err)
+{
+    struct admin_htpasswd_password password;
+    char *credential;
+
+    admin_htpasswd_generate_password(&password);
+    if (asprintf(&credential, ADMIN_HTPASSWD_PROBE_USER ":%s\n", password.text) < 0)
+        return err_set(err, ENOMEM, "out of memory");
+    *ret_credential = credential;
+    return 0;
+}
+
+int admin_htpasswd_set_probe_user(char **text, char **credential, struct err *err)
+{
+    struct admin_htpasswd_password password;
+    char name[NAME_LENGTH_MAX + 1];
+
+    if (!*credential && generate_credential(credential, err) < 0)
+        return -ENOMEM;
+    const char *colon = strchr(*credential, ':');
+    if (!colon || colon == *credential)
+        return err_set(err, EINVAL, "the probes' credential is not of the form user:password");
+    snprintf(name, sizeof(name), "%.*s", (int)(colon - *credential), *credential);
+    const bool is_own_user = strcmp(name, ADMIN_HTPASSWD_PROBE_USER) == 0;
+    if (!is_own_user && admin_htpasswd_has_user(*text, name))
+        return 0;
+    if (admin_htpasswd_parse_password(colon + 1, strlen(colon + 1), &password, err) < 0)
+        return err_set(err, EINVAL, "the probes' password must be one line of 1 to %zu bytes",
+                       sizeof(password.text) - 1);
+    password.is_generated = is_own_user;
+    return admin_htpasswd_set_user(text, name, &password, err);
+}

@@ -1,0 +1,155 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* regha-admin - the commands of reghactl that change the configuration as root; see reghactl(1). */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <json.h>
+#include <sodium.h>
+
+#include "base/macro.h"
+#include "supervisord/tools/admin/apply.h"
+#include "supervisord/tools/admin/certificate_command.h"
+#include "supervisord/tools/admin/key.h"
+#include "supervisord/tools/admin/node.h"
+#include "supervisord/tools/admin/shared.h"
+#include "supervisord/tools/admin/shared/writer.h"
+#include "supervisord/tools/admin/user.h"
+
+#define EXIT_USAGE        2
+#define EXIT_DENIED       4
+#define EXIT_TIMEOUT      5
+#define EXIT_PRECONDITION 6
+
+static int run_init(struct admin_call *call, int argc, char **argv, struct err *err)
+{
+    (void)argv;
+    return argc > 0 ? ADMIN_CALL_USAGE_ERROR : admin_shared_create(call, err);
+}
+
+static const struct command {
+    const char *name;
+    const char *synopsis;
+    admin_call_handler *run;
+} commands[] = {
+    {"apply", "apply [--force | --discard]", admin_apply_run},
+    {"certificate",
+     "certificate show | ca | renew [--if-due [--if-active]] | install CERT KEY | install --own-ca",
+     admin_certificate_command_run},
+    {"user", "user add NAME [--password-stdin | --force] | remove NAME | list", admin_user_run},
+    {"node", "node add NAME ADDRESS | replace NAME [ADDRESS] | remove NAME... [--force]",
+     admin_node_run},
+    {"key", "key rotate", admin_key_run},
+    {"init", "init                 (internal: the first step of setup --shared-config)", run_init},
+    {"sync", "sync [--offline]     (internal: run by systemd or regha-init)", admin_writer_run},
+};
+
+static void print_usage(const struct command *only, FILE *out)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(commands); i++)
+        if (!only || only == &commands[i])
+            fprintf(out, "usage: reghactl %s\n", commands[i].synopsis);
+    fputs("\n      --dry-run  validate and show the change, but do not make it\n"
+          "  -j, --json     print the result as JSON\n",
+          out);
+}
+
+static bool is_option(const char *argument, const char *short_name, const char *long_name)
+{
+    return strcmp(argument, short_name) == 0 || strcmp(argument, long_name) == 0;
+}
+
+/* Removes the common options from `argv` and returns the number of remaining arguments. */
+static int take_common_options(int argc, char **argv, struct admin_call *call, bool *ret_help)
+{
+    int count = 0;
+
+    for (int i = 1; i < argc; i++) {
+        if (is_option(argv[i], "-j", "--json"))
+            call->out = stderr;
+        else if (is_option(argv[i], "-h", "--help"))
+            *ret_help = true;
+        else if (strcmp(argv[i], "--dry-run") == 0)
+            call->is_dry_run = true;
+        else if (strcmp(argv[i], "--force") == 0)
+            call->is_forced = true;
+        else
+            argv[count++] = argv[i];
+    }
+    argv[count] = NULL;
+    return count;
+}
+
+static const struct command *find_command(const char *name)
+{
+    for (size_t i = 0; name && i < ARRAY_SIZE(commands); i++)
+        if (strcmp(commands[i].name, name) == 0)
+            return &commands[i];
+    return NULL;
+}
+
+static void print_json(const struct admin_call *call, const char *error)
+{
+    json_object_object_add(call->json, "changed", json_object_new_boolean(call->is_changed));
+    if (error)
+        json_object_object_add(call->json, "error", json_object_new_string(error));
+    puts(json_object_to_json_string_ext(call->json, JSON_C_TO_STRING_NOSLASHESCAPE));
+}
+
+static int get_exit_status(int r)
+{
+    if (r == -ETIMEDOUT)
+        return EXIT_TIMEOUT;
+    if (r == -EAGAIN || r == -EPERM)
+        return EXIT_PRECONDITION;
+    return r < 0 || fflush(stdout) != 0 ? EXIT_FAILURE : EXIT_SUCCESS;
+}
+
+static int run_command(const struct command *command, struct admin_call *call, int argc,
+                       char **argv)
+{
+    struct err err = {""};
+    const int r = command->run(call, argc, argv, &err);
+
+    if (r == ADMIN_CALL_USAGE_ERROR) {
+        print_usage(command, stderr);
+        return EXIT_USAGE;
+    }
+    if (call->json)
+        print_json(call, r < 0 ? err.text : NULL);
+    if (r < 0)
+        fprintf(stderr, "reghactl %s: %s\n", command->name, err.text);
+    return get_exit_status(r);
+}
+
+int main(int argc, char **argv)
+{
+    struct admin_call call = {.out = stdout};
+    bool wants_help = false;
+
+    if (argc == 2 && is_option(argv[1], "-V", "--version")) {
+        puts("regha-admin " REGHA_VERSION);
+        return EXIT_SUCCESS;
+    }
+    const int count = take_common_options(argc, argv, &call, &wants_help);
+    const struct command *command = find_command(argv[0]);
+    if (wants_help || !command) {
+        print_usage(command, wants_help ? stdout : stderr);
+        return wants_help ? EXIT_SUCCESS : EXIT_USAGE;
+    }
+    if (geteuid() != 0) {
+        fprintf(stderr, "reghactl %s: this command must run as root\n", command->name);
+        return EXIT_DENIED;
+    }
+    if (sodium_init() < 0 || (call.out == stderr && !(call.json = json_object_new_object()))) {
+        fprintf(stderr, "reghactl %s: initialization failed\n", command->name);
+        return EXIT_FAILURE;
+    }
+    umask(022);
+    setvbuf(stdout, NULL, _IOLBF, 0); /* Progress must appear in order with errors. */
+    const int status = run_command(command, &call, count - 1, argv + 1);
+    json_object_put(call.json);
+    return status;
+}

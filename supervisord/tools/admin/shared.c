@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/admin/shared.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <sodium.h>
+
+#include "base/cleanup.h"
+#include "base/os/process.h"
+#include "supervisord/tools/admin/config/daemon.h"
+#include "supervisord/tools/admin/config/disk.h"
+#include "supervisord/tools/admin/config/stage.h"
+#include "supervisord/tools/admin/local.h"
+#include "supervisord/tools/admin/shared/edits.h"
+#include "supervisord/tools/admin/shared/seal.h"
+#include "supervisord/tools/admin/shared/state.h"
+
+bool admin_shared_is_enabled(void)
+{
+    return access(PROCESS_SHARED_CONFIG_DIR, F_OK) == 0;
+}
+
+static int build_first_snapshot(struct admin_state *state, struct admin_snapshot *files,
+                                struct settings **ret_settings, struct err *err)
+{
+    char key[ADMIN_GENERATION_KEY_BYTES], id[16];
+    const struct admin_file keys = {
+        .path = ADMIN_GENERATION_KEYS_ENTRY, .data = key, .length = sizeof(key)};
+    const struct admin_file cluster_id = {
+        .path = ADMIN_GENERATION_ID_ENTRY, .data = id, .length = sizeof(id)};
+    int r = admin_edits_read(files, &state->generation.files, state->arena, state->out, err);
+
+    randombytes_buf(key, sizeof(key));
+    randombytes_buf(id, sizeof(id));
+    if (r == 0)
+        r = admin_snapshot_put(files, state->arena, &cluster_id, err);
+    if (r == 0)
+        r = admin_snapshot_put(files, state->arena, &keys, err);
+    if (r == 0)
+        r = admin_stage_validate(files, state->out, ret_settings, err);
+    if (r == 0 && (*ret_settings)->registry_count == SETTINGS_REGISTRIES_MAX)
+        return err_set(err, E2BIG, "a shared configuration can have at most %d registries",
+                       SETTINGS_REGISTRIES_MAX - 1);
+    return r < 0 ? r : admin_edits_build_bundles(files, state->arena, *ret_settings, err);
+}
+
+/* A change needs room for the old and the new files, or no later change could be committed. */
+static int check_size(const struct admin_generation *generation, struct err *err)
+{
+    CLEANUP(file_free) struct file sealed = {.bytes = NULL};
+    struct admin_generation trial = *generation;
+
+    trial.fallback = trial.files;
+    return admin_seal_close(&trial, &trial.files, &sealed, err);
+}
+
+int admin_shared_create(struct admin_call *call, struct err *err)
+{
+    CLEANUP(cleanup_close) const int lock_fd = admin_disk_lock(err);
+    CLEANUP(admin_state_free) struct admin_state *state = NULL;
+    CLEANUP(admin_stage_free_settings) struct settings *settings = NULL;
+    struct admin_generation generation = {.serial = 1, .failure = ""};
+    int r = lock_fd < 0 ? lock_fd : admin_state_load(call->out, &state, err);
+
+    if (r < 0 || state->generation.serial > 0)
+        return r < 0 ? r : admin_state_finish_install(state, err);
+    r = build_first_snapshot(state, &generation.files, &settings, err);
+    if (r == 0)
+        r = admin_local_check_current(settings, err);
+    if (r < 0)
+        return r;
+    generation.origin = admin_state_get_node_name(settings);
+    r = check_size(&generation, err);
+    if (r < 0)
+        return r;
+    call->is_changed = true;
+    return call->is_dry_run ? 0 : admin_state_install(state, &generation, err);
+}
+
+int admin_shared_export(char **ret_bytes, size_t *ret_length, struct err *err)
+{
+    CLEANUP(cleanup_close) const int lock_fd = admin_disk_lock(err);
+    CLEANUP(admin_state_free) struct admin_state *state = NULL;
+    const int r = lock_fd < 0 ? lock_fd : admin_state_load(stderr, &state, err);
+
+    if (r < 0)
+        return r;
+    struct admin_generation *generation = &state->generation;
+    if (generation->serial == 0)
+        return err_set(err, EPERM, "this node has no shared configuration");
+    if (generation->flags & ADMIN_GENERATION_TRIAL)
+        return err_set(
+            err, EAGAIN,
+            "another change is still being verified; repeat the command when it has finished");
+    generation->flags = 0;
+    generation->failure = "";
+    generation->replaced.count = 0;
+    return admin_generation_encode(generation, ret_bytes, ret_length, err);
+}
+
+int admin_shared_list(const char *bytes, size_t length, struct admin_snapshot *ret_files,
+                      struct err *err)
+{
+    struct admin_generation generation;
+    const int r = admin_generation_decode(bytes, length, &generation, err);
+
+    if (r == 0)
+        *ret_files = generation.files;
+    return r;
+}
+
+int admin_shared_import(struct admin_call *call, const char *bytes, size_t length, struct err *err)
+{
+    CLEANUP(cleanup_close) const int lock_fd = admin_disk_lock(err);
+    CLEANUP(admin_state_free) struct admin_state *state = NULL;
+    struct admin_generation generation;
+    int r = lock_fd < 0 ? lock_fd : admin_state_load(call->out, &state, err);
+
+    if (r == 0)
+        r = admin_generation_decode(bytes, length, &generation, err);
+    if (r < 0)
+        return r;
+    const bool has_other_keys = admin_snapshot_differs(&generation.files, &state->generation.files,
+                                                       ADMIN_GENERATION_KEYS_ENTRY);
+    if (generation.serial <= state->generation.serial && !has_other_keys)
+        return call->is_dry_run ? 0 : admin_state_finish_install(state, err);
+    call->is_changed = true;
+    if (call->is_dry_run)
+        return 0;
+    /* This node may have the only copy of another cluster's CA and storage keys. */
+    r = has_other_keys ? admin_state_keep_replaced_files(state, &generation.files, err) : 0;
+    return r < 0 ? r : admin_state_install(state, &generation, err);
+}

@@ -1,0 +1,239 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* reghactl - the operator's command-line tool; see reghactl(1). */
+#include <errno.h>
+#include <getopt.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/duration.h"
+#include "base/macro.h"
+#include "base/monotime.h"
+#include "base/os/process.h"
+#include "supervisord/tools/ctl/key.h"
+#include "supervisord/tools/ctl/response.h"
+#include "supervisord/tools/ctl/session.h"
+
+#define DEFAULT_SOCKET_PATH      PROCESS_RUNTIME_DIR "/control.sock"
+#define DEFAULT_IDLE_TIMEOUT_NS  (10 * NS_PER_S)
+#define DURATION_ARGUMENT_MAX_NS (86400 * NS_PER_S)
+
+static const char usage[] =
+    "usage: reghactl [-j] [-s SOCKET] [-t TIME] [-w TIME] [COMMAND...]\n"
+    "\n"
+    "  -j, --json          print JSON instead of text, where the command supports it\n"
+    "  -s, --socket PATH   reghad's control socket (default " DEFAULT_SOCKET_PATH ")\n"
+    "  -t, --timeout TIME  give up if reghad sends nothing for TIME (default 10s)\n"
+    "  -w, --watch TIME    repeat the command every TIME, such as 500ms, 2s or 2\n"
+    "  -h, --help          print this help\n"
+    "  -V, --version       print the version\n"
+    "\n"
+    "  reghactl help                               list the commands of the running reghad\n"
+    "  reghactl show health                        list the current problems\n"
+    "  reghactl status|start|stop|restart          run systemctl on reghad.service\n"
+    "  reghactl setup                              set up or join a cluster; see setup --help\n"
+    "  reghactl apply                              validate and activate this node's edited files\n"
+    "  reghactl node add|replace|remove            change the nodes of the cluster\n"
+    "  reghactl user add|remove|list               manage the registry's users\n"
+    "  reghactl certificate show|ca|renew|install  manage the registry's TLS certificate\n"
+    "  reghactl key create FILE | key check FILE   create or validate a cluster key\n"
+    "  reghactl key rotate                         replace the keys on all nodes\n"
+    "\n"
+    "Without a command, reghactl reads commands from standard input.\n"
+    "Exit status: 0 success, 1 failure, 2 usage error, 3 reghad is not running,\n"
+    "4 permission denied, 5 timeout, 6 precondition not met.\n";
+
+struct options {
+    struct ctl_session session;
+    int64_t watch_interval_ns; /* Interval of --watch; 0 runs the command once. */
+};
+
+static int print_usage_error(const char *problem, const char *value)
+{
+    fprintf(stderr, "reghactl: %s \"%s\"; see reghactl --help\n", problem, value);
+    return CTL_RESPONSE_USAGE_ERROR;
+}
+
+/* Parses "2s", "500ms" or a bare number of seconds. Returns 0 or -EINVAL. */
+static int parse_duration_argument(const char *text, int64_t *ret_ns)
+{
+    char *end = NULL;
+    int64_t duration_ns = 0;
+    long seconds;
+
+    if (duration_parse(text, &duration_ns) != 0) {
+        errno = 0;
+        seconds = strtol(text, &end, 10);
+        if (end == text || *end != '\0' || errno != 0 || seconds < 0 ||
+            seconds > DURATION_ARGUMENT_MAX_NS / NS_PER_S)
+            return -EINVAL;
+        duration_ns = seconds * NS_PER_S;
+    }
+    if (duration_ns < 10 * NS_PER_MS || duration_ns > DURATION_ARGUMENT_MAX_NS)
+        return -EINVAL;
+    *ret_ns = duration_ns;
+    return 0;
+}
+
+/*
+ * Handles one command-line option. Returns -1 to continue, or the exit status if the program should
+ * exit.
+ */
+static int handle_option(int option, struct options *options)
+{
+    switch (option) {
+    case 'j':
+        options->session.use_json = true;
+        return -1;
+    case 's':
+        options->session.socket_path = optarg;
+        return -1;
+    case 't':
+        return parse_duration_argument(optarg, &options->session.idle_timeout_ns) < 0
+                   ? print_usage_error("invalid duration", optarg)
+                   : -1;
+    case 'w':
+        return parse_duration_argument(optarg, &options->watch_interval_ns) < 0
+                   ? print_usage_error("invalid duration", optarg)
+                   : -1;
+    case 'h':
+        fputs(usage, stdout);
+        return CTL_RESPONSE_SUCCESS;
+    case 'V':
+        puts("reghactl " REGHA_VERSION);
+        return CTL_RESPONSE_SUCCESS;
+    default:
+        fprintf(stderr, "see reghactl --help\n");
+        return CTL_RESPONSE_USAGE_ERROR;
+    }
+}
+
+static int parse_options(int argc, char **argv, struct options *options)
+{
+    static const struct option long_options[] = {
+        {"json", no_argument, NULL, 'j'},
+        {"socket", required_argument, NULL, 's'},
+        {"timeout", required_argument, NULL, 't'},
+        {"watch", required_argument, NULL, 'w'},
+        {"help", no_argument, NULL, 'h'},
+        {"version", no_argument, NULL, 'V'},
+        {NULL, 0, NULL, 0},
+    };
+    int option, result = -1;
+
+    /*
+     * "+" stops option parsing at the first argument, because commands may have dashed arguments of
+     * their own.
+     */
+    while (result < 0 && (option = getopt_long(argc, argv, "+js:t:w:hV", long_options, NULL)) >= 0)
+        result = handle_option(option, options);
+    return result;
+}
+
+static int run_key_command(int arg_count, char **args)
+{
+    struct err err;
+    int result;
+
+    if (arg_count == 3 && strcmp(args[1], "create") == 0)
+        result = ctl_key_create(args[2], stdout, &err);
+    else if (arg_count == 3 && strcmp(args[1], "check") == 0)
+        result = ctl_key_check(args[2], stdout, &err);
+    else {
+        fprintf(stderr, "usage: reghactl key create FILE | key check FILE | key rotate\n");
+        return CTL_RESPONSE_USAGE_ERROR;
+    }
+    if (result == 0)
+        return CTL_RESPONSE_SUCCESS;
+    fprintf(stderr, "reghactl: %s\n", err.text);
+    return result == -EACCES ? CTL_RESPONSE_DENIED : CTL_RESPONSE_FAILED;
+}
+
+static bool is_systemctl_command(int arg_count, char **args)
+{
+    static const char *const verbs[] = {"status", "start", "stop", "restart"};
+
+    for (size_t i = 0; arg_count == 1 && i < ARRAY_SIZE(verbs); i++) {
+        if (strcmp(args[0], verbs[i]) == 0)
+            return true;
+    }
+    return false;
+}
+
+/*
+ * Replaces this process with "systemctl VERB reghad.service", so reghactl exits with systemctl's
+ * status.
+ */
+static int exec_systemctl(const char *verb)
+{
+    char program[] = "systemctl", verb_arg[16], unit[] = "reghad.service";
+    char *const arguments[] = {program, verb_arg, unit, NULL};
+
+    snprintf(verb_arg, sizeof(verb_arg), "%s", verb);
+    execvp(program, arguments);
+    fprintf(stderr,
+            "reghactl: cannot run systemctl: %s; on a host without systemd, use "
+            "regha-init to start and stop reghad\n",
+            strerror(errno));
+    return CTL_RESPONSE_FAILED;
+}
+
+/* Replaces this process with `program`. It receives `args`, followed by -j if `use_json` is set. */
+static int exec_root_program(const char *program, char **args, int arg_count, bool use_json)
+{
+    static char json_option[] = "-j";
+    char path[PATH_MAX], **argv = calloc((size_t)arg_count + 3, sizeof(*argv));
+    struct err err = {"out of memory"};
+
+    if (argv && process_find_program("", program, path, &err) == 0) {
+        argv[0] = path;
+        memcpy(argv + 1, args, (size_t)arg_count * sizeof(*argv));
+        argv[arg_count + 1] = use_json ? json_option : NULL;
+        execv(path, argv);
+        err_set_from_errno(&err, "cannot run %s", path);
+    }
+    free(argv);
+    fprintf(stderr, "reghactl: %s\n", err.text);
+    return CTL_RESPONSE_FAILED;
+}
+
+static bool is_admin_command(int arg_count, char **args)
+{
+    static const char *const names[] = {"apply", "node", "user", "certificate"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++)
+        if (strcmp(args[0], names[i]) == 0)
+            return true;
+    return arg_count > 1 && strcmp(args[0], "key") == 0 && strcmp(args[1], "rotate") == 0;
+}
+
+int main(int argc, char **argv)
+{
+    struct options options = {.session = {.socket_path = DEFAULT_SOCKET_PATH,
+                                          .idle_timeout_ns = DEFAULT_IDLE_TIMEOUT_NS}};
+    const int early_exit_status = parse_options(argc, argv, &options);
+    const int arg_count = argc - optind;
+    char **args = argv + optind, apply[] = "apply";
+
+    if (early_exit_status >= 0)
+        return early_exit_status;
+    if (arg_count == 0)
+        return ctl_session_run_stdin(&options.session);
+    /* With a shared configuration, only root can publish, because it must sign the files. */
+    if (arg_count >= 2 && arg_count <= 3 && strcmp(args[0], "bundle") == 0 &&
+        strcmp(args[1], "publish") == 0 && access(PROCESS_SHARED_CONFIG_DIR, F_OK) == 0)
+        return exec_root_program("regha-admin", (char *[]){apply}, 1, options.session.use_json);
+    if (is_admin_command(arg_count, args))
+        return exec_root_program("regha-admin", args, arg_count, options.session.use_json);
+    if (strcmp(args[0], "key") == 0)
+        return run_key_command(arg_count, args);
+    if (strcmp(args[0], "setup") == 0)
+        return exec_root_program("regha-setup", args + 1, arg_count - 1, options.session.use_json);
+    if (is_systemctl_command(arg_count, args))
+        return exec_systemctl(args[0]);
+    if (options.watch_interval_ns > 0)
+        return ctl_session_repeat_command(&options.session, args, arg_count,
+                                          options.watch_interval_ns);
+    return ctl_session_run_command(&options.session, args, arg_count);
+}

@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * graph - allocates and looks up the blobs, links, tags and repositories that the mark phase finds.
+ */
+#ifndef SUPERVISORD_GC_GRAPH_H
+#define SUPERVISORD_GC_GRAPH_H
+
+#include "base/arena.h"
+#include "supervisord/tools/gc/plan.h"
+#include "supervisord/tools/gc/store/store.h"
+
+enum gc_unsafe_object_reason {
+    /*
+     * An object whose key equals a directory's path. MinIO may then omit the directory's content
+     * from listings.
+     */
+    GC_UNSAFE_OBJECT_HIDES_DIRECTORY,
+    GC_UNSAFE_OBJECT_INVALID_LINK, /* A link file that does not contain a valid digest. */
+    GC_UNSAFE_OBJECT_SPECIAL_FILE, /* A symbolic link or another special file. */
+};
+
+struct gc_unsafe_object {
+    struct gc_unsafe_object *next;
+    enum gc_unsafe_object_reason reason;
+    const char *key;        /* Object key; "" means the root directory docker/registry/v2. */
+    const char *version_id; /* S3 version ID; "" if unknown. */
+};
+
+/* State of the mark phase. To initialize it, zero it and set `store`. */
+struct gc_mark_state {
+    struct gc_store *store;
+    struct arena *arena;
+    struct gc_blob_graph graph;
+    /* Objects that block garbage collection; may contain duplicates. */
+    struct gc_unsafe_object *unsafe_objects;
+    void *blob_tree, *link_tree, *repository_tree, *upload_tree; /* Lookup trees for tsearch(3). */
+    uint64_t blob_count, link_count, manifest_count, upload_count, unsafe_object_count;
+    /* All repositories, and those that contain at least one manifest revision link. */
+    uint64_t repository_count, nonempty_repository_count;
+    /* Number of S3 object versions and delete markers listed below repositories/. */
+    uint64_t object_version_count;
+    /* Number of gc_mark_rescan() calls so far; 0 during gc_mark_scan_all(). */
+    uint32_t scan_number;
+    bool is_registry_paused;
+    /* Record each manifest's dependencies, and continue if a manifest cannot be read. */
+    bool is_verifying;
+    /*
+     * This is the first gc_mark_rescan() call since the registries were paused. The deletions are
+     * based on this scan. A second scan in the same pause only checks that nothing writes to the
+     * storage.
+     */
+    bool is_first_scan_of_pause;
+    /* Rescan with one recursive listing of repositories/, instead of directory by directory. */
+    bool use_recursive_listing;
+    /* Rescans must also list links whose path has a digest other than sha256. */
+    bool must_list_non_sha256_links;
+    bool is_root_listing_empty; /* The listing of docker/registry/v2/ was empty. */
+    /*
+     * Key and write time of the most recently written link that the last rescan found to be new or
+     * changed.
+     */
+    const char *newest_link_key;
+    int64_t newest_link_written_ns;
+};
+
+/* These return NULL if the graph has no such object. `digest` is "ALGORITHM:HEX". */
+struct gc_blob *gc_graph_find_blob(const struct gc_mark_state *mark, const char *digest);
+struct gc_link_file *gc_graph_find_link(const struct gc_mark_state *mark, const char *key);
+
+/* These return the existing object or create it. They return NULL if memory runs out. */
+struct gc_blob *gc_graph_add_blob(struct gc_mark_state *mark, const char *digest);
+/* The first `length` bytes of `key` are "repositories/NAME/". */
+struct gc_repository *gc_graph_add_repository(struct gc_mark_state *mark, const char *key,
+                                              size_t length);
+/* The first `length` bytes of `key` are the upload's directory. */
+struct gc_upload *gc_graph_add_upload(struct gc_mark_state *mark, struct gc_repository *repository,
+                                      const char *key, size_t length);
+/* `key` is the path of any file inside the tag's directory. */
+struct gc_tag *gc_graph_add_tag(struct gc_mark_state *mark, const char *key,
+                                const struct gc_parsed_key *parsed);
+/* A new link is attached to the blob named in its path until its content has been read. */
+struct gc_link_file *gc_graph_add_link(struct gc_mark_state *mark, const char *key,
+                                       const struct gc_parsed_key *parsed);
+
+/* Moves a link to `blob`, so that the link is deleted together with that blob. */
+void gc_graph_attach_link(struct gc_link_file *link, struct gc_blob *blob);
+
+/* These return 0, or -ENOMEM with a message in `store->err`. */
+int gc_graph_add_reference(struct gc_mark_state *mark, struct gc_blob *from, struct gc_blob *to,
+                           enum gc_reference_kind kind);
+int gc_graph_add_unsafe_object(struct gc_mark_state *mark, enum gc_unsafe_object_reason reason,
+                               const char *key, const char *version_id);
+
+/* Returns zeroed memory that lives as long as the graph, or NULL. */
+void *gc_graph_allocate(const struct gc_mark_state *mark, size_t size_bytes);
+int gc_graph_fail_no_memory(const struct gc_mark_state *mark);
+
+void gc_graph_fini(struct gc_mark_state *mark);
+
+#endif

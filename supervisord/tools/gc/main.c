@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * regha-gc - deletes the blobs that no manifest references from a registry's storage.
+ *
+ * regha-launcher starts it with the registry's user, environment and arguments, and with a socket
+ * to reghad as standard input. It has no event loop and blocks in each step.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <sodium.h>
+
+#include "base/file.h"
+#include "base/os/options.h"
+#include "base/registry_environment.h"
+#include "supervisord/distribution/registry_binary.h"
+#include "supervisord/distribution/registry_yaml.h"
+#include "supervisord/tools/gc/channel.h"
+#include "supervisord/tools/gc/container.h"
+#include "supervisord/tools/gc/run.h"
+#include "supervisord/tools/gc/store/bucket.h"
+#include "supervisord/tools/gc/store/directory.h"
+
+#define PROGRAM_NAME "regha-gc"
+
+/*
+ * Rejects storage configurations that regha-gc cannot handle, or whose meaning is uncertain. If
+ * regha-gc opened the wrong storage, it could delete blobs there while other registries are
+ * writing.
+ */
+static int check_storage_is_supported(const struct registry_storage *storage, struct err *err)
+{
+    if (storage->is_pull_through_cache)
+        return err_set(err, ENOTSUP,
+                       "the registry is a pull-through cache, which removes its blobs itself");
+    if (storage->inaccessible_reason[0] != '\0')
+        return err_set(err, ENOTSUP, "%s", storage->inaccessible_reason);
+    if (storage->version_dependent_setting)
+        return err_set(err, ENOTSUP,
+                       "%s has different effects in Distribution 2.8 and 3, and the version of the "
+                       "registry's program is unknown; see regha-gc(8)",
+                       storage->version_dependent_setting);
+    if (storage->cache == REGISTRY_STORAGE_CACHE_REDIS && !storage->redis.is_standalone_without_tls)
+        return err_set(err, ENOTSUP,
+                       "gc cannot clear the registry's cache: only a single Redis server without "
+                       "TLS is supported");
+    return 0;
+}
+
+static int read_storage_config(const char *path, const char *const *environment, int major_version,
+                               struct registry_storage *ret_storage, struct err *err)
+{
+    struct file file;
+    struct err cause_err;
+    int r = file_read(path, REGISTRY_YAML_BYTES_MAX, &file, &cause_err);
+
+    if (r < 0)
+        return err_set(err, -r, "%.160s %.80s", path, cause_err.text);
+    const struct registry_config_source source = {file.bytes, file.length_bytes, environment,
+                                                  major_version};
+    r = registry_yaml_parse_with_environment(&source, NULL, ret_storage, &cause_err);
+    file_free(&file);
+    if (r < 0)
+        return err_set(err, -r, "the registry's configuration is invalid: %.200s", cause_err.text);
+    return check_storage_is_supported(ret_storage, err);
+}
+
+static int read_container_storage_config(char **argv, struct registry_storage *ret_storage,
+                                         struct err *err)
+{
+    struct gc_container container;
+    struct err cause_err;
+    int r = gc_container_parse((const char *const *)argv + 1, (const char *const *)environ,
+                               &container, &cause_err);
+
+    if (r == 0)
+        r = gc_container_check_resolver(&container, &cause_err);
+    if (r == 0)
+        r = gc_container_check_path(&container, container.config_path, &cause_err);
+    if (r == 0) {
+        r = read_storage_config(container.config_path, container.environment.variables, 0,
+                                ret_storage, err);
+        if (r < 0 || ret_storage->driver != REGISTRY_STORAGE_FILESYSTEM)
+            return r;
+        r = gc_container_check_path(&container, ret_storage->directory, &cause_err);
+    }
+    return r < 0 ? err_set(err, -r, "the registry's podman command is not supported: %.200s",
+                           cause_err.text)
+                 : 0;
+}
+
+/*
+ * Reads the storage settings from the registry's configuration file. Any command other than
+ * "PROGRAM serve FILE" or podman may use storage that the file does not name.
+ */
+static int read_registry_storage_config(int argc, char **argv, struct registry_storage *ret_storage,
+                                        struct err *err)
+{
+    const char *program = getenv(REGISTRY_ENVIRONMENT_BINARY_PATH_VARIABLE);
+
+    if (program && strcmp(basename(program), "podman") == 0)
+        return read_container_storage_config(argv, ret_storage, err);
+    if (argc != 3 || strcmp(argv[1], "serve") != 0)
+        return err_set(
+            err, ENOTSUP,
+            "cannot determine the registry's storage, because its command is neither \"PROGRAM "
+            "serve FILE\" nor podman");
+    return read_storage_config(argv[2], (const char *const *)environ,
+                               program ? registry_binary_detect_major_version(program) : 0,
+                               ret_storage, err);
+}
+
+static int run_gc_job(int argc, char **argv)
+{
+    struct gc_report report = {.phase = GC_PHASE_STARTING};
+    struct registry_storage config = {.driver = REGISTRY_STORAGE_OTHER_DRIVER};
+    struct gc_store *store = NULL;
+    struct settings_retention_rule rules[SETTINGS_GC_RETENTION_RULES_MAX];
+    struct gc_job job;
+    struct err err = {""};
+    int r = gc_run_receive_job(STDIN_FILENO, &job, rules, &err);
+
+    if (r == 0)
+        r = read_registry_storage_config(argc, argv, &config, &err);
+    if (r == 0)
+        r = config.driver == REGISTRY_STORAGE_FILESYSTEM
+                ? gc_directory_open(config.directory, &store, &err)
+                : gc_bucket_open(&config.s3, &store, &err);
+    if (r == 0)
+        r = gc_run_execute(STDIN_FILENO, &job, store, &config, &report);
+    report.phase = r < 0 ? GC_PHASE_FAILED : GC_PHASE_DONE;
+    snprintf(report.reason, sizeof(report.reason), "%s", r < 0 ? err.text : "");
+    gc_store_close(store);
+    if (gc_channel_send(STDIN_FILENO, &gc_message_report_layout, &report, &err) == 0)
+        return EXIT_SUCCESS;
+    fprintf(stderr, "%s; %llu blobs were deleted\n", err.text,
+            (unsigned long long)report.deleted.blobs);
+    return EXIT_FAILURE;
+}
+
+int main(int argc, char **argv)
+{
+    enum log_level unused_log_level;
+    struct stat stdin_stat;
+
+    if (fstat(STDIN_FILENO, &stdin_stat) < 0 || !S_ISSOCK(stdin_stat.st_mode)) {
+        if (options_parse(argc, argv, PROGRAM_NAME,
+                          "Collects garbage in a registry's storage. Started by reghactl gc.",
+                          &unused_log_level) == OPTIONS_EXIT_SUCCESSFULLY)
+            return EXIT_SUCCESS;
+        fputs(PROGRAM_NAME ": do not run this program directly; use reghactl gc, see regha-gc(8)\n",
+              stderr);
+        return OPTIONS_USAGE_ERROR;
+    }
+    /* Prevent core dumps, because the process holds the storage credentials. */
+    (void)prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);
+    return sodium_init() < 0 ? EXIT_FAILURE : run_gc_job(argc, argv);
+}

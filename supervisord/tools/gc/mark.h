@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * mark - the mark phase of garbage collection: builds an in-memory graph of the blobs, manifests
+ * and tags in the storage.
+ *
+ * gc_mark_scan_all() lists everything once. Each later rescan, gc_mark_rescan(), finds only what
+ * has changed. The graph only grows: a manifest or tag that was seen once counts until the gc run
+ * ends, even if a client deletes it or a later listing lacks it. Manifests are content-addressed,
+ * so each is read once. Objects that make deletion unsafe are only recorded here;
+ * gc_problem_report_all() reports them. Functions return 0, or a negative errno with a message in
+ * `store->err`.
+ */
+#ifndef SUPERVISORD_GC_MARK_H
+#define SUPERVISORD_GC_MARK_H
+
+#include "supervisord/tools/gc/graph.h"
+
+/* Lists the whole storage, and reads all tags and manifests. Clients may push meanwhile. */
+int gc_mark_scan_all(struct gc_mark_state *mark);
+
+/*
+ * Rescans the storage for manifests that were pushed since the last call, and reads them. Also
+ * rereads the tags of repositories that contain garbage manifests or expired tags.
+ *
+ * If `is_paused`, no registry is writing, so every listed object must be readable. Listing all tags
+ * would make the pause too long. Only the tags to be removed and the revision links of the
+ * manifests to be deleted are then checked. This suffices because the registry rewrites a
+ * manifest's revision link whenever it tags the manifest.
+ */
+int gc_mark_rescan(struct gc_mark_state *mark, bool is_registry_paused);
+
+/*
+ * Lists the blobs that this gc run deleted and that a new manifest references, to find out whether
+ * a client has uploaded them again.
+ */
+int gc_mark_recheck_deleted_blobs(struct gc_mark_state *mark);
+
+/* These queue a listing of one directory, which gc_mark_run_listings() adds to the graph. */
+int gc_mark_queue_link_listing(struct gc_mark_state *mark, const char *link_key);
+int gc_mark_queue_tag_listing(struct gc_mark_state *mark, const struct gc_tag *tag);
+int gc_mark_queue_blob_listing(struct gc_mark_state *mark, const struct gc_blob *blob);
+int gc_mark_run_listings(struct gc_mark_state *mark);
+
+/* Reads the manifests that are unread or were missing. */
+int gc_mark_read_manifests(struct gc_mark_state *mark);
+
+#endif

@@ -1,0 +1,369 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/gc/plan.h"
+
+static bool is_parsed_manifest(const struct gc_blob *blob)
+{
+    return blob->content_state == GC_CONTENT_VALID_MANIFEST;
+}
+
+struct gc_blob *gc_plan_resolve_digest_alias(struct gc_blob *blob)
+{
+    return blob->alias_target && !is_parsed_manifest(blob) ? blob->alias_target : blob;
+}
+
+static void append_if_unvisited(struct gc_blob **last, struct gc_blob *blob)
+{
+    if (!blob || blob->is_visited)
+        return;
+    blob->is_visited = true;
+    blob->next_reachable = NULL;
+    (*last)->next_reachable = blob;
+    *last = blob;
+}
+
+struct gc_blob *gc_plan_list_reachable_blobs(struct gc_blob *root, bool follow_signatures)
+{
+    struct gc_blob *last = root;
+
+    root->is_visited = true;
+    root->next_reachable = NULL;
+    for (const struct gc_blob *blob = root; blob; blob = blob->next_reachable) {
+        for (const struct gc_reference *ref = blob->references; ref; ref = ref->next)
+            append_if_unvisited(&last, ref->kind == GC_REFERENCE_OCI_SUBJECT ? NULL : ref->blob);
+        for (const struct gc_tag *tag = blob->signature_tags; tag; tag = tag->next_signature_tag)
+            append_if_unvisited(&last, follow_signatures ? tag->target : NULL);
+    }
+    for (struct gc_blob *blob = root; blob; blob = blob->next_reachable)
+        blob->is_visited = false;
+    return root;
+}
+
+bool gc_plan_is_dangling_tag(const struct gc_tag *tag)
+{
+    const struct gc_blob *manifest = tag->target ? gc_plan_resolve_digest_alias(tag->target) : NULL;
+
+    return manifest && manifest->content_state == GC_CONTENT_MISSING &&
+           !manifest->has_stored_data && !manifest->is_written_during_gc &&
+           !tag->is_written_during_gc;
+}
+
+bool gc_plan_is_expired_tag(const struct gc_tag *tag)
+{
+    const struct gc_repository *repository = tag->current_link.repository;
+
+    return tag->is_expired && tag->target && tag->current_link.fingerprint != 0 &&
+           !tag->is_written_during_gc &&
+           !(repository->is_being_deleted && repository->is_written_during_gc);
+}
+
+bool gc_plan_is_removable_tag(const struct gc_tag *tag)
+{
+    return gc_plan_is_dangling_tag(tag) || gc_plan_is_expired_tag(tag);
+}
+
+static bool is_blob_reachable_from(struct gc_blob *from, const struct gc_blob *to,
+                                   bool follow_signatures)
+{
+    for (const struct gc_blob *blob = gc_plan_list_reachable_blobs(from, follow_signatures); blob;
+         blob = blob->next_reachable)
+        if (blob == to)
+            return true;
+    return false;
+}
+
+/*
+ * Returns true if a tag named "sha256-HEX..." really points to a signature of the image HEX. If it
+ * points to that image itself, to an index that contains it or to one of its children, it is an
+ * ordinary tag.
+ */
+static bool is_signature(const struct gc_tag *tag)
+{
+    return tag->signed_blob && tag->signed_blob->has_stored_data &&
+           is_parsed_manifest(tag->signed_blob) && tag->target && is_parsed_manifest(tag->target) &&
+           !is_blob_reachable_from(tag->target, tag->signed_blob, true) &&
+           !is_blob_reachable_from(tag->signed_blob, tag->target, false);
+}
+
+/*
+ * Marks the blob as one to keep. Returns true if the mark is new and must be propagated to related
+ * blobs.
+ */
+static bool mark_blob_to_keep(struct gc_blob *blob)
+{
+    const bool was_marked = blob->must_keep;
+
+    blob->must_keep = true;
+    return !was_marked && (blob->references || blob->signature_tags || blob->is_manifest);
+}
+
+/*
+ * Keeps an OCI referrer (such as a signature) and its subject (the signed image) together: if one
+ * must be kept, marks the other to be kept too. A subject that a client has deleted is not marked.
+ */
+static bool keep_referrer_with_subject(struct gc_blob *referrer, struct gc_blob *subject)
+{
+    if (referrer->must_keep && subject->is_manifest)
+        return mark_blob_to_keep(subject);
+    return referrer->is_manifest && subject->must_keep &&
+           (subject->is_manifest || is_parsed_manifest(subject)) && mark_blob_to_keep(referrer);
+}
+
+static bool propagate_keep_mark_from_blob(struct gc_blob *blob)
+{
+    bool has_changed = false;
+
+    for (const struct gc_reference *ref = blob->references; ref; ref = ref->next) {
+        if (ref->kind == GC_REFERENCE_OCI_SUBJECT)
+            has_changed |=
+                keep_referrer_with_subject(blob, gc_plan_resolve_digest_alias(ref->blob));
+        else if (blob->must_keep)
+            has_changed |= mark_blob_to_keep(ref->blob);
+    }
+    for (const struct gc_tag *tag = blob->signature_tags; tag; tag = tag->next_signature_tag)
+        has_changed |= blob->must_keep && tag->is_signature && mark_blob_to_keep(tag->target);
+    return has_changed;
+}
+
+static void propagate_keep_marks(struct gc_blob *blobs)
+{
+    for (bool has_changed = true; has_changed;) {
+        has_changed = false;
+        for (struct gc_blob *blob = blobs; blob; blob = blob->next)
+            has_changed |= propagate_keep_mark_from_blob(blob);
+    }
+}
+
+static bool release_blob(struct gc_blob *blob)
+{
+    const bool was_released = blob->is_released;
+
+    blob->is_released = true;
+    return !was_released;
+}
+
+/* Releases the children, signatures and referrers of a released manifest. */
+static bool propagate_release_from_blob(struct gc_blob *blob)
+{
+    bool has_changed = false;
+
+    for (const struct gc_reference *ref = blob->references; ref; ref = ref->next) {
+        if (ref->kind == GC_REFERENCE_OCI_SUBJECT)
+            has_changed |=
+                gc_plan_resolve_digest_alias(ref->blob)->is_released && release_blob(blob);
+        else if (ref->kind != GC_REFERENCE_BLOB && blob->is_released)
+            has_changed |= release_blob(ref->blob);
+    }
+    for (const struct gc_tag *tag = blob->signature_tags; tag; tag = tag->next_signature_tag)
+        has_changed |= blob->is_released && tag->is_signature && release_blob(tag->target);
+    return has_changed;
+}
+
+static void propagate_releases(struct gc_blob *blobs)
+{
+    for (bool has_changed = true; has_changed;) {
+        has_changed = false;
+        for (struct gc_blob *blob = blobs; blob; blob = blob->next)
+            has_changed |= propagate_release_from_blob(blob);
+    }
+}
+
+/* A repository without a retention rule keeps its copy of a released manifest. */
+static bool is_released_everywhere(const struct gc_blob *blob)
+{
+    if (!blob->is_released)
+        return false;
+    for (const struct gc_link_file *link = blob->links; link; link = link->next)
+        if (link->kind == GC_KEY_REVISION_LINK && link->fingerprint != 0 &&
+            !link->repository->allows_release)
+            return false;
+    return true;
+}
+
+static bool is_in_grace_period(const struct gc_blob *blob, const struct settings_gc *settings,
+                               int64_t now_ns)
+{
+    return blob->is_written_during_gc || now_ns - blob->written_ns < settings->min_blob_age_ns;
+}
+
+/*
+ * Returns true if this manifest must be kept even without a tag, together with everything that it
+ * references.
+ */
+static bool is_gc_root(const struct gc_blob *blob, const struct settings_gc *settings,
+                       int64_t now_ns)
+{
+    if (!blob->is_manifest && !is_parsed_manifest(blob))
+        return false;
+    if (!is_parsed_manifest(blob) || !blob->has_stored_data ||
+        is_in_grace_period(blob, settings, now_ns))
+        return true;
+    return blob->is_manifest && !is_released_everywhere(blob) &&
+           (settings->untagged_retention_ns == 0 || blob->untagged_since_ns == 0 ||
+            now_ns - blob->untagged_since_ns < settings->untagged_retention_ns);
+}
+
+/*
+ * Adds `delta` to the reference count of each blob that the manifest references. A reference to an
+ * alias digest also counts for the canonical blob, which has the data.
+ */
+static void adjust_reference_counts(const struct gc_blob *manifest, int delta)
+{
+    for (const struct gc_reference *ref = manifest->references; ref; ref = ref->next) {
+        if (ref->kind == GC_REFERENCE_OCI_SUBJECT || ref->kind == GC_REFERENCE_DIGEST_ALIAS)
+            continue;
+        ref->blob->reference_count += (uint32_t)delta;
+        if (ref->blob->alias_target)
+            ref->blob->alias_target->reference_count += (uint32_t)delta;
+    }
+}
+
+static void add_to_totals(struct gc_blob_totals *totals, const struct gc_blob *blob)
+{
+    totals->blobs++;
+    totals->bytes += blob->size_bytes;
+    totals->manifests += blob->is_manifest;
+}
+
+static bool is_young_tag(const struct gc_tag *tag, const struct settings_gc *settings,
+                         int64_t now_ns)
+{
+    return tag->is_written_during_gc || now_ns - tag->written_ns < settings->min_blob_age_ns;
+}
+
+/*
+ * Sets `is_signature`, and releases what belongs to a released manifest. A repository without a
+ * retention rule keeps its signature of a released image, so that tag counts as an ordinary one.
+ */
+static void classify_tags(const struct gc_blob_graph *graph, const struct settings_gc *settings,
+                          int64_t now_ns)
+{
+    for (struct gc_tag *tag = graph->tags; tag; tag = tag->next)
+        tag->is_signature =
+            is_signature(tag) && !(graph->is_preview && gc_plan_is_expired_tag(tag));
+    propagate_releases(graph->blobs);
+    for (struct gc_tag *tag = graph->tags; tag; tag = tag->next)
+        if (tag->is_signature && !tag->current_link.repository->allows_release &&
+            is_released_everywhere(tag->signed_blob) && !is_young_tag(tag, settings, now_ns))
+            tag->is_signature = false;
+}
+
+static void mark_tagged_blobs_to_keep(const struct gc_blob_graph *graph)
+{
+    for (struct gc_blob *blob = graph->blobs; blob; blob = blob->next) {
+        blob->must_keep = blob->was_tagged_during_gc;
+        blob->reference_count = 0;
+    }
+    for (struct gc_tag *tag = graph->tags; tag; tag = tag->next) {
+        if (tag->is_signature)
+            tag->target->reference_count++;
+        else if (tag->target && !(graph->is_preview && gc_plan_is_expired_tag(tag)))
+            tag->target->must_keep = true;
+    }
+    propagate_keep_marks(graph->blobs);
+}
+
+void gc_plan_find_garbage(const struct gc_blob_graph *graph, const struct settings_gc *settings,
+                          int64_t now_ns, struct gc_report *report)
+{
+    classify_tags(graph, settings, now_ns);
+    mark_tagged_blobs_to_keep(graph);
+    for (struct gc_blob *blob = graph->blobs; blob; blob = blob->next) {
+        blob->is_untagged = blob->is_manifest && !blob->must_keep;
+        blob->must_keep |= is_gc_root(blob, settings, now_ns);
+        adjust_reference_counts(blob, 1);
+    }
+    for (const struct gc_tag *tag = graph->tags; tag; tag = tag->next)
+        if (tag->is_signature && is_young_tag(tag, settings, now_ns))
+            tag->signed_blob->must_keep = true;
+    propagate_keep_marks(graph->blobs);
+    report->stored = report->garbage = report->deleted;
+    report->blobs_in_grace_period = report->untagged_manifests = 0;
+    for (struct gc_blob *blob = graph->blobs; blob; blob = blob->next) {
+        const bool is_unused = blob->has_stored_data && !blob->must_keep;
+
+        blob->is_garbage = is_unused && !is_in_grace_period(blob, settings, now_ns);
+        if (blob->has_stored_data)
+            add_to_totals(&report->stored, blob);
+        if (blob->is_garbage)
+            add_to_totals(&report->garbage, blob);
+        report->blobs_in_grace_period += is_unused && !blob->is_garbage;
+        /*
+         * Do not count a manifest that was pushed during this gc run, because its tag may not have
+         * been listed.
+         */
+        report->untagged_manifests +=
+            blob->is_untagged && blob->must_keep && !blob->is_written_during_gc;
+    }
+}
+
+static bool is_garbage_manifest(const struct gc_blob *blob)
+{
+    return blob->is_garbage && is_parsed_manifest(blob);
+}
+
+/*
+ * Ensures that two related garbage manifests are deleted together: if only one is selected, selects
+ * the other too and returns true.
+ */
+static bool select_manifests_together(struct gc_blob *manifest, struct gc_blob *related_manifest)
+{
+    if (!is_garbage_manifest(related_manifest) ||
+        related_manifest->is_selected_for_deletion == manifest->is_selected_for_deletion)
+        return false;
+    related_manifest->is_selected_for_deletion = manifest->is_selected_for_deletion = true;
+    return true;
+}
+
+static bool select_related_manifests(struct gc_blob *manifest)
+{
+    bool has_changed = false;
+
+    for (const struct gc_reference *ref = manifest->references; ref; ref = ref->next)
+        has_changed |= select_manifests_together(manifest, gc_plan_resolve_digest_alias(ref->blob));
+    for (const struct gc_tag *tag = manifest->signature_tags; tag; tag = tag->next_signature_tag)
+        has_changed |= tag->is_signature && select_manifests_together(manifest, tag->target);
+    return has_changed;
+}
+
+void gc_plan_select_deletions(const struct gc_blob_graph *graph, uint64_t count)
+{
+    uint64_t manifests_left = count, tags_left = count;
+
+    for (struct gc_tag *tag = graph->tags; tag; tag = tag->next) {
+        tag->is_selected_for_deletion = tags_left > 0 && gc_plan_is_removable_tag(tag);
+        tags_left -= tag->is_selected_for_deletion;
+    }
+    for (struct gc_blob *blob = graph->blobs; blob; blob = blob->next) {
+        blob->is_selected_for_deletion = manifests_left > 0 && is_garbage_manifest(blob);
+        manifests_left -= blob->is_selected_for_deletion;
+    }
+    for (bool has_changed = true; has_changed;) {
+        has_changed = false;
+        for (struct gc_blob *blob = graph->blobs; blob; blob = blob->next)
+            has_changed |= is_garbage_manifest(blob) && select_related_manifests(blob);
+    }
+}
+
+bool gc_plan_may_delete_blob(const struct gc_blob *blob)
+{
+    return blob->is_garbage && blob->reference_count == 0 &&
+           (!is_parsed_manifest(blob) || blob->is_selected_for_deletion);
+}
+
+void gc_plan_record_blob_deleted(struct gc_blob *blob, struct gc_blob_totals *deleted)
+{
+    add_to_totals(deleted, blob);
+    adjust_reference_counts(blob, -1);
+    blob->references = NULL;
+    blob->content_state = GC_CONTENT_UNREAD;
+    blob->has_stored_data = blob->is_manifest = blob->is_child_manifest = blob->is_garbage = false;
+    blob->is_released = false;
+    blob->is_deleted = true;
+}
+
+void gc_plan_record_tag_removed(struct gc_tag *tag)
+{
+    tag->target->reference_count -= tag->is_signature;
+    tag->target = NULL;
+    tag->is_signature = tag->is_expired = tag->is_selected_for_deletion = false;
+}

@@ -1,0 +1,269 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * plan - the graph of a registry's blobs, links and tags, and the decision which blobs are garbage.
+ *
+ * Pure: no I/O, clock or global state. No other file makes that decision. A manifest is a blob too.
+ * Blobs are evaluated by digest for all repositories at once, so a tag in one repository protects
+ * the manifest in all of them.
+ */
+#ifndef SUPERVISORD_GC_PLAN_H
+#define SUPERVISORD_GC_PLAN_H
+
+#include "supervisord/cluster/gc_message.h"
+#include "supervisord/tools/gc/key.h"
+#include "supervisord/tools/gc/manifest.h"
+
+struct gc_repository {
+    const char *prefix; /* "repositories/NAME/" */
+    const char *name;
+    struct gc_repository *next;
+    struct gc_link_file *links;           /* List linked by `next_in_repository`. */
+    int64_t written_ns;                   /* Latest write time of any of its links. */
+    int64_t last_push_ns;                 /* Latest write time of a tag or revision link. */
+    uint64_t used_bytes, exclusive_bytes; /* Computed by gc_usage_report(). */
+    uint32_t upload_count;                /* Unfinished uploads that this run has not removed. */
+    /* Used only inside retention.c: the newest tags counted so far, and the time of the last one. */
+    uint32_t newest_tag_count;
+    int64_t oldest_counted_tag_ns;
+    /* Released manifests may be deleted here: a retention rule matches, or `is_being_deleted`. */
+    bool allows_release;
+    bool is_being_deleted;     /* The operator has requested the deletion of the repository. */
+    bool is_written_during_gc; /* One of its links was written during this gc run. */
+    bool has_directories; /* It exists in a file system, where directories outlive their files. */
+    bool has_foreign_files;
+    bool is_removed;
+    uint32_t revision_count;
+    /*
+     * Number of revision directories that were listed one at a time during the scan
+     * `last_single_listing_scan`.
+     */
+    uint32_t single_listing_count;
+    /*
+     * Number of the last storage scan that listed this repository's revision directories one at a
+     * time. gc_mark_rescan() numbers the scans.
+     */
+    uint32_t last_single_listing_scan;
+    /* Number of the last storage scan that listed all revision links of the repository at once. */
+    uint32_t last_full_listing_scan;
+    /*
+     * Number of the last storage scan that found a new or rewritten revision link in the
+     * repository.
+     */
+    uint32_t last_change_scan_number;
+};
+
+/* A file named "link" in the registry's storage. It contains the digest of a blob. */
+struct gc_link_file {
+    const char *key;
+    struct gc_repository *repository;
+    struct gc_blob *blob; /* The blob that the link belongs to; NULL for a tag's current link. */
+    struct gc_link_file *next; /* Next link of the same blob. */
+    struct gc_link_file *next_in_repository;
+    /* Hash of the link's write time and ETag in the last listing; 0 if the link was deleted. */
+    uint64_t fingerprint;
+    /* The last scan (gc_mark_rescan() call) that listed this link. */
+    uint32_t last_seen_scan_number;
+    uint8_t kind;         /* An enum gc_key_kind. */
+    bool is_content_read; /* The link's content has been read since its fingerprint last changed. */
+    bool has_unexpected_size;
+    bool is_damaged;    /* Verification found other content than the digest in the link's path. */
+    bool is_unreadable; /* Verification read another number of bytes than the listing showed. */
+};
+
+/* An unfinished upload. */
+struct gc_upload {
+    const char *prefix; /* "repositories/NAME/_uploads/ID/" */
+    struct gc_upload *next;
+    struct gc_repository *repository;
+    uint64_t size_bytes;
+    int64_t written_ns; /* Latest write time of its files. */
+};
+
+struct gc_tag_history_entry {
+    struct gc_link_file *link;
+    struct gc_tag_history_entry *next;
+};
+
+struct gc_tag {
+    /* The tag's current/link file. Must be first, because the link is cast to its tag. */
+    struct gc_link_file current_link;
+    struct gc_tag_history_entry *history;
+    /* The tagged manifest; NULL if the link is unread or the tag was removed. */
+    struct gc_blob *target;
+    /*
+     * For a tag named like a signature ("sha256-HEX.sig"), the signed blob sha256:HEX; otherwise
+     * NULL.
+     */
+    struct gc_blob *signed_blob;
+    struct gc_tag *next, *next_signature_tag, *next_in_batch;
+    int64_t written_ns;
+    bool is_written_during_gc; /* The tag was written during this gc run. */
+    /*
+     * The tag points to a signature of `signed_blob`. Unlike a normal tag, it protects its manifest
+     * from deletion only as long as `signed_blob` is kept. Set by gc_plan_find_garbage().
+     */
+    bool is_signature;
+    /* No retention rule kept the tag, or its repository is deleted; see gc_plan_is_expired_tag(). */
+    bool is_expired;
+    /* The tag is dangling or expired, and will be removed during the next registry pause. */
+    bool is_selected_for_deletion;
+};
+
+struct gc_reference {
+    struct gc_reference *next;
+    struct gc_blob *blob;
+    enum gc_reference_kind kind;
+};
+
+/* Something that a client fetches when it pulls a manifest. Recorded only for verification. */
+struct gc_pull_dependency {
+    struct gc_pull_dependency *next;
+    struct gc_blob *blob;
+    uint64_t size_bytes; /* As the manifest declares it; 0 if unknown. */
+    enum gc_descriptor_kind kind;
+};
+
+/* The result of comparing a blob's data with its digest. */
+enum gc_checksum_state {
+    GC_CHECKSUM_UNKNOWN,
+    GC_CHECKSUM_REQUESTED,
+    GC_CHECKSUM_CORRECT,
+    GC_CHECKSUM_WRONG,
+    GC_CHECKSUM_UNREADABLE, /* A read failed. That is no evidence that the data is wrong. */
+};
+
+/* The result of reading a blob as a manifest. */
+enum gc_content_state {
+    GC_CONTENT_UNREAD,
+    GC_CONTENT_VALID_MANIFEST, /* A valid manifest; the blob's `references` list is complete. */
+    GC_CONTENT_MISSING,
+    GC_CONTENT_DIGEST_MISMATCH,
+    GC_CONTENT_NOT_JSON,
+    GC_CONTENT_UNKNOWN_FORMAT,
+    GC_CONTENT_TOO_LARGE,
+    GC_CONTENT_UNREADABLE, /* Only in a verification; a read error ends every other run. */
+};
+
+/*
+ * A blob in the graph. There is one for each digest that appears in an object key, a link or a
+ * manifest, even if its data is missing from the storage.
+ */
+struct gc_blob {
+    struct gc_blob *next, *next_reachable;
+    struct gc_reference *references;
+    struct gc_pull_dependency *dependencies;
+    struct gc_repository *last_user; /* Used only inside gc_usage_report(). */
+    struct gc_link_file *links;
+    struct gc_tag *signature_tags; /* The signature tags whose `signed_blob` is this blob. */
+    /*
+     * If this digest is an alias (such as a sha512 digest), the blob under which the data is
+     * stored; otherwise NULL.
+     */
+    struct gc_blob *alias_target;
+    uint64_t size_bytes;
+    int64_t written_ns; /* Latest write time of the blob's data and links. */
+    int64_t data_written_ns, data_changed_ns;
+    uint64_t checksum_prefix; /* First bytes of the SHA-256 that was last computed from the data. */
+    /*
+     * When garbage collection first found this manifest to be unreachable from any tag; 0 if never.
+     */
+    int64_t untagged_since_ns;
+    /*
+     * Number of manifest references and signature tags that point to this blob. The blob can be
+     * deleted only when this is 0.
+     */
+    uint32_t reference_count;
+    uint8_t content_state;  /* An enum gc_content_state. */
+    uint8_t checksum_state; /* An enum gc_checksum_state. */
+    bool has_stored_data;   /* A listing has shown the blob's data file. */
+    bool is_manifest;       /* The blob has a revision link or a tag. */
+    /*
+     * Another manifest, such as an image index, lists this blob as a manifest. The blob's content
+     * may still be something else.
+     */
+    bool is_child_manifest;
+    bool is_referenced;
+    bool was_tagged_during_gc; /* A tag was moved away from this manifest during this gc run. */
+    bool is_written_during_gc; /* A link to this blob was written during this gc run. */
+    bool is_deleted;           /* This gc run has deleted the blob. */
+    bool is_defect_reported;   /* A defect of this blob has already been reported. */
+    bool is_visited;           /* Used only while a list linked by `next_reachable` is built. */
+    bool is_shared;            /* Several repositories use the blob. Set by gc_usage_report(). */
+    bool needs_repair;
+    /*
+     * The manifest belongs to an expired tag or a deleted repository. Once no tag leads to it, it
+     * is garbage without waiting for gc.untagged.
+     */
+    bool is_released;
+
+    /* The following flags are set by gc_plan_find_garbage() and gc_plan_select_deletions(). */
+    bool is_untagged; /* The blob is a manifest that is not reachable from any tag. */
+    bool must_keep;
+    bool is_garbage;
+    /* The manifest was selected for deletion in the next registry pause. */
+    bool is_selected_for_deletion;
+
+    char digest[]; /* "ALGORITHM:HEX". */
+};
+
+struct gc_blob_graph {
+    struct gc_blob *blobs;
+    struct gc_tag *tags;
+    struct gc_repository *repositories;
+    struct gc_upload *uploads;
+    /*
+     * Plan as if the expired tags were gone. Nothing may be deleted by such a plan, because a tag
+     * protects its image until it has been removed.
+     */
+    bool is_preview;
+};
+
+/*
+ * Decides which blobs are garbage at time `now_ns` on the storage's clock, and updates the blob and
+ * manifest counts in `report`.
+ */
+void gc_plan_find_garbage(const struct gc_blob_graph *graph, const struct settings_gc *settings,
+                          int64_t now_ns, struct gc_report *report);
+
+/*
+ * Returns the blob that the registry serves for this digest: the target of an alias, otherwise
+ * `blob` itself.
+ */
+struct gc_blob *gc_plan_resolve_digest_alias(struct gc_blob *blob);
+
+/*
+ * Returns a list, linked by `next_reachable`, of `root` and all blobs that it references directly
+ * or indirectly. OCI `subject` references are not followed. The list is valid until the next call.
+ */
+struct gc_blob *gc_plan_list_reachable_blobs(struct gc_blob *root, bool follow_signatures);
+
+/*
+ * Returns true if the data of the tag's manifest is missing, and was already missing before this gc
+ * run.
+ */
+bool gc_plan_is_dangling_tag(const struct gc_tag *tag);
+
+/* Returns true if the tag has expired, and no client has pushed or deleted it since. */
+bool gc_plan_is_expired_tag(const struct gc_tag *tag);
+
+/* Returns true if the tag is dangling or expired. */
+bool gc_plan_is_removable_tag(const struct gc_tag *tag);
+
+/*
+ * Selects what to delete while the registries are next paused: up to `count` garbage manifests and
+ * up to `count` removable tags. Garbage manifests that reference or sign each other are selected
+ * together. The limit keeps the pause short, because each selected manifest costs one request to
+ * check that it was not tagged again.
+ */
+void gc_plan_select_deletions(const struct gc_blob_graph *graph, uint64_t count);
+
+/*
+ * Returns true if the blob can be deleted now. A blob is deleted only after everything that
+ * references it, so the sweep can safely stop at any point.
+ */
+bool gc_plan_may_delete_blob(const struct gc_blob *blob);
+
+void gc_plan_record_blob_deleted(struct gc_blob *blob, struct gc_blob_totals *deleted);
+void gc_plan_record_tag_removed(struct gc_tag *tag);
+
+#endif

@@ -1,0 +1,335 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/gc/repair.h"
+
+#include <errno.h>
+
+#include "supervisord/tools/gc/checksum.h"
+#include "supervisord/tools/gc/mark.h"
+#include "supervisord/tools/gc/problem.h"
+#include "supervisord/tools/gc/redis.h"
+#include "supervisord/tools/gc/store/intent.h"
+#include "supervisord/tools/gc/sweep.h"
+
+#define BATCH_MAX                   8
+#define PAUSES_WITHOUT_PROGRESS_MAX 3
+
+struct blob_batch {
+    struct gc_blob *blobs[BATCH_MAX];
+    size_t count;
+};
+
+static bool is_corrupt(const struct gc_blob *blob)
+{
+    return blob->has_stored_data && blob->checksum_state == GC_CHECKSUM_WRONG;
+}
+
+/* Fills the batch with blobs that need repair, and advances `*cursor` past them. */
+static bool fill_batch(struct gc_blob **cursor, struct blob_batch *batch)
+{
+    for (batch->count = 0; *cursor && batch->count < BATCH_MAX; *cursor = (*cursor)->next)
+        if ((*cursor)->needs_repair)
+            batch->blobs[batch->count++] = *cursor;
+    return batch->count > 0;
+}
+
+/* Reads the corrupt blobs of up to `size_max` bytes again. A different result is a read error. */
+static int read_corrupt_blobs_again(struct gc_run *gc_run, const struct blob_batch *batch,
+                                    uint64_t size_max)
+{
+    uint64_t previous_checksums[BATCH_MAX];
+
+    for (size_t i = 0; i < batch->count; i++) {
+        previous_checksums[i] = batch->blobs[i]->checksum_prefix;
+        if (is_corrupt(batch->blobs[i]) && batch->blobs[i]->size_bytes <= size_max)
+            batch->blobs[i]->checksum_state = GC_CHECKSUM_REQUESTED;
+    }
+    const int r = gc_checksum_read_blobs(gc_run);
+    for (size_t i = 0; i < batch->count; i++)
+        if (is_corrupt(batch->blobs[i]) &&
+            batch->blobs[i]->checksum_prefix != previous_checksums[i])
+            batch->blobs[i]->checksum_state = GC_CHECKSUM_UNREADABLE;
+    return r;
+}
+
+/* Lists the blobs again. Data that was replaced, such as from a backup, is no longer known as corrupt. */
+static int relist_blobs(struct gc_run *gc_run, const struct blob_batch *batch)
+{
+    int64_t previous_times_ns[BATCH_MAX] = {0}, previous_change_times_ns[BATCH_MAX] = {0};
+    uint64_t previous_sizes[BATCH_MAX] = {0};
+    int r = 0;
+
+    for (size_t i = 0; i < batch->count && r == 0; i++) {
+        previous_times_ns[i] = batch->blobs[i]->data_written_ns;
+        previous_change_times_ns[i] = batch->blobs[i]->data_changed_ns;
+        previous_sizes[i] = batch->blobs[i]->size_bytes;
+        r = gc_mark_queue_blob_listing(&gc_run->mark, batch->blobs[i]);
+    }
+    if (r == 0)
+        r = gc_mark_run_listings(&gc_run->mark);
+    for (size_t i = 0; i < batch->count && r == 0; i++)
+        if (batch->blobs[i]->data_written_ns != previous_times_ns[i] ||
+            batch->blobs[i]->data_changed_ns != previous_change_times_ns[i] ||
+            batch->blobs[i]->size_bytes != previous_sizes[i])
+            batch->blobs[i]->checksum_state = GC_CHECKSUM_UNKNOWN;
+    return r;
+}
+
+static int read_damaged_links_again(struct gc_run *gc_run, const struct blob_batch *batch)
+{
+    int r = 0;
+
+    for (size_t i = 0; i < batch->count; i++)
+        for (struct gc_link_file *link = batch->blobs[i]->links; link && r == 0; link = link->next)
+            r = link->is_damaged ? gc_checksum_queue_link(gc_run->store, link) : 0;
+    return r < 0 ? r : gc_checksum_read_links(gc_run->store);
+}
+
+static int announce_blob(struct gc_run *gc_run, const struct gc_blob *blob)
+{
+    int r = 0;
+
+    for (const struct gc_link_file *link = blob->links; link && r == 0; link = link->next)
+        r = link->is_damaged
+                ? gc_pause_send_removal(gc_run, link->key, blob,
+                                        "only the damaged link file is removed, not the blob")
+                : 0;
+    if (r < 0 || !is_corrupt(blob))
+        return r;
+    gc_run->report->deleted.blobs++;
+    gc_run->report->deleted.bytes += blob->size_bytes;
+    return gc_pause_send_removal(gc_run, "", blob, "the blob's data does not match its digest");
+}
+
+/* The intact links of a corrupt blob stay, so that one push heals all repositories that use it. */
+static int queue_deletions(struct gc_run *gc_run, const struct gc_blob *blob)
+{
+    int r = announce_blob(gc_run, blob);
+
+    for (const struct gc_link_file *link = blob->links; link && r == 0; link = link->next)
+        r = link->is_damaged
+                ? gc_store_enqueue(gc_run->store, GC_STORE_DELETE, NULL, "%s", link->key)
+                : 0;
+    return r < 0 || !is_corrupt(blob)
+               ? r
+               : gc_store_enqueue_blob_request(gc_run->store, GC_STORE_DELETE, NULL, blob->digest);
+}
+
+static void record_repair(struct gc_run *gc_run, struct gc_blob *blob)
+{
+    for (struct gc_link_file *link = blob->links; link; link = link->next) {
+        if (link->is_damaged)
+            link->fingerprint = 0;
+        link->is_damaged = false;
+    }
+    if (is_corrupt(blob)) {
+        blob->has_stored_data = false;
+        blob->checksum_state = GC_CHECKSUM_UNKNOWN;
+        blob->content_state = GC_CONTENT_MISSING;
+    }
+    blob->needs_repair = false;
+    gc_run->deletion_count++;
+}
+
+static int repair_blobs(struct gc_run *gc_run, const struct blob_batch *batch)
+{
+    int r = relist_blobs(gc_run, batch);
+
+    if (r == 0)
+        r = read_corrupt_blobs_again(gc_run, batch, GC_STORE_CHUNK_BYTES);
+    if (r == 0)
+        r = read_damaged_links_again(gc_run, batch);
+    if (r < 0 || gc_pause_is_over(gc_run))
+        return r;
+    r = gc_redis_evict_blobs(&gc_run->config->redis, gc_run->job, batch->blobs, batch->count,
+                             gc_run->err);
+    if (r == 0)
+        r = gc_pause_confirm(gc_run);
+    for (size_t i = 0; i < batch->count && r == 0; i++)
+        r = queue_deletions(gc_run, batch->blobs[i]);
+    if (r == 0)
+        r = gc_intent_run_deletions(gc_run->store);
+    for (size_t i = 0; i < batch->count && r == 0; i++)
+        record_repair(gc_run, batch->blobs[i]);
+    return r;
+}
+
+static bool is_dangling(const struct gc_tag *tag)
+{
+    return tag->current_link.fingerprint != 0 && gc_plan_is_dangling_tag(tag);
+}
+
+/* Returns true if the tag is dangling, or will be once its corrupt manifest is deleted. */
+static bool is_lost(const struct gc_tag *tag)
+{
+    return tag->target &&
+           (is_dangling(tag) || is_corrupt(gc_plan_resolve_digest_alias(tag->target)));
+}
+
+static int handle_manifest_lookup(void *owner, const struct gc_store_request *request,
+                                  const char *bytes, size_t length)
+{
+    struct gc_blob *manifest = request->context;
+
+    (void)owner;
+    (void)length;
+    if (bytes)
+        manifest->content_state = GC_CONTENT_UNREAD;
+    return 0;
+}
+
+/* Lists the tags of a list linked by `next_in_batch` again, and looks for their manifests. */
+static int recheck_tags(struct gc_run *gc_run, const struct gc_tag *tags)
+{
+    int r = 0;
+
+    for (const struct gc_tag *tag = tags; tag && r == 0; tag = tag->next_in_batch) {
+        struct gc_blob *manifest = gc_plan_resolve_digest_alias(tag->target);
+
+        r = gc_store_enqueue_blob_request(gc_run->store, GC_STORE_READ_FIRST_BYTES, manifest,
+                                          manifest->digest);
+    }
+    if (r == 0)
+        r = gc_store_run_requests(gc_run->store,
+                                  &(struct gc_store_handlers){.on_read = handle_manifest_lookup});
+    for (const struct gc_tag *tag = tags; tag && r == 0; tag = tag->next_in_batch)
+        r = gc_mark_queue_tag_listing(&gc_run->mark, tag);
+    return r < 0 ? r : gc_mark_run_listings(&gc_run->mark);
+}
+
+/* Removes one batch of dangling tags, and advances `*cursor` past them. */
+static int remove_dangling_tags(struct gc_run *gc_run, struct gc_tag **cursor)
+{
+    struct gc_tag *tags = NULL;
+
+    for (size_t count = 0; *cursor && count < BATCH_MAX; *cursor = (*cursor)->next) {
+        if (!is_dangling(*cursor))
+            continue;
+        (*cursor)->next_in_batch = tags;
+        tags = *cursor;
+        count++;
+    }
+    const int r = recheck_tags(gc_run, tags);
+    for (struct gc_tag **slot = &tags; *slot;) {
+        if (is_dangling(*slot))
+            slot = &(*slot)->next_in_batch;
+        else
+            *slot = (*slot)->next_in_batch;
+    }
+    return r < 0 || !tags ? r : gc_sweep_remove_tags(gc_run, tags);
+}
+
+static int repair_during_pause(struct gc_run *gc_run)
+{
+    struct gc_blob *blobs = gc_run->mark.graph.blobs;
+    struct gc_tag *tags = gc_run->mark.graph.tags;
+    struct blob_batch batch;
+    int r = 0;
+
+    gc_run->mark.scan_number++;
+    while (r == 0 && !gc_pause_is_over(gc_run) && fill_batch(&blobs, &batch))
+        r = repair_blobs(gc_run, &batch);
+    while (r == 0 && !gc_pause_is_over(gc_run) && tags)
+        r = remove_dangling_tags(gc_run, &tags);
+    return r;
+}
+
+static bool has_work_left(const struct gc_run *gc_run)
+{
+    for (const struct gc_blob *blob = gc_run->mark.graph.blobs; blob; blob = blob->next)
+        if (blob->needs_repair)
+            return true;
+    for (const struct gc_tag *tag = gc_run->mark.graph.tags; tag; tag = tag->next)
+        if (is_dangling(tag))
+            return true;
+    return false;
+}
+
+/* Damage to most of the storage suggests an unfinished restore or a fault on the read path. */
+static int check_extent_of_damage(struct gc_run *gc_run)
+{
+    unsigned long long tag_count = 0, lost_tag_count = 0, blob_count = 0, corrupt_count = 0;
+
+    for (const struct gc_tag *tag = gc_run->mark.graph.tags; tag; tag = tag->next) {
+        tag_count += tag->target != NULL;
+        lost_tag_count += is_lost(tag);
+    }
+    for (const struct gc_blob *blob = gc_run->mark.graph.blobs; blob; blob = blob->next) {
+        blob_count += blob->has_stored_data;
+        corrupt_count += is_corrupt(blob);
+    }
+    if (gc_run->job->is_confirmed || gc_run->job->dry_run ||
+        (2 * lost_tag_count <= tag_count && 2 * corrupt_count <= blob_count))
+        return 0;
+    return err_set(
+        gc_run->err, EPERM,
+        "the repair would remove %llu of %llu tags and %llu of %llu blobs; check that the storage is complete, then add --confirm",
+        lost_tag_count, tag_count, corrupt_count, blob_count);
+}
+
+static int plan_repair(struct gc_run *gc_run)
+{
+    struct blob_batch batch;
+    int r = gc_problem_report_hidden_content(&gc_run->mark, NULL, NULL);
+
+    if (r > 0)
+        return err_set(gc_run->err, EPROTO, "part of the storage cannot be listed");
+    for (struct gc_blob *blob = gc_run->mark.graph.blobs; blob; blob = blob->next) {
+        blob->needs_repair |= is_corrupt(blob);
+        for (const struct gc_link_file *link = blob->links; link; link = link->next)
+            blob->needs_repair |= link->is_damaged;
+    }
+    if (r == 0)
+        r = check_extent_of_damage(gc_run);
+    for (struct gc_blob *cursor = gc_run->mark.graph.blobs; r == 0 && fill_batch(&cursor, &batch);)
+        r = read_corrupt_blobs_again(gc_run, &batch, UINT64_MAX);
+    return r;
+}
+
+/* Reads the manifests that were restored during the repair, so that the report is current. */
+static int read_restored_manifests(struct gc_run *gc_run)
+{
+    for (struct gc_blob *blob = gc_run->mark.graph.blobs; blob; blob = blob->next)
+        if (blob->content_state == GC_CONTENT_DIGEST_MISMATCH && !is_corrupt(blob))
+            blob->content_state = GC_CONTENT_UNREAD;
+    return gc_mark_read_manifests(&gc_run->mark);
+}
+
+static int announce_repair(struct gc_run *gc_run)
+{
+    int r = 0;
+
+    for (const struct gc_blob *blob = gc_run->mark.graph.blobs; blob && r == 0; blob = blob->next)
+        r = announce_blob(gc_run, blob);
+    for (const struct gc_tag *tag = gc_run->mark.graph.tags; tag && r == 0; tag = tag->next)
+        r = is_lost(tag) ? gc_sweep_announce_tag(gc_run, tag) : 0;
+    return r;
+}
+
+int gc_repair_run(struct gc_run *gc_run)
+{
+    int pauses_without_progress = 0, r = plan_repair(gc_run);
+
+    if (r == 0 && gc_run->job->dry_run)
+        return announce_repair(gc_run);
+    while (r == 0 && has_work_left(gc_run)) {
+        const uint64_t deletions_before = gc_run->deletion_count;
+
+        gc_run->report->phase = GC_PHASE_SWEEPING;
+        r = gc_pause_begin(gc_run);
+        if (r == 0)
+            r = gc_run->store->driver->check_listing_consistency(gc_run->store);
+        if (r == 0)
+            r = gc_pause_extend(gc_run, gc_run->pause_end_at);
+        if (r == 0 && repair_during_pause(gc_run) < 0)
+            r = -EIO;
+        r = gc_pause_end(gc_run, r);
+        if (r == 0 && gc_run->deletion_count == deletions_before && has_work_left(gc_run))
+            r = gc_pause_fail_timeout(gc_run);
+        pauses_without_progress = r == -EAGAIN ? pauses_without_progress + 1 : 0;
+        if (r == -EAGAIN && pauses_without_progress < PAUSES_WITHOUT_PROGRESS_MAX)
+            r = 0;
+        if (r == 0 && has_work_left(gc_run))
+            r = gc_pause_wait_for_next(gc_run);
+    }
+    return r < 0 ? r : read_restored_manifests(gc_run);
+}

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * repair - removes what keeps a new push from healing an image: corrupt blobs, damaged links, dangling
+ * tags, and the registries' cache entries for blobs that are gone.
+ *
+ * A blob is deleted only if two complete reads gave the same wrong checksum, and a listing during the
+ * pause shows it unchanged. Links, tags and small blobs are read once more during the pause.
+ */
+#ifndef SUPERVISORD_GC_REPAIR_H
+#define SUPERVISORD_GC_REPAIR_H
+
+#include "supervisord/tools/gc/pause.h"
+
+/* Call after gc_verify_find_damage(), with the lock unless this is a dry run. Returns 0, or a negative errno with a message. */
+int gc_repair_run(struct gc_run *gc_run);
+
+#endif

@@ -1,0 +1,368 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/gc/store/directory.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "base/file.h"
+#include "base/wall_clock.h"
+
+#define TEMPORARY_FILE_PATH "regha/gc-new"
+
+struct directory_store {
+    struct gc_store store; /* Must be first: the driver casts struct gc_store to this struct. */
+    int lock_fd;
+    char chunk[GC_STORE_CHUNK_BYTES];
+};
+
+static int64_t get_timestamp_ns(struct timespec timestamp)
+{
+    const int64_t seconds = timestamp.tv_sec;
+
+    /* A file with an invalid timestamp never counts as old enough to delete. */
+    if (seconds < 0 || seconds >= INT64_MAX / NS_PER_S)
+        return INT64_MAX;
+    return seconds * NS_PER_S + timestamp.tv_nsec;
+}
+
+/*
+ * Opens each directory on the path in turn, because only open() makes an NFS client refresh its
+ * cached entries (nfs(5), close-to-open). Returns the last directory's descriptor, or a negative
+ * errno.
+ */
+static int open_dir_uncached(const char *key)
+{
+    char path[GC_KEY_BYTES + 2], *rest = path;
+    int fd = AT_FDCWD;
+
+    snprintf(path, sizeof(path), "./%s", key);
+    for (const char *name = strsep(&rest, "/"); rest; name = strsep(&rest, "/")) {
+        CLEANUP(cleanup_close)
+        int parent_fd = fd;
+
+        fd = openat(parent_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+        if (fd < 0)
+            return -errno;
+    }
+    return fd;
+}
+
+static int handle_directory_entry(struct gc_store *store, const struct gc_store_request *request,
+                                  const struct gc_store_handlers *handlers, int fd,
+                                  const char *name)
+{
+    char key[GC_KEY_BYTES];
+    struct stat file_stat;
+
+    if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0)
+        return 0;
+    if (fstatat(fd, name, &file_stat, AT_SYMLINK_NOFOLLOW) < 0)
+        return errno == ENOENT
+                   ? 0
+                   : err_set_from_errno(store->err, "%.160s cannot be listed", request->key);
+    const bool is_directory = S_ISDIR(file_stat.st_mode);
+    if (snprintf(key, sizeof(key), "%s%s%s", request->key, name, is_directory ? "/" : "") >=
+        GC_KEY_BYTES)
+        return err_set(store->err, ENAMETOOLONG, "a path is too long: %.160s", key);
+    if (is_directory && request->verb == GC_STORE_LIST_RECURSIVE) {
+        const int r = gc_store_enqueue(store, GC_STORE_LIST_RECURSIVE, request->context, "%s", key);
+
+        if (r < 0 || name[0] != '_')
+            return r;
+    }
+    struct gc_store_listing_entry entry = {.key = key,
+                                           .size_bytes = (uint64_t)file_stat.st_size,
+                                           .written_ns = get_timestamp_ns(file_stat.st_mtim),
+                                           .changed_ns = get_timestamp_ns(file_stat.st_ctim),
+                                           .is_directory = is_directory,
+                                           .is_special_file =
+                                               !is_directory && !S_ISREG(file_stat.st_mode)};
+    snprintf(entry.etag, sizeof(entry.etag), "%llu", (unsigned long long)file_stat.st_ino);
+    return handlers->on_entry(handlers->owner, request, &entry);
+}
+
+static int list_directory(struct gc_store *store, const struct gc_store_request *request,
+                          const struct gc_store_handlers *handlers)
+{
+    const int fd = open_dir_uncached(request->key);
+    DIR *dir = fd < 0 ? NULL : fdopendir(fd);
+    int r = 0;
+
+    if (!dir) {
+        const int error_code = fd < 0 ? -fd : errno;
+
+        cleanup_close(&fd);
+        return error_code == ENOENT ? 0
+                                    : err_set(store->err, error_code, "%.160s cannot be listed: %s",
+                                              request->key, strerror(error_code));
+    }
+    while (r == 0) {
+        errno = 0;
+        const struct dirent *name = readdir(dir);
+        if (!name && errno == 0)
+            break;
+        r = name ? handle_directory_entry(store, request, handlers, fd, name->d_name)
+                 : err_set_from_errno(store->err, "%.160s cannot be listed", request->key);
+    }
+    closedir(dir);
+    return r;
+}
+
+static int read_file(struct gc_store *store, const struct gc_store_request *request,
+                     const struct gc_store_handlers *handlers)
+{
+    const int parent_fd = open_dir_uncached(request->key);
+    struct file file;
+    struct err read_err;
+    int r = file_read(request->key, GC_STORE_OBJECT_BYTES_MAX, &file, &read_err);
+
+    cleanup_close(&parent_fd);
+    if (r == -ENOENT)
+        return handlers->on_read(handlers->owner, request, NULL, 0);
+    if (r < 0)
+        return gc_store_handle_read_error(
+            store, handlers, request,
+            err_set(store->err, -r, "%.160s %.80s", request->key, read_err.text));
+    r = handlers->on_read(handlers->owner, request, file.bytes, file.length_bytes);
+    file_free(&file);
+    return r;
+}
+
+static int read_part_of_file(struct gc_store *store, const struct gc_store_request *request,
+                             const struct gc_store_handlers *handlers)
+{
+    const int parent_fd = open_dir_uncached(request->key);
+    char *bytes = ((struct directory_store *)store)->chunk;
+    const size_t size_bytes =
+        request->verb == GC_STORE_READ_CHUNK ? GC_STORE_CHUNK_BYTES : GC_STORE_PARTIAL_READ_BYTES;
+
+    cleanup_close(&parent_fd);
+    CLEANUP(cleanup_close)
+    int fd = open(request->key, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0 && errno == ENOENT)
+        return handlers->on_read(handlers->owner, request, NULL, 0);
+    const ssize_t length = fd < 0 ? -1 : pread(fd, bytes, size_bytes, (off_t)request->offset);
+    if (length < 0)
+        return gc_store_handle_read_error(
+            store, handlers, request,
+            err_set_from_errno(store->err, "%.160s cannot be read", request->key));
+    return handlers->on_read(handlers->owner, request, bytes, (size_t)length);
+}
+
+static int read_storage_clock(struct gc_store *store, int64_t *ret_ns)
+{
+    const struct directory_store *directory_store = (struct directory_store *)store;
+    struct stat lock_stat;
+
+    /*
+     * Normally the time is read from the lock file's mtime. A dry run takes no lock, so it uses the
+     * local clock.
+     */
+    if (directory_store->lock_fd < 0) {
+        *ret_ns = wall_clock_ns();
+        return 0;
+    }
+    if (futimens(directory_store->lock_fd, NULL) < 0 ||
+        fstat(directory_store->lock_fd, &lock_stat) < 0)
+        return err_set_from_errno(store->err,
+                                  "cannot read the current time from the registry's file system");
+    *ret_ns = get_timestamp_ns(lock_stat.st_mtim);
+    gc_store_record_storage_time(store, *ret_ns);
+    return 0;
+}
+
+/*
+ * Removes the directory of a deleted file if it is empty. For a tag, also removes the empty parents
+ * up to the tag's directory, because the registry lists even an empty directory as a tag.
+ */
+static void remove_empty_directories(char *key)
+{
+    const size_t tag_offset = gc_key_parse(key).tag_offset;
+
+    for (char *slash = strrchr(key, '/'); slash && slash > key + tag_offset;
+         slash = strrchr(key, '/')) {
+        *slash = '\0';
+        if (rmdir(key) < 0 || tag_offset == 0)
+            return;
+    }
+}
+
+static int remove_if_empty_directory(const char *path, const struct stat *file_stat, int type,
+                                     struct FTW *position)
+{
+    (void)file_stat;
+    (void)position;
+    if (type == FTW_DP)
+        (void)rmdir(path);
+    return 0;
+}
+
+/* Errors are ignored: rmdir() cannot lose data, and a leftover empty directory is harmless. */
+static void prune(const char *directory, bool include_parents)
+{
+    char path[GC_KEY_BYTES];
+
+    snprintf(path, sizeof(path), "%.*s", (int)strlen(directory) - 1, directory);
+    (void)nftw(path, remove_if_empty_directory, 8, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
+    for (char *slash = strrchr(path, '/'); include_parents && slash != strchr(path, '/');
+         slash = strrchr(path, '/')) {
+        *slash = '\0';
+        if (rmdir(path) < 0)
+            return;
+    }
+}
+
+static int delete_file(struct gc_store *store, char *key)
+{
+    int64_t unused_ns;
+    /*
+     * Read the storage's clock before checking the time limit. Unlike an S3 response, a file
+     * operation does not report the time.
+     */
+    int r = read_storage_clock(store, &unused_ns);
+
+    if (r == 0)
+        r = gc_store_check_storage_deadline(store);
+    if (r < 0)
+        return r;
+    if (unlink(key) < 0 && errno != ENOENT) {
+        /*
+         * These errors can mean that a soft NFS mount timed out, in which case the server may still
+         * delete the file.
+         */
+        store->unanswered_delete_count += errno == EIO || errno == ETIMEDOUT;
+        return err_set_from_errno(store->err, "%.160s cannot be deleted", key);
+    }
+    remove_empty_directories(key);
+    return 0;
+}
+
+static int run_requests(struct gc_store *store, const struct gc_store_handlers *handlers)
+{
+    int r = 0;
+
+    while (r == 0 && store->queue && (r = gc_store_begin_request(store)) == 0) {
+        struct gc_store_request *request = gc_store_dequeue(store);
+
+        if (request->verb == GC_STORE_DELETE)
+            r = delete_file(store, request->key);
+        else if (request->verb == GC_STORE_READ)
+            r = read_file(store, request, handlers);
+        else if (request->verb == GC_STORE_READ_FIRST_BYTES || request->verb == GC_STORE_READ_CHUNK)
+            r = read_part_of_file(store, request, handlers);
+        else
+            r = list_directory(store, request, handlers);
+        free(request);
+    }
+    return r;
+}
+
+static int write_file(struct gc_store *store, const char *key, const char *content)
+{
+    const struct file_replace_params target = {.path = key,
+                                               .temporary_path = TEMPORARY_FILE_PATH,
+                                               .mode = 0644,
+                                               .flags = FILE_REPLACE_FSYNC_FILE};
+    const int r = file_replace(AT_FDCWD, &target, content, strlen(content));
+
+    return r < 0 ? err_set(store->err, -r, "%s cannot be written: %s", key, strerror(-r)) : 0;
+}
+
+static int try_lock_file(int fd)
+{
+    struct flock whole_file_lock = {.l_type = F_WRLCK};
+
+    if (fcntl(fd, F_OFD_SETLK, &whole_file_lock) == 0)
+        return 0;
+    return errno == EAGAIN || errno == EACCES ? -EBUSY : -ENOLCK;
+}
+
+/*
+ * Touches the lock file and verifies that this process still holds the lock. The file's mtime
+ * serves as the storage's clock. The file stays empty, so that it needs no space on a full disk.
+ */
+static int renew_lock(struct gc_store *store)
+{
+    const struct directory_store *directory_store = (struct directory_store *)store;
+    struct stat locked_file_stat, lock_path_stat;
+
+    if (futimens(directory_store->lock_fd, NULL) < 0 ||
+        fstat(directory_store->lock_fd, &locked_file_stat) < 0 ||
+        stat(GC_STORE_LOCK_KEY, &lock_path_stat) < 0)
+        return err_set_from_errno(store->err, "cannot renew the gc lock");
+    if (locked_file_stat.st_ino != lock_path_stat.st_ino ||
+        try_lock_file(directory_store->lock_fd) < 0)
+        return err_set(store->err, EBUSY, "another garbage collector has taken the lock");
+    gc_store_record_storage_time(store, get_timestamp_ns(locked_file_stat.st_mtim));
+    return 0;
+}
+
+static int acquire_lock(struct gc_store *store, const char *holder, int64_t lifetime_ns)
+{
+    struct directory_store *directory_store = (struct directory_store *)store;
+
+    (void)holder;
+    (void)lifetime_ns;
+    if (mkdir("regha", 0755) == 0 || errno == EEXIST)
+        directory_store->lock_fd =
+            open(GC_STORE_LOCK_KEY, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0644);
+    if (directory_store->lock_fd < 0 && errno == EROFS)
+        return err_set(
+            store->err, EROFS,
+            "the registry's directory is read-only for the collector; under systemd add it to ReadWritePaths= of regha-launcher.service, see regha-gc(8)");
+    if (directory_store->lock_fd < 0)
+        return err_set_from_errno(store->err, GC_STORE_LOCK_KEY " cannot be written");
+    CLEANUP(cleanup_close)
+    int second_lock_fd = open(GC_STORE_LOCK_KEY, O_RDWR | O_CLOEXEC);
+    const int r = try_lock_file(directory_store->lock_fd);
+    if (r == -EBUSY)
+        return err_set(store->err, EBUSY, "another garbage collector has the lock on the storage");
+    if (r < 0 || try_lock_file(second_lock_fd) != -EBUSY)
+        return err_set(store->err, ENOLCK,
+                       "the file system of the registry's directory does not support file locks");
+    return renew_lock(store);
+}
+
+/*
+ * Implements the driver's detect_properties() and check_listing_consistency() as no-ops. A file
+ * system has no properties to detect, and its listings are always up to date.
+ */
+static int skip_s3_only_step(struct gc_store *store)
+{
+    (void)store;
+    return 0;
+}
+
+static void close_directory(struct gc_store *store)
+{
+    struct directory_store *directory_store = (struct directory_store *)store;
+
+    cleanup_close(&directory_store->lock_fd);
+    free(directory_store);
+}
+
+int gc_directory_open(const char *root, struct gc_store **ret_store, struct err *err)
+{
+    static const struct gc_store_driver driver = {
+        skip_s3_only_step, run_requests,       write_file,      NULL, acquire_lock, renew_lock,
+        skip_s3_only_step, read_storage_clock, close_directory, prune};
+
+    if (chdir(root) < 0 || chdir("docker/registry/v2") < 0)
+        return err_set_from_errno(err, "cannot open the directory %.160s/docker/registry/v2", root);
+    struct directory_store *directory_store = calloc(1, sizeof(*directory_store));
+    if (!directory_store)
+        return err_set(err, ENOMEM, "out of memory");
+    directory_store->store = (struct gc_store){.driver = &driver,
+                                               .err = err,
+                                               .deadline = MONOTIME_NEVER,
+                                               .kind = store_kind_get(STORE_KIND_DIRECTORY)};
+    directory_store->lock_fd = -1;
+    *ret_store = &directory_store->store;
+    return 0;
+}

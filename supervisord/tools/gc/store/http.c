@@ -1,0 +1,278 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/gc/store/http.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/socket.h>
+
+#include "base/macro.h"
+
+#define REQUEST_TIMEOUT_NS (30 * NS_PER_S)
+/* Longest validity of a presigned request that AWS Signature Version 4 allows. */
+#define PRESIGNED_EXPIRY_MAX_S 604800
+
+/*
+ * Makes the request a presigned one that expires at `store->storage_deadline_ns`. A proxy may
+ * deliver a DELETE minutes after we closed the connection, and the storage must then reject it.
+ */
+static void set_presigned_expiry(struct s3_request *request, const struct gc_store *store)
+{
+    const int64_t remaining_s = (store->storage_deadline_ns - store->storage_time_ns) / NS_PER_S;
+
+    request->signing_time_s = store->storage_time_ns / NS_PER_S;
+    request->presigned_lifetime_s =
+        (unsigned)(remaining_s < 1 ? 1 : MIN(remaining_s, PRESIGNED_EXPIRY_MAX_S));
+}
+
+static const char *null_if_empty(const char *string)
+{
+    return string[0] != '\0' ? string : NULL;
+}
+
+static void set_listing_query(struct s3_request *s3_request, const struct gc_http_request *request,
+                              const char *prefix)
+{
+    const struct gc_page_cursor *cursor = request->cursor;
+    const char *token = cursor ? null_if_empty(cursor->token) : NULL;
+
+    s3_request->query[1] = (struct s3_parameter){"prefix", prefix};
+    s3_request->query[2] =
+        (struct s3_parameter){"delimiter", request->is_non_recursive ? "/" : NULL};
+    if (request->listing_kind == GC_HTTP_LIST_OBJECTS) {
+        s3_request->query[3] = (struct s3_parameter){"list-type", "2"};
+        s3_request->query[4] = (struct s3_parameter){"continuation-token", token};
+        return;
+    }
+    s3_request->query[3] = (struct s3_parameter){"versions", ""};
+    s3_request->query[4] = (struct s3_parameter){"key-marker", token};
+    s3_request->query[5] = (struct s3_parameter){"version-id-marker",
+                                                 token ? null_if_empty(cursor->version_id) : NULL};
+}
+
+static int set_request_options(struct gc_http_client *http, const struct gc_http_request *request)
+{
+    const struct gc_store *store = http->store;
+    char key[2 * GC_KEY_BYTES];
+    struct s3_request s3 = {.method = request->method ? request->method : "GET",
+                            .query = {request->query_parameter},
+                            .body = request->body,
+                            .extra_header = request->extra_header};
+
+    if ((size_t)snprintf(key, sizeof(key), "%s%s", store->prefix,
+                         request->key ? request->key : "") >= sizeof(key))
+        return err_set(store->err, ENAMETOOLONG, "an object key is too long");
+    if (request->listing_kind != GC_HTTP_NO_LISTING)
+        set_listing_query(&s3, request, key);
+    else if (request->key)
+        s3.object_key = key;
+    if (request->expires_at_storage_deadline && store->storage_deadline_ns != 0 &&
+        s3_uses_proxy(http->config))
+        set_presigned_expiry(&s3, store);
+    const int r = s3_prepare_request(http->curl, http->config, &s3, &http->headers, store->err);
+    if (request->is_unsigned)
+        curl_easy_setopt(http->curl, CURLOPT_HTTPHEADER, NULL);
+    if (strcmp(s3.method, "HEAD") == 0)
+        curl_easy_setopt(http->curl, CURLOPT_NOBODY, 1L);
+    return r;
+}
+
+static size_t receive_body(const char *bytes, size_t size, size_t count, void *owner)
+{
+    struct gc_http_response *response = owner;
+    const size_t total_bytes = response->body_bytes + size * count;
+    char *body =
+        total_bytes <= GC_STORE_OBJECT_BYTES_MAX ? realloc(response->body, total_bytes + 1) : NULL;
+
+    if (!body)
+        return 0;
+    memcpy(body + response->body_bytes, bytes, size * count);
+    body[total_bytes] = '\0';
+    response->body = body;
+    response->body_bytes = total_bytes;
+    return size * count;
+}
+
+static size_t receive_header(const char *bytes, size_t size, size_t count, void *owner)
+{
+    struct gc_http_response *response = owner;
+    char line[GC_STORE_HEADER_VALUE_BYTES] = "", *value = line;
+
+    if (size * count < sizeof(line))
+        memcpy(line, bytes, size * count);
+    line[strcspn(line, "\r\n")] = '\0';
+    const char *name = strsep(&value, ":");
+    if (!value)
+        return size * count;
+    value += strspn(value, " ");
+    if (strcasecmp(name, "ETag") == 0)
+        snprintf(response->etag, sizeof(response->etag), "%s", value);
+    else if (strcasecmp(name, "x-amz-version-id") == 0)
+        snprintf(response->version_id, sizeof(response->version_id), "%s", value);
+    else if (strcasecmp(name, "Server") == 0)
+        snprintf(response->server_header, sizeof(response->server_header), "%s", value);
+    else if (strcasecmp(name, "x-minio-error-code") == 0)
+        response->has_minio_error_header = true;
+    else if (strcasecmp(name, "x-amz-delete-marker") == 0)
+        response->is_delete_marker = strcmp(value, "true") == 0;
+    else if (strcasecmp(name, "Date") == 0)
+        response->date_header_s = curl_getdate(value, NULL);
+    else if (strcasecmp(name, "Last-Modified") == 0)
+        response->last_modified_s = curl_getdate(value, NULL);
+    return size * count;
+}
+
+/*
+ * Makes close() discard unsent data. Otherwise the kernel retransmits for minutes, and a DELETE
+ * could arrive when a network partition heals.
+ */
+static int enable_reset_on_close(void *owner, curl_socket_t socket, curlsocktype purpose)
+{
+    const struct linger no_linger = {.l_onoff = 1, .l_linger = 0};
+
+    (void)owner;
+    (void)purpose;
+    return setsockopt(socket, SOL_SOCKET, SO_LINGER, &no_linger, sizeof(no_linger)) < 0
+               ? CURL_SOCKOPT_ERROR
+               : CURL_SOCKOPT_OK;
+}
+
+static void set_transport_options(struct gc_http_client *http)
+{
+    const int64_t remaining_ns = monotime_since(monotime_now(), http->store->deadline);
+    const long timeout_ms = (long)(MIN(remaining_ns, REQUEST_TIMEOUT_NS) / NS_PER_MS);
+    CURL *curl = http->curl;
+
+    curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, MAX(timeout_ms, 1L));
+    curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
+    curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
+    /*
+     * Use HTTP/1.1, so that abandoning a request closes its connection. With HTTP/2 the connection
+     * would stay open and could still deliver the request.
+     */
+    curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+    curl_easy_setopt(curl, CURLOPT_SOCKOPTFUNCTION, enable_reset_on_close);
+    curl_easy_setopt(curl, CURLOPT_USERAGENT, "regha-gc/" REGHA_VERSION);
+    curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, receive_body);
+    curl_easy_setopt(curl, CURLOPT_WRITEDATA, &http->response);
+    curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, receive_header);
+    curl_easy_setopt(curl, CURLOPT_HEADERDATA, &http->response);
+}
+
+int gc_http_prepare(struct gc_http_client *http, const struct gc_http_request *request)
+{
+    free(http->response.body);
+    http->response = (struct gc_http_response){.body = calloc(1, 1)};
+    if (!http->response.body || (!http->curl && !(http->curl = curl_easy_init())))
+        return err_set(http->store->err, ENOMEM, "out of memory");
+    curl_easy_reset(http->curl);
+    set_transport_options(http);
+    return set_request_options(http, request);
+}
+
+void gc_http_finish(struct gc_http_client *http, CURLcode code)
+{
+    int64_t time_ns;
+
+    http->response.curl_result = code;
+    if (code == CURLE_OK)
+        curl_easy_getinfo(http->curl, CURLINFO_RESPONSE_CODE, &http->response.status);
+    if (!__builtin_mul_overflow(http->response.date_header_s, NS_PER_S, &time_ns))
+        gc_store_record_storage_time(http->store, time_ns);
+}
+
+int gc_http_perform(struct gc_http_client *http, const struct gc_http_request *request)
+{
+    for (int i = 0; i == 0 || (i < GC_HTTP_ATTEMPTS_MAX && gc_http_is_transient_error(http)); i++) {
+        gc_store_sleep_until(monotime_add(monotime_now(), i * GC_HTTP_RETRY_DELAY_NS));
+        const int r = gc_http_prepare(http, request);
+        if (r < 0)
+            return r;
+        http->store->request_count++;
+        gc_http_finish(http, curl_easy_perform(http->curl));
+    }
+    if (http->response.status != 0 && !gc_http_is_transient_error(http))
+        return 0;
+    return gc_http_set_error(http, request->key ? request->key : "the bucket",
+                             request->body ? "written" : "read");
+}
+
+/* Returns true if the storage's drives are full or a quota is reached. */
+static bool is_storage_full(const struct gc_http_response *response)
+{
+    return response->status == 507 ||
+           (response->status >= 400 && strstr(response->body, "QuotaExceeded</Code>"));
+}
+
+int gc_http_put(struct gc_http_client *http, const char *key, const char *content,
+                const char *condition)
+{
+    const struct gc_http_response *response = &http->response;
+    const int r = gc_http_perform(
+        http, &(struct gc_http_request){"PUT", key, .body = content, .extra_header = condition});
+
+    if (r < 0 || response->status == 200)
+        return r;
+    if (response->status == 412)
+        return err_set(http->store->err, EBUSY,
+                       "another garbage collector has taken the lock, or the storage failed while "
+                       "the lock was written");
+    if (is_storage_full(response))
+        return err_set(http->store->err, ENOSPC,
+                       "the storage is full and rejects even the small object %.40s (status %ld); "
+                       "free some space or raise the quota, and run gc again; see regha-gc(8)",
+                       key, response->status);
+    return gc_http_set_error(http, key, "written");
+}
+
+bool gc_http_try_delete(struct gc_http_client *http, const char *key, const char *version_id)
+{
+    const struct gc_http_request request = {"DELETE", key,
+                                            .query_parameter = {"versionId", version_id}};
+    const struct err saved_err = *http->store->err;
+    const int r = gc_http_perform(http, &request);
+
+    *http->store->err = saved_err;
+    return r == 0 && http->response.status / 100 == 2;
+}
+
+bool gc_http_is_not_found(const struct gc_http_client *http)
+{
+    return http->response.status == 404 && strstr(http->response.body, "<Code>NoSuchKey</Code>");
+}
+
+bool gc_http_is_transient_error(const struct gc_http_client *http)
+{
+    const struct gc_http_response *response = &http->response;
+
+    if (response->status == 0)
+        return response->curl_result != CURLE_OPERATION_TIMEDOUT;
+    return response->status == 409 || response->status == 429 ||
+           (response->status >= 500 && response->status != 501 && !is_storage_full(response));
+}
+
+int gc_http_set_error(const struct gc_http_client *http, const char *key, const char *action)
+{
+    const struct gc_http_response *response = &http->response;
+    const char *error_code_element = strstr(response->body, "<Code>");
+    char code[40] = "";
+
+    if (response->status == 0)
+        return err_set(
+            http->store->err, response->curl_result == CURLE_OPERATION_TIMEDOUT ? ETIME : EIO,
+            "%.160s cannot be %s: %s", key, action, curl_easy_strerror(response->curl_result));
+    /* Report only the S3 error code, because the error message may contain the access key. */
+    if (error_code_element)
+        (void)sscanf(error_code_element, "<Code>%39[A-Za-z]", code);
+    return err_set(http->store->err, EIO, "%.160s cannot be %s: status %ld%s%s", key, action,
+                   response->status, code[0] ? " " : "", code);
+}
+
+void gc_http_fini(struct gc_http_client *http)
+{
+    curl_easy_cleanup(http->curl);
+    curl_slist_free_all(http->headers);
+    free(http->response.body);
+}

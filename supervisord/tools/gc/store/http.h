@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * http - sends one S3 request of regha-gc and stores the response.
+ *
+ * Functions return 0, or a negative errno with a message in `store->err`.
+ */
+#ifndef SUPERVISORD_GC_STORE_HTTP_H
+#define SUPERVISORD_GC_STORE_HTTP_H
+
+#include "base/net/curl_options.h"
+#include "base/net/s3.h"
+#include "supervisord/tools/gc/store/page.h"
+
+#define GC_HTTP_ATTEMPTS_MAX 4
+/* Delay before a retry, multiplied by the number of attempts so far. */
+#define GC_HTTP_RETRY_DELAY_NS (20 * NS_PER_MS)
+
+/* An S3 response. Members for absent headers are "" or 0. */
+struct gc_http_response {
+    CURLcode curl_result;
+    long status; /* HTTP status code; 0 if no complete response was received. */
+    char *body;  /* NUL-terminated. */
+    size_t body_bytes;
+    char etag[GC_STORE_HEADER_VALUE_BYTES];
+    char version_id[GC_STORE_HEADER_VALUE_BYTES];
+    char server_header[GC_STORE_HEADER_VALUE_BYTES];
+    bool has_minio_error_header;
+    bool is_delete_marker;
+    int64_t date_header_s, last_modified_s;
+};
+
+/*
+ * An HTTP client that reuses its connection. To initialize it, zero it and set `store` and
+ * `config`.
+ */
+struct gc_http_client {
+    struct gc_store *store;
+    const struct s3_config *config;
+    CURL *curl;
+    struct curl_slist *headers;
+    struct gc_http_response response;
+};
+
+enum gc_http_listing_kind { GC_HTTP_NO_LISTING, GC_HTTP_LIST_OBJECTS, GC_HTTP_LIST_VERSIONS };
+
+struct gc_http_request {
+    const char *method; /* HTTP method; NULL means GET. */
+    /*
+     * Object key or listing prefix, relative to `store->prefix`. NULL addresses the bucket itself.
+     */
+    const char *key;
+    struct s3_parameter query_parameter;
+    enum gc_http_listing_kind listing_kind;
+    bool is_non_recursive;
+    const struct gc_page_cursor *cursor; /* Where a listing continues; NULL for the first page. */
+    const char *extra_header;
+    const char *body; /* Must stay valid until the response has arrived. */
+    /* The storage must reject this request if it arrives after `store->storage_deadline_ns`. */
+    bool expires_at_storage_deadline;
+    bool is_unsigned;
+};
+
+/*
+ * Prepares the libcurl handle for a request. The caller runs the transfer and then calls
+ * gc_http_finish().
+ */
+int gc_http_prepare(struct gc_http_client *http, const struct gc_http_request *request);
+void gc_http_finish(struct gc_http_client *http, CURLcode code);
+
+/*
+ * Sends a request and retries transient errors. Returns 0 if a final response arrived, even one
+ * with an error status.
+ */
+int gc_http_perform(struct gc_http_client *http, const struct gc_http_request *request);
+
+/*
+ * Writes an object. `condition` is a header such as If-Match, or NULL. Returns -EBUSY if the
+ * condition fails, or -ENOSPC if the storage is full.
+ */
+int gc_http_put(struct gc_http_client *http, const char *key, const char *content,
+                const char *condition);
+
+/*
+ * Deletes an object, or only one version if `version_id` is set. Meant for best-effort cleanup, so
+ * it does not change `store->err`.
+ */
+bool gc_http_try_delete(struct gc_http_client *http, const char *key, const char *version_id);
+
+/* True if the response is the S3 error NoSuchKey. */
+bool gc_http_is_not_found(const struct gc_http_client *http);
+/* True if the request failed in a way that is worth a retry. */
+bool gc_http_is_transient_error(const struct gc_http_client *http);
+
+/*
+ * Sets the error message "KEY cannot be ACTION: REASON" for a failed request, where `action` is a
+ * word such as "read". Returns a negative errno.
+ */
+int gc_http_set_error(const struct gc_http_client *http, const char *key, const char *action);
+
+void gc_http_fini(struct gc_http_client *http);
+
+#endif

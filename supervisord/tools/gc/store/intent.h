@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * intent - the record of the deletions that are in progress on a store whose failed writes persist.
+ *
+ * The record is one object. Its first line is the ID of the pause in 16 hex digits, and each further
+ * line is "LENGTH KEY". Each batch of deletions replaces the record, and an empty object means that
+ * no deletion is in progress. gc/recovery.h explains its purpose.
+ *
+ * Functions block, and return 0 or a negative errno with a message in `store->err`.
+ */
+#ifndef SUPERVISORD_GC_STORE_INTENT_H
+#define SUPERVISORD_GC_STORE_INTENT_H
+
+#include "supervisord/tools/gc/store/store.h"
+
+#define GC_INTENT_KEY "regha/gc-intent"
+
+/* Executes the queue, which has only deletions. Records them first unless `intent_pause_id` is 0. */
+int gc_intent_run_deletions(struct gc_store *store);
+
+/* Empties the record. Call only if the store has answered every deletion in it. */
+int gc_intent_clear(struct gc_store *store);
+
+/* Returns the record as a string that the caller frees, or NULL unless it belongs to this pause. */
+int gc_intent_read(struct gc_store *store, uint64_t pause_id, char **ret_record);
+
+/* Queues the deletions of a record. Fails if a line is not the key of a blob or in a repository. */
+int gc_intent_queue_deletions(struct gc_store *store, const char *record);
+
+#endif

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * lock - a lock in an S3 bucket that prevents two regha-gc processes from running at once.
+ *
+ * The lock is an object with one line, "SECONDS NONCE HOLDER", and is only replaced by conditional
+ * writes. It expires SECONDS after it was written, by the storage's clock. It is released by
+ * writing 0 seconds, because MinIO ignores the condition of a DELETE. Functions return 0, or a
+ * negative errno with a message in `store->err`.
+ */
+#ifndef SUPERVISORD_GC_STORE_LOCK_H
+#define SUPERVISORD_GC_STORE_LOCK_H
+
+#include "supervisord/tools/gc/store/http.h"
+
+#define GC_LOCK_OWNER_NAME_BYTES       128
+#define GC_LOCK_CONDITION_HEADER_BYTES (GC_STORE_HEADER_VALUE_BYTES + 16)
+
+/* To initialize the lock, zero it and set `http`. */
+struct gc_lock {
+    /* A separate connection, because the lock is renewed while other requests run. */
+    struct gc_http_client http;
+    char owner_name[GC_LOCK_OWNER_NAME_BYTES];
+    long lifetime_s;
+    /*
+     * If-Match header with the lock object's ETag, which makes the next write conditional; "" if
+     * the lock is not held.
+     */
+    char condition_header[GC_LOCK_CONDITION_HEADER_BYTES];
+    /* Version of the lock object that the next write replaces. */
+    char version_id[GC_STORE_HEADER_VALUE_BYTES];
+    /* The storage has refused to delete an old version of the lock object. */
+    bool cannot_delete_versions;
+};
+
+/* Acquires the lock, and verifies that the storage enforces conditional writes. */
+int gc_lock_acquire(struct gc_lock *lock, const char *owner_name, int64_t lifetime_ns);
+int gc_lock_renew(struct gc_lock *lock);
+
+/* Releases the lock if it is held. If that fails, the lock expires by itself. */
+void gc_lock_release(struct gc_lock *lock);
+
+/*
+ * Returns true if the S3 version ID is never reused. The ID "null" is reused by every write while
+ * versioning is suspended.
+ */
+bool gc_lock_is_unique_version_id(const char *version_id);
+
+#endif

@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/gc/store/store.h"
+
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+/* More failed reads than this indicate an outage of the storage, not damaged objects. */
+#define READ_ERRORS_MAX 1000
+
+int gc_store_enqueue(struct gc_store *store, enum gc_store_operation verb, void *context,
+                     const char *format, ...)
+{
+    char key[GC_KEY_BYTES];
+    va_list args;
+
+    va_start(args, format);
+    const size_t length = (size_t)vsnprintf(key, sizeof(key), format, args);
+    va_end(args);
+    if (length >= sizeof(key))
+        return err_set(store->err, ENAMETOOLONG, "an object key is too long: %.160s", key);
+    struct gc_store_request *request = malloc(sizeof(*request) + length + 1);
+    if (!request)
+        return err_set(store->err, ENOMEM, "out of memory");
+    *request = (struct gc_store_request){.next = store->queue, .verb = verb, .context = context};
+    memcpy(request->key, key, length + 1);
+    store->queue = request;
+    return 0;
+}
+
+int gc_store_enqueue_blob_request(struct gc_store *store, enum gc_store_operation verb,
+                                  void *context, const char *digest)
+{
+    const int algorithm_length = (int)strcspn(digest, ":");
+    const char *hex = digest + algorithm_length + 1;
+
+    return gc_store_enqueue(store, verb, context, GC_KEY_BLOBS_DIR "%.*s/%.2s/%s/data",
+                            algorithm_length, digest, hex, hex);
+}
+
+int gc_store_enqueue_chunk_read(struct gc_store *store, void *context, const char *digest,
+                                uint64_t offset)
+{
+    const int r = gc_store_enqueue_blob_request(store, GC_STORE_READ_CHUNK, context, digest);
+
+    if (r == 0)
+        store->queue->offset = offset;
+    return r;
+}
+
+int gc_store_handle_read_error(struct gc_store *store, const struct gc_store_handlers *handlers,
+                               const struct gc_store_request *request, int error)
+{
+    return handlers->on_read_error && error != -ETIME &&
+                   ++store->read_error_count <= READ_ERRORS_MAX
+               ? handlers->on_read_error(handlers->owner, request)
+               : error;
+}
+
+struct gc_store_request *gc_store_dequeue(struct gc_store *store)
+{
+    struct gc_store_request *request = store->queue;
+
+    if (request)
+        store->queue = request->next;
+    return request;
+}
+
+void gc_store_discard_queue(struct gc_store *store)
+{
+    while (store->queue)
+        free(gc_store_dequeue(store));
+}
+
+int gc_store_run_requests(struct gc_store *store, const struct gc_store_handlers *handlers)
+{
+    const int r = store->driver->run_requests(store, handlers);
+
+    gc_store_discard_queue(store);
+    return r;
+}
+
+void gc_store_close(struct gc_store *store)
+{
+    if (!store)
+        return;
+    gc_store_discard_queue(store);
+    store->driver->close(store);
+}
+
+void gc_store_sleep_until(struct monotime until)
+{
+    const struct timespec end = {until.ns / NS_PER_S, until.ns % NS_PER_S};
+
+    while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &end, NULL) == EINTR)
+        continue;
+}
+
+void gc_store_record_storage_time(struct gc_store *store, int64_t time_ns)
+{
+    if (time_ns > store->storage_time_ns)
+        store->storage_time_ns = time_ns;
+}
+
+int gc_store_check_storage_deadline(const struct gc_store *store)
+{
+    if (store->storage_deadline_ns == 0 || store->storage_time_ns <= store->storage_deadline_ns)
+        return 0;
+    return err_set(store->err, ESTALE,
+                   "the storage's clock shows that the gc pause has already ended: this machine "
+                   "was suspended, or that clock jumped; see CAVEATS in regha-gc(8)");
+}
+
+int gc_store_begin_request(struct gc_store *store)
+{
+    if (store->max_requests_per_s > 0) {
+        gc_store_sleep_until(store->next_request_at);
+        store->next_request_at = monotime_add(monotime_now(), NS_PER_S / store->max_requests_per_s);
+    }
+    int r = store->on_progress(store->owner);
+    if (r == 0)
+        r = gc_store_check_storage_deadline(store);
+    if (r < 0)
+        return r;
+    if (monotime_is_deadline_reached(store->deadline, monotime_now()))
+        return err_set(store->err, ETIME, "the storage did not respond in time");
+    store->request_count++;
+    return 0;
+}

@@ -1,0 +1,199 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * store - regha-gc's interface to a registry's storage, which is an S3 bucket or a directory.
+ *
+ * Object keys are relative to docker/registry/v2/. Requests are queued, and gc_store_run_requests()
+ * executes them in any order. Its handlers may queue more. The first error ends the call, so a
+ * result of 0 means that every listing was read to its end. Functions block, and return 0 or a
+ * negative errno with a message in `err`.
+ */
+#ifndef SUPERVISORD_GC_STORE_STORE_H
+#define SUPERVISORD_GC_STORE_STORE_H
+
+#include "base/err.h"
+#include "base/monotime.h"
+#include "base/store_kind.h"
+#include "supervisord/tools/gc/key.h"
+
+#define GC_STORE_LOCK_KEY           "regha/gc-lock"
+#define GC_STORE_OBJECT_BYTES_MAX   ((size_t)64 * 1024 * 1024)
+#define GC_STORE_PARTIAL_READ_BYTES 64
+#define GC_STORE_CHUNK_BYTES        ((size_t)1024 * 1024)
+#define GC_STORE_HEADER_VALUE_BYTES 128 /* Buffer size for an ETag or an S3 version ID. */
+
+enum gc_store_operation {
+    GC_STORE_LIST_RECURSIVE, /* List all current objects below a directory, recursively. */
+    /*
+     * Like GC_STORE_LIST_RECURSIVE, but includes old versions and delete markers. Only used if
+     * `must_list_versions` is set.
+     */
+    GC_STORE_LIST_VERSIONS,
+    /*
+     * List one directory level, with versions if `must_list_versions`. Subdirectories end in "/".
+     */
+    GC_STORE_LIST_ONE_LEVEL,
+    /* Look up the object or delete marker that has exactly this key. Only supported by MinIO. */
+    GC_STORE_LOOKUP_EXACT_KEY,
+    GC_STORE_READ,
+    GC_STORE_READ_FIRST_BYTES, /* Read at least the first GC_STORE_PARTIAL_READ_BYTES of an object. */
+    GC_STORE_READ_CHUNK,       /* Read up to GC_STORE_CHUNK_BYTES, starting at `offset`. */
+    GC_STORE_DELETE,
+};
+
+struct gc_store_request {
+    struct gc_store_request *next;
+    enum gc_store_operation verb;
+    void *context; /* User data for the handlers. */
+    uint64_t offset;
+    bool is_in_intent; /* The intent record lists this deletion. */
+    char key[];
+};
+
+/*
+ * One entry of a listing. Version listings fill in only `key`, `version_id` and
+ * `is_latest_version`.
+ */
+struct gc_store_listing_entry {
+    const char *key;
+    uint64_t size_bytes;
+    int64_t written_ns; /* Last modification, by the storage's clock. */
+    /* A file's ctime, which a restore cannot preserve as it can `written_ns`; 0 in a bucket. */
+    int64_t changed_ns;
+    /* Together with `written_ns`, identifies one write of the object. */
+    char etag[GC_STORE_HEADER_VALUE_BYTES];
+    char version_id[GC_STORE_HEADER_VALUE_BYTES];
+    bool is_latest_version;
+    /* Recursive listings of a file system also report directories that start with an underscore. */
+    bool is_directory;
+    bool is_special_file; /* Neither a regular file nor a directory. */
+};
+
+struct gc_store_handlers {
+    void *owner;
+    int (*on_entry)(void *owner, const struct gc_store_request *request,
+                    const struct gc_store_listing_entry *entry);
+    /* Called with the content of an object. `bytes` is NULL if the object does not exist. */
+    int (*on_read)(void *owner, const struct gc_store_request *request, const char *bytes,
+                   size_t length);
+    /* Optional: called if a listing returns no entries, but only if `may_hide_directories` is set. */
+    int (*on_empty_listing)(void *owner, const struct gc_store_request *request);
+    /* Optional: called if an object cannot be read. Without it, the error ends all requests. */
+    int (*on_read_error)(void *owner, const struct gc_store_request *request);
+};
+
+struct gc_store;
+
+struct gc_store_driver {
+    /*
+     * Detects the storage's properties and sets the flags in struct gc_store. Writes nothing to the
+     * storage.
+     */
+    int (*detect_properties)(struct gc_store *store);
+    int (*run_requests)(struct gc_store *store, const struct gc_store_handlers *handlers);
+    int (*write_object)(struct gc_store *store, const char *key, const char *content);
+    /*
+     * Like write_object(), but without a retry, which the first attempt could overtake. A write with
+     * an unknown outcome counts as an unanswered deletion. NULL for a directory.
+     */
+    int (*write_object_once)(struct gc_store *store, const char *key, const char *content);
+    /*
+     * Acquires the gc lock for `lifetime_ns`, and verifies that the lock would exclude another
+     * regha-gc.
+     */
+    int (*acquire_lock)(struct gc_store *store, const char *holder, int64_t lifetime_ns);
+    /* Renews the gc lock and updates `storage_time_ns`. */
+    int (*renew_lock)(struct gc_store *store);
+    /* Fails unless listings immediately show an object that was just written. */
+    int (*check_listing_consistency)(struct gc_store *store);
+    /* Reads the storage's clock, rounded down, and updates `storage_time_ns`. */
+    int (*read_clock)(struct gc_store *store, int64_t *ret_ns);
+    void (*close)(struct gc_store *store); /* Releases the gc lock and frees the driver. */
+    /*
+     * Removes `directory` and its subdirectories as far as they are empty, and optionally its empty
+     * parents. NULL if the storage has no directories.
+     */
+    void (*prune)(const char *directory, bool include_parents);
+};
+
+struct gc_store {
+    const struct gc_store_driver *driver;
+    struct err *err;
+    struct gc_store_request *queue;
+    struct monotime deadline; /* Requests fail with -ETIME after this time. */
+    int64_t storage_time_ns;  /* The storage's clock: the latest timestamp seen in a response. */
+    /*
+     * Deadline on the storage's clock: requests fail with -ESTALE once `storage_time_ns` is past
+     * it. 0 means no deadline.
+     */
+    int64_t storage_deadline_ns;
+    uint32_t max_requests_per_s; /* Maximum requests per second; 0 means no limit. */
+    struct monotime next_request_at;
+    uint64_t request_count;
+    unsigned read_error_count;
+    /* Delete requests without a final response, which the storage may still execute. */
+    unsigned unanswered_delete_count;
+    /* Unless 0, a deletion fails unless the intent record of this pause lists it; see intent.h. */
+    uint64_t intent_pause_id;
+    bool has_intent; /* This process has written an intent record, and has not yet cleared it. */
+    /* Called often during long operations; an error aborts the operation. */
+    int (*on_progress)(void *owner);
+    void *owner;
+
+    const char *bucket, *prefix; /* S3 only: bucket name and the prefix of all object keys. */
+    const struct store_kind_info *kind; /* Set by detect_properties(). */
+    /*
+     * The storage may omit a directory's content from listings if an object has the directory's
+     * path as its key.
+     */
+    bool may_hide_directories;
+    /*
+     * Object versions must be listed too. A delete marker with a directory's path as its key can
+     * hide that directory, and only version listings show delete markers.
+     */
+    bool must_list_versions;
+    bool is_minio;
+    bool is_versioned;
+};
+
+__attribute__((format(printf, 4, 5))) int gc_store_enqueue(struct gc_store *store,
+                                                           enum gc_store_operation verb,
+                                                           void *context, const char *format, ...);
+
+/* Queues a request for the data file of the blob with this digest ("ALGORITHM:HEX"). */
+int gc_store_enqueue_blob_request(struct gc_store *store, enum gc_store_operation verb,
+                                  void *context, const char *digest);
+
+int gc_store_enqueue_chunk_read(struct gc_store *store, void *context, const char *digest,
+                                uint64_t offset);
+
+/*
+ * Executes all queued requests. The queue is empty afterwards, even on failure. `handlers` may be
+ * NULL if there are only deletions. During a pause, use gc_intent_run_deletions() for those.
+ */
+int gc_store_run_requests(struct gc_store *store, const struct gc_store_handlers *handlers);
+
+void gc_store_discard_queue(struct gc_store *store);
+
+void gc_store_close(struct gc_store *store); /* Closes the storage driver. `store` may be NULL. */
+
+/* Fails if the storage's clock has passed `storage_deadline_ns`. */
+int gc_store_check_storage_deadline(const struct gc_store *store);
+
+/* For drivers: advances `storage_time_ns` to the timestamp of a response. */
+void gc_store_record_storage_time(struct gc_store *store, int64_t time_ns);
+
+/* For drivers: passes the failed read to on_read_error(), or returns `error` to end all requests. */
+int gc_store_handle_read_error(struct gc_store *store, const struct gc_store_handlers *handlers,
+                               const struct gc_store_request *request, int error);
+
+/* For drivers: dequeues a request, which the caller frees. Returns NULL if the queue is empty. */
+struct gc_store_request *gc_store_dequeue(struct gc_store *store);
+
+/*
+ * Drivers call this before each queued request. It applies the rate limit and checks the deadlines.
+ */
+int gc_store_begin_request(struct gc_store *store);
+
+void gc_store_sleep_until(struct monotime until);
+
+#endif

@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/gc/untagged.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/macro.h"
+
+#define UNTAGGED_TIMESTAMPS_FILE_KEY "regha/gc-untagged"
+#define TIMESTAMP_DIGITS             19
+#define TIMESTAMP_LINE_BYTES         (DIGEST_TEXT_BYTES + 2 * (TIMESTAMP_DIGITS + 1))
+
+void gc_untagged_parse_timestamps(const struct gc_mark_state *mark, const char *bytes,
+                                  size_t length)
+{
+    for (size_t i = 0; i + TIMESTAMP_LINE_BYTES <= length; i += TIMESTAMP_LINE_BYTES) {
+        char line[TIMESTAMP_LINE_BYTES + 1] = "",
+                                         digest[GC_KEY_DIGEST_BYTES] = GC_KEY_SHA256_PREFIX;
+        char write_time_text[TIMESTAMP_DIGITS + 1], untagged_since_text[TIMESTAMP_DIGITS + 1];
+
+        memcpy(line, bytes + i, TIMESTAMP_LINE_BYTES);
+        if (sscanf(line, "%64[0-9a-f] %19[0-9] %19[0-9]", digest + strlen(GC_KEY_SHA256_PREFIX),
+                   write_time_text, untagged_since_text) != 3)
+            return;
+        struct gc_blob *blob = gc_graph_find_blob(mark, digest);
+        const int64_t untagged_since_ns = strtoll(untagged_since_text, NULL, 10);
+        if (blob && blob->written_ns == strtoll(write_time_text, NULL, 10) &&
+            untagged_since_ns >= blob->written_ns)
+            blob->untagged_since_ns = untagged_since_ns;
+    }
+}
+
+static int handle_timestamps_file_content(void *owner, const struct gc_store_request *request,
+                                          const char *bytes, size_t length)
+{
+    (void)request;
+    if (bytes)
+        gc_untagged_parse_timestamps(owner, bytes, length);
+    return 0;
+}
+
+int gc_untagged_load_timestamps(struct gc_mark_state *mark)
+{
+    const struct gc_store_handlers handlers = {.owner = mark,
+                                               .on_read = handle_timestamps_file_content};
+    const int r = gc_store_enqueue(mark->store, GC_STORE_READ, NULL, UNTAGGED_TIMESTAMPS_FILE_KEY);
+
+    return r < 0 ? r : gc_store_run_requests(mark->store, &handlers);
+}
+
+static void write_untagged_times(const struct gc_mark_state *mark, int64_t now_ns, FILE *out)
+{
+    size_t lines_left = GC_STORE_OBJECT_BYTES_MAX / TIMESTAMP_LINE_BYTES;
+
+    for (const struct gc_blob *blob = mark->graph.blobs; blob && lines_left > 0;
+         blob = blob->next) {
+        const int64_t untagged_since_ns =
+            blob->untagged_since_ns > 0 ? blob->untagged_since_ns : now_ns;
+
+        if (!blob->is_untagged || !gc_key_is_sha256(blob->digest))
+            continue;
+        fprintf(out, "%s %019lld %019lld\n", blob->digest + strlen(GC_KEY_SHA256_PREFIX),
+                (long long)blob->written_ns, (long long)MAX(untagged_since_ns, blob->written_ns));
+        lines_left--;
+    }
+}
+
+int gc_untagged_save_timestamps(const struct gc_mark_state *mark)
+{
+    struct gc_store *store = mark->store;
+    char *content = NULL;
+    size_t length;
+    int64_t now_ns;
+    int r = store->driver->read_clock(store, &now_ns);
+
+    if (r < 0)
+        return r;
+    FILE *out = open_memstream(&content, &length);
+    if (out)
+        write_untagged_times(mark, now_ns, out);
+    if (!out || fclose(out) != 0)
+        r = err_set(store->err, ENOMEM, "out of memory");
+    else
+        r = store->driver->write_object(store, UNTAGGED_TIMESTAMPS_FILE_KEY, content);
+    free(content);
+    /*
+     * If the storage is full, empty the file and continue, because garbage collection is needed
+     * most then. The old lines must not stay, because their manifests may have been tagged since.
+     */
+    if (r == -ENOSPC || r == -EDQUOT)
+        r = store->driver->write_object(store, UNTAGGED_TIMESTAMPS_FILE_KEY, "");
+    return r;
+}

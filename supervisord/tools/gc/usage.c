@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/gc/usage.h"
+
+#include <stdio.h>
+
+#include "supervisord/tools/gc/channel.h"
+
+/* Returns the manifest of an existing tag or revision link; NULL for any other link. */
+static struct gc_blob *get_manifest(const struct gc_link_file *link)
+{
+    if (link->fingerprint == 0)
+        return NULL;
+    if (link->kind == GC_KEY_TAG_CURRENT_LINK)
+        return ((const struct gc_tag *)link)->target;
+    return link->kind == GC_KEY_REVISION_LINK ? link->blob : NULL;
+}
+
+static void add_manifest(struct gc_repository *repository, struct gc_blob *manifest)
+{
+    for (struct gc_blob *blob = gc_plan_list_reachable_blobs(manifest, false); blob;
+         blob = blob->next_reachable) {
+        if (!blob->has_stored_data || blob->last_user == repository)
+            continue;
+        repository->used_bytes += blob->size_bytes;
+        if (!blob->last_user)
+            repository->exclusive_bytes += blob->size_bytes;
+        else if (!blob->is_shared)
+            blob->last_user->exclusive_bytes -= blob->size_bytes;
+        blob->is_shared = blob->last_user != NULL;
+        blob->last_user = repository;
+    }
+}
+
+static int send_usage(struct gc_run *gc_run, const struct gc_repository *repository)
+{
+    struct gc_repository_usage usage = {.bytes = repository->used_bytes,
+                                        .exclusive_bytes = repository->exclusive_bytes,
+                                        .last_push_ns = repository->last_push_ns};
+    bool exists = false;
+
+    for (const struct gc_link_file *link = repository->links; link;
+         link = link->next_in_repository) {
+        exists |= link->fingerprint != 0;
+        usage.tag_count += link->kind == GC_KEY_TAG_CURRENT_LINK && link->fingerprint != 0;
+    }
+    snprintf(usage.name, sizeof(usage.name), "%s", repository->name);
+    gc_run->report->tag_count += usage.tag_count;
+    return exists ? gc_channel_send(gc_run->socket, &gc_message_usage_layout, &usage, gc_run->err)
+                  : 0;
+}
+
+int gc_usage_report(struct gc_run *gc_run)
+{
+    struct gc_repository *repositories = gc_run->mark.graph.repositories;
+    int r = 0;
+
+    for (struct gc_repository *repository = repositories; repository; repository = repository->next)
+        for (const struct gc_link_file *link = repository->links; link;
+             link = link->next_in_repository)
+            if (get_manifest(link))
+                add_manifest(repository, get_manifest(link));
+    for (const struct gc_repository *repository = repositories; repository && r == 0;
+         repository = repository->next)
+        r = send_usage(gc_run, repository);
+    return r;
+}

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * usage - computes how much space each repository uses.
+ *
+ * A repository uses its manifests, tagged or not, and every stored blob that they lead to.
+ */
+#ifndef SUPERVISORD_GC_USAGE_H
+#define SUPERVISORD_GC_USAGE_H
+
+#include "supervisord/tools/gc/pause.h"
+
+/* Sends a gc_repository_usage for each repository, and counts the tags. Call at most once. */
+int gc_usage_report(struct gc_run *gc_run);
+
+#endif

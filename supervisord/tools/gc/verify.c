@@ -1,0 +1,408 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/gc/verify.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/macro.h"
+#include "supervisord/tools/gc/checksum.h"
+#include "supervisord/tools/gc/mark.h"
+#include "supervisord/tools/gc/problem.h"
+
+/* Time for the registry to finish a request that changes several files, before the second look. */
+#define RECHECK_DELAY_NS NS_PER_S
+#define LINK_KEY_BYTES   (GC_KEY_BYTES + GC_KEY_DIGEST_BYTES + 32)
+
+#define REMEDY_PUSH   "push the image again"
+#define REMEDY_REPAIR "run reghactl verify --repair, then push the image again"
+#define REMEDY_READ   "check the storage, and run reghactl verify again"
+
+enum defect {
+    DEFECT_NONE,
+    DEFECT_TAG_LINK,
+    DEFECT_MISSING_DATA,
+    DEFECT_CORRUPT_DATA,
+    DEFECT_UNREADABLE_DATA,
+    DEFECT_WRONG_SIZE,
+    DEFECT_INVALID_MANIFEST,
+    DEFECT_MISSING_LINK,
+    DEFECT_DAMAGED_LINK,
+    DEFECT_UNREADABLE_LINK,
+};
+
+static const struct {
+    const char *text, *remedy;
+} defect_texts[] = {
+    [DEFECT_TAG_LINK] = {"the tag's link file is missing or contains no digest", REMEDY_PUSH},
+    [DEFECT_MISSING_DATA] = {"is missing", REMEDY_REPAIR},
+    [DEFECT_CORRUPT_DATA] = {"does not match its digest", REMEDY_REPAIR},
+    [DEFECT_UNREADABLE_DATA] = {"cannot be read", REMEDY_READ},
+    [DEFECT_WRONG_SIZE] = {"differs in size from what the manifest declares", "rebuild the image"},
+    [DEFECT_INVALID_MANIFEST] = {"is not a valid manifest", "rebuild the image"},
+    [DEFECT_MISSING_LINK] = {"is not linked in this repository", REMEDY_REPAIR},
+    [DEFECT_DAMAGED_LINK] = {"has a damaged link file in this repository", REMEDY_REPAIR},
+    [DEFECT_UNREADABLE_LINK] = {"has a link that cannot be read", REMEDY_READ},
+};
+
+struct finding {
+    enum defect defect;
+    struct gc_tag *tag;
+    const struct gc_pull_dependency *dependency; /* NULL for DEFECT_TAG_LINK. */
+};
+
+typedef int finding_callback(struct gc_run *gc_run, const struct finding *finding);
+
+static void format_link_key(const struct gc_tag *tag, const struct gc_blob *blob,
+                            const char *directory, char ret_key[LINK_KEY_BYTES])
+{
+    const int algorithm_length = (int)strcspn(blob->digest, ":");
+
+    snprintf(ret_key, LINK_KEY_BYTES, "%s%s%.*s/%s/link", tag->current_link.repository->prefix,
+             directory, algorithm_length, blob->digest, blob->digest + algorithm_length + 1);
+}
+
+/* Returns the i-th directory through whose link the registry serves the dependency, or NULL. */
+static const char *get_link_directory(const struct gc_run *gc_run,
+                                      const struct gc_pull_dependency *dependency, size_t i)
+{
+    if (dependency->kind == GC_DESCRIPTOR_BLOB)
+        return i == 0 ? GC_KEY_LAYERS_DIR : NULL;
+    if (i == 0)
+        return GC_KEY_REVISIONS_DIR;
+    return i == 1 && (dependency->kind != GC_DESCRIPTOR_MANIFEST ||
+                      gc_run->config->may_serve_layer_as_manifest)
+               ? GC_KEY_LAYERS_DIR
+               : NULL;
+}
+
+static enum defect check_link(const struct gc_run *gc_run, const struct gc_tag *tag,
+                              const struct gc_pull_dependency *dependency,
+                              const struct gc_blob *blob)
+{
+    char key[LINK_KEY_BYTES];
+
+    for (size_t i = 0; get_link_directory(gc_run, dependency, i); i++) {
+        format_link_key(tag, blob, get_link_directory(gc_run, dependency, i), key);
+        const struct gc_link_file *link = gc_graph_find_link(&gc_run->mark, key);
+        if (!link || link->fingerprint == 0)
+            continue;
+        if (link->is_unreadable)
+            return DEFECT_UNREADABLE_LINK;
+        return link->is_damaged ? DEFECT_DAMAGED_LINK : DEFECT_NONE;
+    }
+    return DEFECT_MISSING_LINK;
+}
+
+static enum defect check_stored_data(const struct gc_blob *blob)
+{
+    if (blob->checksum_state == GC_CHECKSUM_WRONG)
+        return DEFECT_CORRUPT_DATA;
+    if (blob->checksum_state == GC_CHECKSUM_UNREADABLE ||
+        blob->content_state == GC_CONTENT_UNREADABLE ||
+        blob->content_state == GC_CONTENT_DIGEST_MISMATCH)
+        return DEFECT_UNREADABLE_DATA;
+    return DEFECT_NONE;
+}
+
+static enum defect check_data(const struct gc_pull_dependency *dependency)
+{
+    const struct gc_blob *blob = gc_plan_resolve_digest_alias(dependency->blob);
+    const bool is_manifest = dependency->kind == GC_DESCRIPTOR_MANIFEST;
+
+    if (!blob->has_stored_data || (is_manifest && blob->content_state == GC_CONTENT_MISSING))
+        return DEFECT_MISSING_DATA;
+    if (check_stored_data(blob) != DEFECT_NONE)
+        return check_stored_data(blob);
+    if (is_manifest)
+        return blob->content_state == GC_CONTENT_VALID_MANIFEST ? DEFECT_NONE
+                                                                : DEFECT_INVALID_MANIFEST;
+    return dependency->size_bytes != 0 && dependency->size_bytes != blob->size_bytes
+               ? DEFECT_WRONG_SIZE
+               : DEFECT_NONE;
+}
+
+static int check_dependency(struct gc_run *gc_run, struct gc_tag *tag,
+                            const struct gc_pull_dependency *dependency, finding_callback *callback)
+{
+    struct finding finding = {check_data(dependency), tag, dependency};
+
+    if (finding.defect == DEFECT_NONE)
+        finding.defect = check_link(gc_run, tag, dependency, dependency->blob);
+    /* The registry serves an alias only if the repository also links the blob's sha256 digest. */
+    if (finding.defect == DEFECT_NONE && dependency->blob->alias_target)
+        finding.defect =
+            check_link(gc_run, tag, dependency, gc_plan_resolve_digest_alias(dependency->blob));
+    return finding.defect == DEFECT_NONE ? 0 : callback(gc_run, &finding);
+}
+
+/* Returns a list, linked by `next_reachable`, of `root` and the index entries below it. */
+static struct gc_blob *list_pulled_manifests(struct gc_blob *root)
+{
+    struct gc_blob *last = root;
+
+    root->is_visited = true;
+    root->next_reachable = NULL;
+    for (const struct gc_blob *manifest = root; manifest; manifest = manifest->next_reachable) {
+        for (const struct gc_pull_dependency *entry = manifest->dependencies; entry;
+             entry = entry->next) {
+            struct gc_blob *child = gc_plan_resolve_digest_alias(entry->blob);
+
+            if (entry->kind == GC_DESCRIPTOR_BLOB || child->is_visited)
+                continue;
+            child->is_visited = true;
+            child->next_reachable = NULL;
+            last->next_reachable = child;
+            last = child;
+        }
+    }
+    for (struct gc_blob *manifest = root; manifest; manifest = manifest->next_reachable)
+        manifest->is_visited = false;
+    return root;
+}
+
+/* The registry lists a tag as long as any of its links exists. */
+static bool tag_exists(const struct gc_tag *tag)
+{
+    for (const struct gc_tag_history_entry *entry = tag->history; entry; entry = entry->next)
+        if (entry->link->fingerprint != 0)
+            return true;
+    return tag->current_link.fingerprint != 0;
+}
+
+/* Calls `callback` for each defect that a pull of the tag would meet. */
+static int check_tag(struct gc_run *gc_run, struct gc_tag *tag, finding_callback *callback)
+{
+    if (!tag_exists(tag) || tag->is_written_during_gc)
+        return 0;
+    if (!tag->target || tag->current_link.fingerprint == 0)
+        return callback(gc_run, &(struct finding){DEFECT_TAG_LINK, tag, NULL});
+    int r = check_dependency(
+        gc_run, tag,
+        &(struct gc_pull_dependency){.blob = tag->target, .kind = GC_DESCRIPTOR_MANIFEST},
+        callback);
+    for (const struct gc_blob *manifest =
+             list_pulled_manifests(gc_plan_resolve_digest_alias(tag->target));
+         manifest; manifest = manifest->next_reachable)
+        for (const struct gc_pull_dependency *entry = manifest->dependencies; entry && r == 0;
+             entry = entry->next)
+            r = check_dependency(gc_run, tag, entry, callback);
+    return r;
+}
+
+static int check_all_tags(struct gc_run *gc_run, finding_callback *callback)
+{
+    int r = 0;
+
+    for (struct gc_tag *tag = gc_run->mark.graph.tags; tag && r == 0; tag = tag->next)
+        r = check_tag(gc_run, tag, callback);
+    return r;
+}
+
+static int queue_second_look(struct gc_run *gc_run, const struct finding *finding)
+{
+    const struct gc_pull_dependency *dependency = finding->dependency;
+    char key[LINK_KEY_BYTES];
+    int r = 0;
+
+    if (!dependency)
+        return 0;
+    struct gc_blob *blob = gc_plan_resolve_digest_alias(dependency->blob);
+    if (blob->content_state == GC_CONTENT_MISSING || blob->content_state == GC_CONTENT_UNREADABLE)
+        blob->content_state = GC_CONTENT_UNREAD;
+    if (!blob->has_stored_data)
+        r = gc_mark_queue_blob_listing(&gc_run->mark, blob);
+    for (size_t i = 0; r == 0 && get_link_directory(gc_run, dependency, i); i++) {
+        format_link_key(finding->tag, dependency->blob, get_link_directory(gc_run, dependency, i),
+                        key);
+        r = gc_mark_queue_link_listing(&gc_run->mark, key);
+        format_link_key(finding->tag, blob, get_link_directory(gc_run, dependency, i), key);
+        if (r == 0 && blob != dependency->blob)
+            r = gc_mark_queue_link_listing(&gc_run->mark, key);
+    }
+    return r;
+}
+
+/* A blob with an unexpected size is read even without --deep, because the manifest may be wrong. */
+static int request_checksum_if_size_differs(struct gc_run *gc_run, const struct finding *finding)
+{
+    (void)gc_run;
+    if (finding->defect == DEFECT_WRONG_SIZE)
+        gc_plan_resolve_digest_alias(finding->dependency->blob)->checksum_state =
+            GC_CHECKSUM_REQUESTED;
+    return 0;
+}
+
+static int read_blobs(struct gc_run *gc_run)
+{
+    int r = check_all_tags(gc_run, request_checksum_if_size_differs);
+
+    for (struct gc_blob *blob = gc_run->mark.graph.blobs; blob; blob = blob->next) {
+        const bool is_suspect =
+            blob->content_state == GC_CONTENT_DIGEST_MISMATCH ||
+            (blob->is_child_manifest && blob->content_state == GC_CONTENT_NOT_JSON &&
+             blob->size_bytes <= GC_STORE_CHUNK_BYTES);
+
+        if (blob->has_stored_data && blob->content_state != GC_CONTENT_VALID_MANIFEST &&
+            (gc_run->job->is_deep || is_suspect))
+            blob->checksum_state = GC_CHECKSUM_REQUESTED;
+    }
+    if (r == 0)
+        r = gc_checksum_read_blobs(gc_run);
+    /* If the second read of a manifest is correct, the first one was at fault. */
+    for (struct gc_blob *blob = gc_run->mark.graph.blobs; blob; blob = blob->next)
+        if (blob->content_state == GC_CONTENT_DIGEST_MISMATCH &&
+            blob->checksum_state != GC_CHECKSUM_WRONG)
+            blob->content_state = GC_CONTENT_UNREAD;
+    return r;
+}
+
+/* Reads all links, or only those that seem damaged. */
+static int read_links(struct gc_run *gc_run, bool should_read_all)
+{
+    int r = 0;
+
+    for (const struct gc_blob *blob = gc_run->mark.graph.blobs; blob; blob = blob->next)
+        for (struct gc_link_file *link = blob->links; link && r == 0; link = link->next)
+            r = should_read_all || link->has_unexpected_size || link->is_damaged ||
+                        link->is_unreadable
+                    ? gc_checksum_queue_link(gc_run->store, link)
+                    : 0;
+    return r < 0 ? r : gc_checksum_read_links(gc_run->store);
+}
+
+static int stop_at_finding(struct gc_run *gc_run, const struct finding *finding)
+{
+    (void)gc_run;
+    (void)finding;
+    return 1;
+}
+
+static void forget_link_if_unlisted(const struct gc_mark_state *mark, struct gc_link_file *link)
+{
+    if (link->last_seen_scan_number != mark->scan_number)
+        link->fingerprint = 0;
+}
+
+/* Lists the damaged tags again, to find those that a client has deleted or pushed meanwhile. */
+static int recheck_damaged_tags(struct gc_run *gc_run)
+{
+    struct gc_mark_state *mark = &gc_run->mark;
+    struct gc_tag *damaged_tags = NULL;
+    int r = 0;
+
+    for (struct gc_tag *tag = mark->graph.tags; tag && r == 0; tag = tag->next) {
+        if (check_tag(gc_run, tag, stop_at_finding) == 0)
+            continue;
+        tag->next_in_batch = damaged_tags;
+        damaged_tags = tag;
+        r = gc_mark_queue_tag_listing(mark, tag);
+    }
+    if (r == 0)
+        r = gc_mark_run_listings(mark);
+    for (struct gc_tag *tag = damaged_tags; tag && r == 0; tag = tag->next_in_batch) {
+        forget_link_if_unlisted(mark, &tag->current_link);
+        for (const struct gc_tag_history_entry *entry = tag->history; entry; entry = entry->next)
+            forget_link_if_unlisted(mark, entry->link);
+    }
+    return r;
+}
+
+static int look_up_damaged_objects(struct gc_run *gc_run)
+{
+    int r = check_all_tags(gc_run, queue_second_look);
+
+    if (r == 0)
+        r = gc_mark_run_listings(&gc_run->mark);
+    return r < 0 ? r : gc_mark_read_manifests(&gc_run->mark);
+}
+
+static int flag_for_repair(struct gc_run *gc_run, const struct finding *finding)
+{
+    (void)gc_run;
+    if (finding->defect == DEFECT_MISSING_DATA || finding->defect == DEFECT_MISSING_LINK)
+        gc_plan_resolve_digest_alias(finding->dependency->blob)->needs_repair = true;
+    return 0;
+}
+
+int gc_verify_find_damage(struct gc_run *gc_run)
+{
+    struct gc_mark_state *mark = &gc_run->mark;
+    int r = read_blobs(gc_run);
+
+    if (r == 0)
+        r = read_links(gc_run, gc_run->job->is_deep);
+    if (r < 0 || check_all_tags(gc_run, stop_at_finding) == 0)
+        return r;
+    mark->scan_number++;
+    r = gc_pause_sleep(gc_run, RECHECK_DELAY_NS);
+    /* The first round can find an alias or a manifest that leads to more unlisted objects. */
+    for (int round = 0; round < 2 && r == 0; round++)
+        r = look_up_damaged_objects(gc_run);
+    if (r == 0)
+        r = read_links(gc_run, false);
+    if (r == 0)
+        r = recheck_damaged_tags(gc_run);
+    return r < 0 ? r : check_all_tags(gc_run, flag_for_repair);
+}
+
+static int send_finding(void *owner, const struct gc_storage_problem *problem)
+{
+    struct gc_run *gc_run = owner;
+
+    gc_run->report->finding_count++;
+    return gc_pause_send_problem(gc_run, problem);
+}
+
+static int report_blob(struct gc_run *gc_run, const char *key,
+                       const struct gc_pull_dependency *dependency, enum defect defect)
+{
+    /* After a repair, only the push is left to do. */
+    const bool is_repaired = gc_run->report->pause_count > 0 &&
+                             !gc_plan_resolve_digest_alias(dependency->blob)->needs_repair &&
+                             (defect == DEFECT_MISSING_DATA || defect == DEFECT_MISSING_LINK);
+    struct gc_storage_problem problem;
+
+    gc_plan_resolve_digest_alias(dependency->blob)->is_defect_reported = true;
+    gc_problem_init_from_key(key, &problem);
+    snprintf(problem.description, sizeof(problem.description), "%s %.144s %s",
+             dependency->kind == GC_DESCRIPTOR_MANIFEST ? "manifest" : "blob",
+             dependency->blob->digest, defect_texts[defect].text);
+    snprintf(problem.remedy, sizeof(problem.remedy), "%s",
+             is_repaired ? REMEDY_PUSH : defect_texts[defect].remedy);
+    return send_finding(gc_run, &problem);
+}
+
+static int report_finding(struct gc_run *gc_run, const struct finding *finding)
+{
+    struct gc_storage_problem problem;
+
+    if (finding->dependency)
+        return report_blob(gc_run, finding->tag->current_link.key, finding->dependency,
+                           finding->defect);
+    gc_problem_init_from_key(finding->tag->current_link.key, &problem);
+    snprintf(problem.description, sizeof(problem.description), "%s",
+             defect_texts[finding->defect].text);
+    snprintf(problem.remedy, sizeof(problem.remedy), "%s", defect_texts[finding->defect].remedy);
+    return send_finding(gc_run, &problem);
+}
+
+int gc_verify_report(struct gc_run *gc_run)
+{
+    struct gc_report *report = gc_run->report;
+    int r = gc_problem_report_hidden_content(&gc_run->mark, send_finding, gc_run);
+
+    for (struct gc_tag *tag = gc_run->mark.graph.tags; tag && r >= 0; tag = tag->next) {
+        const uint64_t findings_before = report->finding_count;
+
+        r = check_tag(gc_run, tag, report_finding);
+        report->tag_count += tag_exists(tag);
+        report->damaged_tag_count += report->finding_count > findings_before;
+    }
+    /* A corrupt blob matters even without a tag, because the next push would reuse it. */
+    for (struct gc_blob *blob = gc_run->mark.graph.blobs; blob && r >= 0; blob = blob->next)
+        if (blob->has_stored_data && !blob->is_defect_reported &&
+            check_stored_data(blob) != DEFECT_NONE)
+            r = report_blob(gc_run, "", &(struct gc_pull_dependency){.blob = blob},
+                            check_stored_data(blob));
+    return MIN(r, 0);
+}

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * regha-import - converts keepalived.conf files into one regha.conf. reghad --import executes this
+ * program; see reghad(8).
+ */
+#include <getopt.h>
+#include <stdlib.h>
+
+#include "supervisord/settings/host.h"
+#include "supervisord/tools/import/import.h"
+
+#define EXIT_USAGE 2
+
+static const char usage[] =
+    "usage: regha-import [--] [NAME[@ADDRESS]=]FILE ...\n"
+    "\nConverts keepalived.conf files, one per node, and prints a regha.conf.\n"
+    "Equivalent to reghad --import FILE ...; see reghad(8).\n"
+    "\n  -h, --help     print this help\n"
+    "  -V, --version  print the version\n";
+
+/*
+ * Validates like reghad -t, but without warnings. This machine does not have to be one of the
+ * nodes.
+ */
+static void validate_config(void *owner, const char *text, FILE *out)
+{
+    struct host *host;
+    struct err err;
+
+    (void)owner;
+    if (host_new(&host, &err) < 0) {
+        fprintf(out, "%s\n", err.text);
+        return;
+    }
+    const struct settings_host_ops host_ops = host_get_callbacks(host);
+    settings_validate_text(text, &host_ops, out);
+    host_free(host);
+}
+
+int main(int argc, char **argv)
+{
+    static const struct option long_options[] = {
+        {"help", no_argument, NULL, 'h'}, {"version", no_argument, NULL, 'V'}, {NULL, 0, NULL, 0}};
+    const int option = getopt_long(argc, argv, "+hV", long_options, NULL);
+    struct keepalived_host_ops host = keepalived_host_get_local_ops();
+    const char *file_args[IMPORT_INPUT_FILES_MAX];
+    FILE *streams[2] = {stdout, stderr};
+    size_t count = 0;
+
+    if (option != -1) {
+        fputs(option == 'V' ? "regha-import " REGHA_VERSION "\n" : usage,
+              option == '?' ? stderr : stdout);
+        return option == '?' ? EXIT_USAGE : EXIT_SUCCESS;
+    }
+    for (; optind < argc; optind++, count++)
+        if (count < IMPORT_INPUT_FILES_MAX)
+            file_args[count] = argv[optind];
+    host.validate_config = validate_config;
+    const int status = import_run(&host, file_args, count, streams);
+    return fflush(stdout) == 0 ? status : EXIT_FAILURE;
+}

@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/init/admin.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/inotify.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/log.h"
+#include "base/os/process.h"
+#include "supervisord/tools/init/spawn.h"
+
+#define CA_KEY_PATH         "/etc/regha/ca.key"
+#define FIRST_RENEWAL_NS    (5 * NS_PER_MINUTE)
+#define RENEWAL_INTERVAL_NS (60 * NS_PER_MINUTE)
+/* Limits the rate at which the unprivileged reghad can start a root program. */
+#define WRITER_DELAY_NS       (20 * NS_PER_MS)
+#define WRITER_CRASH_DELAY_NS NS_PER_S
+
+/* Returns the child's PID, or 0. `words` is overwritten. */
+static pid_t spawn_admin(struct init_admin *admin, char *words)
+{
+    char *argv[6] = {admin->path};
+    const struct init_spawn_params params = {.path = admin->path, .argv = argv, .stdout_fd = -1};
+    pid_t pid = 0;
+
+    for (size_t i = 1; i < 5; i++)
+        argv[i] = strsep(&words, " ");
+    const int r = init_spawn_child(&params, &pid);
+    if (r < 0)
+        log_err("cannot run regha-admin", "error=\"%s\"", strerror(-r));
+    return r < 0 ? 0 : pid;
+}
+
+static bool has_shared_config(void)
+{
+    return access(PROCESS_SHARED_CONFIG_DIR, F_OK) == 0;
+}
+
+static void run_writer(struct loop_timer *timer, struct monotime now)
+{
+    struct init_admin *admin = timer->owner;
+    char words[] = "sync";
+
+    (void)now;
+    admin->is_writer_requested = admin->writer_pid != 0;
+    if (admin->writer_pid == 0 && !admin->is_stopped && has_shared_config())
+        admin->writer_pid = spawn_admin(admin, words);
+}
+
+static void run_renewal(struct loop_timer *timer, struct monotime now)
+{
+    struct init_admin *admin = timer->owner;
+    char words[] = "certificate renew --if-due --if-active";
+
+    if (admin->renewal_pid == 0 && !admin->is_stopped && access(CA_KEY_PATH, F_OK) == 0)
+        admin->renewal_pid = spawn_admin(admin, words);
+    (void)loop_timer_set(admin->loop, timer, monotime_add(now, RENEWAL_INTERVAL_NS));
+}
+
+static void handle_trigger(struct loop_io *io, unsigned events, struct monotime now)
+{
+    struct init_admin *admin = io->owner;
+    char buffer[4096];
+    const char *name = strrchr(PROCESS_SYNC_TRIGGER, '/') + 1;
+    const ssize_t length = read(io->fd, buffer, sizeof(buffer));
+
+    (void)events;
+    /* A false match only starts a writer that finds nothing to do. */
+    if (length > 0 && memmem(buffer, (size_t)length, name, strlen(name) + 1))
+        (void)loop_timer_set(admin->loop, &admin->writer_timer, monotime_add(now, WRITER_DELAY_NS));
+}
+
+void init_admin_prepare(struct init_admin *admin, struct loop *loop, const char *libexec_dir)
+{
+    char words[] = "sync --offline";
+    struct err ignored_err;
+
+    *admin = (struct init_admin){.loop = loop};
+    loop_timer_init(&admin->writer_timer, "writer", run_writer, admin);
+    loop_timer_init(&admin->renewal_timer, "renewal", run_renewal, admin);
+    if (process_find_program(libexec_dir, "regha-admin", admin->path, &ignored_err) < 0)
+        admin->path[0] = '\0';
+    const pid_t pid = admin->path[0] != '\0' && has_shared_config() ? spawn_admin(admin, words) : 0;
+    if (pid != 0)
+        (void)waitpid(pid, NULL, 0);
+}
+
+void init_admin_start(struct init_admin *admin, struct monotime now)
+{
+    if (admin->path[0] == '\0')
+        return;
+    const int fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
+    admin->trigger_watch =
+        (struct loop_io){.name = "trigger", .fd = fd, .handler = handle_trigger, .owner = admin};
+    const int r = fd < 0 || inotify_add_watch(fd, PROCESS_RUNTIME_DIR "/reghad", IN_CLOSE_WRITE) < 0
+                      ? -errno
+                      : loop_io_start(admin->loop, &admin->trigger_watch, LOOP_READ);
+    if (r < 0)
+        log_warning("cannot watch for changes of the shared configuration", "error=\"%s\"",
+                    strerror(-r));
+    (void)loop_timer_set(admin->loop, &admin->writer_timer, now);
+    (void)loop_timer_set(admin->loop, &admin->renewal_timer, monotime_add(now, FIRST_RENEWAL_NS));
+}
+
+void init_admin_stop(struct init_admin *admin)
+{
+    admin->is_stopped = true;
+    loop_io_stop(admin->loop, &admin->trigger_watch);
+    if (admin->writer_pid != 0)
+        (void)kill(admin->writer_pid, SIGTERM);
+    if (admin->renewal_pid != 0)
+        (void)kill(admin->renewal_pid, SIGTERM);
+}
+
+bool init_admin_handle_child_exit(struct init_admin *admin, pid_t pid, int wait_status,
+                                  struct monotime now)
+{
+    if (pid == admin->renewal_pid) {
+        admin->renewal_pid = 0;
+        return true;
+    }
+    if (pid != admin->writer_pid)
+        return false;
+    admin->writer_pid = 0;
+    /* After an ordinary error, reghad repeats its request. */
+    if (WIFSIGNALED(wait_status) || admin->is_writer_requested)
+        (void)loop_timer_set(
+            admin->loop, &admin->writer_timer,
+            monotime_add(now, WIFSIGNALED(wait_status) ? WRITER_CRASH_DELAY_NS : WRITER_DELAY_NS));
+    return true;
+}

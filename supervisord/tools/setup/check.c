@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/setup/check.h"
+
+#include <errno.h>
+#include <ifaddrs.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/net/tcp_probe.h"
+#include "base/net/url.h"
+#include "supervisord/tools/setup/nodes.h"
+
+#define DEFAULT_CLUSTER_PORT 9652
+#define MUST_BE_FREE         "the virtual IP must be unused, because it moves between the nodes"
+
+static bool is_local_address(const struct setup_machine *machine, const char *text)
+{
+    char interface[IFNAMSIZ];
+    struct address address;
+
+    return address_parse(text, &address) == 0 &&
+           machine->host_ops.find_interface_by_address(machine->host_ops.owner, &address,
+                                                       interface) == 0;
+}
+
+size_t setup_check_find_local_node(const struct setup_machine *machine,
+                                   const struct setup_answers *answers)
+{
+    size_t i = 0;
+
+    while (i < answers->node_count && !is_local_address(machine, answers->nodes[i].address))
+        i++;
+    return i;
+}
+
+int setup_check_nodes(const struct setup_machine *machine, struct setup_answers *answers,
+                      struct err *err)
+{
+    setup_nodes_assign_names(answers, &machine->configured_values);
+    if (setup_check_find_local_node(machine, answers) < answers->node_count)
+        return 0;
+    return err_set(
+        err, EADDRNOTAVAIL,
+        "none of the nodes is this machine, whose address is %s; the list must contain all nodes",
+        machine->local_address);
+}
+
+/* Returns another node that runs regha already, or NULL. */
+static const char *find_running_node(const struct setup_machine *machine,
+                                     const struct setup_answers *answers)
+{
+    struct address address;
+
+    for (size_t i = 0; i < answers->node_count; i++) {
+        const char *text = answers->nodes[i].address;
+        if (!is_local_address(machine, text) && address_parse(text, &address) == 0 &&
+            tcp_probe_connect(&address, DEFAULT_CLUSTER_PORT) == TCP_PROBE_CONNECTED)
+            return text;
+    }
+    return NULL;
+}
+
+static int check_address_unused(const struct setup_machine *machine,
+                                const struct setup_answers *answers, const struct address *address,
+                                struct err *err)
+{
+    if (is_local_address(machine, answers->virtual_address))
+        return err_set(err, EADDRINUSE, "%s is already an address of this machine; " MUST_BE_FREE,
+                       answers->virtual_address);
+    if (tcp_probe_connect(address, (uint16_t)strtoul(answers->port, NULL, 10)) ==
+        TCP_PROBE_NO_RESPONSE)
+        return 0;
+    const char *node = machine->settings ? NULL : find_running_node(machine, answers);
+    if (node)
+        return err_set(err, EEXIST,
+                       "%s already runs regha; to join its cluster, paste the `reghactl setup "
+                       "--join` command that setup printed there",
+                       node);
+    return err_set(
+        err, EADDRINUSE,
+        "another host uses %s; choose a free address. If that host runs regha, use --join; if it runs keepalived, see regha-migrate(7)",
+        answers->virtual_address);
+}
+
+/* Returns true for the first and the last address of an IPv4 network of this machine. */
+static bool is_network_or_broadcast_address(const struct address *address)
+{
+    const in_addr_t candidate = address_to_in_addr(address).s_addr;
+    struct ifaddrs *list;
+    bool is_reserved = false;
+
+    if (address->family != AF_INET || getifaddrs(&list) < 0)
+        return false;
+    for (const struct ifaddrs *entry = list; entry; entry = entry->ifa_next) {
+        struct sockaddr_in local, netmask;
+        if (!entry->ifa_addr || entry->ifa_addr->sa_family != AF_INET)
+            continue;
+        memcpy(&local, entry->ifa_addr, sizeof(local));
+        memcpy(&netmask, entry->ifa_netmask, sizeof(netmask));
+        const in_addr_t mask = netmask.sin_addr.s_addr, network = local.sin_addr.s_addr & mask;
+        /* A /31 or /32 has neither (RFC 3021). */
+        is_reserved |= ntohl(~mask) > 1 && (candidate == network || candidate == (network | ~mask));
+    }
+    freeifaddrs(list);
+    return is_reserved;
+}
+
+int setup_check_virtual_address(const struct setup_machine *machine, struct setup_answers *answers,
+                                struct err *err)
+{
+    char interface[IFNAMSIZ];
+    struct address address;
+
+    if (address_parse(answers->virtual_address, &address) < 0)
+        return err_set(err, EINVAL, "\"%.60s\" is not an IP address, such as 10.0.0.100",
+                       answers->virtual_address);
+    address_format_host(&address, answers->virtual_address);
+    for (size_t i = 0; i < answers->node_count; i++)
+        if (strcmp(answers->nodes[i].address, answers->virtual_address) == 0)
+            return err_set(err, EINVAL, "%s is node %s's own address; " MUST_BE_FREE,
+                           answers->virtual_address, answers->nodes[i].name);
+    /* A node may be serving the address that regha.conf already has. */
+    if (strcmp(machine->configured_values.virtual_address, answers->virtual_address) == 0)
+        return 0;
+    if (machine->host_ops.find_interface_by_prefix(machine->host_ops.owner, &address, interface) <
+        0)
+        return err_set(err, ENETUNREACH,
+                       "%s is not in any subnet of this machine, whose address is %s",
+                       answers->virtual_address, machine->local_address);
+    if (is_network_or_broadcast_address(&address))
+        return err_set(err, EINVAL, "%s is a network or broadcast address",
+                       answers->virtual_address);
+    return check_address_unused(machine, answers, &address, err);
+}
+
+int setup_check_numbers(struct setup_answers *answers, struct err *err)
+{
+    const unsigned long vrid = strtoul(answers->vrid, NULL, 10);
+    const uint16_t port = url_parse_port(answers->port, strlen(answers->port));
+
+    if (port == 0)
+        return err_set(err, EINVAL, "the port \"%s\" must be 1 to 65535", answers->port);
+    if (answers->vrid[strspn(answers->vrid, "0123456789")] != '\0' || vrid < 1 || vrid > 255)
+        return err_set(err, EINVAL, "the VRID \"%s\" must be 1 to 255", answers->vrid);
+    /* Drop leading zeros, so that the values compare equal to those in the files. */
+    snprintf(answers->port, sizeof(answers->port), "%u", port);
+    snprintf(answers->vrid, sizeof(answers->vrid), "%u", (uint8_t)vrid);
+    return 0;
+}
+
+int setup_check_storage_options(const struct setup_machine *machine,
+                                const struct setup_answers *answers, struct err *err)
+{
+    const struct setup_answers *configured = &machine->configured_values;
+    const char *problem = setup_answers_validate_bucket(answers->bucket);
+    struct url url;
+
+    if (problem && strcmp(answers->bucket, configured->bucket) != 0)
+        return err_set(err, EINVAL, "the bucket name \"%s\" %s", answers->bucket, problem);
+    if ((problem = setup_answers_validate_region(answers->region)) != NULL)
+        return err_set(err, EINVAL, "the region \"%s\" %s", answers->region, problem);
+    if (url_parse(answers->minio_url, &url) != URL_OK || url.scheme[0] != 'h' ||
+        (url.has_path && strcmp(answers->minio_url, configured->minio_url) != 0))
+        return err_set(err, EINVAL,
+                       "invalid storage URL \"%.80s\"; an example is http://127.0.0.1:9000",
+                       answers->minio_url);
+    if (url.port == strtoul(answers->port, NULL, 10) &&
+        (registry_endpoint_is_loopback(url.host) || is_local_address(machine, url.host)))
+        return err_set(err, EADDRINUSE, "the storage uses port %u; choose another --port",
+                       url.port);
+    return 0;
+}
+
+void setup_check_warn_single_storage_node(const struct setup_machine *machine,
+                                          const struct setup_answers *answers)
+{
+    char address[ADDRESS_TEXT_BYTES];
+    struct url url;
+
+    if (answers->node_count < 2 || url_parse(answers->minio_url, &url) != URL_OK ||
+        registry_endpoint_is_loopback(url.host) ||
+        !setup_machine_resolve(machine, url.host, address))
+        return;
+    for (size_t i = 0; i < answers->node_count; i++)
+        if (strcmp(answers->nodes[i].address, address) == 0)
+            fprintf(
+                stderr,
+                "Warning: all nodes use the storage on %s, which is a single point of failure.\n"
+                "With the URL %s://127.0.0.1:%u each node uses its own.\n",
+                answers->nodes[i].name, url.scheme, url.port);
+}

@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/setup/config.h"
+
+#include <string.h>
+
+/* Appends a single-quoted YAML string. A quote in the value is doubled. */
+static void append_yaml_string(struct strbuf *text, const char *value)
+{
+    strbuf_add(text, "'");
+    for (; *value; value++)
+        strbuf_add_bytes(text, *value == '\'' ? "''" : value, *value == '\'' ? 2 : 1);
+    strbuf_add(text, "'");
+}
+
+static void append_s3_storage(const struct setup_answers *answers, struct strbuf *text)
+{
+    const bool is_https = strncmp(answers->minio_url, "https:", 6) == 0;
+
+    strbuf_add_strings(text, "  s3:\n    regionendpoint: ", answers->minio_url,
+                       "\n    region: ", answers->region, "\n    bucket: ", NULL);
+    append_yaml_string(text, answers->bucket);
+    strbuf_add(text, "\n    accesskey: ");
+    append_yaml_string(text, answers->access_key);
+    strbuf_add(text, "\n    secretkey: ");
+    append_yaml_string(text, answers->secret_key);
+    strbuf_add_strings(text, "\n    secure: ", is_https ? "true" : "false",
+                       "\n"
+                       "    v4auth: true\n"
+                       "    forcepathstyle: true\n"
+                       "  redirect:\n"
+                       "    disable: true # clients need not reach the storage\n",
+                       NULL);
+}
+
+void setup_config_format_registry_yaml(const struct setup_answers *answers, struct strbuf *text)
+{
+    const bool uses_directory = answers->directory[0] != '\0';
+
+    strbuf_add(
+        text,
+        uses_directory
+            ? "# Registry configuration for storage in a directory. Identical on every node.\n"
+            : "# Registry configuration for S3 storage, for docker-registry 2.8 and "
+              "Distribution 3.\n"
+              "# Identical on every node. Contains a secret: use mode 0640 and the "
+              "registry's group.\n");
+    strbuf_add(text, "version: 0.1\n"
+                     "log:\n"
+                     "  level: warn\n"
+                     "  accesslog:\n"
+                     "    disabled: true\n"
+                     "storage:\n");
+    if (uses_directory) {
+        strbuf_add(text, "  filesystem:\n    rootdirectory: ");
+        append_yaml_string(text, answers->directory);
+        strbuf_add(text, "\n");
+    } else {
+        append_s3_storage(answers, text);
+    }
+    strbuf_add_strings(text,
+                       "  delete:\n"
+                       "    enabled: true\n"
+                       "http:\n"
+                       "  addr: :",
+                       answers->port, "\n", NULL);
+    strbuf_add_strings(text,
+                       "  draintimeout: 30s # time to finish requests in flight when the registry "
+                       "stops\n"
+                       "  headers:\n"
+                       "    X-Content-Type-Options: [nosniff]\n",
+                       NULL);
+}
+
+void setup_config_format_regha_conf(const struct setup_answers *answers, struct strbuf *text)
+{
+    strbuf_add_strings(
+        text,
+        "# The configuration of regha, the same file on every node: regha.conf(5).\n"
+        "# `reghad -t` checks it; `reghad -t --dump` prints the effective settings.\n"
+        "nodes = (\n",
+        NULL);
+    for (size_t i = 0; i < answers->node_count; i++)
+        strbuf_add_strings(text, "    { name = \"", answers->nodes[i].name, "\"; address = \"",
+                           answers->nodes[i].address,
+                           i + 1 < answers->node_count ? "\"; },\n" : "\"; }\n", NULL);
+    strbuf_add_strings(text, ");\nvirtual_routers = ( { vrid = ", answers->vrid,
+                       "; addresses = ( \"", answers->virtual_address,
+                       "\" ); } );\n"
+                       "registries = ( " SETUP_CONFIG_REGISTRY_ENTRY " );\n",
+                       NULL);
+    if (answers->gateway[0] != '\0')
+        strbuf_format(text,
+                      "# An Active node releases the VIP if it can reach neither another node nor "
+                      "this gateway.\n"
+                      "policy = { gateway = \"%s\"; };\n",
+                      answers->gateway);
+}

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * config - generates regha.conf and the registry's config.yml for a new cluster.
+ *
+ * Pure: no I/O, clock or global state. Source: Distribution, "Configuring a registry", storage.s3.
+ * The output works with versions 2.8 and 3.
+ */
+#ifndef SUPERVISORD_SETUP_CONFIG_H
+#define SUPERVISORD_SETUP_CONFIG_H
+
+#include "base/strbuf.h"
+#include "supervisord/tools/setup/answers.h"
+
+#define SETUP_CONFIG_STORAGE_CA_PATH  "/etc/regha/storage-ca.crt"
+#define SETUP_CONFIG_CLUSTER_KEY_PATH "/etc/regha/cluster.key"
+#define SETUP_CONFIG_REGISTRY_PATH    "/etc/docker/registry/config.yml"
+#define SETUP_CONFIG_TEXT_BYTES       16384
+
+/* The element of `registries` in regha.conf. */
+#define SETUP_CONFIG_REGISTRY_ENTRY                                                                \
+    "{ config = \"" SETUP_CONFIG_REGISTRY_PATH "\"; mode = \"active-active\"; }"
+
+void setup_config_format_registry_yaml(const struct setup_answers *answers, struct strbuf *text);
+void setup_config_format_regha_conf(const struct setup_answers *answers, struct strbuf *text);
+
+#endif

@@ -1,0 +1,418 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/setup/edits.h"
+
+#include <errno.h>
+#include <sodium.h>
+#include <stddef.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "base/file.h"
+#include "base/macro.h"
+#include "supervisord/distribution/text_splice.h"
+#include "supervisord/distribution/yaml_edit.h"
+#include "supervisord/settings/syntax/edit.h"
+#include "supervisord/tools/admin/certificate.h"
+#include "supervisord/tools/admin/config/stage.h"
+#include "supervisord/tools/admin/user.h"
+#include "supervisord/tools/setup/config.h"
+#include "supervisord/tools/setup/store.h"
+
+#define KEY_PATH_BYTES 128
+#define EDIT_BY_HAND   "edit the files by hand and run `reghactl apply`"
+
+/* The options of the s3 driver that setup manages. */
+static const struct s3_option {
+    const char *name;
+    size_t offset; /* Of the string in struct setup_answers. */
+} s3_options[] = {
+    {"regionendpoint", offsetof(struct setup_answers, minio_url)},
+    {"region", offsetof(struct setup_answers, region)},
+    {"bucket", offsetof(struct setup_answers, bucket)},
+    {"accesskey", offsetof(struct setup_answers, access_key)},
+    {"secretkey", offsetof(struct setup_answers, secret_key)},
+};
+
+static const char *get_value(const struct setup_answers *answers, const struct s3_option *option)
+{
+    return (const char *)answers + option->offset;
+}
+
+static const struct s3_option *find_different_option(const struct setup_answers *a,
+                                                     const struct setup_answers *b)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(s3_options); i++)
+        if (strcmp(get_value(a, &s3_options[i]), get_value(b, &s3_options[i])) != 0)
+            return &s3_options[i];
+    return NULL;
+}
+
+bool setup_edits_changes_storage(const struct setup_machine *machine,
+                                 const struct setup_answers *answers)
+{
+    if (answers->directory[0] != '\0')
+        return strcmp(answers->directory, machine->configured_values.directory) != 0;
+    return find_different_option(answers, &machine->configured_values) != NULL;
+}
+
+/* config.yml */
+
+static const char *format_s3_path(const char *driver, const char *name, char path[KEY_PATH_BYTES])
+{
+    snprintf(path, KEY_PATH_BYTES, "storage.%s.%s", driver, name);
+    return path;
+}
+
+static int edit_s3_options(char **text, const char *driver, const struct setup_answers *old,
+                           const struct setup_answers *new, struct err *err)
+{
+    /* The driver uses neither key of config.yml unless both are there. */
+    const bool has_new_keys = strcmp(old->access_key, new->access_key) != 0 ||
+                              strcmp(old->secret_key, new->secret_key) != 0;
+    char path[KEY_PATH_BYTES];
+    int r = 0;
+
+    for (const struct s3_option *option = s3_options;
+         r >= 0 && option < s3_options + ARRAY_SIZE(s3_options); option++)
+        if (strcmp(get_value(old, option), get_value(new, option)) != 0 ||
+            (has_new_keys && strstr(option->name, "key")))
+            r = yaml_edit_set_string(text, format_s3_path(driver, option->name, path),
+                                     get_value(new, option), err);
+    if (r >= 0 && strcmp(old->minio_url, new->minio_url) != 0)
+        r = yaml_edit_set(text, format_s3_path(driver, "secure", path),
+                          string_has_prefix(new->minio_url, "https:") ? "true" : "false", err);
+    if (r >= 0 && old->skips_storage_verification != new->skips_storage_verification)
+        r = yaml_edit_set(text, format_s3_path(driver, "skipverify", path),
+                          new->skips_storage_verification ? "true" : "false", err);
+    return r;
+}
+
+static int switch_driver_to_s3(char **text, const char *old_driver, struct err *err)
+{
+    char path[KEY_PATH_BYTES];
+
+    snprintf(path, sizeof(path), "storage.%s", old_driver);
+    int r = yaml_edit_set(text, "storage.s3.forcepathstyle", "true", err);
+    if (r >= 0)
+        r = yaml_edit_set(text, "storage.redirect.disable", "true", err);
+    return r < 0 ? r : yaml_edit_remove(text, path, err);
+}
+
+static int edit_directory(char **text, const struct setup_machine *machine,
+                          const struct setup_answers *answers, struct err *err)
+{
+    const char *old_driver = machine->registry.storage_driver;
+    char path[KEY_PATH_BYTES];
+
+    if (machine->needs_new_registry_config || !setup_edits_changes_storage(machine, answers))
+        return 0;
+    snprintf(path, sizeof(path), "storage.%s", old_driver);
+    const int r =
+        yaml_edit_set_string(text, "storage.filesystem.rootdirectory", answers->directory, err);
+    return r < 0 || strcmp(old_driver, "filesystem") == 0 ? r : yaml_edit_remove(text, path, err);
+}
+
+static int edit_s3_storage(char **text, const struct setup_machine *machine,
+                           const struct setup_answers *answers, struct err *err)
+{
+    const struct registry_config_info *info = &machine->registry;
+    const bool uses_s3 = string_has_prefix(info->storage_driver, "s3");
+    const int r = edit_s3_options(text, uses_s3 ? info->storage_driver : "s3",
+                                  &machine->configured_values, answers, err);
+
+    if (r < 0 || machine->needs_new_registry_config || uses_s3 || answers->bucket[0] == '\0')
+        return r;
+    return switch_driver_to_s3(text, info->storage_driver, err);
+}
+
+static int edit_registry_config(char **text, const struct setup_machine *machine,
+                                const struct setup_answers *answers, struct err *err)
+{
+    const struct registry_config_info *info = &machine->registry;
+    char address[REGISTRY_LISTEN_ADDRESS_BYTES + sizeof(answers->port)];
+    const int r = answers->directory[0] != '\0' ? edit_directory(text, machine, answers, err)
+                                                : edit_s3_storage(text, machine, answers, err);
+
+    if (r < 0 || machine->needs_new_registry_config ||
+        strcmp(answers->port, machine->configured_values.port) == 0)
+        return r;
+    snprintf(address, sizeof(address), "%.*s:%s",
+             (int)(strrchr(info->listen_address, ':') - info->listen_address), info->listen_address,
+             answers->port);
+    return yaml_edit_set_string(text, "http.addr", address, err);
+}
+
+/* regha.conf */
+
+static int edit_nodes(char **text, const struct setup_answers *old, const struct setup_answers *new,
+                      struct err *err)
+{
+    char path[KEY_PATH_BYTES], entry[2 * KEY_PATH_BYTES];
+    int r = 0;
+
+    for (const struct setup_answers_node *node = new->nodes;
+         r >= 0 && node < new->nodes + new->node_count; node++) {
+        const struct setup_answers_node *before = setup_answers_find_node(old, node->name);
+        snprintf(path, sizeof(path), "nodes[name=%.31s].address", node->name);
+        snprintf(entry, sizeof(entry), "{ name = \"%.31s\"; address = \"%.63s\"; }", node->name,
+                 node->address);
+        if (!before)
+            r = settings_edit_append(text, "nodes", entry, err);
+        else if (strcmp(before->address, node->address) != 0)
+            r = settings_edit_set_string(text, path, node->address, err);
+    }
+    for (size_t i = old->node_count; r >= 0 && i-- > 0;) {
+        snprintf(path, sizeof(path), "nodes[%zu]", i);
+        if (!setup_answers_find_node(new, old->nodes[i].name))
+            r = settings_edit_remove(text, path, err);
+    }
+    return r;
+}
+
+static int edit_virtual_address(char **text, const struct vrrp_params *router, const char *host,
+                                struct err *err)
+{
+    const struct address *old = vrrp_params_client_facing_address(router);
+    char value[ADDRESS_TEXT_BYTES];
+    struct address new;
+
+    if (address_parse(host, &new) < 0 || address_is_same(&new, old))
+        return 0;
+    if (new.family != old->family ||
+        router->address_count > 1 + address_is_link_local(&router->addresses[0]))
+        return err_set(
+            err, ENOTSUP,
+            "setup can change the virtual IP only if there is just one and the new one has the "
+            "same address family; " EDIT_BY_HAND);
+    new.prefix_bits = old->prefix_bits;
+    if (new.prefix_bits < 8 * address_size_bytes(&new))
+        host = address_format(&new, value);
+    /* An IPv6 router's first address is link-local, and the file need not list it. */
+    const int r = settings_edit_set_string(text, "virtual_routers[0].addresses[1]", host, err);
+    return r == -ENOENT
+               ? settings_edit_set_string(text, "virtual_routers[0].addresses[0]", host, err)
+               : r;
+}
+
+static int edit_router(char **text, const struct setup_machine *machine,
+                       const struct setup_answers *answers, struct err *err)
+{
+    const struct setup_answers *old = &machine->configured_values;
+
+    if (strcmp(answers->vrid, old->vrid) == 0 &&
+        strcmp(answers->virtual_address, old->virtual_address) == 0)
+        return 0;
+    if (machine->settings->router_count > 1)
+        return err_set(err, ENOTSUP, "there are several virtual routers; " EDIT_BY_HAND);
+    const int r = settings_edit_set(text, "virtual_routers[0].vrid", answers->vrid, err);
+    return r < 0 ? r
+                 : edit_virtual_address(text, &machine->settings->routers[0].params,
+                                        answers->virtual_address, err);
+}
+
+static int edit_regha_config(char **text, const struct setup_machine *machine,
+                             const struct setup_answers *answers, struct err *err)
+{
+    if (!machine->settings)
+        return 0;
+    int r = edit_nodes(text, &machine->configured_values, answers, err);
+    if (r >= 0)
+        r = edit_router(text, machine, answers, err);
+    if (r >= 0 && !setup_machine_is_configured(machine))
+        r = settings_edit_append(text, "registries", SETUP_CONFIG_REGISTRY_ENTRY, err);
+    return r;
+}
+
+/* Load balancing needs the declaration that a directory is the same on all nodes. */
+static int declare_directory_shared(char **text, const struct setup_machine *machine,
+                                    const struct setup_answers *answers, struct err *err)
+{
+    if (answers->directory[0] == '\0')
+        return 0;
+    if (setup_machine_is_configured(machine) &&
+        (!setup_edits_changes_storage(machine, answers) ||
+         machine->settings->registries[0].mode != RUN_MODE_ACTIVE_ACTIVE))
+        return 0;
+    return settings_edit_set(text, "registries[0].share", "true", err);
+}
+
+/* Putting the files into the change. */
+
+typedef void generate_function(const struct setup_answers *answers, struct strbuf *text);
+
+/* Returns an allocated copy of `file`, or a generated text if `file` is NULL. */
+static char *copy_or_generate(const struct admin_file *file, generate_function *generate,
+                              const struct setup_answers *answers)
+{
+    char generated[SETUP_CONFIG_TEXT_BYTES];
+    struct strbuf text = strbuf_from_buffer(generated, sizeof(generated));
+
+    if (!file)
+        generate(answers, &text);
+    return strdup(file ? file->data : generated);
+}
+
+static int put_if_different(struct admin_change *change, const char *path, const char *text,
+                            enum admin_access access, struct err *err)
+{
+    const struct admin_file *file = admin_change_get(change, path);
+
+    return file && strcmp(file->data, text) == 0
+               ? 0
+               : admin_change_put(change, path, text, access, err);
+}
+
+static int stage_registry_config(const struct setup_machine *machine,
+                                 const struct setup_answers *answers, struct admin_change *change,
+                                 struct err *err)
+{
+    const struct admin_file *file = machine->needs_new_registry_config
+                                        ? NULL
+                                        : admin_change_get(change, machine->registry_path);
+    CLEANUP(cleanup_free_string)
+    char *text = copy_or_generate(file, setup_config_format_registry_yaml, answers);
+    const int r = text ? edit_registry_config(&text, machine, answers, err)
+                       : err_set(err, ENOMEM, "out of memory");
+
+    return r < 0
+               ? r
+               : put_if_different(change, machine->registry_path, text, ADMIN_ACCESS_REGISTRY, err);
+}
+
+/* The registry has no option for a CA, but Go reads SSL_CERT_FILE, and so do regha's probes. */
+static int stage_storage_ca(const struct setup_machine *machine, const char *path,
+                            struct admin_change *change, char **regha_config, struct err *err)
+{
+    const char *configured_path = machine->configured_values.storage_ca_path;
+    CLEANUP(file_free) struct file file = {.bytes = NULL};
+    struct err cause;
+
+    if (configured_path[0] != '\0' && strcmp(configured_path, SETUP_CONFIG_STORAGE_CA_PATH) != 0)
+        return err_set(err, ENOTSUP, "the registry's environment already names the CA file %.160s",
+                       configured_path);
+    if (file_read(path, ADMIN_SNAPSHOT_FILE_BYTES_MAX, &file, &cause) < 0)
+        return err_set(err, EIO, "%.160s %.80s", path, cause.text);
+    if (!strstr(file.bytes, "BEGIN CERTIFICATE") || strstr(file.bytes, "PRIVATE KEY"))
+        return err_set(err, EINVAL, "%.160s must contain PEM certificates and no private key",
+                       path);
+    /* Go skips a certificate that follows a byte order mark. */
+    const int r =
+        put_if_different(change, SETUP_CONFIG_STORAGE_CA_PATH,
+                         file.bytes + text_splice_bom_bytes(file.bytes), ADMIN_ACCESS_PUBLIC, err);
+    if (r < 0 || configured_path[0] != '\0')
+        return r;
+    return settings_edit_append(regha_config, "registries[0].environment",
+                                "\"SSL_CERT_FILE=" SETUP_CONFIG_STORAGE_CA_PATH "\"", err);
+}
+
+static int stage_regha_config(const struct setup_machine *machine,
+                              const struct setup_options *options, struct admin_change *change,
+                              struct err *err)
+{
+    const struct setup_answers *answers = &options->answers;
+    CLEANUP(cleanup_free_string)
+    char *text = copy_or_generate(admin_change_get(change, ADMIN_REGHA_CONF),
+                                  setup_config_format_regha_conf, answers);
+
+    if (!text)
+        return err_set(err, ENOMEM, "out of memory");
+    if (change->is_shared && !setup_answers_have_same_nodes(answers, &machine->configured_values))
+        return err_set(err, EPERM,
+                       "with a shared configuration, change the nodes with `reghactl node`");
+    int r = edit_regha_config(&text, machine, answers, err);
+    if (r >= 0)
+        r = setup_store_edit_config(&text, machine, answers, err);
+    if (r >= 0)
+        r = declare_directory_shared(&text, machine, answers, err);
+    if (r >= 0 && options->storage_ca_path && !answers->skips_storage_verification)
+        r = stage_storage_ca(machine, options->storage_ca_path, change, &text, err);
+    return r < 0 ? r : put_if_different(change, ADMIN_REGHA_CONF, text, ADMIN_ACCESS_PUBLIC, err);
+}
+
+static int stage_cluster_key(const struct setup_machine *machine, struct admin_change *change,
+                             struct err *err)
+{
+    const char *path = machine->settings ? machine->settings->cluster.key_file : "";
+    uint8_t key[HOST_CLUSTER_KEY_BYTES];
+    char text[2 * sizeof(key) + sizeof("\n")] = "";
+
+    if (path[0] == '\0')
+        path = SETUP_CONFIG_CLUSTER_KEY_PATH;
+    if (strcmp(path, SETUP_CONFIG_CLUSTER_KEY_PATH) != 0 || admin_change_get(change, path))
+        return 0;
+    randombytes_buf(key, sizeof(key));
+    sodium_bin2hex(text, sizeof(text), key, sizeof(key));
+    text[2 * sizeof(key)] = '\n';
+    const int r = admin_change_put(change, path, text, ADMIN_ACCESS_DAEMON, err);
+    explicit_bzero(key, sizeof(key));
+    explicit_bzero(text, sizeof(text));
+    return r;
+}
+
+/* The registry's environment takes precedence over config.yml, so an edit may have no effect. */
+static int check_values_take_effect(const struct setup_machine *machine,
+                                    const struct setup_answers *answers,
+                                    struct admin_change *change, struct err *err)
+{
+    struct setup_answers effective = {.node_count = 0};
+    struct registry_config_info info;
+    struct registry_storage storage;
+
+    if (!setup_machine_is_configured(machine))
+        return 0;
+    const int r = admin_stage_parse_storage(
+        &change->files, &machine->settings->registries[0].params, &info, &storage, err);
+    if (r == 0)
+        setup_machine_copy_registry_values(&info, &storage, &effective);
+    explicit_bzero(&storage, sizeof(storage));
+    const struct s3_option *option = find_different_option(&effective, answers);
+    const char *overridden = option ? option->name : NULL;
+    if (answers->directory[0] != '\0' && strcmp(effective.directory, answers->directory) != 0)
+        overridden = "rootdirectory";
+    if (strcmp(effective.port, answers->port) != 0)
+        overridden = "http.addr";
+    if (r < 0 || !overridden)
+        return r;
+    return err_set(err, ENOTSUP,
+                   "the registry's environment or environment_file overrides %s; " EDIT_BY_HAND,
+                   overridden);
+}
+
+static int stage_certificate(const struct setup_machine *machine,
+                             const struct setup_options *options, struct admin_change *change,
+                             struct err *err)
+{
+    const struct admin_certificate_options certificate = {
+        .certificate_path = options->certificate_path,
+        .key_path = options->private_key_path,
+        .dns_names = options->dns_names,
+        .dns_name_count = options->dns_name_count};
+    const bool has_new_address =
+        strcmp(options->answers.virtual_address, machine->configured_values.virtual_address) != 0;
+
+    if (options->enables_tls)
+        return admin_certificate_enable(change, &certificate, err);
+    return has_new_address && machine->registry.uses_tls
+               ? admin_certificate_renew_due(change, false, err)
+               : 0;
+}
+
+int setup_edits_stage(const struct setup_machine *machine, const struct setup_options *options,
+                      struct admin_change *change, struct admin_htpasswd_password *ret_password,
+                      struct err *err)
+{
+    int r = stage_regha_config(machine, options, change, err);
+
+    ret_password->text[0] = '\0';
+    if (r >= 0)
+        r = stage_registry_config(machine, &options->answers, change, err);
+    if (r >= 0)
+        r = check_values_take_effect(machine, &options->answers, change, err);
+    if (r >= 0)
+        r = stage_cluster_key(machine, change, err);
+    if (r >= 0)
+        r = stage_certificate(machine, options, change, err);
+    if (r >= 0 && options->login_user[0] != '\0')
+        r = admin_user_enable_login(change, options->login_user, ret_password, err);
+    return MIN(r, 0);
+}

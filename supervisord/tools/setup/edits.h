@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * edits - puts the requested values into a change of the configuration.
+ *
+ * An existing file keeps everything but the keys whose values differ from the answers.
+ */
+#ifndef SUPERVISORD_SETUP_EDITS_H
+#define SUPERVISORD_SETUP_EDITS_H
+
+#include "supervisord/tools/admin/change.h"
+#include "supervisord/tools/admin/htpasswd.h"
+#include "supervisord/tools/setup/machine.h"
+#include "supervisord/tools/setup/options.h"
+
+/* `ret_password` is that of a new user, and empty if no user was added. */
+int setup_edits_stage(const struct setup_machine *machine, const struct setup_options *options,
+                      struct admin_change *change, struct admin_htpasswd_password *ret_password,
+                      struct err *err);
+
+/* Returns true if the registry gets another storage URL, region, bucket or key. */
+bool setup_edits_changes_storage(const struct setup_machine *machine,
+                                 const struct setup_answers *answers);
+
+#endif

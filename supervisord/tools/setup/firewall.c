@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/setup/firewall.h"
+
+#include <stdarg.h>
+#include <string.h>
+
+#include "base/strbuf.h"
+#include "supervisord/settings/model/router_family.h"
+#include "supervisord/tools/setup/command.h"
+
+#define RULES_BYTES 65536
+
+/* Returns true if `text` occurs in `rules` between blanks. */
+static bool has_rule(const char *rules, const char *text)
+{
+    for (const char *p = strstr(rules, text); p; p = strstr(p + 1, text))
+        if ((p == rules || strchr(" \n", p[-1])) && strchr(" \n", p[strlen(text)]))
+            return true;
+    return false;
+}
+
+__attribute__((format(printf, 3, 4))) static void
+add_unless_listed(struct setup_firewall *firewall, const char *rules, const char *format, ...)
+{
+    char command[SETUP_FIREWALL_COMMAND_BYTES];
+    va_list args;
+
+    va_start(args, format);
+    vsnprintf(command, sizeof(command), format, args);
+    va_end(args);
+    if (!has_rule(rules, command) && firewall->command_count < SETUP_FIREWALL_COMMANDS_MAX)
+        memcpy(firewall->commands[firewall->command_count++], command, sizeof(command));
+}
+
+static bool uses_transport(const struct settings *settings, unsigned transport, uint8_t family)
+{
+    for (size_t i = 0; i < settings->router_count; i++) {
+        const struct vrrp_params *params = &settings->routers[i].params;
+        if (params->transport == transport && router_family_count_addresses(params, family) > 0)
+            return true;
+    }
+    return false;
+}
+
+/* Most versions of ufw cannot match the VRRP protocol, so these rules match its addresses. */
+static void add_ufw_commands(struct setup_firewall *firewall, const char *rules,
+                             const struct settings *settings, const char *port)
+{
+    add_unless_listed(firewall, rules, "ufw allow %s/tcp", port);
+    if (uses_transport(settings, VRRP_TRANSPORT_MULTICAST, AF_INET))
+        add_unless_listed(firewall, rules, "ufw allow to 224.0.0.18");
+    if (uses_transport(settings, VRRP_TRANSPORT_MULTICAST, AF_INET6))
+        add_unless_listed(firewall, rules, "ufw allow to ff02::12");
+    for (size_t i = 0; i < settings->node_count; i++) {
+        const struct address *address = &settings->nodes[i].address;
+        char host[ADDRESS_TEXT_BYTES];
+        if ((int)i == settings->self_index)
+            continue;
+        address_format_host(address, host);
+        if (uses_transport(settings, VRRP_TRANSPORT_UNICAST, address->family)) {
+            add_unless_listed(firewall, rules, "ufw allow from %s", host);
+            continue;
+        }
+        add_unless_listed(firewall, rules, "ufw allow from %s to any port %d", host,
+                          settings->cluster.port);
+        if (settings->metrics.port != 0)
+            add_unless_listed(firewall, rules, "ufw allow from %s to any port %d proto tcp", host,
+                              settings->metrics.port);
+    }
+}
+
+/* The rule is added twice, because a reload would discard other programs' runtime rules. */
+static void add_firewalld_rule(struct setup_firewall *firewall, const char *options)
+{
+    add_unless_listed(firewall, "", "firewall-cmd%s", options);
+    add_unless_listed(firewall, "", "firewall-cmd --permanent%s", options);
+}
+
+static void add_firewalld_commands(struct setup_firewall *firewall, const char *rules,
+                                   const struct settings *settings, const char *port)
+{
+    char ports[4][16] = {""}, options[SETUP_FIREWALL_COMMAND_BYTES];
+    struct strbuf text = strbuf_from_buffer(options, sizeof(options));
+
+    snprintf(ports[0], sizeof(ports[0]), "%s/tcp", port);
+    snprintf(ports[1], sizeof(ports[1]), "%d/tcp", settings->cluster.port);
+    snprintf(ports[2], sizeof(ports[2]), "%d/udp", settings->cluster.port);
+    snprintf(ports[3], sizeof(ports[3]), "%d/tcp", settings->metrics.port);
+    if (!has_rule(rules, "vrrp"))
+        add_firewalld_rule(firewall, " --add-protocol=vrrp");
+    for (size_t i = 0; i < (settings->metrics.port != 0 ? 4 : 3); i++)
+        if (!has_rule(rules, ports[i]))
+            strbuf_format(&text, " --add-port=%s", ports[i]);
+    if (text.length > 0)
+        add_firewalld_rule(firewall, options);
+}
+
+void setup_firewall_inspect(const struct settings *settings, const char *port,
+                            struct setup_firewall *ret_firewall)
+{
+    char rules[RULES_BYTES];
+
+    *ret_firewall = (struct setup_firewall){.name = NULL};
+    if (setup_command_query("env LC_ALL=C ufw status", rules, sizeof(rules)) &&
+        strstr(rules, "Status: active") &&
+        setup_command_query("ufw show added", rules, sizeof(rules))) {
+        ret_firewall->name = "ufw";
+        add_ufw_commands(ret_firewall, rules, settings, port);
+    } else if (setup_command_check_unit_state("is-active", "firewalld.service") &&
+               setup_command_query("firewall-cmd --list-all", rules, sizeof(rules))) {
+        ret_firewall->name = "firewalld";
+        add_firewalld_commands(ret_firewall, rules, settings, port);
+    }
+}
+
+void setup_firewall_print(const struct setup_firewall *firewall, const char *prefix, FILE *out)
+{
+    for (size_t i = 0; i < firewall->command_count; i++)
+        fprintf(out, "    %s%s\n", prefix, firewall->commands[i]);
+}
+
+int setup_firewall_open(const struct setup_firewall *firewall, struct err *err)
+{
+    int r = 0;
+
+    for (size_t i = 0; r == 0 && i < firewall->command_count; i++)
+        r = setup_command_run(firewall->commands[i], err);
+    return r;
+}

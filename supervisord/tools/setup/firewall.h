@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* firewall - the commands that let regha's traffic through an active ufw or firewalld. */
+#ifndef SUPERVISORD_SETUP_FIREWALL_H
+#define SUPERVISORD_SETUP_FIREWALL_H
+
+#include <stdio.h>
+
+#include "supervisord/settings/settings.h"
+#include "supervisord/tools/setup/answers.h"
+
+#define SETUP_FIREWALL_COMMANDS_MAX  (2 * SETUP_ANSWERS_NODES_MAX + 8)
+#define SETUP_FIREWALL_COMMAND_BYTES 160
+
+struct setup_firewall {
+    const char *name; /* "ufw" or "firewalld"; NULL if neither is active. */
+    /* One command for each rule that is missing. */
+    size_t command_count;
+    char commands[SETUP_FIREWALL_COMMANDS_MAX][SETUP_FIREWALL_COMMAND_BYTES];
+};
+
+/* Compares the firewall's rules with what `settings` and the registry's `port` need. */
+void setup_firewall_inspect(const struct settings *settings, const char *port,
+                            struct setup_firewall *ret_firewall);
+
+/* Prints one indented line per command. `prefix` is "sudo " or "". */
+void setup_firewall_print(const struct setup_firewall *firewall, const char *prefix, FILE *out);
+
+int setup_firewall_open(const struct setup_firewall *firewall, struct err *err);
+
+#endif

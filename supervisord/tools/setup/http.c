@@ -1,0 +1,388 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/setup/http.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/macro.h"
+#include "base/net/curl_options.h"
+#include "base/net/s3.h"
+#include "base/net/url.h"
+#include "base/strbuf.h"
+#include "supervisord/distribution/registry_endpoint.h"
+
+#define REQUEST_TIMEOUT_S 20L
+#define CONNECT_TIMEOUT_S 5L
+#define TEST_OBJECT_BODY  "regha setup\n"
+#define TEST_OBJECT_KEY   "regha/setup"
+
+/*
+ * regha-setup pushes a minimal image for the health probes to pull. The image has no layers, and
+ * its only blob is this empty configuration.
+ */
+#define PROBE_IMAGE_CONFIG "{}"
+#define PROBE_CONFIG_DIGEST                                                                        \
+    "sha256:44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a"
+#define BLOB_UPLOAD_PATH         "v2/regha/any/blobs/uploads/"
+#define BLOB_CONTENT_TYPE_HEADER "Content-Type: application/octet-stream"
+#define OCI_MANIFEST_TYPE        "application/vnd.oci.image.manifest.v1+json"
+#define PROBE_MANIFEST_PATH      "v2/regha/any/manifests/latest"
+#define OCI_INDEX_TYPE           "application/vnd.oci.image.index.v1+json"
+#define PROBE_IMAGE_MANIFEST                                                                       \
+    "{\"schemaVersion\":2,\"mediaType\":\"" OCI_MANIFEST_TYPE                                      \
+    "\",\"layers\":[],\"config\":{\"size\":2,"                                                     \
+    "\"mediaType\":\"application/vnd.oci.image.config.v1+json\",\"digest\":\"" PROBE_CONFIG_DIGEST \
+    "\"}}"
+#define ACCEPT_HEADER                                                                              \
+    "Accept: " OCI_INDEX_TYPE ", application/vnd.oci.image.manifest.v1+json, "                     \
+    "application/vnd.docker.distribution.manifest.list.v2+json, "                                  \
+    "application/vnd.docker.distribution.manifest.v2+json"
+
+struct request {
+    const struct setup_answers *answers;
+    const char *method, *path, *body; /* `body` is NULL if there is none. */
+    /*
+     * The S3 request to sign, in which case `path` is used only in messages. NULL for an unsigned
+     * request.
+     */
+    const struct s3_request *s3_request;
+    const char *extra_header; /* Extra header; set only for registry requests. */
+    const char *login;        /* "user:password" for the registry, or NULL. */
+    bool ignores_host_name;   /* Verify the certificate's issuer, but not its names. */
+};
+
+struct reply {
+    long status;
+    size_t used_bytes;
+    char body[4096];
+    char server[sizeof((struct setup_http_response){0}.server)];
+    /*
+     * Path from the Location header, plus the digest that completes the upload; "" if there is
+     * none.
+     */
+    char upload_path[1024];
+};
+
+/*
+ * Stores the Server header, and the upload path from the Location header. The host in the latter is ignored, because it
+ * is the registry's http.host, which may not resolve yet.
+ */
+static size_t receive_header(const char *bytes, size_t size, size_t count, void *owner)
+{
+    struct reply *reply = owner;
+    char line[896];
+
+    snprintf(line, sizeof(line), "%.*s", (int)(size * count), bytes);
+    line[strcspn(line, "\r\n")] = '\0';
+    if (strncasecmp(line, "Server: ", strlen("Server: ")) == 0)
+        snprintf(reply->server, sizeof(reply->server), "%.*s", (int)sizeof(reply->server) - 1,
+                 line + strlen("Server: "));
+    const char *path = strstr(line, BLOB_UPLOAD_PATH);
+    if (path && strncasecmp(line, "Location:", strlen("Location:")) == 0)
+        snprintf(reply->upload_path, sizeof(reply->upload_path), "%s%cdigest=" PROBE_CONFIG_DIGEST,
+                 path, strchr(path, '?') ? '&' : '?');
+    return size * count;
+}
+
+static size_t receive_body(const char *bytes, size_t size, size_t count, void *owner)
+{
+    struct reply *reply = owner;
+    const size_t free_bytes = sizeof(reply->body) - 1 - reply->used_bytes;
+    const size_t copy_bytes = MIN(size * count, free_bytes);
+
+    memcpy(reply->body + reply->used_bytes, bytes, copy_bytes);
+    reply->used_bytes += copy_bytes;
+    return size * count;
+}
+
+/*
+ * Prepares a signed S3 request, with the same settings that the registry will get from the
+ * generated config.yml.
+ */
+static int prepare_signed_request(CURL *curl, const struct request *request,
+                                  struct curl_slist **headers, struct err *err)
+{
+    const struct setup_answers *answers = request->answers;
+    struct s3_config config = {.object_acl = "private", .storage_class = "STANDARD"};
+
+    snprintf(config.endpoint, sizeof(config.endpoint), "%s", answers->minio_url);
+    snprintf(config.region, sizeof(config.region), "%s", answers->region);
+    snprintf(config.bucket, sizeof(config.bucket), "%s", answers->bucket);
+    snprintf(config.access_key, sizeof(config.access_key), "%s", answers->access_key);
+    snprintf(config.secret_key, sizeof(config.secret_key), "%s", answers->secret_key);
+    snprintf(config.ca_file, sizeof(config.ca_file), "%s", answers->storage_ca_path);
+    config.skip_tls_verify = answers->skips_storage_verification;
+    const int r = s3_prepare_request(curl, &config, request->s3_request, headers, err);
+    explicit_bzero(&config, sizeof(config));
+    return r;
+}
+
+static int prepare_unsigned_request(CURL *curl, const struct request *request,
+                                    struct curl_slist **headers, struct err *err)
+{
+    char url[1536];
+
+    snprintf(url, sizeof(url), "%s/%s", request->answers->minio_url, request->path);
+    curl_easy_setopt(curl, CURLOPT_URL, url);
+    if (request->body) {
+        curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE, (long)strlen(request->body));
+        curl_easy_setopt(curl, CURLOPT_POSTFIELDS, request->body);
+    }
+    curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, request->method);
+    curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
+    if (request->answers->storage_ca_path[0] != '\0')
+        curl_easy_setopt(curl, CURLOPT_CAINFO, request->answers->storage_ca_path);
+    if (request->answers->skips_storage_verification)
+        curl_easy_setopt(curl, CURLOPT_SSL_VERIFYPEER, 0L);
+    if (request->answers->skips_storage_verification || request->ignores_host_name)
+        curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 0L);
+    curl_easy_setopt(curl, CURLOPT_USERPWD, request->login);
+    if (!request->extra_header)
+        return 0;
+    *headers = curl_slist_append(NULL, request->extra_header);
+    curl_easy_setopt(curl, CURLOPT_HTTPHEADER, *headers);
+    return *headers ? 0 : err_set(err, ENOMEM, "out of memory");
+}
+
+static int run_transfer(CURL *curl, const char *endpoint, struct reply *reply, struct err *err)
+{
+    char curl_error[CURL_ERROR_SIZE] = "";
+
+    curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
+    curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
+    curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, CONNECT_TIMEOUT_S);
+    curl_easy_setopt(curl, CURLOPT_TIMEOUT, REQUEST_TIMEOUT_S);
+    curl_easy_setopt(curl, CURLOPT_USERAGENT, "regha/" REGHA_VERSION);
+    curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, receive_body);
+    curl_easy_setopt(curl, CURLOPT_WRITEDATA, reply);
+    curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, receive_header);
+    curl_easy_setopt(curl, CURLOPT_HEADERDATA, reply);
+    curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, curl_error);
+    const CURLcode curl_result = curl_easy_perform(curl);
+    curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, NULL);
+    curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &reply->status);
+    if (curl_result == CURLE_OK)
+        return 0;
+    const char *reason = curl_error[0] ? curl_error : curl_easy_strerror(curl_result);
+    if (curl_result == CURLE_PEER_FAILED_VERIFICATION)
+        return err_set(
+            err, EKEYREJECTED,
+            "cannot verify the certificate of %.60s: %.110s; for a private CA, use --storage-ca FILE",
+            endpoint, reason);
+    return err_set(err, EHOSTUNREACH, "cannot connect to the storage at %s: %.120s", endpoint,
+                   reason);
+}
+
+static int perform_request(const struct request *request, struct reply *ret_reply, struct err *err)
+{
+    CURL *curl = curl_easy_init();
+    struct curl_slist *headers = NULL;
+
+    *ret_reply = (struct reply){.status = 0};
+    if (!curl)
+        return err_set(err, ENOMEM, "out of memory");
+    int r = request->s3_request ? prepare_signed_request(curl, request, &headers, err)
+                                : prepare_unsigned_request(curl, request, &headers, err);
+    if (r == 0)
+        r = run_transfer(curl, request->answers->minio_url, ret_reply, err);
+    curl_easy_cleanup(curl);
+    curl_slist_free_all(headers);
+    return r;
+}
+
+static bool has_s3_error_code(const struct reply *reply, const char *code)
+{
+    const char *code_element = strstr(reply->body, "<Code>");
+
+    return code_element && strncmp(code_element + 6, code, strlen(code)) == 0 &&
+           code_element[6 + strlen(code)] == '<';
+}
+
+/* Sets `err` to the reason why a signed request was refused. */
+static int set_s3_error(const struct request *request, const struct reply *reply, struct err *err)
+{
+    const struct setup_answers *answers = request->answers;
+
+    /* Garage returns AccessDenied for the first three, so only its message shows the cause. */
+    if (has_s3_error_code(reply, "SignatureDoesNotMatch") ||
+        strstr(reply->body, "Invalid signature"))
+        return err_set(err, EACCES, "the secret key is wrong for access key %.128s",
+                       answers->access_key);
+    if (has_s3_error_code(reply, "InvalidAccessKeyId") || strstr(reply->body, "No such key:"))
+        return err_set(err, EACCES, "the storage at %s has no access key %.128s",
+                       answers->minio_url, answers->access_key);
+    if (strstr(reply->body, "not allowed to create buckets"))
+        return err_set(
+            err, EACCES,
+            "access key %.64s may not create the bucket %s; create it and allow the key to read and write",
+            answers->access_key, answers->bucket);
+    if (has_s3_error_code(reply, "AccessDenied"))
+        return err_set(
+            err, EACCES,
+            "access key %.128s is denied %s %s; it needs read and write access to the bucket",
+            answers->access_key, request->method, request->path);
+    if (has_s3_error_code(reply, "RequestTimeTooSkewed"))
+        return err_set(err, EACCES,
+                       "the clocks of this host and the storage differ by more than 15 minutes");
+    if (has_s3_error_code(reply, "AuthorizationHeaderMalformed"))
+        return err_set(err, EACCES, "the storage's region is not %s; use --region",
+                       answers->region);
+    if (reply->status == 503)
+        return err_set(err, EAGAIN,
+                       "the storage at %s is not ready; check that enough of its nodes are running",
+                       answers->minio_url);
+    return err_set(err, EIO, "the storage at %s returned status %ld for %s %s", answers->minio_url,
+                   reply->status, request->method, request->path);
+}
+
+int setup_http_negotiate_tls(struct setup_answers *answers, struct err *err)
+{
+    struct request request = {answers, "GET", .path = ""};
+    struct reply reply;
+    struct url url;
+    int r = perform_request(&request, &reply, err);
+
+    /* This is how a Go server responds to plain HTTP on its TLS port. */
+    if (r == 0 && reply.status == 400 && strstr(reply.body, "HTTPS server") &&
+        string_has_prefix(answers->minio_url, "http:")) {
+        char *const rest = answers->minio_url + strlen("http");
+        memmove(rest + 1, rest, sizeof(answers->minio_url) - sizeof("https"));
+        *rest = 's';
+        r = perform_request(&request, &reply, err);
+    }
+    if (r != -EKEYREJECTED || url_parse(answers->minio_url, &url) != URL_OK ||
+        !registry_endpoint_is_loopback(url.host))
+        return r;
+    request.ignores_host_name = true;
+    r = perform_request(&request, &reply, err);
+    answers->skips_storage_verification = r == 0;
+    return r;
+}
+
+int setup_http_get_unsigned(const struct setup_answers *answers, const char *path,
+                            struct setup_http_response *ret_response, struct err *err)
+{
+    const struct request request = {answers, "GET", .path = path};
+    struct reply reply;
+    const int r = perform_request(&request, &reply, err);
+
+    ret_response->status = reply.status;
+    memcpy(ret_response->server, reply.server, sizeof(ret_response->server));
+    snprintf(ret_response->body, sizeof(ret_response->body), "%.*s",
+             (int)sizeof(ret_response->body) - 1, reply.body);
+    return r;
+}
+
+int setup_http_check_bucket_access(const struct setup_answers *answers, struct err *err)
+{
+    char path[128];
+    const struct s3_request list_objects = {"GET",
+                                            .query = {{"list-type", "2"}, {"max-keys", "1"}}};
+    const struct request request = {answers, list_objects.method, path,
+                                    .s3_request = &list_objects};
+    struct reply reply;
+
+    snprintf(path, sizeof(path), "%s?list-type=2&max-keys=1", answers->bucket);
+    const int r = perform_request(&request, &reply, err);
+    if (r < 0)
+        return r;
+    if (reply.status == 200 || has_s3_error_code(&reply, "NoSuchBucket"))
+        return reply.status == 200;
+    return set_s3_error(&request, &reply, err);
+}
+
+int setup_http_create_bucket(const struct setup_answers *answers, struct err *err)
+{
+    const struct s3_request put_bucket = {.method = "PUT"};
+    const struct request request = {answers, put_bucket.method, answers->bucket,
+                                    .s3_request = &put_bucket};
+    struct reply reply;
+    const int r = perform_request(&request, &reply, err);
+
+    if (r < 0 || reply.status == 200 || has_s3_error_code(&reply, "BucketAlreadyOwnedByYou"))
+        return r;
+    return set_s3_error(&request, &reply, err);
+}
+
+int setup_http_check_bucket_writable(const struct setup_answers *answers, struct err *err)
+{
+    char path[128];
+    const struct s3_request put_object = {"PUT", TEST_OBJECT_KEY, .body = TEST_OBJECT_BODY},
+                            delete_object = {"DELETE", .object_key = TEST_OBJECT_KEY};
+    const struct request put_request = {answers, put_object.method, path,
+                                        .s3_request = &put_object};
+    const struct request delete_request = {answers, delete_object.method, path,
+                                           .s3_request = &delete_object};
+    struct reply reply;
+
+    snprintf(path, sizeof(path), "%s/" TEST_OBJECT_KEY, answers->bucket);
+    int r = perform_request(&put_request, &reply, err);
+    if (r == 0 && reply.status != 200)
+        r = set_s3_error(&put_request, &reply, err);
+    if (r == 0)
+        r = perform_request(&delete_request, &reply, err);
+    if (r == 0 && reply.status != 204)
+        r = set_s3_error(&delete_request, &reply, err);
+    return r;
+}
+
+/* Returns the status code of the response from the registry at `url`, or 0 if there was none. */
+static long send_registry_request(const char *url, struct request request, struct reply *ret_reply)
+{
+    /* The certificate is not verified, because a password is sent only over loopback. */
+    struct setup_answers answers = {.skips_storage_verification = true};
+    struct err ignored_err;
+
+    request.answers = &answers;
+    snprintf(answers.minio_url, sizeof(answers.minio_url), "%s", url);
+    return perform_request(&request, ret_reply, &ignored_err) == 0 ? ret_reply->status : 0;
+}
+
+bool setup_http_is_registry_responding(const char *url)
+{
+    struct reply reply;
+
+    return send_registry_request(
+               url, (struct request){.method = "GET", .path = "v2/", .extra_header = ACCEPT_HEADER},
+               &reply) > 0;
+}
+
+static bool push_image_config_blob(const char *url, const char *login)
+{
+    struct reply start_reply = {.status = 0}, finish_reply;
+    const struct request start_request = {.method = "POST",
+                                          .path = BLOB_UPLOAD_PATH,
+                                          .body = "",
+                                          .extra_header = BLOB_CONTENT_TYPE_HEADER,
+                                          .login = login};
+    const struct request finish_request = {.method = "PUT",
+                                           .path = start_reply.upload_path,
+                                           .body = PROBE_IMAGE_CONFIG,
+                                           .extra_header = BLOB_CONTENT_TYPE_HEADER,
+                                           .login = login};
+
+    return send_registry_request(url, start_request, &start_reply) == 202 &&
+           send_registry_request(url, finish_request, &finish_reply) == 201;
+}
+
+int setup_http_push_probe_image(const char *url, const char *login)
+{
+    const struct request get_request = {.method = "GET",
+                                        .path = PROBE_MANIFEST_PATH,
+                                        .extra_header = ACCEPT_HEADER,
+                                        .login = login};
+    const struct request put_request = {.method = "PUT",
+                                        .path = PROBE_MANIFEST_PATH,
+                                        .body = PROBE_IMAGE_MANIFEST,
+                                        .extra_header = "Content-Type: " OCI_MANIFEST_TYPE,
+                                        .login = login};
+    struct reply reply;
+
+    if (send_registry_request(url, get_request, &reply) == 200)
+        return 0;
+    return push_image_config_blob(url, login) &&
+                   send_registry_request(url, put_request, &reply) == 201
+               ? 1
+               : -EACCES;
+}

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * http - regha-setup's blocking HTTP requests to the storage and to the new registry. The endpoint and
+ * credentials come from struct setup_answers.
+ *
+ * Unless noted otherwise, the functions return 0, or a negative errno with the cause in `err`.
+ * Messages never contain a secret.
+ */
+#ifndef SUPERVISORD_SETUP_HTTP_H
+#define SUPERVISORD_SETUP_HTTP_H
+
+#include "base/err.h"
+#include "supervisord/tools/setup/answers.h"
+
+/*
+ * Changes the storage's URL to https if the storage requires TLS, and verifies its certificate.
+ *
+ * All nodes share one config.yml, so only a loopback URL lets each node use its own storage server.
+ * Few certificates name that address. If only the name is wrong, this function therefore sets
+ * `skips_storage_verification`; the connection never leaves the machine.
+ */
+int setup_http_negotiate_tls(struct setup_answers *answers, struct err *err);
+
+struct setup_http_response {
+    long status;
+    char server[64]; /* The Server header, or "". */
+    char body[1024]; /* The start of the body. */
+};
+
+/* Sends a GET without credentials. `path` has no leading slash. */
+int setup_http_get_unsigned(const struct setup_answers *answers, const char *path,
+                            struct setup_http_response *ret_response, struct err *err);
+
+/* Tests the credentials by listing the bucket. Returns 1 if the bucket exists, 0 if not. */
+int setup_http_check_bucket_access(const struct setup_answers *answers, struct err *err);
+
+int setup_http_create_bucket(const struct setup_answers *answers, struct err *err);
+
+/* Writes a small object and deletes it again. */
+int setup_http_check_bucket_writable(const struct setup_answers *answers, struct err *err);
+
+/*
+ * Returns true if the registry at `url` sends any HTTP response. Its certificate is not verified.
+ */
+bool setup_http_is_registry_responding(const char *url);
+
+/*
+ * Pushes an empty image for regha's probe to read; without it the registry logs an error for every
+ * probe. Returns 1 if pushed, 0 if the image already exists, or a negative errno if it was refused.
+ * `url` must be a loopback URL, and `login` is "user:password" or NULL.
+ */
+int setup_http_push_probe_image(const char *url, const char *login);
+
+#endif

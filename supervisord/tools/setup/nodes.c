@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/setup/nodes.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/macro.h"
+#include "base/net/address.h"
+
+#define NODE_LIST_SEPARATORS ", "
+
+static int parse_node(const char *token, size_t length, struct setup_answers_node *node,
+                      struct err *err)
+{
+    const size_t name_length = strcspn(token, "=") < length ? strcspn(token, "=") : 0;
+    const char *host = token + name_length + (name_length > 0);
+    const size_t host_length = length - name_length - (name_length > 0);
+    struct address address;
+    char text[64] = "";
+
+    if (name_length >= sizeof(node->name))
+        return err_set(err, EINVAL, "the name of node %.*s is too long", (int)name_length, token);
+    if (host_length < sizeof(text))
+        memcpy(text, host, host_length);
+    if (address_parse(text, &address) < 0)
+        return err_set(err, EINVAL,
+                       "node \"%.*s\" must be an IP address, such as 10.0.0.11 or n1=10.0.0.11",
+                       (int)MIN(length, 80), token);
+    snprintf(node->name, sizeof(node->name), "%.*s", (int)name_length, token);
+    address_format_host(&address, node->address);
+    return 0;
+}
+
+int setup_nodes_parse(const char *text, struct setup_answers *answers, struct err *err)
+{
+    struct setup_answers_node nodes[SETUP_ANSWERS_NODES_MAX] = {{.name = ""}};
+    size_t count = 0;
+
+    for (const char *p = text + strspn(text, NODE_LIST_SEPARATORS); *p;
+         p += strspn(p, NODE_LIST_SEPARATORS)) {
+        const size_t length = strcspn(p, NODE_LIST_SEPARATORS);
+        if (count == SETUP_ANSWERS_NODES_MAX)
+            return err_set(err, EINVAL, "there are more than %d nodes", SETUP_ANSWERS_NODES_MAX);
+        const int r = parse_node(p, length, &nodes[count++], err);
+        if (r < 0)
+            return r;
+        p += length;
+    }
+    if (count == 0)
+        return err_set(err, EINVAL, "the list of nodes is empty");
+    memcpy(answers->nodes, nodes, sizeof(nodes));
+    answers->node_count = count;
+    return 0;
+}
+
+void setup_nodes_format(const struct setup_answers *answers, char *text, size_t size_bytes)
+{
+    size_t used_bytes = 0;
+
+    text[0] = '\0';
+    for (size_t i = 0; i < answers->node_count && used_bytes < size_bytes; i++)
+        used_bytes += (size_t)snprintf(text + used_bytes, size_bytes - used_bytes, "%s%s",
+                                       i ? " " : "", answers->nodes[i].address);
+}
+
+static const char *find_configured_name(const struct setup_answers *configured_values,
+                                        const char *address)
+{
+    for (size_t i = 0; i < configured_values->node_count; i++)
+        if (strcmp(configured_values->nodes[i].address, address) == 0)
+            return configured_values->nodes[i].name;
+    return "";
+}
+
+void setup_nodes_assign_names(struct setup_answers *answers,
+                              const struct setup_answers *configured_values)
+{
+    for (size_t i = 0; i < answers->node_count; i++) {
+        struct setup_answers_node *node = &answers->nodes[i];
+        if (node->name[0] == '\0')
+            snprintf(node->name, sizeof(node->name), "%s",
+                     find_configured_name(configured_values, node->address));
+    }
+    for (size_t i = 0; i < answers->node_count; i++) {
+        char name[sizeof(answers->nodes[i].name)];
+        for (size_t number = i + 1; answers->nodes[i].name[0] == '\0'; number++) {
+            snprintf(name, sizeof(name), "n%zu", number);
+            if (!setup_answers_find_node(answers, name))
+                memcpy(answers->nodes[i].name, name, sizeof(name));
+        }
+    }
+}

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* options - what the command line and the prompts request of regha-setup. */
+#ifndef SUPERVISORD_SETUP_OPTIONS_H
+#define SUPERVISORD_SETUP_OPTIONS_H
+
+#include "supervisord/tools/setup/answers.h"
+
+#define SETUP_OPTIONS_DNS_NAMES_MAX 16
+
+struct setup_options {
+    struct setup_answers answers;
+    const char *join_source; /* A join file, "-" for a token on standard input, or NULL. */
+    /* The operator's certificate and key for the registry; NULL if not given. */
+    const char *certificate_path, *private_key_path;
+    const char *storage_ca_path;    /* The CA file to install for the storage; NULL if not given. */
+    const char *garage_config_path; /* NULL selects /etc/garage.toml. */
+    const char *dns_names[SETUP_OPTIONS_DNS_NAMES_MAX];
+    size_t dns_name_count;
+    char login_user[128]; /* The user to add; "" leaves the login as it is. */
+    /* False leaves the feature as it is. */
+    bool enables_tls, enables_shared_config;
+    bool opens_firewall;
+    bool keeps_join_file;
+    bool assume_yes; /* Never prompt. */
+    bool dry_run;    /* Only list the changes. */
+    bool prints_json;
+};
+
+#endif

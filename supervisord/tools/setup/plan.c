@@ -1,0 +1,341 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/setup/plan.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "base/file.h"
+#include "supervisord/tools/admin/config/disk.h"
+#include "supervisord/tools/admin/config/stage.h"
+#include "supervisord/tools/admin/shared.h"
+#include "supervisord/tools/setup/command.h"
+#include "supervisord/tools/setup/drop_ins.h"
+#include "supervisord/tools/setup/http.h"
+
+#define REGISTRY_UNIT "docker-registry.service"
+#define REGHAD_UNIT   "reghad.service"
+#define DRAIN_UNIT    "regha-drain.service"
+
+#define PORT_LIMIT_SYSCTL "net.ipv4.ip_unprivileged_port_start"
+#define PORT_LIMIT_PATH   "/proc/sys/net/ipv4/ip_unprivileged_port_start"
+#define PORT_LIMIT_CONFIG "/etc/sysctl.d/60-regha-port.conf"
+
+static int read_result(struct setup_plan *plan, const struct admin_snapshot *files, struct err *err)
+{
+    const int r = admin_stage_parse(files, stderr, &plan->settings, err);
+
+    if (r < 0 || plan->settings->registry_count == 0)
+        return r;
+    return admin_stage_parse_registry(files, &plan->settings->registries[0].params, &plan->registry,
+                                      err);
+}
+
+static int commit_files(struct setup_plan *plan, struct admin_call *call, struct err *err)
+{
+    struct admin_htpasswd_password password;
+    struct admin_change *change;
+    int r = admin_change_begin(call, &change, err);
+
+    if (r < 0)
+        return r;
+    r = setup_edits_stage(plan->machine, plan->options, change, &password, err);
+    if (r == 0 && call->is_dry_run)
+        r = read_result(plan, &change->files, err);
+    if (r == 0)
+        r = admin_change_commit(change, err);
+    /* After a timeout the change may still take effect. */
+    if ((r == 0 || r == -ETIMEDOUT) && !call->is_dry_run)
+        plan->password = password;
+    admin_change_free(change);
+    return r;
+}
+
+static int preview_files(struct setup_plan *plan, struct err *err)
+{
+    const struct admin_join *join = plan->machine->join;
+    size_t text_bytes;
+    struct admin_call call = {.is_dry_run = true,
+                              .out = open_memstream(&plan->file_changes, &text_bytes)};
+
+    if (!call.out)
+        return err_set(err, ENOMEM, "out of memory");
+    const int r = join ? read_result(plan, &join->files, err) : commit_files(plan, &call, err);
+    plan->changes_files = join ? admin_join_print_plan(join, call.out) > 0 : call.is_changed;
+    if (fclose(call.out) != 0)
+        return err_set(err, ENOMEM, "out of memory");
+    if (r < 0)
+        fputs(plan->file_changes, stderr);
+    return r;
+}
+
+static unsigned long read_port_limit(void)
+{
+    CLEANUP(cleanup_close) const int fd = open(PORT_LIMIT_PATH, O_RDONLY | O_CLOEXEC);
+    char text[16] = "";
+
+    return fd >= 0 && read(fd, text, sizeof(text) - 1) > 0 ? strtoul(text, NULL, 10) : 0;
+}
+
+static void plan_units(struct setup_plan *plan)
+{
+    if (!setup_command_has_systemd())
+        return;
+    plan->disables_registry_unit = plan->settings->registry_count > 0 &&
+                                   (setup_command_check_unit_state("is-enabled", REGISTRY_UNIT) ||
+                                    setup_command_check_unit_state("is-active", REGISTRY_UNIT));
+    plan->starts_reghad = !setup_command_check_unit_state("is-active", REGHAD_UNIT);
+    plan->enables_drain_unit = !setup_command_check_unit_state("is-enabled", DRAIN_UNIT) &&
+                               !setup_command_is_unit_masked(DRAIN_UNIT);
+}
+
+static const struct setup_directory *get_directory(const struct setup_plan *plan)
+{
+    return plan->directory.path ? &plan->directory : NULL;
+}
+
+/*
+ * Returns the directory to manage, or NULL. A directory that was configured by hand is left alone,
+ * unless "--folder" names it or this node is new.
+ */
+static const char *choose_directory(const struct setup_plan *plan, bool has_drop_ins)
+{
+    const struct setup_machine *machine = plan->machine;
+    const struct settings *settings = plan->settings;
+    const char *configured = machine->configured_values.directory;
+    const bool is_new_node =
+        machine->join && !machine->is_reghad_running && settings->registries[0].is_load_balanced;
+
+    if (settings->self_index != SETTINGS_NO_NODE &&
+        settings->nodes[settings->self_index].is_witness)
+        return NULL;
+    if (plan->options->answers.directory[0] != '\0')
+        return plan->options->answers.directory;
+    if (strcmp(plan->registry.storage_driver, "filesystem") != 0 || configured[0] == '\0')
+        return NULL;
+    return is_new_node || has_drop_ins ? configured : NULL;
+}
+
+static int plan_directory(struct setup_plan *plan, struct err *err)
+{
+    const struct settings_registry *registry = &plan->settings->registries[0];
+    const bool has_drop_ins = !setup_drop_ins_are_current(registry->params.name, NULL);
+    struct setup_directory *directory = &plan->directory;
+
+    directory->path = choose_directory(plan, has_drop_ins);
+    directory->user = registry->user;
+    const int r = directory->path ? setup_directory_inspect(directory, err) : 0;
+    if (r < 0)
+        return r;
+    plan->creates_directory = directory->path && !directory->has_registry_tree;
+    if (plan->creates_directory && !plan->changes_directory &&
+        (plan->machine->join || has_drop_ins))
+        return err_set(
+            err, ENOENT,
+            "%.120s does not contain the registry's docker/registry/v2 directory; is its "
+            "file system mounted?",
+            directory->path);
+    plan->updates_drop_ins =
+        setup_command_has_systemd() &&
+        !setup_drop_ins_are_current(registry->params.name, get_directory(plan));
+    return 0;
+}
+
+int setup_plan_build(struct setup_plan *plan, bool has_bucket, struct err *err)
+{
+    const struct setup_options *options = plan->options;
+    const bool changes_storage = setup_edits_changes_storage(plan->machine, &options->answers);
+    int r = preview_files(plan, err);
+
+    plan->changes_directory = changes_storage && options->answers.directory[0] != '\0';
+    if (r == 0 && plan->settings->registry_count > 0)
+        r = plan_directory(plan, err);
+    if (r < 0)
+        return r;
+    plan->creates_bucket = !has_bucket;
+    plan->tests_bucket = !has_bucket || (changes_storage && !plan->changes_directory);
+    plan->lowers_port_limit = plan->registry.port != 0 && plan->registry.port < read_port_limit();
+    setup_firewall_inspect(plan->settings, options->answers.port, &plan->firewall);
+    plan->opens_firewall = options->opens_firewall && plan->firewall.command_count > 0;
+    plan->creates_shared_config = options->enables_shared_config && !admin_shared_is_enabled();
+    plan_units(plan);
+    return 0;
+}
+
+void setup_plan_free(struct setup_plan *plan)
+{
+    settings_free(plan->settings);
+    free(plan->file_changes);
+    explicit_bzero(plan->password.text, sizeof(plan->password.text));
+}
+
+bool setup_plan_has_changes(const struct setup_plan *plan)
+{
+    return plan->creates_bucket || plan->creates_directory || plan->updates_drop_ins ||
+           plan->changes_files || plan->lowers_port_limit || plan->opens_firewall ||
+           plan->creates_shared_config || plan->disables_registry_unit || plan->starts_reghad ||
+           plan->enables_drain_unit;
+}
+
+static bool replaces_registry_config(const struct setup_plan *plan)
+{
+    const struct setup_machine *machine = plan->machine;
+
+    return !machine->join && machine->needs_new_registry_config &&
+           access(machine->registry_path, F_OK) == 0;
+}
+
+static void print_files(const struct setup_plan *plan, FILE *out)
+{
+    const struct setup_machine *machine = plan->machine;
+    /* The commit to a running reghad lists the files itself. */
+    const bool commit_follows = machine->is_reghad_running && !machine->join &&
+                                plan->options->assume_yes && !plan->options->dry_run;
+
+    for (const char *line = plan->file_changes; *line && !commit_follows; line += *line == '\n') {
+        const int length = (int)strcspn(line, "\n");
+        /* The indented lines are a diff, which is of no use for a file that is replaced whole. */
+        if (machine->join)
+            fprintf(out, "%.*s\n", length, line);
+        else if (*line != ' ' || !machine->needs_new_registry_config)
+            fprintf(out, "  %.*s\n", length, line);
+        line += length;
+    }
+    if (replaces_registry_config(plan))
+        fprintf(out, "  keep a copy of the current %s\n", machine->registry_path);
+    if (strcmp(machine->registry.storage_driver, "filesystem") == 0 && plan->tests_bucket)
+        fputs(
+            "  stop using the registry's local image directory; any images in it are not copied\n",
+            out);
+}
+
+static void print_port_limit(const struct setup_plan *plan, FILE *out)
+{
+    fprintf(out,
+            "  set " PORT_LIMIT_SYSCTL "=%u in " PORT_LIMIT_CONFIG ",\n"
+            "    which lets every user of this machine listen on ports from %u up\n",
+            plan->registry.port, plan->registry.port);
+    if (plan->machine->is_reghad_running && !plan->machine->join && plan->settings->node_count > 1)
+        fputs("    (the other nodes need the same setting first)\n", out);
+}
+
+static void print_directory(const struct setup_plan *plan, FILE *out)
+{
+    if (plan->creates_directory)
+        fprintf(out, "  create the directory %s/docker/registry/v2 for the user %s\n",
+                plan->directory.path, plan->directory.user);
+    if (plan->changes_directory && setup_machine_is_configured(plan->machine))
+        fputs("  stop serving the images in the current storage; they are not copied\n", out);
+    if (plan->updates_drop_ins)
+        fprintf(out,
+                "  %s " SETUP_DROP_INS_NAME
+                ", a drop-in for the units of the registry and regha-launcher\n",
+                plan->directory.path ? "write" : "remove");
+}
+
+void setup_plan_print(const struct setup_plan *plan, FILE *out)
+{
+    const struct setup_answers *answers = &plan->options->answers;
+
+    if (plan->creates_bucket)
+        fprintf(out, "  create the bucket %s at %s\n", answers->bucket, answers->minio_url);
+    if (plan->tests_bucket)
+        fprintf(out, "  write and delete a test object in the bucket %s\n", answers->bucket);
+    if (plan->tests_bucket && answers->skips_storage_verification)
+        fprintf(out, "  use %s without verifying its certificate (skipverify)\n",
+                answers->minio_url);
+    print_directory(plan, out);
+    print_files(plan, out);
+    if (plan->lowers_port_limit)
+        print_port_limit(plan, out);
+    if (plan->opens_firewall) {
+        fprintf(out, "  add rules to %s:\n", plan->firewall.name);
+        setup_firewall_print(&plan->firewall, "", out);
+    }
+    if (plan->creates_shared_config)
+        fputs("  share the configuration: root on any node can then change it for all\n", out);
+    if (plan->disables_registry_unit)
+        fputs("  systemctl disable --now " REGISTRY_UNIT ", because regha starts the registry\n",
+              out);
+    if (plan->starts_reghad)
+        fputs("  systemctl enable --now " REGHAD_UNIT "\n", out);
+    if (plan->enables_drain_unit)
+        fputs("  systemctl enable --now " DRAIN_UNIT ", which drains this node at shutdown\n", out);
+}
+
+static int lower_port_limit(unsigned port, struct err *err)
+{
+    const struct file_replace_params params = {.path = PORT_LIMIT_CONFIG, .mode = 0644};
+    CLEANUP(cleanup_close) const int fd = open(PORT_LIMIT_PATH, O_WRONLY | O_CLOEXEC);
+    char text[160];
+
+    if (fd < 0 || dprintf(fd, "%u\n", port) < 0)
+        return err_set_from_errno(err, "cannot set " PORT_LIMIT_SYSCTL " for port %u", port);
+    snprintf(text, sizeof(text),
+             "# The registry that regha starts is unprivileged.\n" PORT_LIMIT_SYSCTL " = %u\n",
+             port);
+    int r = file_make_parent_dirs(params.path);
+    if (r == 0)
+        r = file_replace(AT_FDCWD, &params, text, strlen(text));
+    return r < 0 ? err_set(err, -r, "cannot write " PORT_LIMIT_CONFIG ": %s", strerror(-r)) : 0;
+}
+
+static int apply_files(struct setup_plan *plan, struct admin_call *call, struct err *err)
+{
+    const struct setup_machine *machine = plan->machine;
+    struct admin_call quiet_call = *call;
+
+    if (machine->join)
+        return admin_join_install(machine->join, call, err);
+    int r = replaces_registry_config(plan)
+                ? admin_disk_keep_copy(machine->registry_path, call->out, err)
+                : 0;
+    if (r < 0 || machine->is_reghad_running)
+        return r < 0 ? r : commit_files(plan, call, err);
+    /* Without reghad there is no progress to show, and the plan has listed the files. */
+    quiet_call.out = fopen("/dev/null", "we");
+    if (!quiet_call.out)
+        return err_set_from_errno(err, "cannot open /dev/null");
+    r = commit_files(plan, &quiet_call, err);
+    fclose(quiet_call.out);
+    return r;
+}
+
+static int apply_units(const struct setup_plan *plan, struct err *err)
+{
+    int r = plan->disables_registry_unit
+                ? setup_command_run_systemctl("disable --now", REGISTRY_UNIT, err)
+                : 0;
+    struct err cause;
+
+    if (r == 0 && plan->starts_reghad)
+        r = setup_command_run_systemctl("enable --now", REGHAD_UNIT, err);
+    if (r == 0 && plan->enables_drain_unit &&
+        setup_command_run_systemctl("enable --now", DRAIN_UNIT, &cause) < 0)
+        fprintf(stderr, "Warning: a reboot will not drain this node: %s\n", cause.text);
+    return r;
+}
+
+int setup_plan_apply(struct setup_plan *plan, struct admin_call *call, struct err *err)
+{
+    const struct setup_answers *answers = &plan->options->answers;
+    int r = plan->creates_bucket ? setup_http_create_bucket(answers, err) : 0;
+
+    if (r == 0 && plan->tests_bucket)
+        r = setup_http_check_bucket_writable(answers, err);
+    if (r == 0 && plan->creates_directory)
+        r = setup_directory_create(&plan->directory, err);
+    if (r == 0 && plan->updates_drop_ins)
+        r = setup_drop_ins_update(plan->settings->registries[0].params.name, get_directory(plan),
+                                  err);
+    if (r == 0 && plan->lowers_port_limit)
+        r = lower_port_limit(plan->registry.port, err);
+    if (r == 0 && plan->opens_firewall)
+        r = setup_firewall_open(&plan->firewall, err);
+    if (r == 0 && plan->changes_files)
+        r = apply_files(plan, call, err);
+    if (r == 0 && plan->creates_shared_config)
+        r = admin_shared_create(call, err);
+    return r < 0 ? r : apply_units(plan, err);
+}

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* plan - the changes that setup makes. They are validated and listed first, and then applied. */
+#ifndef SUPERVISORD_SETUP_PLAN_H
+#define SUPERVISORD_SETUP_PLAN_H
+
+#include "supervisord/tools/setup/directory.h"
+#include "supervisord/tools/setup/edits.h"
+#include "supervisord/tools/setup/firewall.h"
+
+struct setup_plan {
+    const struct setup_machine *machine;
+    const struct setup_options *options;
+
+    /* regha.conf and the first registry's config.yml as they will be. */
+    struct settings *settings;
+    struct registry_config_info registry;
+
+    bool creates_bucket, tests_bucket;
+    struct setup_directory directory; /* `path` is NULL unless setup manages a directory. */
+    bool creates_directory, changes_directory, updates_drop_ins;
+    bool changes_files;
+    char *file_changes;     /* Describes the changes of files, in lines. */
+    bool lowers_port_limit; /* The registry, which is unprivileged, needs a port below the limit. */
+    struct setup_firewall firewall;
+    bool opens_firewall;
+    bool creates_shared_config;
+    bool disables_registry_unit; /* The registry's own systemd service would occupy the port. */
+    bool starts_reghad, enables_drain_unit;
+
+    struct admin_htpasswd_password password; /* Of the user that was added; empty if none was. */
+};
+
+/*
+ * Completes `plan`, in which only `machine` and `options` are set, and changes nothing. Fails if the
+ * files cannot be edited, or if reghad would reject them. Free the plan even after a failure.
+ */
+int setup_plan_build(struct setup_plan *plan, bool has_bucket, struct err *err);
+void setup_plan_free(struct setup_plan *plan);
+
+bool setup_plan_has_changes(const struct setup_plan *plan);
+void setup_plan_print(const struct setup_plan *plan, FILE *out);
+
+/* Stops at the first failure. */
+int setup_plan_apply(struct setup_plan *plan, struct admin_call *call, struct err *err);
+
+#endif

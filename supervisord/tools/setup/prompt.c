@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/setup/prompt.h"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <termios.h>
+#include <unistd.h>
+
+#include "base/cleanup.h"
+
+bool setup_prompt_has_terminal(void)
+{
+    return isatty(STDIN_FILENO);
+}
+
+/*
+ * Reads one line from standard input with read(2), because stdio's buffer would keep a copy of a
+ * secret.
+ */
+static bool read_line(char *line, size_t size_bytes)
+{
+    size_t used_bytes = 0;
+    char byte = '\0';
+
+    while (used_bytes < size_bytes && read(STDIN_FILENO, &byte, 1) == 1 && byte != '\n')
+        line[used_bytes++] = byte;
+    if (byte != '\n' || used_bytes == size_bytes)
+        return false;
+    line[used_bytes] = '\0';
+    return true;
+}
+
+bool setup_prompt_text(const char *prompt, char *answer, size_t size_bytes)
+{
+    char line[2048];
+
+    if (answer[0])
+        printf("%s [%s]: ", prompt, answer);
+    else
+        printf("%s: ", prompt);
+    fflush(stdout);
+    if (!read_line(line, sizeof(line)) || strlen(line) >= size_bytes)
+        return false;
+    if (line[0] != '\0')
+        memcpy(answer, line, strlen(line) + 1);
+    return true;
+}
+
+static void handle_interrupt(int signal_number)
+{
+    (void)signal_number; /* The handler exists only to interrupt read(). */
+}
+
+bool setup_prompt_secret(const char *prompt, char *answer, size_t size_bytes)
+{
+    /* No SA_RESTART, so that SIGINT interrupts read(). */
+    const struct sigaction action = {.sa_handler = handle_interrupt};
+    struct sigaction old_action;
+    struct termios saved_termios, no_echo_termios;
+
+    if (tcgetattr(STDIN_FILENO, &saved_termios) < 0)
+        return false;
+    no_echo_termios = saved_termios;
+    no_echo_termios.c_lflag &= ~(tcflag_t)ECHO;
+    sigaction(SIGINT, &action, &old_action);
+    /*
+     * Turn echo off before printing the prompt, because TCSAFLUSH discards pending input and would
+     * drop a fast answer.
+     */
+    const bool echo_disabled = tcsetattr(STDIN_FILENO, TCSAFLUSH, &no_echo_termios) == 0;
+    printf("%s: ", prompt);
+    fflush(stdout);
+    const bool has_read_line = echo_disabled && read_line(answer, size_bytes);
+    tcsetattr(STDIN_FILENO, TCSAFLUSH, &saved_termios);
+    sigaction(SIGINT, &old_action, NULL);
+    putchar('\n');
+    return has_read_line;
+}
+
+bool setup_prompt_confirm(const char *question, bool is_default_yes)
+{
+    char line[64];
+
+    for (;;) {
+        printf("%s [%s] ", question, is_default_yes ? "Y/n" : "y/N");
+        fflush(stdout);
+        if (!read_line(line, sizeof(line)) || strcasecmp(line, "n") == 0 ||
+            strcasecmp(line, "no") == 0)
+            return false;
+        if (strcasecmp(line, "y") == 0 || strcasecmp(line, "yes") == 0)
+            return true;
+        if (line[0] == '\0')
+            return is_default_yes;
+    }
+}
+
+bool setup_prompt_reopen_terminal(void)
+{
+    CLEANUP(cleanup_close) const int fd = open("/dev/tty", O_RDONLY | O_CLOEXEC);
+
+    return isatty(STDOUT_FILENO) && fd >= 0 && dup2(fd, STDIN_FILENO) >= 0;
+}

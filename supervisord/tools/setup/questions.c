@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/setup/questions.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "supervisord/tools/admin/htpasswd.h"
+#include "supervisord/tools/setup/check.h"
+#include "supervisord/tools/setup/gateway.h"
+#include "supervisord/tools/setup/http.h"
+#include "supervisord/tools/setup/nodes.h"
+#include "supervisord/tools/setup/prompt.h"
+#include "supervisord/tools/setup/store.h"
+
+#define NODE_LIST_BYTES (SETUP_ANSWERS_NODES_MAX * 64)
+
+static int fail_no_answer(struct err *err)
+{
+    return err_set(err, ECANCELED, "no input was given; nothing was changed");
+}
+
+static int fail_missing_option(const char *description, const char *option, struct err *err)
+{
+    return err_set(err, EINVAL, "%s is missing; use %s", description, option);
+}
+
+static int prompt_nodes(const struct setup_machine *machine, struct setup_answers *answers,
+                        struct err *err)
+{
+    char node_list[NODE_LIST_BYTES];
+    int r;
+
+    if (machine->minio_volumes_problem)
+        printf("MINIO_VOLUMES %s.\n", machine->minio_volumes_problem);
+    setup_nodes_format(&machine->guessed_values, node_list, sizeof(node_list));
+    do {
+        if (!setup_prompt_text("Addresses of all nodes, separated by spaces", node_list,
+                               sizeof(node_list)))
+            return fail_no_answer(err);
+        r = setup_nodes_parse(node_list, answers, err);
+        if (r == 0)
+            r = setup_check_nodes(machine, answers, err);
+        if (r < 0)
+            printf("  %s\n", err->text);
+    } while (r < 0);
+    return 0;
+}
+
+static int complete_nodes(const struct setup_machine *machine, struct setup_answers *answers,
+                          bool is_interactive, struct err *err)
+{
+    if (answers->node_count > 0)
+        return setup_check_nodes(machine, answers, err);
+    if (is_interactive)
+        return prompt_nodes(machine, answers, err);
+    if (machine->minio_volumes_problem)
+        return err_set(err, EINVAL, "MINIO_VOLUMES %s; use --nodes",
+                       machine->minio_volumes_problem);
+    /* Only a directory is likely to be meant for a single machine. */
+    if (machine->guessed_values.node_count < (answers->directory[0] != '\0' ? 1 : 2))
+        return fail_missing_option("the list of nodes", "--nodes", err);
+    setup_answers_fill_missing(answers, &machine->guessed_values);
+    return setup_check_nodes(machine, answers, err);
+}
+
+static int complete_virtual_address(const struct setup_machine *machine,
+                                    struct setup_answers *answers, bool is_interactive,
+                                    struct err *err)
+{
+    if (answers->virtual_address[0] != '\0')
+        return setup_check_virtual_address(machine, answers, err);
+    if (!is_interactive)
+        return fail_missing_option("the address that clients use", "--address", err);
+    for (;;) {
+        if (!setup_prompt_text("Address that clients use (an unused IP in the nodes' network)",
+                               answers->virtual_address, sizeof(answers->virtual_address)))
+            return fail_no_answer(err);
+        const int r = setup_check_virtual_address(machine, answers, err);
+        if (r == 0 || r == -EEXIST)
+            return r;
+        printf("  %s\n", err->text);
+        answers->virtual_address[0] = '\0';
+    }
+}
+
+static void detect_gateway(const struct setup_machine *machine, struct setup_answers *answers)
+{
+    char interface[IFNAMSIZ];
+    struct address address;
+
+    if (!machine->settings && answers->node_count > 1 &&
+        address_parse(answers->virtual_address, &address) == 0 &&
+        machine->host_ops.find_interface_by_prefix(machine->host_ops.owner, &address, interface) ==
+            0)
+        setup_gateway_detect(interface, answers);
+}
+
+static int check_storage_endpoint(const struct setup_machine *machine,
+                                  struct setup_options *options, struct err *err)
+{
+    struct setup_answers *answers = &options->answers;
+    /* A join cannot adapt the files, so it must work with the URL as it is. */
+    const int r = machine->join ? 0 : setup_http_negotiate_tls(answers, err);
+    if (r < 0)
+        return r;
+    setup_check_warn_single_storage_node(machine, answers);
+    return setup_store_identify(machine, options, err);
+}
+
+static int check_s3_keys(const struct setup_answers *answers, struct err *err)
+{
+    const char *problem;
+
+    if ((problem = setup_answers_validate_access_key(answers->access_key)) != NULL)
+        return err_set(err, EACCES, "the S3 access key %s", problem);
+    if ((problem = setup_answers_validate_secret_key(answers->secret_key)) != NULL)
+        return err_set(err, EACCES, "the S3 secret key %s", problem);
+    return setup_http_check_bucket_access(answers, err);
+}
+
+static int complete_s3_keys(struct setup_answers *answers, bool is_interactive, struct err *err)
+{
+    if (!is_interactive && answers->access_key[0] == '\0')
+        return fail_missing_option("the S3 access key", "--access-key", err);
+    if (!is_interactive && answers->secret_key[0] == '\0')
+        return fail_missing_option("the S3 secret key", "--secret-file", err);
+    for (bool has_keys = answers->secret_key[0] != '\0';; has_keys = true) {
+        const int r = has_keys ? check_s3_keys(answers, err) : -EACCES;
+        if (r != -EACCES || !is_interactive)
+            return r;
+        if (has_keys)
+            printf("  %s\n", err->text);
+        if (!setup_prompt_text("Access key of the storage", answers->access_key,
+                               sizeof(answers->access_key)) ||
+            !setup_prompt_secret("S3 secret key (not shown)", answers->secret_key,
+                                 sizeof(answers->secret_key)))
+            return fail_no_answer(err);
+    }
+}
+
+static int prompt_login_user(struct setup_options *options, struct err *err)
+{
+    for (;;) {
+        snprintf(options->login_user, sizeof(options->login_user), "admin");
+        if (!setup_prompt_text("Name of the first user", options->login_user,
+                               sizeof(options->login_user)))
+            return fail_no_answer(err);
+        if (admin_htpasswd_validate_name(options->login_user, err) == 0)
+            return 0;
+        printf("  %s\n", err->text);
+    }
+}
+
+static int prompt_features(const struct setup_machine *machine, struct setup_options *options,
+                           struct err *err)
+{
+    if (!options->enables_shared_config)
+        options->enables_shared_config = setup_prompt_confirm(
+            "Share the configuration, so that any node can change it for all?", true);
+    if (!options->enables_tls && !machine->registry.uses_tls)
+        options->enables_tls =
+            setup_prompt_confirm("Use TLS, with a new CA for this cluster?", true);
+    if (options->login_user[0] != '\0' || machine->has_login ||
+        !setup_prompt_confirm("Require a login?", true))
+        return 0;
+    return prompt_login_user(options, err);
+}
+
+/*
+ * A running cluster may use any storage, so setup leaves it alone unless an option names it. Before
+ * the first start, the check saves the operator from a registry that cannot work.
+ */
+static bool concerns_storage(const struct setup_machine *machine, const struct setup_answers *given)
+{
+    const struct settings *settings = machine->settings;
+
+    if (given->directory[0] != '\0')
+        return false;
+    if (setup_answers_has_s3_setting(given))
+        return true;
+    if (!setup_machine_is_configured(machine) || machine->needs_new_registry_config)
+        return !machine->join;
+    return !machine->is_reghad_running && machine->configured_values.secret_key[0] != '\0' &&
+           (settings->self_index == SETTINGS_NO_NODE ||
+            !settings->nodes[settings->self_index].is_witness);
+}
+
+/* Returns like setup_questions_complete(). */
+static int complete_storage(const struct setup_machine *machine, struct setup_options *options,
+                            bool is_interactive, struct err *err)
+{
+    struct setup_answers *answers = &options->answers;
+    const bool has_url = answers->minio_url[0] != '\0';
+
+    setup_answers_fill_missing(answers, &machine->guessed_values);
+    if (!has_url)
+        setup_store_guess_url(options);
+    int r = setup_check_storage_options(machine, answers, err);
+    if (r == 0)
+        r = check_storage_endpoint(machine, options, err);
+    return r < 0 ? r : complete_s3_keys(answers, is_interactive, err);
+}
+
+int setup_questions_complete(const struct setup_machine *machine, struct setup_options *options,
+                             bool is_interactive, struct err *err)
+{
+    const struct setup_answers *guess = &machine->guessed_values;
+    struct setup_answers *answers = &options->answers, defaults = {.node_count = 0};
+    const bool checks_storage = options->garage_config_path || concerns_storage(machine, answers);
+
+    memcpy(defaults.vrid, guess->vrid, sizeof(defaults.vrid));
+    memcpy(defaults.port, guess->port, sizeof(defaults.port));
+    setup_answers_normalize_url(answers);
+    setup_answers_fill_missing(answers, &machine->configured_values);
+    setup_answers_fill_missing(answers, &defaults);
+    if (strcmp(answers->minio_url, machine->configured_values.minio_url) == 0)
+        answers->skips_storage_verification = machine->configured_values.skips_storage_verification;
+    int r = setup_check_numbers(answers, err);
+    if (r == 0)
+        r = complete_nodes(machine, answers, is_interactive, err);
+    if (r == 0)
+        r = complete_virtual_address(machine, answers, is_interactive, err);
+    if (r < 0)
+        return r;
+    detect_gateway(machine, answers);
+    const int has_bucket =
+        checks_storage ? complete_storage(machine, options, is_interactive, err) : 1;
+    /* A configured cluster gets a feature only through its option. */
+    if (has_bucket >= 0 && is_interactive && !setup_machine_is_configured(machine))
+        r = prompt_features(machine, options, err);
+    return r < 0 ? r : has_bucket;
+}

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* questions - completes the options from the existing files, from defaults and from prompts. */
+#ifndef SUPERVISORD_SETUP_QUESTIONS_H
+#define SUPERVISORD_SETUP_QUESTIONS_H
+
+#include "supervisord/tools/setup/machine.h"
+#include "supervisord/tools/setup/options.h"
+
+/*
+ * Completes and validates `options`, and checks that the storage accepts the keys. If
+ * `is_interactive`, prompts for missing and invalid values. Returns 1 if the bucket exists, 0 if
+ * not, or a negative errno with `err` set.
+ */
+int setup_questions_complete(const struct setup_machine *machine, struct setup_options *options,
+                             bool is_interactive, struct err *err);
+
+#endif

@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/setup/setup.h"
+
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "supervisord/tools/setup/prompt.h"
+#include "supervisord/tools/setup/questions.h"
+#include "supervisord/tools/setup/summary.h"
+
+static bool joins_with_token(const struct setup_options *options)
+{
+    return options->join_source && strcmp(options->join_source, "-") == 0;
+}
+
+static void offer_firewall_rules(struct setup_plan *plan)
+{
+    const struct setup_options *options = plan->options;
+
+    if (plan->firewall.command_count == 0 || plan->opens_firewall || options->assume_yes ||
+        options->dry_run)
+        return;
+    if (!setup_prompt_has_terminal() &&
+        !(joins_with_token(options) && setup_prompt_reopen_terminal()))
+        return;
+    printf("\n%s is active, and the cluster needs these rules:\n", plan->firewall.name);
+    setup_firewall_print(&plan->firewall, "", stdout);
+    plan->opens_firewall = setup_prompt_confirm("Add them?", true);
+}
+
+static int confirm_and_apply(struct setup_plan *plan, struct admin_call *call, struct err *err)
+{
+    const struct setup_options *options = plan->options;
+
+    offer_firewall_rules(plan);
+    if (!setup_plan_has_changes(plan)) {
+        puts("Nothing to change.");
+        return 0;
+    }
+    puts(options->dry_run ? "\nSetup would:" : "\nSetup will:");
+    setup_plan_print(plan, stdout);
+    /* Pasting a token is the confirmation, and the token occupies standard input. */
+    if (!options->dry_run && !options->assume_yes && !joins_with_token(options) &&
+        !setup_prompt_confirm("\nMake these changes?", false))
+        return err_set(err, ECANCELED, "nothing was changed");
+    call->is_changed = true;
+    return options->dry_run ? 0 : setup_plan_apply(plan, call, err);
+}
+
+static int run_plan(struct setup_plan *plan, struct admin_call *call, struct err *err)
+{
+    const struct setup_options *options = plan->options;
+    int r = confirm_and_apply(plan, call, err);
+
+    if (r == 0 && !options->dry_run)
+        r = setup_summary_report(plan, call, err);
+    setup_summary_report_password(plan, call); /* The user exists even if a later step failed. */
+    if (r != -ECANCELED)
+        setup_summary_warn(plan);
+    if (r == 0 && options->join_source && !joins_with_token(options) && !options->dry_run &&
+        !options->keeps_join_file && unlink(options->join_source) == 0)
+        printf("Removed %s, because it contains secrets.\n", options->join_source);
+    return r;
+}
+
+static int set_up_machine(const struct setup_machine *machine, struct setup_options *options,
+                          struct admin_call *call, struct err *err)
+{
+    struct setup_plan plan = {.machine = machine, .options = options};
+    const bool is_interactive =
+        !options->assume_yes && !machine->join && setup_prompt_has_terminal();
+    int r = setup_questions_complete(machine, options, is_interactive, err);
+
+    if (r >= 0)
+        r = setup_plan_build(&plan, r == 1, err);
+    if (r == 0)
+        r = run_plan(&plan, call, err);
+    setup_plan_free(&plan);
+    return r;
+}
+
+static int check_option_combination(const struct setup_options *options, struct err *err)
+{
+    if (options->answers.directory[0] != '\0' &&
+        (setup_answers_has_s3_setting(&options->answers) || options->garage_config_path ||
+         options->join_source))
+        return err_set(err, EINVAL,
+                       "--folder cannot be combined with --join or with options for S3");
+    if (!options->certificate_path != !options->private_key_path)
+        return err_set(err, EINVAL, "--certificate and --certificate-key must be used together");
+    if (options->certificate_path && options->dns_name_count > 0)
+        return err_set(err, EINVAL, "--dns-name cannot change the names in --certificate");
+    if (options->join_source && ((options->enables_tls && !options->certificate_path) ||
+                                 options->login_user[0] != '\0' || options->enables_shared_config))
+        return err_set(
+            err, EINVAL,
+            "--join takes the TLS, login and shared-configuration settings from the cluster; "
+            "omit those options");
+    return 0;
+}
+
+int setup_run(struct setup_options *options, struct admin_call *call, struct err *err)
+{
+    struct admin_join *join = NULL;
+    struct setup_machine machine;
+    int r = check_option_combination(options, err);
+
+    if (r == 0 && options->join_source)
+        r = admin_join_open(options->join_source, &join, err);
+    if (r < 0)
+        return r;
+    r = setup_machine_inspect(&machine, join, err);
+    if (r == 0)
+        r = set_up_machine(&machine, options, call, err);
+    setup_machine_free(&machine);
+    admin_join_free(join);
+    return r;
+}

@@ -1,0 +1,217 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/setup/summary.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include <json.h>
+
+#include "base/cleanup.h"
+#include "base/file.h"
+#include "base/monotime.h"
+#include "base/net/tcp_probe.h"
+#include "supervisord/tools/admin/certificate.h"
+#include "supervisord/tools/admin/config/daemon.h"
+#include "supervisord/tools/admin/invite.h"
+#include "supervisord/tools/admin/shared.h"
+#include "supervisord/tools/setup/http.h"
+
+#define JOIN_PATH           "/run/regha/join" /* Holds secrets; /run is cleared at boot. */
+#define REGISTRY_TIMEOUT_NS (30 * NS_PER_S)
+#define PEER_TIMEOUT_NS     (15 * NS_PER_S)
+#define URL_BYTES           (ADDRESS_TEXT_BYTES + REGISTRY_LISTEN_ADDRESS_BYTES + 32)
+
+static const char *get_sudo_prefix(void)
+{
+    return getenv("SUDO_UID") ? "sudo " : "";
+}
+
+static void add_to_json(struct admin_call *call, const char *name, const char *value)
+{
+    if (call->json)
+        json_object_object_add(call->json, name, json_object_new_string(value));
+}
+
+/* Heartbeats use UDP, which a firewall may pass as replies, so TCP is tested too. */
+static bool reaches_another_node(const struct settings *settings)
+{
+    char command[SETTINGS_NAME_BYTES + 32];
+    struct err ignored_err;
+
+    for (size_t i = 0; i < settings->node_count; i++) {
+        const struct settings_node *node = &settings->nodes[i];
+        snprintf(command, sizeof(command), "wait 0s heard %s", node->name);
+        if ((int)i != settings->self_index &&
+            admin_daemon_command(settings, command, NULL, &ignored_err) == 0 &&
+            tcp_probe_connect(&node->address, (uint16_t)settings->cluster.port) ==
+                TCP_PROBE_CONNECTED)
+            return true;
+    }
+    return false;
+}
+
+static int wait_for_another_node(const struct settings *settings, struct err *err)
+{
+    const struct monotime deadline = monotime_add(monotime_now(), PEER_TIMEOUT_NS);
+
+    while (settings->node_count > 1 && !reaches_another_node(settings)) {
+        if (monotime_is_deadline_reached(deadline, monotime_now()))
+            return err_set(
+                err, ETIMEDOUT,
+                "this node is set up but reaches no other node on port %d, so several nodes "
+                "might hold the virtual IP. Check each node's firewall: `reghactl setup "
+                "--open-firewall` opens ufw and firewalld, and `reghad -t` lists the ports",
+                settings->cluster.port);
+        admin_daemon_pause();
+    }
+    return 0;
+}
+
+static const char *format_url(const struct setup_plan *plan, const char *host, char url[URL_BYTES])
+{
+    snprintf(url, URL_BYTES, strchr(host, ':') ? "%s://[%s]:%u%s" : "%s://%s:%u%s",
+             plan->registry.uses_tls ? "https" : "http", host, plan->registry.port,
+             plan->registry.url_prefix);
+    return url;
+}
+
+static void push_probe_image(const struct setup_plan *plan)
+{
+    CLEANUP(file_free) struct file login = {.bytes = NULL};
+    struct err ignored_err;
+    char url[URL_BYTES], path[PATH_MAX];
+
+    snprintf(path, sizeof(path), ADMIN_CREDENTIALS_DIR "/" SETTINGS_PROBE_CREDENTIAL_FORMAT,
+             plan->settings->registries[0].params.name);
+    if (file_read(path, ADMIN_SNAPSHOT_FILE_BYTES_MAX, &login, &ignored_err) == 0)
+        login.bytes[strcspn(login.bytes, "\r\n")] = '\0';
+    if (setup_http_push_probe_image(format_url(plan, "127.0.0.1", url), login.bytes) < 0)
+        puts("Setup could not push regha/any:latest, the empty image that the health probe reads.\n"
+             "Push any small image with that name, or the registry logs an error for each probe.");
+}
+
+static void wait_for_registry(const struct setup_plan *plan, const char *url)
+{
+    const struct monotime deadline = monotime_add(monotime_now(), REGISTRY_TIMEOUT_NS);
+
+    while (!setup_http_is_registry_responding(url)) {
+        if (monotime_is_deadline_reached(deadline, monotime_now())) {
+            printf("\nThe registry does not respond at %s yet; see `reghactl show health`.\n", url);
+            return;
+        }
+        admin_daemon_pause();
+    }
+    printf("\nThe registry answers at %s.\n", url);
+    if (plan->tests_bucket || plan->changes_directory ||
+        (plan->starts_reghad && !plan->machine->join))
+        push_probe_image(plan);
+}
+
+static int print_client_instructions(const struct setup_plan *plan, struct admin_call *call,
+                                     struct err *err)
+{
+    const char *user = plan->options->login_user;
+    struct admin_change *change;
+    int r = admin_change_begin(call, &change, err);
+
+    if (r < 0)
+        return r;
+    puts("\nOn each client, paste:\n");
+    r = admin_certificate_print_client_instructions(change, user[0] ? user : NULL, stdout, err);
+    admin_change_free(change);
+    return r;
+}
+
+void setup_summary_report_password(struct setup_plan *plan, struct admin_call *call)
+{
+    if (plan->password.text[0] == '\0')
+        return;
+    add_to_json(call, "password", plan->password.text);
+    if (!call->json)
+        printf("\nThe password of %s is shown only now:\n\n  %s\n", plan->options->login_user,
+               plan->password.text);
+    explicit_bzero(plan->password.text, sizeof(plan->password.text));
+}
+
+static int invite_other_nodes(const struct setup_plan *plan, struct admin_call *call,
+                              struct err *err)
+{
+    const struct settings *settings = plan->settings;
+    char address[ADDRESS_TEXT_BYTES];
+
+    if (settings->node_count < 2 || settings->self_index == SETTINGS_NO_NODE)
+        return 0;
+    if (admin_shared_is_enabled() && !plan->options->enables_shared_config)
+        return 0;
+    if (admin_shared_is_enabled())
+        return admin_invite_nodes(call, NULL, err);
+    const int r = admin_join_write_file(JOIN_PATH, err);
+    if (r < 0)
+        return r;
+    add_to_json(call, "join_file", JOIN_PATH);
+    address_format_host(&settings->nodes[settings->self_index].address, address);
+    printf(strchr(address, ':') ? "%s  scp '[%s]':" : "%s  scp %s:",
+           "\nOn each of the other nodes, install regha and run:\n\n", address);
+    printf(JOIN_PATH " . && %sreghactl setup --join join\n\n"
+                     "That file holds secrets, and is removed when this machine reboots.\n",
+           get_sudo_prefix());
+    return 0;
+}
+
+int setup_summary_report(struct setup_plan *plan, struct admin_call *call, struct err *err)
+{
+    const bool is_running = plan->starts_reghad || plan->machine->is_reghad_running;
+    const bool has_registry = plan->settings->registry_count > 0;
+    char url[URL_BYTES];
+    int r = is_running && plan->machine->join ? wait_for_another_node(plan->settings, err) : 0;
+
+    if (r < 0)
+        return r;
+    if (has_registry)
+        add_to_json(call, "url", format_url(plan, plan->options->answers.virtual_address, url));
+    if (has_registry && is_running)
+        wait_for_registry(plan, url);
+    if (plan->machine->join)
+        return 0;
+    if (has_registry && !call->json)
+        r = print_client_instructions(plan, call, err);
+    setup_summary_report_password(plan, call);
+    return r < 0 ? r : invite_other_nodes(plan, call, err);
+}
+
+static void warn_about_directory(const struct setup_plan *plan)
+{
+    if (plan->settings->node_count < 2 || plan->machine->join)
+        return;
+    if (plan->changes_directory && strcmp(plan->directory.mount_point, "/") == 0)
+        fprintf(
+            stderr,
+            "\nWarning: %s is on this node's root file system. All nodes must mount the same directory.\n",
+            plan->directory.path);
+    if (plan->updates_drop_ins && plan->changes_files && plan->machine->is_reghad_running)
+        fprintf(
+            stderr,
+            "\nWarning: the other nodes need the same drop-ins. Run `reghactl setup%s` on each.\n",
+            plan->directory.path ? " --folder PATH" : "");
+}
+
+void setup_summary_warn(const struct setup_plan *plan)
+{
+    const struct registry_config_info *registry = &plan->registry;
+
+    warn_about_directory(plan);
+    if (plan->firewall.command_count > 0 && !plan->opens_firewall) {
+        fprintf(
+            stderr,
+            "\nWarning: %s is active and may block the other nodes and the clients. To allow them:\n",
+            plan->firewall.name);
+        setup_firewall_print(&plan->firewall, get_sudo_prefix(), stderr);
+    }
+    if (plan->settings->registry_count > 0 && registry->auth_backend[0] == '\0' &&
+        !registry->requires_client_certificate)
+        fprintf(
+            stderr,
+            "\nWarning: the registry is open: anyone who can reach it can pull, push and delete images.\n"
+            "To require a login, run `reghactl setup %s--login USER`.\n",
+            registry->uses_tls ? "" : "--tls ");
+}
