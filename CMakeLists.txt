@@ -134,7 +134,7 @@ endfunction()
 
 add_subdirectory(supervisord/base)
 add_subdirectory(vrrp)
-add_subdirectory(vrrp/kernel)
+add_subdirectory(vrrp/net)
 add_subdirectory(probes)
 add_subdirectory(registry-launcher)
 add_subdirectory(supervisord)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Each directory lists the tests of the product directory with the same name. README.md explains
 # the labels.
-foreach(folder supervisord/base supervisord supervisord/ctl supervisord/init vrrp vrrp/kernel probes registry-launcher)
+foreach(folder supervisord/base supervisord supervisord/ctl supervisord/init vrrp vrrp/net probes registry-launcher)
   add_subdirectory(${folder})
 endforeach()
 add_subdirectory(etc)

@@ -409,7 +409,7 @@ static bool update_receive_socket(struct vrrp_advert_receiver *rx, unsigned ifin
 
 bool vrrp_dispatch_update_sockets(struct vrrp_dispatcher *dispatch, struct monotime now)
 {
-    const struct kernel_link *link =
+    const struct net_link *link =
         vrrp_net_cache_find_link(&dispatch->context->net_cache, dispatch->interface);
     bool are_sockets_ready = true;
 

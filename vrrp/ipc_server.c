@@ -141,12 +141,12 @@ static void handle_desired_states(void *owner, struct channel_peer *peer,
     struct vrrp_ipc_server *server = owner;
     const struct vrrp_desired_state *router_desired_states[ROUTER_DESIRED_STATES_MAX] = {NULL};
     const struct vrrp_cluster_desired_state *cluster_desired_state = NULL;
-    struct kernel_lb_desired_states lb_desired_states;
+    struct net_lb_desired_states lb_desired_states;
     size_t count = 0;
 
     if (server->is_stopping)
         return;
-    if (kernel_message_extract_lb_desired_states(desired_state_set, &lb_desired_states)) {
+    if (net_message_extract_lb_desired_states(desired_state_set, &lb_desired_states)) {
         vrrp_forwarding_ring_set_desired_states(&server->forwarding_ring, &lb_desired_states, now);
         return;
     }
@@ -198,7 +198,7 @@ int vrrp_ipc_server_open(struct vrrp_ipc_server *server,
                          const struct vrrp_ipc_socket_params *socket_params, struct err *err)
 {
     static const struct wire_layout *const layouts[] = {
-        &vrrp_message_desired_state, &vrrp_message_cluster, &kernel_message_lb_desired_state, NULL};
+        &vrrp_message_desired_state, &vrrp_message_cluster, &net_message_lb_desired_state, NULL};
     struct loop *loop = server->routers->context.loop;
     const struct channel_server_params params = {
         .path = socket_params->path,

@@ -14,7 +14,7 @@
 #define VRRP_MESSAGE_H
 
 #include "base/ipc/wire.h"
-#include "vrrp/kernel/message.h"
+#include "vrrp/net/message.h"
 #include "vrrp/params.h"
 
 /*
@@ -40,14 +40,14 @@ struct vrrp_lb_node_path {
 };
 
 struct vrrp_lb_state {
-    uint32_t id; /* ID of the load-balanced port, as in struct kernel_lb_desired_state. */
+    uint32_t id; /* ID of the load-balanced port, as in struct net_lb_desired_state. */
     /*
      * Connections that regha-vrrp has reset since it started, because no node had a socket for
      * them.
      */
     uint32_t reset_connection_count;
     uint8_t node_count;
-    struct vrrp_lb_node_path nodes[KERNEL_LB_NODES_MAX];
+    struct vrrp_lb_node_path nodes[NET_LB_NODES_MAX];
 };
 
 /* Sent once a second, if the port's desired state has `wants_measurements`. */
@@ -201,7 +201,7 @@ struct vrrp_address_conflict {
     /* This node had the address at the time; if false, no cluster node had it. */
     bool was_local_address;
     struct address address;
-    uint8_t mac[KERNEL_MAC_BYTES]; /* The other host's MAC address; all zero if unknown. */
+    uint8_t mac[NET_MAC_BYTES]; /* The other host's MAC address; all zero if unknown. */
     /* Source address of the other host's Neighbor Advertisement; family 0 for ARP. */
     struct address source;
     uint64_t count;      /* Conflicts since regha-vrrp started. */

@@ -14,11 +14,11 @@ static void handle_regha_net_message(void *owner, struct channel_message *messag
     struct vrrp_net_cache *net_cache = &routers->context.net_cache;
     int r = 0;
 
-    if (message->layout == &kernel_message_address_status)
+    if (message->layout == &net_message_address_status)
         r = vrrp_net_cache_store_address_status(net_cache, message->value);
-    if (message->layout == &kernel_message_link_status)
+    if (message->layout == &net_message_link_status)
         r = vrrp_net_cache_store_link(net_cache, message->value);
-    if (message->layout == &kernel_message_mac_addresses)
+    if (message->layout == &net_message_mac_addresses)
         memcpy(&client->conflicts.local_macs, message->value, sizeof(client->conflicts.local_macs));
     if (r < 0)
         log_err("out of memory for a status message from regha-net" LOG_ID(
@@ -30,10 +30,9 @@ static void handle_regha_net_message(void *owner, struct channel_message *messag
      * `is_regha_net_ready` is false while regha-net sends its initial state after connecting. That
      * state is evaluated only once it is complete.
      */
-    if (routers->context.is_regha_net_ready && message->layout == &kernel_message_link_status)
+    if (routers->context.is_regha_net_ready && message->layout == &net_message_link_status)
         vrrp_routers_reconcile(routers, now);
-    else if (routers->context.is_regha_net_ready &&
-             message->layout == &kernel_message_address_status)
+    else if (routers->context.is_regha_net_ready && message->layout == &net_message_address_status)
         vrrp_routers_handle_address_status(routers, message->value, now);
 }
 
@@ -96,8 +95,8 @@ int vrrp_net_client_open(struct vrrp_net_client *client, struct vrrp_routers *ro
                          const char *path, uid_t server_uid, struct err *err)
 {
     static const struct wire_layout *const message_layouts[] = {
-        &process_stats_layout, &kernel_message_address_status, &kernel_message_link_status,
-        &kernel_message_mac_addresses, NULL};
+        &process_stats_layout, &net_message_address_status, &net_message_link_status,
+        &net_message_mac_addresses, NULL};
     const struct channel_client_params params = {
         .path = path,
         .server_uid = server_uid,
@@ -143,8 +142,7 @@ void vrrp_net_client_flush(struct vrrp_net_client *client)
             !(is_full_update || router->is_address_desired_state_dirty))
             continue;
         /* The connection failed; the complete desired state is sent again after reconnecting. */
-        if (channel_client_send_desired_state(client->channel,
-                                              &kernel_message_address_desired_state,
+        if (channel_client_send_desired_state(client->channel, &net_message_address_desired_state,
                                               &router->address_desired_state) < 0)
             return;
         router->is_address_desired_state_dirty = false;

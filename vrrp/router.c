@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "base/macro.h"
-#include "vrrp/kernel_desired_state.h"
+#include "vrrp/net_desired_state.h"
 
 static void mark_address_desired_state_dirty(struct vrrp_router *router)
 {
@@ -63,7 +63,7 @@ enum vrrp_state vrrp_router_state(const struct vrrp_router *router)
  */
 static bool is_self_fencing_active(const struct vrrp_router *router)
 {
-    const struct kernel_status *status =
+    const struct net_status *status =
         vrrp_net_cache_find_address_status(&router->context->net_cache, &router->params);
 
     return router->address_desired_state.fencing_timeout_ns > 0 &&
@@ -253,8 +253,8 @@ static void update_address_desired_state(struct vrrp_router *router)
     const bool can_mark_packets = !router->sender.is_open || router->sender.can_set_mark;
 
     /* If the addresses changed, restart the address conflict detection with the new ones. */
-    if (vrrp_kernel_desired_state_fill(&router->address_desired_state, &router->params,
-                                       can_mark_packets ? router->params.fencing_timeout_ns : 0))
+    if (vrrp_net_desired_state_fill(&router->address_desired_state, &router->params,
+                                    can_mark_packets ? router->params.fencing_timeout_ns : 0))
         router->conflict_detector.ownership.is_detection_enabled = false;
     mark_address_desired_state_dirty(router);
 }
@@ -334,7 +334,7 @@ void vrrp_router_set_desired_state(struct vrrp_router *router,
  * link-local source (RFC 9568 section 5.1.2.1).
  */
 static const struct address *choose_source_address(const struct vrrp_router *router,
-                                                   const struct kernel_link *link)
+                                                   const struct net_link *link)
 {
     const struct vrrp_params *params = &router->desired_state.params;
     const bool is_source_usable = params->family != AF_INET6 ||
@@ -355,11 +355,11 @@ static const struct address *choose_source_address(const struct vrrp_router *rou
  * forward the virtual MAC address to the Backup.
  */
 static enum vrrp_router_readiness find_send_interface(const struct vrrp_router *router,
-                                                      const struct kernel_link *link,
+                                                      const struct net_link *link,
                                                       struct vrrp_socket_iface *iface)
 {
     const struct vrrp_params *params = &router->params;
-    const struct kernel_status *status =
+    const struct net_status *status =
         vrrp_net_cache_find_address_status(&router->context->net_cache, params);
 
     *iface = (struct vrrp_socket_iface){
@@ -379,9 +379,8 @@ static enum vrrp_router_readiness find_send_interface(const struct vrrp_router *
  * Whether the advert source address is present on this host. The interface's first IPv4 address
  * needs no check, because regha-net has just reported it.
  */
-static bool is_source_address_present(const struct vrrp_router *router,
-                                      const struct kernel_link *link, const struct address *source,
-                                      struct monotime now)
+static bool is_source_address_present(const struct vrrp_router *router, const struct net_link *link,
+                                      const struct address *source, struct monotime now)
 {
     return source->family != AF_INET || address_is_same(source, &link->ipv4) ||
            vrrp_sender_is_source_usable(router->sender.tx, link->interface, link->ifindex, source,
@@ -402,7 +401,7 @@ static int fail_missing_source_address(struct vrrp_router *router, const struct 
  * Opens or updates the sockets for sending adverts. Returns false if that is impossible in the
  * link's current state.
  */
-static bool open_send_sockets(struct vrrp_router *router, const struct kernel_link *link,
+static bool open_send_sockets(struct vrrp_router *router, const struct net_link *link,
                               const struct vrrp_socket_iface *iface, struct monotime now)
 {
     const struct address *desired_source = choose_source_address(router, link);
@@ -459,7 +458,7 @@ static bool is_unable_to_receive(const struct vrrp_router *router)
 enum vrrp_router_readiness vrrp_router_prepare_sockets(struct vrrp_router *router,
                                                        struct monotime now)
 {
-    const struct kernel_link *link =
+    const struct net_link *link =
         vrrp_net_cache_find_link(&router->context->net_cache, router->params.interface);
     struct vrrp_socket_iface iface;
 
@@ -496,7 +495,7 @@ void vrrp_router_start_sending_address_desired_state(struct vrrp_router *router,
  */
 bool vrrp_router_may_resume_as_active(const struct vrrp_router *router, struct monotime now)
 {
-    const struct kernel_status *status =
+    const struct net_status *status =
         vrrp_net_cache_find_address_status(&router->context->net_cache, &router->params);
     int64_t max_advert_age_ns = vrrp_params_min_active_down_ns(router->params.advert_interval_ns);
 

@@ -96,7 +96,7 @@ struct vrrp_router {
     struct vrrp_counters counters;
     struct vrrp_router_log_limits log_limits;
     struct vrrp_desired_state desired_state; /* The desired state, exactly as reghad sent it. */
-    struct kernel_address_desired_state address_desired_state;
+    struct net_address_desired_state address_desired_state;
     /* Other hosts that use this router's virtual addresses. */
     struct vrrp_conflict_detector conflict_detector;
     /*

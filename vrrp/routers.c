@@ -387,7 +387,7 @@ void vrrp_routers_check_addresses(struct vrrp_routers *routers, struct monotime 
 }
 
 void vrrp_routers_handle_address_status(struct vrrp_routers *routers,
-                                        const struct kernel_status *status, struct monotime now)
+                                        const struct net_status *status, struct monotime now)
 {
     /* The result is ignored, because the retry timer is already armed if a socket is missing. */
     for (struct vrrp_router *router = routers->first_router; router; router = router->next)

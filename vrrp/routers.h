@@ -60,7 +60,7 @@ void vrrp_routers_check_addresses(struct vrrp_routers *routers, struct monotime 
 
 /* Handles a new status from regha-net for one virtual router; only its group is reconciled. */
 void vrrp_routers_handle_address_status(struct vrrp_routers *routers,
-                                        const struct kernel_status *status, struct monotime now);
+                                        const struct net_status *status, struct monotime now);
 
 /* Sends the adverts queued during this event loop iteration. */
 void vrrp_routers_flush_adverts(struct vrrp_routers *routers);

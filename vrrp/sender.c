@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "vrrp/kernel/message.h"
+#include "vrrp/net/message.h"
 
 #define FENCING_KEEPALIVE_BYTES 8
 /*
@@ -167,8 +167,8 @@ static uint32_t compute_packet_mark(const struct vrrp_sender *sender,
 {
     if (!sender->can_set_mark || params->fencing_timeout_ns == 0 || priority == 0)
         return 0;
-    return KERNEL_ADVERT_MARK_BASE |
-           (params->family == AF_INET6 ? KERNEL_ADVERT_MARK_IPV6_BIT : 0U) | params->vrid;
+    return NET_ADVERT_MARK_BASE | (params->family == AF_INET6 ? NET_ADVERT_MARK_IPV6_BIT : 0U) |
+           params->vrid;
 }
 
 static struct vrrp_outbox_packet *add_outbox_packet(const struct vrrp_sender *sender,
@@ -199,7 +199,7 @@ static void queue_fencing_keepalive(const struct vrrp_sender *sender,
     if (mark == 0)
         return;
     struct vrrp_outbox_packet *packet = add_outbox_packet(sender, 0);
-    packet->mark = mark | KERNEL_ADVERT_MARK_KEEPALIVE_BIT;
+    packet->mark = mark | NET_ADVERT_MARK_KEEPALIVE_BIT;
     packet->length_bytes = sizeof(bytes);
     memcpy(packet->bytes, bytes, sizeof(bytes));
 }

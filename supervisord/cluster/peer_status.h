@@ -87,7 +87,7 @@ struct peer_status_router {
 
 /* The inputs and results of outlier detection for one load-balanced port. Has no padding. */
 struct peer_status_lb_quality {
-    /* Running totals, as in struct kernel_lb_transfers. */
+    /* Running totals, as in struct net_lb_transfers. */
     uint32_t transfer_count, slow_transfer_count, retransmitting_transfer_count, refused_count;
     uint16_t mtu; /* 0 if the node reports no quality, for example because it is older. */
     /* Seconds for which no outlier may hand over, because this node has done so. */

@@ -193,7 +193,7 @@ static void add_lb_ports_to_status(const struct core *core, struct peer_status *
 
         if (report->address.family != 0)
             status->lb_ports[status->lb_port_count++] = *report;
-        else if (world->lb_ports[i].status.state == KERNEL_LB_WAITING_FOR_NODES)
+        else if (world->lb_ports[i].status.state == NET_LB_WAITING_FOR_NODES)
             status->lb_ports_not_ready = true;
     }
 }

@@ -41,9 +41,9 @@ const struct wire_layout *const reports_vrrp_message_layouts[] = {
     NULL,
 };
 const struct wire_layout *const reports_net_message_layouts[] = {
-    &process_stats_layout,          &kernel_message_address_status,  &kernel_message_link_status,
-    &kernel_message_breaker_status, &kernel_message_syn_hold_status, &kernel_message_mac_addresses,
-    &kernel_message_lb_status,      &kernel_message_lb_measurements, NULL,
+    &process_stats_layout,       &net_message_address_status,  &net_message_link_status,
+    &net_message_breaker_status, &net_message_syn_hold_status, &net_message_mac_addresses,
+    &net_message_lb_status,      &net_message_lb_measurements, NULL,
 };
 const struct wire_layout *const reports_launcher_message_layouts[] = {
     &process_stats_layout,
@@ -248,9 +248,8 @@ void reports_handle_vrrp_message(void *owner, struct channel_message *message, s
 
 /* Reports from regha-net. */
 
-static void log_address_status_change(struct world *world,
-                                      const struct kernel_status *previous_status,
-                                      const struct kernel_status *status, struct monotime now)
+static void log_address_status_change(struct world *world, const struct net_status *previous_status,
+                                      const struct net_status *status, struct monotime now)
 {
     const struct journal_entry entry = {WORLD_EVENT_ADDRESS, LOG_LEVEL_WARNING, status->name, "",
                                         ""};
@@ -272,7 +271,7 @@ static void log_address_status_change(struct world *world,
                     status->interface, strerror(status->error));
 }
 
-static void handle_address_status(struct world *world, const struct kernel_status *status,
+static void handle_address_status(struct world *world, const struct net_status *status,
                                   struct monotime now)
 {
     struct world_router *router = world_find_router(world, status->name, status->family);
@@ -285,7 +284,7 @@ static void handle_address_status(struct world *world, const struct kernel_statu
     router->has_address_status = true;
 }
 
-static void handle_link_status(struct world *world, const struct kernel_link *link)
+static void handle_link_status(struct world *world, const struct net_link *link)
 {
     for (size_t i = 0; i < world->router_count; i++)
         if (strcmp(world->routers[i]->settings.params.interface, link->interface) == 0)
@@ -298,19 +297,19 @@ void reports_handle_net_message(void *owner, struct channel_message *message, st
 
     if (message->layout == &process_stats_layout)
         handle_process_stats(core, WORLD_PROCESS_NET, message->value, now);
-    else if (message->layout == &kernel_message_address_status)
+    else if (message->layout == &net_message_address_status)
         handle_address_status(&core->world, message->value, now);
-    else if (message->layout == &kernel_message_breaker_status)
+    else if (message->layout == &net_message_breaker_status)
         breakers_handle_kernel_status(core, message->value);
-    else if (message->layout == &kernel_message_syn_hold_status)
+    else if (message->layout == &net_message_syn_hold_status)
         syn_hold_handle_status(core, message->value);
-    else if (message->layout == &kernel_message_lb_status)
+    else if (message->layout == &net_message_lb_status)
         lb_ports_handle_kernel_status(core, message->value, now);
-    else if (message->layout == &kernel_message_lb_measurements)
+    else if (message->layout == &net_message_lb_measurements)
         lb_ports_handle_measurements(core, message->value, now);
-    else if (message->layout == &kernel_message_link_status)
+    else if (message->layout == &net_message_link_status)
         handle_link_status(&core->world, message->value);
-    else if (message->layout == &kernel_message_mac_addresses)
+    else if (message->layout == &net_message_mac_addresses)
         host_watch_schedule_network_scan(core, now);
 }
 

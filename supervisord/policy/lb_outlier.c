@@ -48,7 +48,7 @@
 
 /* Collecting evidence. */
 
-static struct lb_tally tally_handshakes(struct kernel_lb_handshakes handshakes)
+static struct lb_tally tally_handshakes(struct net_lb_handshakes handshakes)
 {
     return (struct lb_tally){handshakes.started, (double)handshakes.started - handshakes.completed};
 }

@@ -21,7 +21,7 @@
 
 #include "base/monotime.h"
 #include "supervisord/policy/lb_evidence.h"
-#include "vrrp/kernel/message.h"
+#include "vrrp/net/message.h"
 
 /* The values of both enums are sent in heartbeats and must not change. */
 enum lb_outlier_cause {
@@ -55,9 +55,9 @@ struct lb_outlier_verdict {
 struct lb_outlier_node_sample {
     bool is_member; /* The node is in the ring and ready, whether or not it is ejected. */
     bool gets_connections;
-    struct kernel_lb_handshakes handshakes; /* Known only on the Active node. */
+    struct net_lb_handshakes handshakes; /* Known only on the Active node. */
     bool has_answered_syn;
-    struct kernel_lb_transfers transfers;
+    struct net_lb_transfers transfers;
     uint64_t bytes; /* Traffic on the node's link. */
     bool is_test_loss_known;
     uint8_t test_loss_percent;
@@ -65,8 +65,8 @@ struct lb_outlier_node_sample {
 
 struct lb_outlier_sample {
     size_t node_count, self_index;
-    struct lb_outlier_node_sample nodes[KERNEL_LB_NODES_MAX];
-    struct kernel_lb_handshakes control_group;
+    struct lb_outlier_node_sample nodes[NET_LB_NODES_MAX];
+    struct net_lb_handshakes control_group;
 };
 
 enum lb_outlier_signal {
@@ -92,7 +92,7 @@ struct lb_outlier_node {
 
 /* All zero is the initial state. */
 struct lb_outlier_detector {
-    struct lb_outlier_node nodes[KERNEL_LB_NODES_MAX];
+    struct lb_outlier_node nodes[NET_LB_NODES_MAX];
     struct lb_tally recent_handshakes; /* Of all nodes together. */
     bool has_control_group;
     /* This node with the rules against this node without them. */

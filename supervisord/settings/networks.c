@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/fnv.h"
-#include "vrrp/kernel/message.h"
+#include "vrrp/net/message.h"
 
 #define BITS_PER_BYTE 8
 
@@ -52,7 +52,7 @@ static bool is_regha_macvlan(const char *name)
 {
     unsigned family, vrid, parent_ifindex;
 
-    return sscanf(name, KERNEL_MACVLAN_NAME_FORMAT, &family, &vrid, &parent_ifindex) == 3;
+    return sscanf(name, NET_MACVLAN_NAME_FORMAT, &family, &vrid, &parent_ifindex) == 3;
 }
 
 /* Strips an address label: "eth0:1" becomes "eth0". */

@@ -28,7 +28,7 @@ struct world_lb_node {
     enum vrrp_lb_path_state ring_path_state;
     /* `port_status` at the previous sample of outlier detection; its ID is 0 if there was none. */
     struct peer_status_lb_port sampled_status;
-    struct kernel_lb_counters sampled_traffic; /* The traffic of all ports at that sample. */
+    struct net_lb_counters sampled_traffic; /* The traffic of all ports at that sample. */
     uint16_t mtu; /* The last MTU that the node reported; 0 if it never did. */
     struct lb_flap_damping flap_damping;
     bool is_late; /* A heartbeat or test reply is late, or flap damping treats it so. */
@@ -59,7 +59,7 @@ struct world_lb_port {
      * during startup.
      */
     struct monotime startup_completed_at;
-    struct kernel_lb_status status; /* As reported by regha-net. */
+    struct net_lb_status status; /* As reported by regha-net. */
     /* Number of connections that regha-vrrp has reset because no node had a socket for them. */
     uint32_t reset_connection_count;
     struct address active_address; /* Address of the last known Active router. */
@@ -67,15 +67,15 @@ struct world_lb_port {
     struct lb_drain_state drain_state;
     struct lb_outlier_detector outliers; /* Its nodes are indexed like `nodes`. */
     struct lb_suspension suspension;
-    struct kernel_lb_transfers transfers; /* This node's totals, as reported by regha-net. */
-    uint8_t test_loss_percent;            /* As reported by regha-vrrp. */
+    struct net_lb_transfers transfers; /* This node's totals, as reported by regha-net. */
+    uint8_t test_loss_percent;         /* As reported by regha-vrrp. */
     /* No outlier hands over before these times, because this node or another one has done so. */
     struct monotime own_handover_block_ends_at, peer_handover_block_ends_at;
     /* This node accepts no new connections but still has some to finish. */
     bool is_finishing_connections;
     size_t node_count;
     struct world_lb_node nodes[SETTINGS_NODES_MAX]; /* In the order of the configured node list. */
-    struct kernel_lb_desired_state last_desired_state;
+    struct net_lb_desired_state last_desired_state;
 };
 
 #endif

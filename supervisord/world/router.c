@@ -14,7 +14,7 @@ const char *world_router_interface_issue(const struct world_router *router,
                                          char text[REASON_TEXT_BYTES])
 {
     const struct vrrp_params *params = &router->settings.params;
-    const struct kernel_link *link = &router->link;
+    const struct net_link *link = &router->link;
     const struct address *address = params->family == AF_INET6 ? &link->ipv6 : &link->ipv4;
     char source[ADDRESS_TEXT_BYTES];
 

@@ -12,8 +12,8 @@
 #include "supervisord/policy/handover.h"
 #include "supervisord/policy/hook_state.h"
 #include "supervisord/settings/settings.h"
-#include "vrrp/kernel/message.h"
 #include "vrrp/message.h"
+#include "vrrp/net/message.h"
 
 /*
  * An address conflict: another host uses one of our addresses. last_report.count is 0 if no other
@@ -26,7 +26,7 @@ struct world_address_conflict {
 };
 
 /* One conflict slot per virtual address, plus one for the source address of the adverts. */
-#define WORLD_CONFLICTS_MAX (KERNEL_ADDRESSES_MAX + 1)
+#define WORLD_CONFLICTS_MAX (NET_ADDRESSES_MAX + 1)
 
 /*
  * The state reported to hook scripts for a virtual router or registry, and the last hook request
@@ -68,9 +68,9 @@ struct world_router {
     struct monotime last_advert_mismatch_at;
     uint64_t transition_counts[VRRP_STATE_COUNT][VRRP_STATE_COUNT][VRRP_REASON_COUNT];
     /* The interface as reported by regha-net; its name is empty until the first report. */
-    struct kernel_link link;
+    struct net_link link;
     bool has_address_status;
-    struct kernel_status address_status;
+    struct net_status address_status;
     /* Address conflicts with other hosts, in no particular order. */
     struct world_address_conflict conflicts[WORLD_CONFLICTS_MAX];
     bool is_eligible; /* This node may become Active for this virtual router. */

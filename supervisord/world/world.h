@@ -23,8 +23,8 @@
 #include "supervisord/world/lb.h"
 #include "supervisord/world/node.h"
 #include "supervisord/world/router.h"
-#include "vrrp/kernel/message.h"
 #include "vrrp/message.h"
+#include "vrrp/net/message.h"
 
 /*
  * Buffer sizes of struct breaker_view_peer, which describes a storage peer and its circuit breaker
@@ -57,7 +57,7 @@ struct breaker_view_peer {
     uint64_t breaker_open_counts[BREAKER_REASON_COUNT];
     bool has_kernel_status; /* regha-net has reported this peer. */
     /* regha-net's report on the connections to this peer. */
-    struct kernel_breaker_peer_status kernel_status;
+    struct net_breaker_peer_status net_status;
     /*
      * A connection to the peer was seen at least once. There may be none now, because the storage
      * closes idle connections.

@@ -9,7 +9,7 @@ the kernel alone takes on this machine: it looks at every address of an interfac
 Prints medians and the worst; asserts nothing.
 """
 import pathlib, signal, statistics, subprocess, sys, time
-sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "vrrp" / "kernel"))
+sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "vrrp" / "net"))
 import stage
 from stage import Client, Ear, Net, goal
 

@@ -6,7 +6,7 @@ kernel_takeover.py REGHA_NET [RUNS]. Needs root. Prints medians; asserts nothing
 Also what it costs to keep them: the CPU time of regha-net while it renews and repeats.
 """
 import os, pathlib, signal, statistics, sys, time
-sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "vrrp" / "kernel"))
+sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "vrrp" / "net"))
 import stage
 from stage import Client, Ear, Net, goal
 

@@ -44,10 +44,10 @@ COMPUTING_S = 300
 
 # Each a program of tests/vrrp, and the words behind that: those tests that this host's own kernel has run, too.
 PARTS = {
-    "addresses": "kernel/namespaces_test regha/regha-net hold_and_release leftovers foreign links guard",
-    "by_hand": "kernel/by_hand_test regha",
-    "breaker": "kernel/breaker_test regha/regha-net cut forwarded",
-    "share": "kernel/share_test regha/regha-net",
+    "addresses": "net/namespaces_test regha/regha-net hold_and_release leftovers foreign links guard",
+    "by_hand": "net/by_hand_test regha",
+    "breaker": "net/breaker_test regha/regha-net cut forwarded",
+    "share": "net/share_test regha/regha-net",
     "virtual_mac": "virtual_mac_test regha stops_clean removed_by_hand",
 }
 INIT = """#!/bin/busybox sh

@@ -13,8 +13,8 @@
 #include "base/macro.h"
 #include "base/os/process.h"
 #include "registry-launcher/message.h"
-#include "vrrp/kernel/message.h"
 #include "vrrp/message.h"
+#include "vrrp/net/message.h"
 
 #define HEAD_BYTES 2
 /*
@@ -30,28 +30,28 @@ static const struct wire_layout *const layouts[] = {
     &vrrp_message_transition,
     &vrrp_message_counters,
     &vrrp_message_unmatched_counters,
-    &kernel_message_address_desired_state,
-    &kernel_message_address_status,
-    &kernel_message_link_status,
+    &net_message_address_desired_state,
+    &net_message_address_status,
+    &net_message_link_status,
     &registry_message_desired_state_layout,
     &registry_message_status_layout,
-    &kernel_message_breaker_desired_state,
-    &kernel_message_breaker_status,
-    &kernel_message_syn_hold_desired_state,
-    &kernel_message_syn_hold_status,
+    &net_message_breaker_desired_state,
+    &net_message_breaker_status,
+    &net_message_syn_hold_desired_state,
+    &net_message_syn_hold_status,
     &registry_message_hook_desired_state_layout,
     &registry_message_hook_status_layout,
     &registry_message_exec_probe_desired_state_layout,
     &registry_message_exec_probe_status_layout,
     &registry_message_read_config_layout,
     &registry_message_run_gc_layout,
-    &kernel_message_mac_addresses,
+    &net_message_mac_addresses,
     &vrrp_message_cluster,
     &vrrp_message_peer,
     &vrrp_message_address_conflict,
     &registry_message_bundle_layout,
-    &kernel_message_lb_desired_state,
-    &kernel_message_lb_status,
+    &net_message_lb_desired_state,
+    &net_message_lb_status,
     &vrrp_message_lb_state,
 };
 

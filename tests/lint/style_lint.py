@@ -17,9 +17,9 @@ FOLDERS = {
     BASE: ("", ()),
     "supervisord/tools/ctl": ("ctl_", ()),
     "supervisord/tools/init": ("init_", ()),
-    "supervisord": ("", ("vrrp", "vrrp/kernel", "probes", "registry-launcher")),
-    "vrrp": ("vrrp_", ("vrrp/kernel",)),
-    "vrrp/kernel": ("kernel_", ()),
+    "supervisord": ("", ("vrrp", "vrrp/net", "probes", "registry-launcher")),
+    "vrrp": ("vrrp_", ("vrrp/net",)),
+    "vrrp/net": ("net_", ()),
     "probes": ("probe_", ()),
     "registry-launcher": ("registry_", ()),
 }

@@ -15,7 +15,7 @@ RETIRED = '"{}" is a retired word; see the glossary in CONTRIBUTING.md'
 ROWS = [  # file, its text, the only finding (None: it is fine)
     ("vrrp/protocol/fsm.c", '#include "vrrp/protocol/packet.h"\n#include "base/err.h"', None),
     ("vrrp/protocol/fsm.c", '#include "probes/message.h"', "vrrp may not include probes/message.h"),
-    ("vrrp/kernel/address/announce_rate.c", '#include "vrrp/protocol/fsm.h"', "vrrp/kernel may not include vrrp/protocol/fsm.h"),
+    ("vrrp/net/address/announce_rate.c", '#include "vrrp/protocol/fsm.h"', "vrrp/net may not include vrrp/protocol/fsm.h"),
     ("probes/http/http.c", '#include "vrrp/params.h"', "probes may not include vrrp/params.h"),
     ("supervisord/policy/failover.c", '#include "vrrp/message.h"\n#include "probes/params.h"', None),
     ("supervisord/policy/failover.c", '#include "vrrp/protocol/fsm.h"', "supervisord may not include vrrp/protocol/fsm.h"),
@@ -34,7 +34,7 @@ ROWS = [  # file, its text, the only finding (None: it is fine)
     ("vrrp/socket.c", "void send(void) { }", "exported send() must start with vrrp_socket_"),
     ("vrrp/share/ring.c", "void vrrp_ring_open(void) { }\nvoid vrrp_share_ring_close(void) { }", None),
     ("vrrp/share/ring.c", "void ring_open(void) { }", "exported ring_open() must start with vrrp_ring_ or vrrp_share_ring_"),
-    ("vrrp/kernel/lb/rules.c", '#include "vrrp/protocol/fsm.h"', "vrrp/kernel may not include vrrp/protocol/fsm.h"),
+    ("vrrp/net/lb/rules.c", '#include "vrrp/protocol/fsm.h"', "vrrp/net may not include vrrp/protocol/fsm.h"),
     ("supervisord/settings/check/a.c", '#include "supervisord/core/gc/b.h"',
      "supervisord/settings/check may not include supervisord/core/gc/b.h, which is not below it"),
     ("supervisord/extra/a.c", "", "supervisord/extra is in no layer; add it to FOLDERS or FLOORS"),

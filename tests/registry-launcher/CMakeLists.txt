@@ -29,7 +29,7 @@ if(NOT REGHA_SANITIZE) # whose runtime the machine does not have
     ${CMAKE_CURRENT_SOURCE_DIR}/systemd_test.py ${CMAKE_BINARY_DIR} $<TARGET_FILE:registry_want>)
   set_tests_properties(boot/launcher PROPERTIES TIMEOUT 1800 SKIP_RETURN_CODE 77 LABELS root)
 endif()
-# The same where pidfd_open is refused (tests/vrrp/kernel/refusing.c).
+# The same where pidfd_open is refused (tests/vrrp/net/refusing.c).
 if(NOT REGHA_SANITIZE) # whose runtime must be the first library
   foreach(module supervisord/base/child_job supervisord/base/process registry-launcher/process)
     string(MAKE_C_IDENTIFIER ${module}_test name)

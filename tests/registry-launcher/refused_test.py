@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """regha-launcher where pidfd_open is not available: it starts, ends and adopts registries all the same, and says so once.
 
-refused_test.py LAUNCHER WANT LIBRARY: as real_test.py, on whose stage it plays; LIBRARY is tests/vrrp/kernel/refusing.c.
+refused_test.py LAUNCHER WANT LIBRARY: as real_test.py, on whose stage it plays; LIBRARY is tests/vrrp/net/refusing.c.
 """
 import os
 import pathlib

@@ -290,7 +290,7 @@ static void init_lb(struct world_fixture *fixture)
 
     lb->settings = (struct settings_lb_port){"registry", AF_INET, 9000, "", "minio-here"};
     lb->router = &fixture->routers[0];
-    lb->status.state = KERNEL_LB_RULES_INSTALLED;
+    lb->status.state = NET_LB_RULES_INSTALLED;
     for (size_t i = 0; i < fixture->world.node_count; i++) {
         fixture->peers[i].settings.lb_weight = 10;
         lb->nodes[lb->node_count++] = (struct world_lb_node){
@@ -326,7 +326,7 @@ static void init_breakers(struct world_fixture *fixture)
         peer->host_reachability = BREAKER_HOST_REACHABLE;
         peer->last_reply_at = AGO(0.4);
         peer->has_kernel_status = true;
-        peer->kernel_status.socket_count = i < 2 ? 6 : 0;
+        peer->net_status.socket_count = i < 2 ? 6 : 0;
         peer->has_seen_connection = i < 2;
     }
     view->open_breaker_count = 1;
@@ -337,8 +337,8 @@ static void init_breakers(struct world_fixture *fixture)
     view->peers[1].unanswered_since = AGO(74);
     view->peers[1].last_reply_at = AGO(75);
     view->peers[1].breaker_open_counts[BREAKER_REASON_HOST_SILENT] = 1;
-    view->peers[1].kernel_status.socket_count = 0;
-    view->peers[1].kernel_status.destroyed_socket_count = 6;
+    view->peers[1].net_status.socket_count = 0;
+    view->peers[1].net_status.destroyed_socket_count = 6;
 }
 
 struct world_event *world_fixture_event(struct world_fixture *fixture, enum world_event_kind kind,

@@ -77,7 +77,7 @@ static void validates_arp_claims(void **state)
         if (!arp_rows[i].is_claim)
             continue;
         assert_string_equal(address_format(&claim.address, text), "10.0.0.100");
-        assert_memory_equal(claim.mac, arp_request + 8, KERNEL_MAC_BYTES);
+        assert_memory_equal(claim.mac, arp_request + 8, NET_MAC_BYTES);
         assert_int_equal(claim.source.family, 0);
     }
 }
@@ -137,7 +137,7 @@ static void probes_use_unspecified_source(void **state)
         0x00, 0x87, 0x00, 0x7a, 0x27, 0x00, 0x00, 0x00, 0x00, 0xfe, 0x80, 0x00, 0x00,
         0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x01, 0x00,
     };
-    uint8_t packet[VRRP_ARP_PACKET_PROBE_BYTES], destination_mac[KERNEL_MAC_BYTES];
+    uint8_t packet[VRRP_ARP_PACKET_PROBE_BYTES], destination_mac[NET_MAC_BYTES];
     struct address address;
 
     (void)state;

@@ -52,7 +52,7 @@ static void make_tx_socket(struct vrrp_transmitter *tx, const struct address *so
 
 static void put_link(struct fixture *fixture, const char *interface, bool up)
 {
-    struct kernel_link link = {.ifindex = IFINDEX, .is_up = up, .ipv4 = own_address};
+    struct net_link link = {.ifindex = IFINDEX, .is_up = up, .ipv4 = own_address};
 
     snprintf(link.interface, sizeof(link.interface), "%s", interface);
     assert_int_equal(vrrp_net_cache_store_link(&fixture->routers.context.net_cache, &link), 0);
@@ -500,11 +500,11 @@ static void test_does_not_start_if_unable_to_receive(void **state)
 /* Simulates regha-net's status for the addresses of the first router. */
 static void put_status(struct fixture *fixture, bool present)
 {
-    struct kernel_status status = {.vrid = 1,
-                                   .family = AF_INET,
-                                   .should_own_addresses = true,
-                                   .is_converged = present,
-                                   .address_count = 1};
+    struct net_status status = {.vrid = 1,
+                                .family = AF_INET,
+                                .should_own_addresses = true,
+                                .is_converged = present,
+                                .address_count = 1};
 
     memcpy(status.interface, "lan", sizeof("lan"));
     status.addresses[0] = fixture->desired_states[0].params.addresses[0];
@@ -576,7 +576,7 @@ static void test_retries_after_address_failure(void **state)
  */
 static void test_follows_source_address_change(void **state)
 {
-    struct kernel_link link = {
+    struct net_link link = {
         .interface = "lan", .ifindex = IFINDEX, .is_up = true, .ipv4 = other_address};
     struct fixture *fixture = *state;
 

@@ -26,7 +26,7 @@
 struct desired_state_set {
     bool partial;
     size_t count;
-    struct kernel_address_desired_state desired_states[4];
+    struct net_address_desired_state desired_states[4];
 };
 
 struct fixture {
@@ -69,10 +69,10 @@ static void net_handle_desired_states(void *owner, struct channel_peer *peer,
 
 static void net_handle_connected(void *owner, struct channel_peer *peer)
 {
-    const struct kernel_link link = {.interface = "none0"};
+    const struct net_link link = {.interface = "none0"};
 
     (void)owner;
-    (void)channel_send(peer, &kernel_message_link_status, &link, -1);
+    (void)channel_send(peer, &net_message_link_status, &link, -1);
 }
 
 static void reghad_handle_state(void *owner, struct channel_message *state, struct monotime now)
@@ -135,8 +135,8 @@ static void run_until(struct fixture *fixture, bool (*done)(const struct fixture
 
 static void open_net(struct fixture *fixture)
 {
-    static const struct wire_layout *const desired_states[] = {
-        &kernel_message_address_desired_state, NULL};
+    static const struct wire_layout *const desired_states[] = {&net_message_address_desired_state,
+                                                               NULL};
     const struct channel_server_params params = {
         .path = fixture->path[1],
         .group = (gid_t)-1,
@@ -447,7 +447,7 @@ static void test_resigns_after_addresses_are_released(void **state)
     test_sends_nothing_before_first_desired_states(state);
     struct vrrp_router *router = fixture->routers.first_router;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        const struct kernel_status status = {
+        const struct net_status status = {
             .interface = "none0",
             .vrid = 1,
             .family = AF_INET,
@@ -464,7 +464,7 @@ static void test_resigns_after_addresses_are_released(void **state)
         router->group->election.fsm.last_advert_sent_at = monotime_now();
         router->election_member.has_joined_election = true;
         router->transition_count = router->reported_transition_count = 0;
-        channel_broadcast(fixture->net_server, &kernel_message_address_status, &status);
+        channel_broadcast(fixture->net_server, &net_message_address_status, &status);
         run_until(fixture, has_transition);
         assert_int_equal(router->transitions[0].reason, rows[i].reason);
     }

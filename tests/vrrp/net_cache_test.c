@@ -38,8 +38,8 @@ static void test_detects_held_and_removed_addresses(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         const struct row *row = &rows[i];
-        const struct kernel_link link = {.interface = "eth0", .ifindex = 2, .is_up = row->link_up};
-        const struct kernel_status status = {
+        const struct net_link link = {.interface = "eth0", .ifindex = 2, .is_up = row->link_up};
+        const struct net_status status = {
             .interface = "eth0",
             .vrid = row->vrid,
             .family = AF_INET,
@@ -63,7 +63,7 @@ static void test_detects_held_and_removed_addresses(void **state)
 
 static void test_latest_link_state_wins(void **state)
 {
-    struct kernel_link link = {.interface = "eth0", .ifindex = 2, .is_up = true};
+    struct net_link link = {.interface = "eth0", .ifindex = 2, .is_up = true};
     struct vrrp_net_cache view = {0};
 
     (void)state;

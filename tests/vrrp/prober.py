@@ -46,7 +46,7 @@ def kind_of(frame):
     if frame[26:30] != address:
         return None
     if frame[23] == 6 and frame[38:46] == bytes(8) and frame[47] == 0x12:
-        return "farewell"  # SYN and ACK, of no number: vrrp/kernel/challenge
+        return "farewell"  # SYN and ACK, of no number: vrrp/net/challenge
     return "icmp" if frame[23] == 1 else "other"
 
 

@@ -39,7 +39,7 @@ bool vrrp_arp_packet_parse_arp(const uint8_t *packet, size_t length_bytes,
         return false;
     *ret_claim = (struct vrrp_address_claim){.address = {AF_INET, 32, {0}}};
     memcpy(ret_claim->address.bytes, packet + ARP_SENDER_ADDRESS_OFFSET, ADDRESS_IPV4_BYTES);
-    memcpy(ret_claim->mac, packet + ARP_SENDER_MAC_OFFSET, KERNEL_MAC_BYTES);
+    memcpy(ret_claim->mac, packet + ARP_SENDER_MAC_OFFSET, NET_MAC_BYTES);
     return true;
 }
 
@@ -47,8 +47,7 @@ bool vrrp_arp_packet_parse_arp(const uint8_t *packet, size_t length_bytes,
  * Copies the target link-layer address option, if present, to `mac`. Returns false if an option has
  * length 0 or is truncated (RFC 4861 section 4.6).
  */
-static bool find_target_mac(const uint8_t *options, size_t length_bytes,
-                            uint8_t mac[KERNEL_MAC_BYTES])
+static bool find_target_mac(const uint8_t *options, size_t length_bytes, uint8_t mac[NET_MAC_BYTES])
 {
     while (length_bytes >= ND_OPTION_UNIT_BYTES) {
         const size_t option_bytes = (size_t)options[1] * ND_OPTION_UNIT_BYTES;
@@ -56,7 +55,7 @@ static bool find_target_mac(const uint8_t *options, size_t length_bytes,
         if (option_bytes == 0 || option_bytes > length_bytes)
             return false;
         if (options[0] == ND_OPTION_TARGET_MAC)
-            memcpy(mac, options + 2, KERNEL_MAC_BYTES);
+            memcpy(mac, options + 2, NET_MAC_BYTES);
         options += option_bytes;
         length_bytes -= option_bytes;
     }
@@ -82,13 +81,13 @@ bool vrrp_arp_packet_parse_neighbor_advert(const uint8_t *message, size_t length
     return true;
 }
 
-static size_t write_arp_probe(const struct address *address, const uint8_t mac[KERNEL_MAC_BYTES],
+static size_t write_arp_probe(const struct address *address, const uint8_t mac[NET_MAC_BYTES],
                               uint8_t *packet)
 {
     static const uint8_t request[] = {0, 1, 0x08, 0x00, 6, 4, 0, 1};
 
     memcpy(packet, request, sizeof(request));
-    memcpy(packet + ARP_SENDER_MAC_OFFSET, mac, KERNEL_MAC_BYTES);
+    memcpy(packet + ARP_SENDER_MAC_OFFSET, mac, NET_MAC_BYTES);
     memcpy(packet + ARP_TARGET_ADDRESS_OFFSET, address->bytes, ADDRESS_IPV4_BYTES);
     return ARP_PACKET_BYTES;
 }
@@ -113,14 +112,13 @@ static size_t write_neighbor_solicitation(const struct address *address, uint8_t
     return IPV6_HEADER_BYTES + ND_MESSAGE_BYTES;
 }
 
-size_t vrrp_arp_packet_build_probe(const struct address *address,
-                                   const uint8_t mac[KERNEL_MAC_BYTES],
+size_t vrrp_arp_packet_build_probe(const struct address *address, const uint8_t mac[NET_MAC_BYTES],
                                    uint8_t packet[VRRP_ARP_PACKET_PROBE_BYTES],
-                                   uint8_t ret_destination_mac[KERNEL_MAC_BYTES])
+                                   uint8_t ret_destination_mac[NET_MAC_BYTES])
 {
     memset(packet, 0, VRRP_ARP_PACKET_PROBE_BYTES);
     if (address->family != AF_INET6) {
-        memset(ret_destination_mac, 0xff, KERNEL_MAC_BYTES);
+        memset(ret_destination_mac, 0xff, NET_MAC_BYTES);
         return write_arp_probe(address, mac, packet);
     }
     /*

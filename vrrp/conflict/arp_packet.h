@@ -16,12 +16,12 @@
 #include <stdint.h>
 
 #include "base/net/address.h"
-#include "vrrp/kernel/message.h"
+#include "vrrp/net/message.h"
 
 struct vrrp_address_claim {
     struct address address; /* The claimed address. */
     /* All zero for a Neighbor Advertisement without the link-layer address option. */
-    uint8_t mac[KERNEL_MAC_BYTES];
+    uint8_t mac[NET_MAC_BYTES];
     struct address source; /* Source of a Neighbor Advertisement; family 0 for ARP. */
     uint32_t ifindex;      /* Interface on which the packet arrived. */
 };
@@ -57,9 +57,8 @@ bool vrrp_arp_packet_parse_neighbor_advert(const uint8_t *message, size_t length
  * Writes the packet without an Ethernet header to `packet`, and its destination MAC address to
  * `ret_destination_mac`. Returns the packet length.
  */
-size_t vrrp_arp_packet_build_probe(const struct address *address,
-                                   const uint8_t mac[KERNEL_MAC_BYTES],
+size_t vrrp_arp_packet_build_probe(const struct address *address, const uint8_t mac[NET_MAC_BYTES],
                                    uint8_t packet[VRRP_ARP_PACKET_PROBE_BYTES],
-                                   uint8_t ret_destination_mac[KERNEL_MAC_BYTES]);
+                                   uint8_t ret_destination_mac[NET_MAC_BYTES]);
 
 #endif

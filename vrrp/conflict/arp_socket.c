@@ -225,14 +225,14 @@ size_t vrrp_arp_socket_read_address_claims(
 }
 
 void vrrp_arp_socket_send_probe(const struct vrrp_arp_socket *sockets, uint32_t ifindex,
-                                const uint8_t mac[KERNEL_MAC_BYTES], const struct address *address)
+                                const uint8_t mac[NET_MAC_BYTES], const struct address *address)
 {
     uint8_t packet[VRRP_ARP_PACKET_PROBE_BYTES];
     struct sockaddr_ll to = {
         .sll_family = AF_PACKET,
         .sll_protocol = htons(address->family == AF_INET6 ? ETH_P_IPV6 : ETH_P_ARP),
         .sll_ifindex = (int)ifindex,
-        .sll_halen = KERNEL_MAC_BYTES,
+        .sll_halen = NET_MAC_BYTES,
     };
     const size_t length_bytes = vrrp_arp_packet_build_probe(address, mac, packet, to.sll_addr);
 

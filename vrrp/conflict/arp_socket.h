@@ -49,6 +49,6 @@ size_t vrrp_arp_socket_read_address_claims(
  * address is `mac`. Errors are ignored, because probes are repeated.
  */
 void vrrp_arp_socket_send_probe(const struct vrrp_arp_socket *sockets, uint32_t ifindex,
-                                const uint8_t mac[KERNEL_MAC_BYTES], const struct address *address);
+                                const uint8_t mac[NET_MAC_BYTES], const struct address *address);
 
 #endif

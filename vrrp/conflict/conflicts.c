@@ -70,18 +70,18 @@ static size_t find_first_address_claim(const struct address_claims *address_clai
  * belongs to whichever node is Active (RFC 9568 section 7.3), so it never indicates a conflict.
  */
 static bool is_own_mac(const struct vrrp_conflict_monitor *monitor,
-                       const struct vrrp_params *params, const uint8_t mac[KERNEL_MAC_BYTES])
+                       const struct vrrp_params *params, const uint8_t mac[NET_MAC_BYTES])
 {
-    static const uint8_t zero_mac[KERNEL_MAC_BYTES];
-    uint8_t virtual_mac[KERNEL_MAC_BYTES];
+    static const uint8_t zero_mac[NET_MAC_BYTES];
+    uint8_t virtual_mac[NET_MAC_BYTES];
 
     if (memcmp(mac, zero_mac, sizeof(zero_mac)) == 0)
         return false;
-    kernel_message_get_virtual_mac(params->family, params->vrid, virtual_mac);
+    net_message_get_virtual_mac(params->family, params->vrid, virtual_mac);
     if (memcmp(mac, virtual_mac, sizeof(virtual_mac)) == 0)
         return true;
-    for (size_t i = 0; i < monitor->local_macs.used_bytes; i += KERNEL_MAC_BYTES)
-        if (memcmp(monitor->local_macs.addresses + i, mac, KERNEL_MAC_BYTES) == 0)
+    for (size_t i = 0; i < monitor->local_macs.used_bytes; i += NET_MAC_BYTES)
+        if (memcmp(monitor->local_macs.addresses + i, mac, NET_MAC_BYTES) == 0)
             return true;
     return false;
 }
@@ -93,7 +93,7 @@ static bool is_own_mac(const struct vrrp_conflict_monitor *monitor,
 static struct vrrp_conflict_address_ownership
 get_address_ownership(const struct vrrp_router *router, const struct address *address)
 {
-    const struct kernel_status *status =
+    const struct net_status *status =
         vrrp_net_cache_find_address_status(&router->context->net_cache, &router->params);
     struct vrrp_conflict_address_ownership ownership = router->conflict_detector.ownership;
 
@@ -158,7 +158,7 @@ static void record_address_claims(const struct vrrp_conflict_monitor *monitor,
                                   struct vrrp_router *router,
                                   const struct address_claims *address_claims, struct monotime now)
 {
-    const struct kernel_link *link =
+    const struct net_link *link =
         vrrp_net_cache_find_link(&router->context->net_cache, router->params.interface);
 
     for (size_t i = 0; link && i < count_watched_addresses(router); i++) {
@@ -223,7 +223,7 @@ static void send_conflict_probe(struct vrrp_conflict_monitor *monitor,
      * Probe from the physical interface. A probe from the virtual MAC address would make switches
      * forward that address's traffic to this Backup.
      */
-    const struct kernel_link *link =
+    const struct net_link *link =
         vrrp_net_cache_find_link(&router->context->net_cache, router->params.interface);
 
     if (link && link->is_up)

@@ -27,9 +27,9 @@
 struct vrrp_conflict_monitor {
     struct vrrp_routers *routers;
     struct vrrp_arp_socket socket;
-    struct kernel_macs local_macs; /* MAC addresses of this host. */
-    struct monotime last_read_at;  /* When the ARP and ICMPv6 sockets were last read. */
-    bool has_watched_addresses;    /* The socket filter accepts at least one address. */
+    struct net_macs local_macs;   /* MAC addresses of this host. */
+    struct monotime last_read_at; /* When the ARP and ICMPv6 sockets were last read. */
+    bool has_watched_addresses;   /* The socket filter accepts at least one address. */
     /* The socket filter must be rebuilt, because the watched addresses have changed. */
     bool is_filter_outdated;
     /* Address probes that may still be sent in the current one-second check. */

@@ -32,9 +32,8 @@ static struct address get_test_source_address(uint8_t family)
 {
     struct address address = {0};
 
-    (void)address_parse(family == AF_INET6 ? KERNEL_LB_PATH_TEST_SOURCE_IPV6
-                                           : KERNEL_LB_PATH_TEST_SOURCE_IPV4,
-                        &address);
+    (void)address_parse(
+        family == AF_INET6 ? NET_LB_PATH_TEST_SOURCE_IPV6 : NET_LB_PATH_TEST_SOURCE_IPV4, &address);
     return address;
 }
 
@@ -54,7 +53,7 @@ static void handle_path_test_reply(struct vrrp_forwarding_ring *ring,
                                    struct vrrp_forwarding_ring_port *port,
                                    const struct segment *reply)
 {
-    const struct kernel_lb_desired_state *desired_state = &port->desired_state;
+    const struct net_lb_desired_state *desired_state = &port->desired_state;
 
     for (size_t i = 0; i < desired_state->node_count; i++) {
         if (reply->sequence_number != desired_state->nodes[desired_state->self_index].id ||
@@ -120,8 +119,8 @@ static void handle_tcp_segment(struct vrrp_forwarding_ring *ring, const struct s
     const struct address test_source_address = get_test_source_address(segment->from.family);
 
     for (size_t i = 0; i < ring->port_count; i++) {
-        if (!kernel_lb_desired_state_has_endpoint(&ring->ports[i].desired_state, &segment->to,
-                                                  segment->to_port))
+        if (!net_lb_desired_state_has_endpoint(&ring->ports[i].desired_state, &segment->to,
+                                               segment->to_port))
             continue;
         if (address_is_same(&segment->from, &test_source_address))
             handle_path_test_reply(ring, &ring->ports[i], segment);
@@ -156,7 +155,7 @@ static int open_capture_socket(void)
 {
     struct sock_filter bpf_program[] = {
         BPF_STMT(BPF_LD | BPF_W | BPF_ABS, (uint32_t)(SKF_AD_OFF + SKF_AD_MARK)),
-        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, KERNEL_LB_FWMARK_COPIED_TO_LOOPBACK, 0, 1),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, NET_LB_FWMARK_COPIED_TO_LOOPBACK, 0, 1),
         BPF_STMT(BPF_RET | BPF_K, TCP_SEGMENT_PARSED_BYTES_MAX),
         BPF_STMT(BPF_RET | BPF_K, 0),
     };
@@ -211,7 +210,7 @@ static void open_sockets(struct vrrp_forwarding_ring *ring, struct monotime now)
 static void send_path_test_packet(struct vrrp_forwarding_ring *ring,
                                   struct vrrp_forwarding_ring_port *port, size_t node_index)
 {
-    const struct kernel_lb_desired_state *desired_state = &port->desired_state;
+    const struct net_lb_desired_state *desired_state = &port->desired_state;
     const struct segment test_packet = {
         .from = get_test_source_address(desired_state->addresses[0].family),
         /*
@@ -220,7 +219,7 @@ static void send_path_test_packet(struct vrrp_forwarding_ring *ring,
          */
         .to = desired_state
                   ->addresses[port->sent_path_tests[node_index] % desired_state->address_count],
-        .from_port = KERNEL_LB_PATH_TEST_REQUEST_PORT,
+        .from_port = NET_LB_PATH_TEST_REQUEST_PORT,
         .to_port = desired_state->port,
         .sequence_number = desired_state->nodes[desired_state->self_index].id,
         .ack_number = desired_state->nodes[node_index].id,
@@ -253,7 +252,7 @@ static void send_path_test_packet(struct vrrp_forwarding_ring *ring,
 static bool is_path_test_due(const struct vrrp_forwarding_ring *ring,
                              const struct vrrp_forwarding_ring_port *port, size_t node_index)
 {
-    const struct kernel_lb_desired_state *desired_state = &port->desired_state;
+    const struct net_lb_desired_state *desired_state = &port->desired_state;
     const unsigned period_rounds =
         (desired_state->node_count - 1U) / WORKING_PATH_TESTS_PER_ROUND_MAX + 1;
 
@@ -268,7 +267,7 @@ static bool is_path_test_due(const struct vrrp_forwarding_ring *ring,
 static void report_port(struct vrrp_forwarding_ring *ring,
                         const struct vrrp_forwarding_ring_port *port)
 {
-    uint64_t histories[KERNEL_LB_NODES_MAX] = {0};
+    uint64_t histories[NET_LB_NODES_MAX] = {0};
     size_t count = 0;
 
     ring->send_message(ring->owner, &vrrp_message_lb_state, &port->state);
@@ -323,7 +322,7 @@ static void copy_path_test_results(const struct vrrp_forwarding_ring_port *previ
 }
 
 static void build_port_state(const struct vrrp_forwarding_ring *ring,
-                             const struct kernel_lb_desired_state *desired_state,
+                             const struct net_lb_desired_state *desired_state,
                              struct vrrp_forwarding_ring_port *port)
 {
     *port = (struct vrrp_forwarding_ring_port){
@@ -341,10 +340,10 @@ static void build_port_state(const struct vrrp_forwarding_ring *ring,
 }
 
 void vrrp_forwarding_ring_set_desired_states(struct vrrp_forwarding_ring *ring,
-                                             const struct kernel_lb_desired_states *desired_states,
+                                             const struct net_lb_desired_states *desired_states,
                                              struct monotime now)
 {
-    struct vrrp_forwarding_ring_port ports[KERNEL_LB_PORTS_MAX];
+    struct vrrp_forwarding_ring_port ports[NET_LB_PORTS_MAX];
 
     if (desired_states->count == 0)
         vrrp_forwarding_ring_fini(ring);

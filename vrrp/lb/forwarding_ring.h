@@ -29,13 +29,13 @@
 #include "vrrp/peers/peers.h"
 
 struct vrrp_forwarding_ring_port {
-    struct kernel_lb_desired_state desired_state;
+    struct net_lb_desired_state desired_state;
     /* The state reported to reghad; its nodes are in the same order as in `desired_state`. */
     struct vrrp_lb_state state;
     /* Consecutive test packets without a reply, per node. */
-    unsigned unanswered_path_tests[KERNEL_LB_NODES_MAX];
-    unsigned sent_path_tests[KERNEL_LB_NODES_MAX];
-    uint64_t loss_histories[KERNEL_LB_NODES_MAX]; /* See lb/test_loss.h. */
+    unsigned unanswered_path_tests[NET_LB_NODES_MAX];
+    unsigned sent_path_tests[NET_LB_NODES_MAX];
+    uint64_t loss_histories[NET_LB_NODES_MAX]; /* See lb/test_loss.h. */
 };
 
 struct vrrp_forwarding_ring {
@@ -49,7 +49,7 @@ struct vrrp_forwarding_ring {
     void *owner;
 
     size_t port_count;
-    struct vrrp_forwarding_ring_port ports[KERNEL_LB_PORTS_MAX];
+    struct vrrp_forwarding_ring_port ports[NET_LB_PORTS_MAX];
     struct vrrp_orphan_connection_table orphan_connections;
     struct raw_sockets raw_sockets;
     struct loop_io io; /* fd is -1 while all sockets are closed. */
@@ -66,7 +66,7 @@ void vrrp_forwarding_ring_fini(struct vrrp_forwarding_ring *ring);
  * keep their state.
  */
 void vrrp_forwarding_ring_set_desired_states(struct vrrp_forwarding_ring *ring,
-                                             const struct kernel_lb_desired_states *desired_states,
+                                             const struct net_lb_desired_states *desired_states,
                                              struct monotime now);
 
 #endif

@@ -11,13 +11,13 @@
 
 #include <stddef.h>
 
-#include "vrrp/kernel/message.h"
+#include "vrrp/net/message.h"
 #include "vrrp/params.h"
 
 struct vrrp_net_cache {
-    struct kernel_link *links;
+    struct net_link *links;
     size_t link_count;
-    struct kernel_status *address_statuses;
+    struct net_status *address_statuses;
     size_t address_status_count;
 };
 
@@ -27,9 +27,9 @@ void vrrp_net_cache_fini(struct vrrp_net_cache *cache);
  * Store regha-net's latest report on a link or on a router's addresses. Both functions return 0 or
  * -ENOMEM.
  */
-int vrrp_net_cache_store_link(struct vrrp_net_cache *cache, const struct kernel_link *link);
+int vrrp_net_cache_store_link(struct vrrp_net_cache *cache, const struct net_link *link);
 int vrrp_net_cache_store_address_status(struct vrrp_net_cache *cache,
-                                        const struct kernel_status *status);
+                                        const struct net_status *status);
 
 /*
  * Discards the address statuses after the connection to regha-net is lost. Links are kept until
@@ -41,10 +41,10 @@ void vrrp_net_cache_clear_address_statuses(struct vrrp_net_cache *cache);
  * Return regha-net's latest report on a link or on a router's addresses; NULL if there is no report
  * yet.
  */
-const struct kernel_link *vrrp_net_cache_find_link(const struct vrrp_net_cache *cache,
-                                                   const char *interface);
-const struct kernel_status *vrrp_net_cache_find_address_status(const struct vrrp_net_cache *cache,
-                                                               const struct vrrp_params *params);
+const struct net_link *vrrp_net_cache_find_link(const struct vrrp_net_cache *cache,
+                                                const char *interface);
+const struct net_status *vrrp_net_cache_find_address_status(const struct vrrp_net_cache *cache,
+                                                            const struct vrrp_params *params);
 
 /* Whether the link is up and regha-net has added every virtual address of `params`. */
 bool vrrp_net_cache_has_all_addresses(const struct vrrp_net_cache *cache,

@@ -75,7 +75,7 @@ static int64_t get_address_conflict_count(const struct field_context *ctx)
 
 static void write_conflicting_host_mac(const struct field_context *ctx, FILE *out)
 {
-    static const uint8_t unknown_mac[KERNEL_MAC_BYTES];
+    static const uint8_t unknown_mac[NET_MAC_BYTES];
     const struct vrrp_address_conflict *conflict = get_address_conflict(ctx);
 
     if (conflict && memcmp(conflict->mac, unknown_mac, sizeof(unknown_mac)) == 0)

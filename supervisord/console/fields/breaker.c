@@ -68,7 +68,7 @@ static void write_traffic_blocked_if_open(const struct field_context *ctx, FILE 
     if (!ctx->world->breakers.is_supported)
         fputs("not supported here", out);
     else if (would_open_breaker_block_traffic(ctx))
-        fputs(peer->kernel_status.has_forwarded_traffic ? "forwarded" : "connections", out);
+        fputs(peer->net_status.has_forwarded_traffic ? "forwarded" : "connections", out);
     else
         fputs("no effect here", out);
 }
@@ -109,7 +109,7 @@ static const struct field breaker_fields[] = {
      .valid_if = FIELD_IF_GETTER_NONZERO(is_breaker_status_known),
      FIELD_GAUGE_METRIC("regha_breaker_effective"),
      .help = "Whether opening the circuit breaker would reset any connection on this node."},
-    {"sockets", "SOCKETS", FIELD_FROM_MEMBER(NUMBER, breaker_view_peer, kernel_status.socket_count),
+    {"sockets", "SOCKETS", FIELD_FROM_MEMBER(NUMBER, breaker_view_peer, net_status.socket_count),
      .help = "Open connections from this host to the peer."},
     {"opened", "TRIPS",
      FIELD_FROM_COUNTER_ARRAY(COUNTER_SUM, breaker_view_peer, breaker_open_counts,
@@ -118,7 +118,7 @@ static const struct field breaker_fields[] = {
      FIELD_COUNTER_METRIC("regha_breaker_opened_total", "reason"),
      .help = "Times that the circuit breaker of the storage peer opened, by reason."},
     {"destroyed", NULL,
-     FIELD_FROM_MEMBER(NUMBER, breaker_view_peer, kernel_status.destroyed_socket_count),
+     FIELD_FROM_MEMBER(NUMBER, breaker_view_peer, net_status.destroyed_socket_count),
      .help = "Connections that the open circuit breaker has reset."},
     {"ports", NULL, FIELD_FROM_TEXT_WRITER(STRING, write_blocked_ports),
      .help = "Ports of the peer that an open circuit breaker blocks."},

@@ -122,7 +122,7 @@ static const void *get_handover_target_node(const struct field_context *ctx)
                : NULL;
 }
 
-void fields_router_write_mac_address(const uint8_t mac[KERNEL_MAC_BYTES], FILE *out)
+void fields_router_write_mac_address(const uint8_t mac[NET_MAC_BYTES], FILE *out)
 {
     fprintf(out, "%02x:%02x:%02x:%02x:%02x:%02x", mac[0], mac[1], mac[2], mac[3], mac[4], mac[5]);
 }
@@ -130,10 +130,9 @@ void fields_router_write_mac_address(const uint8_t mac[KERNEL_MAC_BYTES], FILE *
 void fields_router_write_virtual_mac(const struct field_context *ctx, FILE *out)
 {
     const struct world_router *router = ctx->object;
-    uint8_t mac[KERNEL_MAC_BYTES];
+    uint8_t mac[NET_MAC_BYTES];
 
-    kernel_message_get_virtual_mac(router->settings.params.family, router->settings.params.vrid,
-                                   mac);
+    net_message_get_virtual_mac(router->settings.params.family, router->settings.params.vrid, mac);
     fields_router_write_mac_address(mac, out);
 }
 

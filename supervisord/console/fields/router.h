@@ -23,6 +23,6 @@ void fields_router_add_metric_labels(const struct field_context *ctx, struct met
 const char *fields_router_get_ip_family_name(int family); /* Returns "ipv4" or "ipv6". */
 
 void fields_router_write_virtual_mac(const struct field_context *ctx, FILE *out);
-void fields_router_write_mac_address(const uint8_t mac[KERNEL_MAC_BYTES], FILE *out);
+void fields_router_write_mac_address(const uint8_t mac[NET_MAC_BYTES], FILE *out);
 
 #endif

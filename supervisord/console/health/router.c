@@ -10,13 +10,13 @@
 /* A stall of regha-vrrp is reported as a health issue for this long afterward. */
 #define VRRP_STALL_REPORT_DURATION_NS (600 * NS_PER_S)
 
-static void format_mismatched_addresses(const struct kernel_status *status, char *text,
+static void format_mismatched_addresses(const struct net_status *status, char *text,
                                         size_t size_bytes)
 {
     size_t used_bytes = 0;
 
     text[0] = '\0';
-    for (int i = 0; i < status->address_count && i < KERNEL_ADDRESSES_MAX; i++) {
+    for (int i = 0; i < status->address_count && i < NET_ADDRESSES_MAX; i++) {
         char address[ADDRESS_TEXT_BYTES];
 
         if (status->is_address_present[i] == status->should_own_addresses ||
@@ -30,7 +30,7 @@ static void format_mismatched_addresses(const struct kernel_status *status, char
 
 static void check_kernel_addresses(struct health_report *report, const struct world_router *router)
 {
-    const struct kernel_status *status = &router->address_status;
+    const struct net_status *status = &router->address_status;
     char addresses[256], hint[64];
 
     if (!router->has_address_status || status->is_converged ||
@@ -167,7 +167,7 @@ static void check_recent_vrrp_stall(struct health_report *report, const struct v
 static void check_for_missing_self_fencing(struct health_report *report,
                                            const struct world_router *router)
 {
-    const struct kernel_status *status = &router->address_status;
+    const struct net_status *status = &router->address_status;
 
     if (!router->has_address_status || !status->should_own_addresses || status->has_self_fencing ||
         router->settings.params.fencing_timeout_ns == 0 ||
@@ -478,11 +478,10 @@ static void check_lb_outlier(const struct health_report *report,
 void health_router_report_lb_port_issues(struct health_report *report,
                                          const struct world_lb_port *lb_port)
 {
-    static const char *const failure_reasons[KERNEL_LB_STATE_COUNT] = {
-        [KERNEL_LB_NO_NODE_ADDRESS] =
-            "the interface has no address of its own in the VIP's network",
-        [KERNEL_LB_ROUTES_REJECTED] = "the kernel rejected the routes",
-        [KERNEL_LB_RULES_REJECTED] = "the kernel rejected the nftables rules",
+    static const char *const failure_reasons[NET_LB_STATE_COUNT] = {
+        [NET_LB_NO_NODE_ADDRESS] = "the interface has no address of its own in the VIP's network",
+        [NET_LB_ROUTES_REJECTED] = "the kernel rejected the routes",
+        [NET_LB_RULES_REJECTED] = "the kernel rejected the nftables rules",
     };
     const char *failure_reason = failure_reasons[lb_port->status.state];
     char port[SETTINGS_NAME_BYTES + 48];

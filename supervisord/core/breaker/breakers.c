@@ -142,13 +142,13 @@ static void log_breaker_change(struct world *world, const struct breaker_inputs 
  */
 #define FAST_PROBING_DURATION_NS (5 * NS_PER_S)
 /* The kernel rules that cut off a peer expire, so they are renewed four times per lifetime. */
-#define BLOCK_RULE_RENEWAL_INTERVAL_NS (KERNEL_BREAKER_BLOCK_LIFETIME_NS / 4)
+#define BLOCK_RULE_RENEWAL_INTERVAL_NS (NET_BREAKER_BLOCK_LIFETIME_NS / 4)
 /*
  * A starting reghad waits this long before it first sends the breaker states to regha-net. All its
  * breakers start closed, so an earlier update would unblock a storage peer that was blocked before
  * the restart. If a breaker opens, the states are sent at once.
  */
-#define FIRST_BREAKER_UPDATE_DELAY_NS KERNEL_BREAKER_BLOCK_LIFETIME_NS
+#define FIRST_BREAKER_UPDATE_DELAY_NS NET_BREAKER_BLOCK_LIFETIME_NS
 /*
  * How long the storage counts as possibly stalled after a peer stopped responding. Storage reads
  * may wait 38 s for such a peer; the rest is a margin.
@@ -184,9 +184,9 @@ struct breakers {
 };
 
 _Static_assert((int)BREAKER_PEERS_MAX == SETTINGS_BREAKER_PEERS_MAX &&
-                   (int)BREAKER_PEERS_MAX == KERNEL_BREAKER_PEERS_MAX,
+                   (int)BREAKER_PEERS_MAX == NET_BREAKER_PEERS_MAX,
                "every configured storage peer can be monitored and blocked");
-_Static_assert(BREAKER_BLOCK_RULE_LIFETIME_NS == KERNEL_BREAKER_BLOCK_LIFETIME_NS,
+_Static_assert(BREAKER_BLOCK_RULE_LIFETIME_NS == NET_BREAKER_BLOCK_LIFETIME_NS,
                "the policy and regha-net agree on the lifetime of a rule");
 
 /* Schedules an evaluation of the breakers, to run after the events that are already pending. */
@@ -447,7 +447,7 @@ static bool should_send_breaker_states(const struct breakers *breakers, size_t o
 }
 
 /* Adds one address and port. Two peers on one host may have a port in common. */
-static void add_kernel_peer(struct kernel_breaker_desired_state *desired_state,
+static void add_kernel_peer(struct net_breaker_desired_state *desired_state,
                             const struct address *address, uint16_t port, bool is_breaker_open)
 {
     size_t i = 0;
@@ -456,7 +456,7 @@ static void add_kernel_peer(struct kernel_breaker_desired_state *desired_state,
            (desired_state->peers[i].port != port ||
             !address_is_same(&desired_state->peers[i].address, address)))
         i++;
-    if (port == 0 || i == KERNEL_BREAKER_PEERS_MAX)
+    if (port == 0 || i == NET_BREAKER_PEERS_MAX)
         return;
     if (i == desired_state->peer_count)
         desired_state->peer_count++;
@@ -468,7 +468,7 @@ static void add_kernel_peer(struct kernel_breaker_desired_state *desired_state,
 static void send_breaker_states(struct breakers *breakers, size_t open_count, struct monotime now)
 {
     struct channel_client *client = breakers->core->ipc_clients[WORLD_PROCESS_NET];
-    struct kernel_breaker_desired_state desired_state;
+    struct net_breaker_desired_state desired_state;
 
     if (!channel_client_is_ready(client) || !should_send_breaker_states(breakers, open_count, now))
         return;
@@ -481,7 +481,7 @@ static void send_breaker_states(struct breakers *breakers, size_t open_count, st
         for (size_t j = 0; j < STORE_KIND_PEER_PORTS_MAX; j++)
             add_kernel_peer(&desired_state, &probe->address, probe->other_ports[j], is_open);
     }
-    if (channel_client_send_desired_state(client, &kernel_message_breaker_desired_state,
+    if (channel_client_send_desired_state(client, &net_message_breaker_desired_state,
                                           &desired_state) < 0 ||
         channel_client_commit_desired_states(client, false) < 0)
         return;
@@ -682,13 +682,13 @@ static bool has_port(const struct breaker_view_peer *peer, uint16_t port)
 
 /* Sums regha-net's reports on all ports of the peer. */
 static void apply_kernel_status(struct breaker_view_peer *peer,
-                                const struct kernel_breaker_status *status)
+                                const struct net_breaker_status *status)
 {
-    struct kernel_breaker_peer_status sum = {.address = peer->address, .port = peer->port};
+    struct net_breaker_peer_status sum = {.address = peer->address, .port = peer->port};
     bool is_reported = false;
 
     for (size_t i = 0; i < status->peer_count; i++) {
-        const struct kernel_breaker_peer_status *report = &status->peers[i];
+        const struct net_breaker_peer_status *report = &status->peers[i];
 
         if (!has_port(peer, report->port) || !address_is_same(&peer->address, &report->address))
             continue;
@@ -700,12 +700,12 @@ static void apply_kernel_status(struct breaker_view_peer *peer,
     }
     if (!is_reported)
         return;
-    peer->kernel_status = sum;
+    peer->net_status = sum;
     peer->has_kernel_status = true;
     peer->has_seen_connection |= sum.socket_count > 0 || sum.has_forwarded_traffic;
 }
 
-void breakers_handle_kernel_status(struct core *core, const struct kernel_breaker_status *status)
+void breakers_handle_kernel_status(struct core *core, const struct net_breaker_status *status)
 {
     struct breaker_view *display_status = &core->world.breakers;
 

@@ -45,7 +45,7 @@ void breakers_handle_node_heartbeat_state(struct core *core, const struct vrrp_p
                                           struct monotime now);
 
 /* Handles regha-net's report on the kernel rules of the circuit breakers. */
-void breakers_handle_kernel_status(struct core *core, const struct kernel_breaker_status *status);
+void breakers_handle_kernel_status(struct core *core, const struct net_breaker_status *status);
 
 /* Handles a connect or disconnect of the IPC channel to another regha process. */
 void breakers_handle_ipc_connection_change(struct core *core, enum world_process_kind kind,

@@ -64,14 +64,14 @@ static bool should_drop_syns_for_handover(const struct world_router *router)
                                              handover->phase == HANDOVER_RELEASING_VIPS);
 }
 
-static void add_endpoints(struct kernel_syn_hold_desired_state *desired_state,
+static void add_endpoints(struct net_syn_hold_desired_state *desired_state,
                           const struct vrrp_params *params, uint16_t port)
 {
     for (size_t i = 0; i < params->address_count &&
-                       desired_state->endpoint_count < KERNEL_SYN_HOLD_ENDPOINTS_MAX && port != 0;
+                       desired_state->endpoint_count < NET_SYN_HOLD_ENDPOINTS_MAX && port != 0;
          i++)
         desired_state->endpoints[desired_state->endpoint_count++] =
-            (struct kernel_syn_hold_endpoint){params->addresses[i], port};
+            (struct net_syn_hold_endpoint){params->addresses[i], port};
 }
 
 /*
@@ -79,7 +79,7 @@ static void add_endpoints(struct kernel_syn_hold_desired_state *desired_state,
  * virtual addresses and the node's own address.
  */
 static void add_endpoints_of_paused_registry(const struct world *world,
-                                             struct kernel_syn_hold_desired_state *desired_state)
+                                             struct net_syn_hold_desired_state *desired_state)
 {
     const struct world_registry *registry =
         world_find_registry(world, world->gc_pause.registry_name);
@@ -88,16 +88,15 @@ static void add_endpoints_of_paused_registry(const struct world *world,
     for (size_t i = 0; i < world->node_count && port != 0; i++)
         if (world->nodes[i]->is_local)
             desired_state->endpoints[desired_state->endpoint_count++] =
-                (struct kernel_syn_hold_endpoint){world->nodes[i]->settings.address, port};
+                (struct net_syn_hold_endpoint){world->nodes[i]->settings.address, port};
     for (size_t i = 0; i < world->router_count && port != 0; i++)
         if (is_registry_bound_to_router(registry, world->routers[i]))
             add_endpoints(desired_state, &world->routers[i]->settings.params, port);
 }
 
-static void
-add_endpoints_of_restarting_registry(const struct world *world,
-                                     const struct world_registry *registry,
-                                     struct kernel_syn_hold_desired_state *desired_state)
+static void add_endpoints_of_restarting_registry(const struct world *world,
+                                                 const struct world_registry *registry,
+                                                 struct net_syn_hold_desired_state *desired_state)
 {
     for (size_t i = 0; i < world->router_count; i++)
         if (is_registry_bound_to_router(registry, world->routers[i]) &&
@@ -107,7 +106,7 @@ add_endpoints_of_restarting_registry(const struct world *world,
 }
 
 void syn_hold_collect_endpoints(const struct world *world,
-                                struct kernel_syn_hold_desired_state *ret_desired_state)
+                                struct net_syn_hold_desired_state *ret_desired_state)
 {
     memset(ret_desired_state, 0, sizeof(*ret_desired_state));
     if (world->gc_pause.effect_mask & WORLD_GC_PAUSE_DELAYS_SYNS)
@@ -125,8 +124,8 @@ void syn_hold_collect_endpoints(const struct world *world,
                                                          world->routers[router]));
 }
 
-bool syn_hold_requests_have_same_endpoints(const struct kernel_syn_hold_desired_state *a,
-                                           const struct kernel_syn_hold_desired_state *b)
+bool syn_hold_requests_have_same_endpoints(const struct net_syn_hold_desired_state *a,
+                                           const struct net_syn_hold_desired_state *b)
 {
     bool is_same = a->endpoint_count == b->endpoint_count;
 
@@ -158,14 +157,14 @@ static struct monotime compute_next_send_time(const struct core *core)
     const bool should_poll_quickly =
         is_request_answered && !(core->world.gc_pause.effect_mask & WORLD_GC_PAUSE_STOPS_REGISTRY);
     return monotime_add(syn_hold->sent_at, should_poll_quickly ? SYN_DROP_REQUEST_INTERVAL_NS
-                                                               : KERNEL_SYN_HOLD_LIFETIME_NS / 4);
+                                                               : NET_SYN_HOLD_LIFETIME_NS / 4);
 }
 
 void syn_hold_send_request(struct core *core, struct monotime now)
 {
     struct channel_client *client = core->ipc_clients[WORLD_PROCESS_NET];
     struct syn_hold_state *syn_hold = &core->syn_hold;
-    struct kernel_syn_hold_desired_state desired_state;
+    struct net_syn_hold_desired_state desired_state;
 
     syn_hold_collect_endpoints(&core->world, &desired_state);
     if (desired_state.endpoint_count == 0 && syn_hold->sent_request.endpoint_count == 0)
@@ -178,7 +177,7 @@ void syn_hold_send_request(struct core *core, struct monotime now)
     }
     if (has_changed || monotime_is_deadline_reached(compute_next_send_time(core), now)) {
         desired_state.serial = syn_hold->sent_request.serial + 1;
-        if (channel_client_send_desired_state(client, &kernel_message_syn_hold_desired_state,
+        if (channel_client_send_desired_state(client, &net_message_syn_hold_desired_state,
                                               &desired_state) < 0 ||
             channel_client_commit_desired_states(client, true) < 0)
             return;
@@ -193,7 +192,7 @@ void syn_hold_send_request(struct core *core, struct monotime now)
             monotime_min(core->evaluation_timer.deadline, compute_next_send_time(core)));
 }
 
-void syn_hold_handle_status(struct core *core, const struct kernel_syn_hold_status *status)
+void syn_hold_handle_status(struct core *core, const struct net_syn_hold_status *status)
 {
     struct syn_hold_state *syn_hold = &core->syn_hold;
 

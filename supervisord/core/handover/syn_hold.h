@@ -21,7 +21,7 @@
  */
 void syn_hold_send_request(struct core *core, struct monotime now);
 
-void syn_hold_handle_status(struct core *core, const struct kernel_syn_hold_status *status);
+void syn_hold_handle_status(struct core *core, const struct net_syn_hold_status *status);
 
 /*
  * Returns whether new connections to the router's addresses are being delayed and whether clients
@@ -35,11 +35,11 @@ struct handover_syn_drop_state syn_hold_get_state(const struct core *core,
  * hold).
  */
 void syn_hold_collect_endpoints(const struct world *world,
-                                struct kernel_syn_hold_desired_state *ret_desired_state);
+                                struct net_syn_hold_desired_state *ret_desired_state);
 
 /* Whether both requests to delay new connections list the same addresses and ports. */
-bool syn_hold_requests_have_same_endpoints(const struct kernel_syn_hold_desired_state *a,
-                                           const struct kernel_syn_hold_desired_state *b);
+bool syn_hold_requests_have_same_endpoints(const struct net_syn_hold_desired_state *a,
+                                           const struct net_syn_hold_desired_state *b);
 
 /*
  * Whether a handover of the router must delay new connections: at least one of its registries has a

@@ -18,12 +18,12 @@ static uint64_t increase(uint64_t previous, uint64_t current)
     return current > previous ? current - previous : 0;
 }
 
-static struct kernel_lb_transfers count_new_transfers(const struct peer_status_lb_quality *previous,
-                                                      const struct peer_status_lb_quality *current)
+static struct net_lb_transfers count_new_transfers(const struct peer_status_lb_quality *previous,
+                                                   const struct peer_status_lb_quality *current)
 {
     if (previous->mtu == 0 || current->mtu == 0)
-        return (struct kernel_lb_transfers){0};
-    return (struct kernel_lb_transfers){
+        return (struct net_lb_transfers){0};
+    return (struct net_lb_transfers){
         .total = (uint32_t)increase(previous->transfer_count, current->transfer_count),
         .slow = (uint32_t)increase(previous->slow_transfer_count, current->slow_transfer_count),
         .retransmitting = (uint32_t)increase(previous->retransmitting_transfer_count,
@@ -61,11 +61,11 @@ static bool is_active_node(const struct world_lb_port *lb_port, const struct wor
 }
 
 /* Returns a node's new traffic on all ports, because one port can fill the link for the others. */
-static struct kernel_lb_counters sample_traffic(const struct world *world,
-                                                struct world_lb_node *node, size_t node_index)
+static struct net_lb_counters sample_traffic(const struct world *world, struct world_lb_node *node,
+                                             size_t node_index)
 {
-    const struct kernel_lb_counters previous = node->sampled_traffic;
-    struct kernel_lb_counters total = {0};
+    const struct net_lb_counters previous = node->sampled_traffic;
+    struct net_lb_counters total = {0};
 
     for (size_t i = 0; i < world->lb_port_count; i++) {
         total.sent_bytes += world->lb_ports[i].nodes[node_index].port_status.sent_bytes;
@@ -73,14 +73,14 @@ static struct kernel_lb_counters sample_traffic(const struct world *world,
     }
     node->sampled_traffic = total;
     if (node->sampled_status.id == 0)
-        return (struct kernel_lb_counters){0};
-    return (struct kernel_lb_counters){
-        .sent_bytes = increase(previous.sent_bytes, total.sent_bytes),
-        .received_bytes = increase(previous.received_bytes, total.received_bytes)};
+        return (struct net_lb_counters){0};
+    return (struct net_lb_counters){.sent_bytes = increase(previous.sent_bytes, total.sent_bytes),
+                                    .received_bytes =
+                                        increase(previous.received_bytes, total.received_bytes)};
 }
 
 static void take_sample(const struct world *world, struct world_lb_port *lb_port,
-                        const struct kernel_lb_measurements *measurements,
+                        const struct net_lb_measurements *measurements,
                         struct lb_outlier_sample *ret_sample)
 {
     uint64_t forwarded_bytes = 0;
@@ -90,7 +90,7 @@ static void take_sample(const struct world *world, struct world_lb_port *lb_port
                                              .control_group = measurements->control_group};
     for (size_t i = 0; i < lb_port->node_count; i++) {
         struct world_lb_node *node = &lb_port->nodes[i];
-        const struct kernel_lb_counters traffic = sample_traffic(world, node, i);
+        const struct net_lb_counters traffic = sample_traffic(world, node, i);
 
         ret_sample->nodes[i] = sample_node(node);
         ret_sample->nodes[i].bytes = traffic.sent_bytes + traffic.received_bytes;
@@ -149,7 +149,7 @@ static void suspend_port(struct core *core, struct world_lb_port *lb_port,
     memset(&lb_port->outliers, 0, sizeof(lb_port->outliers));
     lb_port->test_loss_percent = 0;
     /* regha-net sends no status for a port that it has removed. */
-    lb_port->status.state = KERNEL_LB_WAITING_FOR_NODES;
+    lb_port->status.state = NET_LB_WAITING_FOR_NODES;
     core->needs_reconcile = true;
     log_warning("load balancing of a port is suspended on this node" LOG_ID(
                     "load balancing of a shared port is suspended on this node"),
@@ -183,7 +183,7 @@ bool lb_outliers_may_preempt(const struct world *world, const struct world_route
 static void decide(struct core *core, struct world_lb_port *lb_port,
                    const struct lb_outlier_sample *sample, struct monotime now)
 {
-    struct lb_outlier_verdict previous[KERNEL_LB_NODES_MAX];
+    struct lb_outlier_verdict previous[NET_LB_NODES_MAX];
 
     for (size_t i = 0; i < ARRAY_SIZE(previous); i++)
         previous[i] = lb_port->outliers.nodes[i].verdict;
@@ -200,7 +200,7 @@ static void decide(struct core *core, struct world_lb_port *lb_port,
 }
 
 void lb_outliers_handle_measurements(struct core *core, struct world_lb_port *lb_port,
-                                     const struct kernel_lb_measurements *measurements,
+                                     const struct net_lb_measurements *measurements,
                                      struct monotime now)
 {
     const bool had_control_group = lb_port->outliers.has_control_group;

@@ -13,7 +13,7 @@
 #include "supervisord/core/state/state.h"
 
 void lb_outliers_handle_measurements(struct core *core, struct world_lb_port *lb_port,
-                                     const struct kernel_lb_measurements *measurements,
+                                     const struct net_lb_measurements *measurements,
                                      struct monotime now);
 
 /* Adopts the Active node's verdicts, and ends a suspension that is over. */

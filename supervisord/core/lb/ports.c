@@ -120,12 +120,12 @@ static struct peer_status_lb_port build_local_port_report(const struct world *wo
     return (struct peer_status_lb_port){
         .id = lb_port->id,
         .is_serving =
-            lb_port->status.state == KERNEL_LB_RULES_INSTALLED && lb_port->router->link.is_up &&
+            lb_port->status.state == NET_LB_RULES_INSTALLED && lb_port->router->link.is_up &&
             (net_process->is_connected || monotime_since(net_process->connection_changed_at, now) <
                                               REGHA_NET_RESTART_DURATION_MAX_NS) &&
             world->overrides.mode == OPERATOR_MODE_READY && can_accept_connections(world, lb_port),
-        .address = lb_port->status.state <= KERNEL_LB_RULES_INSTALLED ? lb_port->status.address
-                                                                      : (struct address){0},
+        .address = lb_port->status.state <= NET_LB_RULES_INSTALLED ? lb_port->status.address
+                                                                   : (struct address){0},
         .is_fallback_only = should_be_last_resort_lb_node(lb_port, now),
         .vips_hash = hash_virtual_addresses(&lb_port->router->settings.params),
         .orphaned_connection_reset_count = lb_port->reset_connection_count,
@@ -371,12 +371,12 @@ static void evaluate_lb_port_nodes(struct world *world, struct world_lb_port *lb
  */
 #define REGISTRY_CONFIG_APPLY_DELAY_NS (2 * NS_PER_S)
 
-_Static_assert(SETTINGS_LB_PORTS_MAX == KERNEL_LB_PORTS_MAX &&
-                   PEER_STATUS_LB_PORTS_MAX == KERNEL_LB_PORTS_MAX,
+_Static_assert(SETTINGS_LB_PORTS_MAX == NET_LB_PORTS_MAX &&
+                   PEER_STATUS_LB_PORTS_MAX == NET_LB_PORTS_MAX,
                "every port fits into a heartbeat and into a message to regha-net");
-_Static_assert(SETTINGS_NODES_MAX == KERNEL_LB_NODES_MAX,
+_Static_assert(SETTINGS_NODES_MAX == NET_LB_NODES_MAX,
                "every node fits into a message to regha-net");
-_Static_assert(VRRP_PARAMS_ADDRESSES_MAX == KERNEL_LB_ADDRESSES_MAX,
+_Static_assert(VRRP_PARAMS_ADDRESSES_MAX == NET_LB_ADDRESSES_MAX,
                "every address fits into a message to regha-net");
 
 /* Creating and finding load-balanced ports. */
@@ -471,14 +471,14 @@ void lb_ports_apply_settings(struct core *core, struct monotime now)
 
 /* Reports from regha-net and regha-vrrp. */
 
-void lb_ports_handle_kernel_status(struct core *core, const struct kernel_lb_status *status,
+void lb_ports_handle_kernel_status(struct core *core, const struct net_lb_status *status,
                                    struct monotime now)
 {
     struct world_lb_port *lb_port = find_lb_port(&core->world, status->id);
 
     if (!lb_port || lb_port->suspension.cause != LB_SUSPENSION_NONE)
         return;
-    const struct kernel_lb_counters *previous_counters = &lb_port->status.counters;
+    const struct net_lb_counters *previous_counters = &lb_port->status.counters;
     const uint64_t total_bytes = status->counters.sent_bytes + status->counters.received_bytes;
     if (status->unacked_connections > 0 ||
         total_bytes - previous_counters->sent_bytes - previous_counters->received_bytes >=
@@ -489,8 +489,7 @@ void lb_ports_handle_kernel_status(struct core *core, const struct kernel_lb_sta
     lb_port->status = *status;
 }
 
-void lb_ports_handle_measurements(struct core *core,
-                                  const struct kernel_lb_measurements *measurements,
+void lb_ports_handle_measurements(struct core *core, const struct net_lb_measurements *measurements,
                                   struct monotime now)
 {
     struct world_lb_port *lb_port = find_lb_port(&core->world, measurements->id);
@@ -551,7 +550,7 @@ void lb_ports_update_drain_state(struct core *core, struct monotime now)
         }
         lb_port->drain_state.timeout_ns = world->settings->policy.lb_drain_timeout_ns;
         lb_port->is_finishing_connections &=
-            lb_port->status.state <= KERNEL_LB_RULES_INSTALLED && !world->is_override_forced &&
+            lb_port->status.state <= NET_LB_RULES_INSTALLED && !world->is_override_forced &&
             !monotime_is_deadline_reached(lb_drain_deadline(&lb_port->drain_state), now);
         if (lb_port->is_finishing_connections)
             schedule_reevaluation(core, lb_drain_deadline(&lb_port->drain_state));
@@ -573,7 +572,7 @@ static uint16_t find_smaller_peer_mtu(const struct world_lb_port *lb_port, size_
 
 static void build_node_desired_state(const struct world_lb_node *node,
                                      struct lb_outlier_verdict verdict,
-                                     struct kernel_lb_node *desired_node)
+                                     struct net_lb_node *desired_node)
 {
     /* An ejected node still serves its local clients, and is ready when its trial begins. */
     const bool is_ejected_self = node->node->is_local && node->state == LB_NODE_STANDBY &&
@@ -594,7 +593,7 @@ static void build_node_desired_state(const struct world_lb_node *node,
 
 /* The desired state of a suspended port is all zero, which regha-net and regha-vrrp skip. */
 static void build_lb_port_desired_state(const struct world_lb_port *lb_port,
-                                        struct kernel_lb_desired_state *desired_state)
+                                        struct net_lb_desired_state *desired_state)
 {
     const struct vrrp_params *params = &lb_port->router->settings.params;
 
@@ -630,14 +629,14 @@ static void build_lb_port_desired_state(const struct world_lb_port *lb_port,
  */
 static void send_lb_port_desired_states(struct core *core, enum world_process_kind kind)
 {
-    static const struct kernel_lb_desired_state empty_desired_state;
+    static const struct net_lb_desired_state empty_desired_state;
     struct channel_client *client = core->ipc_clients[kind];
     const struct world *world = &core->world;
 
     if (!world->processes[kind].is_connected)
         return;
     for (size_t i = 0; i < world->lb_port_count || i == 0; i++)
-        if (channel_client_send_desired_state(client, &kernel_message_lb_desired_state,
+        if (channel_client_send_desired_state(client, &net_message_lb_desired_state,
                                               world->lb_port_count > 0
                                                   ? &world->lb_ports[i].last_desired_state
                                                   : &empty_desired_state) < 0)
@@ -680,7 +679,7 @@ static void schedule_port_timeouts(struct core *core, const struct world_lb_port
 
 void lb_ports_reconcile(struct core *core, struct monotime now)
 {
-    struct kernel_lb_desired_state desired_state;
+    struct net_lb_desired_state desired_state;
 
     for (size_t i = 0; i < core->world.lb_port_count; i++) {
         struct world_lb_port *lb_port = &core->world.lb_ports[i];
@@ -731,7 +730,7 @@ bool lb_ports_keep_connections_on_handover(const struct world *world,
 
         if (lb_port->registry != registry)
             continue;
-        if (lb_port->status.state != KERNEL_LB_RULES_INSTALLED ||
+        if (lb_port->status.state != NET_LB_RULES_INSTALLED ||
             !lb_is_forwarding_target(lb_port->nodes[node].state))
             return false;
         has_lb_port = true;

@@ -24,10 +24,9 @@
  */
 void lb_ports_apply_settings(struct core *core, struct monotime now);
 
-void lb_ports_handle_kernel_status(struct core *core, const struct kernel_lb_status *status,
+void lb_ports_handle_kernel_status(struct core *core, const struct net_lb_status *status,
                                    struct monotime now);
-void lb_ports_handle_measurements(struct core *core,
-                                  const struct kernel_lb_measurements *measurements,
+void lb_ports_handle_measurements(struct core *core, const struct net_lb_measurements *measurements,
                                   struct monotime now);
 void lb_ports_handle_test_loss(struct core *core, const struct vrrp_lb_test_loss *loss);
 void lb_ports_handle_forwarding_test_results(struct core *core, const struct vrrp_lb_state *state);

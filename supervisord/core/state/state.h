@@ -21,7 +21,7 @@
 #include "supervisord/policy/failover.h"
 #include "supervisord/settings/registry_cache.h"
 #include "supervisord/world/world.h"
-#include "vrrp/kernel/message.h"
+#include "vrrp/net/message.h"
 
 /*
  * The last request to regha-net to delay new connections by dropping their SYNs, and regha-net's
@@ -29,8 +29,8 @@
  */
 
 struct syn_hold_state {
-    struct kernel_syn_hold_desired_state sent_request;
-    struct kernel_syn_hold_status status;
+    struct net_syn_hold_desired_state sent_request;
+    struct net_syn_hold_status status;
     struct monotime sent_at; /* When the last request was sent; 0 means never. */
     /* Send time of the request that `status` answers; 0 if no request has been answered. */
     struct monotime answered_request_sent_at;

@@ -463,7 +463,7 @@ static void test_reports_what_blocks_pulls(void **state)
 static void test_explains_why_router_cannot_advertise(void **state)
 {
     struct world_router *router = &fixture.routers[1];
-    struct kernel_link *link = &router->link;
+    struct net_link *link = &router->link;
     char why[128];
 
     (void)state;

@@ -265,7 +265,7 @@ static void second_writer_is_found_through_the_environment(void **state)
 
 static void pause_lasts_from_registry_exit_until_deadline(void **state)
 {
-    struct kernel_syn_hold_desired_state desired_state;
+    struct net_syn_hold_desired_state desired_state;
 
     (void)state;
     pause_and_stop_registry();

@@ -40,8 +40,8 @@ static int setup(void **state)
 
 static void measure(uint32_t rewritten_ttl_count)
 {
-    const struct kernel_lb_measurements measurements = {.mtu = 1500,
-                                                        .rewritten_ttl_count = rewritten_ttl_count};
+    const struct net_lb_measurements measurements = {.mtu = 1500,
+                                                     .rewritten_ttl_count = rewritten_ttl_count};
 
     now = monotime_add(now, NS_PER_S);
     lb_outliers_handle_measurements(core, port, &measurements, now);

@@ -88,7 +88,7 @@ static void test_some_node_always_has_a_full_share(void **state)
             set_peer_condition(peers[i], rows[row].conditions[i]);
         lb_ports_reconcile(core, core_fixture.world.now);
         for (size_t i = 0; i < ARRAY_SIZE(peers); i++) {
-            const struct kernel_lb_node *node = &port->last_desired_state.nodes[peers[i]];
+            const struct net_lb_node *node = &port->last_desired_state.nodes[peers[i]];
 
             shares[i] = !node->accepts_new_connections ? '-' : node->is_on_trial ? 't' : 'F';
         }

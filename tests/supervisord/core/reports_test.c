@@ -162,9 +162,9 @@ static void status_of_disconnected_vrrp_expires(void **test_state)
 static void net_disconnect_invalidates_address_status(void **test_state)
 {
     struct fixture *fixture = *test_state;
-    const struct kernel_status status = {
+    const struct net_status status = {
         .name = "registry", .family = AF_INET, .should_own_addresses = true};
-    struct channel_message message = {&kernel_message_address_status, &status, -1};
+    struct channel_message message = {&net_message_address_status, &status, -1};
 
     reports_handle_net_message(&fixture->core, &message, now);
     assert_true(fixture->router.has_address_status);
@@ -355,9 +355,9 @@ static void exit_during_launcher_outage_is_logged(void **test_state)
     assert_true(fixture->registry.has_launcher_status);
 }
 
-static void report_from_net(struct fixture *fixture, const struct kernel_status *status)
+static void report_from_net(struct fixture *fixture, const struct net_status *status)
 {
-    struct channel_message message = {&kernel_message_address_status, status, -1};
+    struct channel_message message = {&net_message_address_status, status, -1};
 
     reports_handle_net_message(&fixture->core, &message, now);
 }
@@ -365,7 +365,7 @@ static void report_from_net(struct fixture *fixture, const struct kernel_status 
 static void restored_address_is_logged(void **test_state)
 {
     struct fixture *fixture = *test_state;
-    struct kernel_status status = {
+    struct net_status status = {
         .name = "registry", .interface = "eth0", .family = AF_INET, .readded_address_count = 3};
 
     report_from_net(fixture, &status); /* The first report only sets the baseline. */

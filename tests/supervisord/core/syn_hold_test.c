@@ -82,7 +82,7 @@ static void holds_both_families_during_handover(void **state)
                 {HANDOVER_FINISHING_REQUESTS, 2},
                 {HANDOVER_RELEASING_VIPS, 2},
                 {HANDOVER_VERIFYING, 0}};
-    struct kernel_syn_hold_desired_state desired_state;
+    struct net_syn_hold_desired_state desired_state;
     struct fixture fixture;
 
     (void)state;
@@ -105,7 +105,7 @@ static void holds_both_families_during_handover(void **state)
  */
 static void desired_states_of_different_routers_differ(void **state)
 {
-    struct kernel_syn_hold_desired_state one, other;
+    struct net_syn_hold_desired_state one, other;
     struct fixture fixture;
 
     (void)state;

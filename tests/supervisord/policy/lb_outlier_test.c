@@ -25,7 +25,7 @@ struct simulation {
     uint64_t random_state;
     size_t node_count;
     double connections_per_s;
-    struct behaviour all, nodes[KERNEL_LB_NODES_MAX];
+    struct behaviour all, nodes[NET_LB_NODES_MAX];
     bool does_bypass_work;
     struct lb_outlier_detector detector;
     struct monotime now;
