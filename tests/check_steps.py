@@ -14,6 +14,7 @@ import signal
 import sys
 import time
 
+import check_pytest
 from check_run import MARK, ROOT, RUNNING, Aside, Summary, end, run, side_by_side
 from vrrp.stalls import Stalls
 
@@ -21,6 +22,7 @@ PYTHON = "/usr/bin/python3"
 JOBS = str(os.cpu_count() or 2)
 WAITING_JOBS = str(2 * int(JOBS))  # for tests that mostly wait
 GIVES_WAY_S = 2400  # the limit of a step that may get a processor only when the lab has ended
+SKIPPED = 77  # the exit status of a step that cannot run here
 C_FOLDERS = ("supervisord", "vrrp", "probes", "registry-launcher", "tests")
 
 
@@ -33,6 +35,8 @@ def command(summary, name, argv, seconds=300, **options):
         status, output = run(argv, seconds, **options)
     if status == 0:
         summary.ok(name)
+    elif status == SKIPPED:
+        summary.skip(name, output.strip())
     else:
         summary.fail(name, f"status {status}{last(output)}")
     return status == 0
@@ -130,6 +134,7 @@ def lint(summary):
                if os.path.isfile(path) and is_shell(path)]
     command(summary, "lint shell scripts", ["shellcheck", *scripts])
     command(summary, "lint python", [PYTHON, "-m", "pyflakes", *files("tests/**/*.py")])
+    command(summary, "lint new python", [PYTHON, "tests/lint/ruff_check.py"])
 
 
 def deep_lint(summary):
@@ -191,22 +196,24 @@ def debian_kernel():
 
 def lab():
     """All of hosts.py and edges.py is in tests/lab/long."""
-    return [*(scenario(path, 600, REGHA_LAB_SECONDS="30") for path in files("tests/lab/*_test.py")),
-            *(scenario(ROOT / "tests/lab" / name, 300, words=("--only", part))
+    return [*(check_pytest.job(path, 600, "-m", "not long", REGHA_LAB_SECONDS="30")
+              for path in check_pytest.files_with_short_tests("tests/lab")),
+            *(scenario(path, 600, REGHA_LAB_SECONDS="30") for path in files("tests/lab/kit/*_test.py")),
+            *(scenario(ROOT / "tests/lab/kit" / name, 300, words=("--only", part))
               for name, part in (("hosts.py", "renamed"), ("edges.py", "damaged_words"),
                                  ("health_hosts.py", "vip_dropped")))]
 
 
 def distribution_lab():
     """One of each kind of fault with Distribution 3 in the place of Debian's docker-registry 2.8."""
-    return [scenario(ROOT / "tests/lab" / name, 300, "distribution 3: ", ("--only", part), REGHA_LAB_REGISTRY="3")
+    return [scenario(ROOT / "tests/lab/kit" / name, 300, "distribution 3: ", ("--only", part), REGHA_LAB_REGISTRY="3")
             for name, part in (("failover_test.py", "failover power-off"), ("kill_test.py", "kill registry"),
                                ("gc_test.py", "retention"))]
 
 
 def sanitized_lab():
     """Wrong input and process kills once more, with the daemons built under ASan and UBSan."""
-    return [scenario(ROOT / "tests/lab" / name, 900, "sanitized ", REGHA_BUILD=str(ROOT / "build-asan"),
+    return [scenario(ROOT / "tests/lab/kit" / name, 900, "sanitized ", REGHA_BUILD=str(ROOT / "build-asan"),
                      REGHA_LAB_SECONDS="15") for name in ("wrong_input_test.py", "kill_test.py")]
 
 

@@ -23,7 +23,7 @@ import tempfile
 import time
 
 TESTS = pathlib.Path(__file__).resolve().parent.parent
-sys.path += [str(TESTS / "lab"), str(TESTS / "supervisord/gc")]
+sys.path += [str(TESTS / "lab/kit"), str(TESTS / "supervisord/gc")]
 import minio
 import registry
 from machine import wait_for

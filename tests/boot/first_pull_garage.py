@@ -24,9 +24,9 @@ from run import ROOT, expect, interrupt, say
 
 
 def from_lab(expression):
-    """Evaluates an expression in tests/lab, whose module `machine` cannot be imported beside this directory's."""
+    """Evaluates an expression in tests/lab/kit, whose module `machine` cannot be imported beside this directory's."""
     done = subprocess.run([sys.executable, "-B", "-c", f"import garage, guide, json; print(json.dumps({expression}))"],
-                          cwd=ROOT / "tests/lab", stdout=subprocess.PIPE, text=True, check=True)
+                          cwd=ROOT / "tests/lab/kit", stdout=subprocess.PIPE, text=True, check=True)
     return json.loads(done.stdout)
 
 

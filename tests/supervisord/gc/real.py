@@ -18,7 +18,7 @@ import time
 import urllib.parse
 import xml.etree.ElementTree
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "lab"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "lab/kit"))
 import garage
 import golang
 from machine import wait_for

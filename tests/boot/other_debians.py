@@ -16,7 +16,6 @@ import sys
 import tempfile
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "boot"))
 import machine
 from run import CONFIG, REGISTRY, expect, wait_serving
 

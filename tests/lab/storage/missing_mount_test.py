@@ -1,12 +1,12 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Two nodes store in a shared directory, but the Active one lacks the mount and sees an empty directory."""
 import hashlib
 import json
 
+import pytest
+
 import cluster as clusters
 import registry
-import scenario
 from lab import VIP
 from machine import wait_for
 from scenario import require
@@ -67,7 +67,8 @@ def is_reported(node):
     return any("returns 404 for a test image" in line for line in node.own_health())
 
 
-def missing_mount(cluster, _):
+@pytest.mark.cluster(make=DirectoryCluster)
+def test_missing_mount(cluster):
     lacking = cluster.wait_primary(20)
     good = next(node for node in cluster.nodes if node is not lacking)
     wait_for("both registries", lambda: all(node.http("GET", 5000, "/v2/") for node in cluster.nodes), 30, every=0.1)
@@ -81,7 +82,3 @@ def missing_mount(cluster, _):
     good.power_off()
     wait_for("the last node to serve", lambda: statuses(cluster) == {"404"}, 30, every=0.2)
     return "the node without the image loses the VIP and its clients, and serves again as the last node"
-
-
-if __name__ == "__main__":
-    scenario.main([("lab/missing mount", missing_mount)], make=DirectoryCluster)

@@ -18,7 +18,7 @@ import tempfile
 import kernel
 from machine import ENVIRONMENT, FOLDER, LabError, Machine, start_ticks
 
-ROOT = FOLDER.parent.parent
+ROOT = FOLDER.parents[2]
 VIP, STORAGE_VIP, CLIENT = "192.0.2.100", "192.0.2.101", "192.0.2.200"
 NODES = ("n1", "n2", "n3", "n4")
 ADDRESSES = {name: f"192.0.2.{11 + at}" for at, name in enumerate(NODES)}
@@ -63,7 +63,8 @@ class Lab(contextlib.ExitStack):
             raise LabError("the lab makes network namespaces: run it as root")
         remove_stale()
         for number in (signal.SIGTERM, signal.SIGHUP):
-            signal.signal(number, lambda number, _: sys.exit(128 + number))
+            if not callable(signal.getsignal(number)):  # pytest's handler must stay
+                signal.signal(number, lambda number, _: sys.exit(128 + number))
         self.work = pathlib.Path(tempfile.mkdtemp(prefix=WORK_PREFIX))
         self.work.chmod(0o755)
         self.callback(self._remove_work)

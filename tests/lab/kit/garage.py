@@ -9,6 +9,7 @@ import socket
 import subprocess
 import sys
 import tempfile
+import unittest
 
 import cluster
 import golang
@@ -164,7 +165,7 @@ class Garage:
         self._lab, self._servers = lab, {}
         self.program = find()
         if not self.program:
-            raise LabError(MISSING)
+            raise unittest.SkipTest(MISSING)
 
     def start(self, node):
         node.write("/etc/garage.toml", configuration("/srv", node.address, len(self._lab.nodes)), 0o600)

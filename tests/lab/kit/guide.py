@@ -4,7 +4,7 @@ import pathlib
 import re
 import textwrap
 
-PAGE = pathlib.Path(__file__).resolve().parents[2] / "man/regha-install.7.md"
+PAGE = pathlib.Path(__file__).resolve().parents[3] / "man/regha-install.7.md"
 
 
 def blocks(heading, language="sh", network="192.0.2."):

@@ -1,0 +1,61 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Runs pytest as a step of tests/check, and adds the results of its JUnit report to the summary."""
+import pathlib
+import sys
+import tempfile
+from xml.etree import ElementTree
+
+from check_run import run
+
+PYTEST = (sys.executable, "-m", "pytest")
+TESTS_FAILED = 1  # pytest's exit status
+
+
+def indented(output, lines):
+    return "\n    ".join(["", *output.strip().splitlines()[-lines:]])
+
+
+def files_with_short_tests(directory):
+    status, output = run([*PYTEST, "--collect-only", "-qq", "-m", "not long", directory], 300)
+    if status:
+        raise ValueError(f"pytest cannot collect {directory}:{indented(output, 30)}")
+    return sorted({line.partition("::")[0] for line in output.splitlines() if "::" in line})
+
+
+def add_case(summary, name, case):
+    """Returns whether the case failed."""
+    problems = [*case.findall("failure"), *case.findall("error")]
+    skipped, figure = case.find("skipped"), case.find("properties/property[@name='figure']")
+    if problems:
+        summary.fail(name, "; ".join(problem.get("message", "") for problem in problems)[:2000])
+    elif skipped is not None:
+        summary.skip(name, skipped.get("message", ""))
+    else:
+        summary.ok(name, "" if figure is None else figure.get("value"))
+    return bool(problems)
+
+
+def read_cases(report):
+    """An interrupted test leaves a case without a name, and a killed pytest leaves no report."""
+    try:
+        return ElementTree.parse(report).findall(".//testcase[@name]")
+    except (OSError, ElementTree.ParseError):
+        return []
+
+
+def job(path, seconds, *options, label="", **environment):
+    """The name and the steps of one pytest process."""
+    name = label + path.removeprefix("tests/").removesuffix("_test.py")
+
+    def steps(summary):
+        with tempfile.TemporaryDirectory(prefix="regha-report-") as directory, summary.timed(name):
+            report = pathlib.Path(directory, "junit.xml")
+            status, output = run([*PYTEST, f"--junitxml={report}", path, *options], seconds, **environment)
+            cases = read_cases(report)
+        failures = sum(add_case(summary, f"{name} {case.get('name').removeprefix('test_')}", case) for case in cases)
+        if failures:
+            summary.say(indented(output, 150))
+        if not cases or status != (TESTS_FAILED if failures else 0):
+            summary.fail(name, f"status {status}{indented(output, 30)}")
+
+    return name, steps
