@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Real MinIO, Garage and registries on loopback, with minimal clients. Servers are context managers."""
+"""Real MinIO, Garage, Ceph and registries on loopback, with minimal clients. Servers are context managers."""
 import contextlib
 import datetime
 import hashlib
@@ -19,6 +19,7 @@ import urllib.parse
 import xml.etree.ElementTree
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "lab/kit"))
+import ceph
 import garage
 import golang
 from machine import wait_for
@@ -144,6 +145,13 @@ class Garage(garage.Loopback):
         return self
 
 
+class Ceph(ceph.Loopback):
+    """One gateway, with the interface of Minio."""
+    region, access_key, secret_key = ceph.REGION, ceph.ACCESS_KEY, ceph.SECRET_KEY
+    request, bucket = Minio.request, Minio.bucket
+    numbers = itertools.count()
+
+
 class Directory(Folder):
     """A registry's directory, with the interface of S3Bucket."""
 
@@ -158,11 +166,11 @@ class Directory(Folder):
         return {key: ((status := (self.tree / key).stat()).st_mtime, status.st_size) for key in self.keys()}
 
 
-STORES = ("minio", "garage", "directory")
+STORES = ("minio", "garage", "ceph", "directory")
 
 
 def is_installed(kind):
-    return {"minio": find_minio, "garage": garage.find, "directory": lambda: True}[kind]()
+    return {"minio": find_minio, "garage": garage.find, "ceph": ceph.find, "directory": lambda: True}[kind]()
 
 
 @contextlib.contextmanager
@@ -172,7 +180,8 @@ def stores_of(kind):
         if kind == "directory":
             yield lambda root="": Directory(tempfile.mkdtemp(dir=directory))
             return
-        with Minio(directory) if kind == "minio" else Garage(garage.find()) as server:
+        start = {"minio": lambda: Minio(directory), "garage": lambda: Garage(garage.find()), "ceph": lambda: Ceph(ceph.find())}[kind]
+        with start() as server:
             yield lambda root="": server.bucket(root=root)
 
 
