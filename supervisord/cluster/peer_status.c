@@ -56,8 +56,8 @@ static void tlv_put_age(struct tlv *tlv, int64_t age_ns)
 }
 
 /*
- * Strings take up the rest of an item. tlv_get_text() truncates them to fit, and needs a zeroed
- * `text` buffer.
+ * A string ends at a NUL or at the end of the item. tlv_get_text() truncates it to fit, and needs a
+ * zeroed `text` buffer.
  */
 static void tlv_put_text(struct tlv *tlv, const char *text)
 {
@@ -84,12 +84,11 @@ static int64_t tlv_get_age(struct tlv *tlv)
 
 static void tlv_get_text(struct tlv *tlv, char *text, size_t size_bytes)
 {
-    const size_t remaining_bytes = tlv->size_bytes - tlv->used_bytes;
-    const size_t length_bytes = remaining_bytes < size_bytes ? remaining_bytes : size_bytes - 1;
+    size_t length_bytes = 0;
 
-    for (size_t i = 0; i < length_bytes && tlv->read_buffer[tlv->used_bytes + i] != '\0'; i++)
-        text[i] = (char)tlv->read_buffer[tlv->used_bytes + i];
-    tlv->used_bytes = tlv->size_bytes;
+    for (uint32_t byte; (byte = tlv_get_number(tlv, 1)) != '\0';)
+        if (length_bytes < size_bytes - 1)
+            text[length_bytes++] = (char)byte;
 }
 
 static uint64_t tlv_get_u64(struct tlv *tlv)
@@ -185,7 +184,11 @@ enum tag {
     TLV_LB_PORT_QUALITY = 20,
     /* Level (1 byte), storage (1), spare (1), requests_spare_check (1), number of issues (2). */
     TLV_HEALTH = 32,
-    TLV_HEALTH_ISSUE = 33, /* ID of the issue (4 bytes) and its text. */
+    /*
+     * ID of the issue (4 bytes), its text, NUL, its code. Older releases end the item after the
+     * text, and stop reading at the NUL.
+     */
+    TLV_HEALTH_ISSUE = 33,
 };
 
 #define DIGEST_BINARY_BYTES (PEER_STATUS_DIGEST_PREFIX_BYTES / 2)
@@ -456,6 +459,8 @@ static void encode_health_issue(struct writer *writer, const struct peer_status_
 
     tlv_put_number(&tlv, issue->id, 4);
     tlv_put_text(&tlv, issue->text);
+    tlv_put_number(&tlv, '\0', 1);
+    tlv_put_text(&tlv, issue->code);
     append_tlv(writer, TLV_HEALTH_ISSUE, &tlv);
 }
 
@@ -644,6 +649,14 @@ static void parse_health(struct tlv *tlv, struct peer_status_health *health)
     health->total_issue_count = (uint16_t)tlv_get_number(tlv, 2);
 }
 
+static bool is_valid_health_code(const char *code)
+{
+    for (; *code != '\0'; code++)
+        if ((*code < 'a' || *code > 'z') && (*code < '0' || *code > '9') && *code != '-')
+            return false;
+    return true;
+}
+
 static void parse_health_issue(struct tlv *tlv, struct peer_status_health *health)
 {
     if (health->issue_count == PEER_STATUS_ISSUES_MAX)
@@ -651,6 +664,9 @@ static void parse_health_issue(struct tlv *tlv, struct peer_status_health *healt
     struct peer_status_issue *issue = &health->issues[health->issue_count++];
     issue->id = tlv_get_number(tlv, 4);
     tlv_get_text(tlv, issue->text, sizeof(issue->text));
+    tlv_get_text(tlv, issue->code, sizeof(issue->code));
+    if (!is_valid_health_code(issue->code))
+        memset(issue->code, 0, sizeof(issue->code));
 }
 
 static void parse_tlv(uint8_t tag, struct tlv *tlv, struct peer_status *status)

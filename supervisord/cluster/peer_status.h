@@ -31,6 +31,7 @@
 #define PEER_STATUS_LB_PORTS_MAX        8
 #define PEER_STATUS_ISSUES_MAX          3
 #define PEER_STATUS_ISSUE_TEXT_BYTES    176
+#define PEER_STATUS_ISSUE_CODE_BYTES    40
 #define PEER_STATUS_AGE_NEVER           (-1)
 
 enum peer_status_flag {
@@ -157,6 +158,8 @@ enum peer_status_spare {
 struct peer_status_issue {
     uint32_t id;                             /* See health_issue.id. */
     char text[PEER_STATUS_ISSUE_TEXT_BYTES]; /* Untrusted; sanitize it before display. */
+    /* Has only lowercase letters, digits and '-'. Empty if the node's release has no codes. */
+    char code[PEER_STATUS_ISSUE_CODE_BYTES];
 };
 
 /* A node's health, for display and `reghactl wait`. Failover decisions must not use it. */

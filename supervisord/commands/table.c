@@ -119,19 +119,21 @@ static int run_nagios_check(struct command_call *call)
     const struct world *world = &call->context->core->world;
     const int health_level = health_write_issues(world, call->now, NULL);
     struct health_issue worst_issue = {.message = ""};
+    char problem[HEALTH_TEXT_BYTES + PEER_STATUS_ISSUE_CODE_BYTES + sizeof(":  []")] = "";
     size_t active_count = 0;
 
     health_for_each_issue(world, call->now, store_worst_issue, &worst_issue);
     /* Nagios reads everything after the first '|' as performance data. */
     for (char *bar = worst_issue.message; (bar = strchr(bar, '|'));)
         *bar = '/';
+    if (worst_issue.code_name)
+        snprintf(problem, sizeof(problem), ": %s [%s]", worst_issue.message, worst_issue.code_name);
     for (size_t i = 0; i < world->router_count; i++)
         active_count +=
             world->routers[i]->has_vrrp_status && world->routers[i]->status.state == VRRP_ACTIVE;
-    return command_call_finish(call, health_level, "REGHA %s - %s%s%s|active=%zu;;;0;%zu",
+    return command_call_finish(call, health_level, "REGHA %s - %s%s|active=%zu;;;0;%zu",
                                state_names[health_level], world_overall_vrrp_state_name(world),
-                               worst_issue.message[0] ? ": " : "", worst_issue.message,
-                               active_count, world->router_count);
+                               problem, active_count, world->router_count);
 }
 
 static int run_clear_counters(struct command_call *call)

@@ -1,11 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Checks that regha-troubleshoot(7) has an entry for each health message and alert rule, and no outdated one.
+"""Checks that regha-troubleshoot(7) has an entry for each health code and alert rule, and no outdated one.
 
 troubleshoot.py ROOT prints one line per finding; exit status 1 if any.
-
-The page quotes health messages in bold, with "..." for omitted text. A message is a format string of
-health_report_add_issue(). It needs a quote of its own, so that a general quote cannot hide a new message.
 """
 import pathlib
 import re
@@ -16,54 +13,44 @@ RULES = "etc/prometheus/alerts.yml"
 SOURCES = "supervisord/console/health"
 STRING = r'"(?:\\.|[^"\\])*"'
 TOKEN = re.compile(rf"/\*.*?\*/|'(?:\\.|[^'\\])'|{STRING}(?:\s*{STRING})*|\w+|\S", re.S)
-FORMAT_ARGUMENT = 3
+TABLE = f"{SOURCES}/code.h"
+# The start of a part of a hint that only names a place to look.
+PLACE = re.compile(r"reghactl show|journalctl|systemctl status|ip |see |the |that |this |regha[\w.-]*\(")
 
 
 def string_value(token):
     return "".join(part[1:-1] for part in re.findall(STRING, token)).replace('\\"', '"')
 
 
-def formats_of_call(tokens):
-    """Yields the strings in the format argument. `tokens` starts at the call's opening parenthesis."""
-    depth = argument = 0
-    for token in tokens:
-        depth += (token == "(") - (token == ")")
-        argument += token == "," and depth == 1
-        if depth == 0:
-            return
-        if argument == FORMAT_ARGUMENT and token.startswith('"'):
-            yield string_value(token)
+def read_strings(root):
+    tokens = (token for path in (root / SOURCES).glob("*.c") for token in TOKEN.findall(path.read_text()))
+    return {string_value(token) for token in tokens if token.startswith('"')}
 
 
-def read_sources(root):
-    """Returns the health messages, and all strings of their source files."""
-    messages, strings = set(), set()
-    for path in (root / SOURCES).glob("*.c"):
-        tokens = TOKEN.findall(path.read_text())
-        strings.update(string_value(token) for token in tokens if token.startswith('"'))
-        for i, token in enumerate(tokens):
-            if token == "health_report_add_issue":
-                messages.update(formats_of_call(tokens[i + 1:]))
-    return messages, strings
+def read_codes(root):
+    """Returns the table's rows as (constant, code, hint)."""
+    table = (root / TABLE).read_text().replace("\\\n", " ")
+    rows = re.findall(rf'\bCODE\((\w+),\s*"([^"]*)",((?:\s*{STRING})+)\)', table)
+    if not rows or len(rows) != len(re.findall(r"\bCODE\(", table)):
+        sys.exit(f'{TABLE}: each row must have the form CODE(SOME_NAME, "some-name", "hint")')
+    return [(constant, code, string_value(hint)) for constant, code, hint in rows]
 
 
 def section(page, heading):
     return page.partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
 
 
-def matches(quote, texts):
-    pattern = ".*".join(re.escape(part.strip()) for part in quote.split("..."))
-    return {text for text in texts if re.search(pattern, text)}
-
-
-def check_messages(page, messages, strings):
-    quotes = re.findall(r"\*\*(.+?)\*\*", section(page, "HEALTH MESSAGES"))
-    yield from (f'{PAGE}: no health message contains "{quote}"' for quote in quotes if not matches(quote, strings))
-    candidates = [matches(quote, messages) for quote in quotes]
-    # If a quote matches several messages, it stands for the one that has no more specific quote.
-    specific = set().union(*(found for found in candidates if len(found) == 1))
-    covered = specific.union(*(found for found in candidates if len(found - specific) == 1))
-    yield from (f"{PAGE}: no entry for the health message: {message}" for message in sorted(messages - covered))
+def check_codes(page, rows):
+    entries = dict(re.findall(r"^#### (.+)\n+([^#\n]?)", section(page, "HEALTH CODES"), re.M))
+    for constant, code, hint in rows:
+        if code != constant.lower().replace("_", "-"):
+            yield f'{TABLE}: the code of {constant} must be "{constant.lower().replace("_", "-")}"'
+        if not entries.pop(code, None):
+            yield (f'{PAGE}: under HEALTH CODES, add the heading "#### {code}" and below it a paragraph '
+                   "with the cause and the remedy")
+        if all(not part or PLACE.match(part) for part in re.split(r"; |, then ", hint)):
+            yield f'{TABLE}: the hint of {code} only names a place to look; add ", then" and a command or an action'
+    yield from (f"{PAGE}: {TABLE} has no code {code}" for code in entries)
 
 
 def check_hints(root, strings):
@@ -88,12 +75,10 @@ def check_alerts(page, rules):
 
 def main(root):
     page = (root / PAGE).read_text()
-    messages, strings = read_sources(root)
-    findings = [*check_messages(page, messages, strings), *check_hints(root, strings),
+    rows = read_codes(root)
+    findings = [*check_codes(page, rows), *check_hints(root, read_strings(root) | {hint for _, _, hint in rows}),
                 *check_alerts(page, (root / RULES).read_text())]
-    if not messages:
-        findings.append(f"{SOURCES}: no call of health_report_add_issue() found")
-    print("\n".join(findings) or f"{len(messages)} health messages have an entry")
+    print("\n".join(findings) or f"{len(rows)} health codes have an entry")
     return 1 if findings else 0
 
 

@@ -24,7 +24,9 @@ static const struct field health_issue_fields[] = {
     {"what", "WHAT", FIELD_FROM_MEMBER(STRING, health_issue, message),
      .help = "Description of the problem."},
     {"look_at", "LOOK AT", FIELD_FROM_MEMBER(OPTIONAL_STRING, health_issue, hint),
-     .help = "Command or place to look at next."},
+     .help = "Command or action to try next."},
+    {"code", "CODE", FIELD_FROM_MEMBER(STRING, health_issue, code_name),
+     .help = "Stable name of the kind of problem; see regha-troubleshoot(7)."},
     {.help = NULL},
 };
 

@@ -139,6 +139,18 @@ static void write_request_counter_samples(const struct metric *metric, struct me
                                         ctx->world->request_counters->incoming_counts);
 }
 
+/* Every code has a series, so that a series exists before and after its issue. */
+static void write_issue_count_samples(const struct metric *metric, struct metric_labels *labels,
+                                      const struct field_context *ctx)
+{
+    uint64_t counts[HEALTH_CODE_COUNT];
+
+    health_count_issues(ctx->world, ctx->now, counts);
+    for (enum health_code code = 0; code < HEALTH_CODE_COUNT; code++)
+        metric_write_integer_with_label(metric, labels, "code", health_code_name(code),
+                                        counts[code]);
+}
+
 #define DAEMON_STATE_FIELD(kind, member) FIELD_FROM_MEMBER(kind, world, member)
 
 static const struct field node_info_fields[] = {
@@ -161,6 +173,8 @@ static const struct field node_info_fields[] = {
      .get_enum_name = get_health_status_name, .enum_end = HEALTH_DOWN + 1,
      FIELD_GAUGE_METRIC("regha_health", "state"),
      .help = "Health of this node, without the problems that other nodes report."},
+    {FIELD_GAUGE_METRIC("regha_health_issues", "code", .write_samples = write_issue_count_samples),
+     .help = "Problems and notes that this node has found itself, by health code."},
     {FIELD_FROM_GETTER(NUMBER, count_configured_peers), FIELD_GAUGE_METRIC("regha_peers_expected"),
      .help = "Other nodes in the configuration."},
     {FIELD_FROM_GETTER(NUMBER, count_reachable_peers), FIELD_GAUGE_METRIC("regha_peers_reachable"),

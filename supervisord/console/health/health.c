@@ -29,7 +29,7 @@ static void check_operator_overrides(struct health_report *report)
 
     if (state->mode != OPERATOR_MODE_READY)
         health_report_add_issue(
-            report, HEALTH_DEGRADED, "reghactl ready",
+            report, HEALTH_DEGRADED, HEALTH_CODE_NODE_DRAINED,
             "this node has been %s for %s (set by uid %u) and does not take a VIP",
             state->mode == OPERATOR_MODE_DRAINED ? "drained" : "in maintenance",
             display_format_duration(report->world->wall_ns - state->mode_set_at_wall_ns,
@@ -37,7 +37,7 @@ static void check_operator_overrides(struct health_report *report)
             (unsigned)state->mode_set_by_uid);
     if (operator_is_paused(state, report->world->wall_ns))
         health_report_add_issue(
-            report, HEALTH_DEGRADED, "reghactl resume",
+            report, HEALTH_DEGRADED, HEALTH_CODE_NODE_PAUSED,
             "this node has been paused for %s (set by uid %u): failed probes cause no failover "
             "or registry restart until %s",
             display_format_duration(report->world->wall_ns - state->paused_at_wall_ns,
@@ -46,25 +46,26 @@ static void check_operator_overrides(struct health_report *report)
             state->paused_until_wall_ns == OPERATOR_PAUSE_FOREVER
                 ? "you resume it"
                 : display_format_local_time(state->paused_until_wall_ns, time_text));
-    for (size_t i = 0; i < state->disabled_probe_count; i++)
+    for (size_t i = 0; i < state->disabled_probe_count; i++) {
+        health_report_set_hint_detail(report, "%s", state->disabled_probes[i].name);
         health_report_add_issue(
-            report, HEALTH_DEGRADED, "reghactl enable probe NAME",
+            report, HEALTH_DEGRADED, HEALTH_CODE_PROBE_DISABLED,
             "probe \"%s\" was disabled by uid %u, %s ago: it does not run and cannot cause a "
             "failover",
             state->disabled_probes[i].name, (unsigned)state->disabled_probes[i].disabled_by_uid,
             display_format_duration(report->world->wall_ns -
                                         state->disabled_probes[i].disabled_at_wall_ns,
                                     duration_text));
+    }
     if (report->world->are_saved_overrides_lost)
         health_report_add_issue(
-            report, HEALTH_DEGRADED,
-            "reghactl show history, then repeat the lost commands, or run reghactl ready to "
-            "accept the loss",
+            report, HEALTH_DEGRADED, HEALTH_CODE_OVERRIDES_LOST,
             "cannot read the saved operator overrides (such as drain or pause): this node may "
             "take a VIP even if it was drained");
+    health_report_set_hint_detail(report, PROCESS_STATE_DIR);
     if (report->world->has_unsaved_overrides)
         health_report_add_issue(
-            report, HEALTH_NOTICE, "the disk of " PROCESS_STATE_DIR,
+            report, HEALTH_NOTICE, HEALTH_CODE_OVERRIDES_UNSAVED,
             "the operator overrides (such as drain or pause) are not saved to disk yet and would "
             "be lost if reghad restarted");
 }
@@ -76,13 +77,12 @@ static void check_operator_overrides(struct health_report *report)
 static void check_for_saved_regha_nft_tables(struct health_report *report)
 {
     const char *path = report->world->boot_ruleset.path;
-    char hint[120];
 
     if (!path)
         return;
-    snprintf(hint, sizeof(hint), "sed -i '/^table [a-z0-9]* regha/,/^}/d' %s", path);
+    health_report_set_hint_detail(report, "%s", path);
     health_report_add_issue(
-        report, HEALTH_DEGRADED, hint,
+        report, HEALTH_DEGRADED, HEALTH_CODE_FIREWALL_HAS_REGHA_TABLES,
         "%s contains a copy of regha's nftables tables: if an interface in them is missing "
         "at boot, nft rejects the whole file and the host has no firewall",
         path);
@@ -96,10 +96,11 @@ static void check_for_missing_cluster_key(struct health_report *report)
 {
     const struct world *world = report->world;
 
+    health_report_set_hint_detail(report, "%s", world->settings->cluster.key_file);
     if (world->lacks_cluster_key)
         health_report_add_issue(
             report, world->registry_count > 0 ? HEALTH_DEGRADED : HEALTH_NOTICE,
-            world->settings->cluster.key_file,
+            HEALTH_CODE_CLUSTER_KEY_MISSING,
             "this node has no cluster key and cannot exchange heartbeats with the other nodes; "
             "copy the key from another node and restart reghad");
 }
@@ -109,7 +110,7 @@ static void check_for_outdated_shared_config(struct health_report *report)
     const struct monotime since = report->world->shared_config.outdated_since;
 
     if (since.ns != 0 && monotime_since(since, report->now) > 30 * NS_PER_S)
-        health_report_add_issue(report, HEALTH_DEGRADED, "journalctl -u regha-sync",
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_CONFIG_OUTDATED,
                                 "this node has not installed the cluster's current configuration");
 }
 
@@ -124,7 +125,7 @@ static void check_for_missing_node_address(struct health_report *report)
         snprintf(list + strlen(list), sizeof(list) - strlen(list), "%s%s", i > 0 ? ", " : "",
                  address_format_host(&settings->nodes[i].address, address));
     health_report_add_issue(
-        report, HEALTH_DOWN, "ip address; DHCP; \"nodes\" in regha.conf",
+        report, HEALTH_DOWN, HEALTH_CODE_NODE_ADDRESS_MISSING,
         "this host has none of the node addresses in regha.conf (%s), so reghad cannot "
         "determine which node it is",
         list);
@@ -137,11 +138,12 @@ static void check_local_node_health(struct health_report *report)
 
     health_report_set_current_object(report, "node", "");
     if (world->is_stopping)
-        health_report_add_issue(report, HEALTH_DOWN, "journalctl -u reghad", "reghad is stopping");
+        health_report_add_issue(report, HEALTH_DOWN, HEALTH_CODE_REGHAD_STOPPING,
+                                "reghad is stopping");
     check_for_missing_node_address(report);
     if (world->reload_stats.attempt_count > 0 && !world->reload_stats.last_succeeded)
         health_report_add_issue(
-            report, HEALTH_DEGRADED, "reghactl configcheck",
+            report, HEALTH_DEGRADED, HEALTH_CODE_CONFIG_RELOAD_FAILED,
             "the configuration reload at %s failed; the previous configuration is still active",
             display_format_local_time(world->reload_stats.last_attempt_wall_ns, text));
     check_for_missing_cluster_key(report);
@@ -150,7 +152,7 @@ static void check_local_node_health(struct health_report *report)
     check_for_saved_regha_nft_tables(report);
     if (world->router_count == 0 && world->registry_count == 0)
         health_report_add_issue(
-            report, HEALTH_DEGRADED, "regha.conf(5)",
+            report, HEALTH_DEGRADED, HEALTH_CODE_CONFIG_EMPTY,
             "the configuration has neither a virtual router nor a registry for this node");
 }
 
@@ -186,19 +188,20 @@ static void check_regha_processes_health(struct health_report *report)
         const char *name = world_process_name((enum world_process_kind)kind);
         const struct process_outage_impact impact = get_process_outage_impact(report, kind);
         char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8],
-            count_text[DISPLAY_DURATION_TEXT_BYTES], hint[64];
+            count_text[DISPLAY_DURATION_TEXT_BYTES];
 
         health_report_set_current_object(report, "process", name);
-        snprintf(hint, sizeof(hint), "journalctl -u %s", name);
         if (!process->is_connected)
             health_report_add_issue(
-                report, impact.level, hint, "%s has been unavailable %s: %s", name,
+                report, impact.level, HEALTH_CODE_PROCESS_UNAVAILABLE,
+                "%s has been unavailable %s: %s", name,
                 health_report_format_time_since(process->connection_changed_at.ns, report->now,
                                                 duration_text),
                 impact.description);
         else if (process->restart_count > 0)
             health_report_add_issue(
-                report, HEALTH_NOTICE, hint, "%s has restarted %s, most recently %s ago", name,
+                report, HEALTH_NOTICE, HEALTH_CODE_PROCESS_RESTARTED,
+                "%s has restarted %s, most recently %s ago", name,
                 display_format_occurrence_count(process->restart_count, count_text),
                 display_format_duration(monotime_since(process->connection_changed_at, report->now),
                                         duration_text));
@@ -222,10 +225,9 @@ static void check_peer_config_matches(struct health_report *report, const struct
     const uint32_t peer_hash = node->status.settings_hash;
 
     if (peer_hash != 0 && peer_hash != report->world->settings->config_text_hash)
-        health_report_add_issue(
-            report, HEALTH_DEGRADED,
-            "reghactl show info, then compare the output of reghad -t --dump on both nodes",
-            "node %s runs with a different regha.conf than this node", node->settings.name);
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_PEER_CONFIG_DIFFERS,
+                                "node %s runs with a different regha.conf than this node",
+                                node->settings.name);
 }
 
 /*
@@ -241,7 +243,7 @@ static void check_peer_clock_skew(struct health_report *report, const struct wor
     if (skew_ns >= CLOCK_SKEW_NOTICE_THRESHOLD_NS)
         health_report_add_issue(
             report, skew_ns < CLOCK_SKEW_DEGRADED_THRESHOLD_NS ? HEALTH_NOTICE : HEALTH_DEGRADED,
-            "the output of timedatectl on both nodes",
+            HEALTH_CODE_PEER_CLOCK_SKEWED,
             "the clock of node %s is %s %s this node's: S3 rejects requests if the clock skew "
             "reaches 15 minutes",
             node->settings.name, display_format_duration(skew_ns, duration),
@@ -261,7 +263,7 @@ static void check_for_unlisted_node(struct health_report *report,
         monotime_since(local_node->unlisted_sender_seen_at, report->now) <
             REJECTED_HEARTBEAT_REPORT_DURATION_NS)
         health_report_add_issue(
-            report, HEALTH_DEGRADED, "\"nodes\" in regha.conf on every node",
+            report, HEALTH_DEGRADED, HEALTH_CODE_PEER_UNLISTED,
             "host %s has the cluster key but is not listed as a node in regha.conf: its "
             "heartbeats are rejected",
             address_format_host(&local_node->unlisted_sender, address));
@@ -285,23 +287,20 @@ static void report_unreachable_peer(struct health_report *report, const struct w
                                     const char *address)
 {
     const int port = report->world->settings->cluster.port;
-    char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8], hint[128];
+    char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8];
 
-    snprintf(hint, sizeof(hint),
-             "the firewalls of both nodes, then run reghactl show health on that node");
+    health_report_set_hint_detail(report, "%d", port);
     if (receives_adverts_from(report->world, node)) {
         health_report_add_issue(
-            report, HEALTH_DEGRADED, hint,
+            report, HEALTH_DEGRADED, HEALTH_CODE_PEER_HEARTBEATS_BLOCKED,
             "node %s (%s) sends VRRP advertisements, but no heartbeats arrive: UDP port %d is "
             "blocked, or that node has no cluster key",
             node->settings.name, address, port);
         return;
     }
-    snprintf(hint, sizeof(hint), "reghad on that node; the network; UDP port %d in the firewalls",
-             port);
     health_report_add_issue(
-        report, HEALTH_DEGRADED, hint, "node %s (%s) has been unreachable %s", node->settings.name,
-        address,
+        report, HEALTH_DEGRADED, HEALTH_CODE_PEER_UNREACHABLE,
+        "node %s (%s) has been unreachable %s", node->settings.name, address,
         health_report_format_time_since(node->last_seen_at.ns, report->now, duration_text));
 }
 
@@ -312,7 +311,7 @@ static void check_peer_status_is_recent(struct health_report *report, const stru
         monotime_since(node->reachability_changed_at, report->now) < PEER_STARTUP_GRACE_NS)
         return;
     health_report_set_peer_object(report, "node", node->settings.name);
-    health_report_add_issue(report, HEALTH_DEGRADED, "systemctl status reghad on that node",
+    health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_PEER_STATUS_MISSING,
                             "node %s is reachable, but its reghad reports no status",
                             node->settings.name);
 }
@@ -320,8 +319,7 @@ static void check_peer_status_is_recent(struct health_report *report, const stru
 static void check_peer_health(struct health_report *report, const struct world_node *node)
 {
     const struct settings_cluster *cluster = &report->world->settings->cluster;
-    char address[ADDRESS_TEXT_BYTES], duration_text[DISPLAY_DURATION_TEXT_BYTES + 8],
-        hint[SETTINGS_PATH_BYTES + 96];
+    char address[ADDRESS_TEXT_BYTES], duration_text[DISPLAY_DURATION_TEXT_BYTES + 8];
 
     health_report_set_current_object(report, "node", node->settings.name);
     if (node->is_local)
@@ -334,18 +332,15 @@ static void check_peer_health(struct health_report *report, const struct world_n
     if (node->is_local || node->is_reachable)
         return;
     address_format_host(&node->settings.address, address);
-    snprintf(
-        hint, sizeof(hint),
-        "the output of reghactl key check %s on both nodes; restart reghad if you change the key",
-        cluster->key_file);
+    health_report_set_hint_detail(report, "%s", cluster->key_file);
     if (has_different_cluster_key(report, node))
         health_report_add_issue(
-            report, HEALTH_DEGRADED, hint,
+            report, HEALTH_DEGRADED, HEALTH_CODE_PEER_KEY_DIFFERS,
             "node %s (%s) has a different cluster key: its heartbeats are rejected",
             node->settings.name, address);
     else if (node->is_shutting_down)
         health_report_add_issue(
-            report, HEALTH_DEGRADED, "systemctl status regha-vrrp on that node",
+            report, HEALTH_DEGRADED, HEALTH_CODE_PEER_SHUT_DOWN,
             "regha on node %s (%s) was shut down cleanly and has been offline %s",
             node->settings.name, address,
             health_report_format_time_since(node->last_seen_at.ns, report->now, duration_text));
@@ -370,9 +365,7 @@ static void check_all_peers_health(struct health_report *report)
     health_report_set_current_object(report, "node", "");
     if (seen_peer_count == 0)
         health_report_add_issue(
-            report, HEALTH_NOTICE,
-            "journalctl -u reghad -u regha-vrrp, then check the cluster key and that the "
-            "firewalls allow the heartbeat port",
+            report, HEALTH_NOTICE, HEALTH_CODE_PEERS_NEVER_SEEN,
             "no heartbeat has arrived from any other node: VRRP still works, but this node "
             "cannot check the other nodes' health or configuration");
     for (size_t i = 0; i < world->node_count; i++)
@@ -464,6 +457,24 @@ enum health_level health_evaluate_own(const struct world *world, struct monotime
     return level;
 }
 
+static void count_issue(void *owner, const struct health_issue *issue)
+{
+    uint64_t *counts = owner;
+
+    counts[issue->code]++;
+}
+
+void health_count_issues(const struct world *world, struct monotime now,
+                         uint64_t ret_counts[HEALTH_CODE_COUNT])
+{
+    struct health_report report = {
+        .world = world, .now = now, .on_issue = count_issue, .owner = ret_counts};
+
+    memset(ret_counts, 0, HEALTH_CODE_COUNT * sizeof(*ret_counts));
+    for (report.level = HEALTH_NOTICE; report.level <= HEALTH_DOWN; report.level++)
+        run_all_health_checks(&report);
+}
+
 static void add_issue_to_summary(void *owner, const struct health_issue *issue)
 {
     struct peer_status_health *summary = owner;
@@ -479,6 +490,7 @@ static void add_issue_to_summary(void *owner, const struct health_issue *issue)
     struct peer_status_issue *entry = &summary->issues[summary->issue_count++];
     const int max_length = (int)(sizeof(entry->text) - sizeof("..."));
     entry->id = issue->id;
+    snprintf(entry->code, sizeof(entry->code), "%s", issue->code_name);
     snprintf(entry->text, sizeof(entry->text), "%.*s%s", max_length, issue->message,
              strlen(issue->message) > (size_t)max_length ? "..." : "");
 }
@@ -516,12 +528,9 @@ static void write_issue_line(void *owner, const struct health_issue *issue)
 
     if (issue->level > writer->worst_level)
         writer->worst_level = issue->level;
-    if (!writer->out)
-        return;
-    fprintf(writer->out, "%s: %s", health_level_name(issue->level), issue->message);
-    if (issue->hint[0])
-        fprintf(writer->out, "; look at: %s", issue->hint);
-    fputc('\n', writer->out);
+    if (writer->out)
+        fprintf(writer->out, "%s: %s [%s]; look at: %s\n", health_level_name(issue->level),
+                issue->message, issue->code_name, issue->hint);
 }
 
 int health_write_issues(const struct world *world, struct monotime now, FILE *out)

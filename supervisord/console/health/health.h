@@ -4,7 +4,7 @@
  *
  * Each call of health_for_each_issue() inspects all of reghad's state: this node, its processes,
  * virtual routers, registries and probes, the other nodes and the storage servers. An issue has a
- * message and a hint where to look next. The most severe issue determines the node's health. No
+ * code, a message and a hint what to do. The most severe issue determines the node's health. No
  * state is kept and no network request is made. `show health`, /health, the status page, the
  * metrics and the exit status of `reghactl nagios` are all based on this list.
  */
@@ -29,6 +29,10 @@ int health_write_issues(const struct world *world, struct monotime now, FILE *ou
 
 /* Returns the health without the problems of peers; see health_report_set_peer_object(). */
 enum health_level health_evaluate_own(const struct world *world, struct monotime now);
+
+/* Counts the issues of each code that this node has found itself, including notes. */
+void health_count_issues(const struct world *world, struct monotime now,
+                         uint64_t ret_counts[HEALTH_CODE_COUNT]);
 
 /*
  * Summarizes what this node has found itself, for its heartbeats. Issues received from other nodes

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #define NODE_NAMES_BYTES 128
-#define HINT_BYTES       (SETTINGS_NAME_BYTES + 32)
 
 static bool is_reporting_peer(const struct world_node *node, struct monotime now)
 {
@@ -57,23 +56,23 @@ static size_t list_reporting_nodes(const struct health_peer_issues *issues, uint
     return count;
 }
 
-/* Makes `node` the object of the next issue, and returns the hint for that issue. */
-static const char *select_node(struct health_report *report, const struct world_node *node,
-                               char hint[HINT_BYTES])
+/* Returns the issue's code, or NULL if all nodes that report the issue are too old to send one. */
+static const char *find_code_name(const struct health_peer_issues *issues, uint32_t id)
 {
-    health_report_set_peer_object(report, "node", node->settings.name);
-    snprintf(hint, HINT_BYTES, "reghactl show health on %s", node->settings.name);
-    return hint;
+    for (size_t i = 0; i < issues->count; i++)
+        if (has_id(&issues->entries[i], id) && issues->entries[i].issue->code[0] != '\0')
+            return issues->entries[i].issue->code;
+    return NULL;
 }
 
 /* Reports the number of issues that did not fit into the node's heartbeat. */
 static void report_omitted_issues(struct health_report *report, const struct world_node *node)
 {
     const int count = node->status.health.total_issue_count - node->status.health.issue_count;
-    char hint[HINT_BYTES];
 
+    health_report_set_peer_object(report, "node", node->settings.name);
     if (is_reporting_peer(node, report->now) && count > 0)
-        health_report_add_issue(report, HEALTH_DEGRADED, select_node(report, node, hint),
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_PEER_MORE_PROBLEMS,
                                 "%s reports: %d more problem%s", node->settings.name, count,
                                 count == 1 ? "" : "s");
 }
@@ -82,12 +81,14 @@ void health_peer_issues_report(struct health_peer_issues *issues, struct health_
 {
     for (size_t i = 0; i < issues->count; i++) {
         const struct health_peer_issue entry = issues->entries[i];
-        char names[NODE_NAMES_BYTES], hint[HINT_BYTES];
+        char names[NODE_NAMES_BYTES];
 
         if (!entry.issue)
             continue;
         const size_t node_count = list_reporting_nodes(issues, entry.issue->id, names);
-        health_report_add_issue(report, HEALTH_DEGRADED, select_node(report, entry.node, hint),
+        health_report_set_peer_object(report, "node", entry.node->settings.name);
+        report->peer_code_name = find_code_name(issues, entry.issue->id);
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_PEER_PROBLEM,
                                 node_count == 1 ? "%s reports: %s" : "%s report: %s", names,
                                 entry.issue->text);
         health_peer_issues_remove(issues, entry.issue->id);

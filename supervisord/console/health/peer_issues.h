@@ -3,7 +3,8 @@
  * health/peer_issues - lists the health issues that other nodes report in their heartbeats.
  *
  * An issue that several nodes report is listed once, with the names of all of them. Its level here
- * is always "degraded", because a fault on another node does not stop this node from serving.
+ * is always "degraded", because a fault on another node does not stop this node from serving. It
+ * keeps the code that the other node gave it.
  */
 #ifndef SUPERVISORD_CONSOLE_HEALTH_PEER_ISSUES_H
 #define SUPERVISORD_CONSOLE_HEALTH_PEER_ISSUES_H

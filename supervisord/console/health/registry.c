@@ -87,25 +87,52 @@ static void check_upstream_health(struct health_report *report, const struct pro
 {
     health_report_set_current_object(report, "probe", probe->params.name);
     if (probe->health == PROBE_HEALTH_DOWN)
-        health_report_add_issue(report, HEALTH_NOTICE, "proxy.remoteurl in config.yml",
+        health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_UPSTREAM_UNREACHABLE,
                                 "no connection to the upstream registry (%s: %s): only cached "
                                 "images can be pulled, and the cache cannot be restarted",
                                 probe->params.url, probe->text);
 }
 
 static void report_offline_storage_nodes(struct health_report *report,
-                                         const struct probe_state *probe, const char *hint)
+                                         const struct probe_state *probe)
 {
     health_report_set_peer_object(report, "probe", probe->params.name);
-    health_report_add_issue(report, HEALTH_DEGRADED, hint, "%s has offline nodes: probe \"%s\": %s",
+    health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_STORAGE_NODES_OFFLINE,
+                            "%s has offline nodes: probe \"%s\": %s",
                             store_kind_get(probe->store_kind)->product, probe->params.name,
                             probe->text);
 }
 
+static void report_failed_probe(struct health_report *report, const struct probe_state *probe)
+{
+    char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8];
+    const char *duration =
+        health_report_format_time_since(probe->health_changed_at.ns, report->now, duration_text);
+
+    if (is_storage_unreadable_on_all_nodes(report, probe))
+        health_report_add_issue(
+            report, HEALTH_DOWN, HEALTH_CODE_STORAGE_UNREADABLE,
+            "no reachable node has been able to read the storage %s, so all pulls fail: probe "
+            "\"%s\": %s",
+            duration, probe->params.name, probe->text);
+    else if (probe->write_access == PROBE_STORAGE_ACCESS_FAILS &&
+             probe->read_access == PROBE_STORAGE_ACCESS_WORKS)
+        health_report_add_issue(
+            report, HEALTH_DEGRADED, HEALTH_CODE_STORAGE_UNWRITABLE,
+            "pushes fail: %s; probe \"%s\" can read the storage, but its writes have been "
+            "failing %s",
+            probe->text + probe->cause_text_offset, probe->params.name, duration);
+    else
+        health_report_add_issue(
+            report, HEALTH_DEGRADED, HEALTH_CODE_PROBE_DOWN,
+            "probe \"%s\" (type %s, scope %s) has been down %s: %s", probe->params.name,
+            probe_params_type_name((enum probe_type)probe->params.type),
+            probe_params_scope_name((enum probe_failure_scope)probe->params.failure_scope),
+            duration, probe->text);
+}
+
 static void check_probe_health(struct health_report *report, const struct probe_state *probe)
 {
-    char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8], hint[64];
-
     /*
      * A probe of a registry's virtual address is reported by check_vip_reachability() instead.
      */
@@ -116,47 +143,24 @@ static void check_probe_health(struct health_report *report, const struct probe_
         return;
     }
     health_report_set_current_object(report, "probe", probe->params.name);
-    snprintf(hint, sizeof(hint), "reghactl show probes %s", probe->params.name);
-    if (probe->health == PROBE_HEALTH_DOWN && is_storage_unreadable_on_all_nodes(report, probe))
-        health_report_add_issue(
-            report, HEALTH_DOWN, hint,
-            "no reachable node has been able to read the storage %s, so all pulls fail: probe "
-            "\"%s\": %s",
-            health_report_format_time_since(probe->health_changed_at.ns, report->now,
-                                            duration_text),
-            probe->params.name, probe->text);
-    else if (probe->health == PROBE_HEALTH_DOWN &&
-             probe->write_access == PROBE_STORAGE_ACCESS_FAILS &&
-             probe->read_access == PROBE_STORAGE_ACCESS_WORKS)
-        health_report_add_issue(
-            report, HEALTH_DEGRADED, hint,
-            "pushes fail: %s; probe \"%s\" can read the storage, but its writes have been "
-            "failing %s",
-            probe->text + probe->cause_text_offset, probe->params.name,
-            health_report_format_time_since(probe->health_changed_at.ns, report->now,
-                                            duration_text));
-    else if (probe->health == PROBE_HEALTH_DOWN)
-        health_report_add_issue(
-            report, HEALTH_DEGRADED, hint, "probe \"%s\" (type %s, scope %s) has been down %s: %s",
-            probe->params.name, probe_params_type_name((enum probe_type)probe->params.type),
-            probe_params_scope_name((enum probe_failure_scope)probe->params.failure_scope),
-            health_report_format_time_since(probe->health_changed_at.ns, report->now,
-                                            duration_text),
-            probe->text);
+    if (probe->health == PROBE_HEALTH_DOWN)
+        report_failed_probe(report, probe);
     else if (probe->has_offline_storage_nodes)
-        report_offline_storage_nodes(report, probe, hint);
+        report_offline_storage_nodes(report, probe);
     else if (probe->pull_error != PROBE_PULL_ERROR_NONE)
-        health_report_add_issue(report, HEALTH_DEGRADED, hint, "pulls may fail: probe \"%s\": %s",
-                                probe->params.name, probe->text);
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_PROBE_PULL_FAILED,
+                                "pulls may fail: probe \"%s\": %s", probe->params.name,
+                                probe->text);
     else if (probe->health == PROBE_HEALTH_UNKNOWN && probe->attempt_count > 0 &&
              monotime_since(report->world->started_at, report->now) >
                  INCONCLUSIVE_PROBE_STARTUP_GRACE_S * NS_PER_S &&
              !is_non_minio_storage(report, probe))
-        health_report_add_issue(report, HEALTH_NOTICE, hint, "probe \"%s\" is inconclusive: %s",
-                                probe->params.name, probe->text);
+        health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_PROBE_INCONCLUSIVE,
+                                "probe \"%s\" is inconclusive: %s", probe->params.name,
+                                probe->text);
     if (probe->storage_test_skipped && probe->health != PROBE_HEALTH_NOT_APPLICABLE)
         health_report_add_issue(
-            report, HEALTH_NOTICE, hint,
+            report, HEALTH_NOTICE, HEALTH_CODE_PROBE_LOGIN_MISSING,
             "probe \"%s\" cannot check the storage, because the registry requires a login that "
             "the probe lacks (%s)",
             probe->params.name, probe->text);
@@ -257,22 +261,22 @@ static void check_garbage_collection(struct health_report *report,
 
     if (world_gc_pause_has_effect(gc_pause, name, WORLD_GC_PAUSE_STOPS_REGISTRY))
         health_report_add_issue(
-            report, HEALTH_NOTICE, "reghactl show gc",
+            report, HEALTH_NOTICE, HEALTH_CODE_GC_PAUSE,
             "registry \"%s\" is paused for garbage collection and resumes within %s", name,
             display_format_duration(monotime_since(report->now, gc_pause->expires_at), duration));
     if (gc_pause->interrupted_pause_id != 0 && strcmp(gc_pause->registry_name, name) == 0)
         health_report_add_issue(
-            report, HEALTH_DEGRADED, "\"Replicated Garage\" in regha-gc(8)",
+            report, HEALTH_DEGRADED, HEALTH_CODE_GC_INTERRUPTED,
             "registry \"%s\" refuses pushes until an interrupted gc is recovered%s%s", name,
             gc_pause->recovery_error[0] != '\0' ? ": " : "", gc_pause->recovery_error);
     if (registry->gc.is_retention_skipped)
         health_report_add_issue(
-            report, HEALTH_NOTICE, "reghactl gc --dry-run",
+            report, HEALTH_NOTICE, HEALTH_CODE_GC_UNCONFIRMED,
             "the scheduled deletion of old tags (retention) in registry \"%s\" was skipped, "
             "because it needs confirmation with reghactl gc --confirm",
             name);
     if (registry->gc.report.phase == GC_PHASE_FAILED && !registry->gc.dry_run)
-        health_report_add_issue(report, HEALTH_NOTICE, "reghactl show gc",
+        health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_GC_FAILED,
                                 "the last garbage collection of registry \"%s\" failed", name);
 }
 
@@ -302,7 +306,7 @@ static const char *describe_registry_state(enum registry_state state)
 }
 
 static void check_registry_that_should_run(struct health_report *report,
-                                           const struct world_registry *registry, const char *hint)
+                                           const struct world_registry *registry)
 {
     const struct registry_status *status = &registry->status;
     const struct probe_state *readiness_probe = world_readiness_find_probe(report->world, registry);
@@ -311,7 +315,7 @@ static void check_registry_that_should_run(struct health_report *report,
 
     if (is_registry_running(report->world, registry) && are_storage_reads_failing(readiness_probe))
         health_report_add_issue(
-            report, HEALTH_DOWN, hint,
+            report, HEALTH_DOWN, HEALTH_CODE_REGISTRY_READS_FAILING,
             "reads fail: %s; registry \"%s\" responds, but has been unable to read its storage "
             "%s",
             get_read_failure_cause(report, readiness_probe), name,
@@ -322,7 +326,7 @@ static void check_registry_that_should_run(struct health_report *report,
     else if (is_registry_running(report->world, registry) && readiness_probe &&
              readiness_probe->health == PROBE_HEALTH_DOWN)
         health_report_add_issue(
-            report, HEALTH_DOWN, hint,
+            report, HEALTH_DOWN, HEALTH_CODE_REGISTRY_UNHEALTHY,
             "registry \"%s\" is running, but has been failing its health check %s: probe \"%s\": "
             "%s",
             name,
@@ -332,16 +336,16 @@ static void check_registry_that_should_run(struct health_report *report,
     else if (is_registry_running(report->world, registry) && readiness_probe &&
              !world_readiness_has_passed_probe(report->world, registry))
         health_report_add_issue(
-            report, HEALTH_DEGRADED, hint,
+            report, HEALTH_DEGRADED, HEALTH_CODE_REGISTRY_NOT_READY,
             "registry \"%s\" is running, but has not passed a health check yet%s%s", name,
             readiness_probe->text[0] != '\0' ? ": " : "", readiness_probe->text);
     else if (is_registry_running(report->world, registry))
         return;
     else if (is_registry_within_start_timeout(registry, report->now))
-        health_report_add_issue(report, HEALTH_DEGRADED, hint,
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_REGISTRY_STARTING,
                                 "registry \"%s\" is starting and is not ready yet", name);
     else
-        health_report_add_issue(report, HEALTH_DOWN, hint,
+        health_report_add_issue(report, HEALTH_DOWN, HEALTH_CODE_REGISTRY_NOT_RUNNING,
                                 "registry \"%s\" should be running here, but %s: %s%s", name,
                                 describe_registry_state((enum registry_state)status->state),
                                 status->detail[0] ? status->detail : "it has not been started",
@@ -353,14 +357,14 @@ static void check_registry_operator_override(struct health_report *report, const
 {
     const struct operator_registry_override *override =
         operator_registry_override(&report->world->overrides, name);
-    char hint[64];
 
     if (!override)
         return;
-    snprintf(hint, sizeof(hint), "reghactl registry %s %s", name,
-             override->run_override == OPERATOR_RUN_OVERRIDE_STOP ? "start" : "readwrite");
+    health_report_set_hint_detail(
+        report, "%s", override->run_override == OPERATOR_RUN_OVERRIDE_STOP ? "start" : "readwrite");
     health_report_add_issue(
-        report, HEALTH_DEGRADED, hint, "registry \"%s\" was manually set to%s%s by uid %u", name,
+        report, HEALTH_DEGRADED, HEALTH_CODE_REGISTRY_OVERRIDDEN,
+        "registry \"%s\" was manually set to%s%s by uid %u", name,
         override->run_override == OPERATOR_RUN_OVERRIDE_STOP ? " stop" : "",
         override->write_override == OPERATOR_WRITE_OVERRIDE_READONLY    ? " readonly"
         : override->write_override == OPERATOR_WRITE_OVERRIDE_READWRITE ? " readwrite"
@@ -382,16 +386,14 @@ static void check_for_failed_config_trial(struct health_report *report,
 
     if (is_rolled_back && registry->bundle.differs_from_local_files)
         health_report_add_issue(
-            report, HEALTH_DEGRADED,
-            "reghactl bundle diff; to try again, run reghactl bundle retry, or reghactl bundle "
-            "publish to apply it without rollback",
+            report, HEALTH_DEGRADED, HEALTH_CODE_REGISTRY_CONFIG_ROLLED_BACK,
             "registry \"%s\" failed with its new configuration (generation %llu) and was rolled "
             "back: %s",
             name, (unsigned long long)config_trial->other_version.generation,
             config_trial->failure_reason);
     if (config_trial->state == BUNDLE_CONFIG_TRIAL_NEW_AND_OLD_FAILED)
         health_report_add_issue(
-            report, HEALTH_DEGRADED, "reghactl bundle history",
+            report, HEALTH_DEGRADED, HEALTH_CODE_REGISTRY_ROLLBACK_FAILED,
             "registry \"%s\" fails with both its new configuration (generation %llu) and the "
             "previous one: %s",
             name, (unsigned long long)config_trial->generation, config_trial->failure_reason);
@@ -402,19 +404,19 @@ static void check_for_failed_config_trial(struct health_report *report,
  * start after a failover.
  */
 static void check_standby_registry(struct health_report *report,
-                                   const struct world_registry *registry, const char *hint)
+                                   const struct world_registry *registry)
 {
     const struct registry_status *status = &registry->status;
     const char *name = registry->settings.params.name;
 
     if (status->state == REGISTRY_FAILED)
-        health_report_add_issue(report, HEALTH_DEGRADED, hint,
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_REGISTRY_FAILED,
                                 "registry \"%s\" has failed on this node: %s%s", name,
                                 status->detail, get_pull_through_cache_hint(registry));
     else if (status->state == REGISTRY_STOPPED &&
              (status->exit_cause == REGISTRY_EXIT_PORT_IN_USE ||
               status->exit_cause == REGISTRY_EXIT_START_REFUSED))
-        health_report_add_issue(report, HEALTH_DEGRADED, hint,
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_REGISTRY_CANNOT_START,
                                 "registry \"%s\" is stopped here and would be unable to start: %s",
                                 name, status->detail);
 }
@@ -435,13 +437,14 @@ static bool check_for_failing_image_pulls(struct health_report *report,
     const struct world_node *reporting_node =
         cause ? NULL
               : world_vip_health_find_pull_failure(report->world, registry, report->now, &cause);
-    char hint[128];
 
     if (!cause)
         return false;
-    snprintf(hint, sizeof(hint), "reghactl show probes %s%s%s", registry->settings.vip_probe_name,
-             reporting_node ? " on " : "", reporting_node ? reporting_node->settings.name : "");
-    health_report_add_issue(report, is_down ? HEALTH_DOWN : HEALTH_DEGRADED, hint,
+    health_report_set_hint_detail(report, "%s%s%s", registry->settings.vip_probe_name,
+                                  reporting_node ? " on " : "",
+                                  reporting_node ? reporting_node->settings.name : "");
+    health_report_add_issue(report, is_down ? HEALTH_DOWN : HEALTH_DEGRADED,
+                            HEALTH_CODE_REGISTRY_VIP_PULLS_FAILING,
                             "pulls from registry \"%s\" %s at the VIP: %s",
                             registry->settings.params.name, is_down ? "fail" : "may fail", cause);
     return true;
@@ -459,7 +462,7 @@ static void check_vip_reachability(struct health_report *report,
             ? probe_set_find_state(report->world->probes, registry->settings.vip_probe_name)
             : NULL;
     const bool fails_locally = local_vip_probe && local_vip_probe->health == PROBE_HEALTH_DOWN;
-    char names[128], hint[80];
+    char names[128];
     const enum world_vip_health reachability =
         world_vip_health_evaluate(report->world, registry, report->now, names);
 
@@ -468,10 +471,11 @@ static void check_vip_reachability(struct health_report *report,
         return;
     if (names[0] == '\0')
         return;
-    snprintf(hint, sizeof(hint), "reghactl show probes %s%s", registry->settings.vip_probe_name,
-             fails_locally ? "" : " on these nodes");
+    health_report_set_hint_detail(report, "%s%s", registry->settings.vip_probe_name,
+                                  fails_locally ? "" : " on these nodes");
     health_report_add_issue(
-        report, reachability == WORLD_VIP_UNREACHABLE ? HEALTH_DOWN : HEALTH_DEGRADED, hint,
+        report, reachability == WORLD_VIP_UNREACHABLE ? HEALTH_DOWN : HEALTH_DEGRADED,
+        HEALTH_CODE_REGISTRY_VIP_UNREACHABLE,
         "registry \"%s\" does not respond at the VIP when probed from %s%s%s%s",
         registry->settings.params.name, names,
         reachability == WORLD_VIP_PARTLY_REACHABLE ? ", but responds to other nodes" : "",
@@ -492,48 +496,77 @@ static void check_certificate_expiry(struct health_report *report,
 
     if (expiry_s == 0 || remaining_s >= CERTIFICATE_EXPIRY_WARNING_S)
         return;
+    health_report_set_hint_detail(report, "%s", registry->settings.params.config_path);
     if (remaining_s < 0)
         health_report_add_issue(
             report, registry->should_run ? HEALTH_DOWN : HEALTH_DEGRADED,
-            registry->settings.params.config_path,
+            HEALTH_CODE_CERTIFICATE_EXPIRED,
             "the TLS certificate of registry \"%s\" expired %s ago: clients reject it", name,
             display_format_duration(-remaining_s * NS_PER_S, duration));
     else
         health_report_add_issue(report,
                                 remaining_s < CERTIFICATE_EXPIRY_URGENT_WARNING_S ? HEALTH_DEGRADED
                                                                                   : HEALTH_NOTICE,
-                                registry->settings.params.config_path,
+                                HEALTH_CODE_CERTIFICATE_EXPIRING,
                                 "the TLS certificate of registry \"%s\" expires in %s", name,
                                 display_format_duration(remaining_s * NS_PER_S, duration));
+}
+
+static void check_registry_config(struct health_report *report,
+                                  const struct world_registry *registry)
+{
+    const struct registry_status *status = &registry->status;
+    const char *name = registry->settings.params.name;
+
+    if (registry->has_launcher_status && status->config_read_error[0])
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_REGISTRY_FILES_UNREADABLE,
+                                "cannot read the files that registry \"%s\" needs to start: %s",
+                                name, status->config_read_error);
+    health_report_set_hint_detail(report, "%s", registry->settings.params.config_path);
+    if (registry->config_error[0])
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_REGISTRY_CONFIG_INVALID,
+                                "cannot parse the configuration of registry \"%s\": %s", name,
+                                registry->config_error);
+    health_report_set_hint_detail(report, "%s",
+                                  registry->bundle.differs_from_local_files
+                                      ? "reghactl bundle diff"
+                                      : "reghactl show registries on every node");
+    /*
+     * Report that the registry's configuration differs between nodes, unless the cluster key is
+     * missing. The registry's secret is computed from that key, so it would always differ, and the
+     * missing key is already reported.
+     */
+    if (registry->has_config_drift && !report->world->lacks_cluster_key)
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_REGISTRY_CONFIG_DIFFERS,
+                                "registry \"%s\" has configuration drift: %s", name,
+                                registry->drift_description);
 }
 
 static void check_registry_health(struct health_report *report,
                                   const struct world_registry *registry)
 {
-    const struct registry_status *status = &registry->status;
     const char *name = registry->settings.params.name;
-    char hint[128];
 
     health_report_set_current_object(report, "registry", name);
-    snprintf(hint, sizeof(hint), "reghactl show registries; journalctl -t regha-registry-%s", name);
     check_registry_operator_override(report, name);
     check_for_failed_config_trial(report, registry);
+    health_report_set_hint_detail(report, PROCESS_STATE_DIR);
     if (registry->bundle.is_dir_unwritable)
         health_report_add_issue(
-            report, HEALTH_DEGRADED, "reghactl show bundle",
+            report, HEALTH_DEGRADED, HEALTH_CODE_REGISTRY_CONFIG_UNSAVED,
             "this node cannot store configuration changes of registry \"%s\" and does not count "
             "towards their quorum: %s",
             name, registry->bundle.replication_issue);
     if (registry->has_launcher_status && registry->status.readonly)
-        health_report_add_issue(report, HEALTH_DEGRADED, "reghactl show history",
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_REGISTRY_READ_ONLY,
                                 "registry \"%s\" is read-only: pushes are refused", name);
     if (registry->has_launcher_status && registry->should_run)
-        check_registry_that_should_run(report, registry, hint);
+        check_registry_that_should_run(report, registry);
     else if (registry->has_launcher_status)
-        check_standby_registry(report, registry, hint);
+        check_standby_registry(report, registry);
     if (registry->image_comparison.is_missing_locally)
         health_report_add_issue(
-            report, HEALTH_DEGRADED, "the storage mount or bucket of this node",
+            report, HEALTH_DEGRADED, HEALTH_CODE_REGISTRY_STORAGE_DIFFERS,
             "registry \"%s\" returns 404 for a test image that other nodes can read: this node "
             "uses different storage and gets no client connections",
             name);
@@ -544,28 +577,10 @@ static void check_registry_health(struct health_report *report,
     check_garbage_collection(report, registry);
     if (registry->settings.is_open)
         health_report_add_issue(
-            report, HEALTH_NOTICE, "reghactl user add, which turns the login on",
+            report, HEALTH_NOTICE, HEALTH_CODE_REGISTRY_NO_LOGIN,
             "registry \"%s\" requires no login, so anyone who reaches it can %s", name,
             registry->settings.is_pull_through_cache ? "pull" : "pull and push");
-    if (registry->has_launcher_status && status->config_read_error[0])
-        health_report_add_issue(report, HEALTH_DEGRADED, hint,
-                                "cannot read the files that registry \"%s\" needs to start: %s",
-                                name, status->config_read_error);
-    if (registry->config_error[0])
-        health_report_add_issue(report, HEALTH_DEGRADED, registry->settings.params.config_path,
-                                "cannot parse the configuration of registry \"%s\": %s", name,
-                                registry->config_error);
-    /*
-     * Report that the registry's configuration differs between nodes, unless the cluster key is
-     * missing. The registry's secret is computed from that key, so it would always differ, and the
-     * missing key is already reported.
-     */
-    if (registry->has_config_drift && !report->world->lacks_cluster_key)
-        health_report_add_issue(
-            report, HEALTH_DEGRADED,
-            registry->bundle.differs_from_local_files ? "reghactl bundle diff"
-                                                      : "reghactl show registries on every node",
-            "registry \"%s\" has configuration drift: %s", name, registry->drift_description);
+    check_registry_config(report, registry);
 }
 
 void health_registry_report_issues(struct health_report *report)
@@ -587,13 +602,11 @@ static void check_for_stopped_storage_server(struct health_report *report,
         return;
     health_report_set_peer_object(report, "breaker", peer->label);
     if (peer->last_reply_at.ns == 0)
-        health_report_add_issue(
-            report, HEALTH_NOTICE,
-            "the storage service on that host; if that host should run no storage, list the "
-            "storage servers in breaker.peers",
-            "no storage server runs on %s: %s refuses connections", host, peer->label);
+        health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_STORAGE_SERVER_MISSING,
+                                "no storage server runs on %s: %s refuses connections", host,
+                                peer->label);
     else if (world_has_storage_server_stopped(peer, report->now))
-        health_report_add_issue(report, HEALTH_DEGRADED, "the storage server's log on that host",
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_STORAGE_SERVER_STOPPED,
                                 "the storage server on %s has stopped: %s refuses connections",
                                 host, peer->label);
 }
@@ -624,14 +637,14 @@ static void check_storage_peer_health(struct health_report *report,
     health_report_set_current_object(report, "breaker", peer->label);
     if (peer->verdict.state == BREAKER_OPEN)
         health_report_add_issue(
-            report, HEALTH_DEGRADED, "that host and its storage service",
+            report, HEALTH_DEGRADED, HEALTH_CODE_BREAKER_OPEN,
             "storage server %s (%s) does not respond; its circuit breaker has been open %s",
             peer->label, peer->node_name,
             health_report_format_time_since(peer->state_entered_at.ns, report->now, text));
     else if (peer->unanswered_since.ns != 0 && peer->verdict.is_suspect &&
              monotime_since(peer->unanswered_since, report->now) >= HEALTH_STATE_MISMATCH_GRACE_NS)
         health_report_add_issue(
-            report, HEALTH_DEGRADED, "that host and its storage service",
+            report, HEALTH_DEGRADED, HEALTH_CODE_STORAGE_SERVER_UNRESPONSIVE,
             "storage server %s (%s) has not responded %s, but its circuit breaker stays closed: "
             "%s",
             peer->label, peer->node_name,
@@ -641,7 +654,7 @@ static void check_storage_peer_health(struct health_report *report,
     if (peer->verdict.state == BREAKER_OPEN && breakers->has_kernel_status &&
         breakers->is_supported && !world_would_breaker_affect_peer(breakers, peer))
         health_report_add_issue(
-            report, HEALTH_NOTICE, "reghactl show breakers",
+            report, HEALTH_NOTICE, HEALTH_CODE_BREAKER_INEFFECTIVE,
             "the open circuit breaker has no effect on this node, because no connection to "
             "storage server %s was seen",
             peer->label);
@@ -655,7 +668,7 @@ void health_registry_report_breaker_issues(struct health_report *report)
     health_report_set_current_object(report, "breaker", "");
     if (breakers->peer_count > 0 && breakers->has_kernel_status && !breakers->is_supported)
         health_report_add_issue(
-            report, HEALTH_DEGRADED, "journalctl -u regha-net",
+            report, HEALTH_DEGRADED, HEALTH_CODE_BREAKER_UNSUPPORTED,
             "this kernel does not support the circuit breaker: pulls stall if a storage host "
             "dies");
     for (size_t i = 0; i < breakers->peer_count; i++)

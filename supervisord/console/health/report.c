@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/fnv.h"
+#include "base/strbuf.h"
 
 void health_report_set_current_object(struct health_report *report, const char *kind,
                                       const char *object)
@@ -13,6 +14,8 @@ void health_report_set_current_object(struct health_report *report, const char *
     report->object_kind = kind;
     report->object_name = object;
     report->is_peer_problem = false;
+    report->peer_code_name = NULL;
+    report->hint_detail[0] = '\0';
 }
 
 void health_report_set_peer_object(struct health_report *report, const char *kind,
@@ -22,20 +25,48 @@ void health_report_set_peer_object(struct health_report *report, const char *kin
     report->is_peer_problem = true;
 }
 
-void health_report_add_issue(const struct health_report *report, enum health_level level,
-                             const char *hint, const char *format, ...)
+void health_report_set_hint_detail(struct health_report *report, const char *format, ...)
 {
-    struct health_issue issue = {.level = level, .object_kind = report->object_kind};
+    struct strbuf detail = strbuf_from_buffer(report->hint_detail, sizeof(report->hint_detail));
+    va_list args;
+
+    va_start(args, format);
+    strbuf_vformat(&detail, format, args);
+    va_end(args);
+}
+
+static void expand_hint(const struct health_report *report, struct health_issue *issue)
+{
+    struct strbuf hint = strbuf_from_buffer(issue->hint, sizeof(issue->hint));
+
+    for (const char *rest = health_code_hint(issue->code); *rest != '\0';) {
+        if (string_has_prefix(rest, "{name}")) {
+            strbuf_add(&hint, report->object_name);
+            rest += strlen("{name}");
+        } else if (string_has_prefix(rest, "{detail}")) {
+            strbuf_add(&hint, report->hint_detail);
+            rest += strlen("{detail}");
+        } else {
+            strbuf_add_bytes(&hint, rest++, 1);
+        }
+    }
+}
+
+void health_report_add_issue(const struct health_report *report, enum health_level level,
+                             enum health_code code, const char *format, ...)
+{
+    struct health_issue issue = {.level = level, .code = code, .object_kind = report->object_kind};
     va_list args;
 
     if (level != report->level)
         return;
+    issue.code_name = report->peer_code_name ? report->peer_code_name : health_code_name(code);
     issue.is_peer_problem = report->is_peer_problem;
     issue.is_cluster_wide = report->is_cluster_wide;
     issue.id = fnv32_add(fnv32_add(FNV32_INIT, format, strlen(format)), report->object_name,
                          strlen(report->object_name));
     snprintf(issue.object_name, sizeof(issue.object_name), "%s", report->object_name);
-    snprintf(issue.hint, sizeof(issue.hint), "%s", hint);
+    expand_hint(report, &issue);
     va_start(args, format);
     vsnprintf(issue.message, sizeof(issue.message), format, args);
     va_end(args);

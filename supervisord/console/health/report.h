@@ -10,6 +10,7 @@
 #define SUPERVISORD_CONSOLE_HEALTH_REPORT_H
 
 #include "supervisord/console/format/display.h"
+#include "supervisord/console/health/code.h"
 #include "supervisord/world/world.h"
 
 /* Severity of a health issue. The values are also the return values of health_write_issues(). */
@@ -27,10 +28,13 @@ enum health_level {
 
 struct health_issue {
     enum health_level level;
+    enum health_code code;
+    /* The code that is shown. For a peer's issue it is the peer's, which may be unknown here. */
+    const char *code_name;
     const char *object_kind;         /* Kind of object, such as "router" or "registry". */
     char object_name[64];            /* Name of the object; "" for this node. */
     char message[HEALTH_TEXT_BYTES]; /* Describes the problem. */
-    char hint[HEALTH_TEXT_BYTES];    /* Where to look next; may be "". */
+    char hint[HEALTH_TEXT_BYTES];    /* What to do next. */
     /* Hash of the object and the message's format; equal on all nodes that find the same issue. */
     uint32_t id;
     bool is_peer_problem; /* See health_report_set_peer_object(). */
@@ -51,6 +55,8 @@ struct health_report {
     bool is_peer_problem;
     /* All nodes derive the next issues from the same results, so peers' copies are not listed. */
     bool is_cluster_wide;
+    const char *peer_code_name; /* If set, subsequent issues are shown with this code. */
+    char hint_detail[HEALTH_TEXT_BYTES];
 };
 
 /*
@@ -67,10 +73,17 @@ void health_report_set_current_object(struct health_report *report, const char *
 void health_report_set_peer_object(struct health_report *report, const char *kind,
                                    const char *object);
 
-/* Adds an issue. `hint` suggests where the operator should look next. */
+/* Sets the text that replaces {detail} in the hints of subsequent issues of the current object. */
+__attribute__((format(printf, 2, 3))) void
+health_report_set_hint_detail(struct health_report *report, const char *format, ...);
+
+/*
+ * Adds an issue, with the hint of `code`. Nodes recognize a common issue by `format`, so a reworded
+ * one is listed twice while the nodes run different releases.
+ */
 __attribute__((format(printf, 4, 5))) void
 health_report_add_issue(const struct health_report *report, enum health_level level,
-                        const char *hint, const char *format, ...);
+                        enum health_code code, const char *format, ...);
 
 /*
  * Formats the time since `start_ns` as "for 3 m 12 s", or returns "since reghad started" if

@@ -31,24 +31,23 @@ static void format_mismatched_addresses(const struct net_status *status, char *t
 static void check_kernel_addresses(struct health_report *report, const struct world_router *router)
 {
     const struct net_status *status = &router->address_status;
-    char addresses[256], hint[64];
+    char addresses[256];
 
     if (!router->has_address_status || status->is_converged ||
         monotime_since((struct monotime){status->converged_at_ns}, report->now) <
             HEALTH_STATE_MISMATCH_GRACE_NS)
         return;
     format_mismatched_addresses(status, addresses, sizeof(addresses));
-    snprintf(hint, sizeof(hint), "ip address show dev %s; journalctl -u regha-net",
-             status->interface);
+    health_report_set_hint_detail(report, "%s", status->interface);
     if (status->should_own_addresses)
-        health_report_add_issue(report, HEALTH_DOWN, hint,
+        health_report_add_issue(report, HEALTH_DOWN, HEALTH_CODE_VIP_NOT_ADDED,
                                 "virtual router \"%s\" cannot add VIP %s to %s: %s", status->name,
                                 addresses, status->interface,
                                 status->error ? strerror(status->error)
                                               : "the kernel has not confirmed the address yet");
     else
         health_report_add_issue(
-            report, HEALTH_DEGRADED, hint,
+            report, HEALTH_DEGRADED, HEALTH_CODE_VIP_NOT_REMOVED,
             "virtual router \"%s\" is not Active here, but VIP %s is still on %s: %s", status->name,
             addresses, status->interface,
             status->error ? strerror(status->error)
@@ -75,15 +74,13 @@ static void check_split_brain(struct health_report *report, const struct world_r
     const struct monotime peer_active_since = world_node_active_since(node, params);
     const struct monotime own_active_since = {router->status.state_changed_ns};
     const struct monotime both_active_since = monotime_max(peer_active_since, own_active_since);
-    char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8], hint[256];
+    char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8];
 
     if (router->status.state != VRRP_ACTIVE || peer_active_since.ns == 0 ||
         monotime_since(both_active_since, report->now) < get_split_brain_grace_ns(report->world))
         return;
-    snprintf(
-        hint, sizeof(hint),
-        "%sIP protocol 112 %s on %s, which firewalls and switches must allow; run reghad -t to "
-        "list all required ports",
+    health_report_set_hint_detail(
+        report, "%sIP protocol 112 %s on %s",
         params->virtual_mac
             ? "the virtual_mac setting, because hypervisors can drop unknown MAC addresses; "
             : "",
@@ -92,7 +89,7 @@ static void check_split_brain(struct health_report *report, const struct world_r
                                                     : "to 224.0.0.18",
         params->interface);
     health_report_add_issue(
-        report, HEALTH_DOWN, hint,
+        report, HEALTH_DOWN, HEALTH_CODE_SPLIT_BRAIN,
         "split brain: virtual router \"%s\" has been Active here and on node %s %s, because "
         "VRRP advertisements do not pass between them",
         params->name, node->settings.name,
@@ -120,9 +117,7 @@ static void check_address_conflicts(struct health_report *report, const struct w
                 ADDRESS_CONFLICT_REPORT_DURATION_NS)
             continue;
         health_report_add_issue(
-            report, conflict_persists ? HEALTH_DOWN : HEALTH_NOTICE,
-            "reghactl show vips, then run reghad -t --dump on every node and compare the keys "
-            "vrid and addresses",
+            report, conflict_persists ? HEALTH_DOWN : HEALTH_NOTICE, HEALTH_CODE_VIP_CONFLICT,
             "address conflict: another host also %s this node's VIP %s%s (last seen %s ago)",
             conflict_persists ? "has" : "had", address_format_host(own_address, address),
             conflict_persists ? ", so clients may reach either host" : "",
@@ -139,7 +134,7 @@ static void check_duplicate_node_address(struct health_report *report,
 
     if (world_is_address_conflict_persistent(router, &router->status.source, report->now))
         health_report_add_issue(
-            report, HEALTH_DOWN, "reghactl show events, which lists the other host's MAC address",
+            report, HEALTH_DOWN, HEALTH_CODE_NODE_ADDRESS_CONFLICT,
             "this node's address %s is used by two machines; one may be a clone of the other",
             address_format_host(&router->status.source, address));
 }
@@ -152,8 +147,7 @@ static void check_recent_vrrp_stall(struct health_report *report, const struct v
 
     if (status->last_stall_at_ns != 0 && time_since_stall_ns < VRRP_STALL_REPORT_DURATION_NS)
         health_report_add_issue(
-            report, HEALTH_NOTICE,
-            "journalctl -u regha-vrrp, then read VIRTUAL MACHINES in regha-install(7)",
+            report, HEALTH_NOTICE, HEALTH_CODE_ROUTER_STALLED,
             "virtual router \"%s\" stalled %s ago; this machine may have been paused or "
             "overloaded",
             status->name, display_format_duration(time_since_stall_ns, duration_text));
@@ -175,7 +169,7 @@ static void check_for_missing_self_fencing(struct health_report *report,
             HEALTH_STATE_MISMATCH_GRACE_NS)
         return;
     health_report_add_issue(
-        report, HEALTH_DEGRADED, "reghactl show guard; journalctl -u regha-net -u regha-vrrp",
+        report, HEALTH_DEGRADED, HEALTH_CODE_SELF_FENCING_MISSING,
         "virtual router \"%s\" has no self-fencing on %s: if regha hangs on this node, two "
         "nodes will have the VIP",
         status->name, status->interface);
@@ -191,27 +185,19 @@ static const struct {
      * reason uses VRRP_ACCEPTED as the second, because that counter is always 0.
      */
     enum vrrp_drop_reason drop_reason, second_drop_reason;
-    /* `message` follows "discarded N VRRP advertisements for VRID N: ". */
-    const char *hint, *message;
+    enum health_code code;
+    const char *message; /* Follows "discarded N VRRP advertisements for VRID N: ". */
 } misconfiguration_drop_reasons[] = {
-    {VRRP_DROP_UNKNOWN_SOURCE, VRRP_ACCEPTED,
-     "reghactl show errors, then check whether another keepalived or router uses this VRID",
+    {VRRP_DROP_UNKNOWN_SOURCE, VRRP_ACCEPTED, HEALTH_CODE_ADVERT_SENDER_UNKNOWN,
      "the sender is not a node of this cluster"},
-    {VRRP_DROP_OWN_SOURCE, VRRP_ACCEPTED,
-     "the output of ip neighbour, then check for a loop between switches",
+    {VRRP_DROP_OWN_SOURCE, VRRP_ACCEPTED, HEALTH_CODE_ADVERT_OWN_ADDRESS,
      "the source is this node's own address, so another machine uses it or the network "
      "has a loop"},
-    {VRRP_DROP_BAD_CHECKSUM, VRRP_DROP_VERSION_MISMATCH,
-     "reghactl show errors, then compare the keys version and checksum in regha.conf with the "
-     "sender's settings",
+    {VRRP_DROP_BAD_CHECKSUM, VRRP_DROP_VERSION_MISMATCH, HEALTH_CODE_ADVERT_VERSION_MISMATCH,
      "wrong checksum or different VRRP version"},
-    {VRRP_DROP_AUTHENTICATION, VRRP_ACCEPTED,
-     "reghactl show errors, then compare legacy_password in regha.conf with the authentication "
-     "block in keepalived.conf",
+    {VRRP_DROP_AUTHENTICATION, VRRP_ACCEPTED, HEALTH_CODE_ADVERT_PASSWORD_MISMATCH,
      "the password differs from this node's, or only one side has a password"},
-    {VRRP_DROP_INTERVAL_MISMATCH, VRRP_DROP_ADDRESS_MISMATCH,
-     "reghactl show errors, then compare the keys advert_interval and addresses in regha.conf "
-     "with the sender's settings",
+    {VRRP_DROP_INTERVAL_MISMATCH, VRRP_DROP_ADDRESS_MISMATCH, HEALTH_CODE_ADVERT_SETTINGS_MISMATCH,
      "the interval or the addresses differ from this node's, which VRRP version 2 forbids"},
 };
 
@@ -230,7 +216,7 @@ static void check_mismatched_adverts(struct health_report *report,
     if (router->status.state == VRRP_ACTIVE && router->last_advert_mismatch_at.ns != 0 &&
         monotime_since(router->last_advert_mismatch_at, report->now) < report_duration_ns)
         health_report_add_issue(
-            report, HEALTH_DEGRADED, "reghactl show errors, then read regha-migrate(7)",
+            report, HEALTH_DEGRADED, HEALTH_CODE_SPLIT_BRAIN_SUSPECTED,
             "possible split brain: virtual router \"%s\" is Active here and on a VRRP router "
             "with mismatched settings, whose advertisements are rejected",
             router->status.name);
@@ -245,7 +231,7 @@ static void check_discarded_adverts(struct health_report *report, const struct w
             discard_counts[misconfiguration_drop_reasons[i].drop_reason] +
             discard_counts[misconfiguration_drop_reasons[i].second_drop_reason];
         if (count > 0)
-            health_report_add_issue(report, HEALTH_NOTICE, misconfiguration_drop_reasons[i].hint,
+            health_report_add_issue(report, HEALTH_NOTICE, misconfiguration_drop_reasons[i].code,
                                     "discarded %llu VRRP advertisement%s for VRID %u: %s", count,
                                     count == 1 ? "" : "s", router->status.vrid,
                                     misconfiguration_drop_reasons[i].message);
@@ -254,26 +240,34 @@ static void check_discarded_adverts(struct health_report *report, const struct w
 
 /* Hints for the operator, indexed by the reason why this node may not become Active. */
 static const char *const ineligibility_hints[FAILOVER_REASON_COUNT] = {
-    [FAILOVER_REASON_HEALTHY] = "reghactl show history",
-    [FAILOVER_REASON_WITNESS] = "the key witness in regha.conf(5)",
-    [FAILOVER_REASON_VRID_IN_USE] = "systemctl status keepalived, then read regha-migrate(7)",
-    [FAILOVER_REASON_STARTING] = "reghactl show probes",
-    [FAILOVER_REASON_REQUIRED_PROBE_DOWN] = "reghactl show probes",
-    [FAILOVER_REASON_LOCAL_STORAGE_DOWN] = "reghactl show probes",
-    [FAILOVER_REASON_STORAGE_UNREACHABLE] = "reghactl show probes",
-    [FAILOVER_REASON_REGISTRY_FAILED] = "reghactl show registries",
-    [FAILOVER_REASON_FAILED_ON_ALL_NODES] = "reghactl show registries on every node",
-    [FAILOVER_REASON_LAUNCHER_UNAVAILABLE] = "journalctl -u regha-launcher",
-    [FAILOVER_REASON_CONFIG_UNREADABLE] = "journalctl -u regha-launcher",
-    [FAILOVER_REASON_REGISTRY_STOPPED] = "reghactl show registries",
-    [FAILOVER_REASON_ISOLATED] = "reghactl show nodes, then check the network between the nodes",
+    [FAILOVER_REASON_HEALTHY] = "reghactl show history; wait for the next election",
+    [FAILOVER_REASON_WITNESS] = "the key witness in regha.conf(5); start a node that is no witness",
+    [FAILOVER_REASON_VRID_IN_USE] =
+        "systemctl status keepalived, then stop it or change its VRID; see regha-migrate(7)",
+    [FAILOVER_REASON_STARTING] = "reghactl show probes; wait for their first results",
+    [FAILOVER_REASON_REQUIRED_PROBE_DOWN] = "reghactl show probes, then repair the probed service",
+    [FAILOVER_REASON_LOCAL_STORAGE_DOWN] =
+        "reghactl show probes, then start or repair this node's storage server",
+    [FAILOVER_REASON_STORAGE_UNREACHABLE] =
+        "reghactl show probes, then repair this node's connection to the storage",
+    [FAILOVER_REASON_REGISTRY_FAILED] =
+        "reghactl show registries, then fix the error and run reghactl clear failures",
+    [FAILOVER_REASON_FAILED_ON_ALL_NODES] =
+        "reghactl show registries on every node, then fix the error and run reghactl clear failures",
+    [FAILOVER_REASON_LAUNCHER_UNAVAILABLE] =
+        "journalctl -u regha-launcher, then run systemctl restart regha-launcher",
+    [FAILOVER_REASON_CONFIG_UNREADABLE] =
+        "reghactl show registries, then restore the named file or correct its permissions",
+    [FAILOVER_REASON_REGISTRY_STOPPED] =
+        "reghactl show registries, then run reghactl registry NAME start",
+    [FAILOVER_REASON_ISOLATED] = "reghactl show nodes, then repair the network between the nodes",
     [FAILOVER_REASON_WRONG_NETWORK] =
-        "the output of ip address, then check the key interface in regha.conf",
+        "ip address, then add an address in the VIP's network or correct interface in regha.conf",
     [FAILOVER_REASON_DRAINED] = "reghactl ready",
     [FAILOVER_REASON_MAINTENANCE] = "reghactl ready",
-    [FAILOVER_REASON_HANDING_OVER] = "reghactl show history",
-    [FAILOVER_REASON_PEER_HANDOVER] = "reghactl show history",
-    [FAILOVER_REASON_DEPENDENCY_FAILED] = "reghactl show probes",
+    [FAILOVER_REASON_HANDING_OVER] = "reghactl show history; wait for the handover to end",
+    [FAILOVER_REASON_PEER_HANDOVER] = "reghactl show history; wait for the handover to end",
+    [FAILOVER_REASON_DEPENDENCY_FAILED] = "reghactl show probes, then repair the storage",
 };
 
 /*
@@ -304,19 +298,21 @@ static void check_eligibility_to_be_active(struct health_report *report,
 
     if (router->eligibility_cause == FAILOVER_REASON_WITNESS && status->state != VRRP_ACTIVE)
         return; /* A witness is ineligible by design. */
+    health_report_set_hint_detail(report, "%s", ineligibility_hints[router->eligibility_cause]);
     if (router->eligibility_cause == FAILOVER_REASON_DEPENDENCY_FAILED &&
         status->state == VRRP_ACTIVE)
-        health_report_add_issue(report, HEALTH_DOWN, ineligibility_hints[router->eligibility_cause],
+        health_report_add_issue(report, HEALTH_DOWN, HEALTH_CODE_ROUTER_DEPENDENCY_FAILED,
                                 "virtual router \"%s\" stays Active here despite a failure: %s",
                                 name, router->ineligible_reason);
-    else if (!router->is_eligible)
+    else if (!router->is_eligible && status->state == VRRP_ACTIVE)
         health_report_add_issue(
-            report, status->state == VRRP_ACTIVE ? HEALTH_DOWN : HEALTH_DEGRADED,
-            ineligibility_hints[router->eligibility_cause],
-            status->state == VRRP_ACTIVE
-                ? "virtual router \"%s\" should fail over, but no other node takes over: %s"
-                : "virtual router \"%s\" cannot become Active here: %s",
-            name, router->ineligible_reason);
+            report, HEALTH_DOWN, HEALTH_CODE_ROUTER_NO_SUCCESSOR,
+            "virtual router \"%s\" should fail over, but no other node takes over: %s", name,
+            router->ineligible_reason);
+    else if (!router->is_eligible)
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_ROUTER_INELIGIBLE,
+                                "virtual router \"%s\" cannot become Active here: %s", name,
+                                router->ineligible_reason);
 }
 
 /* A VIP is reported after this many pings in a row got no reply. */
@@ -333,7 +329,7 @@ static void check_vip_ping(struct health_report *report, const struct world_rout
     health_report_set_peer_object(report, "router", params->name);
     health_report_add_issue(
         report, router->vip_ping.has_replied ? HEALTH_DEGRADED : HEALTH_NOTICE,
-        "address filters in switches or the cloud; the Active node's firewall",
+        HEALTH_CODE_VIP_PING_UNANSWERED,
         "VIP %s of virtual router \"%s\" does not answer pings, although the Active node's "
         "own address does",
         address_format_host(vrrp_params_client_facing_address(params), address), params->name);
@@ -343,15 +339,15 @@ void health_router_report_issues(struct health_report *report, const struct worl
 {
     const struct vrrp_status *status = &router->status;
     const char *name = router->settings.params.name;
-    char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8], hint[64], reason_buffer[128];
+    char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8], reason_buffer[128];
 
     health_report_set_current_object(report, "router", name);
-    snprintf(hint, sizeof(hint), "ip link show %s; journalctl -u regha-vrrp", status->interface);
+    health_report_set_hint_detail(report, "%s", status->interface);
     if (!router->has_vrrp_status) {
         if (report->world->processes[WORLD_PROCESS_VRRP].is_connected &&
             monotime_since(report->world->started_at, report->now) > HEALTH_STATE_MISMATCH_GRACE_NS)
             health_report_add_issue(
-                report, HEALTH_DEGRADED, "journalctl -u regha-vrrp",
+                report, HEALTH_DEGRADED, HEALTH_CODE_ROUTER_STATE_UNKNOWN,
                 "regha-vrrp has not reported the state of virtual router \"%s\"", name);
         return;
     }
@@ -359,7 +355,8 @@ void health_router_report_issues(struct health_report *report, const struct worl
     const bool peer_is_active = is_active_on_peer(report, router);
     if (status->state == VRRP_INITIALIZE)
         health_report_add_issue(
-            report, peer_is_active ? HEALTH_DEGRADED : HEALTH_DOWN, hint,
+            report, peer_is_active ? HEALTH_DEGRADED : HEALTH_DOWN,
+            HEALTH_CODE_ROUTER_OUT_OF_ELECTION,
             "virtual router \"%s\" has been out of the VRRP election on %s %s%s%s%s", name,
             status->interface,
             health_report_format_time_since(status->state_changed_ns, report->now, duration_text),
@@ -367,7 +364,7 @@ void health_router_report_issues(struct health_report *report, const struct worl
             link_issue ? link_issue : "");
     else if (status->is_missing_adverts)
         health_report_add_issue(
-            report, HEALTH_DEGRADED, hint,
+            report, HEALTH_DEGRADED, HEALTH_CODE_ROUTER_ADVERTS_MISSING,
             "virtual router \"%s\" receives no VRRP advertisements on %s, but others in its "
             "group do",
             name, status->interface);
@@ -375,14 +372,14 @@ void health_router_report_issues(struct health_report *report, const struct worl
              monotime_since((struct monotime){status->state_changed_ns}, report->now) >
                  HEALTH_STATE_MISMATCH_GRACE_NS)
         health_report_add_issue(
-            report, HEALTH_DOWN, "reghactl show routers on every node",
+            report, HEALTH_DOWN, HEALTH_CODE_ROUTER_NO_ACTIVE_NODE,
             "virtual router \"%s\" has no Active node: this node is Backup and receives no VRRP "
             "advertisements",
             name);
     check_eligibility_to_be_active(report, router);
     if (status->is_reghad_lost)
         health_report_add_issue(
-            report, HEALTH_DEGRADED, "journalctl -u reghad",
+            report, HEALTH_DEGRADED, HEALTH_CODE_ROUTER_ORPHANED,
             "regha-vrrp was disconnected from reghad for too long and lowered the priority of "
             "virtual router \"%s\" to %u",
             name, status->priority);
@@ -410,7 +407,7 @@ void health_router_report_issues(struct health_report *report, const struct worl
  * Reports why no connections to a load-balanced port are forwarded to a peer. Unreachable peers are
  * skipped, because they are reported separately.
  */
-static void check_lb_forwarding_to_peer(const struct health_report *report,
+static void check_lb_forwarding_to_peer(struct health_report *report,
                                         const struct world_router *router,
                                         const struct world_lb_node *node, const char *port)
 {
@@ -419,60 +416,59 @@ static void check_lb_forwarding_to_peer(const struct health_report *report,
     if (peer->is_local || peer->settings.is_witness || !peer->is_reachable ||
         monotime_since(peer->reachability_changed_at, report->now) < LB_PEER_STARTUP_GRACE_NS)
         return;
+    health_report_set_hint_detail(report, "%s", peer->settings.name);
     if (node->state == LB_NODE_FORWARDING_PATH_DOWN && router->status.state != VRRP_ACTIVE &&
         world_node_has_source_address(peer, &router->status.active_address))
         health_report_add_issue(
-            report, HEALTH_DEGRADED,
-            "that node's link and inbound firewall rules; set policy.gateway so that an "
-            "isolated node releases the VIP",
+            report, HEALTH_DEGRADED, HEALTH_CODE_LB_ACTIVE_NOT_RECEIVING,
             "node %s is Active but answers no test packets for %s: it may be able to send but "
             "not receive",
             peer->settings.name, port);
     if (node->state == LB_NODE_FORWARDING_PATH_DOWN)
         health_report_add_issue(
-            report, HEALTH_DEGRADED,
-            "anti-spoofing filters in switches or the cloud and the outbound firewall rules on "
-            "both nodes; see VIRTUAL MACHINES in regha-install(7)",
+            report, HEALTH_DEGRADED, HEALTH_CODE_LB_FORWARDING_BLOCKED,
             "node %s gets no load-balanced connections for %s: test packets with a foreign "
             "source address are dropped on the way to it or back",
             peer->settings.name, port);
     if (node->port_status.quality.suspension_cause != LB_SUSPENSION_NONE)
         health_report_add_issue(
-            report, HEALTH_NOTICE, "reghactl show health on that node",
+            report, HEALTH_NOTICE, HEALTH_CODE_LB_PEER_SUSPENDED,
             "node %s has suspended load balancing for %s: %s", peer->settings.name, port,
             lb_outlier_suspension_text(node->port_status.quality.suspension_cause));
     else if (node->state == LB_NODE_NOT_PARTICIPATING &&
              monotime_since(node->state_entered_at, report->now) >= LB_PEER_STARTUP_GRACE_NS)
         health_report_add_issue(
-            report, HEALTH_NOTICE, "that node's regha version, configuration and health",
+            report, HEALTH_NOTICE, HEALTH_CODE_LB_PEER_NOT_SET_UP,
             "node %s gets no load-balanced connections for %s: load balancing of that port is "
             "not set up there",
             peer->settings.name, port);
 }
 
-static void check_lb_outlier(const struct health_report *report,
-                             const struct world_lb_port *lb_port, size_t node_index,
-                             const char *port)
+static void check_lb_outlier(struct health_report *report, const struct world_lb_port *lb_port,
+                             size_t node_index, const char *port)
 {
     static const char *const hints[LB_OUTLIER_CAUSE_COUNT] = {
         [LB_OUTLIER_NO_SYN_ACK] =
-            "that node's firewall and its route to the clients; see FIREWALL in regha-install(7)",
-        [LB_OUTLIER_HANDSHAKES] = "that node's route to the clients, its firewall and its link",
+            "open the port in that node's firewall and repair its route to the clients; see "
+            "FIREWALL in regha-install(7)",
+        [LB_OUTLIER_HANDSHAKES] =
+            "repair that node's route to the clients, its firewall or its link",
     };
     const struct lb_outlier_verdict verdict = lb_port->outliers.nodes[node_index].verdict;
     const char *hint = verdict.cause < LB_OUTLIER_CAUSE_COUNT ? hints[verdict.cause] : NULL;
 
+    health_report_set_hint_detail(
+        report, "%s",
+        hint ? hint
+             : "repair that node's link or switch port; ip -s link, ethtool "
+               "and tc qdisc there help to find the fault");
     if (verdict.cause != LB_OUTLIER_NONE)
-        health_report_add_issue(
-            report, HEALTH_DEGRADED,
-            hint ? hint
-                 : "that node's link: run ip -s link, ethtool and tc qdisc there, and check the "
-                   "switch port",
-            "node %s gets %s for %s: %s (ejected as an outlier)",
-            lb_port->nodes[node_index].node->settings.name,
-            verdict.is_on_trial ? "only a trial share of the connections"
-                                : "no load-balanced connections",
-            port, lb_outlier_cause_text(verdict.cause));
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_LB_NODE_EJECTED,
+                                "node %s gets %s for %s: %s (ejected as an outlier)",
+                                lb_port->nodes[node_index].node->settings.name,
+                                verdict.is_on_trial ? "only a trial share of the connections"
+                                                    : "no load-balanced connections",
+                                port, lb_outlier_cause_text(verdict.cause));
 }
 
 void health_router_report_lb_port_issues(struct health_report *report,
@@ -491,15 +487,12 @@ void health_router_report_lb_port_issues(struct health_report *report,
     health_report_set_current_object(report, "share", lb_port->settings.router);
     if (failure_reason)
         health_report_add_issue(
-            report, HEALTH_NOTICE,
-            "journalctl -u regha-net; \"Load balancing\" in regha-troubleshoot(7)",
+            report, HEALTH_NOTICE, HEALTH_CODE_LB_SETUP_FAILED,
             "cannot set up load balancing for %s: %s; this node serves it only while Active", port,
             failure_reason);
     if (lb_port->suspension.cause != LB_SUSPENSION_NONE) {
         health_report_add_issue(
-            report, HEALTH_DEGRADED,
-            "this node's firewall and routes; see \"Load balancing\" in regha-troubleshoot(7), "
-            "and run reghactl reload to retry at once",
+            report, HEALTH_DEGRADED, HEALTH_CODE_LB_SUSPENDED,
             "load balancing is suspended for %s: %s; this node serves the port only while "
             "Active, without the other nodes",
             port, lb_outlier_suspension_text(lb_port->suspension.cause));

@@ -175,7 +175,9 @@ static void write_issue(void *owner, const struct health_issue *issue)
     fprintf(list->out, "%s<li><b class=\"%s\">%s:</b> ", list->count++ == 0 ? "<ul>\n" : "",
             html_get_css_class_for_state(level), level);
     html_write_escaped(issue->message, list->out);
-    fprintf(list->out, "<span class=\"dim\">%s", issue->hint[0] != '\0' ? "Look at: " : "");
+    fputs(" [", list->out);
+    html_write_escaped(issue->code_name, list->out);
+    fputs("]<span class=\"dim\">Look at: ", list->out);
     html_write_escaped(issue->hint, list->out);
     fputs("</span></li>\n", list->out);
 }

@@ -240,7 +240,7 @@ static void health_round_trips_and_long_text_is_cut(void **unused)
                                             true,
                                             300,
                                             1,
-                                            {{7, "text"}}}};
+                                            {{7, "text", "a-1"}}}};
     struct peer_status decoded;
     uint8_t bytes[FRAME_BYTES];
     const size_t length = peer_status_encode(&status, bytes, sizeof(bytes));
@@ -248,10 +248,33 @@ static void health_round_trips_and_long_text_is_cut(void **unused)
     (void)unused;
     assert_true(peer_status_decode(bytes, length, &decoded));
     assert_memory_equal(&decoded.health, &status.health, sizeof(status.health));
-    memset(bytes + length, 'x', 512);
-    bytes[length - strlen("text") - 4 - 1] = 2; /* The high byte of the last item's length. */
+    memset(bytes + length - sizeof("a-1"), 'x', 512 + sizeof("a-1"));
+    bytes[length - sizeof("a-1") - strlen("text") - 4 - 1] = 2; /* The item length's high byte. */
     assert_true(peer_status_decode(bytes, length + 512, &decoded));
     assert_int_equal(strlen(decoded.health.issues[0].text), PEER_STATUS_ISSUE_TEXT_BYTES - 1);
+    assert_string_equal(decoded.health.issues[0].code, "");
+}
+
+static void missing_or_malformed_health_code_is_empty(void **unused)
+{
+    static const char *const codes[] = {"a b", "a|b", "a\"", "a\033[2J", "a\xff", "A"};
+    struct peer_status status = {.health = {.issue_count = 1, .issues = {{7, "text", ""}}}};
+    struct peer_status decoded;
+    uint8_t bytes[FRAME_BYTES];
+    /* An older release ends the item before the NUL. */
+    size_t length = peer_status_encode(&status, bytes, sizeof(bytes)) - 1;
+
+    (void)unused;
+    bytes[length - strlen("text") - 4 - 2]--;
+    assert_true(peer_status_decode(bytes, length, &decoded));
+    assert_memory_equal(&decoded.health, &status.health, sizeof(status.health));
+    for (size_t i = 0; i < sizeof(codes) / sizeof(*codes); i++) {
+        snprintf(status.health.issues[0].code, PEER_STATUS_ISSUE_CODE_BYTES, "%s", codes[i]);
+        length = peer_status_encode(&status, bytes, sizeof(bytes));
+        assert_true(peer_status_decode(bytes, length, &decoded));
+        assert_string_equal(decoded.health.issues[0].text, "text");
+        assert_string_equal(decoded.health.issues[0].code, "");
+    }
 }
 
 int main(void)
@@ -265,6 +288,7 @@ int main(void)
         cmocka_unit_test(truncated_status_keeps_complete_items),
         cmocka_unit_test(finds_probe_and_registry_by_name),
         cmocka_unit_test(health_round_trips_and_long_text_is_cut),
+        cmocka_unit_test(missing_or_malformed_health_code_is_empty),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -319,14 +319,14 @@ static void test_nagios_status_reflects_health(void **state)
     (void)state;
     expect("nagios", 1,
            "REGHA WARNING - mixed: probe \"minio-write\" (type minio, scope shared) has "
-           "been down for 1 m 0 s: 503 in 2 ms|active=1;;;0;2\n");
+           "been down for 1 m 0 s: 503 in 2 ms [probe-down]|active=1;;;0;2\n");
     world_fixture_init_healthy(fixture);
     *world = fixture->world;
     expect("nagios", 0, "REGHA OK - mixed|active=1;;;0;2\n");
     world->processes[WORLD_PROCESS_VRRP].is_connected = false;
     expect("nagios", 2,
            "REGHA CRITICAL - mixed: regha-vrrp has been unavailable for 15 m 0 s: this "
-           "node cannot take or keep a VIP|active=1;;;0;2\n");
+           "node cannot take or keep a VIP [process-unavailable]|active=1;;;0;2\n");
 }
 
 /* Checks the last event in the journal. */
@@ -864,7 +864,7 @@ static void test_peer_text_is_not_nagios_performance_data(void **state)
     (void)state;
     make_cluster_redundant();
     world_fixture_add_peer_issue(fixture, 0, 7, "a|b=1");
-    expect("nagios", 1, "REGHA WARNING - mixed: n1 reports: a/b=1|active=1;;;0;2\n");
+    expect("nagios", 1, "REGHA WARNING - mixed: n1 reports: a/b=1 [peer-problem]|active=1;;;0;2\n");
 }
 
 static void test_only_root_sees_secrets_in_the_configuration(void **state)

@@ -180,7 +180,8 @@ static void test_reports_failed_bundle_trial(void **state)
     expect_issue(0, NULL);
     bundle->differs_from_local_files = true;
     expect_issue(1, "registry \"registry\" failed with its new configuration (generation 8) and "
-                    "was rolled back: /etc/config.yml: 503 in 2 ms; look at: reghactl bundle diff");
+                    "was rolled back: /etc/config.yml: 503 in 2 ms "
+                    "[registry-config-rolled-back]; look at: reghactl bundle diff");
     bundle->config_trial.state = BUNDLE_CONFIG_TRIAL_NEW_AND_OLD_FAILED;
     expect_issue(1, "registry \"registry\" fails with both its new configuration (generation 9) "
                     "and the previous one: /etc/config.yml: 503 in 2 ms");
@@ -202,7 +203,8 @@ static void test_reports_registry_that_could_not_start(void **state)
     snprintf(registry->status.detail, sizeof(registry->status.detail),
              "port 5000 is taken by docker-registry (pid 7, docker-registry.service)");
     expect_issue(1, "registry \"registry\" is stopped here and would be unable to start: port "
-                    "5000 is taken by docker-registry (pid 7, docker-registry.service); look at: "
+                    "5000 is taken by docker-registry (pid 7, docker-registry.service) "
+                    "[registry-cannot-start]; look at: "
                     "reghactl show registries; journalctl -t regha-registry-registry");
     registry->status.exit_cause = REGISTRY_EXIT_START_REFUSED;
     snprintf(registry->status.detail, sizeof(registry->status.detail),
@@ -243,8 +245,8 @@ static void test_cache_exit_hints_at_upstream(void **state)
             rows[i].wanted ? 2 : 1,
             rows[i].expects_hint
                 ? "exited with status 2; a pull-through cache can start only if its upstream "
-                  "(proxy.remoteurl) is reachable; look at"
-                : "exited with status 2; look at");
+                  "(proxy.remoteurl) is reachable ["
+                : "exited with status 2 [");
     }
 }
 
@@ -266,7 +268,7 @@ static void test_reports_ineligible_router(void **state)
             expect_issue(1, "virtual router \"storage\" cannot become Active here");
     }
     router->eligibility_cause = FAILOVER_REASON_REGISTRY_FAILED;
-    expect_issue(1, "look at: reghactl show registries\n");
+    expect_issue(1, "look at: reghactl show registries, then");
 }
 
 /* The registry runs, but every pull returns 500. */
@@ -405,11 +407,10 @@ static void test_reports_vip_that_peers_cannot_reach(void **state)
         {{PROBE_HEALTH_UP, PROBE_HEALTH_DOWN},
          1,
          "does not respond at the VIP when probed from n3, but responds to other "
-         "nodes; look at: reghactl show probes registry-vip on these nodes"},
+         "nodes [registry-vip-unreachable]; look at: reghactl show probes registry-vip on these nodes"},
         {{PROBE_HEALTH_DOWN, PROBE_HEALTH_DOWN},
          2,
-         "registry \"registry\" does not respond at the VIP when probed from n1, n3; "
-         "look at"},
+         "registry \"registry\" does not respond at the VIP when probed from n1, n3 ["},
     };
 
     (void)state;
@@ -568,8 +569,8 @@ static void test_reports_blocked_heartbeats(void **state)
     status->active_address.family = 0;
     status->state = VRRP_ACTIVE;
     fixture.peers[0].last_seen_at.ns = 0;
-    expect_issue(1, "node n1 (10.0.0.11) has been unreachable since reghad started; look at: "
-                    "reghad on that node; the network; UDP port 9652 in the firewalls");
+    expect_issue(1, "node n1 (10.0.0.11) has been unreachable since reghad started "
+                    "[peer-unreachable]; look at: systemctl status reghad on n1;");
 }
 
 static void test_reports_missing_key_and_unlisted_node(void **state)
@@ -633,8 +634,8 @@ static void test_reports_split_brain(void **state)
     other->active_routers[0] =
         (struct world_node_active_router){51, AF_INET, {fixture.now.ns - 60 * NS_PER_S}};
     expect_issue(2, "virtual router \"registry\" has been Active here and on node n1 for 1 m 0 s, "
-                    "because VRRP advertisements do not pass between them; look at: IP protocol "
-                    "112 to 224.0.0.18 on eth0");
+                    "because VRRP advertisements do not pass between them [split-brain]; "
+                    "look at: IP protocol 112 to 224.0.0.18 on eth0");
     other->is_reachable = false; /* The last status of an unreachable node is ignored. */
     expect_issue(1, "node n1 (10.0.0.11) sends VRRP advertisements, but no heartbeats arrive");
     other->is_reachable = true;
@@ -708,13 +709,14 @@ static void test_peer_problem_degrades_but_is_not_passed_on(void **state)
     init_healthy_cluster();
     world_fixture_add_peer_issue(&fixture, 2, 7, "disk\n\033[2Jfull %s");
     fixture.peers[2].status.health.level = PEER_STATUS_HEALTH_DOWN;
-    expect_issue(1,
-                 "degraded: n3 reports: disk??[2Jfull %s; look at: reghactl show health on n3\n");
+    expect_issue(
+        1,
+        "degraded: n3 reports: disk??[2Jfull %s [peer-problem]; look at: reghactl show health on n3,");
     assert_int_equal(health_evaluate_own(&fixture.world, fixture.now), HEALTH_NOTICE);
     assert_int_equal(summarize().level, PEER_STATUS_HEALTH_WELL);
     assert_int_equal(summarize().total_issue_count, 0);
     fixture.peers[2].status.health.total_issue_count = 3;
-    expect_issue(1, "n3 reports: 2 more problems;");
+    expect_issue(1, "n3 reports: 2 more problems [peer-more-problems];");
 }
 
 static void test_problem_of_several_nodes_is_listed_once(void **state)
@@ -724,8 +726,9 @@ static void test_problem_of_several_nodes_is_listed_once(void **state)
     world_fixture_add_peer_issue(&fixture, 0, 7, "disk full");
     world_fixture_add_peer_issue(&fixture, 3, 7, "disk full");
     expect_issue(1, NULL);
-    assert_string_equal(
-        last_report, "degraded: n1, n4 report: disk full; look at: reghactl show health on n1\n");
+    assert_string_equal(last_report,
+                        "degraded: n1, n4 report: disk full [peer-problem]; look at: reghactl "
+                        "show health on n1, then follow the hint there\n");
     init_healthy_cluster();
     fixture.peers[2].is_reachable = false;
     const struct peer_status_health summary = summarize();
@@ -808,9 +811,9 @@ static void test_explains_why_breaker_stays_closed(void **state)
     peer->verdict.is_suspect = true;
     peer->verdict.reason = BREAKER_REASON_NO_PEER_ANSWERS;
     expect_issue(1, "has not responded for 5.0 s, but its circuit breaker stays closed: no other "
-                    "storage server responds either;");
+                    "storage server responds either [");
     peer->verdict.reason = BREAKER_REASON_NONE;
-    expect_issue(1, "its circuit breaker stays closed: none;");
+    expect_issue(1, "its circuit breaker stays closed: none [");
 }
 
 static void test_reports_vip_that_does_not_answer_pings(void **state)

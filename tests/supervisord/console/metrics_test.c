@@ -261,6 +261,8 @@ static const struct {
      "regha_cluster_health{state=\"down\"} 1"},
     {"regha_health", change_lost_vrrp, "regha_health{state=\"down\"} 0",
      "regha_health{state=\"down\"} 1"},
+    {"regha_health_issues", change_lost_vrrp, "regha_health_issues{code=\"process-unavailable\"} 0",
+     "regha_health_issues{code=\"process-unavailable\"} 1"},
     {"regha_vrrp_state", change_state, "regha_vrrp_state" VROUTER_LABELS ",state=\"active\"} 1",
      "regha_vrrp_state" VROUTER_LABELS ",state=\"backup\"} 1"},
     {"regha_vrrp_priority", change_priority, "regha_vrrp_priority" VROUTER_LABELS "} 140",

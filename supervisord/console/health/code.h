@@ -1,0 +1,230 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * health/code - the table of health codes, each with its hint.
+ *
+ * A code names one kind of health issue, whatever its level, object or wording. Programs and alert
+ * rules select issues by it, so a released code is never renamed or given another meaning.
+ */
+#ifndef SUPERVISORD_CONSOLE_HEALTH_CODE_H
+#define SUPERVISORD_CONSOLE_HEALTH_CODE_H
+
+/*
+ * Each row has the suffix of a HEALTH_CODE_ constant, the code as SUBJECT-CONDITION, and the hint.
+ *
+ * A hint is shown after "look at:" and must give a command or an action that leads to the repair.
+ * In a hint, {name} stands for the name of the issue's object, and {detail} for the text of
+ * health_report_set_hint_detail().
+ */
+#define HEALTH_CODE_TABLE(CODE)                                                                    \
+    /* This node */                                                                                \
+    CODE(REGHAD_STOPPING, "reghad-stopping",                                                       \
+         "journalctl -u reghad; if the stop is not intended, run systemctl start reghad")          \
+    CODE(PROCESS_UNAVAILABLE, "process-unavailable",                                               \
+         "journalctl -u {name}, then run systemctl restart {name}")                                \
+    CODE(PROCESS_RESTARTED, "process-restarted",                                                   \
+         "journalctl -u {name}; report a crash with the output of reghactl dump support")          \
+    CODE(NODE_ADDRESS_MISSING, "node-address-missing",                                             \
+         "ip address, then restore the node's address or correct \"nodes\" in regha.conf")         \
+    CODE(CONFIG_RELOAD_FAILED, "config-reload-failed",                                             \
+         "reghactl configcheck, then correct regha.conf and run systemctl reload reghad")          \
+    CODE(CONFIG_EMPTY, "config-empty",                                                             \
+         "regha.conf(5), then complete regha.conf or run reghactl setup")                          \
+    CODE(CONFIG_OUTDATED, "config-outdated",                                                       \
+         "journalctl -u regha-sync, then run systemctl start regha-sync")                          \
+    CODE(CLUSTER_KEY_MISSING, "cluster-key-missing",                                               \
+         "{detail}; copy that file from another node, then run systemctl restart reghad")          \
+    CODE(FIREWALL_HAS_REGHA_TABLES, "firewall-has-regha-tables",                                   \
+         "sed -i '/^table [a-z0-9]* regha/,/^}/d' {detail}")                                       \
+    /* Operator overrides */                                                                       \
+    CODE(NODE_DRAINED, "node-drained", "reghactl ready")                                           \
+    CODE(NODE_PAUSED, "node-paused", "reghactl resume")                                            \
+    CODE(PROBE_DISABLED, "probe-disabled", "reghactl enable probe {detail}")                       \
+    CODE(REGISTRY_OVERRIDDEN, "registry-overridden", "reghactl registry {name} {detail}")          \
+    CODE(OVERRIDES_LOST, "overrides-lost",                                                         \
+         "reghactl show history, then repeat the lost commands or run reghactl ready")             \
+    CODE(OVERRIDES_UNSAVED, "overrides-unsaved",                                                   \
+         "df {detail}, then free space there or make it writable")                                 \
+    /* Other nodes */                                                                              \
+    CODE(PEER_PROBLEM, "peer-problem",                                                             \
+         "reghactl show health on {name}, then follow the hint there")                             \
+    CODE(PEER_MORE_PROBLEMS, "peer-more-problems",                                                 \
+         "reghactl show health on {name}, then follow the hints there")                            \
+    CODE(PEER_UNREACHABLE, "peer-unreachable",                                                     \
+         "systemctl status reghad on {name}; start that node, or repair the network and allow "    \
+         "UDP port {detail} in the firewalls")                                                     \
+    CODE(PEER_HEARTBEATS_BLOCKED, "peer-heartbeats-blocked",                                       \
+         "reghactl show health on {name}; allow UDP port {detail} in the firewalls of both nodes") \
+    CODE(PEERS_NEVER_SEEN, "peers-never-seen",                                                     \
+         "reghactl show nodes, then start the other nodes or open the heartbeat port")             \
+    CODE(PEER_SHUT_DOWN, "peer-shut-down", "systemctl start reghad on {name}")                     \
+    CODE(PEER_STATUS_MISSING, "peer-status-missing",                                               \
+         "journalctl -u reghad on {name}, then run systemctl restart reghad there")                \
+    CODE(PEER_KEY_DIFFERS, "peer-key-differs",                                                     \
+         "reghactl key check {detail} on both nodes, then replace the wrong key")                  \
+    CODE(PEER_UNLISTED, "peer-unlisted",                                                           \
+         "\"nodes\" in regha.conf; stop regha on that host, or add it with reghactl node add")     \
+    CODE(PEER_CONFIG_DIFFERS, "peer-config-differs",                                               \
+         "reghad -t --dump on both nodes, then run reghactl apply on the node with the right "     \
+         "file, or copy that file and reload")                                                     \
+    CODE(PEER_CLOCK_SKEWED, "peer-clock-skewed",                                                   \
+         "timedatectl on both nodes, then synchronize their clocks with NTP")                      \
+    /* VIP and VRRP */                                                                             \
+    CODE(ROUTER_STATE_UNKNOWN, "router-state-unknown",                                             \
+         "journalctl -u regha-vrrp, then fix the logged error and run reghactl reload")            \
+    CODE(ROUTER_ORPHANED, "router-orphaned",                                                       \
+         "journalctl -u reghad, then fix the error that stopped reghad")                           \
+    CODE(ROUTER_OUT_OF_ELECTION, "router-out-of-election",                                         \
+         "ip address show dev {detail}, then bring the interface up with the node's address")      \
+    CODE(ROUTER_NO_ACTIVE_NODE, "router-no-active-node",                                           \
+         "reghactl show routers on every node, then repair a node or run reghactl ready")          \
+    CODE(ROUTER_INELIGIBLE, "router-ineligible", "{detail}")                                       \
+    CODE(ROUTER_NO_SUCCESSOR, "router-no-successor", "{detail}")                                   \
+    CODE(ROUTER_DEPENDENCY_FAILED, "router-dependency-failed", "{detail}")                         \
+    CODE(ROUTER_ADVERTS_MISSING, "router-adverts-missing",                                         \
+         "ip link show {detail}, then repair that network, or give all nodes the same group")      \
+    CODE(ROUTER_STALLED, "router-stalled",                                                         \
+         "journalctl -u regha-vrrp, then reduce the load or raise advert_interval; see VIRTUAL "   \
+         "MACHINES in regha-install(7)")                                                           \
+    CODE(SPLIT_BRAIN, "split-brain",                                                               \
+         "{detail}; allow that traffic in firewalls and switches, and run reghad -t to list all "  \
+         "required ports")                                                                         \
+    CODE(SPLIT_BRAIN_SUSPECTED, "split-brain-suspected",                                           \
+         "reghactl show errors, then give both routers the same settings; see regha-migrate(7)")   \
+    CODE(ADVERT_SENDER_UNKNOWN, "advert-sender-unknown",                                           \
+         "tcpdump -n vrrp, then change the sender's VRID or list it in virtual_routers.foreign")   \
+    CODE(ADVERT_OWN_ADDRESS, "advert-own-address",                                                 \
+         "ip neighbour, then give the other machine its own address or remove the switch loop")    \
+    CODE(ADVERT_VERSION_MISMATCH, "advert-version-mismatch",                                       \
+         "reghactl show errors, then set version and checksum in regha.conf to match the sender")  \
+    CODE(ADVERT_PASSWORD_MISMATCH, "advert-password-mismatch",                                     \
+         "reghactl show errors, then set legacy_password in regha.conf to match the sender")       \
+    CODE(ADVERT_SETTINGS_MISMATCH, "advert-settings-mismatch",                                     \
+         "reghactl show errors, then set advert_interval and addresses to match the sender")       \
+    CODE(NODE_ADDRESS_CONFLICT, "node-address-conflict",                                           \
+         "reghactl show events for its MAC address, then stop or readdress the other machine")     \
+    CODE(VIP_CONFLICT, "vip-conflict",                                                             \
+         "reghactl show vips for the other host's MAC address, then remove the VIP there, or "     \
+         "give all nodes the same vrid and addresses")                                             \
+    CODE(VIP_NOT_ADDED, "vip-not-added",                                                           \
+         "ip address show dev {detail}; journalctl -u regha-net, then fix the kernel's error")     \
+    CODE(VIP_NOT_REMOVED, "vip-not-removed",                                                       \
+         "ip address show dev {detail}, then remove the VIP with ip address del")                  \
+    CODE(VIP_PING_UNANSWERED, "vip-ping-unanswered",                                               \
+         "the address filters of switches or the cloud and the Active node's firewall; allow "     \
+         "traffic for the VIP there")                                                              \
+    CODE(SELF_FENCING_MISSING, "self-fencing-missing",                                             \
+         "reghactl show guard; journalctl -u regha-net -u regha-vrrp, then fix the logged error,"  \
+         " or boot Linux 5.16 or later with nftables")                                             \
+    /* Load balancing */                                                                           \
+    CODE(LB_SETUP_FAILED, "lb-setup-failed",                                                       \
+         "journalctl -u regha-net, then fix the named cause and run reghactl reload")              \
+    CODE(LB_SUSPENDED, "lb-suspended",                                                             \
+         "this node's firewall and routes; repair them, then run reghactl reload to retry at "     \
+         "once")                                                                                   \
+    CODE(LB_PEER_SUSPENDED, "lb-peer-suspended",                                                   \
+         "reghactl show health on {detail}, then repair that node's firewall or routes")           \
+    CODE(LB_PEER_NOT_SET_UP, "lb-peer-not-set-up",                                                 \
+         "reghactl show health on {detail}, then upgrade it or give it the same regha.conf")       \
+    CODE(LB_FORWARDING_BLOCKED, "lb-forwarding-blocked",                                           \
+         "anti-spoofing filters in switches or the cloud and the outbound firewall rules on both"  \
+         " nodes; allow any source address from the nodes, or set share = false")                  \
+    CODE(LB_ACTIVE_NOT_RECEIVING, "lb-active-not-receiving",                                       \
+         "that node's link and inbound firewall rules; repair them, and set policy.gateway so "    \
+         "that an isolated node releases the VIP")                                                 \
+    CODE(LB_NODE_EJECTED, "lb-node-ejected", "reghactl show shares, then {detail}")                \
+    /* Registry */                                                                                 \
+    CODE(REGISTRY_STARTING, "registry-starting", "reghactl wait 1m ready {name}")                  \
+    CODE(REGISTRY_NOT_READY, "registry-not-ready",                                                 \
+         "reghactl show probes, then wait for the next probe or fix the error that it reports")    \
+    CODE(REGISTRY_NOT_RUNNING, "registry-not-running",                                             \
+         "reghactl show registries; journalctl -t regha-registry-{name}, then fix the error and "  \
+         "run reghactl clear failures")                                                            \
+    CODE(REGISTRY_FAILED, "registry-failed",                                                       \
+         "reghactl show registries; journalctl -t regha-registry-{name}, then fix the error and "  \
+         "run reghactl clear failures")                                                            \
+    CODE(REGISTRY_CANNOT_START, "registry-cannot-start",                                           \
+         "reghactl show registries; journalctl -t regha-registry-{name}, then remove the named "   \
+         "cause and run reghactl clear failures")                                                  \
+    CODE(REGISTRY_UNHEALTHY, "registry-unhealthy",                                                 \
+         "journalctl -t regha-registry-{name}, then run reghactl registry {name} restart")         \
+    CODE(REGISTRY_READ_ONLY, "registry-read-only",                                                 \
+         "reghactl show history, then repair the storage or run reghactl registry {name} "         \
+         "readwrite")                                                                              \
+    CODE(REGISTRY_VIP_UNREACHABLE, "registry-vip-unreachable",                                     \
+         "reghactl show probes {detail}, then repair the registry, or allow traffic for the VIP "  \
+         "in firewalls and switches")                                                              \
+    CODE(REGISTRY_VIP_PULLS_FAILING, "registry-vip-pulls-failing",                                 \
+         "reghactl show probes {detail}, then fix the named cause")                                \
+    CODE(REGISTRY_NO_LOGIN, "registry-no-login", "reghactl user add, which turns the login on")    \
+    CODE(CERTIFICATE_EXPIRING, "certificate-expiring",                                             \
+         "reghactl certificate renew, or replace the certificate that {detail} names")             \
+    CODE(CERTIFICATE_EXPIRED, "certificate-expired",                                               \
+         "reghactl certificate renew, or replace the certificate that {detail} names")             \
+    CODE(UPSTREAM_UNREACHABLE, "upstream-unreachable",                                             \
+         "proxy.remoteurl in config.yml, then restore the connection to that registry")            \
+    /* Registry configuration */                                                                   \
+    CODE(REGISTRY_FILES_UNREADABLE, "registry-files-unreadable",                                   \
+         "reghactl show registries, then restore the named file or correct its permissions")       \
+    CODE(REGISTRY_CONFIG_INVALID, "registry-config-invalid",                                       \
+         "{detail}; correct that file before the registry next starts")                            \
+    CODE(REGISTRY_CONFIG_DIFFERS, "registry-config-differs",                                       \
+         "{detail}, then run reghactl apply on the node with the right files")                     \
+    CODE(REGISTRY_CONFIG_ROLLED_BACK, "registry-config-rolled-back",                               \
+         "reghactl bundle diff; to try again, run reghactl bundle retry, or reghactl bundle "      \
+         "publish to apply it without rollback")                                                   \
+    CODE(REGISTRY_ROLLBACK_FAILED, "registry-rollback-failed",                                     \
+         "journalctl -t regha-registry-{name}, then fix the logged error or repair the storage")   \
+    CODE(REGISTRY_CONFIG_UNSAVED, "registry-config-unsaved",                                       \
+         "reghactl show bundle, then free space in {detail} or make it writable")                  \
+    /* Probes and storage */                                                                       \
+    CODE(PROBE_DOWN, "probe-down",                                                                 \
+         "reghactl show probes {name}, then repair the probed service, or run reghactl disable "   \
+         "probe {name} if the probe is wrong")                                                     \
+    CODE(PROBE_INCONCLUSIVE, "probe-inconclusive",                                                 \
+         "reghactl show probes {name}, then correct the probe or repair the probed service")       \
+    CODE(PROBE_LOGIN_MISSING, "probe-login-missing",                                               \
+         "reghactl show probes {name}, then set the probe's credentials in regha.conf")            \
+    CODE(PROBE_PULL_FAILED, "probe-pull-failed",                                                   \
+         "reghactl show probes {name}, then fix the named cause")                                  \
+    CODE(REGISTRY_READS_FAILING, "registry-reads-failing",                                         \
+         "journalctl -t regha-registry-{name}, then repair the storage or correct its keys")       \
+    CODE(REGISTRY_STORAGE_DIFFERS, "registry-storage-differs",                                     \
+         "the storage mount or bucket of this node; correct it, then run reghactl registry "       \
+         "{name} restart")                                                                         \
+    CODE(STORAGE_UNREADABLE, "storage-unreadable",                                                 \
+         "reghactl show probes {name}, then restore the storage's quorum or fix the named error")  \
+    CODE(STORAGE_UNWRITABLE, "storage-unwritable",                                                 \
+         "reghactl show probes {name}, then start the missing storage servers, free space or "     \
+         "correct the S3 keys")                                                                    \
+    CODE(STORAGE_NODES_OFFLINE, "storage-nodes-offline",                                           \
+         "reghactl show probes {name}, then start the offline storage servers")                    \
+    CODE(STORAGE_SERVER_STOPPED, "storage-server-stopped",                                         \
+         "the storage server's log on that host, then start the server")                           \
+    CODE(STORAGE_SERVER_MISSING, "storage-server-missing",                                         \
+         "the storage service on that host; start it, or list the real servers in breaker.peers")  \
+    CODE(STORAGE_SERVER_UNRESPONSIVE, "storage-server-unresponsive",                               \
+         "reghactl show breakers, then restart that storage server or repair the network")         \
+    CODE(BREAKER_OPEN, "breaker-open",                                                             \
+         "reghactl show breakers, then start that host or restart its storage server")             \
+    CODE(BREAKER_INEFFECTIVE, "breaker-ineffective",                                               \
+         "reghactl show breakers and ss -tn, then correct breaker.peers or store.peer_ports")      \
+    CODE(BREAKER_UNSUPPORTED, "breaker-unsupported",                                               \
+         "journalctl -u regha-net, then boot a kernel with nftables")                              \
+    /* Garbage collection */                                                                       \
+    CODE(GC_PAUSE, "gc-pause", "reghactl show gc; wait for the pause to end")                      \
+    CODE(GC_INTERRUPTED, "gc-interrupted",                                                         \
+         "reghactl show cluster, then restore Garage's quorum and wait; see \"Replicated "         \
+         "Garage\" in regha-gc(8)")                                                                \
+    CODE(GC_UNCONFIRMED, "gc-unconfirmed",                                                         \
+         "reghactl gc {name} --dry-run, then run reghactl gc {name} --confirm")                    \
+    CODE(GC_FAILED, "gc-failed", "reghactl show gc, then fix the cause and run reghactl gc {name}")
+
+#define HEALTH_CODE_CONSTANT(suffix, name, hint) HEALTH_CODE_##suffix,
+
+/* The values are neither stored nor sent, so rows can be inserted anywhere. */
+enum health_code { HEALTH_CODE_TABLE(HEALTH_CODE_CONSTANT) HEALTH_CODE_COUNT };
+
+const char *health_code_name(enum health_code code);
+const char *health_code_hint(enum health_code code);
+
+#endif
