@@ -13,6 +13,9 @@ static void visit_all_health_issues(struct field_iterator *iterator)
 }
 
 FIELD_DEFINE_ENUM_NAME_FN(get_health_level_name, health_level_name, health_level)
+FIELD_DEFINE_NUMBER_GETTER(is_from_peer, health_issue,
+                           object->code == HEALTH_CODE_PEER_PROBLEM ||
+                               object->code == HEALTH_CODE_PEER_MORE_PROBLEMS)
 
 static const struct field health_issue_fields[] = {
     {"level", "LEVEL", FIELD_FROM_ENUM_MEMBER(health_issue, level, get_health_level_name),
@@ -27,6 +30,8 @@ static const struct field health_issue_fields[] = {
      .help = "Command or action to try next."},
     {"code", "CODE", FIELD_FROM_MEMBER(STRING, health_issue, code_name),
      .help = "Stable name of the kind of problem; see regha-troubleshoot(7)."},
+    {"from_peer", NULL, FIELD_FROM_GETTER(FLAG, is_from_peer),
+     .help = "Whether the problem was found by the node in object and not by this node."},
     {.help = NULL},
 };
 

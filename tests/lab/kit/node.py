@@ -138,6 +138,10 @@ class Node(Machine):
         lines = self.ctl("show", "health", check=False).stdout.splitlines()
         return [line for line in lines if not re.match(r"\w+: [^:]* reports?: ", line)]
 
+    def health_codes(self, own=False):
+        """The set of codes in `show health`; with `own`, without those that other nodes report."""
+        return {issue["code"] for issue in self.ctl_json("show", "health") if not (own and issue["from_peer"])}
+
     def http(self, method, port, path, seconds=2, host="127.0.0.1"):
         """One request from the node itself; None when nothing answers in time."""
         begun = kernel.now_ns()
