@@ -26,8 +26,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
         assert(status.probes[i].last_success_age_ns >= PEER_STATUS_AGE_NEVER);
     assert(status.health.issue_count <= PEER_STATUS_ISSUES_MAX &&
            status.health.level < PEER_STATUS_HEALTH_COUNT);
-    for (size_t i = 0; i < status.health.issue_count; i++)
+    for (size_t i = 0; i < status.health.issue_count; i++) {
+        const char *code = status.health.issues[i].code;
+
         assert(memchr(status.health.issues[i].text, '\0', PEER_STATUS_ISSUE_TEXT_BYTES));
+        assert(memchr(code, '\0', PEER_STATUS_ISSUE_CODE_BYTES));
+        assert(code[strspn(code, "abcdefghijklmnopqrstuvwxyz0123456789-")] == '\0');
+    }
     const size_t length = peer_status_encode(&status, encoded, sizeof(encoded));
     assert(peer_status_decode(encoded, length, &decoded_again));
     assert(memcmp(&status, &decoded_again, sizeof(status)) == 0);

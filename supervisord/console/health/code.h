@@ -60,7 +60,8 @@
     CODE(PEER_STATUS_MISSING, "peer-status-missing",                                               \
          "journalctl -u reghad on {name}, then run systemctl restart reghad there")                \
     CODE(PEER_KEY_DIFFERS, "peer-key-differs",                                                     \
-         "reghactl key check {detail} on both nodes, then replace the wrong key")                  \
+         "reghactl key check {detail} on both nodes, then replace the wrong key and restart "      \
+         "reghad")                                                                                 \
     CODE(PEER_UNLISTED, "peer-unlisted",                                                           \
          "\"nodes\" in regha.conf; stop regha on that host, or add it with reghactl node add")     \
     CODE(PEER_CONFIG_DIFFERS, "peer-config-differs",                                               \
