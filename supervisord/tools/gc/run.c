@@ -11,12 +11,12 @@
 #include "supervisord/tools/gc/problem.h"
 #include "supervisord/tools/gc/recovery.h"
 #include "supervisord/tools/gc/redis.h"
-#include "supervisord/tools/gc/repair.h"
 #include "supervisord/tools/gc/retention.h"
 #include "supervisord/tools/gc/sweep.h"
 #include "supervisord/tools/gc/untagged.h"
 #include "supervisord/tools/gc/usage.h"
-#include "supervisord/tools/gc/verify.h"
+#include "supervisord/tools/gc/verify/repair.h"
+#include "supervisord/tools/gc/verify/verify.h"
 
 /* Give up after this many consecutive registry pauses that delete nothing. */
 #define PAUSES_WITHOUT_DELETION_MAX 3

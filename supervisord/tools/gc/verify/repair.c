@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/tools/gc/repair.h"
+#include "supervisord/tools/gc/verify/repair.h"
 
 #include <errno.h>
 
-#include "supervisord/tools/gc/checksum.h"
 #include "supervisord/tools/gc/mark.h"
 #include "supervisord/tools/gc/problem.h"
 #include "supervisord/tools/gc/redis.h"
 #include "supervisord/tools/gc/store/intent.h"
 #include "supervisord/tools/gc/sweep.h"
+#include "supervisord/tools/gc/verify/checksum.h"
 
 #define BATCH_MAX                   8
 #define PAUSES_WITHOUT_PROGRESS_MAX 3

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/tools/gc/checksum.h"
+#include "supervisord/tools/gc/verify/checksum.h"
 
 #include <string.h>
 

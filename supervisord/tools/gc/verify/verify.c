@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/tools/gc/verify.h"
+#include "supervisord/tools/gc/verify/verify.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "base/macro.h"
-#include "supervisord/tools/gc/checksum.h"
 #include "supervisord/tools/gc/mark.h"
 #include "supervisord/tools/gc/problem.h"
+#include "supervisord/tools/gc/verify/checksum.h"
 
 /* Time for the registry to finish a request that changes several files, before the second look. */
 #define RECHECK_DELAY_NS NS_PER_S
