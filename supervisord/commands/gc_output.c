@@ -149,12 +149,17 @@ static void write_json_list(const struct gc_result_list *list, const char *const
     fputc(']', out);
 }
 
+static void write_uploads_json(const struct gc_report *report, FILE *out)
+{
+    write_json_number("abandoned_uploads", report->abandoned_upload_count, out);
+    write_json_number("abandoned_upload_bytes", report->abandoned_upload_bytes, out);
+}
+
 static void write_usage_json(const struct gc_result *result, FILE *out)
 {
     write_json_number("stored_bytes", result->report.stored.bytes, out);
     write_json_number("garbage_bytes", result->report.garbage.bytes, out);
-    write_json_number("abandoned_uploads", result->report.abandoned_upload_count, out);
-    write_json_number("abandoned_upload_bytes", result->report.abandoned_upload_bytes, out);
+    write_uploads_json(&result->report, out);
     write_json_number("repository_count", result->repository_count, out);
     fputs(",\"repositories\":[", out);
     for (size_t i = 0; i < result->stored_repository_count; i++) {
@@ -192,6 +197,8 @@ static void write_json(const struct gc_coordinator_run *run, FILE *out)
     if (run->job.task == GC_TASK_VERIFY) {
         write_json_number("tags", result->report.tag_count, out);
         write_json_number("damaged_tags", result->report.damaged_tag_count, out);
+    } else {
+        write_uploads_json(&result->report, out);
     }
 }
 

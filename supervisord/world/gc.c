@@ -39,14 +39,17 @@ static void write_blob_totals(FILE *out, const char *prefix, const struct gc_blo
 static void write_removals(FILE *out, const struct gc_report *report, bool dry_run)
 {
     const char *prefix = dry_run ? "; would remove " : "; removed ";
+    char size[WORLD_GC_SIZE_BYTES];
 
     if (report->removed_tag_count > 0)
         write_count_with_noun(out, prefix, report->removed_tag_count, "tag");
     if (report->removed_repository_count > 0)
         fprintf(out, "%s%" PRIu64 " %s", prefix, report->removed_repository_count,
                 report->removed_repository_count == 1 ? "repository" : "repositories");
-    if (report->abandoned_upload_count > 0)
+    if (report->abandoned_upload_count > 0) {
         write_count_with_noun(out, prefix, report->abandoned_upload_count, "abandoned upload");
+        fprintf(out, " (%s)", world_gc_format_size(report->abandoned_upload_bytes, size));
+    }
 }
 
 static void write_gc_result(FILE *out, const struct gc_report *report, bool dry_run)

@@ -43,6 +43,7 @@ static int check_entry(void *owner, struct gc_store_listing_entry *entry)
 {
     (void)owner;
     assert(entry->written_ns >= 0 && strlen(entry->version_id) < sizeof(entry->version_id));
+    assert(!entry->upload_id || strlen(entry->upload_id) - 1 < GC_PAGE_UPLOAD_ID_BYTES - 1);
     check_key(entry->key);
     return 0;
 }
@@ -92,6 +93,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
         check_digest(digest);
     (void)gc_page_parse(&(struct gc_listing_page){raw, length, false}, check_entry, NULL, &next);
     (void)gc_page_parse(&(struct gc_listing_page){raw, length, true}, check_entry, NULL, &next);
+    for (int has_parts = 0; has_parts <= 1; has_parts++)
+        if (gc_page_parse_multipart(&(struct gc_multipart_page){raw, length, has_parts},
+                                    check_entry, NULL, &next) == 0)
+            assert(strlen(next.token) < sizeof(next.token) &&
+                   strlen(next.upload_id) < sizeof(next.upload_id));
     const int r = gc_manifest_parse(raw, length, check_reference, &has_references);
     assert(r == 0 || !has_references);
     assert(r < 0 || gc_manifest_list_descriptors(raw, length, check_descriptor, NULL) == 0);

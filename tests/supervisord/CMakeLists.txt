@@ -80,9 +80,10 @@ endforeach()
 add_test(NAME supervisord/gc/program COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/gc/program_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(supervisord/gc/program PROPERTIES TIMEOUT 600 LABELS "slow;sanitized" COST 20)
-# tests/lab/long runs verify_test.py with every store and registry version.
+# tests/lab/long runs verify_test.py and uploads_test.py with every store and registry version.
 set(verify_cases Minio3 Garage2 FaultyStore)
-foreach(name retention verify lock replicas)
+set(uploads_cases Minio3 Garage2 FaultyStore)
+foreach(name retention uploads verify lock replicas)
   add_test(NAME supervisord/gc/${name} COMMAND Python3::Interpreter
     ${CMAKE_CURRENT_SOURCE_DIR}/gc/${name}_test.py ${CMAKE_BINARY_DIR}/bin ${${name}_cases})
   set_tests_properties(supervisord/gc/${name} PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "slow;sanitized" COST 20)

@@ -9,6 +9,7 @@
 #include "supervisord/tools/gc/mark.h"
 #include "supervisord/tools/gc/redis.h"
 #include "supervisord/tools/gc/store/intent.h"
+#include "supervisord/tools/gc/uploads.h"
 
 #define LINKS_PER_BATCH_MAX 64
 /*
@@ -16,55 +17,6 @@
  * damage an image, because the registry rejects a manifest whose layer has no link.
  */
 #define RELISTED_LAYER_LINKS_MAX 1000
-
-static bool is_abandoned(const struct gc_run *gc_run, int64_t written_ns)
-{
-    return gc_run->start_ns - written_ns >=
-           MAX(gc_run->config->upload_max_age_ns, gc_run->job->settings.min_blob_age_ns);
-}
-
-static int delete_upload_file(void *owner, const struct gc_store_request *request,
-                              const struct gc_store_listing_entry *entry)
-{
-    const struct gc_run *gc_run = owner;
-
-    (void)request;
-    /* gc_key_parse() finds no repository in a key with an element such as "..". */
-    if (entry->is_directory || !is_abandoned(gc_run, entry->written_ns) ||
-        gc_key_parse(entry->key).repo_prefix_length == 0)
-        return 0;
-    gc_run->report->may_have_deleted_objects = true;
-    return gc_store_enqueue(gc_run->store, GC_STORE_DELETE, NULL, "%s", entry->key);
-}
-
-static int remove_upload(struct gc_run *gc_run, const struct gc_upload *upload)
-{
-    struct gc_store *store = gc_run->store;
-    int r = gc_store_enqueue(store, GC_STORE_LIST_RECURSIVE, NULL, "%s", upload->prefix);
-
-    if (r == 0)
-        r = gc_store_run_requests(
-            store, &(struct gc_store_handlers){.owner = gc_run, .on_entry = delete_upload_file});
-    if (r == 0 && store->driver->prune)
-        store->driver->prune(upload->prefix, false);
-    return r;
-}
-
-int gc_cleanup_uploads(struct gc_run *gc_run)
-{
-    for (const struct gc_upload *upload = gc_run->mark.graph.uploads; upload;
-         upload = upload->next) {
-        if (!is_abandoned(gc_run, upload->written_ns))
-            continue;
-        const int r = gc_run->job->dry_run ? 0 : remove_upload(gc_run, upload);
-        if (r < 0)
-            return r;
-        upload->repository->upload_count--;
-        gc_run->report->abandoned_upload_count++;
-        gc_run->report->abandoned_upload_bytes += upload->size_bytes;
-    }
-    return 0;
-}
 
 int gc_cleanup_begin_deletion(struct gc_run *gc_run)
 {
@@ -183,7 +135,7 @@ static int record_new_upload_file(void *owner, const struct gc_store_request *re
 {
     struct gc_repository *repository = request->context;
 
-    if (!entry->is_directory && !is_abandoned(owner, entry->written_ns))
+    if (!entry->is_directory && !gc_uploads_is_abandoned(owner, entry->written_ns))
         repository->upload_count = 1;
     return 0;
 }

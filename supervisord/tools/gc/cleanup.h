@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * cleanup - removes abandoned uploads, empty repositories, and a repository that the operator names.
+ * cleanup - removes empty repositories, and a repository that the operator names.
  *
  * A repository is empty if it has no tag, manifest or upload, and no link was written within gc.grace.
  * Its remaining links belong to blobs that other repositories use. Functions return 0, or a negative
@@ -10,9 +10,6 @@
 #define SUPERVISORD_GC_CLEANUP_H
 
 #include "supervisord/tools/gc/pause.h"
-
-/* Counts the abandoned uploads, and removes them unless this is a dry run. Needs no pause. */
-int gc_cleanup_uploads(struct gc_run *gc_run);
 
 /* Expires all tags and releases all manifests of the job's `repository_to_delete`. */
 int gc_cleanup_begin_deletion(struct gc_run *gc_run);

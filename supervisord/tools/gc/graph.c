@@ -101,6 +101,15 @@ struct gc_repository *gc_graph_add_repository(struct gc_mark_state *mark, const 
                : NULL;
 }
 
+struct gc_upload *gc_graph_find_upload(const struct gc_mark_state *mark, const char *key,
+                                       size_t length)
+{
+    char prefix[GC_KEY_BYTES];
+
+    snprintf(prefix, sizeof(prefix), "%.*s", (int)length, key);
+    return find_by_key(&mark->upload_tree, prefix);
+}
+
 struct gc_upload *gc_graph_add_upload(struct gc_mark_state *mark, struct gc_repository *repository,
                                       const char *key, size_t length)
 {

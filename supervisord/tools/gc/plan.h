@@ -76,7 +76,8 @@ struct gc_upload {
     struct gc_upload *next;
     struct gc_repository *repository;
     uint64_t size_bytes;
-    int64_t written_ns; /* Latest write time of its files. */
+    int64_t written_ns; /* Latest write time of its files and parts. */
+    bool has_multipart_upload;
 };
 
 struct gc_tag_history_entry {

@@ -14,6 +14,7 @@
 #include "supervisord/tools/gc/retention.h"
 #include "supervisord/tools/gc/sweep.h"
 #include "supervisord/tools/gc/untagged.h"
+#include "supervisord/tools/gc/uploads.h"
 #include "supervisord/tools/gc/usage.h"
 #include "supervisord/tools/gc/verify/repair.h"
 #include "supervisord/tools/gc/verify/verify.h"
@@ -280,7 +281,7 @@ static int collect_garbage(struct gc_run *gc_run)
     if (r == 0 && !job->dry_run)
         r = gc_untagged_save_timestamps(&gc_run->mark);
     if (r == 0)
-        r = gc_cleanup_uploads(gc_run);
+        r = gc_uploads_remove_abandoned(gc_run);
     if (r == 0)
         r = preview_collection(gc_run, retention);
     if (r < 0 || job->dry_run)
@@ -304,7 +305,7 @@ static int measure_usage(struct gc_run *gc_run)
         return err_set(gc_run->err, EPROTO, "part of the storage cannot be listed");
     find_garbage(gc_run);
     if (r == 0)
-        r = gc_cleanup_uploads(gc_run);
+        r = gc_uploads_remove_abandoned(gc_run);
     return r < 0 ? r : gc_usage_report(gc_run);
 }
 

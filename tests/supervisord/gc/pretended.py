@@ -114,7 +114,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         query = dict(urllib.parse.parse_qsl(url.query, keep_blank_values=True))
         body = self.rfile.read(int(self.headers.get("Content-Length", 0))).decode()
         verb = "LIST" if "prefix" in query else self.command
-        key = query.get("prefix", url.query or urllib.parse.unquote(url.path)).removeprefix("/bucket/").removeprefix(bucket.prefix)
+        if "uploads" in query or "uploadId" in query:
+            verb = "UPLOADS" if "uploads" in query else {"GET": "PARTS", "DELETE": "ABORT"}[verb]
+        key = query.get("prefix", ("uploadId" not in query and url.query) or urllib.parse.unquote(url.path)).removeprefix("/bucket/").removeprefix(bucket.prefix)
         with bucket.lock:
             bucket.asked.append((verb, key))
             status, text = bucket.fault(verb, key) or bucket.answer(verb, key, query, self.headers, body)
@@ -133,6 +135,10 @@ def etag(content):
     return f'"{hashlib.md5(content.encode()).hexdigest()}"'
 
 
+def timestamp(seconds):
+    return time.strftime("%FT%T.000Z", time.gmtime(seconds))
+
+
 def error(status, code):
     return status, f"<Error><Code>{code}</Code><Message>{SECRET}</Message></Error>"
 
@@ -147,6 +153,7 @@ class Bucket(Store, http.server.ThreadingHTTPServer):
     def __init__(self):
         super().__init__(("127.0.0.1", 0), Handler)
         self.objects, self.asked, self.lock = {}, [], threading.RLock()
+        self.uploads = {}  # {(full key, upload ID): [start time, write time of each part of 1000 bytes]}
         self.fault, self.garble = lambda verb, key: None, lambda page: page
         self.yaml = (f"version: 0.1\nstorage:\n  s3:\n    region: us-east-1\n    regionendpoint: http://127.0.0.1:{self.server_port}\n    bucket: bucket\n"
                      f"    rootdirectory: /some/root/\n    accesskey: user\n    secretkey: {SECRET}\n")
@@ -180,10 +187,34 @@ class Bucket(Store, http.server.ThreadingHTTPServer):
         return (f"<ListBucketResult><KeyCount>{len(shown)}</KeyCount><IsTruncated>{str(more).lower()}</IsTruncated>{token}"
                 f"{''.join(map(self.entry, shown))}</ListBucketResult>")
 
+    def list_uploads(self, query):
+        """Like Ceph, it sets the markers on the last page too. It ignores the prefix."""
+        rest = sorted(each for each in self.uploads if each > (query.get("key-marker", ""), query.get("upload-id-marker", "")))
+        shown = rest[:self.page]
+        markers = "<NextKeyMarker>{}</NextKeyMarker><NextUploadIdMarker>{}</NextUploadIdMarker>".format(*shown[-1]) if shown else ""
+        entries = "".join(f"<Upload><Key>{key}</Key><UploadId>{name}</UploadId><Initiated>{timestamp(self.uploads[key, name][0])}</Initiated></Upload>"
+                          for key, name in shown)
+        return f"<ListMultipartUploadsResult>{markers}<IsTruncated>{str(rest != shown).lower()}</IsTruncated>{entries}</ListMultipartUploadsResult>"
+
+    def answer_upload(self, verb, query, upload):
+        if upload not in self.uploads:
+            return error(404, "NoSuchUpload")
+        if verb == "ABORT":
+            del self.uploads[upload]
+            return 204, ""
+        parts, end = self.uploads[upload][1:], int(query.get("part-number-marker", 0)) + self.page
+        entries = "".join(f"<Part><LastModified>{timestamp(each)}</LastModified><Size>1000</Size></Part>" for each in parts[end - self.page:end])
+        return 200, (f"<ListPartsResult><NextPartNumberMarker>{end}</NextPartNumberMarker>"
+                     f"<IsTruncated>{str(end < len(parts)).lower()}</IsTruncated>{entries}</ListPartsResult>")
+
     def answer(self, verb, key, query, headers, body):
         there = self.objects.get(key)
         if "versioning" in query or "versions" in query:  # as with the registry's minimal policy on Amazon S3
             return error(403, "AccessDenied")
+        if verb == "UPLOADS":
+            return 200, self.list_uploads(query)
+        if verb in ("PARTS", "ABORT"):
+            return self.answer_upload(verb, query, (self.prefix + key, query["uploadId"]))
         if verb == "LIST":
             return 200, self.garble(self.list(key, query))
         if verb in ("GET", "HEAD"):

@@ -57,7 +57,8 @@ static int set_request_options(struct gc_http_client *http, const struct gc_http
     const struct gc_store *store = http->store;
     char key[2 * GC_KEY_BYTES];
     struct s3_request s3 = {.method = request->method ? request->method : "GET",
-                            .query = {request->query_parameter},
+                            .query = {request->query_parameter, request->more_parameters[0],
+                                      request->more_parameters[1], request->more_parameters[2]},
                             .body = request->body,
                             .extra_header = request->extra_header};
 

@@ -50,6 +50,7 @@ struct gc_http_request {
      */
     const char *key;
     struct s3_parameter query_parameter;
+    struct s3_parameter more_parameters[3]; /* Only with GC_HTTP_NO_LISTING. */
     enum gc_http_listing_kind listing_kind;
     bool is_non_recursive;
     const struct gc_page_cursor *cursor; /* Where a listing continues; NULL for the first page. */

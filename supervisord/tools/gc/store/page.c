@@ -115,13 +115,13 @@ static bool read_element_number(struct text_slice text_slice, const char *name,
     return true;
 }
 
-/* Parses the LastModified element, such as "2026-11-22T14:20:01.123Z". */
-static bool read_last_modified_time(struct text_slice text_slice, int64_t *ret_ns)
+/* Parses a timestamp such as "2026-11-22T14:20:01.123Z". */
+static bool read_element_time(struct text_slice text_slice, const char *name, int64_t *ret_ns)
 {
     char string[40];
     struct tm time_fields = {0};
 
-    if (!read_element_text(text_slice, "LastModified", string, sizeof(string)))
+    if (!read_element_text(text_slice, name, string, sizeof(string)))
         return false;
     const char *cursor = strptime(string, "%Y-%m-%dT%H:%M:%S", &time_fields);
     const int64_t seconds = cursor ? timegm(&time_fields) : 0;
@@ -160,7 +160,7 @@ static int parse_entry(struct text_slice element, enum listing_entry_kind kind,
         read_entry_version(element, &entry);
     if (kind == LISTING_ENTRY_OBJECT &&
         !(read_element_number(element, "Size", &entry.size_bytes) &&
-          read_last_modified_time(element, &entry.written_ns) &&
+          read_element_time(element, "LastModified", &entry.written_ns) &&
           read_element_text(element, "ETag", entry.etag, sizeof(entry.etag))))
         return -EBADMSG;
     return callback(owner, &entry);
@@ -214,4 +214,55 @@ int gc_page_parse(const struct gc_listing_page *page, gc_page_entry_callback *ca
             r = parse_entry(element, elements[i].kind, callback, owner);
     }
     return r == 0 && !page->is_version_listing && count != declared_key_count ? -EBADMSG : r;
+}
+
+static int parse_upload(struct text_slice element, gc_page_entry_callback *callback, void *owner)
+{
+    char key[GC_KEY_BYTES], id[GC_PAGE_UPLOAD_ID_BYTES];
+    struct gc_store_listing_entry entry = {.key = key, .upload_id = id};
+
+    /* The registry's keys are plain ASCII, so this upload belongs to another program. */
+    if (!read_element_text(element, "Key", key, sizeof(key)))
+        return 0;
+    return read_element_text(element, "UploadId", id, sizeof(id)) &&
+                   read_element_time(element, "Initiated", &entry.written_ns)
+               ? callback(owner, &entry)
+               : -EBADMSG;
+}
+
+static int parse_part(struct text_slice element, gc_page_entry_callback *callback, void *owner)
+{
+    struct gc_store_listing_entry entry = {.key = ""};
+
+    return read_element_number(element, "Size", &entry.size_bytes) &&
+                   read_element_time(element, "LastModified", &entry.written_ns)
+               ? callback(owner, &entry)
+               : -EBADMSG;
+}
+
+/* Unlike in a listing of objects, the last page may have markers too. */
+static bool read_multipart_cursor(struct text_slice page, bool has_parts,
+                                  struct gc_page_cursor *ret_cursor)
+{
+    ret_cursor->token[0] = ret_cursor->version_id[0] = '\0';
+    if (!read_element_text(page, "NextUploadIdMarker", ret_cursor->upload_id,
+                           sizeof(ret_cursor->upload_id)))
+        ret_cursor->upload_id[0] = '\0';
+    if (!find_string(page, has_parts ? "</ListPartsResult>" : "</ListMultipartUploadsResult>"))
+        return false;
+    return find_string(page, "<IsTruncated>false</IsTruncated>") ||
+           read_element_text(page, has_parts ? "NextPartNumberMarker" : "NextKeyMarker",
+                             ret_cursor->token, sizeof(ret_cursor->token));
+}
+
+int gc_page_parse_multipart(const struct gc_multipart_page *page, gc_page_entry_callback *callback,
+                            void *owner, struct gc_page_cursor *ret_next_cursor)
+{
+    struct text_slice rest = {page->bytes, page->bytes + page->length}, element;
+    int r = read_multipart_cursor(rest, page->has_parts, ret_next_cursor) ? 0 : -EBADMSG;
+
+    while (r == 0 && find_next_element(&rest, page->has_parts ? "Part" : "Upload", &element))
+        r = page->has_parts ? parse_part(element, callback, owner)
+                            : parse_upload(element, callback, owner);
+    return r;
 }

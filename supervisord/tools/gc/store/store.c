@@ -114,7 +114,7 @@ int gc_store_check_storage_deadline(const struct gc_store *store)
                    "was suspended, or that clock jumped; see CAVEATS in regha-gc(8)");
 }
 
-int gc_store_begin_request(struct gc_store *store)
+int gc_store_wait_for_turn(struct gc_store *store)
 {
     if (store->max_requests_per_s > 0) {
         gc_store_sleep_until(store->next_request_at);
@@ -127,6 +127,13 @@ int gc_store_begin_request(struct gc_store *store)
         return r;
     if (monotime_is_deadline_reached(store->deadline, monotime_now()))
         return err_set(store->err, ETIME, "the storage did not respond in time");
-    store->request_count++;
     return 0;
+}
+
+int gc_store_begin_request(struct gc_store *store)
+{
+    const int r = gc_store_wait_for_turn(store);
+
+    store->request_count += r == 0;
+    return r;
 }

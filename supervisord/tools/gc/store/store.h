@@ -62,6 +62,7 @@ struct gc_store_listing_entry {
     /* Together with `written_ns`, identifies one write of the object. */
     char etag[GC_STORE_HEADER_VALUE_BYTES];
     char version_id[GC_STORE_HEADER_VALUE_BYTES];
+    const char *upload_id; /* Only in a listing of multipart uploads. */
     bool is_latest_version;
     /* Recursive listings of a file system also report directories that start with an underscore. */
     bool is_directory;
@@ -189,9 +190,10 @@ int gc_store_handle_read_error(struct gc_store *store, const struct gc_store_han
 /* For drivers: dequeues a request, which the caller frees. Returns NULL if the queue is empty. */
 struct gc_store_request *gc_store_dequeue(struct gc_store *store);
 
-/*
- * Drivers call this before each queued request. It applies the rate limit and checks the deadlines.
- */
+/* Applies the rate limit, calls on_progress() and checks the deadlines. */
+int gc_store_wait_for_turn(struct gc_store *store);
+
+/* Drivers call this before each queued request. It waits for the request's turn and counts it. */
 int gc_store_begin_request(struct gc_store *store);
 
 void gc_store_sleep_until(struct monotime until);

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * multipart - lists and aborts a bucket's incomplete multipart uploads, which hold the data of
+ * unfinished pushes and appear in no listing of objects.
+ *
+ * Functions block, and return 0 or a negative errno with a message in `store->err`.
+ */
+#ifndef SUPERVISORD_GC_STORE_MULTIPART_H
+#define SUPERVISORD_GC_STORE_MULTIPART_H
+
+#include "supervisord/tools/gc/store/http.h"
+
+/* To initialize the client, zero it and set `http`. */
+struct gc_multipart_client {
+    struct gc_http_client http;
+    bool
+        is_run_aborted; /* The last error came from the store's on_progress(), not from a request. */
+};
+
+struct gc_multipart_upload {
+    struct gc_multipart_upload *next;
+    const char *key, *id;
+    /* Set by gc_multipart_list_parts(): */
+    uint64_t size_bytes;
+    int64_t written_ns; /* Latest write time of its parts. */
+    bool is_gone;       /* The upload was completed or aborted since it was listed. */
+};
+
+/*
+ * Calls `callback` for each upload whose key starts with `prefix`. Keys outside the registry's tree
+ * are never passed on. MinIO finds uploads only by their complete key; for the prefix "" it returns
+ * those that were started on the queried server since that server's last restart.
+ */
+int gc_multipart_list(struct gc_multipart_client *client, const char *prefix,
+                      gc_page_entry_callback *callback, void *owner);
+
+int gc_multipart_list_parts(struct gc_multipart_client *client, struct gc_multipart_upload *upload);
+int gc_multipart_abort(struct gc_multipart_client *client,
+                       const struct gc_multipart_upload *upload);
+
+#endif
