@@ -144,77 +144,39 @@ def deep_lint(summary):
                                        *C_FOLDERS[:-1]], GIVES_WAY_S)
 
 
-RESULT_LINE = re.compile(r"^(ok|FAILED|SKIPPED) (.+?)(?:: (.*))?$")
-
-
-class Parts:
-    """Lines of a scenario, one per part; each one counts."""
-
-    def __init__(self, summary, label):
-        self._summary, self._label = summary, label
-        self.failed = self.counted = 0
-
-    def line(self, line):
-        match = RESULT_LINE.match(line)
-        if not match:
-            if line.startswith(("NOTE", "    starting", "    building")):
-                self._summary.say(f"  {line.strip()}")
-            return
-        word, part, text = match.groups()
-        self.counted += 1
-        self.failed += word == "FAILED"
-        report = {"ok": self._summary.ok, "SKIPPED": self._summary.skip, "FAILED": self._summary.fail}[word]
-        report(self._label + part, text or "")
-
-
-def scenario(path, seconds, label="", words=(), **options):
-    """A program that prints a line per part, as a job."""
-    name = f"{label}{pathlib.Path(path).parent.name}/{pathlib.Path(path).stem}"
-
-    def steps(summary):
-        parts = Parts(summary, label)
-        with summary.timed(name):
-            status, output = run([PYTHON, path, *words], seconds, parts.line, **options)
-        if parts.failed:
-            summary.say(last(output, 60))
-        if (status and not parts.failed) or not parts.counted:
-            summary.fail(name, f"status {status}{last(output, 30)}")
-    return name, steps
+KERNEL = "tests/boot/debian_kernel_test.py"
 
 
 def boot():
     """Machines with a real systemd."""
-    return [*(scenario(ROOT / "tests/boot" / name, seconds, "boot/")
-              for name, seconds in (("package.py", 1800), ("run.py", 600), ("directory.py", 600))),
-            scenario(ROOT / "tests/boot/operate.py", 900, "boot/", ("--only", "require_a_login"))]
+    packaged = ("tests/boot/package_test.py", "tests/boot/first_pull_test.py")  # one process builds the package once
+    return [check_pytest.job(packaged[0], 1800, packaged[1], "-m", "not long"),
+            *(check_pytest.job(path, 900, "-m", "not long")
+              for path in check_pytest.files_with_short_tests("tests/boot") if path not in (KERNEL, *packaged))]
 
 
 def debian_kernel():
     """All that touches the kernel, on Debian 12's own one, emulated with a clock that counts instructions."""
-    return scenario(ROOT / "tests/boot/kernel_test.py", GIVES_WAY_S)[1]
+    return check_pytest.job(KERNEL, GIVES_WAY_S, "-m", "not long")[1]
 
 
 def lab():
-    """All of hosts.py and edges.py is in tests/lab/long."""
-    return [*(check_pytest.job(path, 600, "-m", "not long", REGHA_LAB_SECONDS="30")
-              for path in check_pytest.files_with_short_tests("tests/lab")),
-            *(scenario(path, 600, REGHA_LAB_SECONDS="30") for path in files("tests/lab/kit/*_test.py")),
-            *(scenario(ROOT / "tests/lab/kit" / name, 300, words=("--only", part))
-              for name, part in (("hosts.py", "renamed"), ("edges.py", "damaged_words"),
-                                 ("health_hosts.py", "vip_dropped")))]
+    return [check_pytest.job(path, 600, "-m", "not long", REGHA_LAB_SECONDS="30")
+            for path in check_pytest.files_with_short_tests("tests/lab")]
 
 
 def distribution_lab():
     """One of each kind of fault with Distribution 3 in the place of Debian's docker-registry 2.8."""
-    return [scenario(ROOT / "tests/lab/kit" / name, 300, "distribution 3: ", ("--only", part), REGHA_LAB_REGISTRY="3")
-            for name, part in (("failover_test.py", "failover power-off"), ("kill_test.py", "kill registry"),
-                               ("gc_test.py", "retention"))]
+    return [check_pytest.job(f"tests/lab/{path}", 300, "-k", test, label="distribution 3: ", REGHA_LAB_REGISTRY="3")
+            for path, test in (("failover/failover_test.py", "test_power_off"), ("failover/kill_test.py", "test_registry"),
+                               ("gc/gc_test.py", "test_retention"))]
 
 
 def sanitized_lab():
     """Wrong input and process kills once more, with the daemons built under ASan and UBSan."""
-    return [scenario(ROOT / "tests/lab/kit" / name, 900, "sanitized ", REGHA_BUILD=str(ROOT / "build-asan"),
-                     REGHA_LAB_SECONDS="15") for name in ("wrong_input_test.py", "kill_test.py")]
+    return [check_pytest.job(f"tests/lab/{path}", 900, "-m", "not long", label="sanitized ",
+                             REGHA_BUILD=str(ROOT / "build-asan"), REGHA_LAB_SECONDS="15")
+            for path in ("robustness/wrong_input_test.py", "failover/kill_test.py")]
 
 
 def snapshot():
@@ -308,8 +270,11 @@ def whole(summary):
 
 def some(summary, word):
     """The scenarios with this word in their name, one after the other: somebody is looking for something."""
-    side_by_side(summary, [job for job in [*boot(), *lab(), *distribution_lab()] if word in job[0]], lanes=1)
+    plain = [job for job in [*boot(), *lab(), *distribution_lab()] if word in job[0]]
     sanitized = [job for job in sanitized_lab() if word in job[0]]
+    if not plain and not sanitized:
+        summary.fail("--only", f"no scenario has {word} in its name")
+    side_by_side(summary, plain, lanes=1)
     if sanitized and build(summary, "sanitize"):
         side_by_side(summary, sanitized, lanes=1)
 

@@ -1,10 +1,17 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""What all scenarios share: --repeat, figures in the report, and cleanup after a signal."""
+"""What all scenarios share: --repeat, figures in the report, steps, and cleanup after a signal."""
 import argparse
 import inspect
+import os
 import signal
 
 import pytest
+
+FAILED_STEP = pytest.StashKey[str]()
+END_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+
+# The other directories have programs for ctest. tests/boot is collected only if it is named.
+collect_ignore = [name for name in os.listdir(os.path.dirname(__file__)) if name != "lab"]
 
 
 def positive(text):
@@ -17,10 +24,37 @@ def pytest_addoption(parser):
     parser.addoption("--repeat", type=positive, metavar="COUNT", help="number of faults or seconds per figure")
 
 
+def interrupt(*_):
+    """pytest then runs no further test and tears down the fixtures, which a second signal must not interrupt."""
+    for number in END_SIGNALS:
+        signal.signal(number, lambda *_: None)
+    raise KeyboardInterrupt
+
+
 def pytest_sessionstart():
-    """After a KeyboardInterrupt, pytest runs no further test, tears down the fixtures and writes its report."""
-    for number in (signal.SIGTERM, signal.SIGHUP):
-        signal.signal(number, signal.default_int_handler)
+    for number in END_SIGNALS:
+        signal.signal(number, interrupt)
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_collection_modifyitems(config, items):
+    """`-m long` also selects the short steps that the long ones need."""
+    collected = list(items)
+    yield
+    if config.getoption("markexpr") == "long" and not config.getoption("keyword"):
+        parents = {item.parent for item in items if item.get_closest_marker("steps")}
+        items[:] = [item for item in collected
+                    if item in items or (item.parent in parents and item.get_closest_marker("steps"))]
+
+
+def pytest_runtest_setup(item):
+    if item.get_closest_marker("steps") and FAILED_STEP in item.parent.stash:
+        pytest.skip(f"needs {item.parent.stash[FAILED_STEP]}, which failed")
+
+
+def pytest_exception_interact(node):
+    if isinstance(node, pytest.Item) and node.get_closest_marker("steps"):
+        node.parent.stash[FAILED_STEP] = node.name
 
 
 @pytest.fixture

@@ -1,12 +1,8 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Three fresh machines, and a person who types what README says, until the first pull; then what comes after it.
 
-usage: first_pull.py [RELEASE [PACKAGE.deb]]   Needs root. RELEASE: bookworm, or another one of Debian.
-
 The commands are taken out of README.md. Typing counts as five characters a second, and what a machine has printed
-is pasted in three; what machines do counts as long as it takes. package.py runs this, too, with its package,
-but without the time limit, because that depends on the machine's speed.
+is pasted in three; what machines do counts as long as it takes. first_pull_test.py runs these cases.
 """
 import concurrent.futures
 import contextlib
@@ -17,16 +13,14 @@ import pty
 import re
 import select
 import shutil
-import signal
 import subprocess
 import sys
 import tempfile
 import time
 
-sys.dont_write_bytecode = True
 from asker import Asker, newer
-from machine import Lan, Machine, MachineError, cached, codename, fresh_root, in_root, run, wait_for, without_services
-from run import ROOT, expect, interrupt, say
+from machine import Lan, Machine, MachineError, cached, fresh_root, in_root, run, wait_for, without_services
+from run import ROOT, expect, say
 
 ADDRESSES, VIP, CLIENT = [f"10.0.0.{number}" for number in (11, 12, 13)], "10.0.0.100", "10.0.0.200"
 REGISTRY = f"{VIP}:5000"
@@ -358,28 +352,18 @@ CASES = (three_fresh_machines, from_readme_to_the_first_pull, all_take_part, the
 
 
 def run_case(case, cluster):
+    """Returns the figures of the case."""
     cluster.notes.clear()
-    try:
-        case(cluster)
-    except Exception as error:
-        say(f"FAILED {cluster.release}: {case.__name__}: {' '.join(str(error).split())[-900:]}")
-        return False
-    say(f"ok {cluster.release}: {case.__name__}" + (f": {'; '.join(cluster.notes)}" if cluster.notes else ""))
-    return True
+    case(cluster)
+    return "; ".join(cluster.notes)
 
 
-def run_cases(release, package, cases=CASES):
-    """A result for each case; without the first two the others make no sense."""
-    results = []
+@contextlib.contextmanager
+def unopened(release, package, kind=Cluster):
+    """A cluster for the cases, of which the first one boots the machines."""
     with tempfile.TemporaryDirectory(prefix="regha-first-pull-") as folder:
-        cluster = Cluster(release, package, pathlib.Path(folder))
-        try:
-            for case in cases:
-                if all(results[:2]):
-                    results.append(run_case(case, cluster))
-        finally:
-            cluster.close()
-    return results
+        with contextlib.closing(kind(release, package, pathlib.Path(folder))) as cluster:
+            yield cluster
 
 
 # -- a package for another release -------------------------------------------------------------------
@@ -400,18 +384,3 @@ def package_of(release, folder):
         say(f"   making a package on {release}: some minutes")
         in_root(root, "sh", "-c", f"cd {pathlib.Path('/tmp', pathlib.Path(place).name)}/regha && {build}", seconds=3000)
         return shutil.copy(next(pathlib.Path(place).glob("regha_*.deb")), folder)
-
-
-def main(release=codename(), package=None):
-    if os.geteuid() != 0:
-        say("SKIPPED first pull: needs root")
-        return 0
-    for number in (signal.SIGTERM, signal.SIGHUP):
-        signal.signal(number, interrupt)
-    with tempfile.TemporaryDirectory(prefix="regha-package-") as folder:
-        results = run_cases(release, package or package_of(release, folder), (*CASES, it_took_less_than_the_limit))
-    return False in results
-
-
-if __name__ == "__main__":
-    sys.exit(main(*sys.argv[1:]))

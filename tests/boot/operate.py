@@ -1,32 +1,21 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Runs the procedures of regha-operate(7), exactly as printed, on booted machines.
-
-usage: operate.py [--only PROCEDURE... | --upgrade OLD NEW]   Needs root; the build is in $REGHA_BUILD or build/.
+"""The procedures of regha-operate(7), exactly as printed, on booted machines. operate_test.py runs them.
 
 A client pushes and pulls without retries all the time. After each procedure no request may have failed, every node
 must be healthy, and all nodes must have the same files. The procedures take turns on the nodes. The client stops
 during a full outage, a backup and a restore.
---only: setup and these procedures. --upgrade: sets the cluster up with the package OLD, upgrades it to NEW,
-downgrades it, upgrades it again and opts in. Each is a .deb file, or a commit whose package is built first.
 """
-import argparse
 import itertools
-import os
 import re
 import shutil
-import signal
 import ssl
-import sys
 import tempfile
 import textwrap
 import time
 
-sys.dont_write_bytecode = True
-from booted_cluster import VIP, BootedCluster
+from booted_cluster import VIP
 from machine import run, wait_for
-from package import make_package
-from run import ROOT, expect, interrupt, say
+from run import ROOT, expect
 from traffic import Traffic, UnexpectedResponse, in_namespace
 
 REGHA_CONF, CONFIG_YML = "/etc/regha/regha.conf", "/etc/docker/registry/config.yml"
@@ -371,47 +360,3 @@ ALL = (set_up_with_tls, require_a_login, add_a_user, renew_the_certificate, inst
        recover_from_a_full_outage, restore_the_images, restore_a_lost_cluster, add_a_witness)
 UPGRADE = (set_up_with_old_package, upgrade_node_by_node, downgrade_node_by_node, upgrade_node_by_node, opt_in,
            require_a_login, change_config_yml, add_a_node)
-
-
-def run_procedures(operator, procedures):
-    """Stops at the first failure, because each procedure builds on those before it."""
-    for procedure in procedures:
-        name, started = f"operate: {procedure.__name__}", time.monotonic()
-        try:
-            procedure(operator)
-            operator.check_cluster()
-        except Exception as error:
-            say(f"FAILED {name}: {type(error).__name__}: {' '.join(str(error).split())[-1500:]}")
-            operator.cluster.print_journals()
-            return False
-        say(f"ok {name}: {time.monotonic() - started:.0f} s, {operator.traffic.count} images pushed and pulled so far")
-    return True
-
-
-def main():
-    parser = argparse.ArgumentParser(description=__doc__.partition("\n")[0])
-    parser.add_argument("--only", nargs="+", metavar="PROCEDURE", choices=[procedure.__name__ for procedure in ALL])
-    parser.add_argument("--upgrade", nargs=2, metavar=("OLD", "NEW"))
-    options = parser.parse_args()
-    if os.geteuid() != 0:
-        say("SKIPPED operate: needs root")
-        return 0
-    for number in (signal.SIGTERM, signal.SIGHUP):
-        signal.signal(number, interrupt)
-    directory = tempfile.TemporaryDirectory(prefix="regha-packages-")
-    old_package, new_package = [name if name.endswith(".deb") else make_package(directory.name, name)
-                                for name in options.upgrade or ()] or (None, None)
-    chosen = [ALL[0], *(procedure for procedure in ALL[1:] if not options.only or procedure.__name__ in options.only)]
-    cluster = BootedCluster(old_package)
-    try:
-        cluster.open()
-        operator = Operator(cluster)
-        operator.new_package = new_package
-        return not run_procedures(operator, UPGRADE if options.upgrade else chosen)
-    finally:
-        cluster.close()
-        directory.cleanup()
-
-
-if __name__ == "__main__":
-    sys.exit(main())

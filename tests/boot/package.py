@@ -1,29 +1,18 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The Debian package on a machine with a real systemd: installed, upgraded, removed and purged; and then on
-three fresh ones (first_pull.py).
+"""The Debian package on a machine with a real systemd: installed, upgraded, removed and purged.
 
-usage: package.py [--over COMMIT] [--after COMMIT] [PACKAGE.deb]
-
-Needs root. Without a package it is made from this tree first. --over: the installation by cmake that the package takes
-over is of that commit, instead of $REGHA_BUILD or build/. --after: it also upgrades the package of that commit.
+package_test.py runs these cases.
 """
-import argparse
-import os
 import pathlib
 import re
 import shutil
-import signal
-import sys
 import tempfile
 import time
 
-sys.dont_write_bytecode = True
-import first_pull
 from asker import Asker, newer
-from machine import Machine, MachineError, codename, in_root, run, wait_for, without_services
-from run import (BUILD, CONFIG, REGISTRY, ROOT, UNITS, VIP, AddressWatch, answers, expect, has_address,
-                 interrupt, left_processes, pids, registry_pid, run_case, say, wait_serving)
+from machine import Machine, MachineError, in_root, run, wait_for, without_services
+from run import (CONFIG, REGISTRY, ROOT, UNITS, VIP, AddressWatch, answers, expect, has_address,
+                 left_processes, pids, registry_pid, say, wait_serving)
 
 STATE = ("/etc/regha/regha.conf", "/etc/regha/cluster.key", "/etc/regha/credentials/puller",
          "/var/lib/regha/kept")
@@ -194,6 +183,7 @@ def purged_it_leaves_the_key(machine):
 
 def configured_after_it_was_started(machine):
     """Its launcher has been there since before anybody knew what it may run."""
+    machine.write("/etc/regha/registry.yml", REGISTRY)
     install(machine, machine.package)
     machine.status("systemctl", "start", "reghad")
     wait_for("the refusal", lambda: machine.show("reghad", "ActiveState") == "failed")
@@ -219,46 +209,3 @@ CASES = (lintian_finds_nothing, over_an_installation_by_cmake, an_upgrade_moves_
          policy_rc_d_prevents_restarts, installs_in_a_chroot_without_proc,
          a_reload_with_a_mistake_fails, removed_it_leaves_what_is_yours, purged_it_leaves_the_key,
          configured_after_it_was_started)
-
-
-def main():
-    parser = argparse.ArgumentParser(description=__doc__.partition("\n\n")[0])
-    parser.add_argument("--over", metavar="COMMIT")
-    parser.add_argument("--after", metavar="COMMIT")
-    parser.add_argument("package", nargs="?", type=pathlib.Path)
-    options = parser.parse_args()
-    if os.geteuid() != 0:
-        say("SKIPPED package: needs root")
-        say("0 passed, 0 failed, 1 skipped")
-        return 0
-    signal.signal(signal.SIGTERM, interrupt)
-    signal.signal(signal.SIGHUP, interrupt)
-    results = []
-    machine = Machine(lambda text: say("   " + text))
-    with tempfile.TemporaryDirectory(prefix="regha-package-") as folder:
-        machine.work = pathlib.Path(folder)
-        try:
-            machine.package = options.package or make_package(machine.work)
-            machine.former_build = make_build(machine.work, options.over) if options.over else BUILD
-            machine.former_package = options.after and make_package(machine.work, options.after)
-            machine.open()
-            machine.write("/etc/regha/registry.yml", REGISTRY)
-            machine.boot()
-            for case in (*CASES, an_upgrade_from_a_former_package) if options.after else CASES:
-                if case is configured_after_it_was_started:
-                    machine.write("/etc/regha/registry.yml", REGISTRY)
-                results.append(run_case(case, machine))
-            results += first_pull.run_cases(codename(), machine.package)
-        except (Exception, KeyboardInterrupt) as error:
-            say(f"FAILED package: {error or type(error).__name__}")
-            results.append(False)
-        finally:
-            signal.signal(signal.SIGINT, signal.SIG_IGN)  # taking it all away is quick, and not optional
-            signal.signal(signal.SIGTERM, signal.SIG_IGN)
-            machine.close()
-    say(f"{results.count(True)} passed, {results.count(False)} failed, 0 skipped")
-    return False in results
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -1,9 +1,9 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The units on a machine with a real systemd: start, death of each process, watchdog, stop.
 
-usage: run.py [CASE...]   Needs root; the build is in $REGHA_BUILD, by default build/ of this tree.
+units_test.py runs these cases. The build is in $REGHA_BUILD, by default build/ of this tree.
 """
+import contextlib
 import itertools
 import json
 import os
@@ -555,67 +555,24 @@ CASES = (it_is_installed, units_are_well_formed, sandboxes_are_tight, all_start,
 
 # -- running them --------------------------------------------------------------------------------
 
-def prepare(machine):
-    machine.open()
-    machine.write("/etc/regha/regha.conf", CONFIG)
-    machine.write("/etc/regha/registry.yml", REGISTRY)
-    begun = time.monotonic()
-    machine.boot()
-    say(f"   a Debian machine, booted in {time.monotonic() - begun:.1f} s")
+@contextlib.contextmanager
+def booted(config=CONFIG, registry=REGISTRY):
+    with contextlib.closing(Machine(lambda text: say("   " + text))) as machine:
+        machine.open()
+        machine.write("/etc/regha/regha.conf", config)
+        machine.write("/etc/regha/registry.yml", registry)
+        machine.boot()
+        yield machine
 
 
 def run_case(case, machine):
+    """Returns the figures of the case. Prints the journal if it fails."""
     machine.notes.clear()
     try:
         case(machine)
-    except Exception as error:  # the next cases still tell something
-        reason = " ".join(str(error).split())
-        say(f"FAILED {case.__name__}: {reason[:600] or type(error).__name__}")
-        if machine.nspawn.poll() is not None:
-            return False
-        _, out = machine.output("journalctl", "--no-pager", "--lines=40", "--output=cat",
-                                *(f"--unit={unit}" for unit in UNITS))
-        print("".join(f"     | {line}\n" for line in out.splitlines()), end="", flush=True)
-        return False
-    say(f"ok {case.__name__}" + (": " + "; ".join(machine.notes) if machine.notes else ""))
-    return True
-
-
-def interrupt(_number, _frame):
-    raise KeyboardInterrupt
-
-
-def main(names):
-    if os.geteuid() != 0:
-        say("SKIPPED boot: needs root")
-        say("0 passed, 0 failed, 1 skipped")
-        return 0
-    signal.signal(signal.SIGTERM, interrupt)
-    signal.signal(signal.SIGHUP, interrupt)
-    always = (it_is_installed, all_start)
-    cases = [case for case in CASES if not names or case.__name__ in names or case in always]
-    passed = failed = 0
-    machine = Machine(lambda text: say("   " + text))
-    try:
-        prepare(machine)
-        for case in cases:
-            if run_case(case, machine):
-                passed += 1
-            else:
-                failed += 1
-    except KeyboardInterrupt:
-        say("FAILED boot: interrupted")
-        failed += 1
-    except Exception as error:
-        say(f"FAILED boot: {error}")
-        failed += 1
-    finally:
-        signal.signal(signal.SIGINT, signal.SIG_IGN)  # taking it all away is quick, and not optional
-        signal.signal(signal.SIGTERM, signal.SIG_IGN)
-        machine.close()
-    say(f"{passed} passed, {failed} failed, 0 skipped")
-    return failed != 0
-
-
-if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))
+    except Exception:
+        if machine.nspawn.poll() is None:
+            say(machine.output("journalctl", "--no-pager", "--lines=40", "--output=cat",
+                               *(f"--unit={unit}" for unit in UNITS))[1])
+        raise
+    return "; ".join(machine.notes)

@@ -1,17 +1,14 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """At a shutdown, regha-drain.service moves the clients away before anything that they need is stopped.
 
 Needs root; the build is in $REGHA_BUILD, by default build/ of this tree."""
-import contextlib
 import json
 import os
 import signal
-import sys
 
 from asker import Asker
-from machine import Lan, Machine, MachineError, run, wait_for
-from run import BUILD, CONFIG, REGISTRY, VIP, expect, has_address, interrupt, say
+from machine import Lan, Machine, run, wait_for
+from run import BUILD, CONFIG, REGISTRY, VIP, expect, has_address, say
 
 ADDRESSES, CLIENT = (Machine.ADDRESS, "10.77.0.12"), "10.77.0.200"
 # Only the unit's name matters for the order.
@@ -64,22 +61,3 @@ def drains_first(undo):
     log = run("journalctl", f"--directory={active.root}/var/log/journal", "--output=cat", "--identifier=reghactl")
     expect('mode "drained" after' in log and has_address(other), f"the drain failed: {log}")
     return client.lost_nothing()
-
-
-def main():
-    if os.geteuid() != 0:
-        say("SKIPPED shutdown: needs root")
-        return 0
-    signal.signal(signal.SIGTERM, interrupt)
-    signal.signal(signal.SIGHUP, interrupt)
-    try:
-        with contextlib.ExitStack() as undo:
-            say(f"ok drains_first: {drains_first(undo)}")
-    except MachineError as error:
-        say(f"FAILED drains_first: {error}")
-        return 1
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The `cluster` fixture. The tests of a file run in order, and share a cluster while their markers are equal."""
+"""The fixtures `cluster` and `pair`. Consecutive tests of a file share a cluster if their markers match."""
 import contextlib
 import os
 
@@ -7,6 +7,7 @@ import pytest
 
 from cluster import Cluster
 from machine import LabError
+from pair import Pair
 
 FAILED = pytest.StashKey[bool]()
 SANITIZER_REPORTS = ("AddressSanitizer", "LeakSanitizer", "runtime error:")
@@ -15,7 +16,7 @@ SANITIZER_REPORTS = ("AddressSanitizer", "LeakSanitizer", "runtime error:")
 def log_tails(lab):
     count = int(os.environ.get("REGHA_LAB_LINES", "12"))
     tails = []
-    for path in sorted(lab.logs.glob("n*-regha.log")):
+    for path in sorted(lab.logs.glob("*-regha.log")):
         lines = [line for line in path.read_text(errors="replace").splitlines() if "useragent=regha/" not in line]
         tails += [f"{path.name}: {line}" for line in lines[-count:]]
     return "\n".join(tails)
@@ -40,10 +41,10 @@ class CurrentCluster:
         self._stack = contextlib.ExitStack()
         self._options = self._cluster = self._error = None
 
-    def get(self, make=Cluster, start=True, fresh=False):
-        if fresh or self._options != (make, start):
+    def get(self, make=Cluster, start=True, fresh=False, group=None):
+        if fresh or self._options != (make, start, group):
             self.close()
-            self._options, self._error = (make, start), None
+            self._options, self._error = (make, start, group), None
             self._set_up(make, start)
         if self._error:
             raise self._error  # without another slow attempt for each test
@@ -86,9 +87,17 @@ def cluster(request, current_cluster):
         lab.restore()
 
 
+@pytest.fixture
+def pair():
+    """Two new nodes without storage, on which regha is not started."""
+    with Pair() as pair:
+        yield pair
+
+
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item, call):
     report = (yield).get_result()
-    if call.when == "call" and report.failed and "cluster" in item.funcargs:
+    if call.when == "call" and report.failed:
         item.stash[FAILED] = True
-        report.sections.append(("last lines of the nodes' logs", log_tails(item.funcargs["cluster"])))
+        for name in {"cluster", "pair"} & item.funcargs.keys():
+            report.sections.append(("last lines of the nodes' logs", log_tails(item.funcargs[name])))

@@ -2,7 +2,7 @@
 """base/ as somebody builds it who installs regha: with each CMAKE_BUILD_TYPE, no option, no test library.
 
 Asserts must be in every object, whatever flags a type or a packager brings, and a warning ends no build.
-tests/boot/other_debians.py builds all of it, on other releases of Debian, too.
+tests/boot/other_debians_test.py builds all of it, on other releases of Debian, too.
 """
 import pathlib
 import subprocess

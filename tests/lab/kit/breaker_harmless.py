@@ -1,9 +1,6 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """
 What is no fault of the store must cut nobody off: each fault by itself, openings counted at every node.
-
-breaker_test.py runs the short ones; what takes minutes is here and run by tests/lab/long.
 """
 import datetime
 import json
@@ -13,7 +10,6 @@ import signal
 import time
 
 import kernel
-import scenario
 from lab import VIP
 from machine import FOLDER, PYTHON, wait_for
 from node import DAEMONS
@@ -129,7 +125,7 @@ def settle(cluster, node, daemon, former):
     wait_for("one holder of the address", lambda: len(cluster.holders()) == 1, 20)
 
 
-def each_killed(cluster, _):
+def each_killed(cluster):
     """Each process, alone, on the primary."""
     for daemon in DAEMONS:
         def strike():
@@ -139,7 +135,7 @@ def each_killed(cluster, _):
     return f"{', '.join(DAEMONS)} each killed alone on the primary: 0 opened"
 
 
-def each_frozen(cluster, _, seconds=2):
+def each_frozen(cluster, seconds=2):
     """Each process, alone: on the primary, for longer than any deadline of the breaker's."""
     for daemon in DAEMONS:
         node = cluster.wait_primary(20)
@@ -153,7 +149,7 @@ def signal_all(node, number):
             node.kill(daemon, number)
 
 
-def all_killed(cluster, _):
+def all_killed(cluster):
     node = cluster.wait_primary(20)
     count(cluster, lambda: signal_all(node, signal.SIGKILL))
     node = cluster.wait_primary(20)
@@ -161,7 +157,7 @@ def all_killed(cluster, _):
     return "all of regha killed, and frozen for 2 s, on the primary: 0 opened"
 
 
-def stopped(cluster, _):
+def stopped(cluster):
     """Orderly, and for a while: its MinIO goes on without it."""
     node = cluster.wait_primary(20)
     wait_armed(cluster)
@@ -174,7 +170,7 @@ def stopped(cluster, _):
     return "regha stopped on the primary for 3 s, and started: 0 opened"
 
 
-def upgraded(cluster, _):
+def upgraded(cluster):
     """New files in the place of the old ones, then one process after the other, on every node."""
     openings = Openings(cluster)
     for node in cluster.nodes:
@@ -189,7 +185,7 @@ def upgraded(cluster, _):
     return "upgraded on every node, process after process: 0 opened"
 
 
-def minio_restarted(cluster, _):
+def minio_restarted(cluster):
     node = others(cluster)[0]
 
     def strike():
@@ -204,7 +200,7 @@ def spin():
         pass
 
 
-def busy(cluster, _, seconds=120, pushers=32, loops=8):
+def busy(cluster, seconds=120, pushers=32, loops=8):
     """Clients that push without pause, and loops beside the nodes on the same processors."""
     wait_armed(cluster)
     openings = Openings(cluster)
@@ -239,7 +235,7 @@ table bridge loss {{
 """)
 
 
-def loss(cluster, _, seconds=600, percent=5):
+def loss(cluster, seconds=600, percent=5):
     """Both ways on the link of one node that is not the primary, while clients push a little."""
     wait_armed(cluster)
     node = others(cluster)[0]
@@ -255,17 +251,3 @@ def loss(cluster, _, seconds=600, percent=5):
     metric, journal = openings.by_metric(), openings.by_journal()
     require(metric == 0, f"{metric} opened: {journal}")
     return f"{percent} % loss on a link for {seconds} s ({report.read_text().strip()}): 0 opened"
-
-
-def many_blinks(cluster, repeat):
-    return blinks(cluster, max(10, repeat))
-
-
-PARTS = [("lab/breaker harmless 20 cuts", many_blinks), ("lab/breaker harmless kills", each_killed),
-         ("lab/breaker harmless freezes", each_frozen), ("lab/breaker harmless all", all_killed),
-         ("lab/breaker harmless stopped", stopped), ("lab/breaker harmless upgrade", upgraded),
-         ("lab/breaker harmless MinIO", minio_restarted), ("lab/breaker harmless busy", busy),
-         ("lab/breaker harmless loss", loss)]
-
-if __name__ == "__main__":
-    scenario.main(PARTS, repeat=1)

@@ -57,12 +57,12 @@ def find():
     return path
 
 
-def find_or_skip(name, status=SKIPPED):
-    """Path of Garage. If it is not available, ends the test program `name` as skipped. A scenario passes status 0."""
+def find_or_skip(name):
+    """Path of Garage. If it is not available, ends the test program `name` as skipped."""
     path = find()
     if not path:
         print(f"SKIPPED {name}: {MISSING}", flush=True)
-        sys.exit(status)
+        sys.exit(SKIPPED)
     return path
 
 

@@ -1,9 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Two nodes without storage, made anew for each case: a case may spoil its hosts, and works with any build."""
 import json
-import sys
 
-import scenario
 from cluster import CLUSTER_KEY, Cluster
 from lab import ADDRESSES, VIP
 from machine import wait_for
@@ -51,14 +49,3 @@ def wait_said(node, command, text):
 
 def ip(node, *lines):
     node.run("ip", "-batch", "-", text_in="\n".join(lines) + "\n")
-
-
-def main(group, cases):
-    only, report = scenario.arguments().only or "", scenario.Report()
-    for case in cases:
-        name = f"{group}/{case.__name__}"
-        if only in name:
-            with Pair() as pair:
-                if not report.part(name, case, pair):
-                    scenario.save_logs(pair, name)
-    sys.exit(1 if report.failed else 0)

@@ -13,6 +13,8 @@ DISTRIBUTION = "github.com/distribution/distribution/v3/cmd/registry@v3.1.2"
 class Registry:
     """Debian's docker-registry, or with REGHA_LAB_REGISTRY=3 Distribution 3 on the same configuration file."""
 
+    default_mode = None
+
     def __init__(self):
         self.is_debian = os.environ.get("REGHA_LAB_REGISTRY") != "3"
         self.path = "/usr/bin/docker-registry" if self.is_debian else golang.cached("registry") or golang.build(
@@ -24,7 +26,8 @@ class Registry:
     @property
     def keys(self):
         """What regha.conf says of it beyond its configuration file; REGHA_LAB_MODE=active-active runs it everywhere."""
-        mode = f'mode = "{os.environ["REGHA_LAB_MODE"]}"; ' if "REGHA_LAB_MODE" in os.environ else ""
+        name = os.environ.get("REGHA_LAB_MODE", self.default_mode)
+        mode = f'mode = "{name}"; ' if name else ""
         return mode if self.is_debian else f'{mode}command = ( "{self.path}", "serve", "{{bundle}}/registry.yml" ); '
 
 

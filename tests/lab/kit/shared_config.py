@@ -7,6 +7,7 @@ import registry
 from cluster import CLUSTER_KEY, Cluster
 from lab import ADDRESSES, VIP
 from machine import wait_for
+from scenario import require
 
 REGHA_CONF = "/etc/regha/regha.conf"
 ADMIN = "/usr/local/sbin/regha-admin"
@@ -91,3 +92,11 @@ class SharedCluster(Cluster):
     def wait_in_sync(self, nodes=None, seconds=90):
         """Until the nodes have installed the same final generation, and have the bundle of their files."""
         wait_for("the same files on all nodes", lambda: self.is_in_sync(nodes or self.nodes), seconds, every=0.3)
+
+
+def run(node, *words, status=0):
+    """Returns the output of a command that must end with `status`."""
+    done = node.ctl(*words, check=False, seconds=COMMAND_S)
+    text = done.stdout + done.stderr
+    require(done.returncode == status, f"{' '.join(words)} on {node.name}: status {done.returncode}: {text}")
+    return text

@@ -111,7 +111,7 @@ def require_maint_refused(node, reason):
     require(done.returncode != 0 and reason in output and "MinIO" not in output, f"maint on {node.name}: {output}")
 
 
-def health_and_maint(cluster, _):
+def health_and_maint(cluster):
     """One node may leave, a second may not, and no output mentions MinIO."""
     first, second = [node for node in cluster.nodes if node is not cluster.wait_primary(20)]
     wait_healthy(cluster)

@@ -59,7 +59,7 @@ class Store:
         return digest
 
     def tag(self, digest, tag, repository="a/b"):
-        self.put(revision(digest, repository), f"sha256:{digest}")  # lab/kit/gc_test.py sees real registries do that
+        self.put(revision(digest, repository), f"sha256:{digest}")  # lab/gc/gc_test.py sees real registries do that
         for place in ("current", f"index/sha256/{digest}"):
             self.put(f"repositories/{repository}/_manifests/tags/{tag}/{place}/link", f"sha256:{digest}")
 

@@ -1,0 +1,28 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Scenarios on booted machines. They need a pytest process without tests/lab, which has another module `machine`."""
+import os
+import pathlib
+import sys
+import tempfile
+
+import pytest
+
+sys.path.insert(0, str(pathlib.Path(__file__).parent))
+from package import make_package
+
+
+def pytest_runtest_setup():
+    if os.geteuid() != 0:
+        pytest.skip("needs root")
+
+
+@pytest.fixture(scope="session")
+def work():
+    with tempfile.TemporaryDirectory(prefix="regha-package-") as directory:
+        yield pathlib.Path(directory)
+
+
+@pytest.fixture(scope="session")
+def package(work):
+    """The file REGHA_PACKAGE, or else a package of the last commit."""
+    return pathlib.Path(os.environ.get("REGHA_PACKAGE") or make_package(work)).resolve()

@@ -1,0 +1,269 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""All that touches the kernel, on the kernels that Debian has: its package's own, emulated, with the tests' own programs.
+
+debian_kernel_test.py runs them. The build is in $REGHA_BUILD, by default build/ of this tree.
+Needs no KVM, and root only to download the kernel, once. The machine has one processor, no disk and no network: all its
+files are in memory. Its clock counts instructions, so that no load of this host changes what is seen, and jumps to what
+comes next when nothing happens.
+"""
+import ctypes
+import lzma
+import os
+import pathlib
+import py_compile
+import re
+import resource
+import shutil
+import signal
+import stat
+import subprocess
+import sys
+import sysconfig
+import tempfile
+
+from machine import MachineError, run
+
+ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
+BUILD = pathlib.Path(os.environ.get("REGHA_BUILD", ROOT / "build"))
+CACHE = pathlib.Path("/var/cache/regha-lab")
+PACKAGE = "linux-image-cloud-amd64"
+MODULES = re.compile(r"crypto/crc32c|drivers/net/(macvlan|veth)\.|lib/libcrc32c|net/(802|llc)/|net/bridge/bridge\.|"
+                     r"net/ipv4/(inet|tcp)_diag|net/(ipv4/|ipv6/|bridge/)?netfilter/nf")
+TOOLS = "busybox cat chmod chown cut ip ls mkdir mount nft nsenter ping rm sh sleep sysctl unshare".split()
+PROGRAMS = ("regha-net", "regha-vrrp")
+NOT_NEEDED = ("config-", "lib-dynload", "test", "pydoc_data", "lib2to3", "distutils", "idlelib", "ensurepip", "asyncio", "email")
+EXTENSIONS = ("_ctypes.*", "_decimal.*")  # of Python
+# A processor that takes 2^3 ns for an instruction, and has none that copies bytes one by one when it is emulated.
+MACHINE = """-machine pc -accel tcg,tb-size=128 -cpu max,erms=off,fsrm=off,la57=off -icount shift=3,sleep=off -m 640 -nodefaults
+    -no-user-config -nic none -display none -serial stdio -no-reboot""".split()
+KERNEL_OPTIONS = "console=ttyS0 quiet panic=-1 mitigations=off cryptomgr.notests init_on_alloc=0"
+COMPUTING_S = 300
+
+# Each a program of tests/vrrp, and the words behind that: those tests that this host's own kernel has run, too.
+PARTS = {
+    "addresses": "net/namespaces_test regha/regha-net hold_and_release leftovers foreign links guard",
+    "by_hand": "net/by_hand_test regha",
+    "breaker": "net/breaker_test regha/regha-net cut forwarded",
+    "share": "net/share_test regha/regha-net",
+    "virtual_mac": "virtual_mac_test regha stops_clean removed_by_hand",
+}
+INIT = """#!/bin/busybox sh
+export PATH=/usr/sbin:/usr/bin:/sbin:/bin LANG=C.UTF-8 HOME=/
+busybox mount -t proc proc /proc
+busybox mount -t sysfs sysfs /sys
+busybox mount -t devtmpfs devtmpfs /dev
+busybox mount -t tmpfs tmpfs /run
+busybox mount -t tmpfs tmpfs /tmp
+echo "KERNEL $(busybox uname -r)"
+while read -r name program words; do
+    echo "BEGIN $name $(busybox cut -d' ' -f1 /proc/uptime)"
+    # shellcheck disable=SC2086 # a list of words
+    python3 "tests/$program.pyc" $words </dev/null 2>&1
+    echo "END $name $? $(busybox cut -d' ' -f1 /proc/uptime)"
+done <parts
+busybox poweroff -f
+"""
+
+
+# -- the kernel's package ------------------------------------------------------------------------
+
+def apt(folder, program, *words, **options):
+    """With sources and a state of its own: this host's may be those of another release."""
+    settings = {"Dir::State": folder / "state", "Dir::State::status": folder / "status", "Dir::Cache": folder / "cache",
+                "Dir::Etc::SourceList": folder / "sources.list", "Dir::Etc::SourceParts": "/dev/null",
+                "APT::Architecture": "amd64", "APT::Sandbox::User": "root", "Acquire::Languages": "none"}
+    return run(program, *(f"-o={key}={value}" for key, value in settings.items()), *words, seconds=600, **options)
+
+
+def download(release, folder):
+    """The unpacked package."""
+    for name in ("state/lists/partial", "cache/archives/partial", "package"):
+        (folder / name).mkdir(parents=True)
+    (folder / "status").write_text("")
+    (folder / "sources.list").write_text("deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] "
+                                         f"http://deb.debian.org/debian {release} main\n")
+    apt(folder, "apt-get", "update", "-q")
+    found = re.search(r"Depends: (linux-image-\S+)", apt(folder, "apt-cache", "depends", PACKAGE))
+    apt(folder, "apt-get", "download", "-q", found[1], cwd=folder)
+    run("dpkg-deb", "-x", next(folder.glob("*.deb")), folder / "package", seconds=600)
+    return folder / "package"
+
+
+def take_modules(package, kernel):
+    """Those that the tests may need, and the lists by which the kernel has them loaded."""
+    modules = next(path for folder in ("lib", "usr/lib") for path in (package / folder / "modules").glob("*"))
+    for path in (modules / "kernel").rglob("*.ko*"):
+        name = str(path.relative_to(modules / "kernel"))
+        if MODULES.match(name):
+            target = kernel / "lib/modules" / modules.name / name.removesuffix(".xz")
+            target.parent.mkdir(parents=True, exist_ok=True)
+            target.write_bytes(lzma.decompress(path.read_bytes()) if name.endswith(".xz") else path.read_bytes())
+    for name in ("modules.builtin", "modules.order"):
+        shutil.copy(modules / name, kernel / "lib/modules" / modules.name)
+    run("busybox", "depmod", "-b", kernel, modules.name)
+
+
+def find_kernel(release):
+    """The folder with vmlinuz and lib/modules; downloaded once, and when other modules are wanted."""
+    kernel = CACHE / f"kernel-{release}"
+    stamp = kernel / "regha-stamp"
+    if stamp.exists() and stamp.read_text() == MODULES.pattern:
+        return kernel
+    say(f"    downloading the kernel of {release}")
+    CACHE.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(dir=CACHE, prefix="kernel-") as folder:
+        made = pathlib.Path(folder) / "kernel"
+        package = download(release, pathlib.Path(folder))
+        made.mkdir()
+        shutil.copy(next((package / "boot").glob("vmlinuz-*")), made / "vmlinuz")
+        take_modules(package, made)
+        (made / stamp.name).write_text(MODULES.pattern)
+        shutil.rmtree(kernel, ignore_errors=True)
+        made.rename(kernel)
+    return kernel
+
+
+# -- its files -----------------------------------------------------------------------------------
+
+class Files:
+    """An initramfs, in the form of cpio that linux/Documentation/driver-api/early-userspace/buffer-format.rst says."""
+
+    def __init__(self, path):
+        self.file, self.names = open(path, "wb"), set()
+
+    def put(self, name, mode, data=b"", mtime=0, device=(0, 0)):
+        name = name.strip("/")
+        if name in self.names:
+            return
+        if "/" in name:
+            self.put(name.rpartition("/")[0], stat.S_IFDIR | 0o755)
+        self.names.add(name)
+        fields = (len(self.names), mode, 0, 0, 1, mtime, len(data), 0, 0, *device, len(name.encode()) + 1, 0)
+        self._write(b"070701" + b"".join(b"%08X" % field for field in fields) + name.encode() + b"\0")
+        self._write(data)
+
+    def _write(self, data):
+        self.file.write(data + bytes(-len(data) % 4))
+
+    def copy(self, path, name=None):
+        """At the same place, but for links on the way."""
+        path = pathlib.Path(path)
+        name = name or str(path.parent.resolve() / path.name)
+        self.put(name, stat.S_IFREG | path.stat().st_mode & 0o777, path.read_bytes(), int(path.stat().st_mtime))
+
+    def copy_libraries(self, programs):
+        """Those that they are linked with; a static one has none, which ldd calls an error."""
+        linked = subprocess.run(["ldd", *programs], capture_output=True, text=True, check=False).stdout
+        for library in sorted(set(re.findall(r"(/\S+) \(0x", linked))):
+            self.copy(library)
+
+    def copy_tree(self, folder, name=None, but=()):
+        for path in sorted(pathlib.Path(folder).rglob("*")):
+            inside = path.relative_to(folder)
+            if path.is_file() and not str(inside).startswith(but):
+                self.copy(path, f"{name}/{inside}" if name else None)
+
+    def close(self):
+        self.put("TRAILER!!!", 0)
+        self.file.close()
+
+
+def copy_tests(files):
+    """Compiled: that would take seconds there."""
+    for path in (ROOT / "tests/vrrp").rglob("*.py"):
+        name = f"tests/{path.relative_to(ROOT / 'tests/vrrp')}"
+        if path.name == "prober.py":  # named by its path
+            files.copy(path, name)
+            continue
+        with tempfile.NamedTemporaryFile(suffix=".pyc") as compiled:
+            py_compile.compile(path, compiled.name, name, doraise=True)
+            files.copy(compiled.name, name + "c")
+
+
+def find_tool(name):
+    path = shutil.which(name, path="/usr/sbin:/usr/bin:/sbin:/bin")
+    if path is None:
+        raise MachineError(f"there is no {name} here: tests/bootstrap installs it")
+    return path
+
+
+def write_files(path, kernel, parts):
+    files = Files(path)
+    for name in ("bin", "sbin", "lib", "lib64"):  # links to usr/
+        if pathlib.Path("/", name).is_symlink():
+            files.put(name, stat.S_IFLNK | 0o777, os.readlink(f"/{name}").encode())
+    for name in ("proc", "sys", "dev", "run", "tmp"):
+        files.put(name, stat.S_IFDIR | 0o755)
+    files.put("dev/console", stat.S_IFCHR | 0o600, device=(5, 1))
+    files.put("init", stat.S_IFREG | 0o755, INIT.encode())
+    tools = [find_tool(name) for name in TOOLS]
+    for tool in tools:
+        files.copy(tool)
+    files.put("usr/sbin/modprobe", stat.S_IFLNK | 0o777, b"/bin/busybox")
+    files.copy_tree(kernel / "lib", "usr/lib")
+    files.copy(sys.executable, "usr/bin/python3")
+    library = pathlib.Path(sysconfig.get_path("stdlib"))
+    extensions = [path for name in EXTENSIONS for path in (library / "lib-dynload").glob(name)]
+    for extension in extensions:
+        files.copy(extension)
+    files.copy_tree(library, but=NOT_NEEDED)
+    for name in ("passwd", "group", "protocols"):
+        files.copy(f"/etc/{name}")
+    programs = [BUILD / "bin" / name for name in PROGRAMS]
+    for program in programs:
+        files.copy(program, f"regha/{program.name}")
+    files.copy_libraries([*tools, *programs, sys.executable, *extensions])
+    copy_tests(files)
+    files.put("parts", stat.S_IFREG | 0o644, "".join(f"{name} {PARTS[name]}\n" for name in parts).encode())
+    files.close()
+
+
+# -- running them --------------------------------------------------------------------------------
+
+def say(text):
+    print(text, flush=True)
+
+
+def begin_machine():
+    """It ends with this program. Its limit is one of computing: how long that takes says only how busy this host is."""
+    ctypes.CDLL(None).prctl(1, signal.SIGKILL)
+    resource.setrlimit(resource.RLIMIT_CPU, (COMPUTING_S, COMPUTING_S))
+
+
+def computed_s(process):
+    """The time that a processor of this host has worked for it."""
+    words = pathlib.Path(f"/proc/{process.pid}/stat").read_text().rpartition(")")[2].split()
+    return (int(words[11]) + int(words[12])) / os.sysconf("SC_CLK_TCK")
+
+
+class Results:
+    """What the machine says on its console."""
+
+    def __init__(self):
+        self.ended, self.said = {}, []
+        self.kernel, self.begun_s, self.begun_here_s = "?", 0, 0
+
+    def line(self, line, here_s):
+        words = line.split()
+        if line.startswith("KERNEL "):
+            self.kernel = words[1]
+        elif line.startswith("BEGIN "):
+            self.said, self.begun_s, self.begun_here_s = [], float(words[2]), here_s
+        elif line.startswith("END "):
+            self.end(words[1], int(words[2]), float(words[3]) - self.begun_s, here_s - self.begun_here_s)
+        else:
+            self.said.append(line)
+
+    def end(self, name, status, there_s, here_s):
+        text = f"Linux {self.kernel}, {there_s:.0f} s there, {here_s:.0f} s of computing here"
+        self.ended[name] = status, "\n".join([text, *self.said[-40:]]) if status else text
+
+
+def boot(kernel, files, results):
+    machine = subprocess.Popen(["qemu-system-x86_64", *MACHINE, "-kernel", kernel / "vmlinuz", "-initrd", files,
+                                "-append", KERNEL_OPTIONS], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                               stderr=subprocess.STDOUT, text=True, errors="replace", preexec_fn=begin_machine)
+    for line in machine.stdout:
+        print(f"    | {line}", end="", flush=True)
+        results.line(line.rstrip(), computed_s(machine))
+    return machine.wait()

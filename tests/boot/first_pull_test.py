@@ -1,0 +1,37 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""README's first pull on three fresh machines. Only the long runs have a time limit, which needs an idle machine."""
+import pytest
+
+from first_pull import CASES, it_took_less_than_the_limit, package_of, run_case, unopened
+from machine import codename
+
+pytestmark = pytest.mark.steps
+
+
+class TestThisRelease:
+    @pytest.fixture(scope="class")
+    def cluster(self, package):
+        with unopened(codename(), package) as cluster:
+            yield cluster
+
+    @pytest.mark.parametrize("case", CASES)
+    def test_first_pull(self, cluster, case):
+        return run_case(case, cluster)
+
+
+@pytest.mark.long
+class TestBookworm:
+    release = "bookworm"
+
+    @pytest.fixture(scope="class")
+    def cluster(self, work):
+        with unopened(self.release, package_of(self.release, work)) as cluster:
+            yield cluster
+
+    @pytest.mark.parametrize("case", [*CASES, it_took_less_than_the_limit])
+    def test_timed_first_pull(self, cluster, case):
+        return run_case(case, cluster)
+
+
+class TestTrixie(TestBookworm):
+    release = "trixie"

@@ -1,0 +1,44 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The Debian package replaces an installation by cmake, is upgraded, removed and purged."""
+import contextlib
+
+import pytest
+
+from machine import Machine
+from package import CASES, an_upgrade_from_a_former_package, make_build, make_package
+from run import BUILD, REGISTRY, run_case, say
+
+
+@contextlib.contextmanager
+def booted(work, package, former_build):
+    with contextlib.closing(Machine(say)) as machine:
+        machine.work, machine.package, machine.former_build = work, package, former_build
+        machine.open()
+        machine.write("/etc/regha/registry.yml", REGISTRY)
+        machine.boot()
+        yield machine
+
+
+class TestThisBuild:
+    @pytest.fixture(scope="class")
+    def machine(self, work, package):
+        with booted(work, package, BUILD) as machine:
+            yield machine
+
+    @pytest.mark.parametrize("case", CASES)
+    def test_over_this_build(self, machine, case):
+        return run_case(case, machine)
+
+
+@pytest.mark.long
+class TestFormerCommits:
+    @pytest.fixture(scope="class")
+    def machine(self, work, package):
+        former_package = make_package(work, "21760ad")
+        with booted(work, package, make_build(work, "536d5bb")) as machine:
+            machine.former_package = former_package
+            yield machine
+
+    @pytest.mark.parametrize("case", [*CASES, an_upgrade_from_a_former_package])
+    def test_over_former_commits(self, machine, case):
+        return run_case(case, machine)

@@ -1,0 +1,45 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The login and the certificate's renewal under the systemd units."""
+import json
+
+import pytest
+
+import run
+from machine import Machine, wait_for
+from run import expect
+
+CONFIG = f'nodes = ( {{ name = "n1"; address = "{Machine.ADDRESS}"; }} );\n' + run.CONFIG[run.CONFIG.index("virtual_routers"):]
+
+
+def reghactl(machine, *words):
+    return json.loads(machine.run("sh", "-c", f"reghactl -j {' '.join(words)} 2>/dev/null"))
+
+
+def probe_reads_with_its_login(machine):
+    reghactl(machine, "user add alice")
+    expect(not run.answers(machine), "the registry is open")
+    wait_for("a deep probe", lambda: any(row["name"] == "registry-read" and "MANIFEST_UNKNOWN" in row["last_result"]
+                                         for row in reghactl(machine, "show probes")), 30, 0.2)
+
+
+def service_renews_when_due(machine):
+    expect(machine.show("regha-renew.timer", "ActiveState") == "active", "the timer does not run")
+    first = reghactl(machine, "certificate install --own-ca")["sha256"]
+    machine.run("systemctl", "start", "regha-renew.service")
+    expect(reghactl(machine, "certificate show")["sha256"] == first, "renewed too early")
+    machine.write("/etc/regha/regha.conf", CONFIG.replace(f'"{run.VIP}"', f'"{run.VIP}", "10.77.0.101"'))
+    machine.run("systemctl", "start", "regha-renew.service")
+    expect("10.77.0.101" in reghactl(machine, "certificate show")["names"], "not renewed for a new VIP")
+
+
+@pytest.fixture(scope="module")
+def machine():
+    with run.booted(CONFIG) as machine:
+        yield machine
+
+
+@pytest.mark.long
+@pytest.mark.steps
+@pytest.mark.parametrize("case", [run.it_is_installed, run.units_are_well_formed, run.all_start, probe_reads_with_its_login, service_renews_when_due])
+def test_renewal(machine, case):
+    return run.run_case(case, machine)

@@ -1,0 +1,306 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The shared configuration: a change on one node reaches all nodes, or is undone without a person."""
+import concurrent.futures
+import json
+import signal
+import time
+
+import pytest
+
+import registry
+from load import Load
+from machine import wait_for
+from scenario import require
+from shared_config import ADMIN, COMMAND_S, REGHA_CONF, SharedCluster, edit, files_of, path_of, run, status_of
+
+CONFIG = registry.PATH
+
+pytestmark = pytest.mark.cluster(make=SharedCluster)
+
+
+def everywhere(cluster, path, text):
+    return all(text in path_of(node, path).read_text() for node in cluster.nodes)
+
+
+def take_saved_edit(node, path):
+    saved = path_of(node, path + ".unpublished")
+    require(saved.exists(), f"{node.name} has not saved its edit of {path}")
+    text = saved.read_text()
+    saved.unlink()
+    return text
+
+
+def test_changes_under_load(cluster, repeat):
+    n1, n2, n3 = cluster.nodes
+    pulled, pushed = cluster.make_images({"pulled": [200_000], "pushed": [200_000]})
+    cluster.push(pulled)
+    load = Load(cluster, pulled, [pushed], pullers=1, readers=1)
+    try:
+        load.wait_flowing()
+        started = time.monotonic()
+        edit(n2, CONFIG, "", "  headers:\n    X-Lab: [one]\n")
+        edit(n2, REGHA_CONF, "", 'policy = { forget = "6m"; };\n')
+        edit(n3, REGHA_CONF, "", "# not published\n")
+        require('+ line 12:   headers:' in run(n2, "apply", "--dry-run"), "the dry run shows no difference")
+        require("X-Lab" not in path_of(n1, CONFIG).read_text(), "the dry run changed a file")
+        require(json.loads(n2.ctl("-j", "apply", seconds=COMMAND_S).stdout) == {"changed": True}, "not changed")
+        apply_s = time.monotonic() - started
+        require(everywhere(cluster, CONFIG, "X-Lab") and everywhere(cluster, REGHA_CONF, "6m"), "files differ")
+        for node in cluster.nodes:
+            require(node.http("GET", 5000, "/v2/", seconds=30).headers.get("X-Lab") == "one", f"{node.name} serves the old files")
+        require("moved to backup files" in run(n3, "apply", status=6), "n3 was not informed that its edit was replaced")
+        require("# not published" in take_saved_edit(n3, REGHA_CONF), "the edit on n3 is lost")
+        require(json.loads(n1.ctl("-j", "apply", seconds=COMMAND_S).stdout) == {"changed": False}, "changed twice")
+        for number in range(1, repeat):
+            edit(cluster.nodes[number % 3], CONFIG, "", f"# {number}\n")
+            run(cluster.nodes[number % 3], "apply")
+        key, pids = path_of(n1, "/etc/regha/cluster.key").read_text(), [node.registry_pid() for node in cluster.nodes]
+        started = time.monotonic()
+        run(n3, "key", "rotate")
+        rotate_s = time.monotonic() - started
+        cluster.wait_in_sync()
+        require(not any(key.encode() in text for text in files_of(n1).values()), "the old key is still there")
+        require(pids == [node.registry_pid() for node in cluster.nodes], "the rotation restarted a registry")
+    finally:
+        load.stop()
+    require(not load.failed and set(load.results()) <= {"ok", "idle"}, f"clients saw failures: {load.failed[:3]} {load.results()}")
+    return f"apply {apply_s:.1f} s, key rotate {rotate_s:.1f} s, {load.pulls} pulls and {load.pushes} pushes without a failure"
+
+
+def test_broken_registry(cluster, repeat):
+    n3 = cluster.nodes[2]
+    before = files_of(n3)
+    meter = cluster.meter_api(every_ms=50)
+    meter.wait_good(0, 30)
+    for _ in range(repeat):  # a second attempt must be rolled back as well
+        started = time.monotonic()
+        edit(n3, CONFIG, "/media/registry", "/proc/self/environ/registry")
+        require("did not become ready" in run(n3, "apply", status=1), "the reason is missing")
+        cluster.wait_in_sync()
+        require(files_of(n3) == before, "the files were not restored")
+        require("/proc/self" in take_saved_edit(n3, CONFIG), "the rejected edit is lost")
+    meter.stop()
+    require(cluster.serves(), "the registry does not serve")
+    return f"undone in {time.monotonic() - started:.1f} s, {len(meter.failures(0))} of {len(meter.records())} requests failed"
+
+
+@pytest.mark.long
+@pytest.mark.cluster(make=SharedCluster, group="input")
+def test_refusals(cluster):
+    n1, n2, _ = cluster.nodes
+    stale = path_of(n2, CONFIG).read_text()
+    edit(n1, CONFIG, "", "  relativeurls: true\n")
+    run(n1, "bundle", "publish")
+    path_of(n2, CONFIG).write_text(stale)
+    require("relativeurls: true" in run(n2, "apply", status=6), "the refusal does not show the lost line")
+    run(n2, "apply", "--force")
+    require(path_of(n1, CONFIG).read_text() == stale, "--force did not publish")
+    text = path_of(n1, REGHA_CONF).read_text()
+    for old, new, status, reason in (("vrid = 51", "vrid = 999", 1, f"{REGHA_CONF}:6"), ('"n3"', '"n9"', 6, "node remove")):
+        edit(n1, REGHA_CONF, old, new)
+        require(reason in run(n1, "apply", status=status), f"no mention of {reason}")
+        run(n1, "apply", "--discard")
+        require(path_of(n1, REGHA_CONF).read_text() == text and new in take_saved_edit(n1, REGHA_CONF), "not discarded")
+    key = path_of(n1, "/etc/regha/cluster.key")
+    key.rename(key.with_name(".hidden"))
+    require("cluster.key is missing" in run(n1, "apply", status=6), "a vanished file was not refused")
+    key.with_name(".hidden").rename(key)
+    cluster.wait_in_sync()
+
+
+@pytest.mark.long
+@pytest.mark.cluster(make=SharedCluster, group="input")
+def test_outside_file(cluster):
+    n1, n2, _ = cluster.nodes
+    before = path_of(n1, CONFIG).read_text()
+    n1.write("/etc/elsewhere/users", "# nobody\n", 0o600)
+    edit(n1, CONFIG, "", "auth:\n  htpasswd:\n    realm: lab\n    path: /etc/elsewhere/users\n")
+    run(n1, "apply")
+    cluster.wait_in_sync()
+    require(everywhere(cluster, CONFIG, "/etc/docker/registry/users"), "the file was not copied in")
+    require(not path_of(n2, "/etc/elsewhere").exists(), "a node wrote outside its directories")
+    require(all(node.http("GET", 5000, "/v2/", seconds=30).status == 401 for node in cluster.nodes), "the registry is open")
+    take_saved_edit(n1, CONFIG)
+    path_of(n1, CONFIG).write_text(before)
+    run(n1, "apply")
+
+
+@pytest.mark.long
+@pytest.mark.cluster(make=SharedCluster, group="input")
+def test_concurrent_changes(cluster, repeat):
+    for attempt in range(2 * repeat):
+        same = attempt % 2 == 0
+        marks = {node: f"# {attempt} {'all' if same else node.name}\n" for node in cluster.nodes}
+        for node, mark in marks.items():
+            edit(node, REGHA_CONF, "", mark)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            results = list(pool.map(lambda node: node.ctl("apply", check=False, seconds=COMMAND_S), cluster.nodes))
+        cluster.wait_in_sync()
+        require(any(done.returncode == 0 for done in results), f"nobody won: {results}")
+        for (node, mark), done in zip(marks.items(), results):
+            if done.returncode == 0 or same:
+                require(done.returncode == 0 and everywhere(cluster, REGHA_CONF, mark), f"{node.name} lost its change: {done}")
+            else:
+                require(mark in take_saved_edit(node, REGHA_CONF), f"{node.name} lost its edit")
+                node.ctl("apply", check=False, seconds=COMMAND_S)  # acknowledges the notice
+
+
+@pytest.mark.long
+@pytest.mark.cluster(make=SharedCluster, group="input")
+def test_unauthorized(cluster):
+    n1, _, n3 = cluster.nodes
+    old = status_of(n1)["generation"]
+    edit(n1, REGHA_CONF, "", "# newer\n")
+    run(n1, "apply")
+    cluster.wait_in_sync()
+    current = status_of(n1)["generation"]
+    require(b"# newer".hex() not in current, "reghad can read regha.conf in a generation")
+    n3.stop(60)
+    before = files_of(n3)
+    as_regha = ("setpriv", "--reuid=regha", "--regid=regha", "--clear-groups")
+    require(n3.run(*as_regha, "cat", "/etc/regha/shared/state", check=False).returncode != 0, "regha can read the admin key")
+    for link in ("/run/regha/reghad/sync", "/var/lib/regha/bundles/@cluster/.new"):
+        n3.run(*as_regha, "ln", "-sf", REGHA_CONF, link)
+    flipped = current[:200] + ("0" if current[200] != "0" else "1") + current[201:]
+    for generation, reason in ((flipped, "not signed"), (current[:100], "malformed")):
+        done = offer_as_regha(cluster, n3, generation)
+        require(done.returncode == 1 and reason in done.stderr, f"the writer did not refuse: {done}")
+    clear_part_changed = current.replace(b"/media/registry".hex(), b"/media/attacker".hex())
+    require(clear_part_changed != current, "the generation has no clear copy of config.yml")
+    for generation in (clear_part_changed, old):
+        offer_as_regha(cluster, n3, generation)
+    require(files_of(n3) == before, "root wrote files that no root authorized")
+    n3.run("rm", "/run/regha/reghad/sync")
+    n3.start()
+    cluster.wait_in_sync()
+
+
+@pytest.mark.long
+@pytest.mark.cluster(make=SharedCluster, group="faults")
+def test_cut_off(cluster):
+    n1 = cluster.nodes[0]
+    before = files_of(n1)
+    for node in cluster.nodes:
+        cluster.nft(node, "table inet lab_port { chain in { type filter hook input priority 0; th dport 9700 drop; }; }")
+    started = time.monotonic()
+    edit(n1, REGHA_CONF, "", "cluster = { port = 9700; };\n")
+    require("rolled back" in run(n1, "apply", status=1), "the change was not undone")
+    cluster.wait_in_sync()
+    require(files_of(n1) == before, "the files were not restored")
+    take_saved_edit(n1, REGHA_CONF)
+    return f"undone in {time.monotonic() - started:.0f} s"
+
+
+def lose_power_during_apply(cluster, is_installed):
+    """The node that makes a change which cuts everybody off loses power: all nodes undo it by themselves."""
+    n1, *others = cluster.nodes
+    before = files_of(n1)
+    for node in cluster.nodes:
+        cluster.nft(node, "table inet lab_port { chain in { type filter hook input priority 0; th dport 9700 drop; }; }")
+    edit(n1, REGHA_CONF, "", "cluster = { port = 9700; };\n")
+    base = status_of(n1)["generation"]
+    n1.spawn(ADMIN, "apply")
+    if is_installed:
+        wait_for("n1 to use the new port", lambda: ":9700" in n1.run("ss", "-Hlnu").stdout, 30)
+    else:  # A node installs a change of the port 1.5 s after the vote.
+        wait_for("the vote", lambda: all(status_of(node)["generation"] != base for node in others), 30)
+    started = time.monotonic()
+    n1.power_off()
+    wait_for("the new port everywhere", lambda: everywhere(cluster, REGHA_CONF, "9700"), 30)
+    cluster.wait_in_sync(others)
+    took = time.monotonic() - started
+    cluster.revive(n1)
+    cluster.wait_in_sync()
+    require(files_of(n1) == before, "the files were not restored")
+    require("9700" in take_saved_edit(n1, REGHA_CONF), "the rejected edit is lost")
+    return f"undone in {took:.0f} s"
+
+
+@pytest.mark.long
+@pytest.mark.cluster(make=SharedCluster, group="faults")
+def test_command_dies(cluster):
+    return lose_power_during_apply(cluster, is_installed=True)
+
+
+@pytest.mark.long
+@pytest.mark.cluster(make=SharedCluster, group="faults")
+def test_command_dies_after_the_vote(cluster):
+    return lose_power_during_apply(cluster, is_installed=False)
+
+
+@pytest.mark.long
+@pytest.mark.cluster(make=SharedCluster, group="faults")
+def test_node_down(cluster):
+    n1, n2, n3 = cluster.nodes
+    n1.power_off()
+    wait_for("n1 to be missed", lambda: "n1" not in status_of(n2)["nodes"], 30, every=0.3)
+    edit(n2, CONFIG, "", "# while n1 was down\n")
+    run(n2, "apply")
+    require("n1 is not reachable" in run(n2, "key", "rotate", status=6), "keys were rotated without n1")
+    cluster.partition("n3")
+    wait_for("n3 to be alone", lambda: not status_of(n3)["majority"], 30, every=0.3)
+    require("majority" in run(n3, "apply", status=6), "the refusal does not name the majority")
+    cluster.heal()
+    cluster.revive(n1)
+    cluster.wait_in_sync()
+    require(everywhere(cluster, CONFIG, "# while n1 was down"), "n1 did not catch up")
+
+
+@pytest.mark.long
+@pytest.mark.cluster(make=SharedCluster, group="faults")
+def test_writer_crashes(cluster):
+    """The writer stops between two files, at a directory that blocks the second, and is killed there."""
+    n1, n2, n3 = cluster.nodes
+    n3.stop(60)
+    wait_for("n3 to be missed", lambda: "n3" not in status_of(n1)["nodes"], 30, every=0.3)
+    edit(n1, REGHA_CONF, "", "# first\n")
+    edit(n1, CONFIG, "", "# second\n")
+    run(n1, "apply")
+    obstruction = path_of(n3, CONFIG + ".new")
+    obstruction.mkdir()
+    n3.start()
+    wait_for("the writer to fail", lambda: f"cannot write {CONFIG}" in n3.log_text(), 30, every=0.2)
+    require("# first" in path_of(n3, REGHA_CONF).read_text(), "the writer did not get half way")
+    n3.power_off()
+    obstruction.rmdir()
+    cluster.revive(n3)
+    cluster.wait_in_sync()
+    require(not list(n3.etc.rglob("*.unpublished*")), "a file of the cluster was taken for a local edit")
+    edit(n1, REGHA_CONF, "", "# interrupted\n")
+    command = n1.spawn(ADMIN, "apply")
+    wait_for("the trial", lambda: "# interrupted" in path_of(n2, REGHA_CONF).read_text(), 30, every=0.005)
+    command.send(signal.SIGKILL)
+    cluster.wait_in_sync()
+    if "# interrupted" not in path_of(n1, REGHA_CONF).read_text():
+        take_saved_edit(n1, REGHA_CONF)
+
+
+FAKE_REGHAD = """
+import os, socket, sys
+path, status = "/run/regha/reghad/control.sock", open(sys.argv[1]).read()
+if os.path.lexists(path):
+    os.unlink(path)
+server = socket.socket(socket.AF_UNIX)
+server.bind(path)
+server.listen()
+print("listening", flush=True)
+while True:
+    with server.accept()[0] as client:
+        line = client.makefile().readline()
+        client.sendall(((status if "admin status" in line else "") + "\\n# rc=0\\n\\n").encode())
+        if "offer" in line:
+            status = "{}"
+"""
+
+
+def offer_as_regha(cluster, node, generation):
+    """Runs the root writer against a stand-in for reghad that runs as user regha and presents `generation`."""
+    (cluster.shared / "status.json").write_text(json.dumps({"stable": True, "majority": True, "generation": generation}))
+    node.log("fake").unlink(missing_ok=True)
+    fake = node.spawn("setpriv", "--reuid=regha", "--regid=regha", "--clear-groups", "/usr/bin/python3", "-c", FAKE_REGHAD,
+                      "/media/status.json", log=node.log("fake"))
+    try:
+        wait_for("the stand-in", lambda: "listening" in node.log_text("fake"), 30)
+        return node.run(ADMIN, "sync", check=False, seconds=COMMAND_S)
+    finally:
+        fake.stop()

@@ -1,0 +1,153 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""reghactl gc on four nodes with a real MinIO. clients_test.py measures."""
+import json
+
+import pytest
+
+import minio
+from gc_clients import Client, digest_of
+from gc_cluster import SECONDS, Collected, collect, gc, is_offered, is_swept, make_garbage, patiently, shown, wait_open
+from lab import say
+from machine import wait_for
+from scenario import require
+
+pytestmark = pytest.mark.cluster(make=Collected)
+
+
+@pytest.mark.parametrize("words", [(), ("--readonly",)], ids=["online", "readonly"])
+def test_by_command(cluster, words):
+    client, gone = make_garbage(cluster)
+    node, before = cluster.nodes[2], {each.registry_pid() for each in cluster.nodes} - {None}
+    text = collect(node, *words).partition("\n")[0]  # the rest lists the removed repositories
+    require(not before & {each.registry_pid() for each in cluster.nodes}, "a registry has run through the close")
+    require(text in node.ctl("show", "history", "60").stdout, f"the history lacks: {text}")
+    require(node.metric("regha_gc_freed_bytes_total") > 2000, "the metrics have not counted it")
+    is_swept(cluster, client, gone)
+    return text
+
+
+def test_by_schedule(cluster):
+    client, gone = make_garbage(cluster)
+    freed = lambda: sum(node.metric("regha_gc_freed_bytes_total") for node in cluster.nodes)
+    ended = lambda: {node.name: node.metric("regha_gc_collections_total") for node in cluster.nodes}
+    elected = lambda: {node.name: node.metric("regha_vrrp_transitions_total", to="active") for node in cluster.nodes}
+    before, ended_before, elected_before = freed(), ended(), elected()
+    active = cluster.primary()
+    cluster.reload('every = "2s";')
+    wait_for("a collection by the schedule", lambda: freed() > before, SECONDS, every=0.3)
+    cluster.reload()
+    wait_for("the last one to end", lambda: not any(shown(node)["running"] for node in cluster.nodes), SECONDS, every=0.3)
+    collectors = {name for name, count in ended().items() if count > ended_before[name]}
+    # On a busy machine the address may move meanwhile.
+    actives = {active.name, *(name for name, count in elected().items() if count > elected_before[name])}
+    require(collectors and collectors <= actives, f"{sorted(collectors)} have collected, and {sorted(actives)} were Active")
+    is_swept(cluster, client, gone)
+    return f"only {', '.join(sorted(collectors))} collected"
+
+
+def test_retention(cluster):
+    """A tag moves from one image to another. A close relies on the registry to write the manifest's link with each tag."""
+    client, node = Client(cluster), cluster.nodes[0]
+    gone, kept = (patiently("a push", lambda: client.push(repository="gc/moved")) for _ in range(2))
+    link = f"/srv/d1/registry/docker/registry/v2/repositories/gc/moved/_manifests/revisions/{kept.digest.replace(':', '/')}/link/xl.meta"
+    before = node.run("sha256sum", link).stdout
+    client.ask("PUT", f"/v2/gc/moved/manifests/{gone.tag}", (201,), client.ask("GET", f"/v2/gc/moved/manifests/{kept.tag}", (200,)).body)
+    require(node.run("sha256sum", link).stdout != before, "the registry has tagged a manifest and left its link")
+    client.images[0] = kept._replace(tag=gone.tag)
+    wait_for("the age to pass", lambda: collect(node, "--untagged", "1s") and not is_offered(client, gone), SECONDS, every=0.3)
+    is_swept(cluster, client, gone)
+    return shown(node)["text"]
+
+
+def test_dangling(cluster):
+    """More dangling tags than the output shows."""
+    client, node, count = Client(cluster), cluster.nodes[0], 52
+    image = patiently("a push", lambda: client.push(repository="gc/dangling"))
+    body, digits = client.ask("GET", f"/v2/gc/dangling/manifests/{image.tag}", (200,)).body, image.digest.partition(":")[2]
+    for number in range(count - 1):
+        client.ask("PUT", f"/v2/gc/dangling/manifests/extra{number}", (201,), body)
+    node.run("curl", "-sSf", "--aws-sigv4", "aws:amz:us-east-1:s3", "-u", f"{minio.USER}:{minio.PASSWORD}", "-X", "DELETE",
+             f"{cluster.endpoint}/{minio.BUCKET}/docker/registry/v2/blobs/sha256/{digits[:2]}/{digits}/data")
+
+    def reported(*words):
+        status, text = gc(node, *words)
+        require(status == 1 and f"{count} problems" in text, text)
+        return text
+    text, answer = patiently("a refusal", reported), json.loads(patiently("a refusal", lambda: reported("--dry-run", "-j")))
+    require(text.count("  gc/dangling:") == text.count("--remove-dangling-tags") == 50 and "and 2 more" in text, text)
+    require((answer["result"], answer["offender_count"], len(answer["offenders"])) == ("failed", count, 50), str(answer)[:300])
+    log = node.log_text("regha")
+    require(all(f'tag="extra{number}"' in log for number in range(count - 1)), "the log lacks a tag")
+    text = collect(node, "--remove-dangling-tags", "--readonly").partition("\n")[0]
+    wait_open(cluster)
+    require(b"extra" not in client.ask("GET", "/v2/gc/dangling/tags/list", (200, 404)).body, "a dangling tag is still listed")
+    return text
+
+
+def test_rules(cluster):
+    """Retention from regha.conf: its preview, output and log, and the usage afterwards."""
+    client, node = Client(cluster), cluster.nodes[0]
+    gone, pinned, newest = (patiently("a push", lambda: client.push(repository="ci/app")) for _ in range(3))
+    patiently("a push", client.push)
+    cluster.reload(f'retention = ( {{ repositories = "ci/*"; keep_last = 1; keep_tags = ( "none", "{pinned.tag}" ); }} );')
+    line = f"ci/app:{gone.tag}@{gone.digest} (retention: not among the newest 1, not in keep_tags)"
+    patiently("the preview", lambda: require(f"would remove {line}" in (text := collect(node, "--dry-run")), text))
+    text = collect(node, "--readonly")
+    require(f'tag="{gone.tag}" digest="{gone.digest}"' in node.log_text("regha"), "the log lacks the tag")
+    require(node.metric("regha_repository_tags", repository="ci/app") == 2, f"the metrics disagree with: {text}")
+    cluster.reload()
+    wait_open(cluster)
+    for image in (pinned, newest):
+        patiently("a pull", lambda: client.pull(image))
+    row = next(row for row in node.ctl_json("usage")["repositories"] if row["name"] == "ci/app")
+    require(row["tags"] == 2 and 4000 < row["bytes"] == row["exclusive_bytes"] < 6000, str(row))
+    require("\nci/app " in node.ctl("usage").stdout, "the table lacks the repository")
+    return text.partition("\n")[0]
+
+
+def test_repair(cluster):
+    """A layer is overwritten in the bucket. After the repair, pushing it again heals the image."""
+    client, node = Client(cluster), cluster.nodes[1]
+    image = patiently("a push", lambda: client.push(repository="team/app"))
+    client.pull(image)
+    digits = digest_of(image.blobs[1]).partition(":")[2]
+    node.run("curl", "-sSf", "--aws-sigv4", "aws:amz:us-east-1:s3", "-u", f"{minio.USER}:{minio.PASSWORD}", "-X", "PUT", "-d", "x" * 2000,
+             "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", "-H", "Content-Type: application/octet-stream",
+             f"{cluster.endpoint}/{minio.BUCKET}/docker/registry/v2/blobs/sha256/{digits[:2]}/{digits}/data")
+
+    def verify(status, expected, *words):
+        done = node.ctl("-t", "60s", "verify", *words, check=False, seconds=300)
+        require(done.returncode == status and expected in done.stdout + done.stderr, f"{done.returncode}: {done.stdout}{done.stderr}")
+        return done.stdout + done.stderr
+    verify(0, "OK: 0 of")
+    say(verify(1, f"team/app:{image.tag}: blob sha256:{digits} does not match its digest", "--deep"))
+    patiently("a repair", lambda: verify(1, "is missing", "--deep", "--repair"))
+    wait_open(cluster)
+    patiently("a push", lambda: client.push(image, image.repository))
+    patiently("a pull", lambda: client.pull(image))
+    return json.loads(verify(0, "OK", "--deep", "-j"))["text"]
+
+
+def stop_one(node):
+    command = node.spawn("/usr/local/sbin/reghactl", "gc", log=node.log("gc"))
+    wait_for("the collector", lambda: shown(node)["running"] or command.poll() is not None, SECONDS)
+    gc(node, "--stop")
+    status, text = command.wait(SECONDS), node.log_text("gc").strip().rpartition("\n")[2]
+    assert status != 0, f"gc --stop has not ended it: {text}"  # no LabError, for another try would hide it
+    require("stopped by" in text, text)
+    return text
+
+
+def test_refused(cluster):
+    client, gone = make_garbage(cluster)
+    node = cluster.primary()
+    for words in (("--untagged",), ("--untagged", "0s"), ("--dryrun",), ("nothing",), ("--stop", "--dry-run")):
+        require(gc(node, *words)[0] == 2, f"gc {words} is taken")
+    cluster.reload("rate = 2;")
+    stopped = patiently("a collection to be stopped", lambda: stop_one(node))
+    away = next(each for each in cluster.nodes if each is not node)
+    away.stop(60)
+    status, text = gc(node)
+    require(status != 0 and text.startswith("nothing was deleted"), text)
+    patiently("the layer", lambda: require(is_offered(client, gone), "it is gone"))
+    return f"{stopped} | {text}"

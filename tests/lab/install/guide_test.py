@@ -1,0 +1,160 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The recipes of regha-install(7) for a mirror, for a move between stores, and for Harbor, run as printed.
+
+Harbor is a stand-in that serves only the health API; all other programs are real.
+"""
+import json
+import os
+import signal
+
+import pytest
+
+import garage
+import guide
+import images
+import minio
+from cluster import CLUSTER_KEY
+from lab import ADDRESSES, CLIENT, VIP, Lab
+from machine import PYTHON, wait_for
+from node import Node
+from scenario import require
+
+REGISTRY = f"{VIP}:5000"
+CONFIG_YML, REGHA_CONF = "/etc/docker/registry/config.yml", "/etc/regha/regha.conf"
+HARBOR = """
+import http.server, json, os, socket, ssl
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        status = "unhealthy" if os.path.exists("/run/broken") else "healthy"
+        components = [{"name": name, "status": status} for name in ("core", "database", "redis", "registry")]
+        body = json.dumps({"status": status, "components": components, "node": socket.gethostname()}).encode()
+        self.send_response(200 if self.path == "/api/v2.0/health" else 404)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+server = http.server.ThreadingHTTPServer(("", 443), Handler)
+context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+context.load_cert_chain("/run/harbor.crt", "/run/harbor.key")
+server.socket = context.wrap_socket(server.socket, server_side=True)
+server.serve_forever()
+"""
+
+pytestmark = pytest.mark.long
+
+
+def power_on(lab):
+    lab.nodes = nodes = [lab.add(Node(lab, name)) for name in lab.names]
+    for node in nodes:
+        node.power_on()
+    return nodes
+
+
+def shell(node, script, **variables):
+    return node.run("sh", "-ec", script, environment=variables, seconds=240).stdout
+
+
+def wait_ready(nodes):
+    for node in nodes:
+        wait_for(f"the registry on {node.name}",
+                 lambda: node.run("reghactl", "wait", "10s", "ready", "registry", check=False).returncode == 0, 60, 0.2)
+    return wait_for("the VIP", lambda: next((node for node in nodes if node.has_address(VIP)), None), 30)
+
+
+def test_mirror():
+    with Lab(("n1", "n2")) as lab:
+        nodes, image = power_on(lab), images.make(lab.shared, "upstream", [1 << 20])
+        (lab.shared / "upstream.yml").write_text("version: 0.1\nstorage: {inmemory: {}}\nhttp: {addr: ':5000'}\n")
+        lab.client.spawn("/usr/bin/docker-registry", "serve", lab.shared / "upstream.yml")
+        wait_for("the upstream", lambda: nodes[0].http("GET", 5000, "/v2/", host=CLIENT), 30)
+        images.push(lab.client, image, f"{CLIENT}:5000")
+        config, regha = guide.blocks("MIRROR", "text")
+        require("https://registry-1.docker.io" in config, "the guide names another upstream")
+        nodes[0].write(CONFIG_YML, config.replace("https://registry-1.docker.io", f"http://{CLIENT}:5000"))
+        nodes[0].write(REGHA_CONF, regha)
+        shell(nodes[0], guide.blocks("MIRROR")[0] + "cp /run/regha/join /media/join")
+        shell(nodes[1], "reghactl setup --yes --join /media/join")
+        for node in nodes:
+            shell(node, "install -d -o docker-registry /var/lib/docker-registry")  # as Debian's package does
+            node.start()
+        active = wait_ready(nodes)
+        images.pull(lab.client, image, REGISTRY, lab.shared / "pulled")
+        active.power_off()
+        wait_ready([node for node in nodes if node is not active])
+        images.pull(lab.client, image, REGISTRY, lab.shared / "pulled")
+    return "pulled through the cache before and after a power-off"
+
+
+def start_both_stores(lab, node):
+    old, new = minio.find(), garage.Garage(lab)
+    node.spawn(old, "server", "--quiet", "/srv/minio", environment=minio.ENVIRONMENT)
+    new.start(node)
+    garage.initialize([lambda *words: node.run(new.program, *words, check=False)])
+    wait_for("MinIO", lambda: getattr(node.http("GET", 9000, "/minio/health/cluster"), "status", 0) == 200, 60, 0.2)
+    remotes = (("old", 9000, "us-east-1", minio.USER, minio.PASSWORD),
+               ("new", garage.S3_PORT, garage.REGION, garage.ACCESS_KEY, garage.SECRET_KEY))
+    node.write("/etc/rclone.conf", "".join(
+        f"[{name}]\ntype = s3\nprovider = Other\nendpoint = http://127.0.0.1:{port}\nregion = {region}\n"
+        f"access_key_id = {key}\nsecret_access_key = {secret}\n" for name, port, region, key, secret in remotes))
+
+
+@pytest.mark.parametrize("from_directory", [False, True], ids=["minio", "directory"])
+def test_move(from_directory):
+    rclone = garage.from_conda_forge("rclone", "rclone")
+    require(rclone and minio.find() and garage.find(), "needs rclone, MinIO and Garage")
+    with Lab(("n1",)) as lab:
+        node, = power_on(lab)
+        start_both_stores(lab, node)
+        storage = "--folder /srv/images" if from_directory else f"--access-key {minio.USER} --secret-file -"
+        shell(node, f"echo {minio.PASSWORD} | reghactl setup --yes --nodes {ADDRESSES['n1']} --address {VIP} {storage}")
+        source = "/srv/images" if from_directory else "old:registry"
+        node.start()
+        wait_ready([node])
+        first, second, third = (images.make(lab.shared / name, "app", [1 << 20, 12 << 20]) for name in ("1", "2", "3"))
+        copy, readonly, copy_rest, switch, readwrite = (
+            lambda script=script: shell(node, script.replace("rclone ", f"{rclone} ").replace("old:registry", source),
+                                        RCLONE_CONFIG="/etc/rclone.conf", ACCESS_KEY=garage.ACCESS_KEY, SECRET_KEY=garage.SECRET_KEY)
+            for script in guide.blocks("MOVE TO ANOTHER STORE"))
+        images.push(lab.client, first, REGISTRY)
+        copy()
+        images.push(lab.client, second, REGISTRY)  # moves the tag
+        readonly()
+        wait_ready([node])
+        require(lab.client.run(*images.push_words(third, REGISTRY), check=False).returncode != 0, "a push works in read-only mode")
+        copy_rest()
+        switch()
+        readwrite()
+        node.run("rm", "-rf", "/srv/images")
+        for pid in node.pids("minio"):
+            os.kill(pid, signal.SIGKILL)
+        wait_ready([node])
+        for image in (first, second):
+            images.pull(lab.client, image, REGISTRY, lab.shared / "pulled")
+        tagged = lab.client.run("skopeo", "inspect", "--tls-verify=false", f"docker://{REGISTRY}/lab/app:latest").stdout
+        require(second.digest in tagged, "the tag that moved during the copy is stale")
+        images.push(lab.client, third, REGISTRY)
+        require('kind = "garage"' in node.run("reghactl", "show", "config").stdout, "reghad ignores the store group")
+    return f"from {'a directory' if from_directory else 'MinIO'} to Garage, with a tag that moved between the two copies"
+
+
+def test_harbor():
+    with Lab(("n1", "n2")) as lab:
+        nodes = power_on(lab)
+        for node in nodes:
+            shell(node, "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=harbor "
+                        "-keyout /run/harbor.key -out /run/harbor.crt")
+            node.spawn(PYTHON, "-c", HARBOR)
+            node.write(REGHA_CONF, guide.blocks("HARBOR", "text")[0])
+            node.write("/etc/regha/cluster.key", CLUSTER_KEY + "\n", 0o600)
+            node.start()
+
+        def serving_nodes():
+            replies = [lab.client.run("curl", "-skm", "2", f"https://{VIP}/api/v2.0/health", check=False).stdout for _ in range(16)]
+            return {json.loads(reply)["node"] if reply else None for reply in replies}
+        wait_for("both nodes to serve", lambda: serving_nodes() == {"n1", "n2"}, 60, 0.5)
+        broken, other = sorted(nodes, key=lambda node: not node.has_address(VIP))
+        broken.run("touch", "/run/broken")
+        wait_for("the VIP to move", lambda: other.has_address(VIP), 30)
+        wait_for("only the healthy node to serve", lambda: serving_nodes() == {other.name}, 30, 0.5)
+    return "both nodes serve, and an unhealthy one loses the VIP and its connections"

@@ -1,0 +1,109 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""tests/lab/long and tests/check report what happened. They run on a copy of the tree with toy scenarios."""
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+
+import pytest
+
+from lab import ROOT
+
+RUNNER = ("pytest.ini", "tests/conftest.py", "tests/check_run.py", "tests/check_pytest.py", "tests/lab/long")
+TOY = """
+import os, signal, time
+import pytest
+
+def test_figure(repeat):
+    return f"{repeat} runs"
+
+@pytest.mark.long
+def test_long():
+    assert "BROKEN" not in os.environ, "as intended"
+
+def test_returns_false():
+    return False
+
+@pytest.mark.steps
+class TestSteps:
+    def test_first(self):
+        assert "BROKEN" not in os.environ
+
+    @pytest.mark.long
+    def test_second(self):
+        pass
+
+@pytest.fixture
+def resource():
+    yield
+    os.kill(os.getpid(), signal.SIGTERM)
+    open("cleaned", "w").close()
+
+def test_terminated(resource):
+    os.kill(os.getpid(), signal.SIGTERM)
+    time.sleep(30)
+
+def test_after_terminated():
+    pass
+"""
+CHECK = """
+import sys, check_pytest, check_run
+summary = check_run.Summary()
+check_pytest.job("tests/lab/toy/toy_test.py", 60, *sys.argv[1:])[1](summary)
+sys.exit(summary.finish(0))
+"""
+
+
+@pytest.fixture
+def tree():
+    with tempfile.TemporaryDirectory(prefix="regha-toy-") as directory:
+        tree = pathlib.Path(directory)
+        for name in ("tests/lab/toy", "tests/boot"):
+            (tree / name).mkdir(parents=True)
+            (tree / name / "toy_test.py").write_text(TOY)
+        for name in RUNNER:
+            shutil.copy(ROOT / name, tree / name)
+        yield tree
+
+
+def run(directory, *argv, **environment):
+    done = subprocess.run(argv, cwd=directory, env={**os.environ, **environment}, stdout=subprocess.PIPE,
+                          stderr=subprocess.STDOUT, text=True, timeout=120, check=False)
+    return done.returncode, done.stdout
+
+
+def check(tree, selection, **environment):
+    return run(tree / "tests", sys.executable, "-c", CHECK, "-k", selection, **environment)
+
+
+def test_long_passes_with_the_steps_that_it_needs(tree):
+    status, output = run(tree, "tests/lab/long", "lab/toy")
+    assert status == 0 and "test_first PASSED" in output and "test_figure" not in output, output
+
+
+def test_long_fails_with_a_scenario(tree):
+    status, output = run(tree, "tests/lab/long", "toy_test", BROKEN="1")
+    assert status == 1 and "as intended" in output and output.endswith("0 passed, 2 failed\n"), output
+
+
+def test_long_fails_without_a_match(tree):
+    assert run(tree, "tests/lab/long", "no such text") == (1, "no command contains no such text\n")
+
+
+def test_check_counts_each_result(tree):
+    status, output = check(tree, "figure or returns_false or Steps", BROKEN="1")
+    assert "ok lab/toy/toy figure: 1 runs" in output and "second: needs test_first" in output, output
+    assert status == 1 and output.endswith("1 passed, 2 failed, 1 skipped\n"), output
+
+
+def test_check_fails_without_a_match(tree):
+    status, output = check(tree, "no_such_test")
+    assert status == 1 and output.endswith("0 passed, 1 failed, 0 skipped\n"), output
+
+
+def test_a_signal_ends_the_run_after_the_cleanup(tree):
+    status, output = check(tree, "terminated")
+    assert status == 1 and output.endswith("0 passed, 1 failed, 0 skipped\n"), output
+    assert (tree / "cleaned").exists()
