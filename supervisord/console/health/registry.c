@@ -360,8 +360,13 @@ static void check_registry_operator_override(struct health_report *report, const
 
     if (!override)
         return;
-    health_report_set_hint_detail(
-        report, "%s", override->run_override == OPERATOR_RUN_OVERRIDE_STOP ? "start" : "readwrite");
+    if (override->run_override == OPERATOR_RUN_OVERRIDE_STOP)
+        health_report_set_hint_detail(report, "start");
+    else if (override->write_override == OPERATOR_WRITE_OVERRIDE_READONLY)
+        health_report_set_hint_detail(report, "readwrite");
+    else
+        health_report_set_hint_detail(report,
+                                      "readonly, or repair the storage to end the override");
     health_report_add_issue(
         report, HEALTH_DEGRADED, HEALTH_CODE_REGISTRY_OVERRIDDEN,
         "registry \"%s\" was manually set to%s%s by uid %u", name,

@@ -604,6 +604,22 @@ static void test_reports_lost_operator_overrides(void **state)
                     "may take a VIP");
 }
 
+static void test_registry_override_hint_does_not_repeat_the_override(void **state)
+{
+    struct operator_registry_override *override = &fixture.world.overrides.registry_overrides[0];
+
+    (void)state;
+    world_fixture_init_healthy(&fixture);
+    fixture.world.overrides.registry_override_count = 1;
+    *override = (struct operator_registry_override){
+        .name = "registry", .write_override = OPERATOR_WRITE_OVERRIDE_READONLY};
+    expect_issue(1, "[registry-overridden]; look at: reghactl registry registry readwrite\n");
+    override->write_override = OPERATOR_WRITE_OVERRIDE_READWRITE;
+    expect_issue(1, "[registry-overridden]; look at: reghactl registry registry readonly, or");
+    override->run_override = OPERATOR_RUN_OVERRIDE_STOP;
+    expect_issue(1, "[registry-overridden]; look at: reghactl registry registry start\n");
+}
+
 static void test_reports_clock_skew(void **state)
 {
     struct world_node *node = &fixture.peers[0];
@@ -855,6 +871,7 @@ int main(void)
         cmocka_unit_test(test_reports_blocked_heartbeats),
         cmocka_unit_test(test_reports_missing_key_and_unlisted_node),
         cmocka_unit_test(test_reports_lost_operator_overrides),
+        cmocka_unit_test(test_registry_override_hint_does_not_repeat_the_override),
         cmocka_unit_test(test_reports_clock_skew),
         cmocka_unit_test(test_reports_split_brain),
         cmocka_unit_test(test_reports_address_conflict),
