@@ -15,6 +15,7 @@ const char *const store_kind_names[STORE_KIND_COUNT] = {
     [STORE_KIND_SILO] = "silo",           [STORE_KIND_GARAGE] = "garage",
     [STORE_KIND_SEAWEEDFS] = "seaweedfs", [STORE_KIND_AMAZON_S3] = "amazon-s3",
     [STORE_KIND_OTHER_S3] = "s3",         [STORE_KIND_DIRECTORY] = "directory",
+    [STORE_KIND_CEPH] = "ceph",
 };
 
 static const struct store_kind_info kinds[STORE_KIND_COUNT] = {
@@ -77,6 +78,14 @@ static const struct store_kind_info kinds[STORE_KIND_COUNT] = {
     [STORE_KIND_OTHER_S3] = {.product = "the storage", .may_hide_directories = true},
     [STORE_KIND_DIRECTORY] = {.product = "the storage directory",
                               .listing = STORE_LISTING_CONSISTENT},
+    /* A request ID of the gateway starts with a 64-bit number that is padded to 21 hex digits. */
+    [STORE_KIND_CEPH] = {.product = "Ceph",
+                         .server_header = "Ceph",
+                         .anonymous_error = "<RequestId>tx00000",
+                         .s3_port = 7480,
+                         .listing = STORE_LISTING_CONSISTENT,
+                         .conditional_writes = STORE_CONDITIONAL_WRITES_ENFORCED_UNLESS_VERSIONED,
+                         .process_name = "radosgw"},
 };
 
 const struct store_kind_info *store_kind_get(enum store_kind kind)

@@ -21,6 +21,7 @@ enum store_kind {
     STORE_KIND_AMAZON_S3,
     STORE_KIND_OTHER_S3,
     STORE_KIND_DIRECTORY,
+    STORE_KIND_CEPH,
     STORE_KIND_COUNT,
 };
 
@@ -48,6 +49,7 @@ enum store_conditional_writes {
     STORE_CONDITIONAL_WRITES_UNKNOWN, /* The caller must test them. */
     STORE_CONDITIONAL_WRITES_IGNORED, /* If-Match and If-None-Match have no effect on a PUT. */
     STORE_CONDITIONAL_WRITES_ENFORCED,
+    STORE_CONDITIONAL_WRITES_ENFORCED_UNLESS_VERSIONED,
 };
 
 #define STORE_KIND_PEER_PORTS_MAX 7
@@ -88,9 +90,9 @@ extern const char *const store_kind_names[STORE_KIND_COUNT];
 const struct store_kind_info *store_kind_get(enum store_kind kind);
 
 /*
- * Recognizes a store by the Server header and the body of a response; either may be "". Garage is
- * recognized only by its response to an unsigned request. Returns STORE_KIND_AUTO if nothing
- * matches.
+ * Recognizes a store by the Server header and the body of a response; either may be "". Garage, and
+ * Ceph without that header, are recognized by their error response to an unsigned request. Returns
+ * STORE_KIND_AUTO if nothing matches.
  */
 enum store_kind store_kind_recognize(const char *server_header, const char *body);
 

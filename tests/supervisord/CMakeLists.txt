@@ -100,6 +100,9 @@ set_tests_properties(supervisord/gc/s3 PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 7
 add_test(NAME lab/gc_property COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/gc/property_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(lab/gc_property PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "slow;sanitized" COST 20)
+add_test(NAME lab/gc_property_ceph COMMAND Python3::Interpreter
+  ${CMAKE_CURRENT_SOURCE_DIR}/gc/property_test.py ${CMAKE_BINARY_DIR}/bin --store ceph --count 1)
+set_tests_properties(lab/gc_property_ceph PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "slow;sanitized" COST 10)
 
 # What is promised under random evidence; and that each promise would be missed.
 foreach(path policy/bundle policy/policy)

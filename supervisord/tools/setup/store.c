@@ -173,7 +173,9 @@ int setup_store_identify(const struct setup_machine *machine, struct setup_optio
     if (!is_s3_response(root.body))
         return err_set(err, EPROTO, "%s is not the port of an S3 API: it returned status %ld",
                        answers->minio_url, root.status);
-    answers->store.kind = STORE_KIND_OTHER_S3;
+    /* Ceph answers the first request without an error, and so without its request ID. */
+    const enum store_kind kind = store_kind_recognize("", health.body);
+    answers->store.kind = kind != STORE_KIND_AUTO ? kind : STORE_KIND_OTHER_S3;
     return 0;
 }
 

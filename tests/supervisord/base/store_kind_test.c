@@ -26,6 +26,9 @@ static void test_recognizes_a_store_by_its_response(void **state)
         {"AmazonS3", "", STORE_KIND_AMAZON_S3},
         {"nginx", "<Message>Forbidden: Garage does not support anonymous access yet</Message>",
          STORE_KIND_GARAGE},
+        {"Ceph Object Gateway (squid)", "", STORE_KIND_CEPH},
+        {"", "<RequestId>tx000008a281fce77e23672-006b3057f3-1008-default</", STORE_KIND_CEPH},
+        {"", "<RequestId>tx5c1e08a281fce77e23672-006b3057f3</", STORE_KIND_AUTO}, /* Swift */
         {"MinIO-compatible", "", STORE_KIND_AUTO},
         {"", "<Region>garage</Region>", STORE_KIND_AUTO},
     };

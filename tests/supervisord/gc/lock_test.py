@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""gc's lock on a real Garage, which ignores conditional writes. Usage: BIN [--rounds N] [TEST]. Exit status 77: skipped."""
+"""gc's lock on a real Garage, which ignores conditional writes, and on a real Ceph. Usage: BIN [--rounds N] [TEST]. Exit status 77: skipped."""
 import collections
 import concurrent.futures
 import contextlib
@@ -78,7 +78,7 @@ class OnGarage(WithGarbage):
                 reports = list(pool.map(contend, ("one", "two")))
             reasons = sorted(report.reason for report in reports)
             self.assertEqual((overlaps, reasons[0], self.claims()), ([False], "", []), reasons)
-            self.assertRegex(reasons[1], "^$|has the lock")
+            self.assertRegex(reasons[1], "^$|has (taken )?the lock")
             outcomes["the other ran afterwards" if reasons[1] == "" else "the other was refused"] += 1
         print(f"\nok gc/lock: in each of {ROUNDS} rounds one collector held the lock and finished: {dict(outcomes)}")
 
@@ -92,6 +92,32 @@ class OnGarage(WithGarbage):
 
     def test_a_collector_whose_claim_was_deleted_stops(self):
         self.refuses("has taken the lock", on={"close": lambda: [self.store.remove(key) for key in self.claims()] and None})
+
+
+@unittest.skipUnless(real.is_installed("ceph"), "Ceph is not available")
+class OnCeph(WithGarbage):
+    """Ceph accepts only an unquoted ETag in If-Match."""
+    versioning = None
+    claims = OnGarage.claims
+    test_of_two_collectors_one_holds_the_lock_at_a_time = OnGarage.test_of_two_collectors_one_holds_the_lock_at_a_time
+
+    @classmethod
+    def setUpClass(cls):
+        cls.server = cls.enterClassContext(real.Ceph(real.ceph.find()))
+
+    def setUp(self):
+        self.prepare(self.server.bucket(self.versioning))
+        real.Minio.wait_for_next_second()
+
+    def test_ceph_needs_no_setting_and_its_runs_leave_nothing_behind(self):
+        reports = [self.collect(consistent=False) for _ in range(3)]
+        self.assertEqual([(report.reason, report.deleted) for report in reports], [("", 1), ("", 0), ("", 0)])
+        self.assertLessEqual(len({key.removesuffix(".renewed") for key, _ in self.store.versions(LOCKS)}), 1)
+
+
+class OnVersionedCeph(OnCeph):
+    """With versioning, Ceph ignores If-None-Match and rejects every If-Match."""
+    versioning = "Enabled"
 
 
 class FakeGarage(Bucket):

@@ -149,6 +149,7 @@ class Bucket(Store, http.server.ThreadingHTTPServer):
     Its clock is `ahead` by seconds, as a machine that was paused finds it."""
     prefix, page, ignored, ahead, request_queue_size = "some/root/" + TREE, 5, None, 0, 32
     product = "AmazonS3"  # the Server header
+    matching_etag = str  # turns a quoted ETag into the value of If-Match that is accepted
 
     def __init__(self):
         super().__init__(("127.0.0.1", 0), Handler)
@@ -222,7 +223,7 @@ class Bucket(Store, http.server.ThreadingHTTPServer):
         if verb == "DELETE":
             self.remove(key)
             return 204, ""
-        holds = {"If-None-Match": not there, "If-Match": there and headers["If-Match"] == etag(there[0])}
+        holds = {"If-None-Match": not there, "If-Match": there and headers["If-Match"] == self.matching_etag(etag(there[0]))}
         if any(name in headers and name != self.ignored and not held for name, held in holds.items()):
             return error(412, "PreconditionFailed")
         self.objects[key] = body, time.time()

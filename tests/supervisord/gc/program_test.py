@@ -435,7 +435,7 @@ class InBucket(Either, unittest.TestCase):
     def test_an_unknown_store_needs_a_declaration(self):
         self.store.product = "SeaweedFS 30GB 4.18"
         self.refuses("gc.consistent_listing")
-        self.refuses("not one of MinIO, Silo, Garage, Amazon S3, so")
+        self.refuses("not one of MinIO, Silo, Garage, Amazon S3, Ceph, so")
         self.assertEqual(self.deletes(dry_run=True).garbage, 1)
         self.deletes(self.garbage, consistent=True)
 
@@ -495,6 +495,24 @@ class InBucket(Either, unittest.TestCase):
     def test_no_working_lock(self):
         for self.store.ignored in ("If-None-Match", "If-Match"):
             self.refuses(f"ignores {self.store.ignored}")
+
+    def test_the_lock_works_with_either_form_of_etag(self):
+        for self.store.matching_etag in (lambda quoted: quoted.strip('"'), str):
+            self.store.remove(LOCK)
+            for name in ("with a new lock", "with a released lock"):
+                self.deletes(self.garbage)
+                self.garbage = self.store.layer(name)
+
+    def test_a_store_that_rejects_a_correct_etag_is_named_as_the_cause(self):
+        self.store.matching_etag = lambda quoted: None
+        for _ in ("a new lock", "an existing lock"):
+            self.refuses("rejects If-Match even with the correct ETag")
+
+    def test_a_lock_that_is_taken_during_the_takeover_stays(self):
+        self.store.put(LOCK, "0 0123456789abcdef n2\n")
+        self.store.fault = lambda *asked: asked == ("PUT", LOCK) and self.store.put(LOCK, "600 0123456789abcdef n3\n")
+        self.refuses("has taken the lock")
+        self.assertIn("n3", self.store.objects[LOCK][0])
 
     def test_the_lock_is_taken_lost_or_over(self):
         take = lambda: self.store.put(LOCK, "600 0123456789abcdef n2\n")

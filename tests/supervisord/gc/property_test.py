@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Builds random registries on real MinIO, real Garage and a directory, collects each several times, and checks what stays and what is deleted.
+"""Builds random registries on real MinIO, Garage, Ceph or a directory, collects each several times, and checks what stays and what is deleted.
 
 The seed and the registry version determine all content, operations and options. Exit status 77: skipped.
 """
@@ -250,11 +250,11 @@ class Case:
             self.client.note("damaged tag")
 
     def run(self):
-        versioning = self.rng.choice((None, None, None, "early", "late", "late", "suspended")) if self.kind == "minio" else None
+        versioning = self.rng.choice((None, None, None, "early", "late", "late", "suspended")) if self.kind in ("minio", "ceph") else None
         if versioning in ("early", "suspended"):
             self.set_versioning("Enabled")
         self.client.run(self.rng.randint(4, 10))
-        if versioning in (None, "late") and self.kind != "garage":
+        if versioning in (None, "late") and self.kind in ("minio", "directory"):
             self.backdate()
         if versioning in ("late", "suspended"):
             self.set_versioning("Enabled" if versioning == "late" else "Suspended")

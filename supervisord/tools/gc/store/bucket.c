@@ -10,6 +10,7 @@
 #include <sodium.h>
 
 #include "base/macro.h"
+#include "base/strbuf.h"
 #include "supervisord/tools/gc/store/listing_lock.h"
 #include "supervisord/tools/gc/store/lock.h"
 
@@ -43,7 +44,7 @@ struct bucket {
      */
     struct gc_http_client blocking_http, cleanup_http;
     struct gc_lock lock;
-    struct gc_listing_lock listing_lock; /* Replaces `lock` if conditional writes are ignored. */
+    struct gc_listing_lock listing_lock; /* Replaces `lock` without conditional writes. */
 };
 
 /*
@@ -401,12 +402,17 @@ static int delete_listed_entry(struct own_objects_listing *listing,
 
 /*
  * Deletes an object version unless it is the current one. This is safe without the gc lock, because
- * the object's current content does not change.
+ * the object's current content does not change. Each claim of the listing lock has a new key, so
+ * its delete marker is removed too.
  */
 static int delete_if_old_version(struct own_objects_listing *listing,
                                  const struct gc_store_listing_entry *entry)
 {
-    return !entry->is_latest_version && gc_lock_is_unique_version_id(entry->version_id)
+    const bool is_deleted_claim =
+        entry->is_delete_marker && string_has_prefix(entry->key, GC_LISTING_LOCK_DIRECTORY);
+
+    return (!entry->is_latest_version || is_deleted_claim) &&
+                   gc_lock_is_unique_version_id(entry->version_id)
                ? delete_listed_entry(listing, entry)
                : 0;
 }
@@ -476,7 +482,7 @@ static int read_versioning_state(struct bucket *bucket)
 /*
  * Identifies the S3 server software by the Server header. A reverse proxy may replace that header,
  * so MinIO is also recognized by the x-minio-error-code header of a failed HEAD request. Garage
- * sends no such headers, and is recognized by its response to an unsigned request.
+ * and Ceph are recognized by their response to an unsigned request.
  */
 static int identify_s3_product(struct bucket *bucket)
 {
@@ -635,7 +641,11 @@ static int read_storage_server_time(struct gc_store *store, int64_t *ret_ns)
 
 static bool uses_listing_lock(const struct bucket *bucket)
 {
-    return store_kind_get(bucket->kind)->conditional_writes == STORE_CONDITIONAL_WRITES_IGNORED;
+    const enum store_conditional_writes support = store_kind_get(bucket->kind)->conditional_writes;
+
+    return support == STORE_CONDITIONAL_WRITES_IGNORED ||
+           (support == STORE_CONDITIONAL_WRITES_ENFORCED_UNLESS_VERSIONED &&
+            bucket->may_have_versions);
 }
 
 static int acquire_lock(struct gc_store *store, const char *lock_owner, int64_t lifetime_ns)

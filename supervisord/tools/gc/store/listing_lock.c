@@ -10,7 +10,7 @@
 
 #include "base/macro.h"
 
-#define DIRECTORY         "regha/gc-locks/"
+#define DIRECTORY         GC_LISTING_LOCK_DIRECTORY
 #define RENEWAL_SUFFIX    ".renewed"
 #define HOLDER_CHARACTERS "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_-"
 #define CLAIMS_MAX        64

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * listing_lock - the gc lock for a store that ignores conditional writes but lists consistently.
+ * listing_lock - the gc lock for a store that lacks conditional writes but lists consistently.
  *
  * Each contender writes a claim, the empty object regha/gc-locks/HOLDER.SECONDS.NONCE, and then
  * lists that directory. It holds the lock once a listing shows its own claim and no other. Of two
@@ -19,6 +19,7 @@
 
 #include "supervisord/tools/gc/store/http.h"
 
+#define GC_LISTING_LOCK_DIRECTORY "regha/gc-locks/"
 #define GC_LISTING_LOCK_KEY_BYTES 160
 
 /* To initialize the lock, zero it and set `http`. */

@@ -7,8 +7,7 @@
 
 #include <sodium.h>
 
-#define IF_ABSENT_HEADER     "If-None-Match: *"
-#define IF_WRONG_ETAG_HEADER "If-Match: \"00000000000000000000000000000000\""
+#define WRONG_ETAG "00000000000000000000000000000000"
 
 bool gc_lock_is_unique_version_id(const char *version_id)
 {
@@ -31,20 +30,76 @@ static void delete_replaced_version(struct gc_lock *lock)
         lock->cannot_delete_versions = lock->http.response.status == 403;
 }
 
-static int write_lock_object(struct gc_lock *lock, const char *condition_header)
+/* Copies an ETag without its quotes, and without the "W/" that a compressing proxy adds. */
+static void copy_bare_etag(const char *header_value, char ret_etag[GC_STORE_HEADER_VALUE_BYTES])
 {
-    char line[GC_LOCK_OWNER_NAME_BYTES + 48];
+    const char *quote = strchr(header_value, '"'), *start = quote ? quote + 1 : header_value;
 
+    snprintf(ret_etag, GC_STORE_HEADER_VALUE_BYTES, "%.*s", (int)strcspn(start, "\""), start);
+}
+
+/* Writes the lock object if it has this ETag or, if `etag` is NULL, if it does not exist. */
+static int write_lock_object(struct gc_lock *lock, const char *etag)
+{
+    char line[GC_LOCK_OWNER_NAME_BYTES + 48],
+        condition_header[GC_STORE_HEADER_VALUE_BYTES + 16] = "If-None-Match: *";
+    const char *quote = lock->omits_etag_quotes ? "" : "\"";
+
+    if (etag)
+        snprintf(condition_header, sizeof(condition_header), "If-Match: %s%s%s", quote, etag,
+                 quote);
     /* Include a random nonce, so that every write gives the lock object a new ETag. */
     snprintf(line, sizeof(line), "%ld %08x%08x %s\n", lock->lifetime_s, randombytes_random(),
              randombytes_random(), lock->owner_name);
     const int r = gc_http_put(&lock->http, GC_STORE_LOCK_KEY, line, condition_header);
     if (r < 0)
         return r;
-    snprintf(lock->condition_header, sizeof(lock->condition_header), "If-Match: %s",
-             lock->http.response.etag);
+    copy_bare_etag(lock->http.response.etag, lock->etag);
     delete_replaced_version(lock);
     return 0;
+}
+
+static int read_lock_object(struct gc_lock *lock)
+{
+    return gc_http_perform(&lock->http, &(struct gc_http_request){.key = GC_STORE_LOCK_KEY});
+}
+
+/* Returns true if the last write was rejected for its condition, although that still holds. */
+static bool was_correct_etag_rejected(struct gc_lock *lock, const char *etag)
+{
+    const struct gc_http_response *response = &lock->http.response;
+    char current_etag[GC_STORE_HEADER_VALUE_BYTES];
+
+    if ((response->status != 412 && response->status != 400) || read_lock_object(lock) < 0)
+        return false;
+    copy_bare_etag(response->etag, current_etag);
+    return response->status == 200 && strcmp(current_etag, etag) == 0;
+}
+
+/* Replaces the lock object that the last response describes, with either form of its ETag. */
+static int replace_lock_object(struct gc_lock *lock)
+{
+    char etag[GC_STORE_HEADER_VALUE_BYTES];
+
+    copy_bare_etag(lock->http.response.etag, etag);
+    for (int form = 0; form < 2; form++) {
+        const int r = write_lock_object(lock, etag);
+
+        if (r == 0 || r == -ENOSPC || !was_correct_etag_rejected(lock, etag))
+            return r;
+        lock->omits_etag_quotes = !lock->omits_etag_quotes;
+    }
+    return err_set(lock->http.store->err, ENOLCK,
+                   "the storage cannot provide a lock, because it rejects If-Match even with the "
+                   "correct ETag");
+}
+
+/* The second write verifies that the lock can be renewed. */
+static int create_lock_object(struct gc_lock *lock)
+{
+    const int r = write_lock_object(lock, NULL);
+
+    return r < 0 ? r : replace_lock_object(lock);
 }
 
 /*
@@ -54,7 +109,7 @@ static int write_lock_object(struct gc_lock *lock, const char *condition_header)
 static int take_over_lock(struct gc_lock *lock)
 {
     const struct gc_http_response *response = &lock->http.response;
-    char owner_name[GC_LOCK_OWNER_NAME_BYTES], condition_header[GC_LOCK_CONDITION_HEADER_BYTES];
+    char owner_name[GC_LOCK_OWNER_NAME_BYTES];
     struct err *err = lock->http.store->err;
     int lifetime_s;
 
@@ -72,25 +127,23 @@ static int take_over_lock(struct gc_lock *lock)
                        "the garbage collector of %s has the lock; if it has died, the lock expires "
                        "in %lld s",
                        owner_name, (long long)remaining_s);
-    snprintf(condition_header, sizeof(condition_header), "If-Match: %s", response->etag);
     memcpy(lock->version_id, response->version_id, sizeof(lock->version_id));
-    const int r = write_lock_object(lock, condition_header);
+    const int r = replace_lock_object(lock);
     /*
      * After a network partition, MinIO can answer every If-Match write with NoSuchKey. In that
      * case, create the lock as if it did not exist.
      */
-    return r < 0 && gc_http_is_not_found(&lock->http) ? write_lock_object(lock, IF_ABSENT_HEADER)
-                                                      : r;
+    return r < 0 && gc_http_is_not_found(&lock->http) ? create_lock_object(lock) : r;
 }
 
-static int verify_conditional_write_fails(struct gc_lock *lock, const char *condition_header)
+static int verify_conditional_write_fails(struct gc_lock *lock, const char *etag)
 {
-    const int r = write_lock_object(lock, condition_header);
+    const int r = write_lock_object(lock, etag);
 
     if (r == 0)
         return err_set(lock->http.store->err, ENOLCK,
-                       "the storage cannot provide a lock, because it ignores %.*s",
-                       (int)strcspn(condition_header, ":"), condition_header);
+                       "the storage cannot provide a lock, because it ignores %s",
+                       etag ? "If-Match" : "If-None-Match");
     return r == -EBUSY ? 0 : r;
 }
 
@@ -98,23 +151,22 @@ int gc_lock_acquire(struct gc_lock *lock, const char *owner_name, int64_t lifeti
 {
     snprintf(lock->owner_name, sizeof(lock->owner_name), "%s", owner_name);
     lock->lifetime_s = (long)(lifetime_ns / NS_PER_S) + 1;
-    int r = gc_http_perform(&lock->http, &(struct gc_http_request){.key = GC_STORE_LOCK_KEY});
+    int r = read_lock_object(lock);
     if (r == 0)
-        r = gc_http_is_not_found(&lock->http) ? write_lock_object(lock, IF_ABSENT_HEADER)
-                                              : take_over_lock(lock);
+        r = gc_http_is_not_found(&lock->http) ? create_lock_object(lock) : take_over_lock(lock);
     if (r == 0)
-        r = verify_conditional_write_fails(lock, IF_ABSENT_HEADER);
-    return r < 0 ? r : verify_conditional_write_fails(lock, IF_WRONG_ETAG_HEADER);
+        r = verify_conditional_write_fails(lock, NULL);
+    return r < 0 ? r : verify_conditional_write_fails(lock, WRONG_ETAG);
 }
 
 int gc_lock_renew(struct gc_lock *lock)
 {
-    return write_lock_object(lock, lock->condition_header);
+    return write_lock_object(lock, lock->etag);
 }
 
 void gc_lock_release(struct gc_lock *lock)
 {
     lock->lifetime_s = 0;
-    if (lock->condition_header[0] != '\0')
+    if (lock->etag[0] != '\0')
         (void)gc_lock_renew(lock);
 }

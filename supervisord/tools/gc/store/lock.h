@@ -12,8 +12,7 @@
 
 #include "supervisord/tools/gc/store/http.h"
 
-#define GC_LOCK_OWNER_NAME_BYTES       128
-#define GC_LOCK_CONDITION_HEADER_BYTES (GC_STORE_HEADER_VALUE_BYTES + 16)
+#define GC_LOCK_OWNER_NAME_BYTES 128
 
 /* To initialize the lock, zero it and set `http`. */
 struct gc_lock {
@@ -21,18 +20,16 @@ struct gc_lock {
     struct gc_http_client http;
     char owner_name[GC_LOCK_OWNER_NAME_BYTES];
     long lifetime_s;
-    /*
-     * If-Match header with the lock object's ETag, which makes the next write conditional; "" if
-     * the lock is not held.
-     */
-    char condition_header[GC_LOCK_CONDITION_HEADER_BYTES];
+    char etag[GC_STORE_HEADER_VALUE_BYTES]; /* Of the last own write; "" if the lock is not held. */
+    /* RFC 9110, 13.1.1 quotes the ETag in If-Match, but Ceph 16 and 18 accept it only unquoted. */
+    bool omits_etag_quotes;
     /* Version of the lock object that the next write replaces. */
     char version_id[GC_STORE_HEADER_VALUE_BYTES];
     /* The storage has refused to delete an old version of the lock object. */
     bool cannot_delete_versions;
 };
 
-/* Acquires the lock, and verifies that the storage enforces conditional writes. */
+/* Acquires the lock, and verifies that a write succeeds exactly if its condition holds. */
 int gc_lock_acquire(struct gc_lock *lock, const char *owner_name, int64_t lifetime_ns);
 int gc_lock_renew(struct gc_lock *lock);
 

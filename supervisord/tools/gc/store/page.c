@@ -134,7 +134,12 @@ static bool read_element_time(struct text_slice text_slice, const char *name, in
     return strcmp(cursor, "Z") == 0;
 }
 
-enum listing_entry_kind { LISTING_ENTRY_DIRECTORY, LISTING_ENTRY_OBJECT, LISTING_ENTRY_VERSION };
+enum listing_entry_kind {
+    LISTING_ENTRY_DIRECTORY,
+    LISTING_ENTRY_OBJECT,
+    LISTING_ENTRY_VERSION,
+    LISTING_ENTRY_DELETE_MARKER
+};
 
 /*
  * Reads an entry's IsLatest and VersionId elements. If IsLatest is missing, the entry counts as the
@@ -156,7 +161,8 @@ static int parse_entry(struct text_slice element, enum listing_entry_kind kind,
     if (!read_element_text(element, kind == LISTING_ENTRY_DIRECTORY ? "Prefix" : "Key", key,
                            sizeof(key)))
         return -EBADMSG;
-    if (kind == LISTING_ENTRY_VERSION)
+    entry.is_delete_marker = kind == LISTING_ENTRY_DELETE_MARKER;
+    if (kind >= LISTING_ENTRY_VERSION)
         read_entry_version(element, &entry);
     if (kind == LISTING_ENTRY_OBJECT &&
         !(read_element_number(element, "Size", &entry.size_bytes) &&
@@ -194,7 +200,7 @@ int gc_page_parse(const struct gc_listing_page *page, gc_page_entry_callback *ca
         enum listing_entry_kind kind;
     } elements[] = {{"Contents", LISTING_ENTRY_OBJECT},
                     {"Version", LISTING_ENTRY_VERSION},
-                    {"DeleteMarker", LISTING_ENTRY_VERSION},
+                    {"DeleteMarker", LISTING_ENTRY_DELETE_MARKER},
                     {"CommonPrefixes", LISTING_ENTRY_DIRECTORY}};
     const struct text_slice whole_page = {page->bytes, page->bytes + page->length};
     uint64_t declared_key_count = 0, count = 0;
@@ -207,8 +213,8 @@ int gc_page_parse(const struct gc_listing_page *page, gc_page_entry_callback *ca
     for (size_t i = 0; i < ARRAY_SIZE(elements); i++) {
         struct text_slice rest = whole_page, element;
 
-        if (elements[i].kind ==
-            (page->is_version_listing ? LISTING_ENTRY_OBJECT : LISTING_ENTRY_VERSION))
+        if (page->is_version_listing ? elements[i].kind == LISTING_ENTRY_OBJECT
+                                     : elements[i].kind >= LISTING_ENTRY_VERSION)
             continue;
         for (; r == 0 && find_next_element(&rest, elements[i].name, &element); count++)
             r = parse_entry(element, elements[i].kind, callback, owner);

@@ -50,8 +50,8 @@ struct gc_store_request {
 };
 
 /*
- * One entry of a listing. Version listings fill in only `key`, `version_id` and
- * `is_latest_version`.
+ * One entry of a listing. Version listings fill in only `key`, `version_id`,
+ * `is_latest_version` and `is_delete_marker`.
  */
 struct gc_store_listing_entry {
     const char *key;
@@ -64,6 +64,7 @@ struct gc_store_listing_entry {
     char version_id[GC_STORE_HEADER_VALUE_BYTES];
     const char *upload_id; /* Only in a listing of multipart uploads. */
     bool is_latest_version;
+    bool is_delete_marker;
     /* Recursive listings of a file system also report directories that start with an underscore. */
     bool is_directory;
     bool is_special_file; /* Neither a regular file nor a directory. */
