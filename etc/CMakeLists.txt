@@ -3,7 +3,8 @@
 # of the programs is; DESTDIR goes before all of it.
 set(units reghad.service regha-vrrp.service regha-net.service regha-launcher.service
   regha-orphan.service regha-drain.service regha-registry@.service
-  regha-renew.service regha-renew.timer regha-sync.service regha-sync.path)
+  regha-renew.service regha-renew.timer regha-sync.service regha-sync.path
+  regha-garage.service regha-garage.path)
 # Where the programs are is known when they are installed: cmake --install --prefix.
 configure_file(install_units.cmake install_units.cmake @ONLY)
 install(SCRIPT ${CMAKE_CURRENT_BINARY_DIR}/install_units.cmake)

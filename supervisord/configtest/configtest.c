@@ -156,7 +156,7 @@ static int validate_config(const char *path, const struct settings_host_ops *hos
     if (result < 0)
         return CONFIGTEST_EXIT_INVALID;
     if (!configtest_tls_check(settings, host, err) ||
-        !configtest_storage_check_consistency(settings, err)) {
+        !configtest_storage_check_garage_examine(settings, err)) {
         settings_free(settings);
         return CONFIGTEST_EXIT_INVALID;
     }

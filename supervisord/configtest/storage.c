@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/configtest/storage.h"
 
+#include <errno.h>
 #include <string.h>
+#include <unistd.h>
 
-#include "base/cleanup.h"
-#include "base/file.h"
 #include "base/loop.h"
 #include "base/net/tcp_probe.h"
 #include "base/net/url.h"
 #include "probes/message.h"
-#include "supervisord/settings/garage_toml.h"
+#include "supervisord/settings/garage_server.h"
 #include "supervisord/settings/host.h"
 
 static int get_s3_credentials(void *owner, const char *config, struct s3_config *ret_s3_config)
@@ -108,32 +108,35 @@ void configtest_storage_check(const struct settings *settings, const struct sett
         check_local_s3_storage(settings, &settings->registries[i], host, err);
 }
 
-bool configtest_storage_check_consistency(const struct settings *settings, FILE *err)
+bool configtest_storage_check_garage_examine(const struct settings *settings, FILE *err)
 {
-    CLEANUP(file_free) struct file file = {.bytes = NULL};
-    struct err ignored_err;
-    bool has_local_garage = false, expects_single_copy = false;
+    const size_t node_count = garage_server_count_nodes(settings);
+    struct garage_server server;
+    bool expects_single_copy = false;
 
-    for (size_t i = 0; i < settings->registry_count; i++) {
-        const struct settings_store *store = &settings->registries[i].store;
-
-        has_local_garage |= store->kind == STORE_KIND_GARAGE && store->is_on_nodes;
-        expects_single_copy |= store->has_single_copy && store->is_on_nodes;
-    }
-    if (!has_local_garage ||
-        file_read(GARAGE_TOML_PATH, GARAGE_TOML_BYTES_MAX, &file, &ignored_err) < 0)
+    if (node_count == 0)
         return true;
-    const struct garage_toml garage = garage_toml_parse(file.bytes);
-    if (!garage.is_consistent) {
-        fputs(GARAGE_TOML_PATH ": consistency_mode must be \"consistent\", because Garage "
-                               "can lose images in any other mode\n",
-              err);
+    /* A reload runs this check as reghad's user, and must not fail because of Garage. */
+    const bool is_saved = geteuid() != 0 && garage_server_load(&server) == 0;
+    const int r = is_saved ? 0 : garage_server_inspect(NULL, &server);
+    if (r == -EACCES) {
+        fputs("warning: Garage's durability is unchecked; run reghad -t as root\n", err);
+        return true;
+    }
+    garage_server_print_warnings(&server, node_count, "warning", err);
+    if (r < 0 || is_saved)
+        return true;
+    if (!server.toml.is_consistent) {
+        fprintf(err, "%s: consistency_mode must be \"consistent\"\n", server.config_path);
         return false;
     }
-    if (expects_single_copy && garage.replication_factor != 1) {
-        fputs(GARAGE_TOML_PATH ": replication_factor is not 1, so remove store.single_copy "
-                               "from regha.conf\n",
-              err);
+    for (size_t i = 0; i < settings->registry_count; i++)
+        expects_single_copy |= settings->registries[i].store.has_single_copy &&
+                               settings->registries[i].store.is_on_nodes;
+    if (expects_single_copy && server.toml.replication_factor != 1) {
+        fprintf(err,
+                "%s: replication_factor is not 1, so remove store.single_copy from regha.conf\n",
+                server.config_path);
         return false;
     }
     return true;

@@ -17,10 +17,9 @@ void configtest_storage_check(const struct settings *settings, const struct sett
                               FILE *err);
 
 /*
- * Returns false, after printing an error, if a registry stores in a local Garage whose garage.toml
- * no longer selects the consistent mode, or contradicts store.single_copy. A file that cannot be
- * read is not checked.
+ * Prints a warning for each unsafe setting of a local Garage. Returns false, after printing an
+ * error, if garage.toml does not select the consistent mode, or contradicts store.single_copy.
  */
-bool configtest_storage_check_consistency(const struct settings *settings, FILE *err);
+bool configtest_storage_check_garage_examine(const struct settings *settings, FILE *err);
 
 #endif

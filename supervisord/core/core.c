@@ -281,6 +281,7 @@ static void run_periodic_tasks(struct loop_timer *timer, struct monotime now)
     gc_coordinator_run_periodic_checks(core, now);
     other_vrrp_daemon_poll(core, now);
     boot_ruleset_poll(&core->world.boot_ruleset, now);
+    garage_watch_poll(&core->world.garage, core->world.settings, now);
     reports_expire_stale_vrrp_states(core, now);
     vip_ping_update(core);
     health_summarize(&core->world, now, &core->health_summary);

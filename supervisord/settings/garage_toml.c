@@ -1,102 +1,139 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/settings/garage_toml.h"
 
-#include <stdio.h>
-#include <string.h>
+#include <errno.h>
 
+#include "base/macro.h"
 #include "base/net/url.h"
+#include "base/strbuf.h"
 
-#define BLANKS      " \t"
-#define NAME_BYTES  64
-#define LINE_BYTES  512
-#define VALUE_BYTES GARAGE_TOML_ADDRESS_BYTES
+struct reader {
+    struct garage_toml *garage;
+    struct strbuf error;
+};
 
-/* Copies the string or bare word at the start of `text`. A value that does not fit yields "". */
-static void copy_value(const char *text, char value[VALUE_BYTES])
+static bool reject(struct reader *reader, const struct toml_value *value, const char *expected)
 {
-    const bool is_quoted = *text == '"' || *text == '\'';
-    const size_t length =
-        is_quoted ? strcspn(text + 1, (char[]){*text, '\0'}) : strcspn(text, BLANKS);
-
-    snprintf(value, VALUE_BYTES, "%.*s", length < VALUE_BYTES ? (int)length : 0, text + is_quoted);
-}
-
-/* Returns the value of a single digit, which suffices for a number of copies, or 0. */
-static unsigned parse_digit(const char *value)
-{
-    return value[0] >= '1' && value[0] <= '9' && value[1] == '\0' ? (unsigned)(value[0] - '0') : 0;
-}
-
-/* Returns true if the setting selects the consistent mode. */
-static bool apply_setting(struct garage_toml *garage, const char *name, const char *value)
-{
-    if (strcmp(name, "consistency_mode") == 0)
-        return strcmp(value, "consistent") == 0;
-    if (strcmp(name, "replication_mode") == 0) { /* Before Garage 1.0: "3", or "3-degraded". */
-        garage->replication_factor = strcmp(value, "none") == 0 ? 1 : parse_digit(value);
-        return garage->replication_factor > 0;
-    }
-    if (strcmp(name, "replication_factor") == 0)
-        garage->replication_factor = parse_digit(value);
-    else if (strcmp(name, "metadata_fsync") == 0)
-        garage->has_metadata_fsync = strcmp(value, "true") == 0;
-    else if (strcmp(name, "db_engine") == 0)
-        garage->is_lmdb = strcmp(value, "lmdb") == 0;
-    else if (strcmp(name, "rpc_bind_addr") == 0)
-        memcpy(garage->rpc_address, value, VALUE_BYTES);
-    else if (strcmp(name, "rpc_public_addr") == 0)
-        memcpy(garage->rpc_public_address, value, VALUE_BYTES);
-    else if (strcmp(name, "s3_api.api_bind_addr") == 0)
-        memcpy(garage->s3_address, value, VALUE_BYTES);
-    else if (strcmp(name, "admin.api_bind_addr") == 0)
-        memcpy(garage->admin_address, value, VALUE_BYTES);
+    strbuf_format(&reader->error, "needs %s for %s", expected, value->key);
     return false;
 }
 
-/* Parses a line without its comment. Returns true if the line selects the consistent mode. */
-static bool parse_line(struct garage_toml *garage, const char *line, char section[NAME_BYTES])
+/* Returns the value of a TOML integer from 1 to 255, or 0. */
+static uint8_t parse_count(const char *text)
 {
-    const size_t key_length = strcspn(line, BLANKS "=");
-    const char *equals = line + key_length + strspn(line + key_length, BLANKS);
-    char name[2 * NAME_BYTES], value[VALUE_BYTES] = "";
+    static const char digits[] = "0123456789abcdef", base_letters[] = "box";
+    static const unsigned bases[] = {2, 8, 16};
+    const char *letter = text[0] == '0' ? memchr(base_letters, text[1], ARRAY_SIZE(bases)) : NULL;
+    const unsigned base = letter ? bases[letter - base_letters] : 10;
+    unsigned count = 0;
 
-    if (line[0] == '[') {
-        const char *start = line + strspn(line, BLANKS "[");
+    for (text += letter ? 2 : text[0] == '+'; *text != '\0'; text++) {
+        const char *digit = memchr(digits, *text | 0x20, base);
 
-        snprintf(section, NAME_BYTES, "%.*s.", (int)strcspn(start, BLANKS "]"), start);
-        return false;
+        if (digit)
+            count = count * base + (unsigned)(digit - digits);
+        if ((!digit && *text != '_') || count > UINT8_MAX)
+            return 0;
     }
-    if (*equals != '=' || key_length >= NAME_BYTES)
-        return false;
-    snprintf(name, sizeof(name), "%s%.*s", section, (int)key_length, line);
-    copy_value(equals + 1 + strspn(equals + 1, BLANKS), value);
-    return apply_setting(garage, name, value);
+    return (uint8_t)count;
 }
 
-struct garage_toml garage_toml_parse(const char *text)
+static bool read_flag(struct reader *reader, const struct toml_value *value, bool *ret_flag)
 {
-    struct garage_toml garage = {.is_consistent = true, .is_lmdb = true}; /* The defaults. */
-    char section[NAME_BYTES] = "", line[LINE_BYTES];
+    *ret_flag = strcmp(value->text, "true") == 0;
+    return (value->type == TOML_BARE && (*ret_flag || strcmp(value->text, "false") == 0)) ||
+           reject(reader, value, "true or false, without quotes,");
+}
 
-    for (; *text != '\0'; text += strcspn(text, "\n"), text += *text == '\n') {
-        text += strspn(text, BLANKS);
-        snprintf(line, sizeof(line), "%.*s", (int)strcspn(text, "#\r\n"), text);
-        if (!parse_line(&garage, line, section) &&
-            (strstr(line, "consistency_mode") || strstr(line, "replication_mode")))
-            garage.is_consistent = false;
+static bool read_string(struct reader *reader, const struct toml_value *value, char *ret_text)
+{
+    memcpy(ret_text, value->text, strlen(value->text) + 1);
+    return (value->type == TOML_STRING && !value->is_truncated) ||
+           reject(reader, value, "a string of at most 255 bytes");
+}
+
+/* data_dir is a path, or an array of tables that have one each. */
+static bool read_data_dir(struct reader *reader, const struct toml_value *value)
+{
+    struct garage_toml *garage = reader->garage;
+    const char *member = value->key + strlen("data_dir");
+
+    if (*member == '\0' && garage->data_dir_count == GARAGE_TOML_DATA_DIRS_MAX)
+        return reject(reader, value, "at most 64 directories");
+    if (*member == '\0')
+        garage->data_dir_count++;
+    if (garage->data_dir_count == 0)
+        return reject(reader, value, "an array of tables");
+    struct garage_toml_data_dir *dir = &garage->data_dirs[garage->data_dir_count - 1];
+    if (strcmp(member, ".read_only") == 0)
+        return read_flag(reader, value, &dir->is_read_only);
+    if (strcmp(member, ".path") == 0 || (*member == '\0' && value->type != TOML_TABLE))
+        return read_string(reader, value, dir->path);
+    return true;
+}
+
+static bool read_value(void *owner, const struct toml_value *value)
+{
+    struct reader *reader = owner;
+    struct garage_toml *garage = reader->garage;
+    const char *key = value->key, *text = value->text;
+    const struct {
+        const char *key;
+        char *text;
+        bool *flag;
+    } fields[] = {
+        {"data_fsync", NULL, &garage->has_data_fsync},
+        {"metadata_fsync", NULL, &garage->has_metadata_fsync},
+        {"metadata_dir", garage->metadata_dir, NULL},
+        {"rpc_bind_addr", garage->rpc_address, NULL},
+        {"rpc_public_addr", garage->rpc_public_address, NULL},
+        {"s3_api.api_bind_addr", garage->s3_address, NULL},
+        {"admin.api_bind_addr", garage->admin_address, NULL},
+    };
+
+    for (size_t i = 0; i < ARRAY_SIZE(fields); i++)
+        if (strcmp(key, fields[i].key) == 0)
+            return fields[i].flag ? read_flag(reader, value, fields[i].flag)
+                                  : read_string(reader, value, fields[i].text);
+    if (strcmp(key, "data_dir") == 0 || string_has_prefix(key, "data_dir."))
+        return read_data_dir(reader, value);
+    if (strcmp(key, "replication_factor") == 0) {
+        garage->replication_factor = value->type == TOML_BARE ? parse_count(text) : 0;
+        return garage->replication_factor > 0 || reject(reader, value, "a number from 1 to 255");
     }
-    return garage;
+    if (strcmp(key, "replication_mode") == 0) { /* Before Garage 1.0: "none", "3", "3-degraded". */
+        garage->replication_factor = parse_count((char[]){text[0] == 'n' ? '1' : text[0], '\0'});
+        garage->is_consistent &= !strchr(text, '-');
+    }
+    if (strcmp(key, "consistency_mode") == 0)
+        garage->is_consistent &= strcmp(text, "consistent") == 0;
+    if (strcmp(key, "db_engine") == 0)
+        garage->is_lmdb = strcmp(text, "lmdb") == 0 || strcmp(text, "heed") == 0;
+    garage->has_snapshots |= strcmp(key, "metadata_auto_snapshot_interval") == 0;
+    garage->has_peer_discovery |= strcmp(key, "bootstrap_peers") == 0 ||
+                                  string_has_prefix(key, "consul_discovery.") ||
+                                  string_has_prefix(key, "kubernetes_discovery.");
+    return true;
+}
+
+int garage_toml_parse(const char *text, size_t length, struct garage_toml *ret_garage,
+                      struct err *err)
+{
+    struct reader reader = {ret_garage, strbuf_from_buffer(err->text, sizeof(err->text))};
+
+    *ret_garage = (struct garage_toml){.is_consistent = true, .is_lmdb = true}; /* The defaults. */
+    const unsigned line = toml_scan(text, length, read_value, &reader);
+    if (line > 0)
+        strbuf_format(&reader.error, "%s in line %u",
+                      reader.error.length > 0 ? "" : "is not valid TOML", line);
+    else if (ret_garage->replication_factor == 0)
+        strbuf_add(&reader.error, "is not a Garage configuration: it has no replication_factor");
+    return reader.error.length > 0 ? -EINVAL : 0;
 }
 
 uint16_t garage_toml_get_port(const char *address)
 {
-    const char *colon = strrchr(address, ':');
+    const char *colon = address[0] == '/' ? NULL : strrchr(address, ':');
 
     return colon ? url_parse_port(colon + 1, strlen(colon + 1)) : 0;
-}
-
-/* A write needs a majority of the copies. */
-int garage_toml_count_spare_nodes(const struct garage_toml *garage)
-{
-    return garage->replication_factor > 0 ? (int)(garage->replication_factor - 1) / 2 : 0;
 }

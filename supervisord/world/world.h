@@ -19,6 +19,7 @@
 #include "supervisord/settings/settings.h"
 #include "supervisord/world/boot_ruleset.h"
 #include "supervisord/world/bundle.h"
+#include "supervisord/world/garage_watch.h"
 #include "supervisord/world/gc.h"
 #include "supervisord/world/lb.h"
 #include "supervisord/world/node.h"
@@ -279,6 +280,7 @@ struct world {
     struct keepalived_other_vrrp_daemon other_vrrp_daemon; /* Another VRRP daemon on this host. */
     /* Detects regha's tables in the nftables ruleset that is loaded at boot. */
     struct boot_ruleset boot_ruleset;
+    struct garage_watch garage;
     /* `lacks_cluster_key` is set if other nodes are configured, but there is no cluster key. */
     bool is_stopping, lacks_cluster_key;
 };

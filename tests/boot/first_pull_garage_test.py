@@ -42,7 +42,7 @@ def prepare(machine, package, program):
 
 def start_garage(cluster):
     """Returns the access key and the secret key."""
-    on_each_node, on_one_node = from_lab("guide.blocks('Garage', network='10.0.0.')")
+    on_each_node, on_one_node, set_peers = from_lab("guide.blocks('Garage', network='10.0.0.')")
     rpc_secret = secrets.token_hex(32)
 
     def shell(node, script, *variables):
@@ -50,6 +50,7 @@ def start_garage(cluster):
 
     ids = cluster.all(lambda node: shell(node, on_each_node, f"ADDRESS={node.address}", f"RPC_SECRET={rpc_secret}"))
     output = shell(cluster.nodes[0], on_one_node, "NODE_IDS=" + "".join(ids))
+    cluster.all(lambda node: shell(node, set_peers, "NODE_IDS=" + "".join(ids)))
     return re.search(r"Key ID: +(\w+)", output)[1], re.search(r"Secret key: +(\w+)", output)[1]
 
 

@@ -211,6 +211,12 @@
          "reghactl show breakers and ss -tn, then correct breaker.peers or store.peer_ports")      \
     CODE(BREAKER_UNSUPPORTED, "breaker-unsupported",                                               \
          "journalctl -u regha-net, then boot a kernel with nftables")                              \
+    /* Garage's settings */                                                                        \
+    CODE(GARAGE_UNCHECKED, "garage-unchecked", "{detail}")                                         \
+    CODE(GARAGE_INCONSISTENT, "garage-inconsistent", "{detail}")                                   \
+    CODE(GARAGE_NOT_DURABLE, "garage-not-durable", "{detail}")                                     \
+    CODE(GARAGE_FEW_COPIES, "garage-few-copies", "{detail}")                                       \
+    CODE(GARAGE_RECOVERY_UNPREPARED, "garage-recovery-unprepared", "{detail}")                     \
     /* Garbage collection */                                                                       \
     CODE(GC_PAUSE, "gc-pause", "reghactl show gc; wait for the pause to end")                      \
     CODE(GC_INTERRUPTED, "gc-interrupted",                                                         \

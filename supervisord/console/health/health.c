@@ -386,6 +386,7 @@ static void run_all_health_checks(struct health_report *report)
     health_registry_report_probe_issues(report);
     check_all_peers_health(report);
     health_registry_report_breaker_issues(report);
+    health_registry_report_garage_issues(report);
 }
 
 /* Runs the checks once per level, for the "down" and then the "degraded" issues. */

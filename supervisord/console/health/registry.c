@@ -679,3 +679,36 @@ void health_registry_report_breaker_issues(struct health_report *report)
     for (size_t i = 0; i < breakers->peer_count; i++)
         check_storage_peer_health(report, &breakers->peers[i]);
 }
+
+void health_registry_report_garage_issues(struct health_report *report)
+{
+    static const struct {
+        const char *name;
+        enum health_level level;
+        enum health_code code;
+    } topics[CHECK_GARAGE_TOPIC_COUNT] = {
+        [CHECK_GARAGE_READABLE] = {"file", HEALTH_NOTICE, HEALTH_CODE_GARAGE_UNCHECKED},
+        [CHECK_GARAGE_CONSISTENCY] = {"mode", HEALTH_DEGRADED, HEALTH_CODE_GARAGE_INCONSISTENT},
+        [CHECK_GARAGE_FLUSHING] = {"fsync", HEALTH_DEGRADED, HEALTH_CODE_GARAGE_NOT_DURABLE},
+        [CHECK_GARAGE_COPIES] = {"copies", HEALTH_NOTICE, HEALTH_CODE_GARAGE_FEW_COPIES},
+        [CHECK_GARAGE_RECOVERY] = {"recovery", HEALTH_NOTICE,
+                                   HEALTH_CODE_GARAGE_RECOVERY_UNPREPARED},
+    };
+    const struct garage_watch *watch = &report->world->garage;
+    struct check_garage_finding finding;
+
+    for (enum check_garage_topic i = 0; watch->has_server && i < CHECK_GARAGE_TOPIC_COUNT; i++) {
+        if (!check_garage_examine(i, &watch->server, watch->node_count, &finding))
+            continue;
+        health_report_set_current_object(report, "garage", topics[i].name);
+        health_report_set_hint_detail(report, "%s", finding.remedy);
+        health_report_add_issue(report, topics[i].level, topics[i].code, "%s", finding.problem);
+    }
+    if (!garage_watch_is_unanswered(watch))
+        return;
+    health_report_set_current_object(report, "garage", topics[CHECK_GARAGE_READABLE].name);
+    health_report_set_hint_detail(report, "journalctl -u regha-garage, then run systemctl start "
+                                          "regha-garage.path, or restart regha-init");
+    health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_GARAGE_UNCHECKED,
+                            "Garage's durability is unchecked: its settings have not been read");
+}

@@ -10,6 +10,7 @@
 void health_registry_report_issues(struct health_report *report);
 void health_registry_report_probe_issues(struct health_report *report);
 void health_registry_report_breaker_issues(struct health_report *report);
+void health_registry_report_garage_issues(struct health_report *report);
 
 /* Returns the worst result of this node's storage probes. */
 enum peer_status_storage health_registry_summarize_storage(const struct world *world);

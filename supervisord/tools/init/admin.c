@@ -60,17 +60,35 @@ static void run_renewal(struct loop_timer *timer, struct monotime now)
     (void)loop_timer_set(admin->loop, timer, monotime_add(now, RENEWAL_INTERVAL_NS));
 }
 
+static void run_garage_inspection(struct loop_timer *timer, struct monotime now)
+{
+    struct init_admin *admin = timer->owner;
+    char words[] = "garage";
+
+    (void)now;
+    if (admin->garage_pid == 0 && !admin->is_stopped) /* Otherwise reghad repeats its request. */
+        admin->garage_pid = spawn_admin(admin, words);
+}
+
+/* A false match only starts a program that finds nothing to do. */
+static bool has_event_for(const char *events, ssize_t length, const char *path)
+{
+    const char *name = strrchr(path, '/') + 1;
+
+    return length > 0 && memmem(events, (size_t)length, name, strlen(name) + 1);
+}
+
 static void handle_trigger(struct loop_io *io, unsigned events, struct monotime now)
 {
     struct init_admin *admin = io->owner;
     char buffer[4096];
-    const char *name = strrchr(PROCESS_SYNC_TRIGGER, '/') + 1;
     const ssize_t length = read(io->fd, buffer, sizeof(buffer));
 
     (void)events;
-    /* A false match only starts a writer that finds nothing to do. */
-    if (length > 0 && memmem(buffer, (size_t)length, name, strlen(name) + 1))
+    if (has_event_for(buffer, length, PROCESS_SYNC_TRIGGER))
         (void)loop_timer_set(admin->loop, &admin->writer_timer, monotime_add(now, WRITER_DELAY_NS));
+    if (has_event_for(buffer, length, PROCESS_GARAGE_TRIGGER))
+        (void)loop_timer_set(admin->loop, &admin->garage_timer, monotime_add(now, WRITER_DELAY_NS));
 }
 
 void init_admin_prepare(struct init_admin *admin, struct loop *loop, const char *libexec_dir)
@@ -81,6 +99,7 @@ void init_admin_prepare(struct init_admin *admin, struct loop *loop, const char 
     *admin = (struct init_admin){.loop = loop};
     loop_timer_init(&admin->writer_timer, "writer", run_writer, admin);
     loop_timer_init(&admin->renewal_timer, "renewal", run_renewal, admin);
+    loop_timer_init(&admin->garage_timer, "garage", run_garage_inspection, admin);
     if (process_find_program(libexec_dir, "regha-admin", admin->path, &ignored_err) < 0)
         admin->path[0] = '\0';
     const pid_t pid = admin->path[0] != '\0' && has_shared_config() ? spawn_admin(admin, words) : 0;
@@ -120,6 +139,10 @@ bool init_admin_handle_child_exit(struct init_admin *admin, pid_t pid, int wait_
 {
     if (pid == admin->renewal_pid) {
         admin->renewal_pid = 0;
+        return true;
+    }
+    if (pid == admin->garage_pid) {
+        admin->garage_pid = 0;
         return true;
     }
     if (pid != admin->writer_pid)

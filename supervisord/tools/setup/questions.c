@@ -193,9 +193,9 @@ static int complete_storage(const struct setup_machine *machine, struct setup_op
     const bool has_url = answers->minio_url[0] != '\0';
 
     setup_answers_fill_missing(answers, &machine->guessed_values);
-    if (!has_url)
-        setup_store_guess_url(options);
-    int r = setup_check_storage_options(machine, answers, err);
+    int r = has_url ? 0 : setup_store_guess_url(options, err);
+    if (r == 0)
+        r = setup_check_storage_options(machine, answers, err);
     if (r == 0)
         r = check_storage_endpoint(machine, options, err);
     return r < 0 ? r : complete_s3_keys(answers, is_interactive, err);
@@ -223,6 +223,8 @@ int setup_questions_complete(const struct setup_machine *machine, struct setup_o
     if (r < 0)
         return r;
     detect_gateway(machine, answers);
+    if (!checks_storage)
+        setup_store_warn_about_configured_garage(machine);
     const int has_bucket =
         checks_storage ? complete_storage(machine, options, is_interactive, err) : 1;
     /* A configured cluster gets a feature only through its option. */

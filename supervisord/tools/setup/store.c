@@ -5,31 +5,15 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/cleanup.h"
-#include "base/file.h"
 #include "base/net/tcp_probe.h"
 #include "base/net/url.h"
 #include "base/strbuf.h"
-#include "supervisord/settings/garage_toml.h"
+#include "supervisord/distribution/registry_endpoint.h"
+#include "supervisord/settings/garage_server.h"
 #include "supervisord/settings/syntax/edit.h"
 #include "supervisord/tools/setup/http.h"
 
 #define STORE_GROUP_PATH "registries[0].store"
-
-static const char *get_garage_path(const struct setup_options *options)
-{
-    return options->garage_config_path ? options->garage_config_path : GARAGE_TOML_PATH;
-}
-
-static int read_garage_config(const char *path, struct garage_toml *ret, struct err *err)
-{
-    CLEANUP(file_free) struct file file = {.bytes = NULL};
-    const int r = file_read(path, GARAGE_TOML_BYTES_MAX, &file, err);
-
-    if (r == 0)
-        *ret = garage_toml_parse(file.bytes);
-    return r;
-}
 
 static bool is_listening_on_loopback(uint16_t port)
 {
@@ -38,23 +22,59 @@ static bool is_listening_on_loopback(uint16_t port)
     return port != 0 && tcp_probe_connect(&loopback, port) == TCP_PROBE_CONNECTED;
 }
 
-void setup_store_guess_url(struct setup_options *options)
+static bool is_bound_to_loopback(const char *bind_address)
+{
+    return string_has_prefix(bind_address, "127.") || string_has_prefix(bind_address, "[::1]");
+}
+
+/*
+ * Finds the host at which every node reaches a Garage that listens on `bind_address`, given the
+ * host of the S3 endpoint. regha.conf is the same on all nodes, so one node's address is no use.
+ */
+static bool find_common_host(const char *bind_address, const char *s3_host, size_t node_count,
+                             char ret_host[URL_HOST_BYTES])
+{
+    const struct url_substring host = url_split(bind_address).host;
+    const bool is_local = registry_endpoint_is_loopback(s3_host);
+    const bool is_any = strspn(host.start, "[0.:]") >= host.length;
+
+    if (!is_any)
+        snprintf(ret_host, URL_HOST_BYTES, "%.*s", (int)host.length, host.start);
+    else if (is_local)
+        snprintf(ret_host, URL_HOST_BYTES, "127.0.0.1");
+    else
+        snprintf(ret_host, URL_HOST_BYTES, strchr(s3_host, ':') ? "[%s]" : "%s", s3_host);
+    return garage_toml_get_port(bind_address) != 0 &&
+           (is_any ||
+            (is_bound_to_loopback(bind_address) ? is_local : !is_local || node_count == 1));
+}
+
+int setup_store_guess_url(struct setup_options *options, struct err *err)
 {
     struct setup_answers *guess = &options->answers;
-    struct garage_toml garage = {.s3_address = ""};
-    struct err ignored_err;
+    struct garage_server garage;
+    char host[URL_HOST_BYTES] = "127.0.0.1";
     struct url url;
 
     if (url_parse(guess->minio_url, &url) != URL_OK || is_listening_on_loopback(url.port))
-        return;
-    (void)read_garage_config(get_garage_path(options), &garage, &ignored_err);
-    uint16_t port = garage_toml_get_port(garage.s3_address);
-    for (enum store_kind kind = 0; !is_listening_on_loopback(port); kind++) {
+        return 0;
+    (void)garage_server_inspect(options->garage_config_path, &garage);
+    uint16_t port = garage_toml_get_port(garage.toml.s3_address);
+    const bool is_running = garage.pid > 0 && garage.error.text[0] == '\0';
+    if (is_running &&
+        !find_common_host(garage.toml.s3_address, "127.0.0.1", guess->node_count, host))
+        return err_set(
+            err, EINVAL,
+            "each registry needs its node's Garage at one common address: set "
+            "api_bind_addr = \"0.0.0.0:3900\" under [s3_api] in %.80s and restart Garage",
+            garage.config_path);
+    for (enum store_kind kind = 0; !is_running && !is_listening_on_loopback(port); kind++) {
         if (kind == STORE_KIND_COUNT)
-            return;
+            return 0;
         port = store_kind_get(kind)->s3_port;
     }
-    snprintf(guess->minio_url, sizeof(guess->minio_url), "http://127.0.0.1:%u", port);
+    snprintf(guess->minio_url, sizeof(guess->minio_url), "http://%s:%u", host, port);
+    return 0;
 }
 
 static const struct settings_store *find_configured_store(const struct setup_machine *machine,
@@ -68,63 +88,92 @@ static const struct settings_store *find_configured_store(const struct setup_mac
 }
 
 /* Copies the values of garage.toml that differ from the defaults in the table of store kinds. */
-static void apply_garage_config(const struct garage_toml *garage, struct setup_answers *answers)
+static void apply_garage_config(const struct garage_toml *garage, struct settings_store *store)
 {
-    const struct store_kind_info *kind = store_kind_get(STORE_KIND_GARAGE);
     const uint16_t public_port = garage_toml_get_port(garage->rpc_public_address);
     const uint16_t rpc_port =
         public_port != 0 ? public_port : garage_toml_get_port(garage->rpc_address);
-    const uint16_t admin_port = garage_toml_get_port(garage->admin_address);
-    const struct url_substring host = url_split(answers->minio_url).host;
-    struct settings_store *store = &answers->store;
 
     store->is_consistent = true;
     store->has_single_copy = garage->replication_factor == 1;
     store->spare_node_count = garage_toml_count_spare_nodes(garage);
-    if (rpc_port != 0 && rpc_port != kind->peer_ports[0])
+    if (rpc_port != 0 && rpc_port != store_kind_get(STORE_KIND_GARAGE)->peer_ports[0])
         store->peer_ports[store->peer_port_count++] = rpc_port;
-    if (admin_port != kind->health_port)
-        snprintf(store->health_url, sizeof(store->health_url), "http://%.*s:%u", (int)host.length,
-                 host.start, admin_port);
+}
+
+/* Sets store.health_url, unless Garage's admin API is where regha.conf's default expects it. */
+static int find_health_url(const struct garage_server *garage, const struct url *s3_url,
+                           bool is_on_nodes, struct setup_answers *answers, struct err *err)
+{
+    const uint16_t port = garage_toml_get_port(garage->toml.admin_address);
+    char host[URL_HOST_BYTES];
+
+    if (!find_common_host(garage->toml.admin_address, is_on_nodes ? "127.0.0.1" : s3_url->host,
+                          answers->node_count, host))
+        return err_set(err, EINVAL,
+                       "regha needs Garage's health endpoint at one address for all nodes: set "
+                       "api_bind_addr = \"%s:3903\" under [admin] in %.80s and restart Garage",
+                       is_on_nodes ? "127.0.0.1" : "0.0.0.0", garage->config_path);
+    if (port != store_kind_get(STORE_KIND_GARAGE)->health_port ||
+        strcmp(host, is_on_nodes ? "127.0.0.1" : s3_url->host) != 0)
+        snprintf(answers->store.health_url, sizeof(answers->store.health_url), "http://%s:%u", host,
+                 port);
+    return 0;
+}
+
+static bool is_store_on_nodes(const struct setup_machine *machine,
+                              const struct setup_answers *answers, const char *host)
+{
+    char address[ADDRESS_TEXT_BYTES] = "";
+    bool is_on_nodes = registry_endpoint_is_loopback(host);
+
+    if (!is_on_nodes && setup_machine_resolve(machine, host, address))
+        for (size_t i = 0; i < answers->node_count; i++)
+            is_on_nodes |= strcmp(answers->nodes[i].address, address) == 0 ||
+                           strcmp(answers->virtual_address, address) == 0;
+    return is_on_nodes;
 }
 
 static int confirm_garage(const struct setup_machine *machine, struct setup_options *options,
                           struct err *err)
 {
-    const struct settings_store *configured = find_configured_store(machine, &options->answers);
-    const char *path = get_garage_path(options);
-    struct garage_toml garage;
-    struct err cause;
-    const int r = read_garage_config(path, &garage, &cause);
+    struct setup_answers *answers = &options->answers;
+    const struct settings_store *configured = find_configured_store(machine, answers);
+    struct garage_server garage;
+    struct url url = {.host = ""};
+    const int r = garage_server_inspect(options->garage_config_path, &garage);
 
-    /* The mode is already confirmed, and this node need not run Garage itself. */
-    if (r == -ENOENT && !options->garage_config_path && configured && configured->is_consistent)
-        return 0;
-    if (r < 0)
+    (void)url_parse(answers->minio_url, &url);
+    const bool is_on_nodes = is_store_on_nodes(machine, answers, url.host);
+    /* If the mode is already confirmed, this node need not have the file. */
+    if (r < 0 && (options->garage_config_path || !configured || !configured->is_consistent))
         return err_set(err, -r,
-                       "cannot confirm that Garage runs in consistent mode: %.80s %.60s; use "
-                       "--garage-config FILE",
-                       path, cause.text);
-    if (!garage.is_consistent)
+                       "cannot confirm that Garage runs in consistent mode: %.70s %.90s; correct "
+                       "it, or use --garage-config FILE",
+                       garage.config_path, garage.error.text);
+    if (r == 0 && !garage.toml.is_consistent)
         return err_set(err, EINVAL,
                        "Garage can lose images unless consistency_mode is \"consistent\": change "
                        "%.80s on every node and restart Garage",
-                       path);
-    if (garage.replication_factor == 0)
-        return err_set(err, EINVAL,
-                       "%.80s is not a Garage configuration: it has no replication_factor", path);
-    if (!configured && garage_toml_get_port(garage.admin_address) == 0)
-        return err_set(err, EINVAL,
-                       "regha needs Garage's health endpoint: add api_bind_addr = "
-                       "\"127.0.0.1:3903\" to [admin] in %.80s and restart Garage",
-                       path);
-    if (garage.replication_factor > 1 && !(garage.has_metadata_fsync && garage.is_lmdb))
-        fprintf(stderr,
-                "Warning: after a power failure Garage can forget recent pushes and deletions.\n"
-                "Use db_engine = \"lmdb\" and metadata_fsync = true in %s; see regha-install(7).\n",
-                path);
-    apply_garage_config(&garage, &options->answers);
-    return 0;
+                       garage.config_path);
+    if (r == 0 || is_on_nodes)
+        garage_server_print_warnings(&garage, is_on_nodes ? answers->node_count : 1, "Warning",
+                                     stderr);
+    if (configured)
+        return 0;
+    apply_garage_config(&garage.toml, &answers->store);
+    return find_health_url(&garage, &url, is_on_nodes, answers, err);
+}
+
+void setup_store_warn_about_configured_garage(const struct setup_machine *machine)
+{
+    const size_t node_count = machine->settings ? garage_server_count_nodes(machine->settings) : 0;
+    struct garage_server garage;
+
+    if (node_count == 0)
+        return;
+    (void)garage_server_inspect(NULL, &garage);
+    garage_server_print_warnings(&garage, node_count, "Warning", stderr);
 }
 
 /* Garage names its region in every error response. */

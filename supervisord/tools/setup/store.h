@@ -11,7 +11,10 @@
 #include "supervisord/tools/setup/options.h"
 
 /* If nothing listens at the guessed URL, tries the ports of the other stores on loopback. */
-void setup_store_guess_url(struct setup_options *options);
+int setup_store_guess_url(struct setup_options *options, struct err *err);
+
+/* For a run of setup that does not call setup_store_identify(). */
+void setup_store_warn_about_configured_garage(const struct setup_machine *machine);
 
 /*
  * Recognizes the server at the storage's URL without credentials, and fills in `answers.store`.

@@ -23,6 +23,7 @@ ACCESS_KEY, SECRET_KEY = "GK" + "1b" * 12, "4d" * 32
 REGION, BUCKET = "garage", minio.BUCKET
 S3_PORT, RPC_PORT, ADMIN_PORT = 3900, 3901, 3903
 MISSING = "Garage is not in PATH, and micromamba could not install it from conda-forge"
+DURABLE = 'db_engine = "lmdb"\ndata_fsync = true\nmetadata_fsync = true\nmetadata_auto_snapshot_interval = "6h"'
 SKIPPED = 77  # the exit status that ctest counts as a skip
 
 
@@ -66,12 +67,14 @@ def find_or_skip(name):
     return path
 
 
-def configuration(directory, address, copies, ports=(S3_PORT, RPC_PORT, ADMIN_PORT), mode="consistent"):
+def configuration(directory, address, copies, ports=(S3_PORT, RPC_PORT, ADMIN_PORT), mode="consistent", durable=False):
+    """With `durable`, Garage flushes as in regha-install(7), which is slow unless `directory` is in memory."""
     listen = address if address == "127.0.0.1" else "0.0.0.0"
+    database = DURABLE if durable else 'db_engine = "sqlite"'
     return f"""\
 metadata_dir = "{directory}/meta"
 data_dir = "{directory}/data"
-db_engine = "sqlite"
+{database}
 replication_factor = {copies}
 consistency_mode = "{mode}"
 rpc_bind_addr = "{listen}:{ports[1]}"
@@ -168,7 +171,7 @@ class Garage:
             raise unittest.SkipTest(MISSING)
 
     def start(self, node):
-        node.write("/etc/garage.toml", configuration("/srv", node.address, len(self._lab.nodes)), 0o600)
+        node.write("/etc/garage.toml", configuration("/srv", node.address, len(self._lab.nodes), durable=True), 0o600)
         self._servers[node.name] = node.spawn(self.program, "server", log=node.log("garage"),
                                               environment={"RUST_LOG": "garage=warn,garage_net=info"})
 

@@ -448,13 +448,32 @@ static bool inject_gc_fault(int code)
     }
 }
 
+static bool inject_garage_fault(int code)
+{
+    struct garage_toml *toml = &world->garage.server.toml;
+
+    world->garage.has_server = true;
+    SET_TEXT(world->garage.server.config_path, GARAGE_TOML_PATH);
+    *toml =
+        (struct garage_toml){.replication_factor = code == HEALTH_CODE_GARAGE_FEW_COPIES ? 1 : 3,
+                             .is_consistent = code != HEALTH_CODE_GARAGE_INCONSISTENT,
+                             .has_data_fsync = code != HEALTH_CODE_GARAGE_NOT_DURABLE,
+                             .has_snapshots = code != HEALTH_CODE_GARAGE_RECOVERY_UNPREPARED,
+                             .has_metadata_fsync = true,
+                             .is_lmdb = true,
+                             .has_peer_discovery = true};
+    world->garage.server.needs_restart = code == HEALTH_CODE_GARAGE_UNCHECKED;
+    world->garage.node_count = 3;
+    return code >= HEALTH_CODE_GARAGE_UNCHECKED && code <= HEALTH_CODE_GARAGE_RECOVERY_UNPREPARED;
+}
+
 static bool inject_fault(enum health_code code)
 {
     return inject_node_fault(code) || inject_override_fault(code) || inject_peer_fault(code) ||
            inject_router_fault(code) || inject_address_fault(code) || inject_lb_fault(code) ||
            inject_registry_fault(code) || inject_registry_config_fault(code) ||
            inject_probe_fault(code) || inject_storage_fault(code) ||
-           inject_storage_server_fault(code) || inject_gc_fault(code);
+           inject_storage_server_fault(code) || inject_gc_fault(code) || inject_garage_fault(code);
 }
 
 static void init_healthy_cluster(void)

@@ -40,7 +40,7 @@ def set_up(stage, group):
 def with_garage(stage, program):
     """All ports differ from the defaults, so that setup must read them from garage.toml."""
     path = stage.folder / "etc/garage.toml"
-    good = garage.configuration(stage.folder, "127.0.0.1", 1, (4900, 4901, 4903))
+    good = garage.configuration(stage.folder, "127.0.0.1", 1, (4900, 4901, 4903), durable=True)
     path.write_text(good)
     path.chmod(0o600)
     stage.machine.spawn(program, "server", log=stage.folder / "garage.log")
@@ -55,13 +55,18 @@ def with_garage(stage, program):
                         (good.partition("[admin]")[0], "needs Garage's health endpoint")):
         path.write_text(text)
         refuses(stage, error, *CLUSTER, *keys(stage))
-    replicated = good.replace("replication_factor = 1", "replication_factor = 3")
-    for text, is_warned in ((good, False), (replicated.replace("sqlite", "lmdb"), True),
-                            ("metadata_fsync = true\n" + replicated, True),
-                            ("metadata_fsync = true\n" + replicated.replace('db_engine = "sqlite"', ""), False)):
+    for address in ("/run/admin.sock", ""):
+        path.write_text(good.replace('"127.0.0.1:4903"', f'"{address}"'))
+        refuses(stage, 'set api_bind_addr = "127.0.0.1:3903" under [admin]', *CLUSTER, *keys(stage))
+    for old, error in (("127.0.0.1:4903", "under [admin]"), ("127.0.0.1:4900", "under [s3_api]")):
+        path.write_text(good.replace(old, old.replace("127.0.0.1", NODE)))
+        refuses(stage, error, "--nodes", f"{NODE},{NODE[:-1]}9", "--address", ADDRESS, *keys(stage))
+    path.write_text(good + "admin_token = secret words\"")
+    refuses(stage, "/etc/garage.toml is not valid TOML in line", *CLUSTER, *keys(stage), "--s3", "http://127.0.0.1:4900")
+    for text, is_warned in ((good, False), (good.replace("data_fsync = true\nmeta", "meta"), True)):
         path.write_text(text)
         done = stage.setup("--dry-run", "--yes", *CLUSTER, *keys(stage))
-        assert done.returncode == 0 and ("metadata_fsync = true" in done.stderr) == is_warned, text + done.stderr
+        assert done.returncode == 0 and ("set data_fsync = true" in done.stderr) == is_warned, text + done.stderr
     path.write_text(good)
     set_up(stage, 'store = { kind = "garage"; consistent = true; single_copy = true; spare_nodes = 0; health_url = "http://127.0.0.1:4903"; '
                   "peer_ports = ( 4901 ); }")
