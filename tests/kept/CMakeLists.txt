@@ -3,12 +3,24 @@
 add_test(NAME kept/programs COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/programs_test.py ${CMAKE_SOURCE_DIR} $<TARGET_FILE_DIR:reghad>)
 set_tests_properties(kept/programs PROPERTIES LABELS unit)
-foreach(name node files peers)
-  add_test(NAME kept/${name} COMMAND Python3::Interpreter
-    ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py ${CMAKE_BINARY_DIR})
-  set_tests_properties(kept/${name} PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS "root;sanitized")
-endforeach()
-set_tests_properties(kept/node PROPERTIES COST 40)
-# The prefix lab/ keeps this test, which needs MinIO, out of the quick check.
-add_test(NAME lab/kept/s3 COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/s3_test.py ${CMAKE_BINARY_DIR})
-set_tests_properties(lab/kept/s3 PROPERTIES TIMEOUT 900 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 20)
+
+# Adds one test for each release that has the directory `part`, so that the releases can run side by side.
+function(add_kept_tests name part timeout cost)
+  get_filename_component(program ${name} NAME)
+  file(GLOB parts CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */${part})
+  foreach(path IN LISTS parts)
+    get_filename_component(release ${path} DIRECTORY)
+    add_test(NAME ${name}/${release} COMMAND Python3::Interpreter
+      ${CMAKE_CURRENT_SOURCE_DIR}/${program}_test.py ${CMAKE_BINARY_DIR} ${release})
+    set_tests_properties(${name}/${release} PROPERTIES
+      TIMEOUT ${timeout} COST ${cost} SKIP_RETURN_CODE 77 LABELS "root;sanitized")
+  endforeach()
+endfunction()
+
+add_kept_tests(kept/node node 300 20)
+add_kept_tests(kept/files n1 300 10)
+add_kept_tests(kept/peers wire 300 5)
+# The prefix lab/ keeps the tests that are long or need a store out of the quick check.
+add_kept_tests(lab/kept/s3 s3 900 20)
+add_kept_tests(lab/kept/garage garage 900 30)
+add_kept_tests(lab/kept/shared shared 900 40)

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Files that a former commit stored open whole: on the disk, and what its programs noted for the next ones of a boot.
 
-files_test.py BUILD: its programs find them on two machines of the lab. Needs root. Exit status 77: skipped.
+files_test.py BUILD [RELEASE]: its programs find them on two machines of the lab. Needs root. Exit status 77: skipped.
 """
 import json
 import pathlib

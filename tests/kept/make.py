@@ -2,10 +2,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Takes what is kept of a commit out of its build, once: tests/kept/make.py TREE, built in TREE/build, as root.
 
-Adds to tests/kept/COMMIT. Written by hand, and there before: cluster.key and fingerprint.txt by reghactl, regha.conf,
-exits.txt, of node regha.conf, registry.yml, commands.txt and routes.txt, and of s3 regha.conf, registry.yml and
-environment. Looked through by hand afterwards: of journal.txt the events whose sentence comes by a parameter, of
-hooks.txt what a busy machine would leave out.
+Adds to tests/kept/COMMIT. Written by hand, and there before: cluster.key and fingerprint.txt by reghactl, exits.txt,
+node/routes.txt, s3/environment, each commands.txt, and the regha.conf and registry.yml of the top directory, node, s3
+and garage. Looked through by hand afterwards: of journal.txt the events whose sentence comes by a parameter, of
+hooks.txt and metrics.txt what depends on how busy the machine is. All keys and passwords are made for these tests.
 """
 import json
 import pathlib
@@ -14,10 +14,13 @@ import sys
 import tempfile
 
 import answers
+import garage_stage
 import journal
 import peers_test
 import programs
 import s3_stage
+import script
+import shared_stage
 import speaker
 import stage
 import minio
@@ -38,7 +41,7 @@ def write(path, head, lines):
 
 def write_events(path, tree):
     events = journal.Events(tree)
-    lines = sorted(f"{event} {' '.join(sorted(fields)) or '-'}  # {events.texts[event]}"
+    lines = sorted(f"{event} {' '.join(sorted(fields & events.rows.get(event, fields))) or '-'}  # {events.texts[event]}"
                    for event, fields in {**events.rows, **events.named}.items())
     write(path, "MESSAGE_ID, the fields that each such event has, and what it was called first.", lines)
 
@@ -117,11 +120,13 @@ def write_wire(kept, tree):
             former.node.ctl("-t", "30s", "wait", "30s", "up", probe)
         wait_for("a registry that runs",
                  lambda: speaker.news(former.frames.heard)[1][peers_test.REGISTRY][0] == RUNNING, 20)
+        wait_for("a health issue", lambda: peers_test.HEALTH_ISSUE in speaker.news(former.frames.heard)[1], 20)
         found = {"frame": former.frames.datagram, "state": former.ask(speaker.STATE)[1]}
         former.frames.recorded = former.frames.heard
         former.requests.answers[speaker.STATE] = found["state"]
         wait_for("the other node", lambda: former.row()["registry"] == "running", 20)
         (kept / "wire/node.json").write_text(json.dumps(former.row()) + "\n")
+        (kept / "wire/cluster.json").write_text(json.dumps(former.node.ctl_json("show", "cluster")[1]) + "\n")
         former.joins(found["state"])
         wait_for("an offer", lambda: {speaker.OFFER, speaker.COMMIT} <= former.requests.asked.keys(), 30)
         found.update(offer=former.requests.asked[speaker.OFFER], commit=former.requests.asked[speaker.COMMIT])
@@ -133,6 +138,10 @@ def as_json(value):
     return (json.dumps(value, indent=1) + "\n").encode()
 
 
+def encode_images(images):
+    return {name: {**image._asdict(), "blobs": [blob.hex() for blob in image.blobs]} for name, image in images.items()}
+
+
 def push_images(nodes):
     """Pushes a tagged image, one whose tag has moved away, and one that is deleted. Returns the first two."""
     client = Client(nodes)
@@ -140,8 +149,7 @@ def push_images(nodes):
     manifest = client.ask("GET", f"/v2/team/app/manifests/{tagged.tag}", (200,)).body
     client.ask("PUT", f"/v2/team/app/manifests/{untagged.tag}", (201,), manifest)
     client.delete(deleted)
-    return {name: {**image._asdict(), "blobs": [blob.hex() for blob in image.blobs]}
-            for name, image in (("tagged", tagged), ("untagged", untagged))}
+    return encode_images({"tagged": tagged, "untagged": untagged})
 
 
 def capture_collection(nodes, former):
@@ -187,14 +195,108 @@ def write_s3(kept, tree):
         files["bucket.json"] = as_json({key: {"modified_ms": modified_ms, "content": nodes.get(key).hex()}
                                         for key, modified_ms in nodes.listing().items()
                                         if key not in (s3_stage.LOCK, s3_stage.UNTAGGED)})
+    write_all(kept / "s3", files)
+
+
+def write_all(directory, files):
     for name, content in files.items():
-        (kept / "s3" / name).write_bytes(content)
+        (directory / name).parent.mkdir(exist_ok=True)
+        (directory / name).write_bytes(content)
+
+
+def write_shared(kept, tree):
+    """Captures /etc of n2 before the last change and its state after it, as if its root writer had not run yet."""
+    target, config = kept / "shared", shared_stage.CONFIG_DIRECTORIES
+    if (target / "token").exists():
+        sys.exit(f"{target}/token exists and is never rewritten")
+    ctl, snapshot = shared_stage.ctl, shared_stage.snapshot
+    with shared_stage.Stage(kept, build=tree / "build") as nodes:
+        first, second = nodes.nodes
+        setup_fields = script.run(first, target / "setup")
+        shared_stage.erase(first)
+        password = json.loads(ctl(first, "setup", "--yes", "-j", "--address", VIP, "--folder", "/media/registry",
+                                  "--nodes", "n1=192.0.2.11,n2=192.0.2.12", "--dns-name", "registry.example",
+                                  "--login", "alice").stdout)["password"]
+        files = {"join": (first.root / "run/regha/join").read_bytes()}
+        trees = {"local": snapshot(first, *config)}
+        token = json.loads(ctl(first, "setup", "--yes", "-j", "--shared-config").stdout)["token"]
+        ticket, = (first.root / shared_stage.TICKETS).iterdir()
+        files.update({"token": f"{token}\n".encode(), f"tickets/{ticket.name}": ticket.read_bytes()})
+        nodes.start([first])
+        ctl(second, "setup", "--join", "-", text_in=token)
+        trees["n2"] = snapshot(second, *config)
+        nodes.start([second])
+        nodes.wait_in_sync()
+        ctl(first, "user", "add", "bob", "--password-stdin", text_in="lab-password")
+        nodes.wait_in_sync()
+        files["logins"] = f"alice:{password}\nbob:lab-password\n".encode()
+        trees["n1"] = snapshot(first, *config, shared_stage.STATE_DIRECTORY)
+        trees["n2"].update(snapshot(second, shared_stage.STATE_DIRECTORY))
+        fields = script.run(first, target)
+    write_all(target, files)
+    for name, found in trees.items():
+        shared_stage.save(found, target / name)
+    write(target / "setup/fields.txt", "JSON fields that commands.txt prints.", setup_fields)
+    write(target / "fields.txt", "JSON fields that commands.txt prints.", fields)
+
+
+def capture_retention(nodes, former):
+    """{name: content} from a collection's second pause, which deletes the manifests whose tags the first has removed."""
+    files, binary = {}, {}
+
+    def observe(order):
+        if sum(each[4] == garage_stage.CLOSE for each in former.orders) != 2:
+            return
+        if order[4] == garage_stage.CLOSE:
+            files["bucket"], binary["order-close"] = nodes.get(*nodes.keys()), order
+        elif order[4] == garage_stage.OPEN:
+            binary["order-open"] = order
+        elif order[4] == garage_stage.KEEP_UNTIL_RECOVERED and "gc-intent" not in files:
+            intent = nodes.get(garage_stage.INTENT)[garage_stage.INTENT]
+            if b"/data\n" in intent:
+                files["gc-intent"] = intent
+                binary.update({"order-keep": order, "frame-paused": former.frames.datagram,
+                               "gc-closed": (former.node.root / garage_stage.MARKER).read_bytes()})
+    former.on_order = observe
+    status, output = s3_stage.gc(former.node)
+    former.on_order = lambda order: None
+    stage.check("the collection", status == 0 and "gc-intent" in files, output)
+    bucket = files.pop("bucket")
+    files["gc-locks.txt"] = "".join(f"{key}\n" for key in bucket if key.startswith(garage_stage.LOCKS)).encode()
+    files.update({"gc-removed": bucket[garage_stage.REMOVED], "gc-retention": bucket[garage_stage.RETENTION]})
+    files["bucket.json"] = as_json({key: content.hex() for key, content in bucket.items() if "/regha/" not in key})
+    return {**files, **{f"{name}.hex": f"{content.hex()}\n".encode() for name, content in binary.items()}}
+
+
+def write_garage(kept, tree):
+    """Captures on n2, as write_s3() does. One tag expires."""
+    target = kept / "garage"
+    if (target / "gc-intent").exists():
+        sys.exit(f"{target}/gc-intent exists and is never rewritten")
+    with garage_stage.Stage(kept, nodes=("n2", "n1"), build=tree / "build") as nodes:
+        former, client = garage_stage.Former(nodes), Client(nodes)
+        nodes.start([former.node])
+        nodes.wait_serving(60)
+        former.frames.recorded = wait_for("a frame", lambda: former.frames.heard, 30)
+        s3_stage.wait_ready(nodes, former.node)
+        images = {"expired": client.push(repository="ci/app")}
+        images.update({name: client.push(repository=name) for name in ("ci/app", "team/app", "team/old")})
+        frame = former.frames.datagram
+        wait_for("the grace period to end", lambda: "would remove ci/app" in s3_stage.gc(former.node, "--dry-run")[1] and
+                 s3_stage.shown(former.node)["spared_blobs"] == 0, 30, every=0.2)
+        files = capture_retention(nodes, former)
+        s3_stage.wait_ready(nodes, former.node)
+        fields = script.run(former.node, target, **garage_stage.script_environment(images))
+        metrics = [line for line in answers.metrics(former.node) if line.startswith(("regha_gc_", "regha_repository_"))]
+    write_all(target, {**files, "frame.hex": f"{frame.hex()}\n".encode(), "images.json": as_json(encode_images(images))})
+    write(target / "fields.txt", "JSON fields that commands.txt prints.", fields)
+    write(target / "metrics.txt", "Samples of /metrics after commands.txt: name, type, labels and their values.", metrics)
 
 
 def main(tree):
     folder = tree / "build/bin"
-    commit = subprocess.check_output(["git", "-C", tree, "rev-parse", "--short=7", "HEAD"], text=True).strip()
-    kept = KEPT / commit
+    commit = subprocess.check_output(["git", "-C", tree, "rev-parse", "HEAD"], text=True)
+    kept, = KEPT.glob(f"{commit[:7]}*")
     write(kept / "flags.txt", "Flags of the programs, each with a value that it takes.", programs.flags(folder))
     write(kept / "keys.txt", "Keys of regha.conf, with the defaults that are values.", programs.keys(folder))
     write_values(kept / "values.txt", folder)
@@ -203,6 +305,8 @@ def main(tree):
     write_files(kept, tree)
     write_wire(kept, tree)
     write_s3(kept, tree)
+    write_shared(kept, tree)
+    write_garage(kept, tree)
 
 
 if __name__ == "__main__":

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """What people and programs get from a node that runs is still there: commands, JSON, metrics, HTTP, hooks, the journal.
 
-node_test.py BUILD: its programs, with a registry, on two machines of the lab. Needs root. Exit status 77: skipped.
+node_test.py BUILD [RELEASE]: its programs, with a registry, on two machines of the lab. Needs root. Exit status 77: skipped.
 """
 import re
 
@@ -15,7 +15,7 @@ HEAD = {"PRIORITY", "SYSLOG_IDENTIFIER", "MESSAGE_ID", "MESSAGE"}
 
 
 def lines(nodes, name):
-    return programs.read(nodes.kept / "node" / f"{name}.txt")
+    return programs.read(nodes.kept / nodes.directory / f"{name}.txt")
 
 
 def commands(nodes):

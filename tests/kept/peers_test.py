@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A node and one of a former commit understand each other: peer frames 1 and requests 1, in both directions.
 
-peers_test.py BUILD: its programs run on one machine of the lab; what the former node says on the other is recorded.
+peers_test.py BUILD [RELEASE]: its programs run on one machine of the lab; what the former node says on the other is recorded.
 Needs root. Exit status 77: skipped.
 """
 import json
@@ -14,6 +14,9 @@ from stage import check
 
 YES, AGAIN = 0, 1
 REGISTRY, SOURCES = 4, 9  # tags of what reghad says in a frame: the same at each run of this stage
+LB_QUALITY, HEALTH, HEALTH_ISSUE = 20, 32, 33  # tags since 40a66469
+# The leading bytes that are the same in each run: port, transfers and MTU; level, storage and spare.
+STABLE_BYTES = {LB_QUALITY: 22, HEALTH: 4}
 
 
 def sample(nodes, name):
@@ -38,8 +41,7 @@ class Former:
     def joins(self, state):
         """It has met the node's memory, and both vote."""
         _, answer = self.ask(speaker.STATE)
-        # Later releases append fields, so the position comes from the recorded message.
-        self.requests.answers[speaker.STATE] = speaker.join(state, answer[:len(state)][-16:-8])
+        self.requests.answers[speaker.STATE] = speaker.join(state, answer)
 
     def row(self):
         """How the node shows it."""
@@ -59,6 +61,15 @@ def understands(nodes, former):
     check("what is shown of it", wanted.items() <= found.items(), f"{found}, was {wanted}")
 
 
+def reports_health(nodes, former):
+    """The node shows the health and the issue that the former node reports."""
+    issue = speaker.news(recorded(nodes, former))[1][HEALTH_ISSUE][4:].decode()
+    expected = json.loads((nodes.kept / "wire/cluster.json").read_text())
+    wait_for(f"the row {expected}", lambda: expected.items() <= former.node.ctl_json("show", "cluster")[1].items(), 20)
+    wait_for(f"the issue {issue}", lambda: any(row["object"] == "n2" and issue in row["what"]
+                                               for row in former.node.ctl_json("show", "health")), 20)
+
+
 def is_understood(nodes, former):
     """What this node says means the same to the former one."""
     routers, items = speaker.news(recorded(nodes, former))
@@ -66,6 +77,8 @@ def is_understood(nodes, former):
     def same():
         there, said = speaker.news(former.frames.heard)
         is_same = all(said.get(tag) == items[tag] for tag in (REGISTRY, SOURCES))
+        is_same &= all(said.get(tag, b"")[:count] == items[tag][:count]
+                       for tag, count in STABLE_BYTES.items() if tag in items)
         return there == routers and is_same and said.keys() >= items.keys()
     wait_for(f"a frame that says {routers} {items}", same, 20)
 
@@ -96,7 +109,8 @@ def run(nodes):
     former = Former(nodes, state=sample(nodes, "state"))
     former.frames.recorded = recorded(nodes, former)
     nodes.start([former.node])
-    return stage.run_parts((understands, is_understood, agrees, commands), nodes, former)
+    health = [reports_health] if (nodes.kept / "wire/cluster.json").exists() else []
+    return stage.run_parts((understands, *health, is_understood, agrees, commands), nodes, former)
 
 
 if __name__ == "__main__":

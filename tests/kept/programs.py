@@ -4,9 +4,15 @@ import pathlib
 import re
 import subprocess
 
-PROGRAMS = ("reghad", "reghactl", "regha-vrrp", "regha-net", "regha-launcher", "regha-init")
+PROGRAMS = ("reghad", "reghactl", "regha-vrrp", "regha-net", "regha-launcher", "regha-init", "regha-gc",
+            "regha-import")
 VALUES = {"LEVEL": "debug", "L": "debug", "TIME": "2s", "PROGRAM": "reghad", "FOLDER": "/usr", "DIRECTORY": "/usr",
           "FILE": "/etc/passwd", "PATH": "/run/regha/control.sock"}
+S3_REGISTRY = """version: 0.1
+storage:
+  s3: {region: garage, regionendpoint: 'http://127.0.0.1:3900', bucket: @BUCKET@, accesskey: user, secretkey: hidden}
+http: {addr: ':@PORT@', secret: shared}
+"""
 
 
 def run(folder, words):
@@ -67,6 +73,8 @@ def read(path):
 def configuration(folder, text, here):
     """Status and values of a regha.conf that speaks of @HERE@: a new folder with what it names."""
     (here / "registry.yml").write_text("version: 0.1\nstorage: {inmemory: {}}\nhttp: {addr: ':5000', secret: shared}\n")
+    for name, port in (("replicated", 5002), ("single", 5003)):
+        (here / f"{name}.yml").write_text(S3_REGISTRY.replace("@BUCKET@", name).replace("@PORT@", str(port)))
     for name in ("password", "secrets"):
         (here / name).touch(0o600)
     (here / "password").write_text("hidden\n")

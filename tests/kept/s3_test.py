@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A registry on S3 survives an upgrade: storage settings in the environment, the gc files and orders, the join file.
 
-s3_test.py BUILD. Needs root and MinIO. Exit status 77: skipped.
+s3_test.py BUILD [RELEASE]. Needs root and MinIO. Exit status 77: skipped.
 """
 import json
 import re

@@ -63,7 +63,8 @@ def news(frame):
     """({vrid: (family, state, priority)}, {tag: value}) of a frame."""
     count = frame[50]
     routers = {frame[at]: tuple(frame[at + 1:at + 4]) for at in range(51, 51 + 4 * count, 4)}
-    blob, items = frame[53 + 4 * count:], {}
+    blob_bytes, = struct.unpack_from("<H", frame, 51 + 4 * count)
+    blob, items = frame[53 + 4 * count:][:blob_bytes], {}
     at = 2  # behind its mark
     while at + 3 <= len(blob):
         tag, length = struct.unpack_from("<BH", blob, at)
@@ -175,9 +176,19 @@ def ask(machine, own, other, cluster_key, kind, body):
     return head[4], answer
 
 
-def join(state, memory):
-    """The word of a node on its bundles, as one says it who votes and has met the asker's memory."""
-    return state.replace(b"images\1", b"images\0")[:-8] + memory
+def vote_record_offset(state):
+    """The position of the sender's vote record ID in a bundle state. The requester's ID follows it."""
+    offset = state.index(b"images") + len(b"images") + 1
+    for number_bytes in (8, 8, 0, 0):  # four digests, of which the first two follow a generation
+        offset += number_bytes
+        offset += 2 + struct.unpack_from("<H", state, offset)[0]
+    return offset + 8
+
+
+def join(state, answer):
+    """The bundle state of a node that votes, and that has seen the vote record of the node that sent `answer`."""
+    source, target = vote_record_offset(answer), vote_record_offset(state) + 8
+    return state[:target].replace(b"images\1", b"images\0") + answer[source:source + 8] + state[target + 8:]
 
 
 class Requests(threading.Thread):

@@ -53,6 +53,8 @@ class Journal:
 class Stage(Cluster):
     """`with Stage(kept) as stage:` has two machines under power, configured as the node of that commit was."""
 
+    directory = "node"  # the part of a kept release that has this stage's files
+
     def __init__(self, kept, nodes=("n1", "n2"), **options):
         self.kept = kept
         super().__init__(storage=False, nodes=nodes, **options)
@@ -131,12 +133,15 @@ def run_parts(parts, nodes, *arguments):
 
 
 def main(run, kind, make=Stage):
-    """Ends the program. `run` is given a stage for each former commit that has a folder of that kind."""
+    """Ends the program. `run` is given a stage for each former commit that has a folder of that kind.
+
+    The program's arguments are the build and, optionally, the only commit to test."""
     if os.geteuid() != 0 or not os.path.exists(REGISTRY):
         print(f"skipped: needs root, for namespaces, and {REGISTRY}")
         sys.exit(SKIPPED)
     failed = 0
-    for path in sorted(KEPT.glob(f"*/{kind}")):
+    release = sys.argv[2] if len(sys.argv) > 2 else "*"
+    for path in sorted(KEPT.glob(f"{release}/{kind}")) or sys.exit(f"{KEPT}/{release}/{kind} does not exist"):
         with make(path.parent, build=pathlib.Path(sys.argv[1])) as nodes:
             failed += run(nodes)
     sys.exit(1 if failed else 0)

@@ -1,0 +1,176 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A registry on Garage survives an upgrade in the middle of a collection: the gc files, orders and commands.
+
+garage_test.py BUILD [RELEASE]. Needs root and Garage. Exit status 77: skipped.
+"""
+import json
+import re
+import struct
+import time
+
+import garage_stage
+import node_test
+import script
+import speaker
+import stage
+
+# isort: split
+import garage
+from garage_stage import INTENT, LOCKS, MARKER, REMOVED, RETENTION, UNRECOVERED_PAUSE, blob_key
+from gc_clients import Client, Image, digest_of
+from machine import wait_for
+from s3_stage import gc, wait_ready
+from stage import check
+
+ORDER_DURATION_OFFSET = 14  # header, kind, readonly and token precede it
+PAUSE_IDENTITY_BYTES = 12  # in a frame, the pause's token and the registry's hash precede the duration
+
+
+def sample(nodes, name):
+    return (nodes.kept / "garage" / name).read_bytes()
+
+
+def recorded(nodes, name):
+    return bytes.fromhex(sample(nodes, f"{name}.hex").decode())
+
+
+def recorded_frame(nodes, former, name):
+    return speaker.open_frame(former.frames.key, recorded(nodes, name), former.machine.address, former.node.address)
+
+
+def images(nodes):
+    return {name: Image(**{**image, "blobs": [bytes.fromhex(blob) for blob in image["blobs"]]})
+            for name, image in json.loads(sample(nodes, "images.json")).items()}
+
+
+def restore_bucket(nodes):
+    nodes.put({key: bytes.fromhex(content) for key, content in json.loads(sample(nodes, "bucket.json")).items()})
+
+
+def send_order(nodes, former, name):
+    result, refusal = former.ask(speaker.GC, recorded(nodes, f"order-{name}"))
+    check(f"the order {name} is accepted", result == 0, refusal)
+
+
+def incoming_orders(nodes, former):
+    """The node records the pause in gc-closed and in its frames as the earlier release does."""
+    for name in ("close", "keep"):
+        send_order(nodes, former, name)
+    written, expected = (former.node.root / MARKER).read_bytes(), recorded(nodes, "order-keep")
+    check("gc-closed", written[:2] == expected[:2] and written[4:].startswith(expected[4:]), written)
+    pause = speaker.news(recorded_frame(nodes, former, "frame-paused"))[1][UNRECOVERED_PAUSE][:PAUSE_IDENTITY_BYTES]
+    wait_for("a frame with the pause",
+             lambda: speaker.news(former.frames.heard)[1].get(UNRECOVERED_PAUSE, b"").startswith(pause), 30)
+    send_order(nodes, former, "open")
+    wait_ready(nodes, former.node)
+
+
+def interrupt_collection(nodes, node):
+    """Stops the node, and leaves gc-intent with deletions that have not happened."""
+    node.stop(60)
+    restore_bucket(nodes)
+    nodes.put({INTENT: sample(nodes, "gc-intent")})
+
+
+def check_recovery(nodes, node):
+    """The node deletes exactly the objects that gc-intent lists."""
+    wait_for("gc-intent to be emptied", lambda: nodes.get(INTENT)[INTENT] == b"", 90, every=0.2)
+    listed = {f"{garage_stage.ROOT}/{line.split()[1]}" for line in sample(nodes, "gc-intent").decode().splitlines()[1:]}
+    deleted = json.loads(sample(nodes, "bucket.json")).keys() - nodes.keys()
+    check("the deletions are repeated", deleted == listed, deleted)
+    wait_for("gc-closed to be removed", lambda: not (node.root / MARKER).exists(), 60)
+    wait_ready(nodes, node)
+
+
+def recovery_from_file(nodes, former):
+    """The test shortens the rest of the pause in gc-closed, which is about a minute."""
+    node, marker = former.node, bytearray(recorded(nodes, "gc-closed"))
+    interrupt_collection(nodes, node)
+    struct.pack_into("<q", marker, ORDER_DURATION_OFFSET, 10**8)
+    (node.root / MARKER).write_bytes(marker)
+    node.run("chown", "regha:", f"/{MARKER}")
+    nodes.start([node])
+    check_recovery(nodes, node)
+
+
+def recovery_from_frame(nodes, former):
+    """A node without gc-closed learns of the pause from its peer. The test sets the pause's duration to expired."""
+    frame = recorded_frame(nodes, former, "frame-paused")
+    pause = speaker.news(frame)[1][UNRECOVERED_PAUSE]
+    interrupt_collection(nodes, former.node)
+    former.frames.recorded = frame.replace(pause, pause[:PAUSE_IDENTITY_BYTES] + bytes(4))
+    nodes.start([former.node])
+    try:
+        wait_for("gc-intent to be emptied", lambda: nodes.get(INTENT)[INTENT] == b"", 90, every=0.2)
+    finally:
+        former.frames.recorded = recorded_frame(nodes, former, "frame")
+    check_recovery(nodes, former.node)
+
+
+def lock_claims(nodes, former):
+    """The claim of another node blocks gc. The same claim of this node is from a dead collector, and is removed."""
+    claims = sample(nodes, "gc-locks.txt").decode().split()
+    restore_bucket(nodes)
+    nodes.put(dict.fromkeys(claims, b""))
+    status, output = gc(former.node)
+    check("gc names the lock's holder", status != 0 and claims[0].removeprefix(LOCKS).split(".")[0] in output, output)
+    check("the claim stays", nodes.keys(LOCKS) == claims, nodes.keys(LOCKS))
+    nodes.delete(*claims)
+    nodes.put({claim.replace(f"{LOCKS}n2", f"{LOCKS}n1"): b"" for claim in claims})
+    status, output = gc(former.node)
+    check("gc takes over its own claim", status == 0 and not nodes.keys(LOCKS), output)
+
+
+def retention_file(nodes, former):
+    """Only gc-retention shows that an untagged manifest has expired. The test moves its times to the present."""
+    image = images(nodes)["expired"]
+    keys = {blob_key(digest) for digest in (image.digest, *map(digest_of, image.blobs))}
+    check("without gc-retention, gc keeps the image", keys <= set(nodes.keys()))
+    nodes.put({RETENTION: re.sub(rb"(?<= )[1-9]\d{18}", b"%019d" % time.time_ns(), sample(nodes, "gc-retention"))})
+    wait_for("gc to delete the image", lambda: gc(former.node)[0] == 0 and keys.isdisjoint(nodes.keys()), 60, every=0.2)
+    wait_ready(nodes, former.node)
+    for name in ("ci/app", "team/app", "team/old"):
+        Client(nodes).pull(images(nodes)[name])
+
+
+def removal_log(nodes, former):
+    """gc appends to gc-removed, in the same columns."""
+    kept, image = sample(nodes, "gc-removed"), images(nodes)["team/old"]
+    nodes.put({REMOVED: kept})
+    wait_ready(nodes, former.node)
+    status, output = gc(former.node, "--delete-repository", image.repository, "--confirm")
+    check("gc deletes the repository", status == 0, output)
+    log = nodes.get(REMOVED)[REMOVED]
+    line = rf"\d{{4}}-\d\d-\d\dT[\d:]{{8}}Z\t{image.repository}\t{image.tag}\t{image.digest}\t.+\n"
+    check("gc-removed", log.startswith(kept) and re.fullmatch(line, log[len(kept):].decode()), log)
+
+
+def outgoing_orders(nodes, former):
+    """The orders of that collection differ from the recorded ones only in token, duration and appended fields."""
+    for name in ("close", "keep", "open"):
+        expected = recorded(nodes, f"order-{name}")
+        names = expected[ORDER_DURATION_OFFSET + 8:]
+        check(f"the order {name}", any(order[:2] == expected[:2] and order[4:6] == expected[4:6] and
+                                       order[ORDER_DURATION_OFFSET + 8:].startswith(names) for order in former.orders))
+
+
+def commands(nodes, former):
+    script.verify(former.node, nodes.kept / "garage", **garage_stage.script_environment(images(nodes)))
+    missing = node_test.settled(node_test.metrics, nodes)
+    check("metrics", not missing, missing)
+
+
+def run(nodes):
+    former = garage_stage.Former(nodes)
+    former.frames.recorded = recorded_frame(nodes, former, "frame")
+    restore_bucket(nodes)
+    nodes.start([former.node])
+    wait_ready(nodes, former.node)
+    return stage.run_parts((incoming_orders, recovery_from_file, recovery_from_frame, lock_claims, retention_file,
+                            outgoing_orders, commands, removal_log), nodes, former)
+
+
+if __name__ == "__main__":
+    garage.find_or_skip("lab/kept/garage")
+    stage.main(run, "garage", garage_stage.Stage)
