@@ -274,5 +274,5 @@ int gc_retention_save(const struct gc_retention *retention)
                       : store->driver->write_object(store, STATE_FILE_KEY, content);
     free(content);
     /* Retention is needed most if the storage is full, and a lost line only keeps a manifest. */
-    return r == -ENOSPC || r == -EDQUOT ? 0 : r;
+    return gc_store_is_out_of_space(r) ? 0 : r;
 }

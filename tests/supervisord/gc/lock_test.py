@@ -206,6 +206,14 @@ class Recovery(WithGarbage):
         before = self.store.keys()
         self.assertEqual((self.recover(self.interrupt("PUT", INTENT)), self.store.keys()), ("", before))
 
+    def test_only_a_rejected_record_is_sent_again(self):
+        self.store.fault = lambda *asked: asked == ("PUT", INTENT) and self.store.asked.count(asked) < 3 and (429, "")
+        self.assertEqual(self.collect().deleted, 1)
+        self.store.layer("garbage")
+        self.store.asked.clear()
+        self.store.fault = lambda *asked: asked == ("PUT", INTENT) and error(503, "SlowDown")
+        self.assertEqual((self.collect().deleted, self.store.asked.count(("PUT", INTENT))), (0, 1))
+
     def test_a_failed_recovery_keeps_the_record_and_the_lock(self):
         pause_id = self.interrupt("DELETE", self.link)
         self.fail_requests("DELETE", self.link)

@@ -122,6 +122,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             status, text = bucket.fault(verb, key) or bucket.answer(verb, key, query, self.headers, body)
             content, written = bucket.objects.get(key, ("", 0))
         self.send_response(status)
+        if status >= 400 and bucket.retry_after:
+            self.send_header("Retry-After", bucket.retry_after)
         self.send_header("ETag", etag(content))
         self.send_header("Last-Modified", email.utils.formatdate(written, usegmt=True))
         self.send_header("Content-Length", str(len(text.encode())))
@@ -149,6 +151,7 @@ class Bucket(Store, http.server.ThreadingHTTPServer):
     Its clock is `ahead` by seconds, as a machine that was paused finds it."""
     prefix, page, ignored, ahead, request_queue_size = "some/root/" + TREE, 5, None, 0, 32
     product = "AmazonS3"  # the Server header
+    retry_after = None  # the header of every error response
     matching_etag = str  # turns a quoted ETag into the value of If-Match that is accepted
 
     def __init__(self):

@@ -394,7 +394,7 @@ class InBucket(Either, unittest.TestCase):
             self.refuses(words)
 
     def test_a_list_fails_while_closed(self):
-        self.refuses("cannot be listed", on=self.at_close(lambda: self.fail_at("LIST", "revisions", error(503, "SlowDown"))))
+        self.refuses("cannot be listed", on=self.at_close(lambda: self.fail_at("LIST", "revisions", error(503, "SlowDownRead"))))
 
     def test_a_list_is_not_whole(self):
         for pattern, other in (("</ListBucketResult>", ""), ("<Contents>.*?</Contents>", ""), ("<Next.*Token>", ""),
@@ -470,6 +470,44 @@ class InBucket(Either, unittest.TestCase):
         self.store.fault = lambda *asked: error(503, "SlowDown") if self.store.asked.count(asked) == 1 else None
         self.deletes(self.garbage)
 
+    def throttle(self, verb, part, answer, count):
+        """Refuses the first `count` of these requests. Returns the list of the times of all of them."""
+        times = []
+
+        def fault(asked, key):
+            if asked == verb and part in key:
+                times.append(time.monotonic())
+                return len(times) <= count and answer
+        self.store.fault = fault
+        return times
+
+    def test_throttled_requests_back_off(self):
+        for verb, part, answer in (("PUT", "gc-untagged", (429, "")), ("DELETE", data(self.garbage), error(503, "SlowDown"))):
+            times = self.throttle(verb, part, answer, 5)
+            self.deletes(self.store.layer("garbage"))
+            self.assertEqual([later - earlier >= 0.025 * 2**i for i, (earlier, later) in enumerate(zip(times, times[1:]))], [True] * 5)
+
+    def test_retry_after_is_honoured_while_the_lock_is_renewed(self):
+        self.store.retry_after = "3"
+        times = self.throttle("GET", data(self.image), error(503, "SlowDown"), 1)
+        self.deletes(self.garbage)
+        self.assertGreaterEqual(times[1] - times[0], 3)
+        first, second = [i for i, asked in enumerate(self.store.asked) if asked == ("GET", data(self.image))][:2]
+        self.assertIn(("PUT", LOCK), self.store.asked[first:second])
+
+    def test_a_retry_after_beyond_the_limit_ends_the_run(self):
+        for self.store.retry_after in ("3600", "Fri, 01 Jan 2100 00:00:00 GMT"):
+            for verb, part, job in (("PUT", LOCK, {}), ("GET", data(self.image), {"task": "verify"})):
+                times = self.throttle(verb, part, (429, ""), 1)
+                self.refuses("is throttling", **job)
+                self.assertEqual(len(times), 1)
+
+    def test_no_retry_outlasts_the_pause(self):
+        self.store.retry_after = "60"
+        times = self.throttle("DELETE", self.garbage, error(503, "SlowDown"), 1)
+        self.assertIn("is throttling", self.collect(closed=30).reason)
+        self.assertEqual((len(times), self.reghad.orders[-1]), (1, "open"))
+
     def test_a_lock_that_only_reads_find(self):
         def lose(*asked):
             if asked == ("PUT", LOCK) and self.store.asked.count(asked) == 1:
@@ -481,8 +519,7 @@ class InBucket(Either, unittest.TestCase):
     def test_a_full_store(self):
         for answer in (error(507, "XMinioStorageFull"), error(400, "XMinioAdminBucketQuotaExceeded"), error(403, "QuotaExceeded")):
             self.fail_at("PUT", "", answer)
-            self.refuses("the storage is full")
-            self.assertIn("free some space", self.reghad.report.reason)
+            self.refuses("is full" if answer[0] == 507 else "quota is reached")
             self.assertEqual(self.deletes(dry_run=True).garbage, 1)
 
     def test_a_store_with_room_for_the_lock_only(self):

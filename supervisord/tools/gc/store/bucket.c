@@ -17,6 +17,7 @@
 #define CONCURRENT_REQUESTS_MAX   8 /* Maximum number of concurrent S3 requests. */
 #define RANGE_HEADER_BYTES        64
 #define POLL_TIMEOUT_MS           100
+#define RETRY_TIMEOUT_NS          (90 * NS_PER_S) /* Leaves room for MinIO's Retry-After of 60 s. */
 #define UNLOCK_TIMEOUT_NS         (2 * NS_PER_S)
 #define GC_OWN_OBJECTS_KEY_PREFIX "regha/gc-"
 #define LISTING_TEST_KEY_PREFIX   GC_OWN_OBJECTS_KEY_PREFIX "markers/"
@@ -27,7 +28,9 @@ struct request_slot {
     struct gc_store_request *request; /* The running request; NULL if this slot is free. */
     struct gc_page_cursor cursor;
     bool has_entries; /* The listing has returned at least one key below the requested directory. */
-    int attempt_count;
+    unsigned attempt_count;
+    struct monotime first_attempt_at;
+    struct monotime retry_at; /* 0 unless the request is waiting to be repeated. */
 };
 
 struct bucket {
@@ -123,7 +126,9 @@ static int send_request_in_slot(struct request_slot *slot)
         return r;
     if (curl_multi_add_handle(slot->bucket->curl_multi, slot->http.curl) != CURLM_OK)
         return err_set(store->err, ENOMEM, "out of memory");
-    slot->attempt_count++;
+    if (slot->attempt_count++ == 0)
+        slot->first_attempt_at = monotime_now();
+    slot->retry_at.ns = 0;
     store->unanswered_delete_count += operation == GC_STORE_DELETE;
     return 0;
 }
@@ -136,6 +141,7 @@ static void release_slot(struct request_slot *slot)
     slot->request = NULL;
     slot->cursor.token[0] = '\0';
     slot->has_entries = false;
+    slot->retry_at.ns = 0;
     slot->attempt_count = 0;
 }
 
@@ -238,10 +244,11 @@ static int finish_request_in_slot(struct request_slot *slot)
 {
     if (slot->request->verb == GC_STORE_DELETE && !is_definitive_storage_response(slot))
         return gc_http_set_error(&slot->http, slot->request->key, "deleted");
-    if (gc_http_is_transient_error(&slot->http) && slot->attempt_count < GC_HTTP_ATTEMPTS_MAX) {
-        gc_store_sleep_until(
-            monotime_add(monotime_now(), slot->attempt_count * GC_HTTP_RETRY_DELAY_NS));
-        return send_request_in_slot(slot);
+    const struct monotime retry_at = gc_http_get_retry_time(
+        &slot->http, slot->attempt_count, monotime_add(slot->first_attempt_at, RETRY_TIMEOUT_NS));
+    if (retry_at.ns != MONOTIME_NEVER.ns) {
+        slot->retry_at = retry_at;
+        return 0;
     }
     const int r = handle_response(slot);
     if (r == 0 && slot->cursor.token[0] != '\0')
@@ -251,15 +258,25 @@ static int finish_request_in_slot(struct request_slot *slot)
 }
 
 /*
- * Starts queued requests in the free slots. Returns the number of busy slots, or a negative errno.
+ * Repeats the requests that are due. Starts queued requests in the free slots, unless a throttled
+ * request is waiting. Returns the number of busy slots, or a negative errno.
  */
 static int start_queued_requests(struct bucket *bucket)
 {
+    const struct monotime now = monotime_now();
+    bool is_throttled = false;
     int busy_slot_count = 0, r = 0;
 
+    for (size_t i = 0; i < CONCURRENT_REQUESTS_MAX; i++)
+        is_throttled |= bucket->slots[i].retry_at.ns != 0 &&
+                        bucket->slots[i].http.response.limit == S3_RESPONSE_THROTTLED;
     for (struct request_slot *slot = bucket->slots;
          slot < bucket->slots + CONCURRENT_REQUESTS_MAX && r == 0; slot++) {
-        if (!slot->request && (slot->request = gc_store_dequeue(&bucket->store)))
+        const bool is_retry_due =
+            slot->retry_at.ns != 0 && monotime_is_deadline_reached(slot->retry_at, now);
+
+        if (is_retry_due ||
+            (!slot->request && !is_throttled && (slot->request = gc_store_dequeue(&bucket->store))))
             r = send_request_in_slot(slot);
         busy_slot_count += slot->request != NULL;
     }
@@ -616,16 +633,13 @@ static int write_object(struct gc_store *store, const char *key, const char *con
 static int write_object_once(struct gc_store *store, const char *key, const char *content)
 {
     struct gc_http_client *http = &((struct bucket *)store)->blocking_http;
-    const int r = gc_http_prepare(http, &(struct gc_http_request){"PUT", key, .body = content});
+    const int r = gc_http_perform(
+        http, &(struct gc_http_request){"PUT", key, .body = content, .must_stay_in_order = true});
 
-    if (r < 0)
-        return r;
-    store->request_count++;
-    gc_http_finish(http, curl_easy_perform(http->curl));
     if (http->response.status == 200)
         return 0;
     store->unanswered_delete_count += http->response.status / 100 != 4;
-    return gc_http_set_error(http, key, "written");
+    return r < 0 ? r : gc_http_set_error(http, key, "written");
 }
 
 static int read_storage_server_time(struct gc_store *store, int64_t *ret_ns)

@@ -8,9 +8,14 @@
 #include <strings.h>
 #include <sys/socket.h>
 
+#include <sodium.h>
+
 #include "base/macro.h"
 
 #define REQUEST_TIMEOUT_NS (30 * NS_PER_S)
+#define ATTEMPTS_MAX       4 /* Unless the storage is throttling. */
+/* The lock is not renewed during a blocking request, so this is less than its shortest lifetime. */
+#define BLOCKING_RETRY_TIMEOUT_NS (10 * NS_PER_S)
 /* Longest validity of a presigned request that AWS Signature Version 4 allows. */
 #define PRESIGNED_EXPIRY_MAX_S 604800
 
@@ -180,31 +185,61 @@ void gc_http_finish(struct gc_http_client *http, CURLcode code)
     http->response.curl_result = code;
     if (code == CURLE_OK)
         curl_easy_getinfo(http->curl, CURLINFO_RESPONSE_CODE, &http->response.status);
+    http->response.limit = s3_response_get_limit(http->response.status, http->response.body);
     if (!__builtin_mul_overflow(http->response.date_header_s, NS_PER_S, &time_ns))
         gc_store_record_storage_time(http->store, time_ns);
 }
 
+static bool is_transient_error(const struct gc_http_client *http)
+{
+    const struct gc_http_response *response = &http->response;
+
+    if (response->status == 0)
+        return response->curl_result != CURLE_OPERATION_TIMEDOUT;
+    if (response->limit != S3_RESPONSE_NO_LIMIT)
+        return response->limit == S3_RESPONSE_THROTTLED;
+    return response->status == 409 || (response->status >= 500 && response->status != 501);
+}
+
+struct monotime gc_http_get_retry_time(const struct gc_http_client *http, unsigned attempt_count,
+                                       struct monotime give_up_at)
+{
+    const bool is_throttled = http->response.limit == S3_RESPONSE_THROTTLED;
+    curl_off_t retry_after_s = 0;
+
+    if (!is_transient_error(http) ||
+        attempt_count >= (is_throttled ? S3_RESPONSE_THROTTLED_ATTEMPTS_MAX : ATTEMPTS_MAX))
+        return MONOTIME_NEVER;
+    if (is_throttled)
+        curl_easy_getinfo(http->curl, CURLINFO_RETRY_AFTER, &retry_after_s);
+    const struct monotime retry_at =
+        monotime_add(monotime_now(), s3_response_get_retry_delay_ns(attempt_count, retry_after_s,
+                                                                    randombytes_random()));
+    return monotime_is_deadline_reached(monotime_min(give_up_at, http->store->deadline), retry_at)
+               ? MONOTIME_NEVER
+               : retry_at;
+}
+
 int gc_http_perform(struct gc_http_client *http, const struct gc_http_request *request)
 {
-    for (int i = 0; i == 0 || (i < GC_HTTP_ATTEMPTS_MAX && gc_http_is_transient_error(http)); i++) {
-        gc_store_sleep_until(monotime_add(monotime_now(), i * GC_HTTP_RETRY_DELAY_NS));
+    struct monotime send_at = monotime_now();
+    const struct monotime give_up_at = monotime_add(send_at, BLOCKING_RETRY_TIMEOUT_NS);
+
+    for (unsigned count = 1; send_at.ns != MONOTIME_NEVER.ns; count++) {
+        gc_store_sleep_until(send_at);
         const int r = gc_http_prepare(http, request);
         if (r < 0)
             return r;
         http->store->request_count++;
         gc_http_finish(http, curl_easy_perform(http->curl));
+        if (request->must_stay_in_order && http->response.status / 100 != 4)
+            break;
+        send_at = gc_http_get_retry_time(http, count, give_up_at);
     }
-    if (http->response.status != 0 && !gc_http_is_transient_error(http))
+    if (http->response.status != 0 && !is_transient_error(http))
         return 0;
     return gc_http_set_error(http, request->key ? request->key : "the bucket",
                              request->body ? "written" : "read");
-}
-
-/* Returns true if the storage's drives are full or a quota is reached. */
-static bool is_storage_full(const struct gc_http_response *response)
-{
-    return response->status == 507 ||
-           (response->status >= 400 && strstr(response->body, "QuotaExceeded</Code>"));
 }
 
 int gc_http_put(struct gc_http_client *http, const char *key, const char *content,
@@ -220,11 +255,6 @@ int gc_http_put(struct gc_http_client *http, const char *key, const char *conten
         return err_set(http->store->err, EBUSY,
                        "another garbage collector has taken the lock, or the storage failed while "
                        "the lock was written");
-    if (is_storage_full(response))
-        return err_set(http->store->err, ENOSPC,
-                       "the storage is full and rejects even the small object %.40s (status %ld); "
-                       "free some space or raise the quota, and run gc again; see regha-gc(8)",
-                       key, response->status);
     return gc_http_set_error(http, key, "written");
 }
 
@@ -244,18 +274,17 @@ bool gc_http_is_not_found(const struct gc_http_client *http)
     return http->response.status == 404 && strstr(http->response.body, "<Code>NoSuchKey</Code>");
 }
 
-bool gc_http_is_transient_error(const struct gc_http_client *http)
-{
-    const struct gc_http_response *response = &http->response;
-
-    if (response->status == 0)
-        return response->curl_result != CURLE_OPERATION_TIMEDOUT;
-    return response->status == 409 || response->status == 429 ||
-           (response->status >= 500 && response->status != 501 && !is_storage_full(response));
-}
-
 int gc_http_set_error(const struct gc_http_client *http, const char *key, const char *action)
 {
+    static const struct {
+        int error;
+        const char *explanation;
+    } limits[] = {
+        [S3_RESPONSE_NO_LIMIT] = {EIO, ""},
+        [S3_RESPONSE_DRIVES_FULL] = {ENOSPC, "; the storage is full: enlarge its drives"},
+        [S3_RESPONSE_QUOTA_REACHED] = {EDQUOT, "; the bucket's quota is reached: raise it"},
+        [S3_RESPONSE_THROTTLED] = {EAGAIN, "; the storage is throttling: lower gc.rate"},
+    };
     const struct gc_http_response *response = &http->response;
     const char *error_code_element = strstr(response->body, "<Code>");
     char code[40] = "";
@@ -267,8 +296,9 @@ int gc_http_set_error(const struct gc_http_client *http, const char *key, const 
     /* Report only the S3 error code, because the error message may contain the access key. */
     if (error_code_element)
         (void)sscanf(error_code_element, "<Code>%39[A-Za-z]", code);
-    return err_set(http->store->err, EIO, "%.160s cannot be %s: status %ld%s%s", key, action,
-                   response->status, code[0] ? " " : "", code);
+    return err_set(http->store->err, limits[response->limit].error,
+                   "%.140s cannot be %s: status %ld%s%s%s", key, action, response->status,
+                   code[0] ? " " : "", code, limits[response->limit].explanation);
 }
 
 void gc_http_fini(struct gc_http_client *http)

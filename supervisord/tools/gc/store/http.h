@@ -9,11 +9,8 @@
 
 #include "base/net/curl_options.h"
 #include "base/net/s3.h"
+#include "base/net/s3_response.h"
 #include "supervisord/tools/gc/store/page.h"
-
-#define GC_HTTP_ATTEMPTS_MAX 4
-/* Delay before a retry, multiplied by the number of attempts so far. */
-#define GC_HTTP_RETRY_DELAY_NS (20 * NS_PER_MS)
 
 /* An S3 response. Members for absent headers are "" or 0. */
 struct gc_http_response {
@@ -21,6 +18,7 @@ struct gc_http_response {
     long status; /* HTTP status code; 0 if no complete response was received. */
     char *body;  /* NUL-terminated. */
     size_t body_bytes;
+    enum s3_response_limit limit;
     char etag[GC_STORE_HEADER_VALUE_BYTES];
     char version_id[GC_STORE_HEADER_VALUE_BYTES];
     char server_header[GC_STORE_HEADER_VALUE_BYTES];
@@ -59,6 +57,8 @@ struct gc_http_request {
     /* The storage must reject this request if it arrives after `store->storage_deadline_ns`. */
     bool expires_at_storage_deadline;
     bool is_unsigned;
+    /* No retry unless the storage has rejected the request, because it could overtake the retry. */
+    bool must_stay_in_order;
 };
 
 /*
@@ -69,6 +69,13 @@ int gc_http_prepare(struct gc_http_client *http, const struct gc_http_request *r
 void gc_http_finish(struct gc_http_client *http, CURLcode code);
 
 /*
+ * Returns the time at which to repeat the last request, or MONOTIME_NEVER if its result is final.
+ * No retry starts after `give_up_at` or `store->deadline`.
+ */
+struct monotime gc_http_get_retry_time(const struct gc_http_client *http, unsigned attempt_count,
+                                       struct monotime give_up_at);
+
+/*
  * Sends a request and retries transient errors. Returns 0 if a final response arrived, even one
  * with an error status.
  */
@@ -76,7 +83,7 @@ int gc_http_perform(struct gc_http_client *http, const struct gc_http_request *r
 
 /*
  * Writes an object. `condition` is a header such as If-Match, or NULL. Returns -EBUSY if the
- * condition fails, or -ENOSPC if the storage is full.
+ * condition fails.
  */
 int gc_http_put(struct gc_http_client *http, const char *key, const char *content,
                 const char *condition);
@@ -89,12 +96,11 @@ bool gc_http_try_delete(struct gc_http_client *http, const char *key, const char
 
 /* True if the response is the S3 error NoSuchKey. */
 bool gc_http_is_not_found(const struct gc_http_client *http);
-/* True if the request failed in a way that is worth a retry. */
-bool gc_http_is_transient_error(const struct gc_http_client *http);
 
 /*
  * Sets the error message "KEY cannot be ACTION: REASON" for a failed request, where `action` is a
- * word such as "read". Returns a negative errno.
+ * word such as "read". Returns a negative errno: -ENOSPC for full drives, -EDQUOT for a quota and
+ * -EAGAIN for throttling.
  */
 int gc_http_set_error(const struct gc_http_client *http, const char *key, const char *action);
 

@@ -85,7 +85,7 @@ static int replace_lock_object(struct gc_lock *lock)
     for (int form = 0; form < 2; form++) {
         const int r = write_lock_object(lock, etag);
 
-        if (r == 0 || r == -ENOSPC || !was_correct_etag_rejected(lock, etag))
+        if (r == 0 || gc_store_is_out_of_space(r) || !was_correct_etag_rejected(lock, etag))
             return r;
         lock->omits_etag_quotes = !lock->omits_etag_quotes;
     }

@@ -54,7 +54,7 @@ int gc_store_enqueue_chunk_read(struct gc_store *store, void *context, const cha
 int gc_store_handle_read_error(struct gc_store *store, const struct gc_store_handlers *handlers,
                                const struct gc_store_request *request, int error)
 {
-    return handlers->on_read_error && error != -ETIME &&
+    return handlers->on_read_error && error != -ETIME && error != -EAGAIN &&
                    ++store->read_error_count <= READ_ERRORS_MAX
                ? handlers->on_read_error(handlers->owner, request)
                : error;
@@ -67,6 +67,11 @@ struct gc_store_request *gc_store_dequeue(struct gc_store *store)
     if (request)
         store->queue = request->next;
     return request;
+}
+
+bool gc_store_is_out_of_space(int error)
+{
+    return error == -ENOSPC || error == -EDQUOT;
 }
 
 void gc_store_discard_queue(struct gc_store *store)

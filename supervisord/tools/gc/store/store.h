@@ -174,6 +174,8 @@ int gc_store_enqueue_chunk_read(struct gc_store *store, void *context, const cha
  */
 int gc_store_run_requests(struct gc_store *store, const struct gc_store_handlers *handlers);
 
+bool gc_store_is_out_of_space(int error); /* True for -ENOSPC and -EDQUOT. */
+
 void gc_store_discard_queue(struct gc_store *store);
 
 void gc_store_close(struct gc_store *store); /* Closes the storage driver. `store` may be NULL. */
