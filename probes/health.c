@@ -56,6 +56,7 @@ static void store_attempt_result(struct probe_state *state, const struct probe_v
     if (verdict->outcome == PROBE_OUTCOME_FAILURE) {
         state->failure_origin = verdict->failure_origin;
         state->is_storage_full = verdict->is_storage_full;
+        state->is_quota_reached = verdict->is_quota_reached;
     }
     state->attempt_started_at = started_at;
     state->attempt_ended_at = ended_at;

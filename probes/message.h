@@ -176,6 +176,7 @@ struct probe_state {
     struct monotime read_access_changed_at;
     /* The last failure was caused by a lack of space in the registry's bucket or directory. */
     bool is_storage_full;
+    bool is_quota_reached; /* s3 probes: the last failure was a write that a quota refused. */
     /* minio and garage probes: the product that responded, or STORE_KIND_AUTO. */
     enum store_kind store_kind;
     bool has_offline_storage_nodes; /* Garage works, but not all of its nodes are connected. */

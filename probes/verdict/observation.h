@@ -155,6 +155,7 @@ struct probe_verdict {
     enum probe_storage_access read_access, write_access;
     /* The failure was caused by a lack of space in the registry's bucket or directory. */
     bool is_storage_full;
+    bool is_quota_reached;
     /* These three are documented in struct probe_state. */
     enum store_kind store_kind;
     bool has_offline_storage_nodes;

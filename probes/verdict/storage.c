@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/macro.h"
+#include "base/net/s3_response.h"
 #include "base/strbuf.h"
 #include "probes/request.h"
 #include "probes/verdict/observation.h"
@@ -33,8 +34,6 @@ static const struct {
     {"XMinioIAMNotInitialized", "the storage is starting"},
     {"XMinioBucketMetadataNotInitialized", "the storage is starting"},
     {"XMinioStorageFull", "the storage is full"},
-    {"QuotaExceeded", "the quota is exceeded"},
-    {"XMinioAdminBucketQuotaExceeded", "the quota is exceeded"},
     {"RequestTimeTooSkewed", "clock skew between this node and the storage"},
     {"SignatureDoesNotMatch", "the secret key is wrong"},
     {"InvalidAccessKeyId", "the access key is unknown"},
@@ -64,9 +63,28 @@ static const char *get_error_code(const struct probe_reply *reply,
     return probe_reply_get_s3_error(reply, code) ? code : reply->minio_error_code;
 }
 
-static void append_error_code(struct probe_verdict *verdict, const char *code)
+static void copy_body(const struct probe_reply *reply,
+                      char ret_body[PROBE_REPLY_BODY_PREFIX_BYTES + 1])
 {
-    const char *const description = describe_error_code(code);
+    memcpy(ret_body, reply->body_prefix, reply->body_prefix_bytes);
+    ret_body[reply->body_prefix_bytes] = '\0';
+}
+
+static enum s3_response_limit get_limit(const struct probe_reply *reply)
+{
+    char body[PROBE_REPLY_BODY_PREFIX_BYTES + 1];
+
+    copy_body(reply, body);
+    return s3_response_get_limit(reply->status, body);
+}
+
+static void append_error_code(struct probe_verdict *verdict, const struct probe_reply *reply)
+{
+    char code_buffer[PROBE_REPLY_HEADER_VALUE_BYTES];
+    const char *const code = get_error_code(reply, code_buffer);
+    const char *const description = get_limit(reply) == S3_RESPONSE_QUOTA_REACHED
+                                        ? "the quota is exceeded"
+                                        : describe_error_code(code);
 
     if (code[0] != '\0') {
         verdict->cause_text_offset = strlen(verdict->text) + strlen(", ");
@@ -102,9 +120,10 @@ evaluate_error_response(const struct probe_observation *observation, const char 
 {
     const struct probe_reply *const reply = observation->reply;
     const bool uses_registry_credentials = observation->params->registry_config_path[0] != '\0';
-    const bool is_denied = reply->status == 401 || reply->status == 403 ||
-                           strcmp(code, "AuthorizationHeaderMalformed") == 0 ||
-                           strcmp(code, "PermanentRedirect") == 0;
+    const bool is_denied =
+        reply->status == 401 ||
+        (reply->status == 403 && get_limit(reply) != S3_RESPONSE_QUOTA_REACHED) ||
+        strcmp(code, "AuthorizationHeaderMalformed") == 0 || strcmp(code, "PermanentRedirect") == 0;
 
     if (is_denied && !uses_registry_credentials && strcmp(code, "RequestTimeTooSkewed") != 0) {
         (void)probe_outcome_set_unknown(verdict, PROBE_REASON_ACCESS_DENIED, "");
@@ -138,7 +157,7 @@ static bool evaluate_s3_read(const struct probe_observation *observation,
         return probe_outcome_fail_as_wrong_server(verdict, observation->reply, "an S3 response");
     probe_outcome_append_message(verdict, "HTTP %d in %s", observation->reply->status,
                                  probe_outcome_format_duration(observation->elapsed_ns).text);
-    append_error_code(verdict, code);
+    append_error_code(verdict, observation->reply);
     verdict->read_access =
         is_ok ? PROBE_STORAGE_ACCESS_WORKS : evaluate_error_response(observation, code, verdict);
     return is_ok ? probe_outcome_set_success(verdict, "") : true;
@@ -159,10 +178,10 @@ static void append_read_result(const struct probe_observation *observation,
     probe_outcome_append_message(verdict, ", ");
 }
 
-static bool is_storage_full(const struct probe_reply *reply, const char *code)
+static bool is_storage_full(const struct probe_reply *reply)
 {
-    return reply->status == 507 || strcmp(code, "QuotaExceeded") == 0 ||
-           strcmp(code, "XMinioAdminBucketQuotaExceeded") == 0;
+    return get_limit(reply) == S3_RESPONSE_DRIVES_FULL ||
+           get_limit(reply) == S3_RESPONSE_QUOTA_REACHED;
 }
 
 static bool evaluate_s3_write(const struct probe_observation *observation,
@@ -178,8 +197,7 @@ static bool evaluate_s3_write(const struct probe_observation *observation,
      * checksum so that nothing is stored. Status 400 is the expected reply; the error code varies
      * by product (BadDigest or InvalidDigest).
      */
-    if (observation->http->is_dry_run_write && reply->status == 400 &&
-        !is_storage_full(reply, code)) {
+    if (observation->http->is_dry_run_write && reply->status == 400 && !is_storage_full(reply)) {
         verdict->next_step = PROBE_STEP_S3_DELETE;
         return false;
     }
@@ -200,10 +218,11 @@ static bool evaluate_s3_write(const struct probe_observation *observation,
     }
     probe_outcome_append_message(verdict, "but write %d in %s", reply->status,
                                  probe_outcome_format_duration(elapsed_ns).text);
-    append_error_code(verdict, code);
+    append_error_code(verdict, reply);
     verdict->write_access = evaluate_error_response(observation, code, verdict);
     verdict->is_storage_full =
-        observation->params->registry_config_path[0] != '\0' && is_storage_full(reply, code);
+        observation->params->registry_config_path[0] != '\0' && is_storage_full(reply);
+    verdict->is_quota_reached = get_limit(reply) == S3_RESPONSE_QUOTA_REACHED;
     return true;
 }
 
@@ -228,7 +247,6 @@ static bool evaluate_s3_delete(const struct probe_observation *observation,
 {
     const struct probe_reply *const reply = observation->reply;
     const bool has_response = observation->transfer == PROBE_TRANSFER_DONE;
-    char code_buffer[PROBE_REPLY_HEADER_VALUE_BYTES];
 
     append_read_result(observation, verdict);
     verdict->write_access = PROBE_STORAGE_ACCESS_WORKS;
@@ -243,7 +261,7 @@ static bool evaluate_s3_delete(const struct probe_observation *observation,
     if (!has_response)
         return true;
     probe_outcome_append_message(verdict, ": %d", reply->status);
-    append_error_code(verdict, get_error_code(reply, code_buffer));
+    append_error_code(verdict, reply);
     if (reply->status < 500)
         verdict->reason = PROBE_REASON_ACCESS_DENIED;
     return true;
@@ -263,9 +281,9 @@ bool probe_verdict_storage_evaluate_s3(const struct probe_observation *observati
 
 static enum store_kind recognize_store(const struct probe_reply *reply)
 {
-    char body[PROBE_REPLY_BODY_PREFIX_BYTES + 1] = "";
+    char body[PROBE_REPLY_BODY_PREFIX_BYTES + 1];
 
-    memcpy(body, reply->body_prefix, reply->body_prefix_bytes);
+    copy_body(reply, body);
     return store_kind_recognize(reply->server_header, body);
 }
 

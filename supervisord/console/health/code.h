@@ -197,6 +197,8 @@
     CODE(STORAGE_UNWRITABLE, "storage-unwritable",                                                 \
          "reghactl show probes {name}, then start the missing storage servers, free space or "     \
          "correct the S3 keys")                                                                    \
+    CODE(STORAGE_QUOTA_REACHED, "storage-quota-reached",                                           \
+         "reghactl usage, then delete images and run reghactl gc, or raise the bucket's quota")    \
     CODE(STORAGE_NODES_OFFLINE, "storage-nodes-offline",                                           \
          "reghactl show probes {name}, then start the offline storage servers")                    \
     CODE(STORAGE_SERVER_STOPPED, "storage-server-stopped",                                         \

@@ -118,7 +118,9 @@ static void report_failed_probe(struct health_report *report, const struct probe
     else if (probe->write_access == PROBE_STORAGE_ACCESS_FAILS &&
              probe->read_access == PROBE_STORAGE_ACCESS_WORKS)
         health_report_add_issue(
-            report, HEALTH_DEGRADED, HEALTH_CODE_STORAGE_UNWRITABLE,
+            report, HEALTH_DEGRADED,
+            probe->is_quota_reached ? HEALTH_CODE_STORAGE_QUOTA_REACHED
+                                    : HEALTH_CODE_STORAGE_UNWRITABLE,
             "pushes fail: %s; probe \"%s\" can read the storage, but its writes have been "
             "failing %s",
             probe->text + probe->cause_text_offset, probe->params.name, duration);

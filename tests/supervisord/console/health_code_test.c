@@ -388,6 +388,10 @@ static bool inject_storage_fault(int code)
     case HEALTH_CODE_STORAGE_UNWRITABLE:
         fail_storage_probe(PROBE_STORAGE_ACCESS_WORKS);
         return true;
+    case HEALTH_CODE_STORAGE_QUOTA_REACHED:
+        fail_storage_probe(PROBE_STORAGE_ACCESS_WORKS);
+        storage_probe->is_quota_reached = true;
+        return true;
     case HEALTH_CODE_STORAGE_NODES_OFFLINE:
         storage_probe->store_kind = STORE_KIND_GARAGE;
         storage_probe->has_offline_storage_nodes = true;
