@@ -4,16 +4,22 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
+
+#include <sodium.h>
 
 #include "base/macro.h"
+#include "base/monotime.h"
 #include "base/net/curl_options.h"
 #include "base/net/s3.h"
+#include "base/net/s3_response.h"
 #include "base/net/url.h"
 #include "base/strbuf.h"
 #include "supervisord/distribution/registry_endpoint.h"
 
 #define REQUEST_TIMEOUT_S 20L
 #define CONNECT_TIMEOUT_S 5L
+#define RETRY_TIMEOUT_NS  (30 * NS_PER_S)
 #define TEST_OBJECT_BODY  "regha setup\n"
 #define TEST_OBJECT_KEY   "regha/setup"
 
@@ -54,6 +60,7 @@ struct request {
 
 struct reply {
     long status;
+    curl_off_t retry_after_s;
     size_t used_bytes;
     char body[4096];
     char server[sizeof((struct setup_http_response){0}.server)];
@@ -162,6 +169,7 @@ static int run_transfer(CURL *curl, const char *endpoint, struct reply *reply, s
     const CURLcode curl_result = curl_easy_perform(curl);
     curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, NULL);
     curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &reply->status);
+    curl_easy_getinfo(curl, CURLINFO_RETRY_AFTER, &reply->retry_after_s);
     if (curl_result == CURLE_OK)
         return 0;
     const char *reason = curl_error[0] ? curl_error : curl_easy_strerror(curl_result);
@@ -174,7 +182,8 @@ static int run_transfer(CURL *curl, const char *endpoint, struct reply *reply, s
                    reason);
 }
 
-static int perform_request(const struct request *request, struct reply *ret_reply, struct err *err)
+static int send_request_once(const struct request *request, struct reply *ret_reply,
+                             struct err *err)
 {
     CURL *curl = curl_easy_init();
     struct curl_slist *headers = NULL;
@@ -191,6 +200,27 @@ static int perform_request(const struct request *request, struct reply *ret_repl
     return r;
 }
 
+/* Repeats the request while the server is throttling. */
+static int perform_request(const struct request *request, struct reply *ret_reply, struct err *err)
+{
+    int64_t waited_ns = 0;
+
+    for (unsigned count = 1;; count++) {
+        const int r = send_request_once(request, ret_reply, err);
+
+        if (r < 0 ||
+            s3_response_get_limit(ret_reply->status, ret_reply->body) != S3_RESPONSE_THROTTLED)
+            return r;
+        const int64_t delay_ns =
+            s3_response_get_retry_delay_ns(count, ret_reply->retry_after_s, randombytes_random());
+        waited_ns += delay_ns;
+        if (waited_ns > RETRY_TIMEOUT_NS)
+            return err_set(err, EAGAIN, "%s is throttling requests (status %ld); try again later",
+                           request->answers->minio_url, ret_reply->status);
+        nanosleep(&(struct timespec){delay_ns / NS_PER_S, delay_ns % NS_PER_S}, NULL);
+    }
+}
+
 static bool has_s3_error_code(const struct reply *reply, const char *code)
 {
     const char *code_element = strstr(reply->body, "<Code>");
@@ -204,7 +234,10 @@ static int set_s3_error(const struct request *request, const struct reply *reply
 {
     const struct setup_answers *answers = request->answers;
 
-    /* Garage returns AccessDenied for the first three, so only its message shows the cause. */
+    if (s3_response_get_limit(reply->status, reply->body) == S3_RESPONSE_QUOTA_REACHED)
+        return err_set(err, EDQUOT, "the quota of the bucket %s is reached; raise it or free space",
+                       answers->bucket);
+    /* Garage returns AccessDenied for the next three, so only its message shows the cause. */
     if (has_s3_error_code(reply, "SignatureDoesNotMatch") ||
         strstr(reply->body, "Invalid signature"))
         return err_set(err, EACCES, "the secret key is wrong for access key %.128s",
@@ -292,14 +325,28 @@ int setup_http_check_bucket_access(const struct setup_answers *answers, struct e
     return set_s3_error(&request, &reply, err);
 }
 
+/* Amazon S3 needs a LocationConstraint except in us-east-1, and Ceph rejects an Amazon region. */
 int setup_http_create_bucket(const struct setup_answers *answers, struct err *err)
 {
-    const struct s3_request put_bucket = {.method = "PUT"};
+    char location[sizeof(answers->region) + 192];
+    struct s3_request put_bucket = {.method = "PUT"};
     const struct request request = {answers, put_bucket.method, answers->bucket,
                                     .s3_request = &put_bucket};
     struct reply reply;
-    const int r = perform_request(&request, &reply, err);
 
+    snprintf(location, sizeof(location),
+             "<CreateBucketConfiguration xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">"
+             "<LocationConstraint>%s</LocationConstraint></CreateBucketConfiguration>",
+             answers->region);
+    if (answers->store.kind == STORE_KIND_AMAZON_S3 && strcmp(answers->region, "us-east-1") != 0)
+        put_bucket.body = location;
+    int r = perform_request(&request, &reply, err);
+    /* A proxy may hide Amazon's name, and other stores have the same rule. */
+    if (r == 0 && !put_bucket.body &&
+        has_s3_error_code(&reply, "IllegalLocationConstraintException")) {
+        put_bucket.body = location;
+        r = perform_request(&request, &reply, err);
+    }
     if (r < 0 || reply.status == 200 || has_s3_error_code(&reply, "BucketAlreadyOwnedByYou"))
         return r;
     return set_s3_error(&request, &reply, err);

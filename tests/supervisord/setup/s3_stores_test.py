@@ -1,0 +1,116 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""reghactl setup on a real Ceph and on a simulated Amazon S3: s3_stores_test.py PROGRAMS. Needs root."""
+import contextlib
+import http.server
+import os
+import pathlib
+import re
+import sys
+import tempfile
+import threading
+import time
+
+from program_test import ADDRESS, NODE, Stage
+
+# isort: split
+import ceph
+import garage
+from machine import wait_for
+
+
+def run_setup(stage, url, *words):
+    (stage.folder / "secret").write_text(ceph.SECRET_KEY + "\n")
+    return stage.setup("--yes", "--nodes", NODE, "--address", ADDRESS, "--s3", url, "--access-key", ceph.ACCESS_KEY,
+                       "--secret-file", stage.folder / "secret", *words)
+
+
+class Amazon(http.server.BaseHTTPRequestHandler):
+    """Throttles the first CreateBucket, and denies all objects, so that setup ends once it has made the bucket."""
+
+    def log_message(self, *_):
+        pass
+
+    def version_string(self):
+        return self.server.product
+
+    def reply(self, status, code):
+        self.send_response(status)
+        self.send_header("Retry-After", "1")
+        self.end_headers()
+        self.wfile.write(f"<Error><Code>{code}</Code></Error>".encode())
+
+    def do_GET(self):
+        self.reply(404, "NoSuchBucket")
+
+    def do_PUT(self):
+        body = self.rfile.read(int(self.headers["Content-Length"])).decode()
+        if self.path.rstrip("/") != "/registry":
+            return self.reply(403, "AccessDenied")
+        location = "".join(re.findall("<LocationConstraint>(.*)</LocationConstraint>", body))
+        self.server.creations.append((time.monotonic(), location))
+        if len(self.server.creations) == 1:
+            return self.reply(503, "SlowDown")
+        if location != self.server.location:
+            return self.reply(400, "IllegalLocationConstraintException")
+        return self.reply(200, "")
+
+
+def on_amazon(stage):
+    with stage.machine.inside_network():
+        server = http.server.HTTPServer(("127.0.0.1", 0), Amazon)
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    for server.product, region, locations in (("AmazonS3", "eu-west-1", ["eu-west-1"] * 2),
+                                              ("AmazonS3", "us-east-1", ["", ""]),
+                                              ("nginx", "eu-west-1", ["", "", "eu-west-1"])):
+        server.creations, server.location = [], locations[-1]
+        done = run_setup(stage, f"http://127.0.0.1:{server.server_port}", "--region", region)
+        assert "is denied PUT registry/regha/setup" in done.stderr, done.stderr
+        assert [location for _, location in server.creations] == locations, server.creations
+        assert server.creations[1][0] - server.creations[0][0] >= 1, "Retry-After was ignored"
+    server.shutdown()
+    print("ok setup creates a bucket in each region of a throttling Amazon S3", flush=True)
+
+
+def on_ceph(stage, server):
+    def reghactl(*words):
+        return stage.machine.run("reghactl", *words, check=False, seconds=120)
+
+    def set_quota(*words):
+        with stage.machine.inside_network():
+            server.run("radosgw-admin", "quota", *words, "--quota-scope=bucket", "--bucket=registry")
+
+    done = run_setup(stage, server.url, "--region", "eu-west-1")  # Ceph rejects this region as a LocationConstraint
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert 'kind = "ceph"' in stage.read("/etc/regha/regha.conf")
+    set_quota("set", "--max-objects=1")
+    set_quota("enable")
+    wait_for("health to name the quota", lambda: "storage-quota-reached" in reghactl("-j", "show", "health").stdout,
+             120, every=0.5)
+    set_quota("disable")
+    path = stage.folder / "etc/regha/regha.conf"
+    path.write_text(path.read_text().replace('kind = "ceph"', 'kind = "s3"'))
+    assert reghactl("reload").returncode == 0
+    wait_for('gc with kind = "s3"', lambda: reghactl("gc").returncode == 0, 60, every=0.5)
+    print("ok setup, a quota in health, and gc on Ceph", flush=True)
+
+
+def main(programs):
+    if os.geteuid() != 0 or not ceph.find():
+        print("skipped: needs root and Ceph")
+        return garage.SKIPPED
+    with tempfile.TemporaryDirectory() as directory, contextlib.ExitStack() as stack:
+        os.chmod(directory, 0o755)
+        stage = Stage(pathlib.Path(directory), pathlib.Path(programs).resolve())
+        (stage.folder / "etc/default/minio").unlink()
+        stack.callback(stage.machine.switch_off)
+        stage.begin()
+        on_amazon(stage)
+        with stage.machine.inside_network():
+            server = stack.enter_context(ceph.Loopback(ceph.find()))
+        on_ceph(stage, server)
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(*sys.argv[1:]))
