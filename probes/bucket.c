@@ -6,12 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <sodium.h>
+
 #include "base/net/url.h"
 #include "probes/credential.h"
 #include "probes/http/tls.h"
 #include "probes/request.h"
-
-#define TEST_OBJECT_CONTENT "regha canary\n"
 
 static size_t length_without_trailing_slashes(const char *string)
 {
@@ -111,17 +111,33 @@ int probe_bucket_load_s3_config(struct probe_bucket_state *state, const struct p
     return r;
 }
 
-struct s3_request probe_bucket_build_request(const struct probe_bucket_state *state,
+/* The content is random, because a store can compress blocks and skip those that it already has. */
+static void generate_test_object(struct probe_bucket_state *state,
+                                 const struct probe_bucket_params *bucket)
+{
+    (void)snprintf(state->object_key, sizeof(state->object_key), "%s%s%s", bucket->write_key,
+                   bucket->writer_name[0] != '\0' ? "-" : "", bucket->writer_name);
+    randombytes_buf(state->content, PROBE_BUCKET_OBJECT_BYTES);
+    for (size_t i = 0; i < PROBE_BUCKET_OBJECT_BYTES; i++)
+        if (state->content[i] == '\0')
+            state->content[i] = 1;
+}
+
+struct s3_request probe_bucket_build_request(struct probe_bucket_state *state,
                                              const struct probe_params *params, unsigned step)
 {
     const char *const version_id =
         state->undeleted_version_id[0] != '\0' ? state->undeleted_version_id : NULL;
 
-    if (step == PROBE_STEP_S3_WRITE)
-        return (struct s3_request){"PUT", params->bucket.write_key, .body = TEST_OBJECT_CONTENT,
+    if (step == PROBE_STEP_S3_WRITE) {
+        generate_test_object(state, &params->bucket);
+        return (struct s3_request){"PUT", state->object_key, .body = state->content,
                                    .is_dry_run_write = version_id != NULL};
+    }
+    if (step == PROBE_STEP_S3_READ_BACK)
+        return (struct s3_request){"GET", .object_key = state->object_key};
     if (step == PROBE_STEP_S3_DELETE)
-        return (struct s3_request){"DELETE", params->bucket.write_key,
+        return (struct s3_request){"DELETE", state->object_key,
                                    .query = {{"versionId", version_id}}};
     return (struct s3_request){params->method == PROBE_METHOD_HEAD ? "HEAD" : "GET",
                                .object_key = params->bucket.read_key};
@@ -131,6 +147,13 @@ void probe_bucket_record_write(struct probe_bucket_state *state, const struct pr
 {
     if (reply->status == 200)
         memcpy(state->undeleted_version_id, reply->version_id, sizeof(state->undeleted_version_id));
+}
+
+bool probe_bucket_is_written_content(const struct probe_bucket_state *state,
+                                     const struct probe_reply *reply)
+{
+    return reply->body_buffer_used_bytes == PROBE_BUCKET_OBJECT_BYTES &&
+           memcmp(reply->body_buffer, state->content, PROBE_BUCKET_OBJECT_BYTES) == 0;
 }
 
 void probe_bucket_record_delete(struct probe_bucket_state *state, const struct probe_reply *reply)

@@ -15,6 +15,7 @@ void probe_health_reset(struct probe_state *state, bool is_applicable, struct mo
 {
     state->is_applicable = is_applicable;
     state->streak_length = state->consecutive_config_errors = state->consecutive_pull_errors = 0;
+    state->lost_write_count = 0;
     state->pull_error = PROBE_PULL_ERROR_NONE;
     state->streak_outcome = PROBE_OUTCOME_UNKNOWN;
     state->outcome = PROBE_OUTCOME_UNKNOWN;
@@ -78,6 +79,9 @@ static void store_attempt_result(struct probe_state *state, const struct probe_v
     }
     if (verdict->write_access != PROBE_STORAGE_ACCESS_UNKNOWN)
         state->write_access = verdict->write_access;
+    if (verdict->read_back != PROBE_READ_BACK_INCONCLUSIVE)
+        state->lost_write_count =
+            verdict->read_back == PROBE_READ_BACK_LOST ? state->lost_write_count + 1 : 0;
     if (!verdict->server_responded)
         return;
     state->storage_test_skipped = verdict->storage_test_skipped;

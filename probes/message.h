@@ -177,6 +177,8 @@ struct probe_state {
     /* The last failure was caused by a lack of space in the registry's bucket or directory. */
     bool is_storage_full;
     bool is_quota_reached; /* s3 probes: the last failure was a write that a quota refused. */
+    /* s3 probes: acknowledged writes that could not be read back, since the last one that could. */
+    unsigned lost_write_count;
     /* minio and garage probes: the product that responded, or STORE_KIND_AUTO. */
     enum store_kind store_kind;
     bool has_offline_storage_nodes; /* Garage works, but not all of its nodes are connected. */

@@ -26,6 +26,7 @@ static const size_t string_member_offsets[] = {
     MEMBER_OFFSET(bucket.region),
     MEMBER_OFFSET(bucket.read_key),
     MEMBER_OFFSET(bucket.write_key),
+    MEMBER_OFFSET(bucket.writer_name),
     MEMBER_OFFSET(credential_name),
     MEMBER_OFFSET(registry_config_path),
     MEMBER_OFFSET(ca_file),

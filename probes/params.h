@@ -80,6 +80,11 @@ struct probe_bucket_params {
     char region[32];
     char read_key[PROBE_PARAM_VALUE_BYTES];
     char write_key[PROBE_PARAM_VALUE_BYTES];
+    /*
+     * Appended to write_key, so that only this node writes the object. If it is "", other nodes may
+     * replace or delete the object before the probe has read it back.
+     */
+    char writer_name[PROBE_NAME_BYTES];
 };
 
 /* Conditions that a file probe checks in addition to the existence of its path. */

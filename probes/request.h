@@ -35,6 +35,7 @@ enum probe_request_step {
     /* Registry probes: query the health endpoint of the registry's debug server. */
     PROBE_STEP_GET_DEBUG_HEALTH,
     PROBE_STEP_S3_WRITE,      /* s3 probes: write the test object. */
+    PROBE_STEP_S3_READ_BACK,  /* s3 probes: read the test object. */
     PROBE_STEP_S3_DELETE,     /* s3 probes: delete the test object. */
     PROBE_STEP_PULL_MANIFEST, /* Image pull: fetch a manifest that an image index refers to. */
     PROBE_STEP_PULL_BLOB,     /* Image pull: fetch a blob. */

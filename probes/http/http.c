@@ -343,6 +343,7 @@ static int set_curl_connect_to(struct probe_http_client *http, const struct prob
 static bool needs_body_buffer(const struct probe_params *params)
 {
     return params->type == PROBE_TYPE_HARBOR || params->test_image_pull ||
+           params->bucket.write_key[0] != '\0' ||
            (params->type == PROBE_TYPE_HTTP && (params->expected.body_pattern[0] != '\0' ||
                                                 params->expected.json_pointer[0] != '\0')) ||
            (params->type == PROBE_TYPE_REGISTRY && params->credential_name[0] != '\0');

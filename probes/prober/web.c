@@ -259,6 +259,13 @@ static void handle_request_done(void *owner, enum probe_transfer_result transfer
 
     if (transfer == PROBE_TRANSFER_DONE)
         inspect_response(http, now);
+    if (http->step == PROBE_STEP_S3_READ_BACK) {
+        const struct probe_reply *const reply = probe_http_get_reply(http->current_client);
+
+        http->observation.read_back = probe_verdict_storage_classify_read_back(
+            http->prober.params, transfer, reply,
+            probe_bucket_is_written_content(http->bucket_state, reply));
+    }
     http->prober.on_step_done(http->prober.owner, transfer, now);
 }
 

@@ -65,6 +65,13 @@ enum probe_http_body_check {
     PROBE_HTTP_BODY_CHECK_NO_MEMORY, /* The body could not be checked for lack of memory. */
 };
 
+/* The result of reading the test object that an s3 probe has just written. */
+enum probe_read_back {
+    PROBE_READ_BACK_INCONCLUSIVE, /* Also if the attempt has not read the object. */
+    PROBE_READ_BACK_INTACT,
+    PROBE_READ_BACK_LOST,
+};
+
 /*
  * What an HTTP-based probe observed besides the response itself: the state of its credentials,
  * results of earlier steps, and the body check.
@@ -90,6 +97,7 @@ struct probe_http_observation {
      * object, so that versions do not pile up.
      */
     bool is_dry_run_write;
+    enum probe_read_back read_back;
     /* Progress of the image pull that a registry probe performs as a test. */
     /* What to fetch next: a manifest, a blob or nothing. */
     enum probe_json_next_pull_object next_pull_object;
@@ -156,6 +164,7 @@ struct probe_verdict {
     /* The failure was caused by a lack of space in the registry's bucket or directory. */
     bool is_storage_full;
     bool is_quota_reached;
+    enum probe_read_back read_back;
     /* These three are documented in struct probe_state. */
     enum store_kind store_kind;
     bool has_offline_storage_nodes;
@@ -184,5 +193,10 @@ probe_verdict_evaluator probe_verdict_registry_evaluate;
 probe_verdict_evaluator probe_verdict_storage_evaluate_garage;
 probe_verdict_evaluator probe_verdict_storage_evaluate_minio;
 probe_verdict_evaluator probe_verdict_storage_evaluate_s3;
+
+enum probe_read_back probe_verdict_storage_classify_read_back(const struct probe_params *params,
+                                                              enum probe_transfer_result transfer,
+                                                              const struct probe_reply *reply,
+                                                              bool is_written_content);
 
 #endif

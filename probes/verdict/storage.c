@@ -201,21 +201,11 @@ static bool evaluate_s3_write(const struct probe_observation *observation,
         verdict->next_step = PROBE_STEP_S3_DELETE;
         return false;
     }
-    /*
-     * Delete the test object if the bucket keeps old versions, or if the probe uses a registry's
-     * credentials. In other cases the object stays in the bucket.
-     */
-    if (reply->status == 200 && (observation->http->version_id[0] != '\0' ||
-                                 observation->params->registry_config_path[0] != '\0')) {
-        verdict->next_step = PROBE_STEP_S3_DELETE;
+    if (reply->status == 200) {
+        verdict->next_step = PROBE_STEP_S3_READ_BACK;
         return false;
     }
     append_read_result(observation, verdict);
-    if (reply->status == 200) {
-        verdict->write_access = PROBE_STORAGE_ACCESS_WORKS;
-        return probe_outcome_set_success(verdict, "write 200 in %s",
-                                         probe_outcome_format_duration(elapsed_ns).text);
-    }
     probe_outcome_append_message(verdict, "but write %d in %s", reply->status,
                                  probe_outcome_format_duration(elapsed_ns).text);
     append_error_code(verdict, reply);
@@ -238,9 +228,71 @@ static bool evaluate_interrupted_write(const struct probe_observation *observati
                                      "but the write was interrupted; its result is unknown");
 }
 
+/* Garage with a full disk acknowledges the write, and then closes the connection of the read. */
+enum probe_read_back probe_verdict_storage_classify_read_back(const struct probe_params *params,
+                                                              enum probe_transfer_result transfer,
+                                                              const struct probe_reply *reply,
+                                                              bool is_written_content)
+{
+    char code_buffer[PROBE_REPLY_HEADER_VALUE_BYTES];
+
+    if (transfer == PROBE_TRANSFER_CONNECTION_RESET)
+        return PROBE_READ_BACK_LOST;
+    if (transfer != PROBE_TRANSFER_DONE)
+        return PROBE_READ_BACK_INCONCLUSIVE;
+    if (reply->status == 200 && is_written_content)
+        return PROBE_READ_BACK_INTACT;
+    if (reply->status >= 500 && strcmp(get_error_code(reply, code_buffer), "SlowDown") != 0)
+        return PROBE_READ_BACK_LOST;
+    return (reply->status == 200 || reply->status == 404) && params->bucket.writer_name[0] != '\0'
+               ? PROBE_READ_BACK_LOST
+               : PROBE_READ_BACK_INCONCLUSIVE;
+}
+
+/* Sets the outcome of an attempt whose write was acknowledged. */
+static bool evaluate_acknowledged_write(const struct probe_observation *observation,
+                                        struct probe_verdict *verdict)
+{
+    const struct probe_http_observation *const http = observation->http;
+
+    append_read_result(observation, verdict);
+    probe_outcome_append_message(verdict, "%s in %s",
+                                 http->is_dry_run_write ? "dry-run write" : "write 200",
+                                 probe_outcome_format_duration(http->write_duration_ns).text);
+    verdict->read_back = http->read_back;
+    if (http->read_back != PROBE_READ_BACK_LOST) {
+        verdict->write_access = PROBE_STORAGE_ACCESS_WORKS;
+        return probe_outcome_set_success(verdict, "");
+    }
+    verdict->write_access = PROBE_STORAGE_ACCESS_FAILS;
+    verdict->cause_text_offset = strlen(verdict->text) + strlen(", but ");
+    return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_CONTENT,
+                                     ", but the written object cannot be read back");
+}
+
+static bool evaluate_s3_read_back(const struct probe_observation *observation,
+                                  struct probe_verdict *verdict)
+{
+    if (observation->transfer != PROBE_TRANSFER_DONE &&
+        observation->http->read_back != PROBE_READ_BACK_LOST) {
+        append_read_result(observation, verdict);
+        return probe_outcome_set_unknown(verdict, PROBE_REASON_TIMEOUT,
+                                         "write 200, but no response when reading it back");
+    }
+    /*
+     * Delete the test object if the bucket keeps old versions, or if the probe uses a registry's
+     * credentials. In other cases the object stays in the bucket.
+     */
+    if (observation->http->version_id[0] == '\0' &&
+        observation->params->registry_config_path[0] == '\0')
+        return evaluate_acknowledged_write(observation, verdict);
+    verdict->next_step = PROBE_STEP_S3_DELETE;
+    return false;
+}
+
 /*
- * Evaluates the deletion of the test object. The attempt succeeds either way, because the write
- * worked. A refused deletion is reported for an operator to fix.
+ * Evaluates the deletion of the test object, which does not change the outcome. A refused deletion
+ * is reported for an operator to fix.
  */
 static bool evaluate_s3_delete(const struct probe_observation *observation,
                                struct probe_verdict *verdict)
@@ -248,12 +300,9 @@ static bool evaluate_s3_delete(const struct probe_observation *observation,
     const struct probe_reply *const reply = observation->reply;
     const bool has_response = observation->transfer == PROBE_TRANSFER_DONE;
 
-    append_read_result(observation, verdict);
-    verdict->write_access = PROBE_STORAGE_ACCESS_WORKS;
-    (void)probe_outcome_set_success(
-        verdict, "%s in %s", observation->http->is_dry_run_write ? "dry-run write" : "write 200",
-        probe_outcome_format_duration(observation->http->write_duration_ns).text);
-    if (has_response && (reply->status / 100 == 2 || reply->status == 404))
+    (void)evaluate_acknowledged_write(observation, verdict);
+    if (verdict->outcome != PROBE_OUTCOME_SUCCESS ||
+        (has_response && (reply->status / 100 == 2 || reply->status == 404)))
         return true;
     probe_outcome_append_message(verdict, observation->http->version_id[0] != '\0'
                                               ? ", but version delete failed"
@@ -272,6 +321,8 @@ bool probe_verdict_storage_evaluate_s3(const struct probe_observation *observati
 {
     if (observation->step == PROBE_STEP_S3_DELETE)
         return evaluate_s3_delete(observation, verdict);
+    if (observation->step == PROBE_STEP_S3_READ_BACK)
+        return evaluate_s3_read_back(observation, verdict);
     if (observation->step != PROBE_STEP_S3_WRITE)
         return evaluate_s3_read(observation, verdict);
     return observation->transfer == PROBE_TRANSFER_DONE

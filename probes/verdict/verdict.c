@@ -113,7 +113,7 @@ static bool evaluate_failed_transfer(const struct probe_observation *observation
  * Returns true if the result goes to the evaluator of the probe's type instead of the generic error
  * handling. That applies to all completed requests, and to these failed ones:
  * - a request to a token server or blob server, which is not the registry itself;
- * - an interrupted S3 write or delete, which may have succeeded;
+ * - an interrupted request for the test object of an s3 probe;
  * - an unanswered ping to a host that answers ARP.
  */
 static bool needs_type_specific_evaluation(const struct probe_observation *observation)
@@ -126,7 +126,7 @@ static bool needs_type_specific_evaluation(const struct probe_observation *obser
                 observation->transfer != PROBE_TRANSFER_LOCAL_ERROR);
     return observation->params->type == PROBE_TYPE_S3 &&
            (observation->step == PROBE_STEP_S3_DELETE ||
-            (observation->step == PROBE_STEP_S3_WRITE &&
+            (observation->step != PROBE_STEP_FIRST_REQUEST &&
              observation->transfer != PROBE_TRANSFER_LOCAL_ERROR));
 }
 

@@ -6,7 +6,7 @@
  * Pure: no I/O, clock or global state. The input, struct probe_observation, describes how one
  * request went. Each probe type has an evaluator function, which returns either the outcome or the
  * next step, because some types need several requests. A registry probe requests /v2/, a token if
- * required, and a manifest; an s3 probe reads and then writes.
+ * required, and a manifest; an s3 probe reads, writes and reads back.
  *
  * The status code alone is not enough, for these reasons:
  *

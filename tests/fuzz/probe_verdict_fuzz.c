@@ -96,7 +96,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
         .fall = 1,
     };
     static const uint8_t steps[] = {PROBE_STEP_FIRST_REQUEST, PROBE_STEP_S3_WRITE,
-                                    PROBE_STEP_S3_DELETE};
+                                    PROBE_STEP_S3_DELETE, PROBE_STEP_S3_READ_BACK};
     struct probe_http_observation web = {
         .credential_state = bytes[4] % (PROBE_HTTP_CREDENTIALS_LOADED + 1),
         .token_state = bytes[4] / 4 % (PROBE_HTTP_TOKEN_VALID + 1),

@@ -162,7 +162,7 @@ static struct probe_params make_s3_params(void)
     struct probe_params params = make_params(PROBE_TYPE_S3, "https://[fd00::1]:9000/", "");
 
     params.bucket =
-        (struct probe_bucket_params){"registry", "us-east-1", "regha/read", "regha/write"};
+        (struct probe_bucket_params){"registry", "us-east-1", "regha/read", "regha/write", ""};
     memcpy(params.credential_name, "store", sizeof("store"));
     return params;
 }

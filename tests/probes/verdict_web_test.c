@@ -22,6 +22,7 @@
 #define TOKEN            PROBE_STEP_GET_TOKEN
 #define HEALTH           PROBE_STEP_GET_DEBUG_HEALTH
 #define WRITE            PROBE_STEP_S3_WRITE
+#define READ_BACK        PROBE_STEP_S3_READ_BACK
 #define DELETE_VERSION   PROBE_STEP_S3_DELETE
 #define NONE             PROBE_REASON_NONE
 #define STATUS           PROBE_REASON_BAD_STATUS
@@ -57,10 +58,12 @@ struct verdict_case {
         .s3_read_status = 404, .read_duration_ns = NS_PER_MS, .s3_read_error_code = "NoSuchKey"    \
     }
 
-#define AFTER_VERSIONED_WRITE                                                                      \
+#define AFTER_VERSIONED_WRITE AFTER_WRITE(INTACT, "v")
+#define AFTER_WRITE(result, version)                                                               \
     {                                                                                              \
         .s3_read_status = 404, .read_duration_ns = NS_PER_MS, .s3_read_error_code = "NoSuchKey",   \
-        .write_duration_ns = 2 * NS_PER_MS, .version_id = "v"                                      \
+        .write_duration_ns = 2 * NS_PER_MS, .version_id = {version},                               \
+        .read_back = PROBE_READ_BACK_##result                                                      \
     }
 
 static const struct verdict_case s3_cases[] = {
@@ -232,10 +235,22 @@ static const struct verdict_case s3_cases[] = {
      MAYBE,
      MAYBE,
      false},
-    {"written", WRITE, 0, AFTER_READ, "HTTP/1.1 200 OK\n", SUCCESS, NONE,
+    {"written", WRITE, 0, AFTER_READ, "HTTP/1.1 200 OK\n", 0, 0, NULL, READ_BACK, MAYBE, MAYBE,
+     false},
+    {"a read-back that hangs is inconclusive", READ_BACK, PROBE_TRANSFER_TIMEOUT, AFTER_READ, "",
+     UNKNOWN, PROBE_REASON_TIMEOUT,
+     "read 404 in 1 ms (NoSuchKey), write 200, but no response when reading it back", 0, YES, MAYBE,
+     false},
+    {"a lost object is deleted too", READ_BACK, PROBE_TRANSFER_CONNECTION_RESET,
+     AFTER_WRITE(LOST, "v"), "", 0, 0, NULL, DELETE_VERSION, MAYBE, MAYBE, false},
+    {"and fails the attempt", DELETE_VERSION, 0, AFTER_WRITE(LOST, "v"),
+     "HTTP/1.1 204 No Content\n", FAILURE, CONTENT,
+     "read 404 in 1 ms (NoSuchKey), write 200 in 2 ms, but the written object cannot be read back",
+     0, YES, NO, false},
+    {"read back", READ_BACK, 0, AFTER_WRITE(INTACT, ""), "HTTP/1.1 200 OK\n", SUCCESS, NONE,
      "read 404 in 1 ms (NoSuchKey), write 200 in 2 ms", 0, YES, YES, false},
-    {"a write that the bucket would keep", WRITE, 0, AFTER_VERSIONED_WRITE, "HTTP/1.1 200 OK\n", 0,
-     0, NULL, DELETE_VERSION, MAYBE, MAYBE, false},
+    {"a write that the bucket would keep", READ_BACK, 0, AFTER_VERSIONED_WRITE, "HTTP/1.1 200 OK\n",
+     0, 0, NULL, DELETE_VERSION, MAYBE, MAYBE, false},
     {"is deleted", DELETE_VERSION, 0, AFTER_VERSIONED_WRITE, "HTTP/1.1 204 No Content\n", SUCCESS,
      NONE, "read 404 in 1 ms (NoSuchKey), write 200 in 2 ms", 0, YES, YES, false},
     {"if that is allowed", DELETE_VERSION, 0, AFTER_VERSIONED_WRITE,
@@ -699,10 +714,46 @@ static void check_case(const struct verdict_case *row, const struct probe_params
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)                                                  \
     check_case(&(rows)[i], params)
 
+static void test_classifies_read_back(void **unused)
+{
+    static const struct {
+        enum probe_transfer_result transfer;
+        const char *wire;
+        bool is_written_content;
+        enum probe_read_back with_own_key, with_common_key;
+    } rows[] = {
+        {0, "HTTP/1.1 200 OK\n", true, PROBE_READ_BACK_INTACT, PROBE_READ_BACK_INTACT},
+        {0, "HTTP/1.1 200 OK\n", false, PROBE_READ_BACK_LOST, PROBE_READ_BACK_INCONCLUSIVE},
+        {0, "HTTP/1.1 404 No\n", false, PROBE_READ_BACK_LOST, PROBE_READ_BACK_INCONCLUSIVE},
+        {0, "HTTP/1.1 500 No\n", false, PROBE_READ_BACK_LOST, PROBE_READ_BACK_LOST},
+        {PROBE_TRANSFER_CONNECTION_RESET, "HTTP/1.1 200 OK\n", false, PROBE_READ_BACK_LOST,
+         PROBE_READ_BACK_LOST},
+        {0, "HTTP/1.1 503 No\n" S3_ERROR_BODY("SlowDown"), false, PROBE_READ_BACK_INCONCLUSIVE,
+         PROBE_READ_BACK_INCONCLUSIVE},
+        {0, "HTTP/1.1 403 No\n", false, PROBE_READ_BACK_INCONCLUSIVE, PROBE_READ_BACK_INCONCLUSIVE},
+        {PROBE_TRANSFER_CONNECTION_REFUSED, "", false, PROBE_READ_BACK_INCONCLUSIVE,
+         PROBE_READ_BACK_INCONCLUSIVE},
+    };
+    const struct probe_params own = {.type = PROBE_TYPE_S3, .bucket.writer_name = "n1"},
+                              common = {.type = PROBE_TYPE_S3};
+    struct probe_reply reply;
+
+    (void)unused;
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        feed_response(&reply, &own, rows[i].wire);
+        assert_int_equal(probe_verdict_storage_classify_read_back(&own, rows[i].transfer, &reply,
+                                                                  rows[i].is_written_content),
+                         rows[i].with_own_key);
+        assert_int_equal(probe_verdict_storage_classify_read_back(&common, rows[i].transfer, &reply,
+                                                                  rows[i].is_written_content),
+                         rows[i].with_common_key);
+    }
+}
+
 static void test_s3_verdicts(void **unused)
 {
     const struct probe_params params = {
-        .type = PROBE_TYPE_S3, .timeout_ns = NS_PER_S, .bucket = {"b", "r", "read", "write"}};
+        .type = PROBE_TYPE_S3, .timeout_ns = NS_PER_S, .bucket = {"b", "r", "read", "write", ""}};
 
     (void)unused;
     CHECK_CASES(s3_cases, &params);
@@ -727,15 +778,15 @@ static void test_s3_verdicts_with_registry_keys(void **unused)
          NO,
          MAYBE,
          false},
-        {"a write that the bucket does not keep", WRITE, 0, AFTER_READ, "HTTP/1.1 200 OK\n", 0, 0,
-         NULL, DELETE_VERSION, MAYBE, MAYBE, false},
+        {"a write that the bucket does not keep", READ_BACK, 0, AFTER_READ, "HTTP/1.1 200 OK\n", 0,
+         0, NULL, DELETE_VERSION, MAYBE, MAYBE, false},
         {"may not write", WRITE, 0, AFTER_READ, "HTTP/1.1 403 No\n" S3_ERROR_BODY("AccessDenied"),
          FAILURE, DENIED,
          "read 404 in 1 ms (NoSuchKey), but write 403 in 2 ms, AccessDenied: the key lacks permission",
          0, YES, NO, false},
     };
     const struct probe_params params = {.type = PROBE_TYPE_S3,
-                                        .bucket = {"b", "r", "read", "write"},
+                                        .bucket = {"b", "r", "read", "write", ""},
                                         .registry_config_path = "/etc/docker/registry/config.yml"};
 
     (void)unused;
@@ -847,6 +898,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_s3_verdicts),
+        cmocka_unit_test(test_classifies_read_back),
         cmocka_unit_test(test_s3_verdicts_with_registry_keys),
         cmocka_unit_test(test_classifies_registry_faults),
         cmocka_unit_test(test_s3_head_404_is_success),
