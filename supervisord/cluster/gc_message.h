@@ -48,6 +48,9 @@ struct gc_job {
     char repository_to_delete[GC_MESSAGE_REPOSITORY_BYTES]; /* Empty if none. */
     bool has_single_copy;                                   /* The value of store.single_copy. */
     uint64_t interrupted_pause_id; /* For GC_TASK_RECOVER, which also sets `readonly`. */
+    /* If set, only the tags of `repository_to_delete` that match this pattern are deleted. */
+    char tags_to_delete[GC_MESSAGE_TAG_BYTES];
+    bool applies_grace_to_uploads; /* The grace period replaces the registry's age for uploads. */
 };
 
 enum gc_request_kind {

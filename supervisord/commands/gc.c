@@ -15,6 +15,7 @@ struct gc_options {
     bool should_stop;
     /* Minimum age of untagged manifests to delete (--untagged); 0 selects the configured value. */
     int64_t untagged_min_age_ns;
+    int64_t grace_ns; /* Replaces gc.grace (--grace); 0 selects the configured value. */
 };
 
 /* Returns the flag that `argument` sets for this task, or NULL. */
@@ -41,18 +42,36 @@ static bool *find_flag(struct gc_options *options, const char *argument)
     return NULL;
 }
 
+/* Parses REPOSITORY, or REPOSITORY:TAG if `has_tag` is set. A job has only one such target. */
+static bool parse_deletion_target(struct gc_job *job, const char *value, bool has_tag)
+{
+    const size_t name_bytes = has_tag ? strcspn(value, ":") : strlen(value);
+    const char *tag = value + name_bytes + (value[name_bytes] == ':');
+
+    if (job->repository_to_delete[0] != '\0' || name_bytes == 0 || value[0] == '-' ||
+        name_bytes >= sizeof(job->repository_to_delete) || (has_tag && tag[0] == '\0') ||
+        strlen(tag) >= sizeof(job->tags_to_delete))
+        return false;
+    memcpy(job->repository_to_delete, value, name_bytes);
+    memcpy(job->tags_to_delete, tag, strlen(tag));
+    return true;
+}
+
+static bool parse_age(const char *value, int64_t *ret_age_ns)
+{
+    return duration_parse(value, ret_age_ns) == 0 && *ret_age_ns >= NS_PER_S;
+}
+
 static bool parse_option_with_value(struct gc_options *options, const char *name, const char *value)
 {
-    char *repository = options->job.repository_to_delete;
-
     if (strcmp(name, "--untagged") == 0)
-        return duration_parse(value, &options->untagged_min_age_ns) == 0 &&
-               options->untagged_min_age_ns >= NS_PER_S;
-    if (strcmp(name, "--delete-repository") != 0 || repository[0] != '\0' || value[0] == '\0' ||
-        value[0] == '-' || strlen(value) >= GC_MESSAGE_REPOSITORY_BYTES)
-        return false;
-    memcpy(repository, value, strlen(value) + 1);
-    return true;
+        return parse_age(value, &options->untagged_min_age_ns);
+    if (strcmp(name, "--grace") == 0)
+        return parse_age(value, &options->grace_ns);
+    if (strcmp(name, "--delete-tag") == 0)
+        return parse_deletion_target(&options->job, value, true);
+    return strcmp(name, "--delete-repository") == 0 &&
+           parse_deletion_target(&options->job, value, false);
 }
 
 static bool parse_options(const struct command_call *call, struct gc_options *options)
@@ -159,6 +178,9 @@ static int run_task(struct command_call *call, enum gc_task task)
     job->dry_run |= task != GC_TASK_COLLECT && !job->should_repair;
     if (options.untagged_min_age_ns > 0)
         job->settings.untagged_retention_ns = options.untagged_min_age_ns;
+    job->applies_grace_to_uploads = options.grace_ns > 0;
+    if (options.grace_ns > 0)
+        job->settings.min_blob_age_ns = options.grace_ns;
     if (gc_coordinator_start_collection(core, registry, *job, call->now, &err) < 0) {
         snprintf(text, sizeof(text), "%s: %s",
                  task == GC_TASK_COLLECT ? "nothing was deleted" : "not started",

@@ -2,6 +2,7 @@
 #include "supervisord/tools/gc/cleanup.h"
 
 #include <errno.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -18,6 +19,32 @@
  */
 #define RELISTED_LAYER_LINKS_MAX 1000
 
+/* A tag within gc.grace stays, because no later run would delete the image that it leaves behind. */
+static int expire_matching_tags(struct gc_run *gc_run, struct gc_repository *repository)
+{
+    const struct gc_job *job = gc_run->job;
+
+    for (struct gc_tag *tag = gc_run->mark.graph.tags; tag; tag = tag->next) {
+        const char *key = tag->current_link.key;
+        const struct gc_parsed_key parsed = gc_key_parse(key);
+        char name[GC_KEY_BYTES];
+
+        snprintf(name, sizeof(name), "%.*s", (int)parsed.tag_length, key + parsed.tag_offset);
+        if (tag->current_link.repository != repository ||
+            fnmatch(job->tags_to_delete, name, 0) != 0)
+            continue;
+        tag->is_expired = gc_run->start_ns - tag->written_ns >= job->settings.min_blob_age_ns;
+        gc_run->report->tags_in_grace_period += !tag->is_expired;
+        repository->allows_release |= tag->is_expired;
+    }
+    if (repository->allows_release)
+        return 0;
+    return err_set(
+        gc_run->err, ENOENT, "%.100s:%.64s matches no tag%s", repository->name, job->tags_to_delete,
+        gc_run->report->tags_in_grace_period > 0 ? " that is older than gc.grace; add --grace 1s"
+                                                 : "");
+}
+
 int gc_cleanup_begin_deletion(struct gc_run *gc_run)
 {
     const char *name = gc_run->job->repository_to_delete;
@@ -27,6 +54,8 @@ int gc_cleanup_begin_deletion(struct gc_run *gc_run)
         repository = repository->next;
     if (!repository || (!repository->links && !repository->has_directories))
         return err_set(gc_run->err, ENOENT, "there is no repository %.200s", name);
+    if (gc_run->job->tags_to_delete[0] != '\0')
+        return expire_matching_tags(gc_run, repository);
     repository->is_being_deleted = repository->allows_release = true;
     /* The first scan cannot compare fingerprints, so a push during that scan shows by its time. */
     repository->is_written_during_gc |= repository->written_ns >= gc_run->start_ns;

@@ -222,7 +222,8 @@ static int expire_tags(struct gc_run *gc_run, struct gc_retention *retention)
         r = gc_retention_expire_tags(retention);
     if (r < 0)
         return r;
-    gc_run->report->tags_in_grace_period = retention ? retention->tags_in_grace_period : 0;
+    if (retention)
+        gc_run->report->tags_in_grace_period = retention->tags_in_grace_period;
     if (!job->is_confirmed)
         warn_of_risky_expiry(gc_run, retention && retention->has_reset_timestamps);
     else if (retention && retention->has_reset_timestamps)

@@ -19,8 +19,11 @@ struct multipart_scan {
 
 bool gc_uploads_is_abandoned(const struct gc_run *gc_run, int64_t written_ns)
 {
-    return gc_run->start_ns - written_ns >=
-           MAX(gc_run->config->upload_max_age_ns, gc_run->job->settings.min_blob_age_ns);
+    const struct gc_job *job = gc_run->job;
+    const int64_t max_age_ns =
+        job->applies_grace_to_uploads ? 0 : gc_run->config->upload_max_age_ns;
+
+    return gc_run->start_ns - written_ns >= MAX(max_age_ns, job->settings.min_blob_age_ns);
 }
 
 static int delete_upload_file(void *owner, const struct gc_store_request *request,

@@ -188,6 +188,25 @@ class AnyStore:
         self.assertEqual((self.is_stored(nested, shared, *self.images), len(announced)), ([True] * 2 + [False] * 4, 6))
         self.assertEqual(set(self.reghad.removals), announced)
 
+    def test_named_tags_go_with_the_images_that_no_other_tag_needs(self):
+        self.store.tag(self.images[1], "kept", "ci/app")
+        young = self.push("ci/app", "t9", 0)
+        self.changes_nothing("ci/app:v0 matches no tag", delete="ci/app", tags="v0")
+        self.changes_nothing("add --grace", delete="ci/app", tags="t9")
+        self.changes_nothing(delete="ci/app", tags="t0", dry_run=True)
+        self.run_gc(delete="ci/app", tags="t[019]", rules=[Rule("*", 1)])
+        self.assertEqual((self.tags(), len(self.tags("prod"))), ({"kept", "t2", "t3", "t9"}, 5))
+        self.assertEqual(self.is_stored(*self.images, young), [False, True, True, True, True])
+        self.assertEqual(({removal.reason for removal in self.reghad.removals}, self.reghad.tags_in_grace_period),
+                         ({"deleted on request"}, 1))
+
+    def test_a_given_grace_period_also_applies_to_uploads(self):
+        for name, age in (("cut", DAY), ("running", 0)):
+            self.store.age = age
+            self.store.put(f"repositories/prod/_uploads/{name}/data", "12345")
+        self.run_gc(grace_for_uploads=True)
+        self.assertEqual({key.split("/")[3] for key in self.store.keys() if "_uploads" in key}, {"running"})
+
     def test_a_push_stops_the_deletion_of_its_repository(self):
         self.run_gc("a client pushed", delete="ci/app", on=self.at_pause(2, lambda: self.store.tag(self.images[0], "back", "ci/app")))
         self.assertEqual((self.tags(), all(self.is_stored(*self.images))), ({"back"}, True))
