@@ -54,6 +54,7 @@ static void store_attempt_result(struct probe_state *state, const struct probe_v
     state->store_kind = verdict->store_kind;
     state->has_offline_storage_nodes = verdict->has_offline_storage_nodes;
     state->image_presence = verdict->image_presence;
+    state->disk_usage = verdict->disk_usage;
     if (verdict->outcome == PROBE_OUTCOME_FAILURE) {
         state->failure_origin = verdict->failure_origin;
         state->is_storage_full = verdict->is_storage_full;

@@ -107,6 +107,15 @@ enum probe_image_presence {
 
 #define PROBE_HISTORY_LENGTH 32
 
+/* Bytes or inodes of a file system, without those that only root may use. */
+struct probe_disk_amount {
+    uint64_t free, total; /* `total` is 0 if it is unknown or unlimited. */
+};
+
+struct probe_disk_usage {
+    struct probe_disk_amount bytes, inodes;
+};
+
 struct probe_state {
     struct probe_params params;
     enum probe_health health;
@@ -179,6 +188,7 @@ struct probe_state {
     bool is_quota_reached; /* s3 probes: the last failure was a write that a quota refused. */
     /* s3 probes: acknowledged writes that could not be read back, since the last one that could. */
     unsigned lost_write_count;
+    struct probe_disk_usage disk_usage; /* File probes: as measured by the last attempt. */
     /* minio and garage probes: the product that responded, or STORE_KIND_AUTO. */
     enum store_kind store_kind;
     bool has_offline_storage_nodes; /* Garage works, but not all of its nodes are connected. */

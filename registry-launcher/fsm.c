@@ -148,6 +148,17 @@ handle_run_request_while_stopping(struct registry_fsm *fsm,
     return 0;
 }
 
+/* A lowered drain timeout also applies to the processes that are already draining. */
+static void limit_running_drains(struct registry_fsm *fsm, struct monotime now)
+{
+    const struct monotime limit = monotime_add(now, fsm->drain_timeout_ns);
+
+    if (fsm->has_draining_process && !fsm->sigkill_sent_to_draining)
+        fsm->drain_deadline = monotime_min(fsm->drain_deadline, limit);
+    if (fsm->state == REGISTRY_STOPPING && !fsm->sigkill_sent)
+        fsm->deadline = monotime_min(fsm->deadline, limit);
+}
+
 static unsigned handle_desired_state(struct registry_fsm *fsm,
                                      const struct registry_fsm_desired_state *desired_state,
                                      struct monotime now)
@@ -161,6 +172,7 @@ static unsigned handle_desired_state(struct registry_fsm *fsm,
     fsm->restart_generation = desired_state->restart_generation;
     fsm->drain_timeout_ns = desired_state->drain_timeout_ns;
     fsm->restart_policy = desired_state->restart_policy;
+    limit_running_drains(fsm, now);
     if (restart_requested || desired_state->config_changed)
         registry_restart_reset_history(&fsm->restart_history);
 

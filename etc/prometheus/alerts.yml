@@ -192,6 +192,24 @@ groups:
           description: "The storage has lost its write quorum, is full, or rejects the key. 'reghactl show probes' gives the error."
           runbook: "man regha-troubleshoot, entry ReghaStoreUnwritable"
           runbook_url: "man/regha-troubleshoot.7.md#reghastoreunwritable"
+      - alert: ReghaStoreSpaceLow
+        expr: regha_store_space{state="low"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A disk of the storage on {{ $labels.instance }} is nearly full"
+          description: "Pushes will be refused soon. 'reghactl show health' names the disk; delete images or enlarge it."
+          runbook: "man regha-troubleshoot, entry ReghaStoreSpaceLow"
+          runbook_url: "man/regha-troubleshoot.7.md#reghastorespacelow"
+      - alert: ReghaStoreFull
+        expr: max without (state) (regha_store_space{state=~"full|critical|losing-writes"}) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The storage on {{ $labels.instance }} is full or loses writes: all pushes are refused"
+          description: "Pulls still work. 'reghactl show health' names the disk; delete images with 'reghactl gc' or enlarge it."
+          runbook: "man regha-troubleshoot, entry ReghaStoreFull"
+          runbook_url: "man/regha-troubleshoot.7.md#reghastorefull"
       - alert: ReghaRegistryNotRunning
         expr: regha_registry_wanted == 1 and on (cluster, instance, registry) regha_registry_state{state="running"} == 0
         for: 15s

@@ -128,6 +128,9 @@ static void check_path(const char *path, struct probe_file_observation *ret_obse
          */
         ret_observation->is_full = fs.f_bavail * fs.f_frsize < FREE_SPACE_MIN_BYTES ||
                                    (fs.f_files > 0 && fs.f_favail == 0);
+        ret_observation->disk_usage = (struct probe_disk_usage){
+            {fs.f_bavail * fs.f_frsize, (fs.f_blocks - fs.f_bfree + fs.f_bavail) * fs.f_frsize},
+            {fs.f_favail, fs.f_files}};
         ret_observation->is_readonly = is_readonly(&status, &fs);
     }
     clock_gettime(CLOCK_REALTIME, &now); /* File timestamps use the wall clock. */

@@ -144,6 +144,7 @@ bool probe_verdict_non_http_evaluate_file(const struct probe_observation *observ
 
     if (file->error != 0)
         return evaluate_file_error(observation, verdict);
+    verdict->disk_usage = file->disk_usage;
     if (conditions->require_mount_point && !file->is_mount_point)
         return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_CONTENT,
                                          "the path is not a mount point");

@@ -120,6 +120,7 @@ struct probe_file_observation {
     bool is_mount_point;
     bool is_readonly; /* The file system is read-only. */
     bool is_full;
+    struct probe_disk_usage disk_usage;
     /* Wall-clock time since the last modification; negative if that is in the future. */
     int64_t age_ns;
 };
@@ -164,6 +165,7 @@ struct probe_verdict {
     /* The failure was caused by a lack of space in the registry's bucket or directory. */
     bool is_storage_full;
     bool is_quota_reached;
+    struct probe_disk_usage disk_usage;
     enum probe_read_back read_back;
     /* These three are documented in struct probe_state. */
     enum store_kind store_kind;

@@ -9,6 +9,8 @@
 #define MINIO_LIVENESS_REQUEST "GET /minio/health/live HTTP/1.0\r\n\r\n"
 
 #define MINIO_WARM_UP_S 15
+/* Sources: api.delete_cleanup_interval, and diskFillFraction in cmd/globals.go. */
+#define MINIO_DISK_USE .reclaim_delay_minutes = 5, .unusable_percent = 1
 
 const char *const store_kind_names[STORE_KIND_COUNT] = {
     [STORE_KIND_AUTO] = "auto",           [STORE_KIND_MINIO] = "minio",
@@ -23,6 +25,7 @@ static const struct store_kind_info kinds[STORE_KIND_COUNT] = {
                          .health_api = STORE_HEALTH_API_MINIO,
                          .liveness_request = MINIO_LIVENESS_REQUEST,
                          .warm_up_s = MINIO_WARM_UP_S,
+                         MINIO_DISK_USE,
                          .may_hide_directories = true},
     [STORE_KIND_MINIO] = {.product = "MinIO",
                           .server_header = "MinIO",
@@ -30,6 +33,7 @@ static const struct store_kind_info kinds[STORE_KIND_COUNT] = {
                           .health_api = STORE_HEALTH_API_MINIO,
                           .liveness_request = MINIO_LIVENESS_REQUEST,
                           .warm_up_s = MINIO_WARM_UP_S,
+                          MINIO_DISK_USE,
                           .listing = STORE_LISTING_CONSISTENT,
                           .conditional_writes = STORE_CONDITIONAL_WRITES_ENFORCED,
                           .may_hide_directories = true,
@@ -41,6 +45,7 @@ static const struct store_kind_info kinds[STORE_KIND_COUNT] = {
                          .health_api = STORE_HEALTH_API_MINIO,
                          .liveness_request = MINIO_LIVENESS_REQUEST,
                          .warm_up_s = MINIO_WARM_UP_S,
+                         MINIO_DISK_USE,
                          .listing = STORE_LISTING_CONSISTENT,
                          .conditional_writes = STORE_CONDITIONAL_WRITES_ENFORCED,
                          .may_hide_directories = true,
@@ -53,6 +58,7 @@ static const struct store_kind_info kinds[STORE_KIND_COUNT] = {
                            .health_path = "/health",
                            .health_port = 3903,
                            .peer_ports = {3901},
+                           .reclaim_delay_minutes = 10,
                            .listing = STORE_LISTING_CONSISTENT_IF_CONFIRMED,
                            .conditional_writes = STORE_CONDITIONAL_WRITES_IGNORED,
                            .failed_writes_may_persist = true,

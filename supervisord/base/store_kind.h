@@ -74,6 +74,8 @@ struct store_kind_info {
     const char *liveness_request;
     /* How long a restarted server may report good health before it works with all its peers. */
     unsigned warm_up_s;
+    unsigned reclaim_delay_minutes; /* How long deleted objects keep their disk space. */
+    unsigned unusable_percent;      /* The store refuses all writes to this last part of a disk. */
     enum store_listing listing;
     enum store_conditional_writes conditional_writes;
     /* A write that failed for lack of a quorum stays on some nodes, and can spread later. */

@@ -9,6 +9,7 @@
 #include "base/monotime.h"
 #include "base/net/address.h"
 #include "probes/message.h"
+#include "supervisord/policy/free_space.h"
 
 /*
  * A cursor for reading or writing the value of one tag-length-value (TLV) item in a peer status.
@@ -142,7 +143,7 @@ enum tag {
     TLV_VRIDS_ELIGIBLE_FOR_ACTIVE = 3,
     /*
      * Registry state (1 byte), flags (1), time since the last failure (4), configuration digest
-     * (6), hash of the registry's name (4).
+     * (6), hash of the registry's name (4), level of the free space (1).
      */
     TLV_REGISTRY_STATUS = 4,
     /*
@@ -310,6 +311,8 @@ static void encode_registry_status(struct writer *writer,
     tlv_put_age(&tlv, registry->last_failure_age_ns);
     tlv_put_digest(&tlv, registry->digest);
     tlv_put_number(&tlv, registry->name_hash, 4);
+    if (registry->space_level != FREE_SPACE_UNREPORTED)
+        tlv_put_number(&tlv, registry->space_level, 1);
     append_tlv(writer, TLV_REGISTRY_STATUS, &tlv);
 }
 
@@ -502,6 +505,14 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
 
 /* Decoding. Entries that exceed the array sizes are skipped. */
 
+/* Reads a one-byte enum. A value that only a later release defines becomes 0, which is unknown. */
+static uint8_t parse_enum(struct tlv *tlv, uint32_t value_count)
+{
+    const uint32_t value = tlv_get_number(tlv, 1);
+
+    return value < value_count ? (uint8_t)value : 0;
+}
+
 static void parse_node_status(struct tlv *tlv, struct peer_status *status)
 {
     status->sequence_number = tlv_get_number(tlv, 4);
@@ -534,6 +545,7 @@ static void parse_registry_status(struct tlv *tlv, struct peer_status *status)
     registry->last_failure_age_ns = tlv_get_age(tlv);
     tlv_get_digest(tlv, registry->digest);
     registry->name_hash = tlv_get_number(tlv, 4);
+    registry->space_level = parse_enum(tlv, FREE_SPACE_LEVEL_COUNT);
 }
 
 static void parse_gc_pause(struct tlv *tlv, struct peer_status_gc_pause *pause)
@@ -626,14 +638,6 @@ static void parse_lb_quality(struct tlv *tlv, struct peer_status *status)
     }
     if (lb_port && quality.mtu != 0)
         status->lb_ports[lb_port - status->lb_ports].quality = quality;
-}
-
-/* Reads a one-byte enum. A value that only a later release defines becomes 0, which is unknown. */
-static uint8_t parse_enum(struct tlv *tlv, uint32_t value_count)
-{
-    const uint32_t value = tlv_get_number(tlv, 1);
-
-    return value < value_count ? (uint8_t)value : 0;
 }
 
 static void parse_health(struct tlv *tlv, struct peer_status_health *health)

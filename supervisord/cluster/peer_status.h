@@ -56,6 +56,7 @@ struct peer_status_registry {
     char digest[PEER_STATUS_DIGEST_PREFIX_BYTES];
     uint8_t state; /* An enum registry_state. */
     uint8_t flags;
+    uint8_t space_level; /* An enum free_space_level. */
     /* Time since the registry last failed on the reporting node, or PEER_STATUS_AGE_NEVER. */
     int64_t last_failure_age_ns;
 };

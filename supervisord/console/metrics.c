@@ -52,7 +52,8 @@ static void write_value_sample(struct field_iterator *iterator,
         metric_write_integer_with_label(metric, labels, writer->value_label_name, value.text, 1);
     else if (field->kind != FIELD_KIND_STATE)
         metric_write_integer(metric, labels, (uint64_t)value.number);
-    for (int state = 0; field->kind == FIELD_KIND_STATE && state < field->enum_end; state++)
+    for (int state = field->enum_first; field->kind == FIELD_KIND_STATE && state < field->enum_end;
+         state++)
         metric_write_integer_with_label(metric, labels, writer->value_label_name,
                                         field->get_enum_name(state), state == value.number);
 }

@@ -15,6 +15,7 @@
 #include "supervisord/core/exec_probes.h"
 #include "supervisord/core/gc/coordinator.h"
 #include "supervisord/core/host_watch.h"
+#include "supervisord/core/inputs/space_watch.h"
 #include "supervisord/core/inputs/storage_watch.h"
 #include "supervisord/core/lb/ports.h"
 #include "supervisord/core/operator.h"
@@ -101,6 +102,8 @@ static int apply_settings(struct core *core, struct settings *settings, struct e
     peers_read_cluster_key(core);
     lb_ports_apply_settings(core, monotime_now());
     breakers_apply_settings(core, monotime_now());
+    garage_watch_poll(&core->world.garage, core->world.settings, monotime_now());
+    space_watch_find_disks(core, monotime_now());
     bundle_replication_apply_settings(core->bundles, core->heartbeat_key_count > 0, monotime_now());
     run_config_replication_step(core, monotime_now());
     reconcile_run(core, monotime_now());
@@ -284,6 +287,7 @@ static void run_periodic_tasks(struct loop_timer *timer, struct monotime now)
     garage_watch_poll(&core->world.garage, core->world.settings, now);
     reports_expire_stale_vrrp_states(core, now);
     vip_ping_update(core);
+    space_watch_find_disks(core, now);
     health_summarize(&core->world, now, &core->health_summary);
     spare_check_run(&core->spare_check, &core->world, now, &core->health_summary);
     /*
@@ -517,6 +521,7 @@ void core_close(struct core *core)
     maintenance_query_fini(&core->maintenance_query);
     spare_check_fini(&core->spare_check);
     vip_ping_stop(core);
+    probe_set_free(core->space_probes);
     boot_ruleset_fini(&core->world.boot_ruleset);
     runtime_state_free(core);
     explicit_bzero(core->heartbeat_keys, sizeof(core->heartbeat_keys));

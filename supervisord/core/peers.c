@@ -108,6 +108,7 @@ static void add_registries_to_status(const struct core *core, struct peer_status
         registry->name_hash = peer_status_hash_name(world->registries[i]->settings.params.name);
         memcpy(registry->digest, local_status->local_config_digest, sizeof(registry->digest) - 1);
         registry->state = local_status->state;
+        registry->space_level = (uint8_t)world->registries[i]->space.level;
         registry->last_failure_age_ns = compute_age_ns(core->world.registries[i]->failed_at, now);
         if (world->registries[i]->settings.readiness_probe[0] != '\0'
                 ? local_status->pid != 0 &&

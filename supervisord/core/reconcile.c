@@ -16,6 +16,7 @@
 #include "supervisord/core/handover/syn_hold.h"
 #include "supervisord/core/hooks.h"
 #include "supervisord/core/inputs/policy_inputs.h"
+#include "supervisord/core/inputs/space_watch.h"
 #include "supervisord/core/lb/outliers.h"
 #include "supervisord/core/lb/ports.h"
 #include "supervisord/core/operator.h"
@@ -131,6 +132,8 @@ static void send_registry_desired_states(struct core *core, bool send_all, struc
             .disable_descriptor_cache = registry->settings.is_cache_disabled,
         };
 
+        if (space_watch_must_end_drain(registry))
+            desired_state.params.drain_timeout_ns = 0;
         is_restart_postponed |= desired_state.restart_generation != registry->restart_serial;
         memcpy(desired_state.bundle_digest, registry->bundle.digest,
                sizeof(desired_state.bundle_digest));
@@ -268,27 +271,26 @@ static void record_failover_decision(struct core *core, struct world_router *rou
 }
 
 /*
- * Whether registry `name` should be read-only. An operator's override takes precedence over the
- * state of the storage.
+ * Whether the registry should be read-only. An operator's override takes precedence over the state
+ * of the storage, unless the storage is about to lose pushes.
  */
-static bool should_registry_be_readonly(struct core *core, const char *name,
+static bool should_registry_be_readonly(struct core *core, const struct world_registry *registry,
                                         const struct failover_decision *verdict,
                                         struct monotime now)
 {
+    const char *name = registry->settings.params.name;
     const struct operator_registry_override *override =
         operator_registry_override(&core->world.overrides, name);
+    const bool is_unwritable = verdict->is_readonly || registry->space.decision.refuses_pushes;
 
     if (!override || override->write_override == OPERATOR_WRITE_OVERRIDE_AUTO)
-        return verdict->is_readonly;
+        return is_unwritable;
     if (override->write_override == OPERATOR_WRITE_OVERRIDE_READONLY)
         return true;
-    /*
-     * The storage is writable again, so the operator's override that forced read-write mode is no
-     * longer needed.
-     */
-    if (!verdict->is_readonly)
+    /* The operator's override that forced read-write mode is no longer needed, or no longer safe. */
+    if (!is_unwritable || registry->space.decision.ends_uploads)
         core_operator_clear_readonly_override(core, name, now);
-    return false;
+    return registry->space.decision.ends_uploads;
 }
 
 /* Switches a registry between read-only and read-write by restarting it. */
@@ -300,7 +302,7 @@ static void apply_readonly_mode(struct core *core, struct world_registry *regist
     const bool is_readonly_for_gc =
         world_gc_pause_has_effect(&core->world.gc_pause, name, WORLD_GC_PAUSE_MAKES_READONLY);
     const bool readonly =
-        is_readonly_for_gc || should_registry_be_readonly(core, name, verdict, now);
+        is_readonly_for_gc || should_registry_be_readonly(core, registry, verdict, now);
     const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_WARNING, name,
                                         readonly ? "read-write" : "read-only",
                                         readonly ? "read-only" : "read-write"};
@@ -315,6 +317,8 @@ static void apply_readonly_mode(struct core *core, struct world_registry *regist
     if (registry->readonly_switch_pid == registry->status.pid)
         return; /* The restart has already been requested. */
     policy_inputs_describe(failover_inputs, now, inputs_text, sizeof(inputs_text));
+    if (registry->space.decision.refuses_pushes)
+        snprintf(inputs_text, sizeof(inputs_text), "the storage is full or loses writes");
     journal_add(&core->world, now, &entry, "restarted: %s",
                 is_readonly_for_gc ? "read-only mode for garbage collection" : inputs_text);
     registry->readonly_switch_pid = registry->status.pid;
@@ -425,7 +429,9 @@ static struct run_policy_inputs collect_run_policy_inputs(const struct core *cor
             (router->left_active_at.ns != 0 &&
              !monotime_is_deadline_reached(
                  monotime_add(router->left_active_at, REGISTRY_STOP_DELAY_NS), now)),
-        .is_config_pending = !registry->is_config_read && !world_has_bad_registry_config(registry),
+        .is_config_pending =
+            (!registry->is_config_read && !world_has_bad_registry_config(registry)) ||
+            space_watch_is_pending(&core->world, registry, now),
         .is_bundle_unconfirmed = core->bundles && !registry->bundle.is_startup_bundle_known,
         .is_peer_status_pending = now.ns < get_peer_status_deadline(&core->world, registry).ns,
         .is_stopped_for_gc = world_gc_pause_has_effect(
@@ -714,6 +720,7 @@ void reconcile_run(struct core *core, struct monotime now)
     core->needs_reconcile = false;
     core->may_send_desired_state = core->may_send_desired_state || is_startup_wait_over(core, now);
     lb_ports_update_drain_state(core, now);
+    space_watch_evaluate(core, now);
     for (size_t i = 0; i < core->world.router_count; i++)
         evaluate_router(core, core->world.routers[i], now);
     update_probe_schedules(core, now);

@@ -2,10 +2,7 @@
 #include "supervisord/settings/garage_server.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <glob.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -16,9 +13,9 @@
 #include "base/strbuf.h"
 #include "base/wall_clock.h"
 #include "supervisord/settings/model/model.h"
+#include "supervisord/settings/server_process.h"
 
-#define SAVED_PATH      PROCESS_RUNTIME_DIR "/garage"
-#define SAVED_BYTES_MAX (2 * sizeof(struct garage_server))
+#define SAVED_PATH PROCESS_RUNTIME_DIR "/garage"
 /* The start of a process and the time of a file are both rounded to clock ticks. */
 #define START_TIME_MARGIN_NS (50 * NS_PER_MS)
 
@@ -63,64 +60,6 @@ size_t garage_server_count_nodes(const struct settings *settings)
     return is_on_nodes ? MAX(count, 1U) : 0;
 }
 
-/*
- * Searches a list of NUL-terminated words, such as /proc/PID/cmdline, for one that starts with
- * `prefix`. Adds the rest of that word to `value`, or the next word if there is no rest.
- */
-static bool find_word(int pid, const char *list, const char *prefix, struct strbuf *value)
-{
-    char path[64], *word = NULL;
-    size_t size = 0;
-    bool is_found = false;
-
-    snprintf(path, sizeof(path), "/proc/%d/%s", pid, list);
-    FILE *file = fopen(path, "re");
-    while (file && !is_found && getdelim(&word, &size, '\0', file) > 0)
-        is_found = string_has_prefix(word, prefix);
-    if (is_found && value) {
-        const char *rest = word + strlen(prefix);
-
-        if (*rest != '\0')
-            strbuf_add(value, rest + (*rest == '='));
-        else if (getdelim(&word, &size, '\0', file) > 0)
-            strbuf_add(value, word);
-    }
-    free(word);
-    if (file)
-        fclose(file);
-    return is_found;
-}
-
-/*
- * Returns the PID of `garage server` in this network namespace, or 0. The lowest UID wins, so that
- * a login user's own Garage cannot hide the system's.
- */
-static int find_process(void)
-{
-    struct stat own_network, network;
-    uid_t lowest_uid = (uid_t)-1;
-    glob_t paths;
-    int found_pid = 0;
-
-    if (stat("/proc/self/ns/net", &own_network) < 0 || glob("/proc/[1-9]*", 0, NULL, &paths) != 0)
-        return 0;
-    for (size_t i = 0; i < paths.gl_pathc; i++) {
-        const int pid = (int)strtol(paths.gl_pathv[i] + strlen("/proc/"), NULL, 10);
-        struct stat process;
-        char path[64];
-
-        snprintf(path, sizeof(path), "/proc/%d/ns/net", pid);
-        if (find_word(pid, "comm", "garage", NULL) && find_word(pid, "cmdline", "server", NULL) &&
-            stat(path, &network) == 0 && network.st_ino == own_network.st_ino &&
-            stat(paths.gl_pathv[i], &process) == 0 && process.st_uid < lowest_uid) {
-            lowest_uid = process.st_uid;
-            found_pid = pid;
-        }
-    }
-    globfree(&paths);
-    return found_pid;
-}
-
 /* A time in the future shows only that the clock was set back. */
 static bool was_changed_after_start(const struct stat *file, int pid)
 {
@@ -137,14 +76,14 @@ static bool was_changed_after_start(const struct stat *file, int pid)
 int garage_server_inspect(const char *path, struct garage_server *ret_server)
 {
     CLEANUP(file_free) struct file file = {.bytes = NULL};
-    const int pid = path ? 0 : find_process();
+    const int pid = path ? 0 : server_process_find("garage");
     char path_in_proc[2 * TOML_VALUE_BYTES];
 
     *ret_server = (struct garage_server){.pid = pid};
     struct strbuf name = strbuf_from_buffer(ret_server->config_path, TOML_VALUE_BYTES);
-    if (pid == 0 ||
-        !(find_word(pid, "cmdline", "--config", &name) || find_word(pid, "cmdline", "-c", &name) ||
-          find_word(pid, "environ", "GARAGE_CONFIG_FILE", &name)))
+    if (pid == 0 || !(server_process_find_word(pid, "cmdline", "--config", &name) ||
+                      server_process_find_word(pid, "cmdline", "-c", &name) ||
+                      server_process_find_word(pid, "environ", "GARAGE_CONFIG_FILE", &name)))
         strbuf_add(&name, path ? path : GARAGE_TOML_PATH);
     /* The server may have its own mounts and working directory. */
     snprintf(path_in_proc, sizeof(path_in_proc), "/proc/%d/%s/%s", pid,
@@ -174,21 +113,10 @@ void garage_server_print_warnings(const struct garage_server *server, size_t nod
 
 int garage_server_save(const struct garage_server *server)
 {
-    const struct file_replace_params params = {
-        .path = SAVED_PATH, .mode = 0644, .flags = FILE_REPLACE_IGNORE_UMASK};
-    uint8_t bytes[SAVED_BYTES_MAX];
-    const int length = wire_encode(&layout, server, bytes, sizeof(bytes));
-
-    return length < 0 ? length : file_replace(AT_FDCWD, &params, bytes, (size_t)length);
+    return server_process_save(SAVED_PATH, &layout, server);
 }
 
 int garage_server_load(struct garage_server *ret_server)
 {
-    CLEANUP(file_free) struct file file = {.bytes = NULL};
-    struct err ignored_err;
-    const int r = file_read(SAVED_PATH, SAVED_BYTES_MAX, &file, &ignored_err);
-
-    return r < 0 ? r
-                 : wire_decode(&layout, (const uint8_t *)file.bytes, file.length_bytes, ret_server,
-                               sizeof(*ret_server));
+    return server_process_load(SAVED_PATH, &layout, ret_server);
 }

@@ -3,7 +3,7 @@
  * garage_server - finds the Garage server on this host, and reads its configuration file.
  *
  * That file holds secrets, and reghad may neither read it nor see Garage's process. So reghad
- * writes PROCESS_GARAGE_TRIGGER, and `regha-admin garage` then saves a struct garage_server.
+ * writes PROCESS_STORE_TRIGGER, and `regha-admin store` then saves a struct garage_server.
  */
 #ifndef SUPERVISORD_SETTINGS_GARAGE_SERVER_H
 #define SUPERVISORD_SETTINGS_GARAGE_SERVER_H

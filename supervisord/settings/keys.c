@@ -303,6 +303,20 @@ static const struct config_key store_config_keys[] = {
      CONFIG_KEY_DEFAULT_DESCRIPTION("the default ports of store.kind"), CONFIG_KEY_OMIT_IF_UNSET,
      CONFIG_KEY_HELP(
          "the TCP ports that the storage nodes use among themselves, besides the S3 port")},
+    {"disks", CONFIG_KEY_PACKED_STRINGS(CONFIG_KEY_KIND_PATH, settings_store, disks, disks_bytes),
+     CONFIG_KEY_LIST_LENGTH(0, SETTINGS_STORE_DISKS_MAX), CONFIG_KEY_RANGE(1, PROBE_PATH_BYTES - 1),
+     CONFIG_KEY_DEFAULT_DESCRIPTION(
+         "the storage directory, or the directories of this node's Garage or MinIO"),
+     CONFIG_KEY_OMIT_IF_UNSET,
+     CONFIG_KEY_HELP("the directories on each node whose file systems hold the store's data")},
+    {"reserve_mib", CONFIG_KEY_INT(settings_store, reserve_mib), CONFIG_KEY_RANGE(0, 100000000),
+     CONFIG_KEY_DEFAULT_DESCRIPTION("3% of the disk, at least 1 GiB and at most 64 GiB"),
+     CONFIG_KEY_OMIT_IF_UNSET,
+     CONFIG_KEY_HELP(
+         "the free space in MiB on any of the store's disks below which pushes are refused")},
+    {"warning_percent", CONFIG_KEY_INT(settings_store, warning_percent), CONFIG_KEY_RANGE(0, 90),
+     CONFIG_KEY_DEFAULT_DESCRIPTION("10"), CONFIG_KEY_OMIT_IF_UNSET,
+     CONFIG_KEY_HELP("the percentage of free space or inodes below which health reports a disk")},
     {.name = NULL},
 };
 

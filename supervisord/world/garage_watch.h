@@ -7,15 +7,14 @@
 #ifndef SUPERVISORD_WORLD_GARAGE_WATCH_H
 #define SUPERVISORD_WORLD_GARAGE_WATCH_H
 
-#include "base/monotime.h"
 #include "supervisord/settings/garage_server.h"
+#include "supervisord/world/inspection.h"
 
 struct garage_watch {
     size_t node_count; /* See garage_server_count_nodes(). */
     bool has_server;   /* This node should run Garage, and root has saved `server`. */
     struct garage_server server;
-    struct monotime next_request_at;
-    unsigned request_count; /* Since a running server was last known. */
+    struct inspection inspection;
 };
 
 /* Call every second. */

@@ -24,6 +24,7 @@
 #include "supervisord/world/lb.h"
 #include "supervisord/world/node.h"
 #include "supervisord/world/router.h"
+#include "supervisord/world/space.h"
 #include "vrrp/message.h"
 #include "vrrp/net/message.h"
 
@@ -159,6 +160,7 @@ struct world_registry {
     bool has_config_drift;
     char drift_description[128]; /* Description of the configuration difference. */
     struct world_bundle bundle;
+    struct world_space space;
     struct world_gc gc;
     struct world_image_comparison image_comparison;
     /* State of the nodes' vote on this registry's configuration bundle. */

@@ -80,6 +80,8 @@ ROWS = {
     "ReghaProbeDown": (only("regha_probe_up", "n2", "0x100", probe="p", type="http", scope="local"), 1),
     "ReghaStoreUnreadable": (dict(each("regha_store_readable", "0x100", probe="r")), 1),
     "ReghaStoreUnwritable": (dict(each("regha_store_writable", "0x100", probe="w")), 1),
+    "ReghaStoreSpaceLow": (only("regha_store_space", "n2", "1x100", registry="registry", state="low"), 1),
+    "ReghaStoreFull": (only("regha_store_space", "n2", "1x100", registry="registry", state="critical"), 1),
     "ReghaRegistryNotRunning": (only("regha_registry_state", "n1", "0x100", registry="registry", state="running"), 1),
     "ReghaRegistryDies": (only("regha_registry_exits_total", "n1", "0+0.1x100", registry="registry", cause="signalled"), 1),
     "ReghaConfigurationDiffers": (only("regha_bundle_info", "n3", "1x100", registry="registry", digest="b"), 1),

@@ -279,6 +279,28 @@ static void start_request_shortens_drain(void **state)
     assert_int_equal(fsm.deadline.ns, now.ns);
 }
 
+static void lowered_timeout_shortens_running_drains(void **state)
+{
+    struct registry_fsm_event restart = RESTART;
+    struct registry_fsm fsm;
+
+    (void)state;
+    for (int overlaps = 0; overlaps < 2; overlaps++) {
+        init_situation(&fsm, RUNNING);
+        restart.desired_state.can_start_while_draining = overlaps;
+        restart.desired_state.drain_timeout_ns = DRAIN_NS;
+        registry_fsm_handle_event(&fsm, &restart, now);
+        restart.desired_state.drain_timeout_ns = 0;
+        registry_fsm_handle_event(&fsm, &restart, now);
+        restart.desired_state.drain_timeout_ns = DRAIN_NS;
+        registry_fsm_handle_event(&fsm, &restart, now);
+        assert_int_equal(
+            registry_fsm_handle_event(&fsm, &(struct registry_fsm_event)EVENT(TIMER), now),
+            overlaps ? REGISTRY_FSM_ACTION_KILL_DRAINING_PROCESS
+                     : REGISTRY_FSM_ACTION_SEND_SIGKILL);
+    }
+}
+
 /* After the launcher's SIGKILL, the cause is "killed" regardless of the wait status. */
 static void reports_kill_after_drain_timeout(void **state)
 {
@@ -345,6 +367,7 @@ int main(void)
         cmocka_unit_test(ignores_early_timer),
         cmocka_unit_test(start_during_stop_waits_for_exit),
         cmocka_unit_test(start_request_shortens_drain),
+        cmocka_unit_test(lowered_timeout_shortens_running_drains),
         cmocka_unit_test(reports_kill_after_drain_timeout),
         cmocka_unit_test(backs_off_until_budget_is_spent),
         cmocka_unit_test(busy_port_does_not_spend_budget),

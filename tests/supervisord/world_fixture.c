@@ -240,6 +240,10 @@ static void init_registry(struct world_fixture *fixture)
     SET_TEXT(registry->settings.router_name, "registry");
     SET_TEXT(registry->settings.readiness_probe, "registry-read");
     SET_TEXT(registry->settings.user, "docker-registry");
+    registry->space = (struct world_space){
+        .disk_count = 1,
+        .disks = {{"/srv/minio", {{600, 1000}, {70, 80}}, {.level = FREE_SPACE_OK}, ""}},
+        .level = FREE_SPACE_OK};
     registry->settings.start_timeout_ns = 10 * NS_PER_S;
     registry->settings.params.drain_timeout_ns = 30 * NS_PER_S;
     registry->has_launcher_status = registry->should_run = registry->is_config_read = true;

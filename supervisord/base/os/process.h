@@ -25,8 +25,8 @@
 #define PROCESS_HTTP_SECRET_PATH "/etc/regha/http.secret"
 /* reghad writes this file when the root writer has work to do. */
 #define PROCESS_SYNC_TRIGGER "/run/regha/reghad/sync"
-/* reghad writes this file to have root read the configuration of Garage. */
-#define PROCESS_GARAGE_TRIGGER     "/run/regha/reghad/garage"
+/* reghad writes this file to have root inspect the storage server. */
+#define PROCESS_STORE_TRIGGER      "/run/regha/reghad/store"
 #define PROCESS_VRRP_DAEMON_SOCKET "/run/regha/vrrp/goals.sock"
 #define PROCESS_NET_DAEMON_SOCKET  "/run/regha/net/goals.sock"
 #define PROCESS_LAUNCHER_SOCKET    "/run/regha/launcher/goals.sock"

@@ -31,6 +31,7 @@ void fields_registry_write_bundle_state(const struct field_context *ctx, FILE *o
 
 FIELD_DEFINE_NUMBER_GETTER(is_registry_process_running, world_registry,
                            object->has_launcher_status && object->status.pid != 0)
+FIELD_DEFINE_ENUM_NAME_FN(get_space_level_name, free_space_level_name, free_space_level)
 FIELD_DEFINE_ENUM_NAME_FN(get_registry_state_name, registry_message_state_name, registry_state)
 FIELD_DEFINE_ENUM_NAME_FN(get_registry_exit_cause_name, registry_message_exit_cause_name,
                           registry_exit_cause)
@@ -153,6 +154,12 @@ static const struct field registry_fields[] = {
      .help = "Why the registry's configuration files cannot be read."},
     {"readonly", "READONLY", REGISTRY_FIELD(FLAG, status.readonly),
      .valid_if = IF_REGISTRY_STATUS_KNOWN, .help = "Whether the registry refuses pushes."},
+    {"space", NULL,
+     FIELD_FROM_STATE_MEMBER(world_registry, space.level, get_space_level_name,
+                             FREE_SPACE_LEVEL_COUNT),
+     .enum_first = FREE_SPACE_UNKNOWN, FIELD_GAUGE_METRIC("regha_store_space", "state"),
+     .help =
+         "Free space of the store on this node: unknown, ok, low, or one of full, critical and losing-writes, with which all nodes refuse pushes."},
     {"purges", NULL, FIELD_FROM_GETTER(FLAG, is_upload_purging_enabled),
      .valid_if = IF_REGISTRY_STATUS_KNOWN,
      .help = "Whether this registry purges abandoned uploads; one node does that for the "

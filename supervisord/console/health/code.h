@@ -199,6 +199,19 @@
          "correct the S3 keys")                                                                    \
     CODE(STORAGE_QUOTA_REACHED, "storage-quota-reached",                                           \
          "reghactl usage, then delete images and run reghactl gc, or raise the bucket's quota")    \
+    CODE(STORAGE_SPACE_LOW, "storage-space-low",                                                   \
+         "reghactl usage, then delete images and run reghactl gc, or enlarge the disk")            \
+    CODE(STORAGE_FULL, "storage-full",                                                             \
+         "reghactl usage, then run reghactl gc --delete-tag REPOSITORY:TAG, or enlarge the disk; " \
+         "see \"Recover from a full disk\" in regha-operate(7)")                                   \
+    CODE(STORAGE_SPACE_UNKNOWN, "storage-space-unknown",                                           \
+         "list the store's directories in store.disks of regha.conf, and let the user regha "      \
+         "search their parents (chmod o+x)")                                                       \
+    CODE(STORAGE_LOSES_WRITES, "storage-loses-writes",                                             \
+         "the storage servers' disks and logs, then free or repair the disks and run reghactl "    \
+         "verify --deep")                                                                          \
+    CODE(PEER_IGNORES_FULL_STORAGE, "peer-ignores-full-storage",                                   \
+         "upgrade {name}, or run reghactl registry {detail} readonly there")                       \
     CODE(STORAGE_NODES_OFFLINE, "storage-nodes-offline",                                           \
          "reghactl show probes {name}, then start the offline storage servers")                    \
     CODE(STORAGE_SERVER_STOPPED, "storage-server-stopped",                                         \

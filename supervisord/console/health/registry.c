@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/net/certificate.h"
+#include "supervisord/console/health/space.h"
 #include "supervisord/world/readiness.h"
 #include "supervisord/world/vip_health.h"
 
@@ -592,8 +593,10 @@ static void check_registry_health(struct health_report *report,
 
 void health_registry_report_issues(struct health_report *report)
 {
-    for (size_t i = 0; i < report->world->registry_count; i++)
+    for (size_t i = 0; i < report->world->registry_count; i++) {
+        health_space_report_issues(report, report->world->registries[i]);
         check_registry_health(report, report->world->registries[i]);
+    }
 }
 
 /*
@@ -709,8 +712,8 @@ void health_registry_report_garage_issues(struct health_report *report)
     if (!garage_watch_is_unanswered(watch))
         return;
     health_report_set_current_object(report, "garage", topics[CHECK_GARAGE_READABLE].name);
-    health_report_set_hint_detail(report, "journalctl -u regha-garage, then run systemctl start "
-                                          "regha-garage.path, or restart regha-init");
+    health_report_set_hint_detail(report, "journalctl -u regha-store, then run systemctl start "
+                                          "regha-store.path, or restart regha-init");
     health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_GARAGE_UNCHECKED,
                             "Garage's durability is unchecked: its settings have not been read");
 }

@@ -289,8 +289,8 @@ static void add_storage_probe(struct collected_failover_inputs *collected_failov
  * Adds a storage probe to the policy inputs. An S3 bucket probe is DOWN as soon as writes fail,
  * even if reads still work. Reads and writes are then added as separate entries.
  *
- * Writes that fail because the storage is full are not counted. They would make the registries
- * read-only, which would also block the deletions that free space.
+ * Writes that the storage refuses because it is full are not counted. They would make the
+ * registries read-only, which would also block the clients' deletions.
  */
 static void gather_storage_probe(const struct core *core,
                                  struct collected_failover_inputs *collected_failover_inputs,
@@ -327,8 +327,13 @@ static void gather_storage_probes(const struct core *core,
     for (size_t i = 0; i < probe_set_count(probes); i++) {
         const struct probe_state *state = probe_set_get_state(probes, i);
 
+        /*
+         * policy/free_space handles lost writes. They must not move the VIPs to a node of an older
+         * release, whose probe succeeds because it reads nothing back.
+         */
         if (state->params.failure_scope == PROBE_FAILURE_SCOPE_SHARED &&
-            probe_params_is_storage_probe(&state->params))
+            probe_params_is_storage_probe(&state->params) &&
+            state->lost_write_count < FREE_SPACE_LOST_WRITES_LIMIT)
             gather_storage_probe(core, collected_failover_inputs, state, now);
     }
 }

@@ -83,6 +83,8 @@ struct core {
     struct spare_check spare_check;
     struct probe_set *vip_ping_probes; /* See vip_ping.h; NULL until one is needed. */
     uint32_t vip_ping_targets_hash;
+    struct inspection minio_inspection;
+    struct probe_set *space_probes; /* See inputs/space_watch.h; NULL until one is needed. */
     /* This node's health for the heartbeats; updated once per second. */
     struct peer_status_health health_summary;
     /*

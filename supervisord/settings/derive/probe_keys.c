@@ -123,6 +123,8 @@ static void check_tls_files(struct defaults_context *defaults, const struct prob
 void settings_probe_keys_fill_defaults(struct defaults_context *defaults,
                                        struct probe_params *probe)
 {
+    const struct settings *settings = defaults->settings;
+
     /* The URL cannot be validated if the type was rejected. */
     if (!defaults_is_field_set(defaults, &probe->type))
         memset(probe->url, 0, sizeof(probe->url));
@@ -138,6 +140,9 @@ void settings_probe_keys_fill_defaults(struct defaults_context *defaults,
         set_default_http_status(defaults, probe);
     if (probe->type == PROBE_TYPE_S3)
         set_default_region(defaults, probe);
+    if (probe->registry_config_path[0] != '\0' && settings->self_index != SETTINGS_NO_NODE)
+        memcpy(probe->bucket.writer_name, settings->nodes[settings->self_index].name,
+               sizeof(probe->bucket.writer_name));
     check_credentials(defaults, probe);
     check_tls_files(defaults, probe);
     if (!defaults_is_field_set(defaults, &probe->failure_scope)) {

@@ -137,16 +137,12 @@ static void add_write_probe(struct defaults_context *defaults,
                             const struct registry_config_info *info,
                             const struct probe_params *read_probe)
 {
-    const struct settings *settings = defaults->settings;
     struct probe_params probe = *read_probe;
 
     if (info->readonly ||
         !format_object_key(info->root_directory, WRITE_PROBE_OBJECT_KEY, probe.bucket.write_key))
         return;
     snprintf(probe.name, sizeof(probe.name), BUCKET_WRITE_PROBE_NAME);
-    if (settings->self_index != SETTINGS_NO_NODE)
-        memcpy(probe.bucket.writer_name, settings->nodes[settings->self_index].name,
-               sizeof(probe.bucket.writer_name));
     probe.timeout_ns = 0;
     probe.interval_ns = WRITE_PROBE_INTERVAL_NS;
     const struct probe_params *added_probe =

@@ -4,7 +4,10 @@
 
 #include "base/net/url.h"
 #include "base/strbuf.h"
+#include "supervisord/policy/free_space.h"
 #include "supervisord/settings/derive/defaults.h"
+
+#define DEFAULT_WARNING_PERCENT 10
 
 static void check_keys_match_kind(struct defaults_context *defaults,
                                   const struct settings_store *store)
@@ -93,6 +96,30 @@ static void set_default_peer_ports(const struct defaults_context *defaults,
         store->peer_ports[store->peer_port_count++] = ports[i];
 }
 
+static void set_space_defaults(const struct defaults_context *defaults,
+                               struct settings_store *store,
+                               const struct registry_config_info *info)
+{
+    const enum store_health_api api = store_kind_get(store->kind)->health_api;
+    const int self_index = defaults->settings->self_index;
+    const bool is_witness =
+        self_index != SETTINGS_NO_NODE && defaults->settings->nodes[self_index].is_witness;
+    const size_t root_bytes = strlen(info->root_directory) + 1;
+
+    if (!defaults_is_field_set(defaults, &store->reserve_mib))
+        store->reserve_mib = FREE_SPACE_DEFAULT_RESERVE;
+    if (!defaults_is_field_set(defaults, &store->warning_percent))
+        store->warning_percent = DEFAULT_WARNING_PERCENT;
+    if (defaults_is_field_set(defaults, store->disks))
+        return;
+    store->needs_disk_discovery = store->is_on_nodes && !is_witness &&
+                                  (api == STORE_HEALTH_API_GARAGE || api == STORE_HEALTH_API_MINIO);
+    if (store->is_directory && info->is_storage_accessible && root_bytes <= sizeof(store->disks)) {
+        memcpy(store->disks, info->root_directory, root_bytes);
+        store->disks_bytes = (uint16_t)root_bytes;
+    }
+}
+
 void settings_store_fill_defaults(struct defaults_context *defaults,
                                   struct settings_registry *registry,
                                   const struct registry_config_info *info)
@@ -106,6 +133,8 @@ void settings_store_fill_defaults(struct defaults_context *defaults,
                          settings_breaker_is_storage_on_nodes(defaults, url.host);
     set_default_health_url(defaults, store, info->s3_url);
     set_default_peer_ports(defaults, store);
+    store->is_directory = strcmp(info->storage_driver, "filesystem") == 0;
+    set_space_defaults(defaults, store, info);
     if (store->is_consistent && !value_origin_is_set_in_file(defaults->settings->origins,
                                                              &registry->gc.has_consistent_listing))
         registry->gc.has_consistent_listing = true;

@@ -7,6 +7,9 @@
 #include "base/store_kind.h"
 #include "probes/params.h"
 
+#define SETTINGS_STORE_DISKS_BYTES 2048
+#define SETTINGS_STORE_DISKS_MAX   64
+
 /* The product that stores a registry's images. */
 struct settings_store {
     unsigned kind; /* An enum store_kind. */
@@ -16,6 +19,11 @@ struct settings_store {
     char health_url[PROBE_URL_BYTES];
     size_t peer_port_count;
     uint16_t peer_ports[STORE_KIND_PEER_PORTS_MAX];
+    uint16_t disks_bytes;
+    char disks[SETTINGS_STORE_DISKS_BYTES]; /* Consecutive NUL-terminated paths. */
+    bool needs_disk_discovery; /* The disks are those of the server that runs on this node. */
+    int reserve_mib, warning_percent; /* See struct free_space_limits. */
+    bool is_directory;
     bool
         is_on_nodes; /* The S3 endpoint is loopback, a node or a VIP, so the nodes run the store. */
 };

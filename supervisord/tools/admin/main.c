@@ -11,6 +11,7 @@
 
 #include "base/macro.h"
 #include "supervisord/settings/garage_server.h"
+#include "supervisord/settings/minio_server.h"
 #include "supervisord/tools/admin/apply.h"
 #include "supervisord/tools/admin/certificate_command.h"
 #include "supervisord/tools/admin/key.h"
@@ -30,16 +31,20 @@ static int run_init(struct admin_call *call, int argc, char **argv, struct err *
     return argc > 0 ? ADMIN_CALL_USAGE_ERROR : admin_shared_create(call, err);
 }
 
-static int run_garage(struct admin_call *call, int argc, char **argv, struct err *err)
+static int run_store(struct admin_call *call, int argc, char **argv, struct err *err)
 {
-    struct garage_server server;
+    struct garage_server garage;
+    struct minio_server minio;
 
     (void)argv;
     if (argc > 0)
         return ADMIN_CALL_USAGE_ERROR;
-    (void)garage_server_inspect(NULL, &server); /* reghad reports the saved error. */
-    const int r = call->is_dry_run ? 0 : garage_server_save(&server);
-    return r < 0 ? err_set(err, -r, "cannot save Garage's settings: %s", strerror(-r)) : 0;
+    (void)garage_server_inspect(NULL, &garage); /* reghad reports the saved error. */
+    int r = call->is_dry_run ? 0 : garage_server_save(&garage);
+    minio_server_inspect(&minio);
+    if (r == 0 && !call->is_dry_run)
+        r = minio_server_save(&minio);
+    return r < 0 ? err_set(err, -r, "cannot save the server's settings: %s", strerror(-r)) : 0;
 }
 
 static const struct command {
@@ -57,7 +62,7 @@ static const struct command {
     {"key", "key rotate", admin_key_run},
     {"init", "init                 (internal: the first step of setup --shared-config)", run_init},
     {"sync", "sync [--offline]     (internal: run by systemd or regha-init)", admin_writer_run},
-    {"garage", "garage               (internal: run by systemd or regha-init)", run_garage},
+    {"store", "store                (internal: run by systemd or regha-init)", run_store},
 };
 
 static void print_usage(const struct command *only, FILE *out)

@@ -60,14 +60,14 @@ static void run_renewal(struct loop_timer *timer, struct monotime now)
     (void)loop_timer_set(admin->loop, timer, monotime_add(now, RENEWAL_INTERVAL_NS));
 }
 
-static void run_garage_inspection(struct loop_timer *timer, struct monotime now)
+static void run_store_inspection(struct loop_timer *timer, struct monotime now)
 {
     struct init_admin *admin = timer->owner;
-    char words[] = "garage";
+    char words[] = "store";
 
     (void)now;
-    if (admin->garage_pid == 0 && !admin->is_stopped) /* Otherwise reghad repeats its request. */
-        admin->garage_pid = spawn_admin(admin, words);
+    if (admin->store_pid == 0 && !admin->is_stopped) /* Otherwise reghad repeats its request. */
+        admin->store_pid = spawn_admin(admin, words);
 }
 
 /* A false match only starts a program that finds nothing to do. */
@@ -87,8 +87,8 @@ static void handle_trigger(struct loop_io *io, unsigned events, struct monotime 
     (void)events;
     if (has_event_for(buffer, length, PROCESS_SYNC_TRIGGER))
         (void)loop_timer_set(admin->loop, &admin->writer_timer, monotime_add(now, WRITER_DELAY_NS));
-    if (has_event_for(buffer, length, PROCESS_GARAGE_TRIGGER))
-        (void)loop_timer_set(admin->loop, &admin->garage_timer, monotime_add(now, WRITER_DELAY_NS));
+    if (has_event_for(buffer, length, PROCESS_STORE_TRIGGER))
+        (void)loop_timer_set(admin->loop, &admin->store_timer, monotime_add(now, WRITER_DELAY_NS));
 }
 
 void init_admin_prepare(struct init_admin *admin, struct loop *loop, const char *libexec_dir)
@@ -99,7 +99,7 @@ void init_admin_prepare(struct init_admin *admin, struct loop *loop, const char 
     *admin = (struct init_admin){.loop = loop};
     loop_timer_init(&admin->writer_timer, "writer", run_writer, admin);
     loop_timer_init(&admin->renewal_timer, "renewal", run_renewal, admin);
-    loop_timer_init(&admin->garage_timer, "garage", run_garage_inspection, admin);
+    loop_timer_init(&admin->store_timer, "store", run_store_inspection, admin);
     if (process_find_program(libexec_dir, "regha-admin", admin->path, &ignored_err) < 0)
         admin->path[0] = '\0';
     const pid_t pid = admin->path[0] != '\0' && has_shared_config() ? spawn_admin(admin, words) : 0;
@@ -141,8 +141,8 @@ bool init_admin_handle_child_exit(struct init_admin *admin, pid_t pid, int wait_
         admin->renewal_pid = 0;
         return true;
     }
-    if (pid == admin->garage_pid) {
-        admin->garage_pid = 0;
+    if (pid == admin->store_pid) {
+        admin->store_pid = 0;
         return true;
     }
     if (pid != admin->writer_pid)

@@ -38,7 +38,7 @@ class SharedDirectory:
     start_all = start
 
     def make_bucket(self, _):
-        self.directory.mkdir()
+        self.directory.mkdir(exist_ok=True)
         os.chown(self.directory, pwd.getpwnam("docker-registry").pw_uid, -1)
 
 

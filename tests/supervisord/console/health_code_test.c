@@ -392,6 +392,25 @@ static bool inject_storage_fault(int code)
         fail_storage_probe(PROBE_STORAGE_ACCESS_WORKS);
         storage_probe->is_quota_reached = true;
         return true;
+    case HEALTH_CODE_STORAGE_SPACE_LOW:
+    case HEALTH_CODE_STORAGE_FULL:
+        registry->space.disk_count = 1;
+        registry->space.disks[0].verdict = (struct free_space_verdict){
+            code == HEALTH_CODE_STORAGE_FULL ? FREE_SPACE_FULL : FREE_SPACE_LOW, .refuse_below = 1};
+        return true;
+    case HEALTH_CODE_STORAGE_SPACE_UNKNOWN:
+        registry->settings.store.needs_disk_discovery = true;
+        registry->space.disk_count = 0;
+        return true;
+    case HEALTH_CODE_STORAGE_LOSES_WRITES:
+        registry->space.level = FREE_SPACE_LOSING_WRITES;
+        return true;
+    case HEALTH_CODE_PEER_IGNORES_FULL_STORAGE:
+        registry->space.decision.refuses_pushes = true;
+        peer->status.registry_count = 1;
+        peer->status.registries[0] = (struct peer_status_registry){
+            peer_status_hash_name("registry"), .flags = PEER_STATUS_REGISTRY_READY};
+        return true;
     case HEALTH_CODE_STORAGE_NODES_OFFLINE:
         storage_probe->store_kind = STORE_KIND_GARAGE;
         storage_probe->has_offline_storage_nodes = true;

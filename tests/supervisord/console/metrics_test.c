@@ -96,6 +96,9 @@ static void test_promtool_accepts_output(void **state)
         change;                                                                                    \
     }
 
+DEFINE_CHANGE(space, fixture.registries[0].space.level = FREE_SPACE_FULL)
+DEFINE_CHANGE(disk, fixture.registries[0].space.disks[0].usage = ((struct probe_disk_usage){
+                        {5, 2000}, {3, 80}}))
 DEFINE_CHANGE(mode, fixture.world.overrides.mode = OPERATOR_MODE_DRAINED)
 DEFINE_CHANGE(pause, fixture.world.overrides.paused_until_wall_ns = OPERATOR_PAUSE_FOREVER)
 DEFINE_CHANGE(state, ROUTER.status.state = VRRP_BACKUP)
@@ -229,6 +232,7 @@ DEFINE_CHANGE(breaker_refusing, fixture.world.breakers.peers[0].is_refusing_conn
 #define KEEPALIVED_LABELS   "{iname=\"registry\",intf=\"eth0\",vrid=\"51\""
 #define STORAGE_PEER_LABELS "{peer=\"10.0.0.11:9000\""
 #define LAUNCHER_LABELS     "{process=\"regha-launcher\""
+#define DISK_LABELS         "{registry=\"registry\",path=\"/srv/minio\"} "
 #define WRITE_PROBE_LABELS  "{probe=\"minio-write\",type=\"minio\",scope=\"shared\""
 
 static void change_disabled(void)
@@ -384,6 +388,14 @@ static const struct {
      "regha_probe_shallow" WRITE_PROBE_LABELS "} 1"},
     {"regha_store_writable", change_probe_up, "regha_store_writable{probe=\"minio-write\"} 0",
      "regha_store_writable{probe=\"minio-write\"} 1"},
+    {"regha_store_space", change_space, "regha_store_space{registry=\"registry\",state=\"full\"} 0",
+     "regha_store_space{registry=\"registry\",state=\"full\"} 1"},
+    {"regha_store_free_bytes", change_disk, "regha_store_free_bytes" DISK_LABELS "600",
+     "regha_store_free_bytes" DISK_LABELS "5"},
+    {"regha_store_size_bytes", change_disk, "regha_store_size_bytes" DISK_LABELS "1000",
+     "regha_store_size_bytes" DISK_LABELS "2000"},
+    {"regha_store_free_inodes", change_disk, "regha_store_free_inodes" DISK_LABELS "70",
+     "regha_store_free_inodes" DISK_LABELS "3"},
     {"regha_store_readable", change_readable, "regha_store_readable{probe=\"minio-read\"} 1",
      "regha_store_readable{probe=\"minio-read\"} 0"},
     {"regha_registry_state", change_registry_state,
