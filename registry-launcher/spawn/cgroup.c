@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
+#include "base/os/mount.h"
 
 #define LINE_BYTES 4096
 
@@ -16,27 +17,6 @@ static void close_file(FILE **file)
 {
     if (*file != NULL)
         fclose(*file);
-}
-
-/*
- * Finds the cgroup2 mount point. In mountinfo it is field 5, and the file system type follows " -
- * "; see proc(5).
- */
-static bool find_cgroup2_mount(char mount_point[REGISTRY_CGROUP_PATH_BYTES])
-{
-    char line[LINE_BYTES], filesystem_type[32];
-
-    CLEANUP(close_file)
-    FILE *file = fopen("/proc/self/mountinfo", "re");
-    while (file != NULL && fgets(line, sizeof(line), file) != NULL) {
-        const char *separator = strstr(line, " - ");
-
-        if (separator != NULL && sscanf(separator, " - %31s", filesystem_type) == 1 &&
-            strcmp(filesystem_type, "cgroup2") == 0 &&
-            sscanf(line, "%*s %*s %*s %*s %511s", mount_point) == 1)
-            return true;
-    }
-    return false;
 }
 
 static bool find_own_cgroup(char own_cgroup[REGISTRY_CGROUP_PATH_BYTES])
@@ -59,7 +39,8 @@ static bool join_path(char *destination, size_t size_bytes, const char *dir, con
 
 void registry_cgroup_find_parent_dir(struct registry_cgroups *cgroups)
 {
-    char mount_point[REGISTRY_CGROUP_PATH_BYTES], own_cgroup[REGISTRY_CGROUP_PATH_BYTES];
+    struct mount mount;
+    char own_cgroup[REGISTRY_CGROUP_PATH_BYTES];
     char procs_path[REGISTRY_CGROUP_PATH_BYTES + 16];
 
     cgroups->parent_dir[0] = '\0';
@@ -67,10 +48,11 @@ void registry_cgroup_find_parent_dir(struct registry_cgroups *cgroups)
      * Without a cgroup of its own (the root cgroup does not count), the launcher cannot create
      * cgroups for registries.
      */
-    if (!find_cgroup2_mount(mount_point) || !find_own_cgroup(own_cgroup) ||
+    if (mount_find_by_type("cgroup2", &mount) < 0 || !find_own_cgroup(own_cgroup) ||
         strcmp(own_cgroup, "/") == 0)
         return;
-    if (!join_path(cgroups->parent_dir, sizeof(cgroups->parent_dir), mount_point, own_cgroup))
+    if (!join_path(cgroups->parent_dir, sizeof(cgroups->parent_dir), mount.entry.mount_point,
+                   own_cgroup))
         cgroups->parent_dir[0] = '\0';
     /*
      * To move a process into a child cgroup, the launcher also needs write access to cgroup.procs

@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 regha_pure(supervisord/base bundle net/certificate net/checksum duration edit_distance event_id
-  journald_field heap histogram registry_environment net/s3_response net/tcp_segment store_kind strbuf net/url ipc/wire)
+  journald_field heap histogram registry_environment net/s3_response net/tcp_segment store_kind strbuf net/url ipc/wire
+  nfs os/mountinfo)
 add_library(base STATIC net/address.c arena.c ipc/channel.c os/privileges.c digest.c err.c file.c
   log.c loop.c monotime.c os/options.c os/process.c net/proxy.c net/raw_sockets.c net/tcp_probe.c
-  registry_environment_file.c ipc/sealed_memfd.c os/systemd_notify.c wall_clock.c os/child_job.c)
+  registry_environment_file.c ipc/sealed_memfd.c os/systemd_notify.c wall_clock.c os/child_job.c
+  os/mount.c)
 target_include_directories(base SYSTEM PRIVATE ${EV_INCLUDE})
 target_link_libraries(base PUBLIC supervisord_base_pure strict
   PRIVATE ${EV_LIBRARY} PkgConfig::CAPNG PkgConfig::SODIUM PkgConfig::SYSTEMD)

@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
-#include <mntent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,10 +14,12 @@
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/macro.h"
+#include "base/os/mount.h"
 #include "base/os/privileges.h"
 #include "base/os/process.h"
 
-#define REGISTRY_TREE "docker/registry/v2"
+#define REGISTRY_TREE   "docker/registry/v2"
+#define CHECK_TIMEOUT_S 120 /* Longer than the grace period of a restarted NFS server. */
 
 /* systemd gives the registry its own copy of these, or they are lost at a reboot. */
 static const char *const volatile_directories[] = {"/dev", "/proc", "/run",
@@ -57,6 +58,7 @@ static int run_child(void *argument)
     struct child_call *call = argument;
     const int r = switch_user(call->directory.user, &call->err);
 
+    alarm(CHECK_TIMEOUT_S);
     call->result = r < 0 ? r : call->function(&call->directory, &call->err);
     return 0;
 }
@@ -71,8 +73,9 @@ static int run_as_user(child_function *function, struct setup_directory *directo
         return err_set(err, ENOMEM, "out of memory");
     call->function = function;
     call->directory = *directory;
-    call->result =
-        err_set(&call->err, EIO, "the process that checks %.160s failed", directory->path);
+    call->result = err_set(&call->err, EIO,
+                           "the check of %.160s did not finish; does its file server respond?",
+                           directory->path);
     const int fd = process_start_child(run_child, call, NULL);
     if (fd >= 0)
         (void)process_reap_child(fd);
@@ -123,16 +126,14 @@ static int inspect_as_user(struct setup_directory *directory, struct err *err)
 
 static int find_mount_point(struct setup_directory *directory, struct err *err)
 {
-    FILE *mounts = setmntent("/proc/self/mounts", "re");
+    struct mount mount;
+    const int r = mount_find_by_path(directory->real_path, &mount);
 
-    if (!mounts)
-        return err_set_from_errno(err, "cannot read /proc/self/mounts");
-    snprintf(directory->mount_point, sizeof(directory->mount_point), "/");
-    for (const struct mntent *entry; (entry = getmntent(mounts)) != NULL;)
-        if (is_same_or_below(directory->real_path, entry->mnt_dir) &&
-            strlen(entry->mnt_dir) > strlen(directory->mount_point))
-            snprintf(directory->mount_point, sizeof(directory->mount_point), "%s", entry->mnt_dir);
-    endmntent(mounts);
+    /* In a chroot, the table does not list the root. */
+    if (r < 0 && r != -ENOENT)
+        return err_set(err, -r, "cannot read /proc/self/mountinfo: %s", strerror(-r));
+    snprintf(directory->mount_point, sizeof(directory->mount_point), "%s",
+             r < 0 ? "/" : mount.entry.mount_point);
     return 0;
 }
 
