@@ -85,6 +85,7 @@ static void store_attempt_result(struct probe_state *state, const struct probe_v
             verdict->read_back == PROBE_READ_BACK_LOST ? state->lost_write_count + 1 : 0;
     if (!verdict->server_responded)
         return;
+    state->mount = verdict->mount;
     state->storage_test_skipped = verdict->storage_test_skipped;
     state->are_credentials_rejected = verdict->are_credentials_rejected;
     state->write_quorum = verdict->write_quorum;

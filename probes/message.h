@@ -25,6 +25,7 @@
 #include "base/err.h"
 #include "base/loop.h"
 #include "base/net/s3.h"
+#include "base/nfs.h"
 #include "base/store_kind.h"
 #include "probes/params.h"
 
@@ -99,6 +100,12 @@ enum probe_image_presence {
     PROBE_IMAGE_UNKNOWN,
     PROBE_IMAGE_FOUND,
     PROBE_IMAGE_NOT_FOUND,
+};
+
+/* The mount that holds the path of a file probe, if that is a registry's root directory. */
+struct probe_mount {
+    bool is_known;
+    struct nfs_mount nfs;
 };
 
 /* Size of the message that describes a probe result. */
@@ -193,7 +200,8 @@ struct probe_state {
     enum store_kind store_kind;
     bool has_offline_storage_nodes; /* Garage works, but not all of its nodes are connected. */
     enum probe_image_presence image_presence; /* Registry probes: result of the last attempt. */
-    bool is_arp_only; /* Ping probes: the last attempt succeeded without an echo reply. */
+    struct probe_mount mount; /* File probes: from the last attempt that completed. */
+    bool is_arp_only;         /* Ping probes: the last attempt succeeded without an echo reply. */
     /*
      * Ring buffer of recent outcomes. The latest is at history_next_index - 1 (modulo
      * PROBE_HISTORY_LENGTH).

@@ -15,7 +15,6 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -24,9 +23,11 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/cleanup.h"
+#include "base/macro.h"
+#include "base/os/mount.h"
 #include "base/os/process.h"
 #include "base/os/system.h"
+#include "base/strbuf.h"
 #include "probes/prober/prober.h"
 #include "probes/target_url.h"
 
@@ -54,56 +55,20 @@ struct file_prober {
 };
 
 /*
- * Parses a line of mountinfo (proc(5)): "ID ... - TYPE SOURCE ro,...". The superblock options come
- * last.
- */
-static bool mountinfo_line_is_readonly(const char *line, uint64_t mount_id)
-{
-    const char *p = strtoull(line, NULL, 10) == mount_id ? strstr(line, " - ") : NULL;
-
-    for (int field = 0; field < 3 && p != NULL; field++)
-        p = strchr(p + 1, ' ');
-    return p != NULL && strncmp(p, " ro", 3) == 0;
-}
-
-/* Returns true if the file system itself is read-only, not just this mount of it. */
-static bool is_superblock_readonly(uint64_t mount_id)
-{
-    CLEANUP(cleanup_close)
-    int fd = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
-    char bytes[4096], line[4096]; /* Longer lines are truncated. */
-    size_t used_bytes = 0;
-    ssize_t length;
-
-    while (fd >= 0 && (length = read(fd, bytes, sizeof(bytes))) > 0) {
-        for (ssize_t i = 0; i < length; i++) {
-            if (used_bytes < sizeof(line))
-                line[used_bytes++] = bytes[i];
-            if (bytes[i] != '\n')
-                continue;
-            line[used_bytes - 1] = '\0';
-            used_bytes = 0;
-            if (mountinfo_line_is_readonly(line, mount_id))
-                return true;
-        }
-    }
-    return false;
-}
-
-/*
  * Returns true if the file system is read-only for the registry. In reghad's systemd unit
  * (ProtectSystem=strict) every mount looks read-only, including the root. In that case only the
  * superblock's read-only flag counts.
  */
-static bool is_readonly(const struct statx *status, const struct statvfs *fs)
+static bool is_readonly(const char *path, const struct statvfs *fs)
 {
     struct statvfs root_fs;
+    struct mount mount;
 
     if (!(fs->f_flag & ST_RDONLY))
         return false;
     if (statvfs("/", &root_fs) == 0 && !(root_fs.f_flag & ST_RDONLY))
         return true;
-    return (status->stx_mask & STATX_MNT_ID) && is_superblock_readonly(status->stx_mnt_id);
+    return mount_find_by_path(path, &mount) == 0 && mountinfo_has_option(mount.entry.options, "ro");
 }
 
 /*
@@ -117,7 +82,7 @@ static void check_path(const char *path, struct probe_file_observation *ret_obse
     struct statvfs fs;
 
     *ret_observation = (struct probe_file_observation){0};
-    if (statx(AT_FDCWD, path, AT_STATX_FORCE_SYNC, STATX_MTIME | STATX_MNT_ID, &status) < 0) {
+    if (statx(AT_FDCWD, path, AT_STATX_FORCE_SYNC, STATX_MTIME, &status) < 0) {
         ret_observation->error = errno;
         return;
     }
@@ -131,13 +96,43 @@ static void check_path(const char *path, struct probe_file_observation *ret_obse
         ret_observation->disk_usage = (struct probe_disk_usage){
             {fs.f_bavail * fs.f_frsize, (fs.f_blocks - fs.f_bfree + fs.f_bavail) * fs.f_frsize},
             {fs.f_favail, fs.f_files}};
-        ret_observation->is_readonly = is_readonly(&status, &fs);
+        ret_observation->is_readonly = is_readonly(path, &fs);
     }
     clock_gettime(CLOCK_REALTIME, &now); /* File timestamps use the wall clock. */
     ret_observation->is_mount_point =
         (status.stx_attributes & status.stx_attributes_mask & STATX_ATTR_MOUNT_ROOT) != 0;
     ret_observation->age_ns = (now.tv_sec - status.stx_mtime.tv_sec) * NS_PER_S +
                               (now.tv_nsec - (int64_t)status.stx_mtime.tv_nsec);
+}
+
+/*
+ * The registry's probes keep the attributes of these directories in the NFS cache, and with them
+ * every name that was ever missing there. Without a refresh, a node that takes over would not find
+ * new repositories and layers for up to a minute.
+ */
+static void refresh_top_directories(const char *root)
+{
+    static const char *const names[] = {"", "repositories", "blobs", "blobs/sha256"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+        char path[PATH_MAX];
+        struct strbuf buf = strbuf_from_buffer(path, sizeof(path));
+        struct statx status;
+
+        strbuf_add_strings(&buf, root, "/docker/registry/v2/", names[i], NULL);
+        (void)statx(AT_FDCWD, path, AT_STATX_FORCE_SYNC, STATX_MTIME, &status);
+    }
+}
+
+static void check_mount(const char *path, struct probe_file_observation *observation)
+{
+    struct probe_mount *mount = &observation->mount;
+
+    /* A sandbox or container can hide a mount together with the path. */
+    mount->is_known = mount_evaluate_storage(path, &mount->nfs) == 0 &&
+                      (observation->error == 0 || mount->nfs.is_nfs);
+    if (mount->nfs.faults & NFS_FAULTS_STALE_CACHE)
+        refresh_top_directories(path);
 }
 
 /*
@@ -155,6 +150,7 @@ static int helper_main(void *unused)
     while (recv(STDIN_FILENO, &request, sizeof(request), 0) == (ssize_t)sizeof(request)) {
         reply = (struct reply){.request_id = request.request_id};
         check_path(request.path, &reply.observation);
+        check_mount(request.path, &reply.observation);
         if (send(STDIN_FILENO, &reply, sizeof(reply), MSG_NOSIGNAL) < 0)
             break;
     }

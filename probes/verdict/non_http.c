@@ -142,6 +142,7 @@ bool probe_verdict_non_http_evaluate_file(const struct probe_observation *observ
     const struct probe_file_observation *const file = observation->file;
     const struct probe_file_params *const conditions = &observation->params->file;
 
+    verdict->mount = file->mount;
     if (file->error != 0)
         return evaluate_file_error(observation, verdict);
     verdict->disk_usage = file->disk_usage;

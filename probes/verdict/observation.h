@@ -123,6 +123,7 @@ struct probe_file_observation {
     struct probe_disk_usage disk_usage;
     /* Wall-clock time since the last modification; negative if that is in the future. */
     int64_t age_ns;
+    struct probe_mount mount; /* Also valid if `error` is set. */
 };
 
 struct probe_redis_reply;
@@ -171,6 +172,7 @@ struct probe_verdict {
     enum store_kind store_kind;
     bool has_offline_storage_nodes;
     enum probe_image_presence image_presence;
+    struct probe_mount mount; /* Valid if `server_responded` is set. */
     bool is_arp_only; /* Ping probes: the target has an ARP entry, but sent no echo reply. */
 };
 

@@ -183,6 +183,11 @@ enum tag {
      * suspension (1), number of outliers (1), and for each its node ID (4), cause (1) and trial (1).
      */
     TLV_LB_PORT_QUALITY = 20,
+    /*
+     * The mount of a registry whose TLV_REGISTRY_STATUS comes earlier: hash of the registry's name
+     * (4 bytes), is_checked (1), is_nfs (1), faults (1), is_sole_server (1).
+     */
+    TLV_STORAGE_MOUNT = 28,
     /* Level (1 byte), storage (1), spare (1), requests_spare_check (1), number of issues (2). */
     TLV_HEALTH = 32,
     /*
@@ -314,6 +319,20 @@ static void encode_registry_status(struct writer *writer,
     if (registry->space_level != FREE_SPACE_UNREPORTED)
         tlv_put_number(&tlv, registry->space_level, 1);
     append_tlv(writer, TLV_REGISTRY_STATUS, &tlv);
+}
+
+static void encode_storage_mount(struct writer *writer, const struct peer_status_registry *registry)
+{
+    uint8_t bytes[8];
+    struct tlv tlv = {.write_buffer = bytes, .size_bytes = sizeof(bytes)};
+
+    tlv_put_number(&tlv, registry->name_hash, 4);
+    tlv_put_number(&tlv, registry->mount.is_checked, 1);
+    tlv_put_number(&tlv, registry->mount.is_nfs, 1);
+    tlv_put_number(&tlv, registry->mount.faults, 1);
+    tlv_put_number(&tlv, registry->mount.is_sole_server, 1);
+    if (registry->mount.is_checked || registry->mount.is_nfs)
+        append_tlv(writer, TLV_STORAGE_MOUNT, &tlv);
 }
 
 static void encode_gc_pause(struct writer *writer, const struct peer_status_gc_pause *pause)
@@ -489,6 +508,8 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
         encode_lb_port(&writer, &status->lb_ports[i]);
     for (size_t i = 0; i < status->probe_count; i++)
         encode_probe_result(&writer, &status->probes[i]);
+    for (size_t i = 0; i < status->registry_count; i++)
+        encode_storage_mount(&writer, &status->registries[i]);
     encode_settings_hash(&writer, status);
     encode_advert_sources(&writer, status);
     encode_wall_clock(&writer, status);
@@ -546,6 +567,22 @@ static void parse_registry_status(struct tlv *tlv, struct peer_status *status)
     tlv_get_digest(tlv, registry->digest);
     registry->name_hash = tlv_get_number(tlv, 4);
     registry->space_level = parse_enum(tlv, FREE_SPACE_LEVEL_COUNT);
+}
+
+static void parse_storage_mount(struct tlv *tlv, struct peer_status *status)
+{
+    const uint32_t name_hash = tlv_get_number(tlv, 4);
+    struct nfs_policy_report mount;
+
+    mount.is_checked = tlv_get_number(tlv, 1) != 0;
+    mount.is_nfs = tlv_get_number(tlv, 1) != 0;
+    mount.faults = (uint8_t)tlv_get_number(tlv, 1);
+    mount.is_sole_server = tlv_get_number(tlv, 1) != 0;
+    for (size_t i = 0; i < status->registry_count && (mount.is_checked || mount.is_nfs); i++)
+        if (status->registries[i].name_hash == name_hash) {
+            status->registries[i].mount = mount;
+            return;
+        }
 }
 
 static void parse_gc_pause(struct tlv *tlv, struct peer_status_gc_pause *pause)
@@ -687,6 +724,8 @@ static void parse_tlv(uint8_t tag, struct tlv *tlv, struct peer_status *status)
         parse_handover_target(tlv, status);
     else if (tag == TLV_REGISTRY_STATUS)
         parse_registry_status(tlv, status);
+    else if (tag == TLV_STORAGE_MOUNT)
+        parse_storage_mount(tlv, status);
     else if (tag == TLV_UNRECOVERED_GC_PAUSE)
         parse_gc_pause(tlv, &status->unrecovered_pause);
     else if (tag == TLV_PROBE_RESULT)

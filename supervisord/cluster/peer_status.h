@@ -20,6 +20,7 @@
 #include <stdint.h>
 
 #include "base/net/address.h"
+#include "supervisord/policy/nfs_policy.h"
 
 #define PEER_STATUS_VERSION_TEXT_BYTES 32
 /* Size of a hex digest prefix (12 digits and NUL), which suffices to compare digests. */
@@ -59,6 +60,7 @@ struct peer_status_registry {
     uint8_t space_level; /* An enum free_space_level. */
     /* Time since the registry last failed on the reporting node, or PEER_STATUS_AGE_NEVER. */
     int64_t last_failure_age_ns;
+    struct nfs_policy_report mount;
 };
 
 /* A node's result for a probe of a resource that all nodes use, such as the storage. */

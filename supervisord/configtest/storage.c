@@ -28,28 +28,56 @@ static void stop_loop_on_probe_result(void *owner, const struct probe_state *sta
     loop_stop(owner, 0);
 }
 
-/* Runs the S3 bucket probe once, within the probe's timeout, and prints a warning if it fails. */
-static void probe_bucket_once(const struct probe_params *probe, struct s3_config *s3_config,
-                              FILE *err)
+/* Runs a probe once, within its timeout. Only an s3 probe needs `s3_config`. */
+static int run_probe_once(const struct probe_params *probe, struct s3_config *s3_config,
+                          struct probe_state *ret_state, struct err *err)
 {
     struct loop *loop = NULL;
     struct probe_set *probe_set = NULL;
-    struct err error;
+    int r = loop_new(NS_PER_S, &loop, err);
 
-    if (loop_new(NS_PER_S, &loop, &error) == 0 &&
-        probe_set_new(loop, stop_loop_on_probe_result, loop, &probe_set, &error) == 0)
+    *ret_state = (struct probe_state){.outcome = PROBE_OUTCOME_UNKNOWN};
+    if (r == 0)
+        r = probe_set_new(loop, stop_loop_on_probe_result, loop, &probe_set, err);
+    if (r == 0) {
         probe_set_use_s3_config_source(
             probe_set, (struct probe_s3_config_source){.owner = s3_config,
                                                        .get_s3_config = get_s3_credentials});
-    if (!probe_set || probe_set_reconfigure(probe_set, probe, 1, &error) < 0)
-        fprintf(err, "warning: cannot test bucket %s: %s\n", probe->bucket.name, error.text);
-    else if (loop_run(loop) == 0 &&
-             probe_set_get_state(probe_set, 0)->outcome == PROBE_OUTCOME_FAILURE)
-        fprintf(err, "warning: bucket %s at %s cannot be read with the keys of %s: %s\n",
-                probe->bucket.name, probe->url, probe->registry_config_path,
-                probe_set_get_state(probe_set, 0)->text);
+        r = probe_set_reconfigure(probe_set, probe, 1, err);
+    }
+    if (r == 0 && loop_run(loop) == 0)
+        *ret_state = *probe_set_get_state(probe_set, 0);
     probe_set_free(probe_set);
     loop_free(loop);
+    return r;
+}
+
+static void probe_bucket_once(const struct probe_params *probe, struct s3_config *s3_config,
+                              FILE *err)
+{
+    struct probe_state state;
+    struct err error;
+
+    if (run_probe_once(probe, s3_config, &state, &error) < 0)
+        fprintf(err, "warning: cannot test bucket %s: %s\n", probe->bucket.name, error.text);
+    else if (state.outcome == PROBE_OUTCOME_FAILURE)
+        fprintf(err, "warning: bucket %s at %s cannot be read with the keys of %s: %s\n",
+                probe->bucket.name, probe->url, probe->registry_config_path, state.text);
+}
+
+/* The probe accesses the directory in another process, so a hung server cannot block a reload. */
+static void probe_directory_once(const struct probe_params *probe, FILE *err)
+{
+    struct probe_state state;
+    struct err error;
+
+    if (run_probe_once(probe, NULL, &state, &error) < 0)
+        fprintf(err, "warning: cannot test %s: %s\n", probe->url, error.text);
+    else if (state.reason == PROBE_REASON_TIMEOUT)
+        fprintf(err, "warning: cannot test %s: %s\n", probe->url, state.text);
+    else if (state.mount.nfs.faults != 0)
+        fprintf(err, "warning: " NFS_UNSAFE_FORMAT "\n", state.mount.nfs.source,
+                nfs_format_remedy(state.mount.nfs.faults).text);
 }
 
 /*
@@ -104,8 +132,14 @@ static void check_local_s3_storage(const struct settings *settings,
 void configtest_storage_check(const struct settings *settings, const struct settings_host_ops *host,
                               FILE *err)
 {
-    for (size_t i = 0; i < settings->registry_count; i++)
-        check_local_s3_storage(settings, &settings->registries[i], host, err);
+    for (size_t i = 0; i < settings->registry_count; i++) {
+        const struct settings_registry *registry = &settings->registries[i];
+
+        check_local_s3_storage(settings, registry, host, err);
+        for (size_t j = 0; j < settings->probe_count; j++)
+            if (strcmp(settings->probes[j].name, registry->directory_probe_name) == 0)
+                probe_directory_once(&settings->probes[j], err);
+    }
 }
 
 bool configtest_storage_check_garage_examine(const struct settings *settings, FILE *err)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * storage - the part of `reghad -t` that tests each registry's S3 storage, if that storage runs on
- * this host.
+ * storage - the part of `reghad -t` that tests each registry's directory, or its S3 storage if that
+ * runs on this host.
  *
  * The S3 server must be listening, have the bucket, and accept the credentials in config.yml. The
  * check blocks and writes nothing to the storage.

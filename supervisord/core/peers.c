@@ -13,6 +13,7 @@
 #include "supervisord/policy/storage_policy.h"
 #include "supervisord/settings/host.h"
 #include "supervisord/world/journal.h"
+#include "supervisord/world/storage_mount.h"
 #include "supervisord/world/sync_group.h"
 
 /*
@@ -109,6 +110,7 @@ static void add_registries_to_status(const struct core *core, struct peer_status
         memcpy(registry->digest, local_status->local_config_digest, sizeof(registry->digest) - 1);
         registry->state = local_status->state;
         registry->space_level = (uint8_t)world->registries[i]->space.level;
+        registry->mount = world_storage_mount_get_report(world, world->registries[i], NULL);
         registry->last_failure_age_ns = compute_age_ns(core->world.registries[i]->failed_at, now);
         if (world->registries[i]->settings.readiness_probe[0] != '\0'
                 ? local_status->pid != 0 &&

@@ -24,6 +24,7 @@
 #include "supervisord/policy/run_policy.h"
 #include "supervisord/world/journal.h"
 #include "supervisord/world/readiness.h"
+#include "supervisord/world/storage_mount.h"
 #include "supervisord/world/sync_group.h"
 
 #define PEER_STATUS_WAIT_HEARTBEATS 5
@@ -715,6 +716,25 @@ static bool is_startup_wait_over(const struct core *core, struct monotime now)
            monotime_is_deadline_reached(deadline, now);
 }
 
+/* The probe of an NFS directory refreshes the cache of a node that is about to get clients. */
+static void probe_directories_at_takeover(struct core *core, struct monotime now)
+{
+    for (size_t i = 0; i < core->world.registry_count; i++) {
+        struct world_registry *registry = core->world.registries[i];
+        const bool had_clients = registry->has_clients;
+
+        registry->has_clients =
+            registry->settings.is_load_balanced
+                ? registry->is_sole_server
+                : registry->tracked_router && registry->tracked_router->status.state == VRRP_ACTIVE;
+        if (registry->has_clients && !had_clients &&
+            (world_storage_mount_get_report(&core->world, registry, NULL).faults &
+             NFS_FAULTS_STALE_CACHE))
+            probe_set_run_probe_now(core->world.probes, registry->settings.directory_probe_name,
+                                    now);
+    }
+}
+
 void reconcile_run(struct core *core, struct monotime now)
 {
     core->needs_reconcile = false;
@@ -725,6 +745,7 @@ void reconcile_run(struct core *core, struct monotime now)
         evaluate_router(core, core->world.routers[i], now);
     update_probe_schedules(core, now);
     lb_ports_reconcile(core, now);
+    probe_directories_at_takeover(core, now);
     restart_hold_update(core, now);
     syn_hold_send_request(core, now);
     (void)loop_timer_set(

@@ -163,6 +163,8 @@ struct world_registry {
     struct world_space space;
     struct world_gc gc;
     struct world_image_comparison image_comparison;
+    bool is_sole_server; /* See struct nfs_policy_report. */
+    bool has_clients;    /* This node was the only one with clients at the last evaluation. */
     /* State of the nodes' vote on this registry's configuration bundle. */
     struct agreement *bundle_consensus;
     struct registry_hook_status hook_status; /* Results of the registry's hook scripts. */

@@ -212,6 +212,9 @@
          "verify --deep")                                                                          \
     CODE(PEER_IGNORES_FULL_STORAGE, "peer-ignores-full-storage",                                   \
          "upgrade {name}, or run reghactl registry {detail} readonly there")                       \
+    CODE(FILE_SERVER_UNRESPONSIVE, "file-server-unresponsive",                                     \
+         "dmesg, then restart the file server or repair the network")                              \
+    CODE(NFS_OPTIONS_UNSAFE, "nfs-options-unsafe", "/etc/fstab; {detail}, then reboot this node")  \
     CODE(STORAGE_NODES_OFFLINE, "storage-nodes-offline",                                           \
          "reghactl show probes {name}, then start the offline storage servers")                    \
     CODE(STORAGE_SERVER_STOPPED, "storage-server-stopped",                                         \

@@ -6,6 +6,7 @@
 #include "base/net/certificate.h"
 #include "supervisord/console/health/space.h"
 #include "supervisord/world/readiness.h"
+#include "supervisord/world/storage_mount.h"
 #include "supervisord/world/vip_health.h"
 
 #define INCONCLUSIVE_PROBE_STARTUP_GRACE_S 30
@@ -591,10 +592,41 @@ static void check_registry_health(struct health_report *report,
     check_registry_config(report, registry);
 }
 
+static const char *describe_nfs_restriction(const struct world_registry *registry, uint8_t faults)
+{
+    if (!(faults & NFS_FAULTS_STALE_CACHE) || !registry->settings.is_load_balanced)
+        return "";
+    return registry->is_sole_server ? ", and this node takes all connections"
+                                    : ", and this node takes no connections while another does";
+}
+
+static void check_storage_mount(struct health_report *report, const struct world_registry *registry)
+{
+    const struct probe_state *probe = world_storage_mount_find_probe(report->world, registry);
+
+    if (!probe)
+        return;
+    const struct nfs_mount *nfs = &probe->mount.nfs;
+    const struct nfs_remedy remedy = nfs_format_remedy(nfs->faults);
+
+    health_report_set_current_object(report, "registry", registry->settings.params.name);
+    if (world_storage_mount_is_hung(probe))
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_FILE_SERVER_UNRESPONSIVE,
+                                "the %s %s does not respond, so pulls and pushes hang",
+                                nfs->is_nfs ? "NFS server" : "file system of",
+                                nfs->is_nfs ? nfs->source : probe->params.url);
+    health_report_set_hint_detail(report, "%s", remedy.text);
+    if (nfs->faults != 0)
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_NFS_OPTIONS_UNSAFE,
+                                "unsafe NFS mount options (%s): gc is refused%s", remedy.text,
+                                describe_nfs_restriction(registry, nfs->faults));
+}
+
 void health_registry_report_issues(struct health_report *report)
 {
     for (size_t i = 0; i < report->world->registry_count; i++) {
         health_space_report_issues(report, report->world->registries[i]);
+        check_storage_mount(report, report->world->registries[i]);
         check_registry_health(report, report->world->registries[i]);
     }
 }

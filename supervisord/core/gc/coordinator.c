@@ -278,12 +278,15 @@ int gc_coordinator_start_collection(struct core *core, struct world_registry *re
     struct gc_coordinator *coordinator = core->gc_coordinator;
     const struct settings *settings = core->world.settings;
     /* Neither a read-only collection nor a dry run needs to stop the registry. */
-    struct gc_request request = {.readonly = job.readonly || job.dry_run};
+    struct gc_request request = {.kind = GC_REQUEST_CHECK_GC_ALLOWED,
+                                 .readonly = job.readonly || job.dry_run};
 
     gc_precondition_fill_request(&core->world, registry, &request);
     int r = is_inspection(&job) || job.task == GC_TASK_RECOVER
                 ? 0
                 : gc_precondition_check(core, &request, err);
+    if (r == 0 && !job.dry_run && job.task != GC_TASK_RECOVER)
+        r = gc_precondition_check_mounts(&core->world, registry, err);
     if (r < 0)
         return r;
     if (coordinator->io.fd >= 0)

@@ -337,6 +337,12 @@ void gc_pause_fsm_handle_request(struct gc_pause_fsm *fsm, const struct gc_reque
                 ? 0
                 : gc_precondition_check(fsm->core, request, &err);
 
+    /* The pause that follows must not rely on mount options that were read seconds ago. */
+    if (r == 0 && request->kind == GC_REQUEST_CHECK_GC_ALLOWED)
+        probe_set_run_probe_now(fsm->core->world.probes,
+                                world_find_registry(&fsm->core->world, request->registry)
+                                    ->settings.directory_probe_name,
+                                now);
     if (r == 0 && request->kind == GC_REQUEST_PAUSE_REGISTRY)
         r = handle_pause_request(fsm, request, now, &err);
     if (r == 0 && (request->kind == GC_REQUEST_EXTEND_PAUSE ||

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "supervisord/world/storage_mount.h"
+
 static int compare_strings(const void *a, const void *b)
 {
     return strcmp(a, b);
@@ -153,6 +155,35 @@ static int check_no_other_registry_uses_storage(const struct core *core,
     return 0;
 }
 
+int gc_precondition_check_mounts(const struct world *world, const struct world_registry *registry,
+                                 struct err *err)
+{
+    const struct probe_state *probe = world_storage_mount_find_probe(world, registry);
+    struct nfs_policy_report reports[SETTINGS_NODES_MAX];
+    const char *names[SETTINGS_NODES_MAX];
+    size_t count = 0;
+
+    if (probe && world_storage_mount_is_hung(probe))
+        return err_set(err, EAGAIN, "storage probe %s is down: %s", probe->params.name,
+                       probe->text);
+    for (size_t i = 0; i < world->node_count; i++) {
+        if (world->nodes[i]->settings.is_witness)
+            continue;
+        names[count] = world->nodes[i]->settings.name;
+        reports[count++] = world_storage_mount_get_report(world, registry, world->nodes[i]);
+    }
+    const int i = nfs_policy_find_gc_blocker(reports, count);
+    if (i < 0)
+        return 0;
+    if (reports[i].faults != 0)
+        return err_set(err, ENOTSUP, "the NFS mount options of node %s are unsafe: %s", names[i],
+                       nfs_format_remedy(reports[i].faults).text);
+    return err_set(err, EAGAIN,
+                   "the NFS mount options of node %s are unknown: upgrade regha there, or see "
+                   "reghactl show probes on that node",
+                   names[i]);
+}
+
 int gc_precondition_check(const struct core *core, const struct gc_request *request,
                           struct err *err)
 {
@@ -190,5 +221,7 @@ int gc_precondition_check(const struct core *core, const struct gc_request *requ
                        "the registry has no http.draintimeout, so a gc pause would interrupt "
                        "its requests; set one, or use --readonly");
     r = check_no_other_registry_uses_storage(core, registry, err);
+    if (r == 0 && request->kind != GC_REQUEST_CHECK_GC_ALLOWED)
+        r = gc_precondition_check_mounts(world, registry, err);
     return r < 0 ? r : check_storage_is_healthy(world, err);
 }

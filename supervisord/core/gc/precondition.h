@@ -19,4 +19,11 @@ void gc_precondition_fill_request(const struct world *world, const struct world_
 int gc_precondition_check(const struct core *core, const struct gc_request *request,
                           struct err *err);
 
+/*
+ * The additional precondition for deleting from a directory: all nodes that may serve must have
+ * mounted it safely. Returns like gc_precondition_check().
+ */
+int gc_precondition_check_mounts(const struct world *world, const struct world_registry *registry,
+                                 struct err *err);
+
 #endif

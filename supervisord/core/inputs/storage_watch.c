@@ -78,6 +78,8 @@ void storage_watch_handle_peer_status(struct core *core, const struct peer_statu
 void storage_watch_handle_probe_result(struct core *core, const struct probe_state *state,
                                        struct monotime now)
 {
+    /* A new mount can change which nodes serve, without a change of the probe's health. */
+    core->needs_reconcile |= state->params.type == PROBE_TYPE_FILE;
     if (state->outcome == PROBE_OUTCOME_FAILURE && is_cluster_wide_storage_probe(state))
         core->storage_probe_failed_at = now;
     if (state->outcome == PROBE_OUTCOME_UNKNOWN || state->streak_length != 1 ||

@@ -7,6 +7,7 @@
 #include "supervisord/world/journal.h"
 #include "supervisord/world/readiness.h"
 #include "supervisord/world/spare_nodes.h"
+#include "supervisord/world/storage_mount.h"
 #include "supervisord/world/sync_group.h"
 #include "supervisord/world/world.h"
 
@@ -193,21 +194,10 @@ static bool is_peer_daemon_down_too_long(const struct world *world, const struct
                PEER_PORT_REPORT_LIFETIME_NS + world->settings->policy.lb_drain_timeout_ns;
 }
 
-/* A node on trial does not count, because it takes only a part of the connections. */
-static bool has_non_fallback_lb_node(const struct world_lb_port *lb_port)
-{
-    for (size_t i = 0; i < lb_port->node_count; i++)
-        if (lb_port->nodes[i].state == LB_NODE_TAKING_CONNECTIONS &&
-            !lb_port->nodes[i].port_status.is_fallback_only &&
-            !lb_port->outliers.nodes[i].verdict.is_on_trial)
-            return true;
-    return false;
-}
-
 static enum lb_node_state evaluate_node_lb_state(const struct world *world,
                                                  const struct world_lb_port *lb_port,
                                                  const struct world_lb_node *node,
-                                                 struct monotime now)
+                                                 bool has_preferred_node, struct monotime now)
 {
     const bool is_self = node->node->is_local;
     const struct lb_node_inputs inputs = {
@@ -218,7 +208,7 @@ static enum lb_node_state evaluate_node_lb_state(const struct world *world,
         .is_reported_ready = node->port_status.is_serving && node->node->settings.lb_weight > 0,
         .is_excluded_from_new_connections =
             lb_outlier_is_ejected(lb_port->outliers.nodes[node - lb_port->nodes].verdict) ||
-            (node->port_status.is_fallback_only && has_non_fallback_lb_node(lb_port)) ||
+            (node->port_status.is_fallback_only && has_preferred_node) ||
             node->port_status.vips_hash !=
                 hash_virtual_addresses(&lb_port->router->settings.params),
         .has_just_reconnected =
@@ -326,6 +316,38 @@ static void update_lateness(const struct world_lb_port *lb_port, struct world_lb
 }
 
 /*
+ * Keeps nodes with stale NFS caches from serving beside other nodes. A sole server is not replaced
+ * for one late heartbeat, because each change of the server can fail the pushes in progress.
+ */
+static void apply_nfs_policy(const struct world *world, const struct world_lb_port *lb_port,
+                             enum lb_node_state *states, struct monotime now)
+{
+    struct nfs_policy_node nodes[SETTINGS_NODES_MAX] = {{0}};
+
+    for (size_t i = 0; i < lb_port->node_count; i++) {
+        const struct world_lb_node *node = &lb_port->nodes[i];
+
+        nodes[i].id = node->id;
+        nodes[i].report = world_storage_mount_get_report(world, lb_port->registry, node->node);
+        nodes[i].is_serving = states[i] == LB_NODE_TAKING_CONNECTIONS ||
+                              (states[i] == LB_NODE_SUSPECT && nodes[i].report.is_sole_server &&
+                               world_node_has_recent_status(node->node, now));
+    }
+    nfs_policy_restrict_serving(nodes, lb_port->node_count);
+    for (size_t i = 0; i < lb_port->node_count; i++) {
+        if (nodes[i].is_serving)
+            states[i] = LB_NODE_TAKING_CONNECTIONS;
+        else if (states[i] == LB_NODE_TAKING_CONNECTIONS)
+            states[i] = LB_NODE_STANDBY;
+        /* A starting node does not know yet whether another node has the role. */
+        if (lb_port->nodes[i].node->is_local)
+            lb_port->registry->is_sole_server = nodes[i].is_serving &&
+                                                (nodes[i].report.faults & NFS_FAULTS_STALE_CACHE) &&
+                                                lb_port->startup_completed_at.ns != 0;
+    }
+}
+
+/*
  * Updates the state of each node of a load-balanced port from the nodes' reports, and records when
  * the startup wait ends.
  */
@@ -333,6 +355,8 @@ static void evaluate_lb_port_nodes(struct world *world, struct world_lb_port *lb
                                    struct monotime now)
 {
     const struct peer_status_lb_port local_report = build_local_port_report(world, lb_port, now);
+    enum lb_node_state states[SETTINGS_NODES_MAX];
+    bool has_preferred_node = false;
 
     for (size_t i = 0; i < lb_port->node_count; i++) {
         struct world_lb_node *node = &lb_port->nodes[i];
@@ -346,18 +370,18 @@ static void evaluate_lb_port_nodes(struct world *world, struct world_lb_port *lb
         if (lb_port->registry && world_spare_nodes_is_warming_up(world, node->node))
             node->port_status.is_fallback_only = true;
         update_lateness(lb_port, node, now);
-        if (!node->port_status.is_fallback_only)
-            set_node_lb_state(world, lb_port, node,
-                              evaluate_node_lb_state(world, lb_port, node, now), now);
+        states[i] = evaluate_node_lb_state(world, lb_port, node, true, now);
+        /* A node on trial does not count, because it takes only a part of the connections. */
+        has_preferred_node |= states[i] == LB_NODE_TAKING_CONNECTIONS &&
+                              !lb_port->outliers.nodes[i].verdict.is_on_trial;
     }
-    /*
-     * Evaluate the fallback-only nodes last, because they get connections only if no other node
-     * does.
-     */
+    /* The fallback-only nodes get connections only if no other node does. */
+    for (size_t i = 0; i < lb_port->node_count && !has_preferred_node; i++)
+        states[i] = evaluate_node_lb_state(world, lb_port, &lb_port->nodes[i], false, now);
+    if (lb_port->registry)
+        apply_nfs_policy(world, lb_port, states, now);
     for (size_t i = 0; i < lb_port->node_count; i++)
-        if (lb_port->nodes[i].port_status.is_fallback_only)
-            set_node_lb_state(world, lb_port, &lb_port->nodes[i],
-                              evaluate_node_lb_state(world, lb_port, &lb_port->nodes[i], now), now);
+        set_node_lb_state(world, lb_port, &lb_port->nodes[i], states[i], now);
     update_failover_count(lb_port);
     if (lb_port->startup_completed_at.ns == 0 && is_startup_wait_over(world, lb_port, now))
         lb_port->startup_completed_at = now;

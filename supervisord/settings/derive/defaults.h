@@ -116,6 +116,10 @@ struct probe_params *settings_probes_add_for_registry(struct defaults_context *d
 const char *settings_storage_probes_generate(struct defaults_context *defaults,
                                              const struct settings_registry *registry,
                                              const struct registry_config_info *info);
+/* Sets `directory_probe_name` to the generated or configured file probe of the root directory. */
+void settings_storage_probes_link_directory(const struct defaults_context *defaults,
+                                            struct settings_registry *registry,
+                                            const struct registry_config_info *info);
 
 /*
  * Adds a ping probe for policy.gateway, if set. A node that has lost all peers uses this probe to

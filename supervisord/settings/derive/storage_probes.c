@@ -238,3 +238,18 @@ const char *settings_storage_probes_generate(struct defaults_context *defaults,
     return strcmp(info->storage_driver, "filesystem") == 0 ? add_dir_probe(defaults, registry, info)
                                                            : "";
 }
+
+void settings_storage_probes_link_directory(const struct defaults_context *defaults,
+                                            struct settings_registry *registry,
+                                            const struct registry_config_info *info)
+{
+    struct probe_params wanted = {.type = PROBE_TYPE_FILE};
+
+    if (strcmp(info->storage_driver, "filesystem") != 0 ||
+        snprintf(wanted.url, sizeof(wanted.url), "file://%s", info->root_directory) >=
+            (int)sizeof(wanted.url))
+        return;
+    const struct probe_params *probe = find_equivalent_probe(defaults, &wanted);
+    if (probe)
+        memcpy(registry->directory_probe_name, probe->name, sizeof(registry->directory_probe_name));
+}

@@ -199,6 +199,8 @@ struct settings_registry {
     char environment[REGISTRY_STRING_LIST_BYTES];
     /* Name of the registry's readiness probe; "" if there is none. */
     char readiness_probe[PROBE_NAME_BYTES];
+    /* Name of the file probe of the directory that holds the images, or "". */
+    char directory_probe_name[PROBE_NAME_BYTES];
     /* Name of the probe that uses the virtual address as clients do, or "". */
     char vip_probe_name[PROBE_NAME_BYTES];
     /* Name of the probe of a pull-through cache's upstream registry, or "". */

@@ -16,6 +16,7 @@
 #include <sodium.h>
 
 #include "base/file.h"
+#include "base/os/mount.h"
 #include "base/os/options.h"
 #include "base/registry_environment.h"
 #include "supervisord/distribution/registry_binary.h"
@@ -115,6 +116,17 @@ static int read_registry_storage_config(int argc, char **argv, struct registry_s
                                ret_storage, err);
 }
 
+/* reghad checks all nodes beforehand, but it may have no probe of the directory. */
+static int check_mount_options(const char *directory, struct err *err)
+{
+    struct nfs_mount nfs;
+
+    if (mount_evaluate_storage(directory, &nfs) < 0 || nfs.faults == 0)
+        return 0;
+    return err_set(err, ENOTSUP, "the NFS mount options of this node are unsafe: %s",
+                   nfs_format_remedy(nfs.faults).text);
+}
+
 static int run_gc_job(int argc, char **argv)
 {
     struct gc_report report = {.phase = GC_PHASE_STARTING};
@@ -127,6 +139,8 @@ static int run_gc_job(int argc, char **argv)
 
     if (r == 0)
         r = read_registry_storage_config(argc, argv, &config, &err);
+    if (r == 0 && config.driver == REGISTRY_STORAGE_FILESYSTEM && !job.dry_run)
+        r = check_mount_options(config.directory, &err);
     if (r == 0)
         r = config.driver == REGISTRY_STORAGE_FILESYSTEM
                 ? gc_directory_open(config.directory, &store, &err)

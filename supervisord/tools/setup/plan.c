@@ -7,6 +7,7 @@
 
 #include "base/cleanup.h"
 #include "base/file.h"
+#include "base/os/mount.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/shared.h"
@@ -95,6 +96,12 @@ static const struct setup_directory *get_directory(const struct setup_plan *plan
     return plan->directory.path ? &plan->directory : NULL;
 }
 
+static bool is_witness(const struct settings *settings)
+{
+    return settings->self_index != SETTINGS_NO_NODE &&
+           settings->nodes[settings->self_index].is_witness;
+}
+
 /*
  * Returns the directory to manage, or NULL. A directory that was configured by hand is left alone,
  * unless "--folder" names it or this node is new.
@@ -107,14 +114,34 @@ static const char *choose_directory(const struct setup_plan *plan, bool has_drop
     const bool is_new_node =
         machine->join && !machine->is_reghad_running && settings->registries[0].is_load_balanced;
 
-    if (settings->self_index != SETTINGS_NO_NODE &&
-        settings->nodes[settings->self_index].is_witness)
+    if (is_witness(settings))
         return NULL;
     if (plan->options->answers.directory[0] != '\0')
         return plan->options->answers.directory;
     if (strcmp(plan->registry.storage_driver, "filesystem") != 0 || configured[0] == '\0')
         return NULL;
     return is_new_node || has_drop_ins ? configured : NULL;
+}
+
+/* A node that already serves from the directory only gets a warning, so that setup can change it. */
+static int check_mount_options(const struct setup_plan *plan, struct err *err)
+{
+    const struct setup_machine *machine = plan->machine;
+    const char *path =
+        plan->directory.path ? plan->directory.path : machine->configured_values.directory;
+    struct nfs_mount nfs;
+
+    if (strcmp(plan->registry.storage_driver, "filesystem") != 0 || is_witness(plan->settings) ||
+        (!plan->directory.path && !machine->join) || mount_evaluate_storage(path, &nfs) < 0 ||
+        nfs.faults == 0)
+        return 0;
+    const int r =
+        err_set(err, ENOTSUP, NFS_UNSAFE_FORMAT, nfs.source, nfs_format_remedy(nfs.faults).text);
+    if (plan->changes_directory ||
+        (!machine->is_reghad_running && (machine->join || !setup_machine_is_configured(machine))))
+        return r;
+    fprintf(stderr, "Warning: %s\n", err->text);
+    return 0;
 }
 
 static int plan_directory(struct setup_plan *plan, struct err *err)
@@ -125,7 +152,9 @@ static int plan_directory(struct setup_plan *plan, struct err *err)
 
     directory->path = choose_directory(plan, has_drop_ins);
     directory->user = registry->user;
-    const int r = directory->path ? setup_directory_inspect(directory, err) : 0;
+    int r = directory->path ? setup_directory_inspect(directory, err) : 0;
+    if (r == 0)
+        r = check_mount_options(plan, err);
     if (r < 0)
         return r;
     plan->creates_directory = directory->path && !directory->has_registry_tree;

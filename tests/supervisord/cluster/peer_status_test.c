@@ -77,6 +77,8 @@ static void all_fields_round_trip(void **unused)
     status.lb_ports[1].quality = (struct peer_status_lb_quality){
         900, 80, 7, 6, 9000, 599, 30, 1, 2, {{0x11223344, 3, 0}, {5, 1, 1}}};
     status.probes[1].image_pull_error = 2;
+    status.registries[1].mount = (struct nfs_policy_report){true, false, 0, false};
+    status.registries[2].mount = (struct nfs_policy_report){false, true, 0x41, true};
     status.lb_ports_not_ready = true;
     status.unrecovered_pause = (struct peer_status_gc_pause){UINT64_MAX - 1, 0xe0000000, 64000};
     const size_t length = peer_status_encode(&status, bytes, sizeof(bytes));

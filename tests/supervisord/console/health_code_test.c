@@ -411,6 +411,17 @@ static bool inject_storage_fault(int code)
         peer->status.registries[0] = (struct peer_status_registry){
             peer_status_hash_name("registry"), .flags = PEER_STATUS_REGISTRY_READY};
         return true;
+    case HEALTH_CODE_FILE_SERVER_UNRESPONSIVE:
+        memcpy(registry->settings.directory_probe_name, storage_probe->params.name,
+               PROBE_NAME_BYTES);
+        storage_probe->health = PROBE_HEALTH_DOWN;
+        storage_probe->reason = PROBE_REASON_TIMEOUT;
+        return true;
+    case HEALTH_CODE_NFS_OPTIONS_UNSAFE:
+        memcpy(registry->settings.directory_probe_name, storage_probe->params.name,
+               PROBE_NAME_BYTES);
+        storage_probe->mount.nfs.faults = NFS_FAULT_NOLOCK;
+        return true;
     case HEALTH_CODE_STORAGE_NODES_OFFLINE:
         storage_probe->store_kind = STORE_KIND_GARAGE;
         storage_probe->has_offline_storage_nodes = true;

@@ -107,6 +107,31 @@ static void test_warm_up_does_not_affect_a_port_without_registry(void **state)
     assert_int_equal(port->nodes[0].state, LB_NODE_TAKING_CONNECTIONS);
 }
 
+static void test_sole_nfs_server_survives_a_late_heartbeat_but_not_a_failure(void **state)
+{
+    struct world_node *sole_server = &core_fixture.world.peers[2];
+
+    (void)state;
+    for (size_t i = 0; i < port->node_count; i++) {
+        struct peer_status *status = &core_fixture.world.peers[i].status;
+
+        if (i != SELF)
+            set_peer_condition(i, 'h');
+        status->registry_count = 1;
+        status->registries[0] = (struct peer_status_registry){
+            .name_hash = peer_status_hash_name(port->registry->settings.params.name),
+            .mount = {true, true, NFS_FAULT_CACHED_LOOKUPS, .is_sole_server = i == 2}};
+    }
+    sole_server->is_heartbeat_overdue = true;
+    lb_ports_reconcile(core, core_fixture.world.now);
+    for (size_t i = 0; i < port->node_count; i++)
+        assert_int_equal(port->last_desired_state.nodes[i].accepts_new_connections, i == 2);
+    sole_server->is_reachable = false;
+    lb_ports_reconcile(core, core_fixture.world.now);
+    for (size_t i = 0; i < port->node_count; i++)
+        assert_int_equal(port->last_desired_state.nodes[i].accepts_new_connections, i == 0);
+}
+
 static void test_quality_expires_with_the_report(void **state)
 {
     (void)state;
@@ -124,6 +149,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(test_some_node_always_has_a_full_share, setup),
         cmocka_unit_test_setup(test_warm_up_does_not_affect_a_port_without_registry, setup),
+        cmocka_unit_test_setup(test_sole_nfs_server_survives_a_late_heartbeat_but_not_a_failure,
+                               setup),
         cmocka_unit_test_setup(test_quality_expires_with_the_report, setup),
     };
 
