@@ -89,12 +89,12 @@ def download(release, folder):
     return folder / "package"
 
 
-def take_modules(package, kernel):
+def take_modules(package, kernel, wanted=MODULES):
     """Those that the tests may need, and the lists by which the kernel has them loaded."""
     modules = next(path for folder in ("lib", "usr/lib") for path in (package / folder / "modules").glob("*"))
     for path in (modules / "kernel").rglob("*.ko*"):
         name = str(path.relative_to(modules / "kernel"))
-        if MODULES.match(name):
+        if wanted.match(name):
             target = kernel / "lib/modules" / modules.name / name.removesuffix(".xz")
             target.parent.mkdir(parents=True, exist_ok=True)
             target.write_bytes(lzma.decompress(path.read_bytes()) if name.endswith(".xz") else path.read_bytes())
