@@ -143,7 +143,7 @@ enum tag {
     TLV_VRIDS_ELIGIBLE_FOR_ACTIVE = 3,
     /*
      * Registry state (1 byte), flags (1), time since the last failure (4), configuration digest
-     * (6), hash of the registry's name (4), level of the free space (1).
+     * (6), hash of the registry's name (4).
      */
     TLV_REGISTRY_STATUS = 4,
     /*
@@ -177,6 +177,8 @@ enum tag {
     TLV_LB_PORTS_NOT_READY = 13,
     /* Pause ID (8 bytes), hash of the registry's name (4), duration in milliseconds (4). */
     TLV_UNRECOVERED_GC_PAUSE = 14,
+    /* An enum free_space_level (1 byte) for each TLV_REGISTRY_STATUS that comes earlier. */
+    TLV_SPACE_LEVELS = 15,
     /*
      * Outlier detection for a port whose TLV_LB_PORT_STATUS comes earlier: port ID (4 bytes), all,
      * slow, retransmitting and refused transfers (4 each), MTU (2), handover block (2), test loss (1),
@@ -316,8 +318,6 @@ static void encode_registry_status(struct writer *writer,
     tlv_put_age(&tlv, registry->last_failure_age_ns);
     tlv_put_digest(&tlv, registry->digest);
     tlv_put_number(&tlv, registry->name_hash, 4);
-    if (registry->space_level != FREE_SPACE_UNREPORTED)
-        tlv_put_number(&tlv, registry->space_level, 1);
     append_tlv(writer, TLV_REGISTRY_STATUS, &tlv);
 }
 
@@ -333,6 +333,17 @@ static void encode_storage_mount(struct writer *writer, const struct peer_status
     tlv_put_number(&tlv, registry->mount.is_sole_server, 1);
     if (registry->mount.is_checked || registry->mount.is_nfs)
         append_tlv(writer, TLV_STORAGE_MOUNT, &tlv);
+}
+
+static void encode_space_levels(struct writer *writer, const struct peer_status *status)
+{
+    uint8_t levels[PEER_STATUS_REGISTRIES_MAX], nonzero_bits = 0;
+    const struct tlv tlv = {.write_buffer = levels, .used_bytes = status->registry_count};
+
+    for (size_t i = 0; i < status->registry_count; i++)
+        nonzero_bits |= levels[i] = status->registries[i].space_level;
+    if (nonzero_bits != 0)
+        append_tlv(writer, TLV_SPACE_LEVELS, &tlv);
 }
 
 static void encode_gc_pause(struct writer *writer, const struct peer_status_gc_pause *pause)
@@ -502,6 +513,7 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
     encode_handover_targets(&writer, status);
     for (size_t i = 0; i < status->registry_count; i++)
         encode_registry_status(&writer, &status->registries[i]);
+    encode_space_levels(&writer, status);
     if (status->lb_ports_not_ready)
         append_tlv(&writer, TLV_LB_PORTS_NOT_READY, &(struct tlv){.write_buffer = bytes});
     for (size_t i = 0; i < status->lb_port_count; i++)
@@ -566,7 +578,6 @@ static void parse_registry_status(struct tlv *tlv, struct peer_status *status)
     registry->last_failure_age_ns = tlv_get_age(tlv);
     tlv_get_digest(tlv, registry->digest);
     registry->name_hash = tlv_get_number(tlv, 4);
-    registry->space_level = parse_enum(tlv, FREE_SPACE_LEVEL_COUNT);
 }
 
 static void parse_storage_mount(struct tlv *tlv, struct peer_status *status)
@@ -583,6 +594,12 @@ static void parse_storage_mount(struct tlv *tlv, struct peer_status *status)
             status->registries[i].mount = mount;
             return;
         }
+}
+
+static void parse_space_levels(struct tlv *tlv, struct peer_status *status)
+{
+    for (size_t i = 0; i < status->registry_count; i++)
+        status->registries[i].space_level = parse_enum(tlv, FREE_SPACE_LEVEL_COUNT);
 }
 
 static void parse_gc_pause(struct tlv *tlv, struct peer_status_gc_pause *pause)
@@ -726,6 +743,8 @@ static void parse_tlv(uint8_t tag, struct tlv *tlv, struct peer_status *status)
         parse_registry_status(tlv, status);
     else if (tag == TLV_STORAGE_MOUNT)
         parse_storage_mount(tlv, status);
+    else if (tag == TLV_SPACE_LEVELS)
+        parse_space_levels(tlv, status);
     else if (tag == TLV_UNRECOVERED_GC_PAUSE)
         parse_gc_pause(tlv, &status->unrecovered_pause);
     else if (tag == TLV_PROBE_RESULT)

@@ -14,6 +14,7 @@
 
 #include "base/macro.h"
 #include "supervisord/cluster/peer_status.h"
+#include "supervisord/policy/free_space.h"
 
 #define FRAME_BYTES 1024 /* Same as VRRP_PEER_STATUS_BLOB_BYTES. */
 #define MS          INT64_C(1000000)
@@ -77,6 +78,7 @@ static void all_fields_round_trip(void **unused)
     status.lb_ports[1].quality = (struct peer_status_lb_quality){
         900, 80, 7, 6, 9000, 599, 30, 1, 2, {{0x11223344, 3, 0}, {5, 1, 1}}};
     status.probes[1].image_pull_error = 2;
+    status.registries[3].space_level = FREE_SPACE_CRITICAL;
     status.registries[1].mount = (struct nfs_policy_report){true, false, 0, false};
     status.registries[2].mount = (struct nfs_policy_report){false, true, 0x41, true};
     status.lb_ports_not_ready = true;
