@@ -2,7 +2,9 @@
 #include "supervisord/settings/garage_server.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -109,6 +111,34 @@ void garage_server_print_warnings(const struct garage_server *server, size_t nod
     for (enum check_garage_topic topic = 0; topic < CHECK_GARAGE_TOPIC_COUNT; topic++)
         if (check_garage_examine(topic, server, node_count, &finding))
             fprintf(out, "%s: %s; %s\n", prefix, finding.problem, finding.remedy);
+}
+
+/* If other users may not search a directory above `path`, that one stands for the file system. */
+static void replace_hidden_path(char path[TOML_VALUE_BYTES])
+{
+    char real_path[PATH_MAX];
+    struct stat target, parent;
+
+    /* reghad's sandbox mounts another file system over /root and /home. */
+    if (!realpath(path, real_path) || stat(real_path, &target) < 0 ||
+        string_has_prefix(real_path, "/root/") || string_has_prefix(real_path, "/home/"))
+        return;
+    for (char *slash = strchr(real_path + 1, '/'); slash; slash = strchr(slash + 1, '/')) {
+        *slash = '\0';
+        if (stat(real_path, &parent) == 0 && !(parent.st_mode & S_IXOTH)) {
+            if (parent.st_dev == target.st_dev && strlen(real_path) < TOML_VALUE_BYTES)
+                memcpy(path, real_path, strlen(real_path) + 1);
+            return;
+        }
+        *slash = '/';
+    }
+}
+
+void garage_server_replace_hidden_paths(struct garage_server *server)
+{
+    replace_hidden_path(server->toml.metadata_dir);
+    for (size_t i = 0; i < server->toml.data_dir_count; i++)
+        replace_hidden_path(server->toml.data_dirs[i].path);
 }
 
 int garage_server_save(const struct garage_server *server)

@@ -27,6 +27,9 @@ int garage_server_inspect(const char *path, struct garage_server *ret_server);
 void garage_server_print_warnings(const struct garage_server *server, size_t node_count,
                                   const char *prefix, FILE *out);
 
+/* Replaces Garage's directories with paths at which reghad can measure their free space. Blocks. */
+void garage_server_replace_hidden_paths(struct garage_server *server);
+
 /* Both return 0 or a negative errno. The file is on tmpfs, so they do not block. */
 int garage_server_save(const struct garage_server *server);
 int garage_server_load(struct garage_server *ret_server);

@@ -40,6 +40,7 @@ static int run_store(struct admin_call *call, int argc, char **argv, struct err 
     if (argc > 0)
         return ADMIN_CALL_USAGE_ERROR;
     (void)garage_server_inspect(NULL, &garage); /* reghad reports the saved error. */
+    garage_server_replace_hidden_paths(&garage);
     int r = call->is_dry_run ? 0 : garage_server_save(&garage);
     minio_server_inspect(&minio);
     if (r == 0 && !call->is_dry_run)
