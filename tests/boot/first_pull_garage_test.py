@@ -80,8 +80,14 @@ def garage_can_spare_a_node(cluster):
     expect("Garage keeps its quorum without this node" in output, output)
 
 
+def disks_are_watched(cluster):
+    for node in cluster.nodes:
+        registry, = json.loads(node.run("reghactl", "-j", "show", "registries"))
+        expect(registry["space"] in ("ok", "low"), registry)
+
+
 CASES = (first_pull.three_fresh_machines, first_pull.from_readme_to_the_first_pull, first_pull.all_take_part,
-         first_pull.again_it_changes_nothing, garage_can_spare_a_node)
+         first_pull.again_it_changes_nothing, garage_can_spare_a_node, disks_are_watched)
 
 
 @pytest.fixture(scope="module")

@@ -70,6 +70,27 @@ def test_layer_larger_than_one_nodes_free_space(cluster):
     return f"the upload was cut with {left:.0f} of the {RESERVE_MIB} MiB reserve left"
 
 
+@pytest.mark.parametrize("words", [
+    "--delete-tag prod", "--delete-tag prod:", "--delete-tag :v0", "--delete-tag prod:" + "v" * 129,
+    "--delete-tag prod:v0 --delete-repository prod", "--grace 0s", "--grace soon", "--grace",
+], ids=lambda words: words[:46])
+def test_malformed_deletion_is_a_usage_error(cluster, words):
+    assert cluster.nodes[0].ctl("gc", *words.split(), check=False).returncode == 2
+
+
+@pytest.mark.long
+def test_override_ends_before_pushes_can_be_lost(cluster):
+    client, node = push_first_image(cluster), cluster.nodes[0]
+    with filled(cluster.disks[1], leave_mib=RESERVE_MIB - 4):
+        cluster.wait_refusing()
+        node.ctl("registry", "registry", "readwrite")
+        wait_for("the override to apply", lambda: client.starts_upload(node.address) == 202, 30, every=0.2)
+        with open(cluster.disks[1] / "filler", "ab") as file:
+            file.write(bytes(RESERVE_MIB // 2 * MIB))
+        cluster.wait_refusing()
+    require_service(cluster, client)
+
+
 @pytest.mark.long
 def test_metadata_disk_and_inodes(cluster):
     client = push_first_image(cluster)
