@@ -447,6 +447,30 @@ static int64_t get_restart_stagger_ns(const struct agreement *agreement)
                : 0;
 }
 
+/*
+ * A node that has stopped serving and has not finished its restart holds up the later nodes, however
+ * long it takes. It also finishes by failing, unless the bundle is on trial and will be rolled back.
+ */
+static bool must_wait_for_earlier_node(const struct agreement *agreement)
+{
+    const struct bundle_consensus *consensus = &agreement->state.consensus;
+    const struct settings_registry *settings = &agreement->registry->settings;
+
+    if (settings->mode != RUN_MODE_ACTIVE_ACTIVE ||
+        !consensus->reports[consensus->self_index].is_registry_ready)
+        return false;
+    for (size_t node = 0; node < consensus->self_index; node++) {
+        const struct peer_status_registry *peer = peer_status_registry(
+            &agreement->replication->world->nodes[node]->status, settings->params.name);
+
+        if (consensus->reports[node].is_reachable && peer && peer->state != REGISTRY_STOPPED &&
+            !(peer->flags & PEER_STATUS_REGISTRY_READY) &&
+            !bundle_agreement_has_node_restarted(agreement, node))
+            return true;
+    }
+    return false;
+}
+
 /* Sets what this node reports on its registry's process. */
 static void update_restart_report(struct agreement *agreement, struct monotime now)
 {
@@ -460,7 +484,7 @@ static void update_restart_report(struct agreement *agreement, struct monotime n
     report->is_registry_ready =
         status->pid != 0 && world_readiness_is_registry_alive(registry) &&
         world_readiness_has_passed_probe(agreement->replication->world, registry);
-    if (status->pid != 0)
+    if (status->pid != 0 && registry->should_run)
         report->has_registry_restarted =
             strcmp(status->running_config_digest, report->current_version.digest) == 0 &&
             (report->is_registry_ready ||
@@ -499,6 +523,7 @@ static struct bundle_step_inputs gather_consensus_inputs(const struct agreement 
             registry->status.pid != 0 ? registry->status.running_config_digest : "",
         .auto_publish_delay_ns = replication->auto_publish_delay_ns,
         .restart_stagger_ns = get_restart_stagger_ns(agreement),
+        .must_wait_for_earlier_node = must_wait_for_earlier_node(agreement),
         .trial_inputs = bundle_rollback_gather_registry_health(agreement, now),
     };
 }

@@ -253,6 +253,8 @@ static const char *get_restart_delay_reason(const struct bundle_step_state *stat
 
     if (inputs->is_paused)
         return "the registry runs an outdated bundle and will restart after reghactl resume";
+    if (inputs->must_wait_for_earlier_node)
+        return "the registry runs an outdated bundle and waits until the previous node serves again";
     return monotime_since(state->restart_due_since, now) < delay_factor * inputs->restart_stagger_ns
                ? "the registry runs an outdated bundle and waits for its turn in the rolling restart"
                : NULL;

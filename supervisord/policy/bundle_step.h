@@ -101,6 +101,8 @@ struct bundle_step_inputs {
      * staggered.
      */
     int64_t restart_stagger_ns;
+    /* The registry serves here, but not yet again on a node that restarts before this one. */
+    bool must_wait_for_earlier_node;
     struct bundle_trial_inputs trial_inputs;
 };
 
