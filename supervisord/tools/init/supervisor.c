@@ -13,6 +13,7 @@
 #include "base/os/process.h"
 #include "supervisord/tools/init/credential.h"
 #include "supervisord/tools/init/pidfile.h"
+#include "supervisord/tools/init/spawn.h"
 
 #define REGHAD_PROGRAM_INDEX 3
 /*
@@ -24,7 +25,8 @@
 
 /*
  * The programs in start order. IPC servers start before their clients, although each tolerates the
- * other's absence. The launcher's long stop timeout lets a registry finish its requests.
+ * other's absence. The launcher's stop timeout exceeds the longest drain_timeout, which it
+ * enforces itself.
  */
 static const struct init_program program_defaults[INIT_PROGRAM_COUNT] = {
     {.name = "regha-net",
@@ -37,7 +39,7 @@ static const struct init_program program_defaults[INIT_PROGRAM_COUNT] = {
      .oom_score_adjust = -900},
     [INIT_LAUNCHER_PROGRAM_INDEX] = {.name = "regha-launcher",
                                      .stop_phase = 2,
-                                     .stop_timeout_ns = 90 * NS_PER_S,
+                                     .stop_timeout_ns = 25 * NS_PER_HOUR,
                                      .oom_score_adjust = -500},
     [REGHAD_PROGRAM_INDEX] = {.name = "reghad",
                               .stop_phase = 0,
@@ -169,6 +171,38 @@ static void begin_shutdown(struct init_supervisor *supervisor, int status, struc
 }
 
 /*
+ * Runs the command of regha-drain.service, which moves the VIPs away and waits for the transfers.
+ * Returns false if there is nothing to drain or the command cannot be run.
+ */
+static bool start_drain(struct init_supervisor *supervisor)
+{
+    static char timeout[] = "--timeout=5m", command[] = "drain", once[] = "--once";
+    char *const argv[] = {supervisor->reghactl_path, timeout, command, once, NULL};
+    const struct init_spawn_params params = {
+        .path = argv[0], .argv = argv, .stdout_fd = STDERR_FILENO};
+
+    if (supervisor->programs[REGHAD_PROGRAM_INDEX].pid == 0 || argv[0][0] == '\0' ||
+        init_spawn_child(&params, &supervisor->drain_pid) < 0)
+        return false;
+    log_info("draining this node before stopping; a second signal ends the wait", "");
+    systemd_notify_stopping(&supervisor->systemd_notifier);
+    return true;
+}
+
+static void handle_stop_signal(struct init_supervisor *supervisor, int signo, struct monotime now)
+{
+    if (supervisor->is_stopping) {
+        /* A further signal immediately kills the programs that are being stopped. */
+        if (!supervisor->has_sent_sigkill)
+            kill_stopping_programs(supervisor);
+    } else if (supervisor->drain_pid != 0) {
+        (void)kill(supervisor->drain_pid, SIGKILL);
+    } else if (signo != SIGTERM || !start_drain(supervisor)) {
+        begin_shutdown(supervisor, 0, now);
+    }
+}
+
+/*
  * Copies the secrets for reghad, unless the container engine has already set
  * $CREDENTIALS_DIRECTORY.
  */
@@ -257,6 +291,12 @@ static void handle_program_exit(struct init_supervisor *supervisor, struct init_
 static void handle_child_exit(struct init_supervisor *supervisor, pid_t pid, int wait_status,
                               struct monotime now)
 {
+    if (pid == supervisor->drain_pid) {
+        supervisor->drain_pid = 0;
+        if (!supervisor->is_stopping)
+            begin_shutdown(supervisor, 0, now);
+        return;
+    }
     for (size_t i = 0; i < INIT_PROGRAM_COUNT; i++)
         if (supervisor->programs[i].pid == pid) {
             handle_program_exit(supervisor, &supervisor->programs[i], wait_status, now);
@@ -301,11 +341,8 @@ static void handle_signal(void *owner, int signo, struct monotime now)
         reap_children(supervisor, now);
     else if (signo == SIGHUP)
         begin_reload(supervisor, now);
-    else if (!supervisor->is_stopping)
-        begin_shutdown(supervisor, 0, now);
-    /* A second stop signal immediately kills the programs that are being stopped. */
-    else if (!supervisor->has_sent_sigkill)
-        kill_stopping_programs(supervisor);
+    else
+        handle_stop_signal(supervisor, signo, now);
 }
 
 static int set_up_program(struct init_supervisor *supervisor, size_t program_index,
@@ -356,6 +393,9 @@ int init_supervisor_start(struct init_supervisor *supervisor, struct loop *loop,
                                  supervisor->reghad_path, err);
     if (r < 0)
         return r;
+    struct err ignored_err;
+    (void)process_find_program(params->libexec_dir, "reghactl", supervisor->reghactl_path,
+                               &ignored_err);
     if (!params->runs_only_launcher)
         init_admin_prepare(&supervisor->admin, loop, params->libexec_dir);
     r = loop_watch_signals(loop, signals, handle_signal, supervisor);

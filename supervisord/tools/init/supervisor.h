@@ -2,7 +2,7 @@
 /*
  * supervisor - manages all of a node's programs: startup, reload, reaping and stop order.
  *
- * reghad stops first, so that it does not react to the other programs stopping. regha-vrrp stops
+ * After SIGTERM the node is drained. Then reghad stops, so that it does not react to the other programs stopping. regha-vrrp stops
  * next, and releases its virtual IP addresses while regha-net is still running. Then the remaining
  * programs stop, and finally any processes that they left behind.
  */
@@ -41,6 +41,8 @@ struct init_supervisor {
     struct init_launcher_policy_generator policy_generator;
     struct init_admin admin;
     char reghad_path[PATH_MAX];
+    char reghactl_path[PATH_MAX]; /* "" if it is not installed. */
+    pid_t drain_pid;              /* reghactl drain, while it delays the shutdown. */
     bool runs_only_launcher;
     const char *pidfile_path;
     int pidfile_fd; /* The locked PID file that lists the running programs. */

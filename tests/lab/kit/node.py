@@ -77,9 +77,9 @@ class Node(Machine):
         self._is_starting = True
 
     def stop(self, seconds=20):
-        """Orderly: what systemctl stop does. Returns the instant it was asked for."""
+        """Orderly: what systemctl stop does, so without a drain. Returns the instant it was asked for."""
         instant = kernel.now_ns()
-        self.init.send(signal.SIGTERM)
+        self.init.send(signal.SIGINT)
         status = self.init.wait(seconds)
         self.init = None
         if status != 0:
