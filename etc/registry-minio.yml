@@ -21,6 +21,6 @@ storage:
     enabled: true
 http:
   addr: :5000
-  draintimeout: 30s # time to finish requests in flight when the registry stops
+  draintimeout: 1h # longest time for a stopping registry to finish transfers
   headers:
     X-Content-Type-Options: [nosniff]

@@ -11,6 +11,7 @@ static unsigned begin_start_attempt(struct registry_fsm *fsm, struct monotime no
     fsm->is_spawning = true;
     fsm->sigkill_sent = false;
     fsm->waits_for_port = false;
+    fsm->is_restart_deferred = false;
     fsm->deadline = monotime_add(now, REGISTRY_FSM_SPAWN_TIMEOUT_NS);
     return REGISTRY_FSM_ACTION_READ_CONFIG | REGISTRY_FSM_ACTION_SPAWN;
 }
@@ -32,36 +33,58 @@ static unsigned enter_stopping(struct registry_fsm *fsm, struct monotime now)
 {
     fsm->state = REGISTRY_STOPPING;
     fsm->sigkill_sent = false;
-    fsm->deadline = monotime_add(now, fsm->drain_timeout_ns);
+    fsm->is_restart_deferred = false;
+    fsm->deadline = MONOTIME_NEVER;
+    fsm->drains[fsm->slot] = registry_drain_begin(fsm->drain_timeout_ns, now);
     return REGISTRY_FSM_ACTION_SEND_SIGTERM;
 }
 
-static void begin_drain(struct registry_fsm *fsm, struct monotime deadline, struct monotime now)
+static bool is_old_process(const struct registry_fsm *fsm, uint8_t slot)
 {
-    fsm->has_draining_process = true;
-    fsm->sigkill_sent_to_draining = false;
-    fsm->drain_deadline = deadline;
-    fsm->drain_started_at = now;
+    return slot != fsm->slot && fsm->drains[slot].is_active;
 }
 
-/* Starts the new process while the old one keeps draining. */
-static unsigned start_overlapping_restart(struct registry_fsm *fsm, struct monotime deadline,
-                                          struct monotime now)
+bool registry_fsm_has_old_process(const struct registry_fsm *fsm)
 {
-    begin_drain(fsm, deadline, now);
+    for (uint8_t slot = 0; slot < REGISTRY_SLOT_COUNT; slot++)
+        if (is_old_process(fsm, slot))
+            return true;
+    return false;
+}
+
+/* Returns REGISTRY_SLOT_COUNT if all slots are in use. */
+static uint8_t find_free_slot(const struct registry_fsm *fsm)
+{
+    uint8_t slot = 0;
+
+    while (slot < REGISTRY_SLOT_COUNT && (slot == fsm->slot || fsm->drains[slot].is_active))
+        slot++;
+    return slot;
+}
+
+/* Starts a new process while the current one, which has received SIGTERM, keeps draining. */
+static unsigned start_in_free_slot(struct registry_fsm *fsm, struct monotime now)
+{
+    fsm->previous_slot = fsm->slot;
+    fsm->slot = find_free_slot(fsm);
+    fsm->overlap_started_at = now;
     return REGISTRY_FSM_ACTION_DRAIN_IN_BACKGROUND | enter_starting(fsm, now);
 }
 
-/* Shortens the drain, because the next process cannot start until this one has exited. */
-static void shorten_drain_timeout(struct registry_fsm *fsm, struct monotime now)
+static unsigned restart_with_overlap(struct registry_fsm *fsm, struct monotime now)
 {
-    fsm->deadline =
-        monotime_min(fsm->deadline, monotime_add(now, REGISTRY_FSM_SHORT_DRAIN_TIMEOUT_NS));
+    if (find_free_slot(fsm) == REGISTRY_SLOT_COUNT) {
+        fsm->is_restart_deferred = true;
+        return 0;
+    }
+    fsm->drains[fsm->slot] = registry_drain_begin(fsm->drain_timeout_ns, now);
+    return REGISTRY_FSM_ACTION_SEND_SIGTERM | start_in_free_slot(fsm, now);
 }
 
 static void enter_stopped(struct registry_fsm *fsm)
 {
     fsm->state = REGISTRY_STOPPED;
+    fsm->drains[fsm->slot].is_active = false;
     fsm->is_spawning = false;
     fsm->waits_for_port = false;
     fsm->deadline = MONOTIME_NEVER;
@@ -70,7 +93,7 @@ static void enter_stopped(struct registry_fsm *fsm)
 static unsigned kill_with_retry(struct registry_fsm *fsm, struct monotime now)
 {
     fsm->sigkill_sent = true;
-    fsm->deadline = monotime_add(now, REGISTRY_FSM_KILL_RETRY_NS);
+    fsm->deadline = monotime_add(now, REGISTRY_DRAIN_KILL_RETRY_NS);
     return REGISTRY_FSM_ACTION_SEND_SIGKILL;
 }
 
@@ -127,11 +150,13 @@ handle_desired_state_while_up(struct registry_fsm *fsm,
             enter_stopped(fsm); /* There is no process yet. */
         return 0;
     }
-    if (fsm->should_run && desired_state->can_start_while_draining && !fsm->has_draining_process &&
-        !fsm->is_spawning)
-        return REGISTRY_FSM_ACTION_SEND_SIGTERM |
-               start_overlapping_restart(fsm, monotime_add(now, fsm->drain_timeout_ns), now);
-    return enter_stopping(fsm, now);
+    if (fsm->should_run && desired_state->can_start_while_draining && !fsm->is_spawning)
+        return restart_with_overlap(fsm, now);
+    const unsigned actions = enter_stopping(fsm, now);
+    if (fsm->should_run)
+        registry_drain_shorten(&fsm->drains[fsm->slot],
+                               monotime_add(now, REGISTRY_FSM_BLOCKING_DRAIN_TIMEOUT_NS));
+    return actions;
 }
 
 /* Handles a request to run the registry while its previous process is still stopping. */
@@ -140,23 +165,21 @@ handle_run_request_while_stopping(struct registry_fsm *fsm,
                                   const struct registry_fsm_desired_state *desired_state,
                                   struct monotime now)
 {
-    if (desired_state->can_start_while_draining && !fsm->has_draining_process &&
+    if (desired_state->can_start_while_draining && find_free_slot(fsm) < REGISTRY_SLOT_COUNT &&
         !fsm->is_spawning && !fsm->sigkill_sent)
-        return start_overlapping_restart(fsm, fsm->deadline, now);
+        return start_in_free_slot(fsm, now);
     /* The registry starts again when the old process has exited. */
-    shorten_drain_timeout(fsm, now);
+    registry_drain_shorten(&fsm->drains[fsm->slot],
+                           monotime_add(now, REGISTRY_FSM_SHORT_DRAIN_TIMEOUT_NS));
     return 0;
 }
 
 /* A lowered drain timeout also applies to the processes that are already draining. */
-static void limit_running_drains(struct registry_fsm *fsm, struct monotime now)
+static void limit_running_drains(struct registry_fsm *fsm)
 {
-    const struct monotime limit = monotime_add(now, fsm->drain_timeout_ns);
-
-    if (fsm->has_draining_process && !fsm->sigkill_sent_to_draining)
-        fsm->drain_deadline = monotime_min(fsm->drain_deadline, limit);
-    if (fsm->state == REGISTRY_STOPPING && !fsm->sigkill_sent)
-        fsm->deadline = monotime_min(fsm->deadline, limit);
+    for (size_t slot = 0; slot < REGISTRY_SLOT_COUNT; slot++)
+        registry_drain_shorten(&fsm->drains[slot],
+                               monotime_add(fsm->drains[slot].started_at, fsm->drain_timeout_ns));
 }
 
 static unsigned handle_desired_state(struct registry_fsm *fsm,
@@ -171,8 +194,9 @@ static unsigned handle_desired_state(struct registry_fsm *fsm,
     fsm->should_run = desired_state->should_run;
     fsm->restart_generation = desired_state->restart_generation;
     fsm->drain_timeout_ns = desired_state->drain_timeout_ns;
+    fsm->stall_timeout_ns = desired_state->stall_timeout_ns;
     fsm->restart_policy = desired_state->restart_policy;
-    limit_running_drains(fsm, now);
+    limit_running_drains(fsm);
     if (restart_requested || desired_state->config_changed)
         registry_restart_reset_history(&fsm->restart_history);
 
@@ -197,14 +221,19 @@ static unsigned handle_desired_state(struct registry_fsm *fsm,
     return actions;
 }
 
-/* Kills the draining process at its deadline, and repeats SIGKILL until it exits. */
-static unsigned check_drain_deadline(struct registry_fsm *fsm, struct monotime now)
+/* Kills the draining processes at their deadlines, and repeats SIGKILL until they exit. */
+static unsigned check_drain_deadlines(struct registry_fsm *fsm, struct monotime now)
 {
-    if (!fsm->has_draining_process || !monotime_is_deadline_reached(fsm->drain_deadline, now))
-        return 0;
-    fsm->sigkill_sent_to_draining = true;
-    fsm->drain_deadline = monotime_add(now, REGISTRY_FSM_KILL_RETRY_NS);
-    return REGISTRY_FSM_ACTION_KILL_DRAINING_PROCESS;
+    unsigned actions = 0;
+
+    for (uint8_t slot = 0; slot < REGISTRY_SLOT_COUNT; slot++) {
+        if (!registry_drain_take_kill(&fsm->drains[slot], now))
+            continue;
+        fsm->sigkill_sent |= slot == fsm->slot;
+        actions |= slot == fsm->slot ? REGISTRY_FSM_ACTION_SEND_SIGKILL
+                                     : REGISTRY_FSM_ACTION_KILL_DRAINING_PROCESS;
+    }
+    return actions;
 }
 
 static unsigned handle_timer(struct registry_fsm *fsm, struct monotime now)
@@ -213,7 +242,7 @@ static unsigned handle_timer(struct registry_fsm *fsm, struct monotime now)
         return 0;
     if (fsm->waits_for_port)
         return begin_start_attempt(fsm, now);
-    if (fsm->is_spawning || fsm->state == REGISTRY_STOPPING)
+    if (fsm->is_spawning)
         return kill_with_retry(fsm, now);
 
     switch (fsm->state) {
@@ -251,6 +280,7 @@ static unsigned handle_process_exit(struct registry_fsm *fsm, enum registry_exit
                                     struct monotime now)
 {
     fsm->exit_cause = cause;
+    fsm->is_restart_deferred = false;
     if (fsm->state == REGISTRY_STOPPING) {
         fsm->exit_cause =
             fsm->sigkill_sent ? REGISTRY_EXIT_KILLED_BY_LAUNCHER : REGISTRY_EXIT_STOP_REQUESTED;
@@ -289,32 +319,68 @@ static unsigned handle_start_failure(struct registry_fsm *fsm, enum registry_exi
 /* Schedules another start attempt, because the draining process still listens on the port. */
 static void handle_port_busy(struct registry_fsm *fsm, struct monotime now)
 {
-    const bool poll_fast =
-        monotime_since(fsm->drain_started_at, now) < REGISTRY_FSM_PORT_FAST_POLL_WINDOW_NS;
+    const int64_t waited_ns = monotime_since(fsm->overlap_started_at, now);
+    const bool poll_fast = waited_ns < REGISTRY_FSM_PORT_FAST_POLL_WINDOW_NS;
 
     if (!fsm->is_spawning || fsm->state == REGISTRY_STOPPING)
         return;
     fsm->is_spawning = false;
     fsm->waits_for_port = true;
+    if (waited_ns >= REGISTRY_FSM_BLOCKING_DRAIN_TIMEOUT_NS)
+        registry_drain_shorten(&fsm->drains[fsm->previous_slot], now);
     fsm->deadline = monotime_add(now, poll_fast ? REGISTRY_FSM_PORT_FAST_POLL_NS
                                                 : REGISTRY_FSM_PORT_SLOW_POLL_NS);
 }
 
-static unsigned handle_draining_process_exit(struct registry_fsm *fsm, struct monotime now)
+static unsigned handle_draining_process_exit(struct registry_fsm *fsm, uint8_t slot,
+                                             struct monotime now)
 {
-    fsm->has_draining_process = false;
+    if (!is_old_process(fsm, slot))
+        return 0;
+    fsm->drains[slot].is_active = false;
+    if (fsm->is_restart_deferred)
+        return restart_with_overlap(fsm, now);
     return fsm->waits_for_port ? begin_start_attempt(fsm, now) : 0;
+}
+
+static void adopt_draining_process(struct registry_fsm *fsm, const struct registry_fsm_event *event,
+                                   struct monotime now)
+{
+    struct registry_drain *drain = &fsm->drains[event->slot];
+
+    if (event->slot == fsm->slot)
+        return;
+    *drain = registry_drain_begin(0, now);
+    drain->started_at = event->started_at;
+    if (event->started_at.ns >= fsm->overlap_started_at.ns) {
+        fsm->previous_slot = event->slot;
+        fsm->overlap_started_at = event->started_at;
+    }
+    drain->deadline = event->deadline;
+}
+
+static unsigned handle_activity(struct registry_fsm *fsm, const struct registry_fsm_event *event,
+                                struct monotime now)
+{
+    registry_drain_record_activity(&fsm->drains[event->slot], &event->activity,
+                                   fsm->stall_timeout_ns, now);
+    registry_drain_evict_idlest(fsm->drains, now);
+    return check_drain_deadlines(fsm, now);
 }
 
 struct monotime registry_fsm_get_deadline(const struct registry_fsm *fsm)
 {
-    return fsm->has_draining_process ? monotime_min(fsm->deadline, fsm->drain_deadline)
-                                     : fsm->deadline;
+    struct monotime deadline = fsm->deadline;
+
+    for (size_t slot = 0; slot < REGISTRY_SLOT_COUNT; slot++)
+        if (fsm->drains[slot].is_active)
+            deadline = monotime_min(deadline, fsm->drains[slot].deadline);
+    return deadline;
 }
 
 bool registry_fsm_is_fully_stopped(const struct registry_fsm *fsm)
 {
-    return fsm->state == REGISTRY_STOPPED && !fsm->has_draining_process;
+    return fsm->state == REGISTRY_STOPPED && !registry_fsm_has_old_process(fsm);
 }
 
 static void handle_spawned(struct registry_fsm *fsm, struct monotime now)
@@ -351,12 +417,14 @@ unsigned registry_fsm_handle_event(struct registry_fsm *fsm, const struct regist
         handle_port_busy(fsm, now);
         return 0;
     case REGISTRY_FSM_EVENT_DRAINING_PROCESS_ADOPTED:
-        begin_drain(fsm, event->deadline, now);
+        adopt_draining_process(fsm, event, now);
         return 0;
     case REGISTRY_FSM_EVENT_DRAINING_PROCESS_EXITED:
-        return handle_draining_process_exit(fsm, now);
+        return handle_draining_process_exit(fsm, event->slot, now);
+    case REGISTRY_FSM_EVENT_ACTIVITY:
+        return handle_activity(fsm, event, now);
     case REGISTRY_FSM_EVENT_TIMER:
-        return check_drain_deadline(fsm, now) | handle_timer(fsm, now);
+        return check_drain_deadlines(fsm, now) | handle_timer(fsm, now);
     }
     return 0;
 }

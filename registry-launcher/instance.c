@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "registry-launcher/instance.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -24,12 +25,17 @@ static enum registry_backend get_effective_backend(const struct registry_instanc
                : (enum registry_backend)instance->desired_state.params.backend;
 }
 
+static struct registry_exec_backend *get_current_process(struct registry_instance *instance)
+{
+    return &instance->processes.slots[instance->fsm.slot].exec;
+}
+
 /* Writes the state file for the next launcher. Returns 0 or a negative errno. */
 static int save_state(struct registry_instance *instance, struct err *err)
 {
-    memcpy(instance->saved_state.cgroup, instance->processes.current_process->cgroup,
+    memcpy(instance->saved_state.cgroup, get_current_process(instance)->cgroup,
            sizeof(instance->saved_state.cgroup));
-    instance->saved_state.uses_alternate_unit = instance->unit.uses_alternate_unit;
+    instance->saved_state.slot = instance->fsm.slot;
     return registry_state_file_write(instance->context->state_dir, &instance->saved_state,
                                      &instance->desired_state, err);
 }
@@ -41,7 +47,7 @@ static int save_state(struct registry_instance *instance, struct err *err)
 static void try_save_state(struct registry_instance *instance)
 {
     const bool has_process =
-        instance->saved_state.pid != 0 || instance->saved_state.draining_process.pid != 0;
+        instance->saved_state.pid != 0 || registry_fsm_has_old_process(&instance->fsm);
     struct err err;
 
     if (has_process && save_state(instance, &err) < 0)
@@ -104,16 +110,34 @@ static bool choose_bundle(struct registry_instance *instance, struct monotime no
 }
 
 /*
- * Returns true if the registry's listen port is free. Otherwise ends the start attempt and returns
- * false.
+ * An old process keeps its debug port until it exits. If it has transfers to finish, the new process
+ * starts without a debug server, and reghad restarts it later.
+ */
+static bool must_disable_debug_server(const struct registry_instance *instance, struct monotime now)
+{
+    const struct registry_port_checker *checker = &instance->port_checker;
+    const bool is_client_port_free =
+        checker->busy_address.port != checker->listen_addresses[0].port;
+
+    return is_client_port_free && registry_fsm_has_old_process(&instance->fsm) &&
+           monotime_since(instance->fsm.overlap_started_at, now) >=
+               REGISTRY_FSM_PORT_FAST_POLL_WINDOW_NS;
+}
+
+/*
+ * Returns true if the ports that the registry needs are free. Otherwise ends the start attempt and
+ * returns false.
  */
 static bool ensure_port_is_free(struct registry_instance *instance, struct monotime now)
 {
     static const struct registry_fsm_event port_busy_event = {.kind = REGISTRY_FSM_EVENT_PORT_BUSY};
+    const bool is_busy = registry_port_checker_is_any_port_busy(&instance->port_checker);
 
-    if (!registry_port_checker_is_any_port_busy(&instance->port_checker))
+    instance->saved_state.disable_debug_server =
+        is_busy && must_disable_debug_server(instance, now);
+    if (!is_busy || instance->saved_state.disable_debug_server)
         return true;
-    if (instance->fsm.has_draining_process)
+    if (registry_fsm_has_old_process(&instance->fsm))
         dispatch_event(instance, &port_busy_event, NULL, now);
     else
         fail_start(instance, REGISTRY_EXIT_PORT_IN_USE,
@@ -123,8 +147,8 @@ static bool ensure_port_is_free(struct registry_instance *instance, struct monot
 
 /* Starts the registry with the configured backend. Returns 0 or a negative errno. */
 static int start_backend(struct registry_instance *instance,
-                         const struct registry_backend_start_params *start_params,
-                         struct monotime now, struct err *err)
+                         struct registry_backend_start_params *start_params, struct monotime now,
+                         struct err *err)
 {
     const struct registry_launcher_context *context = instance->context;
 
@@ -134,9 +158,11 @@ static int start_backend(struct registry_instance *instance,
     instance->saved_state.disable_upload_purging = instance->desired_state.disable_upload_purging;
     instance->saved_state.disable_descriptor_cache =
         instance->desired_state.disable_descriptor_cache;
+    instance->saved_state.overrides_drain_timeout = start_params->params->overrides_drain_timeout;
+    start_params->disable_debug_server = instance->saved_state.disable_debug_server;
     if (instance->saved_state.backend != REGISTRY_BACKEND_SYSTEMD)
-        return registry_process_tracker_start(&instance->processes, &context->cgroups, start_params,
-                                              err);
+        return registry_process_tracker_start(&instance->processes, instance->fsm.slot,
+                                              &context->cgroups, start_params, err);
     /* Save first, because the systemd unit reads its start parameters from the state file. */
     const int r = save_state(instance, err);
     return r < 0 ? r
@@ -146,7 +172,7 @@ static int start_backend(struct registry_instance *instance,
 static void spawn_registry(struct registry_instance *instance, struct monotime now)
 {
     struct registry_allowlist_entry allowlist_entry;
-    const struct registry_backend_start_params start_params = {
+    struct registry_backend_start_params start_params = {
         .params = &instance->desired_state.params,
         .allowlist_entry = &allowlist_entry,
         .bundle_dir = instance->context->bundle_dir,
@@ -184,75 +210,74 @@ static void resume_unit_start(struct registry_instance *instance, struct monotim
 }
 
 /* The draining process was stopped on purpose, so its exit never counts as a crash. */
-static void handle_draining_process_exit(void *owner,
-                                         const struct registry_backend_exit_info *exit_info,
-                                         struct monotime now)
+static void handle_drained(void *owner, uint8_t slot, int exit_code, struct monotime now)
 {
-    static const struct registry_fsm_event drained_event = {
-        .kind = REGISTRY_FSM_EVENT_DRAINING_PROCESS_EXITED};
+    const struct registry_fsm_event event = {.kind = REGISTRY_FSM_EVENT_DRAINING_PROCESS_EXITED,
+                                             .slot = slot};
     struct registry_instance *instance = owner;
-    const bool was_killed = instance->fsm.sigkill_sent_to_draining;
 
-    instance->status.exit_counts[was_killed ? REGISTRY_EXIT_KILLED_BY_LAUNCHER
-                                            : REGISTRY_EXIT_STOP_REQUESTED]++;
-    log_info(was_killed
-                 ? "killed the old registry process because its drain timeout expired" LOG_ID(
-                       "the registry that drained was killed at the end of its time")
-                 : "the old registry process finished draining and exited" LOG_ID(
-                       "the registry that drained has ended"),
-             "registry=%s pid=%lld code=%d", instance->status.name,
-             (long long)instance->saved_state.draining_process.pid, exit_info->code);
-    memset(&instance->saved_state.draining_process, 0,
-           sizeof(instance->saved_state.draining_process));
-    instance->processes.draining_process = NULL;
+    registry_report_drained(instance, slot, exit_code);
+    instance->saved_state.draining_processes[slot] = (struct registry_draining_process){.pid = 0};
     try_save_state(instance);
-    dispatch_event(instance, &drained_event, NULL, now);
+    dispatch_event(instance, &event, NULL, now);
 }
 
-/*
- * Moves the current process to the background, where it drains until its deadline, so that the next
- * process can start.
- */
+/* Moves the process that was current to the background, so that the next process can start. */
 static void drain_in_background(struct registry_instance *instance, struct monotime now)
 {
+    const uint8_t slot = instance->fsm.previous_slot;
     struct registry_state_file *saved_state = &instance->saved_state;
-    bool is_watched = true;
+    struct registry_draining_process *record = &saved_state->draining_processes[slot];
+    int r = 0;
 
     log_info("starting a new registry process while the old one drains" LOG_ID(
                  "the registry drains while the next one is started"),
              "registry=%s pid=%lld", instance->status.name, (long long)saved_state->pid);
-    saved_state->draining_process = (struct registry_draining_process){
+    *record = (struct registry_draining_process){
         .pid = saved_state->pid,
         .start_time_ticks = saved_state->start_time_ticks,
-        .deadline_ns = instance->fsm.drain_deadline.ns,
+        .started_ns = instance->fsm.drains[slot].started_at.ns,
+        .deadline_ns = instance->fsm.drains[slot].deadline.ns,
     };
-    memcpy(saved_state->draining_process.cgroup, instance->processes.current_process->cgroup,
-           sizeof(saved_state->draining_process.cgroup));
+    memcpy(record->cgroup, instance->processes.slots[slot].exec.cgroup, sizeof(record->cgroup));
     forget_current_process(instance);
     if (instance->unit.process.pid != 0) {
         struct registry_process process = registry_unit_take_draining_process(&instance->unit);
 
-        is_watched =
-            registry_process_tracker_watch_draining_unit(&instance->processes, &process) == 0;
+        r = registry_process_tracker_watch_draining_unit(&instance->processes, slot, &process);
+    } else if (instance->processes.slots[slot].exec.process.pid != 0) {
+        registry_process_tracker_begin_drain(&instance->processes, slot);
     } else {
-        registry_process_tracker_begin_drain(&instance->processes);
+        registry_unit_detach(&instance->unit); /* The unit's process has just exited. */
+        r = -ESRCH;
     }
+    instance->unit.slot = instance->fsm.slot;
     try_save_state(instance);
-    if (!is_watched)
-        handle_draining_process_exit(instance, &unknown_exit_info, now);
+    if (r < 0)
+        handle_drained(instance, slot, 0, now);
+}
+
+static void kill_old_processes(struct registry_instance *instance)
+{
+    for (size_t slot = 0; slot < REGISTRY_SLOT_COUNT; slot++)
+        if (instance->saved_state.draining_processes[slot].pid != 0 &&
+            instance->fsm.drains[slot].sigkill_sent)
+            (void)registry_exec_backend_kill(&instance->processes.slots[slot].exec);
 }
 
 static void perform_actions(struct registry_instance *instance, unsigned actions,
                             struct monotime now)
 {
-    struct registry_exec_backend *const current_process = instance->processes.current_process;
+    const uint8_t slot = actions & REGISTRY_FSM_ACTION_DRAIN_IN_BACKGROUND
+                             ? instance->fsm.previous_slot
+                             : instance->fsm.slot;
+    struct registry_exec_backend *const current_process = &instance->processes.slots[slot].exec;
     bool has_process = true;
 
     if (actions & REGISTRY_FSM_ACTION_READ_CONFIG)
         registry_config_capture_refresh(&instance->config_capture, now);
-    if ((actions & REGISTRY_FSM_ACTION_KILL_DRAINING_PROCESS) &&
-        instance->processes.draining_process != NULL)
-        (void)registry_exec_backend_kill(instance->processes.draining_process);
+    if (actions & REGISTRY_FSM_ACTION_KILL_DRAINING_PROCESS)
+        kill_old_processes(instance);
     if (actions & REGISTRY_FSM_ACTION_SEND_SIGTERM)
         has_process = registry_exec_backend_terminate(current_process) ||
                       registry_unit_terminate(&instance->unit);
@@ -334,9 +359,6 @@ static void handle_exited(void *owner, const struct registry_backend_exit_info *
     dispatch_exit_event(instance, &adjusted_exit_info, now);
 }
 
-static const struct registry_backend_callbacks draining_callbacks = {
-    .on_exited = handle_draining_process_exit};
-
 static const struct registry_backend_callbacks backend_callbacks = {
     .on_forked = handle_forked, .on_spawned = handle_spawned, .on_exited = handle_exited};
 
@@ -383,6 +405,16 @@ static void handle_config_captured(void *owner, bool is_up_to_date, struct monot
     registry_report_status(instance);
 }
 
+static void handle_activity(void *owner, uint8_t slot, pid_t pid,
+                            const struct registry_drain_activity *activity, struct monotime now)
+{
+    const struct registry_fsm_event event = {
+        .kind = REGISTRY_FSM_EVENT_ACTIVITY, .slot = slot, .activity = *activity};
+
+    if (pid == registry_report_get_draining_pid(owner, slot))
+        dispatch_event(owner, &event, NULL, now);
+}
+
 void registry_instance_init(struct registry_instance *instance,
                             const struct registry_launcher_context *context,
                             const struct registry_desired_state *desired_state)
@@ -392,7 +424,10 @@ void registry_instance_init(struct registry_instance *instance,
     instance->saved_state.backend = (uint8_t)get_effective_backend(instance);
     registry_fsm_init(&instance->fsm);
     registry_process_tracker_init(&instance->processes, context->loop, &backend_callbacks,
-                                  &draining_callbacks, instance);
+                                  instance);
+    instance->processes.on_drained = handle_drained;
+    registry_drain_meter_init(&instance->drain_meter, context->loop, instance);
+    instance->drain_meter.on_measured = handle_activity;
     registry_unit_init(&instance->unit, context->loop, context->state_dir, &backend_callbacks,
                        instance);
     registry_config_capture_init(&instance->config_capture, context,
@@ -450,11 +485,14 @@ static void apply_desired_state(struct registry_instance *instance,
                               instance->port_checker.listen_addresses[0].port != 0,
                           .restart_generation = desired_state->restart_generation,
                           .drain_timeout_ns = desired_state->params.drain_timeout_ns,
+                          .stall_timeout_ns = desired_state->params.stall_timeout_ns,
                           .restart_policy = desired_state->params.restart_policy},
     };
 
     instance->has_desired_state = true;
     instance->desired_state = *desired_state;
+    if (is_first_since_connect)
+        instance->last_sent_drain_status.name[0] = '\0';
     registry_bundle_selector_clear_write_failure(&instance->bundle_selector);
     dispatch_event(instance, &event, NULL, now);
     resume_start_or_prepare_bundle(instance, now);
@@ -496,25 +534,29 @@ static int adopt_process(struct registry_instance *instance)
         r = registry_unit_adopt(&instance->unit, instance->context->bus, instance->status.name,
                                 &process);
     else
-        r = registry_exec_backend_adopt(instance->processes.current_process, &process,
+        r = registry_exec_backend_adopt(get_current_process(instance), &process,
                                         saved_state->cgroup);
     if (r < 0)
         registry_process_detach(&process);
     return r;
 }
 
-static void adopt_draining_process(struct registry_instance *instance, struct monotime now)
+static void adopt_draining_processes(struct registry_instance *instance, struct monotime now)
 {
-    struct registry_draining_process *draining_process = &instance->saved_state.draining_process;
-    const struct registry_fsm_event adopted_event = {
-        .kind = REGISTRY_FSM_EVENT_DRAINING_PROCESS_ADOPTED,
-        .deadline = {draining_process->deadline_ns}};
+    for (uint8_t slot = 0; slot < REGISTRY_SLOT_COUNT; slot++) {
+        struct registry_draining_process *record = &instance->saved_state.draining_processes[slot];
+        const struct registry_fsm_event event = {.kind =
+                                                     REGISTRY_FSM_EVENT_DRAINING_PROCESS_ADOPTED,
+                                                 .slot = slot,
+                                                 .started_at = {record->started_ns},
+                                                 .deadline = {record->deadline_ns}};
 
-    if (draining_process->pid != 0 &&
-        registry_process_tracker_adopt_draining(&instance->processes, draining_process) == 0)
-        dispatch_event(instance, &adopted_event, NULL, now);
-    else
-        memset(draining_process, 0, sizeof(*draining_process));
+        if (record->pid != 0 && slot != instance->fsm.slot &&
+            registry_process_tracker_adopt_draining(&instance->processes, slot, record) == 0)
+            dispatch_event(instance, &event, NULL, now);
+        else
+            *record = (struct registry_draining_process){.pid = 0};
+    }
 }
 
 void registry_instance_adopt(struct registry_instance *instance,
@@ -522,17 +564,19 @@ void registry_instance_adopt(struct registry_instance *instance,
 {
     static const struct registry_fsm_event adopted_event = {.kind =
                                                                 REGISTRY_FSM_EVENT_PROCESS_ADOPTED};
-    const struct registry_desired_state desired_state = instance->desired_state;
+    struct registry_desired_state desired_state = instance->desired_state;
 
+    /* The reghad that connects next may be an older one. */
+    desired_state.wants_drain_status = instance->desired_state.wants_drain_status = false;
     instance->is_configured = true;
     instance->has_desired_state = saved_state->has_desired_state;
     instance->unit_start_interrupted = desired_state.should_run && saved_state->pid == 0 &&
                                        saved_state->backend == REGISTRY_BACKEND_SYSTEMD;
     instance->saved_state = *saved_state;
-    instance->unit.uses_alternate_unit = saved_state->uses_alternate_unit;
+    instance->fsm.slot = instance->unit.slot = saved_state->slot;
     registry_bundle_selector_mark_in_use(&instance->bundle_selector,
                                          saved_state->bundle_dir_digest);
-    adopt_draining_process(instance, now);
+    adopt_draining_processes(instance, now);
     if (saved_state->pid != 0 && adopt_process(instance) == 0) {
         log_info("adopted the registry process that was already running" LOG_ID(
                      "the registry of a launcher before is adopted"),
@@ -555,10 +599,24 @@ void registry_instance_adopt(struct registry_instance *instance,
     registry_config_capture_refresh(&instance->config_capture, now);
 }
 
+static void measure_draining_processes(struct registry_instance *instance, struct monotime now)
+{
+    pid_t pids[REGISTRY_SLOT_COUNT];
+    bool has_process = false;
+
+    for (uint8_t slot = 0; slot < REGISTRY_SLOT_COUNT; slot++) {
+        pids[slot] = registry_report_get_draining_pid(instance, slot);
+        has_process |= pids[slot] != 0;
+    }
+    if (has_process)
+        registry_drain_meter_start(&instance->drain_meter, instance->context,
+                                   &instance->desired_state.params, pids, now);
+}
+
 void registry_instance_run_periodic_checks(struct registry_instance *instance, struct monotime now)
 {
-    registry_process_tracker_maintain_cgroups(&instance->processes,
-                                              instance->fsm.state == REGISTRY_STOPPED);
+    registry_process_tracker_maintain_cgroups(&instance->processes);
+    measure_draining_processes(instance, now);
     registry_report_check_start_preconditions(instance, now);
 }
 
@@ -566,6 +624,7 @@ bool registry_instance_is_idle(const struct registry_instance *instance)
 {
     return registry_fsm_is_fully_stopped(&instance->fsm) &&
            !registry_helper_process_is_busy(&instance->config_capture.helper) &&
+           !registry_helper_process_is_busy(&instance->drain_meter.helper) &&
            !registry_helper_process_is_busy(&instance->bundle_selector.helper) &&
            !registry_helper_process_is_busy(&instance->port_checker.owner_search_helper);
 }
@@ -575,6 +634,7 @@ void registry_instance_fini(struct registry_instance *instance)
     loop_timer_cancel(instance->context->loop, &instance->timer);
     registry_process_tracker_detach(&instance->processes);
     registry_unit_detach(&instance->unit);
+    registry_helper_process_fini(&instance->drain_meter.helper);
     registry_config_capture_fini(&instance->config_capture);
     registry_bundle_selector_fini(&instance->bundle_selector);
     registry_helper_process_fini(&instance->port_checker.owner_search_helper);

@@ -9,6 +9,7 @@
  * - `config_capture`: reads the registry's configuration files as the registry's user, for reghad;
  * - `bundle_selector`: selects the configuration to start with and writes it to a directory;
  * - `port_checker`: checks whether the listen port is free, and which process owns it if not;
+ * - `drain_meter`: measures whether the connections of stopping processes make progress;
  * - `processes` or `unit`: the registry's processes, as children of the launcher or as systemd
  *   units.
  *

@@ -9,6 +9,7 @@
 #include "registry-launcher/backend/state_file.h"
 #include "registry-launcher/backend/unit.h"
 #include "registry-launcher/bundle/selector.h"
+#include "registry-launcher/drain/meter.h"
 #include "registry-launcher/fsm.h"
 #include "registry-launcher/port/checker.h"
 
@@ -28,6 +29,7 @@ struct registry_instance {
     struct registry_fsm fsm;
     struct registry_process_tracker processes;
     struct registry_unit unit;
+    struct registry_drain_meter drain_meter;
     struct registry_config_capture config_capture;
     struct registry_bundle_selector bundle_selector;
     struct registry_port_checker port_checker;
@@ -37,6 +39,7 @@ struct registry_instance {
     struct registry_state_file saved_state;
     struct registry_status status;
     struct registry_status last_sent_status;
+    struct registry_drain_status last_sent_drain_status;
 };
 
 #endif

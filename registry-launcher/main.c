@@ -253,14 +253,14 @@ static int run(void)
 static int exec_registry(const char *instance)
 {
     char name[REGISTRY_NAME_BYTES];
-    bool is_alternate_unit;
+    uint8_t slot;
     struct registry_state_file state;
     struct registry_desired_state desired_state;
     struct registry_allowlist_entry allowlist_entry;
     struct registry_program_exec_failure failure = {.cause = REGISTRY_EXIT_START_REFUSED};
     struct err err;
 
-    if (!registry_unit_parse_instance_name(instance, name, &is_alternate_unit)) {
+    if (!registry_unit_parse_instance_name(instance, name, &slot)) {
         fprintf(stderr, "%s: invalid registry name \"%.64s\"\n", PROGRAM_NAME, instance);
         return REGISTRY_UNIT_EXIT_STATUS_EXEC_FAILED;
     }
@@ -282,14 +282,14 @@ static int exec_registry(const char *instance)
             .bundle_digest = state.bundle_dir_digest,
             .readonly = desired_state.readonly,
             .disable_upload_purging = desired_state.disable_upload_purging,
-            .disable_descriptor_cache = desired_state.disable_descriptor_cache};
+            .disable_descriptor_cache = desired_state.disable_descriptor_cache,
+            .disable_debug_server = state.disable_debug_server};
 
         /*
-         * A registry runs in one of two systemd units, NAME or NAME:2. In NAME:2, systemd would
-         * label the log lines with that unit's name. To keep one label for both, that unit opens
-         * its own journal stream under the registry's name.
+         * In NAME:2 and the later units, systemd would label the log lines with that unit's name.
+         * To keep one label, these units open their own journal stream under the registry's name.
          */
-        registry_program_exec(&start, !is_alternate_unit, &failure);
+        registry_program_exec(&start, slot == 0, &failure);
     }
     fprintf(stderr, "%s: cannot start registry \"%s\": %s\n", PROGRAM_NAME, name, failure.detail);
     /* A failed write is harmless: the error was also printed above. */

@@ -42,6 +42,9 @@ static const struct wire_field registry_desired_state_fields[] = {
     WIRE_TEXT_FIELD(registry_desired_state, params.debug_address),
     WIRE_TEXT_FIELD(registry_desired_state, params.certificate_path),
     WIRE_BOOL_FIELD(registry_desired_state, disable_descriptor_cache),
+    WIRE_BOUNDED_INT_FIELD(registry_desired_state, params.stall_timeout_ns, INT64_MAX),
+    WIRE_BOOL_FIELD(registry_desired_state, params.overrides_drain_timeout),
+    WIRE_BOOL_FIELD(registry_desired_state, wants_drain_status),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
@@ -93,6 +96,27 @@ _Static_assert(REGISTRY_EXIT_CAUSE_COUNT == 10, "a cause without its field in th
 
 const struct wire_layout registry_message_status_layout =
     MESSAGE_LAYOUT(registry_status, REGISTRY_MESSAGE_STATUS, 6, status_fields, "registry status");
+
+static const struct wire_field draining_process_fields[] = {
+    WIRE_BOUNDED_INT_FIELD(registry_drain_status_process, pid, INT64_MAX),
+    WIRE_BOUNDED_INT_FIELD(registry_drain_status_process, started_ns, INT64_MAX),
+    WIRE_BOUNDED_INT_FIELD(registry_drain_status_process, idle_ns, INT64_MAX),
+    WIRE_INT_FIELD(registry_drain_status_process, client_count),
+    WIRE_END_OF_FIELDS,
+};
+
+static const struct wire_field drain_status_fields[] = {
+    WIRE_TEXT_FIELD(registry_drain_status, name),
+    WIRE_BOUNDED_INT_FIELD(registry_drain_status, pid, INT64_MAX),
+    WIRE_BOOL_FIELD(registry_drain_status, overrides_drain_timeout),
+    WIRE_BOOL_FIELD(registry_drain_status, lacks_debug_server),
+    WIRE_BOOL_FIELD(registry_drain_status, is_restart_deferred),
+    WIRE_ARRAY_FIELD(registry_drain_status, processes, process_count, draining_process_fields),
+    WIRE_END_OF_EXTENSIBLE_FIELDS,
+};
+
+const struct wire_layout registry_message_drain_status_layout = MESSAGE_LAYOUT(
+    registry_drain_status, REGISTRY_MESSAGE_DRAIN_STATUS, 1, drain_status_fields, "drain status");
 
 static const struct wire_field bundle_fields[] = {
     WIRE_TEXT_FIELD(registry_bundle_info, name),

@@ -43,7 +43,7 @@ enum registry_state {
 enum registry_exit_cause {
     REGISTRY_EXIT_CAUSE_NONE,
     REGISTRY_EXIT_STOP_REQUESTED,     /* Exited in time after the launcher's SIGTERM. */
-    REGISTRY_EXIT_KILLED_BY_LAUNCHER, /* Killed by the launcher after the drain timeout. */
+    REGISTRY_EXIT_KILLED_BY_LAUNCHER, /* Killed by the launcher when its drain ended. */
     REGISTRY_EXIT_ON_ITS_OWN,         /* Exited on its own with an exit status. */
     REGISTRY_EXIT_SIGNALLED,          /* Killed by a signal that regha did not send. */
     REGISTRY_EXIT_OOM,                /* Killed by the OOM killer. */
@@ -72,6 +72,7 @@ struct registry_desired_state {
     bool disable_descriptor_cache; /* Starts the registry without its blob descriptor cache. */
     /* Digest of the configuration bundle to start with; "" selects the local files. */
     char bundle_digest[REGISTRY_DIGEST_BYTES];
+    bool wants_drain_status; /* An older reghad does not accept a registry_drain_status. */
 };
 
 struct registry_status {
@@ -83,7 +84,7 @@ struct registry_status {
     bool disable_upload_purging;   /* The process was started with upload purging disabled. */
     bool disable_descriptor_cache; /* The process was started without the blob descriptor cache. */
     int64_t pid;                   /* 0 if there is no process. */
-    int64_t draining_pid;          /* PID of the previous process while it drains, or 0. */
+    int64_t draining_pid;          /* PID of an old process that drains, or 0. */
     int64_t started_ns; /* Time of the last start on CLOCK_MONOTONIC; 0 if never started. */
     uint32_t start_count;
     uint32_t exit_counts[REGISTRY_EXIT_CAUSE_COUNT];
@@ -105,6 +106,23 @@ struct registry_status {
     /* ID of the last completed registry_read_config_request. */
     uint32_t config_read_request_id;
     int64_t certificate_expiry_s; /* Certificate expiry as Unix time; 0 if missing or unreadable. */
+};
+
+/* Sent at each change, which is once per second while a process drains. */
+struct registry_drain_status {
+    char name[REGISTRY_NAME_BYTES];
+    int64_t pid;                  /* The current process, which the next two members describe. */
+    bool overrides_drain_timeout; /* See struct registry_params. */
+    bool lacks_debug_server;      /* An old process had the debug port when this one started. */
+    bool is_restart_deferred;     /* A restart waits because all slots are in use. */
+    uint8_t process_count;
+    /* The processes that have received SIGTERM. */
+    struct registry_drain_status_process {
+        int64_t pid;
+        int64_t started_ns; /* Start of the drain, on CLOCK_MONOTONIC. */
+        int64_t idle_ns;    /* Time without progress. */
+        uint32_t client_count;
+    } processes[REGISTRY_SLOT_COUNT];
 };
 
 /*
@@ -235,10 +253,12 @@ enum registry_message_type {
     REGISTRY_MESSAGE_EXEC_PROBE_STATUS,
     REGISTRY_MESSAGE_READ_CONFIG,
     REGISTRY_MESSAGE_RUN_GC,
+    REGISTRY_MESSAGE_DRAIN_STATUS,
 };
 
 extern const struct wire_layout registry_message_desired_state_layout;
 extern const struct wire_layout registry_message_status_layout;
+extern const struct wire_layout registry_message_drain_status_layout;
 extern const struct wire_layout registry_message_bundle_layout;
 extern const struct wire_layout registry_message_hook_desired_state_layout;
 extern const struct wire_layout registry_message_hook_status_layout;

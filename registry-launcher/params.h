@@ -39,6 +39,14 @@
 #define REGISTRY_HOOKS_MAX       528
 #define REGISTRY_EXEC_PROBES_MAX 256 /* Maximum number of exec probes. */
 
+/*
+ * Maximum number of processes of one registry: the current one and the old ones that drain. The
+ * slot of a process names its cgroup or systemd unit.
+ */
+#define REGISTRY_SLOT_COUNT 9
+
+#define REGISTRY_DRAIN_TIMEOUT_MAX_H 24
+
 enum registry_backend {
     REGISTRY_BACKEND_AUTO, /* systemd if available, otherwise exec. */
     REGISTRY_BACKEND_EXEC,
@@ -74,7 +82,11 @@ struct registry_params {
     /* File of NAME=value lines, for secrets; "" if none. */
     char environment_file[REGISTRY_PATH_BYTES];
     uint8_t backend;
-    int64_t drain_timeout_ns; /* Time from SIGTERM to SIGKILL. */
+    int64_t drain_timeout_ns; /* Maximum time from SIGTERM to SIGKILL. */
+    /* SIGKILL comes early if no connection makes progress for this long; 0 disables that. */
+    int64_t stall_timeout_ns;
+    /* Overrides http.draintimeout at the registry's start, so that only the two above apply. */
+    bool overrides_drain_timeout;
     /*
      * The registry releases its port when it starts draining, so during a restart the new process
      * can start at once.

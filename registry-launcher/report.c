@@ -35,9 +35,13 @@ static void describe_exit(const struct registry_backend_exit_info *exit_info,
                  exit_info->code == 1 ? ", with requests still open after http.draintimeout" : "");
         return;
     case REGISTRY_EXIT_KILLED_BY_LAUNCHER:
-        snprintf(text, EXIT_DESCRIPTION_BYTES,
-                 "did not exit within %lld%s of SIGTERM and was killed",
-                 (long long)drain_timeout.count, drain_timeout.unit);
+        if (fsm->drains[fsm->slot].is_stalled)
+            snprintf(text, EXIT_DESCRIPTION_BYTES,
+                     "was killed after SIGTERM, because its connections had stalled");
+        else
+            snprintf(text, EXIT_DESCRIPTION_BYTES,
+                     "did not exit within %lld%s of SIGTERM and was killed",
+                     (long long)drain_timeout.count, drain_timeout.unit);
         return;
     case REGISTRY_EXIT_ON_ITS_OWN:
         snprintf(text, EXIT_DESCRIPTION_BYTES, "exited with status %d", exit_info->code);
@@ -120,6 +124,65 @@ void registry_report_exit(struct registry_instance *instance,
             log_quote(status->detail, quoted_detail, sizeof(quoted_detail)));
 }
 
+void registry_report_drained(struct registry_instance *instance, uint8_t slot, int exit_code)
+{
+    const struct registry_drain *drain = &instance->fsm.drains[slot];
+    const long long pid = instance->saved_state.draining_processes[slot].pid;
+
+    instance->status.exit_counts[drain->sigkill_sent ? REGISTRY_EXIT_KILLED_BY_LAUNCHER
+                                                     : REGISTRY_EXIT_STOP_REQUESTED]++;
+    if (drain->is_stalled)
+        log_info("killed the old registry process because its connections had stalled",
+                 "registry=%s pid=%lld connections=%u idle_s=%lld", instance->status.name, pid,
+                 drain->client_count, (long long)(drain->idle_ns / NS_PER_S));
+    else
+        log_info(drain->sigkill_sent
+                     ? "killed the old registry process because its drain timeout expired" LOG_ID(
+                           "the registry that drained was killed at the end of its time")
+                     : "the old registry process finished draining and exited" LOG_ID(
+                           "the registry that drained has ended"),
+                 "registry=%s pid=%lld code=%d", instance->status.name, pid, exit_code);
+}
+
+pid_t registry_report_get_draining_pid(const struct registry_instance *instance, uint8_t slot)
+{
+    if (!instance->fsm.drains[slot].is_active)
+        return 0;
+    return (pid_t)(slot == instance->fsm.slot ? instance->saved_state.pid
+                                              : instance->saved_state.draining_processes[slot].pid);
+}
+
+static void send_drain_status(struct registry_instance *instance)
+{
+    struct registry_drain_status status;
+
+    /* Zero the padding too, because the struct is compared with memcmp(). */
+    memset(&status, 0, sizeof(status));
+    memcpy(status.name, instance->status.name, sizeof(status.name));
+    status.pid = instance->saved_state.pid;
+    status.overrides_drain_timeout = instance->saved_state.overrides_drain_timeout;
+    status.lacks_debug_server = instance->saved_state.disable_debug_server;
+    status.is_restart_deferred = instance->fsm.is_restart_deferred;
+    for (uint8_t slot = 0; slot < REGISTRY_SLOT_COUNT; slot++) {
+        const struct registry_drain *drain = &instance->fsm.drains[slot];
+        struct registry_drain_status_process *process = &status.processes[status.process_count];
+
+        process->pid = registry_report_get_draining_pid(instance, slot);
+        if (process->pid == 0)
+            continue;
+        process->started_ns = drain->started_at.ns;
+        process->idle_ns = drain->idle_ns;
+        process->client_count = drain->client_count;
+        status.process_count++;
+    }
+    if (!instance->desired_state.wants_drain_status ||
+        memcmp(&status, &instance->last_sent_drain_status, sizeof(status)) == 0)
+        return;
+    memcpy(&instance->last_sent_drain_status, &status, sizeof(status));
+    instance->context->send_to_reghad(instance->context->owner,
+                                      &registry_message_drain_status_layout, &status, -1);
+}
+
 void registry_report_status(struct registry_instance *instance)
 {
     const struct registry_state_file *saved_state = &instance->saved_state;
@@ -133,7 +196,9 @@ void registry_report_status(struct registry_instance *instance)
     status->disable_upload_purging = saved_state->disable_upload_purging;
     status->disable_descriptor_cache = saved_state->disable_descriptor_cache;
     status->pid = saved_state->pid;
-    status->draining_pid = saved_state->draining_process.pid;
+    status->draining_pid = 0;
+    for (size_t slot = 0; slot < REGISTRY_SLOT_COUNT && status->draining_pid == 0; slot++)
+        status->draining_pid = saved_state->draining_processes[slot].pid;
     status->started_ns = saved_state->started_ns;
     memcpy(status->running_config_digest, saved_state->config_digest,
            sizeof(status->running_config_digest));
@@ -147,6 +212,7 @@ void registry_report_status(struct registry_instance *instance)
            sizeof(status->bundle_write_error));
     status->config_read_request_id = capture->completed_request_id;
     status->certificate_expiry_s = capture->last_result.certificate_expiry_s;
+    send_drain_status(instance);
     if (memcmp(status, &instance->last_sent_status, sizeof(*status)) == 0)
         return;
     if (status->state != instance->last_sent_status.state)

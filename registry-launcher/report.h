@@ -41,4 +41,10 @@ void registry_report_check_start_preconditions(struct registry_instance *instanc
  */
 void registry_report_process_using_port(void *instance, struct monotime now);
 
+/* Counts and logs the exit of the old process in `slot`. */
+void registry_report_drained(struct registry_instance *instance, uint8_t slot, int exit_code);
+
+/* Returns the process in `slot` if it has received SIGTERM, otherwise 0. */
+pid_t registry_report_get_draining_pid(const struct registry_instance *instance, uint8_t slot);
+
 #endif

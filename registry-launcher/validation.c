@@ -10,7 +10,7 @@
 /*
  * Upper limit for the drain timeout. A larger value was most likely given in the wrong time unit.
  */
-#define DRAIN_TIMEOUT_MAX_NS   (3600 * NS_PER_S)
+#define DRAIN_TIMEOUT_MAX_NS   (REGISTRY_DRAIN_TIMEOUT_MAX_H * NS_PER_HOUR)
 #define COMMAND_TIMEOUT_MAX_NS (3600 * NS_PER_S)
 
 static bool is_letter_or_digit(char byte)

@@ -97,6 +97,7 @@ fi
 %{_exec_prefix}/lib/regha
 %{_unitdir}/regha*
 %{_systemdgeneratordir}/regha-credentials
+%{_systemdgeneratordir}/regha-registry-slots
 %{_sysusersdir}/regha.conf
 %{_tmpfilesdir}/regha.conf
 %{_sysctldir}/50-regha.conf

@@ -46,7 +46,7 @@ struct registry_backend_start_params {
     const char *bundle_dir; /* Base directory of all configuration bundles. */
     /* Digest of the configuration bundle to run; "" uses the command and files in `params`. */
     const char *bundle_digest;
-    bool readonly, disable_upload_purging, disable_descriptor_cache;
+    bool readonly, disable_upload_purging, disable_descriptor_cache, disable_debug_server;
 };
 
 #endif

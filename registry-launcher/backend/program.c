@@ -139,8 +139,8 @@ static bool build_argv_and_environment(const struct registry_backend_start_param
 }
 
 /*
- * Adds the environment variables that make the registry read-only, or disable its upload purging or
- * descriptor cache. They are not part of the configuration bundle.
+ * Adds the environment variables that make the registry read-only, override its drain timeout, or
+ * disable its upload purging, descriptor cache or debug server. They are not part of the configuration bundle.
  */
 static bool add_env_vars_for_start_options(const struct registry_backend_start_params *start_params,
                                            struct registry_environment *environment,
@@ -154,6 +154,10 @@ static bool add_env_vars_for_start_options(const struct registry_backend_start_p
         result = registry_environment_add(environment, REGISTRY_ENVIRONMENT_NO_UPLOAD_PURGING);
     if (result == REGISTRY_ENVIRONMENT_OK && start_params->disable_descriptor_cache)
         result = registry_environment_disable_cache(environment);
+    if (result == REGISTRY_ENVIRONMENT_OK && start_params->params->overrides_drain_timeout)
+        result = registry_environment_replace(environment, REGISTRY_ENVIRONMENT_LONG_DRAIN);
+    if (result == REGISTRY_ENVIRONMENT_OK && start_params->disable_debug_server)
+        result = registry_environment_replace(environment, REGISTRY_ENVIRONMENT_NO_DEBUG_SERVER);
     if (result != REGISTRY_ENVIRONMENT_OK)
         (void)err_set(err, EINVAL, "an entry in the registry's environment %s",
                       registry_environment_file_strerror(result));

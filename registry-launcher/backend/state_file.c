@@ -20,6 +20,15 @@
 /* Drain timeout for an adopted registry that must stop before reghad has sent its parameters. */
 #define DEFAULT_DRAIN_TIMEOUT_NS (30 * NS_PER_S)
 
+static const struct wire_field draining_process_fields[] = {
+    WIRE_BOUNDED_INT_FIELD(registry_draining_process, pid, INT32_MAX),
+    WIRE_INT_FIELD(registry_draining_process, start_time_ticks),
+    WIRE_BOUNDED_INT_FIELD(registry_draining_process, started_ns, INT64_MAX),
+    WIRE_BOUNDED_INT_FIELD(registry_draining_process, deadline_ns, INT64_MAX),
+    WIRE_TEXT_FIELD(registry_draining_process, cgroup),
+    WIRE_END_OF_FIELDS,
+};
+
 /* All launcher versions read this layout: only append fields, never change them. */
 static const struct wire_field state_file_fields[] = {
     WIRE_TEXT_FIELD(registry_state_file, boot_id),
@@ -32,12 +41,16 @@ static const struct wire_field state_file_fields[] = {
     WIRE_TEXT_FIELD(registry_state_file, config_digest),
     WIRE_TEXT_FIELD(registry_state_file, bundle_dir_digest),
     WIRE_TEXT_FIELD(registry_state_file, cgroup),
-    WIRE_BOUNDED_INT_FIELD(registry_state_file, draining_process.pid, INT32_MAX),
-    WIRE_INT_FIELD(registry_state_file, draining_process.start_time_ticks),
-    WIRE_BOUNDED_INT_FIELD(registry_state_file, draining_process.deadline_ns, INT64_MAX),
-    WIRE_TEXT_FIELD(registry_state_file, draining_process.cgroup),
-    WIRE_BOOL_FIELD(registry_state_file, uses_alternate_unit),
+    WIRE_BOUNDED_INT_FIELD(registry_state_file, first_draining_process.pid, INT32_MAX),
+    WIRE_INT_FIELD(registry_state_file, first_draining_process.start_time_ticks),
+    WIRE_BOUNDED_INT_FIELD(registry_state_file, first_draining_process.deadline_ns, INT64_MAX),
+    WIRE_TEXT_FIELD(registry_state_file, first_draining_process.cgroup),
+    WIRE_BOOL_FIELD(registry_state_file, uses_second_slot),
     WIRE_BOOL_FIELD(registry_state_file, disable_descriptor_cache),
+    WIRE_BOOL_FIELD(registry_state_file, overrides_drain_timeout),
+    WIRE_BOOL_FIELD(registry_state_file, disable_debug_server),
+    WIRE_BOUNDED_INT_FIELD(registry_state_file, slot, REGISTRY_SLOT_COUNT - 1),
+    WIRE_ARRAY_FIELD(registry_state_file, draining_processes, slot_count, draining_process_fields),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
@@ -103,6 +116,27 @@ static int build_path(char path[PATH_MAX], const char *dir, const char *name, co
     return length < 0 || length >= PATH_MAX ? -ENAMETOOLONG : 0;
 }
 
+static void convert_to_two_slots(struct registry_state_file *state)
+{
+    size_t slot = 0;
+
+    while (slot < REGISTRY_SLOT_COUNT - 1 && state->draining_processes[slot].pid == 0)
+        slot++;
+    state->slot_count = REGISTRY_SLOT_COUNT;
+    state->first_draining_process = state->draining_processes[slot];
+    state->uses_second_slot = state->slot == 1;
+}
+
+static void convert_from_two_slots(struct registry_state_file *state)
+{
+    /* The exec backend recorded the slot only in the name of the cgroup. */
+    const char *suffix = strrchr(state->cgroup, '+');
+
+    state->slot = state->uses_second_slot || (suffix != NULL && strcmp(suffix, "+2") == 0);
+    state->draining_processes[1 - state->slot] = state->first_draining_process;
+    state->draining_processes[1 - state->slot].started_ns = state->started_ns;
+}
+
 int registry_state_file_write(const char *dir, struct registry_state_file *state,
                               const struct registry_desired_state *desired_state, struct err *err)
 {
@@ -113,6 +147,7 @@ int registry_state_file_write(const char *dir, struct registry_state_file *state
         .path = path, .temporary_path = temp_path, .mode = 0600};
     int r = read_boot_id(state->boot_id);
 
+    convert_to_two_slots(state);
     if (r == 0)
         r = append_message(&file, &state_file_layout, state);
     if (r == 0)
@@ -158,6 +193,8 @@ static int parse_file(const struct state_file_buffer *file, const char *name,
         r = read_boot_id(boot_id);
     if (r < 0)
         return r;
+    if (state->slot_count == 0)
+        convert_from_two_slots(state);
     state->is_from_previous_boot = strcmp(boot_id, state->boot_id) != 0;
     state->has_desired_state =
         read_message(file, &offset, &registry_message_desired_state_layout, desired_state) == 0 &&
@@ -201,8 +238,11 @@ static bool is_process_alive(int64_t pid, uint64_t start_time_ticks)
 
 bool registry_state_file_has_live_process(const struct registry_state_file *state)
 {
-    return is_process_alive(state->pid, state->start_time_ticks) ||
-           is_process_alive(state->draining_process.pid, state->draining_process.start_time_ticks);
+    for (size_t slot = 0; slot < REGISTRY_SLOT_COUNT; slot++)
+        if (is_process_alive(state->draining_processes[slot].pid,
+                             state->draining_processes[slot].start_time_ticks))
+            return true;
+    return is_process_alive(state->pid, state->start_time_ticks);
 }
 
 void registry_state_file_remove(const char *dir, const char *name)

@@ -20,6 +20,13 @@
 
 #define REGISTRY_INSTANCES_MAX 64 /* Maximum number of registries on one host. */
 
+struct registry_draining_process {
+    int64_t pid; /* 0 if no process is draining. */
+    uint64_t start_time_ticks;
+    int64_t started_ns, deadline_ns; /* CLOCK_MONOTONIC times of SIGTERM and SIGKILL. */
+    char cgroup[REGISTRY_CGROUP_PATH_BYTES];
+};
+
 struct registry_state_file {
     char boot_id[40]; /* Set by registry_state_file_write(). */
     int64_t pid;      /* 0 if there is no process or the unit is still starting. */
@@ -28,19 +35,21 @@ struct registry_state_file {
     uint8_t backend;
     /* Options that the process was started with. */
     bool readonly, disable_upload_purging, disable_descriptor_cache;
+    bool overrides_drain_timeout, disable_debug_server;
     /* Digest of the configuration that the process was started with. */
     char config_digest[REGISTRY_DIGEST_BYTES];
     /* Digest that names the directory of the configuration bundle in use; "" if none. */
     char bundle_dir_digest[REGISTRY_DIGEST_BYTES];
     char cgroup[REGISTRY_CGROUP_PATH_BYTES];
-    struct registry_draining_process {
-        int64_t pid; /* 0 if no process is draining. */
-        uint64_t start_time_ticks;
-        int64_t deadline_ns; /* CLOCK_MONOTONIC time at which SIGKILL is sent. */
-        char cgroup[REGISTRY_CGROUP_PATH_BYTES];
-    } draining_process; /* The previous process, while it drains. */
-    /* The registry runs, or is starting, as the systemd instance NAME:2. */
-    bool uses_alternate_unit;
+    uint8_t slot; /* Slot of the current or next process. */
+    struct registry_draining_process draining_processes[REGISTRY_SLOT_COUNT]; /* By slot. */
+    /*
+     * Set by registry_state_file_write(). A launcher that has only two slots writes and reads
+     * nothing but `first_draining_process` and `uses_second_slot`, and leaves `slot_count` at 0.
+     */
+    uint8_t slot_count;
+    struct registry_draining_process first_draining_process;
+    bool uses_second_slot;
     /* Not stored in the file; set by registry_state_file_read(). */
     bool has_desired_state;
     bool is_from_previous_boot;
@@ -65,7 +74,7 @@ void registry_state_file_remove(const char *dir, const char *name);
 size_t registry_state_file_list(const char *dir,
                                 char names[REGISTRY_INSTANCES_MAX][REGISTRY_NAME_BYTES]);
 
-/* Returns true if the registry's current process or its old, draining process is alive. */
+/* Returns true if the registry's current process or one of its old, draining processes is alive. */
 bool registry_state_file_has_live_process(const struct registry_state_file *state);
 
 #endif

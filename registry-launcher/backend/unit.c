@@ -26,6 +26,10 @@
 /* Polls after which a start fails if systemd has reported no result. */
 #define START_POLLS_MAX 60
 
+/* etc/polkit/50-regha.rules and etc/systemd/regha-registry-slots know these too. */
+static const char *const instance_suffixes[] = {"", ":2", ":3", ":4", ":5", ":6", ":7", ":8", ":9"};
+_Static_assert(ARRAY_SIZE(instance_suffixes) == REGISTRY_SLOT_COUNT, "a slot without a unit");
+
 static int build_failure_report_path(char path[PATH_MAX], const char *dir, const char *name)
 {
     const int length = snprintf(path, PATH_MAX, "%s/%s.failure", dir, name);
@@ -256,11 +260,10 @@ void registry_unit_init(struct registry_unit *unit, struct loop *loop, const cha
 
 static int watch_unit(struct registry_unit *unit, struct registry_dbus *bus, const char *name)
 {
-    char instance[REGISTRY_NAME_BYTES + sizeof(REGISTRY_UNIT_ALTERNATE_SUFFIX)];
+    char instance[REGISTRY_NAME_BYTES + sizeof(":2")];
 
     snprintf(unit->name, sizeof(unit->name), "%s", name);
-    snprintf(instance, sizeof(instance), "%s%s", unit->name,
-             unit->uses_alternate_unit ? REGISTRY_UNIT_ALTERNATE_SUFFIX : "");
+    snprintf(instance, sizeof(instance), "%s%s", unit->name, instance_suffixes[unit->slot]);
     return registry_dbus_watch(bus, &unit->watch, instance);
 }
 
@@ -335,18 +338,19 @@ struct registry_process registry_unit_take_draining_process(struct registry_unit
     loop_io_stop(unit->loop, &unit->pidfd_io);
     unit->process = REGISTRY_PROCESS_NONE;
     registry_unit_detach(unit);
-    unit->uses_alternate_unit = !unit->uses_alternate_unit;
     return process;
 }
 
 bool registry_unit_parse_instance_name(const char *instance, char ret_name[REGISTRY_NAME_BYTES],
-                                       bool *ret_is_alternate)
+                                       uint8_t *ret_slot)
 {
     const size_t length = strcspn(instance, ":");
+    uint8_t slot = 0;
 
-    *ret_is_alternate = instance[length] != '\0';
-    if (length >= REGISTRY_NAME_BYTES ||
-        (*ret_is_alternate && strcmp(instance + length, REGISTRY_UNIT_ALTERNATE_SUFFIX) != 0))
+    while (slot < REGISTRY_SLOT_COUNT && strcmp(instance + length, instance_suffixes[slot]) != 0)
+        slot++;
+    *ret_slot = slot;
+    if (length >= REGISTRY_NAME_BYTES || slot == REGISTRY_SLOT_COUNT)
         return false;
     memcpy(ret_name, instance, length);
     ret_name[length] = '\0';

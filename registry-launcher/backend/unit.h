@@ -10,8 +10,8 @@
  * may be busy.
  *
  * D-Bus signals can be lost, so a unit that is starting or stopping is polled every half second.
- * While one process drains in its unit, the next starts in the alternate unit,
- * regha-registry@NAME:2.service.
+ * Each slot has its own unit: the instance NAME, then NAME:2 and so on. Registry names cannot
+ * contain a colon.
  */
 #ifndef REGISTRY_LAUNCHER_BACKEND_UNIT_H
 #define REGISTRY_LAUNCHER_BACKEND_UNIT_H
@@ -22,12 +22,6 @@
 
 /* Exit status of "regha-launcher --exec NAME" if it could not execute the registry. */
 #define REGISTRY_UNIT_EXIT_STATUS_EXEC_FAILED 203 /* Same as systemd's EXIT_EXEC. */
-
-/*
- * Suffix of the instance name of a registry's second systemd unit, which runs while the first
- * drains. Registry names cannot contain a colon.
- */
-#define REGISTRY_UNIT_ALTERNATE_SUFFIX ":2"
 
 enum registry_unit_phase {
     REGISTRY_UNIT_IDLE,
@@ -41,8 +35,7 @@ struct registry_unit {
     struct loop *loop;
     const char *state_dir; /* Directory of the state files. */
     char name[REGISTRY_NAME_BYTES];
-    /* The current or next start uses the alternate systemd unit, NAME:2. */
-    bool uses_alternate_unit;
+    uint8_t slot; /* Selects the unit of the next start or adoption. */
     const struct registry_backend_callbacks *callbacks;
     void *owner;
     enum registry_unit_phase phase;
@@ -77,15 +70,12 @@ bool registry_unit_kill(struct registry_unit *unit);
 
 void registry_unit_detach(struct registry_unit *unit);
 
-/*
- * Hands the unit's main process, which is draining, over to the caller. The registry has two
- * systemd units, NAME and NAME:2; the next start uses the one that is free.
- */
+/* Hands the unit's main process, which is draining, over to the caller. */
 struct registry_process registry_unit_take_draining_process(struct registry_unit *unit);
 
-/* Parses a unit instance of the form "NAME" or "NAME:2". Returns false if it is invalid. */
+/* Parses a unit instance of the form "NAME" or "NAME:N". Returns false if it is invalid. */
 bool registry_unit_parse_instance_name(const char *instance, char ret_name[REGISTRY_NAME_BYTES],
-                                       bool *ret_is_alternate);
+                                       uint8_t *ret_slot);
 
 /*
  * Opens the file in which the unit reports a registry_program_exec_failure to the launcher. Call

@@ -6,12 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <fts.h>
-#include <linux/inet_diag.h>
-#include <linux/netlink.h>
-#include <linux/rtnetlink.h>
-#include <linux/sock_diag.h>
 #include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <pwd.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -25,6 +20,7 @@
 #include "base/macro.h"
 #include "base/net/address.h"
 #include "registry-launcher/port/listen.h"
+#include "registry-launcher/port/sockets.h"
 #include "registry-launcher/spawn/allowlist.h"
 #include "registry-launcher/validation.h"
 
@@ -35,16 +31,13 @@
  * another user can be found only through the cgroup of its socket. See sock_diag(7) and cgroups(7).
  */
 
-#define SOCK_DIAG_REPLY_BYTES 32768
-#define UNIT_NAME_BYTES       128
-#define PROCESS_NAME_BYTES    32
-#define SOCK_DIAG_TIMEOUT_S   1
+#define UNIT_NAME_BYTES    128
+#define PROCESS_NAME_BYTES 32
 
 struct port_owner {
+    const struct registry_listen_address *listen_address;
     bool is_socket_found;
-    uint32_t socket_inode;
-    uid_t uid;
-    uint64_t cgroup_id; /* cgroup ID, which is the inode of its directory; 0 if unknown. */
+    struct registry_socket socket;
     char cgroup_dir[PATH_MAX];
     char systemd_unit[UNIT_NAME_BYTES];
     pid_t pid; /* Process that listens on the port; 0 if unknown. */
@@ -53,92 +46,26 @@ struct port_owner {
 
 static const uint8_t wildcard_address[ADDRESS_IPV6_BYTES];
 
-static bool conflicts_with_listen_address(const struct inet_diag_msg *socket,
+static bool conflicts_with_listen_address(const struct address *local_address,
                                           const struct registry_listen_address *listen_address)
 {
     struct address address;
-    const size_t address_size =
-        socket->idiag_family == AF_INET6 ? ADDRESS_IPV6_BYTES : ADDRESS_IPV4_BYTES;
 
-    if (ntohs(socket->id.idiag_sport) != listen_address->port)
-        return false;
-    if (memcmp(socket->id.idiag_src, wildcard_address, address_size) == 0 ||
-        address_parse(listen_address->host, &address) < 0 ||
-        memcmp(address.bytes, wildcard_address, address_size) == 0)
-        return true;
-    return address.family == socket->idiag_family &&
-           memcmp(address.bytes, socket->id.idiag_src, address_size) == 0;
+    return memcmp(local_address->bytes, wildcard_address, ADDRESS_IPV6_BYTES) == 0 ||
+           address_parse(listen_address->host, &address) < 0 ||
+           memcmp(address.bytes, wildcard_address, ADDRESS_IPV6_BYTES) == 0 ||
+           address_is_same(&address, local_address);
 }
 
-static void record_socket_owner(struct port_owner *owner, struct nlmsghdr *header)
+static void record_socket_if_conflicting(void *argument, const struct registry_socket *socket)
 {
-    const struct inet_diag_msg *socket = NLMSG_DATA(header);
-    const size_t attributes_offset = NLMSG_ALIGN(NLMSG_LENGTH(sizeof(*socket)));
+    struct port_owner *owner = argument;
 
-    owner->is_socket_found = true;
-    owner->socket_inode = socket->idiag_inode;
-    owner->uid = socket->idiag_uid;
-    for (size_t i = attributes_offset; i + sizeof(struct rtattr) <= header->nlmsg_len;) {
-        struct rtattr attribute;
-        const char *bytes = (const char *)header + i;
-
-        memcpy(&attribute, bytes, sizeof(attribute));
-        if (attribute.rta_len < sizeof(attribute) || attribute.rta_len > header->nlmsg_len - i)
-            return;
-        if (attribute.rta_type == INET_DIAG_CGROUP_ID &&
-            attribute.rta_len == RTA_LENGTH(sizeof(owner->cgroup_id)))
-            memcpy(&owner->cgroup_id, bytes + RTA_LENGTH(0), sizeof(owner->cgroup_id));
-        i += RTA_ALIGN(attribute.rta_len);
-    }
-}
-
-/* Parses one datagram of the sock_diag socket dump. Returns false after the last datagram. */
-static bool parse_sock_diag_reply(struct port_owner *owner,
-                                  const struct registry_listen_address *listen_address,
-                                  struct nlmsghdr *header, ssize_t length)
-{
-    for (unsigned remaining_bytes = (unsigned)length; NLMSG_OK(header, remaining_bytes);
-         header = NLMSG_NEXT(header, remaining_bytes)) {
-        if (header->nlmsg_type == NLMSG_DONE || header->nlmsg_type == NLMSG_ERROR)
-            return false;
-        if (header->nlmsg_len < NLMSG_LENGTH(sizeof(struct inet_diag_msg)))
-            return false;
-        if (!owner->is_socket_found &&
-            conflicts_with_listen_address(NLMSG_DATA(header), listen_address))
-            record_socket_owner(owner, header);
-    }
-    return true;
-}
-
-static void find_listening_socket(struct port_owner *owner,
-                                  const struct registry_listen_address *listen_address,
-                                  uint8_t family)
-{
-    const struct timeval timeout = {.tv_sec = SOCK_DIAG_TIMEOUT_S};
-    const struct {
-        struct nlmsghdr header;
-        struct inet_diag_req_v2 request;
-    } query = {
-        {.nlmsg_len = sizeof(query),
-         .nlmsg_type = SOCK_DIAG_BY_FAMILY,
-         .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP},
-        {.sdiag_family = family, .sdiag_protocol = IPPROTO_TCP, .idiag_states = 1U << TCP_LISTEN},
-    };
-    union {
-        struct nlmsghdr header;
-        char bytes[SOCK_DIAG_REPLY_BYTES];
-    } reply;
-
-    CLEANUP(cleanup_close)
-    int fd = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
-    if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) < 0 ||
-        send(fd, &query, sizeof(query), 0) < 0)
+    if (owner->is_socket_found || socket->local_port != owner->listen_address->port ||
+        !conflicts_with_listen_address(&socket->local_address, owner->listen_address))
         return;
-    for (;;) {
-        const ssize_t length = recv(fd, &reply, sizeof(reply), 0);
-        if (length <= 0 || !parse_sock_diag_reply(owner, listen_address, &reply.header, length))
-            return;
-    }
+    owner->is_socket_found = true;
+    owner->socket = *socket;
 }
 
 /* Finds the cgroup's directory by its inode, which equals the cgroup ID. */
@@ -150,7 +77,7 @@ static void find_cgroup_dir(struct port_owner *owner, char *cgroup_root)
     if (tree == NULL)
         return;
     for (const FTSENT *entry = fts_read(tree); entry != NULL; entry = fts_read(tree)) {
-        if (entry->fts_info != FTS_D || entry->fts_statp->st_ino != owner->cgroup_id)
+        if (entry->fts_info != FTS_D || entry->fts_statp->st_ino != owner->socket.cgroup_id)
             continue;
         snprintf(owner->cgroup_dir, sizeof(owner->cgroup_dir), "%s", entry->fts_path);
         break;
@@ -175,7 +102,7 @@ static void find_systemd_unit(struct port_owner *owner)
 {
     char hybrid_cgroup_root[] = "/sys/fs/cgroup/unified", unified_cgroup_root[] = "/sys/fs/cgroup";
 
-    if (owner->cgroup_id <= 1)
+    if (owner->socket.cgroup_id <= 1)
         return;
     find_cgroup_dir(owner, hybrid_cgroup_root);
     if (owner->cgroup_dir[0] == '\0')
@@ -202,27 +129,12 @@ static void find_pid_by_cgroup(struct port_owner *owner)
     fclose(file);
 }
 
-static bool process_has_socket(const char *pid, uint32_t inode)
+static bool process_has_socket(pid_t pid, uint32_t inode)
 {
-    char path[64], link_target[64], expected_link[64];
-    bool has_socket = false;
+    CLEANUP(registry_sockets_free_set) struct registry_socket_set set = {.count = 0};
 
-    snprintf(path, sizeof(path), "/proc/%.16s/fd", pid);
-    snprintf(expected_link, sizeof(expected_link), "socket:[%u]", inode);
-    DIR *dir = opendir(path);
-    if (dir == NULL)
-        return false;
-    for (const struct dirent *entry = readdir(dir); entry != NULL && !has_socket;
-         entry = readdir(dir)) {
-        const ssize_t length =
-            readlinkat(dirfd(dir), entry->d_name, link_target, sizeof(link_target) - 1);
-
-        if (length > 0)
-            link_target[length] = '\0';
-        has_socket = length > 0 && strcmp(link_target, expected_link) == 0;
-    }
-    closedir(dir);
-    return has_socket;
+    return pid > 0 && registry_sockets_read_set(pid, &set) == 0 &&
+           registry_sockets_set_contains(&set, inode);
 }
 
 static void find_pid_by_socket(struct port_owner *owner)
@@ -232,10 +144,12 @@ static void find_pid_by_socket(struct port_owner *owner)
     if (dir == NULL)
         return;
     for (const struct dirent *entry = readdir(dir); entry != NULL && owner->pid == 0;
-         entry = readdir(dir))
-        if (entry->d_name[0] >= '1' && entry->d_name[0] <= '9' &&
-            process_has_socket(entry->d_name, owner->socket_inode))
-            owner->pid = (pid_t)strtol(entry->d_name, NULL, 10);
+         entry = readdir(dir)) {
+        const pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
+
+        if (process_has_socket(pid, owner->socket.inode))
+            owner->pid = pid;
+    }
     closedir(dir);
 }
 
@@ -254,7 +168,7 @@ static void read_process_name(struct port_owner *owner)
 static void describe_port_owner(const struct port_owner *owner, uint16_t port, char *description,
                                 size_t size_bytes)
 {
-    const struct passwd *user = owner->is_socket_found ? getpwuid(owner->uid) : NULL;
+    const struct passwd *user = owner->is_socket_found ? getpwuid(owner->socket.uid) : NULL;
 
     if (owner->process_name[0] != '\0' && owner->systemd_unit[0] != '\0')
         snprintf(description, size_bytes, "port %u is in use by %s (pid %d, %.110s)", port,
@@ -278,11 +192,10 @@ static void describe_port_owner(const struct port_owner *owner, uint16_t port, c
 static void find_and_describe_port_owner(const struct registry_listen_address *listen_address,
                                          char *ret_description, size_t size_bytes)
 {
-    struct port_owner owner = {.is_socket_found = false};
+    struct port_owner owner = {.listen_address = listen_address};
 
-    find_listening_socket(&owner, listen_address, AF_INET);
-    if (!owner.is_socket_found)
-        find_listening_socket(&owner, listen_address, AF_INET6);
+    (void)registry_sockets_for_each(REGISTRY_SOCKETS_LISTENING, record_socket_if_conflicting,
+                                    &owner);
     if (owner.is_socket_found) {
         find_systemd_unit(&owner);
         find_pid_by_socket(&owner);

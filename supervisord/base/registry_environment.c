@@ -64,6 +64,17 @@ enum registry_environment_result registry_environment_add(struct registry_enviro
     return REGISTRY_ENVIRONMENT_OK;
 }
 
+enum registry_environment_result
+registry_environment_replace(struct registry_environment *environment, const char *text)
+{
+    const enum registry_environment_result result = registry_environment_add(environment, text);
+
+    if (result != REGISTRY_ENVIRONMENT_DUPLICATE_VARIABLE)
+        return result;
+    environment->variables[find_variable(environment, text)] = text;
+    return REGISTRY_ENVIRONMENT_OK;
+}
+
 /* Whether the variable sets storage.cache. The registry also accepts "cache" in lower case. */
 static bool is_cache_variable(const char *text)
 {

@@ -49,6 +49,10 @@ enum registry_environment_result {
 enum registry_environment_result registry_environment_add(struct registry_environment *environment,
                                                           const char *text);
 
+/* Like registry_environment_add(), but replaces a variable of the same name. */
+enum registry_environment_result
+registry_environment_replace(struct registry_environment *environment, const char *text);
+
 /*
  * Disables the registry's cache: removes all REGISTRY_STORAGE_CACHE* variables and adds one that
  * empties the storage.cache section. This works in Distribution 2.8 and 3.
@@ -84,6 +88,9 @@ registry_environment_add_file(struct registry_environment *environment, char *by
 #define REGISTRY_ENVIRONMENT_READONLY "REGISTRY_STORAGE_MAINTENANCE_READONLY={\"enabled\":true}"
 #define REGISTRY_ENVIRONMENT_NO_UPLOAD_PURGING                                                     \
     "REGISTRY_STORAGE_MAINTENANCE_UPLOADPURGING={\"enabled\":false}"
+/* The longest value of drain_timeout, so that regha-launcher alone ends the drain. */
+#define REGISTRY_ENVIRONMENT_LONG_DRAIN      "REGISTRY_HTTP_DRAINTIMEOUT=24h"
+#define REGISTRY_ENVIRONMENT_NO_DEBUG_SERVER "REGISTRY_HTTP_DEBUG_ADDR=\"\""
 /*
  * By default Distribution 3 sends traces to a collector on localhost, and logs an error every few
  * seconds if there is none. Tracing is therefore disabled unless an OTEL_ variable is set.

@@ -153,9 +153,13 @@ static const struct world_router *find_active_router(const struct world *world)
 /* Returns a registry that is still running here, or NULL. */
 static const struct world_registry *find_running_registry(const struct world *world)
 {
-    for (size_t i = 0; i < world->registry_count; i++)
-        if (world->registries[i]->has_launcher_status && world->registries[i]->status.pid != 0)
-            return world->registries[i];
+    for (size_t i = 0; i < world->registry_count; i++) {
+        const struct world_registry *registry = world->registries[i];
+
+        if (registry->has_launcher_status &&
+            (registry->status.pid != 0 || registry->status.draining_pid != 0))
+            return registry;
+    }
     return NULL;
 }
 
@@ -197,6 +201,7 @@ static int poll_drain_progress(struct command_call *call)
     const struct world_router *active_router = find_active_router(world);
     const struct world_registry *running_registry = find_running_registry(world);
     const struct world_lb_port *draining_port = lb_ports_find_draining_port(world, NULL);
+    const struct world_lb_port *delivering_port = lb_ports_find_delivering_port(world);
 
     if (world->overrides.mode == OPERATOR_MODE_READY)
         return command_call_finish(call, WORLD_COMMAND_FAILED,
@@ -216,6 +221,10 @@ static int poll_drain_progress(struct command_call *call)
     if (running_registry)
         return command_call_set_progress(call, "waiting for registry \"%s\" to exit",
                                          running_registry->settings.params.name);
+    if (delivering_port)
+        return command_call_set_progress(call,
+                                         "waiting for the clients on port %u to receive their data",
+                                         delivering_port->settings.port);
     if (world->has_unsaved_overrides)
         return command_call_set_progress(call, "saving the state file");
     return report_drain_complete(call);
@@ -267,7 +276,8 @@ int command_node_drain(struct command_call *call)
      * operator has already set drain or maintenance mode, keep that mode, and only wait until no
      * virtual router is Active and no registry runs here.
      */
-    if (find_active_router(world) || find_running_registry(world))
+    if (find_active_router(world) || find_running_registry(world) ||
+        lb_ports_find_delivering_port(world))
         return wait_until_drained(call);
     return command_call_finish(call, WORLD_COMMAND_DONE, "this node is already in mode \"%s\"",
                                operator_mode_name(mode));

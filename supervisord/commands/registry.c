@@ -83,7 +83,7 @@ static int poll_registry_state_change(struct command_call *call)
         registry->should_run ? registry->status.state == REGISTRY_RUNNING &&
                                    registry->status.readonly == registry->should_be_readonly &&
                                    world_readiness_has_passed_probe(world, registry)
-                             : registry->status.pid == 0;
+                             : registry->status.pid == 0 && registry->status.draining_pid == 0;
     if (!is_in_desired_state || world->has_unsaved_overrides)
         return update_progress_description(call, registry);
     return command_call_finish(

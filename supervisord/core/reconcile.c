@@ -21,6 +21,7 @@
 #include "supervisord/core/lb/ports.h"
 #include "supervisord/core/operator.h"
 #include "supervisord/core/peers.h"
+#include "supervisord/core/start_options.h"
 #include "supervisord/policy/run_policy.h"
 #include "supervisord/world/journal.h"
 #include "supervisord/world/readiness.h"
@@ -131,6 +132,7 @@ static void send_registry_desired_states(struct core *core, bool send_all, struc
             .readonly = registry->should_be_readonly,
             .disable_upload_purging = registry->is_upload_purging_disabled,
             .disable_descriptor_cache = registry->settings.is_cache_disabled,
+            .wants_drain_status = true,
         };
 
         if (space_watch_must_end_drain(registry))
@@ -589,37 +591,6 @@ static void update_upload_purging(struct core *core, struct world_registry *regi
 }
 
 /*
- * Restarts the registry if it runs with the wrong blob descriptor cache setting. This can happen
- * after an upgrade, a reload or a new configuration bundle.
- */
-static void restart_registry_if_cache_setting_differs(struct core *core,
-                                                      struct world_registry *registry,
-                                                      struct monotime now)
-{
-    const struct registry_status *status = &registry->status;
-    const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_INFO,
-                                        registry->settings.params.name, "", "restarted"};
-
-    if (!registry->has_launcher_status || !registry->should_run ||
-        !registry->settings.is_config_parsed || status->state != REGISTRY_RUNNING ||
-        status->disable_descriptor_cache == registry->settings.is_cache_disabled ||
-        status->pid == registry->cache_switch_pid ||
-        operator_is_paused(&core->world.overrides, core->world.wall_ns))
-        return;
-    if (lb_ports_have_recent_traffic(&core->world, registry, now)) {
-        const struct monotime retry_at = monotime_add(now, NS_PER_S);
-
-        (void)loop_timer_set(core->loop, &core->evaluation_timer,
-                             monotime_min(core->evaluation_timer.deadline, retry_at));
-        return;
-    }
-    registry->cache_switch_pid = status->pid;
-    registry->restart_serial++;
-    journal_add(&core->world, now, &entry, "restarted to turn the blob descriptor cache %s",
-                registry->settings.is_cache_disabled ? "off" : "on");
-}
-
-/*
  * The virtual routers of a sync group fail over together, so the failover policy is evaluated for
  * only one of them (`group_leader`). This copies that router's result to `router`.
  */
@@ -659,8 +630,7 @@ static void evaluate_router(struct core *core, struct world_router *router, stru
         if (!router->is_initial_state_known)
             continue;
         update_upload_purging(core, failover_inputs.registries[registry_index], now);
-        restart_registry_if_cache_setting_differs(core, failover_inputs.registries[registry_index],
-                                                  now);
+        start_options_restart_if_outdated(core, failover_inputs.registries[registry_index], now);
     }
 }
 

@@ -50,6 +50,7 @@ const struct wire_layout *const reports_launcher_message_layouts[] = {
     &registry_message_hook_status_layout,
     &registry_message_exec_probe_status_layout,
     &registry_message_status_layout,
+    &registry_message_drain_status_layout,
     &registry_message_bundle_layout,
     NULL};
 
@@ -388,6 +389,14 @@ static void handle_registry_status(struct core *core, const struct registry_stat
     core->needs_reconcile = true;
 }
 
+static void handle_drain_status(struct core *core, const struct registry_drain_status *status)
+{
+    struct world_registry *registry = world_find_registry(&core->world, status->name);
+
+    if (registry)
+        registry->drain_status = *status;
+}
+
 static void handle_registry_config_files(struct core *core,
                                          const struct registry_bundle_info *config_files, int fd,
                                          struct monotime now)
@@ -427,6 +436,8 @@ void reports_handle_launcher_message(void *owner, struct channel_message *messag
         handle_process_stats(core, WORLD_PROCESS_LAUNCHER, message->value, now);
     else if (message->layout == &registry_message_status_layout)
         handle_registry_status(core, message->value, now);
+    else if (message->layout == &registry_message_drain_status_layout)
+        handle_drain_status(core, message->value);
     else if (message->layout == &registry_message_hook_status_layout)
         hooks_handle_launcher_status(core, message->value, now);
     else if (message->layout == &registry_message_exec_probe_status_layout)

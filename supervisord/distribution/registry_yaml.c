@@ -617,6 +617,21 @@ static int parse_and_extract_config(const struct registry_config_source *source,
     return finish_extraction(extractors, err);
 }
 
+/* Only its comment distinguishes the line of an earlier setup from a deliberate 30s. */
+static bool has_former_default_drain_timeout(const struct registry_config_source *source,
+                                             const struct registry_config_info *info)
+{
+    static const char *const lines[] = {
+        "draintimeout: 30s # time to finish requests in flight when the registry stops",
+        "draintimeout: 30s # what has begun is finished when the address moves",
+    };
+
+    for (size_t i = 0; i < ARRAY_SIZE(lines); i++)
+        if (memmem(source->yaml, source->yaml_bytes, lines[i], strlen(lines[i])))
+            return info->drain_timeout_ns == 30 * NS_PER_S;
+    return false;
+}
+
 int registry_yaml_parse_with_environment(const struct registry_config_source *source,
                                          struct registry_config_info *ret_info,
                                          struct registry_storage *ret_storage, struct err *err)
@@ -631,6 +646,9 @@ int registry_yaml_parse_with_environment(const struct registry_config_source *so
     const int r = extractors ? parse_and_extract_config(source, ret_info, arena, extractors, err)
                              : err_set(err, ENOMEM, "out of memory");
 
+    if (extractors && r == 0)
+        extractors->info.has_former_default_drain_timeout =
+            has_former_default_drain_timeout(source, &extractors->info);
     /* memcpy() includes the zeroed padding, because callers compare the results with memcmp(). */
     if (extractors && r == 0 && ret_info)
         memcpy(ret_info, &extractors->info, sizeof(*ret_info));

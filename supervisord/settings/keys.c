@@ -388,13 +388,17 @@ static const struct config_key registry_config_keys[] = {
      CONFIG_KEY_RANGE(NS_PER_S, 10 * NS_PER_MINUTE), CONFIG_KEY_DEFAULT("10s"),
      CONFIG_KEY_HELP("how long a starting registry may fail its probe before it counts as failed")},
     {"drain_timeout", CONFIG_KEY_DURATION(settings_registry, params.drain_timeout_ns),
-     CONFIG_KEY_RANGE(NS_PER_S, NS_PER_HOUR),
+     CONFIG_KEY_RANGE(NS_PER_S, REGISTRY_DRAIN_TIMEOUT_MAX_H *NS_PER_HOUR),
      CONFIG_KEY_DEFAULT_DESCRIPTION(
          "http.draintimeout plus 5s, or 30s if config.yml does not set it"),
      CONFIG_KEY_HELP("how long a stopping registry may take to finish its requests")},
+    {"stall_timeout", CONFIG_KEY_DURATION(settings_registry, params.stall_timeout_ns),
+     CONFIG_KEY_RANGE(NS_PER_S, REGISTRY_DRAIN_TIMEOUT_MAX_H *NS_PER_HOUR),
+     CONFIG_KEY_DEFAULT("60s"),
+     CONFIG_KEY_HELP("how long a stopping registry waits for connections that make no progress")},
     {"handover", CONFIG_KEY_BOOL(settings_registry, params.supports_overlapping_restart),
      CONFIG_KEY_DEFAULT_DESCRIPTION(
-         "true if config.yml sets http.draintimeout and command is not set"),
+         "true if config.yml sets http.draintimeout and command only replaces the program"),
      CONFIG_KEY_HELP(
          "whether a restart starts the new process while the old one is still finishing its requests")},
     {"restart",
@@ -700,7 +704,7 @@ static const struct config_key policy_config_keys[] = {
     {"share_drain", CONFIG_KEY_DURATION(settings_failover_policy, lb_drain_timeout_ns),
      CONFIG_KEY_RANGE(0, NS_PER_HOUR), CONFIG_KEY_DEFAULT("2m"),
      CONFIG_KEY_HELP(
-         "the longest time that a drained node keeps serving its connections on load-balanced ports")},
+         "how long a drained node accepts further requests on its load-balanced connections")},
     {.name = NULL},
 };
 

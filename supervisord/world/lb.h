@@ -71,8 +71,12 @@ struct world_lb_port {
     uint8_t test_loss_percent;         /* As reported by regha-vrrp. */
     /* No outlier hands over before these times, because this node or another one has done so. */
     struct monotime own_handover_block_ends_at, peer_handover_block_ends_at;
-    /* This node accepts no new connections but still has some to finish. */
+    /* This node accepts no new connections, and its registry keeps running for the existing ones. */
     bool is_finishing_connections;
+    /* This node is drained, and its clients may not have received all of their responses yet. */
+    bool is_delivering_responses;
+    struct monotime registry_exited_at; /* During a drain; 0 while the registry has a process. */
+    struct monotime status_received_at; /* When `status` arrived; 0 means never. */
     size_t node_count;
     struct world_lb_node nodes[SETTINGS_NODES_MAX]; /* In the order of the configured node list. */
     struct net_lb_desired_state last_desired_state;

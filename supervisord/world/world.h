@@ -145,6 +145,7 @@ struct world_registry {
     struct world_router *tracked_router;
     bool has_launcher_status; /* regha-launcher has sent a status for this registry. */
     struct registry_status status;
+    struct registry_drain_status drain_status;
     bool should_run;         /* reghad has decided that the registry should run on this node. */
     bool should_be_readonly; /* reghad has decided that the registry should reject pushes. */
     char run_decision_reason[128]; /* Why the registry runs or does not. */
@@ -176,8 +177,8 @@ struct world_registry {
     struct registry_recovery_attempts recovery_attempts;
     uint32_t restart_serial;
     struct world_restart_hold restart_hold;
-    /* PID of the registry that is being restarted to switch its blob descriptor cache on or off. */
-    int64_t cache_switch_pid;
+    /* PID of the registry that is being restarted because of its start options. */
+    int64_t outdated_options_pid;
     /*
      * The registry's next start disables the purging of stale uploads, because another node does
      * it.

@@ -66,6 +66,21 @@ def each_secret_has_a_line_where_systemd_is_old():
         expect(lines == wanted, f"with systemd 249: {lines}")
 
 
-for test in (stand_in_comes_for_good_only, bus_learns_of_polkit, each_secret_has_a_line_where_systemd_is_old):
+def further_registry_units_get_the_drop_ins_of_the_second():
+    with tempfile.TemporaryDirectory() as name:
+        units, out = pathlib.Path(name, "units"), pathlib.Path(name, "out")
+        out.mkdir()
+        generator = [TREE / "etc/systemd/regha-registry-slots", out, out, out, units]
+        subprocess.run(generator, check=True)
+        expect(not list(out.iterdir()), "links without a drop-in")
+        (units / "regha-registry@images:2.service.d").mkdir(parents=True)
+        (units / "regha-registry@images:2.service.d/directory.conf").write_text("[Unit]\n")
+        subprocess.run(generator, check=True)
+        found = sorted(path.parent.name for path in out.glob("*/directory.conf"))
+        expect(found == [f"regha-registry@images:{slot}.service.d" for slot in range(3, 10)], f"drop-ins: {found}")
+
+
+for test in (stand_in_comes_for_good_only, bus_learns_of_polkit, each_secret_has_a_line_where_systemd_is_old,
+             further_registry_units_get_the_drop_ins_of_the_second):
     test()
     print("ok", test.__name__.replace("_", " "))

@@ -86,7 +86,7 @@ static const struct row rows[] = {
     {"died before its program: no crash", SPAWNING, ENDED(EXITED, SIGNALLED), REGISTRY_FAILED, 0,
      REGISTRY_FSM_START_RETRY_NS},
     {"a spawn that hangs is killed", SPAWNING, EVENT(TIMER), REGISTRY_STARTING,
-     REGISTRY_FSM_ACTION_SEND_SIGKILL, REGISTRY_FSM_KILL_RETRY_NS},
+     REGISTRY_FSM_ACTION_SEND_SIGKILL, REGISTRY_DRAIN_KILL_RETRY_NS},
     {"not wanted while spawning: stop", SPAWNING, STOP, REGISTRY_STOPPING,
      REGISTRY_FSM_ACTION_SEND_SIGTERM, DRAIN_NS},
     {"wanted again: nothing", SPAWNING, RUN, REGISTRY_STARTING, 0, 0},
@@ -114,7 +114,7 @@ static const struct row rows[] = {
 
     {"drained: stopped", STOPPING, ENDED(EXITED, ON_ITS_OWN), REGISTRY_STOPPED, 0, NEVER},
     {"drain deadline: KILL", STOPPING, EVENT(TIMER), REGISTRY_STOPPING,
-     REGISTRY_FSM_ACTION_SEND_SIGKILL, REGISTRY_FSM_KILL_RETRY_NS},
+     REGISTRY_FSM_ACTION_SEND_SIGKILL, REGISTRY_DRAIN_KILL_RETRY_NS},
     {"wanted while it drains: later", STOPPING, RUN, REGISTRY_STOPPING, 0, 0},
     {"started after the stop was asked for: still stops", STOPPING_SPAWNING, EVENT(SPAWNED),
      REGISTRY_STOPPING, 0, 0},
@@ -193,6 +193,7 @@ static void init_situation(struct registry_fsm *fsm, enum situation situation)
         send_event(fsm, timer, fsm->deadline);
     if (fsm->deadline.ns != MONOTIME_NEVER.ns)
         fsm->deadline = now;
+    fsm->drains[fsm->slot].deadline = now;
 }
 
 static void check_row(const struct row *row)
@@ -201,8 +202,9 @@ static void check_row(const struct row *row)
 
     init_situation(&fsm, row->situation);
     const unsigned actions = registry_fsm_handle_event(&fsm, &row->event, now);
+    const struct monotime deadline = registry_fsm_get_deadline(&fsm);
     const int64_t wake_ns =
-        fsm.deadline.ns == MONOTIME_NEVER.ns ? NEVER : monotime_since(now, fsm.deadline);
+        deadline.ns == MONOTIME_NEVER.ns ? NEVER : monotime_since(now, deadline);
 
     if (actions != row->actions || fsm.state != row->state || wake_ns != row->wake_after_ns)
         print_error("%s\n", row->description);
@@ -264,19 +266,21 @@ static void start_request_shortens_drain(void **state)
     init_situation(&fsm, RUNNING);
     send_event(&fsm, stop, now);
     send_event(&fsm, run, now);
-    assert_int_equal(fsm.deadline.ns - now.ns, REGISTRY_FSM_SHORT_DRAIN_TIMEOUT_NS);
+    assert_int_equal(registry_fsm_get_deadline(&fsm).ns - now.ns,
+                     REGISTRY_FSM_SHORT_DRAIN_TIMEOUT_NS);
     send_event(&fsm, run, monotime_add(now, SECOND));
-    assert_int_equal(fsm.deadline.ns - now.ns, REGISTRY_FSM_SHORT_DRAIN_TIMEOUT_NS);
+    assert_int_equal(registry_fsm_get_deadline(&fsm).ns - now.ns,
+                     REGISTRY_FSM_SHORT_DRAIN_TIMEOUT_NS);
 
     init_situation(&fsm, RUNNING);
     send_event(&fsm, restart, now);
     send_event(&fsm, restart, now);
     /* A planned restart gets the full drain time. */
-    assert_int_equal(fsm.deadline.ns - now.ns, DRAIN_NS);
+    assert_int_equal(registry_fsm_get_deadline(&fsm).ns - now.ns, DRAIN_NS);
 
     init_situation(&fsm, STOPPING); /* The deadline is already due. */
     send_event(&fsm, run, now);
-    assert_int_equal(fsm.deadline.ns, now.ns);
+    assert_int_equal(registry_fsm_get_deadline(&fsm).ns, now.ns);
 }
 
 static void lowered_timeout_shortens_running_drains(void **state)
@@ -329,10 +333,10 @@ static void backs_off_until_budget_is_spent(void **state)
     assert_int_equal(fsm.state, REGISTRY_STARTING);
     crash(&fsm, now);
     assert_int_equal(fsm.state, REGISTRY_BACKOFF);
-    assert_int_equal(fsm.deadline.ns - now.ns, 100 * NS_PER_MS);
+    assert_int_equal(registry_fsm_get_deadline(&fsm).ns - now.ns, 100 * NS_PER_MS);
     send_event(&fsm, timer, fsm.deadline);
     crash(&fsm, now);
-    assert_int_equal(fsm.deadline.ns - now.ns, 200 * NS_PER_MS);
+    assert_int_equal(registry_fsm_get_deadline(&fsm).ns - now.ns, 200 * NS_PER_MS);
     send_event(&fsm, timer, fsm.deadline);
     crash(&fsm, now);
     assert_int_equal(fsm.state, REGISTRY_FAILED);

@@ -24,6 +24,7 @@ class Upload:
     BODY = b"x" * 20480
 
     def __init__(self):
+        self.rest = self.BODY
         self.connection = http.client.HTTPConnection("127.0.0.1", real.PORT, timeout=real.PATIENCE_S)
         self.connection.request("POST", "/v2/x/blobs/uploads/")
         begun = self.connection.getresponse()
@@ -36,10 +37,15 @@ class Upload:
         self.connection.endheaders()
         check("an upload has begun", self.connection.sock.recv(64, socket.MSG_PEEK).startswith(b"HTTP/1.1 100"))
 
+    def send_a_byte(self):
+        self.connection.send(self.rest[:1])
+        self.rest = self.rest[1:]
+        return True
+
     def finish(self):
         """The status of the answer, or the error in its place."""
         try:
-            self.connection.send(self.BODY)
+            self.connection.send(self.rest)
             return self.connection.getresponse().status
         except (OSError, http.client.HTTPException) as failed:
             return failed
@@ -47,11 +53,11 @@ class Upload:
             self.connection.close()
 
 
-def start_registry(stage, want, own_drain_s, **other):
+def start_registry(stage, want, own_drain, **other):
     """Its goal and its pid, once it serves."""
     stage.policy()
     stage.write_config(f"version: 0.1\nlog: {{level: info}}\nstorage: {{filesystem: {{rootdirectory: {stage.folder}/storage}}}}\n"
-                       f"http: {{addr: '127.0.0.1:{real.PORT}', draintimeout: {own_drain_s}s}}\n")
+                       f"http: {{addr: '127.0.0.1:{real.PORT}', draintimeout: {own_drain}}}\n")
     goal = stage.goal(handover=1, drain_ms=LONG_MS, **other)
     want.send(goal)
     pid = int(want.state("it runs", state="running")["pid"])
@@ -81,7 +87,7 @@ def stop_program(want, goal):
 
 def test_upload(stage, want):
     print("a restart with an upload under way")
-    goal, old = start_registry(stage, want, 100)
+    goal, old = start_registry(stage, want, "100s")
     upload = Upload()
     begun = time.monotonic()
     want.send({**goal, "serial": 2})
@@ -97,7 +103,7 @@ def test_upload(stage, want):
 
 def test_busy_to_the_end(stage, want):
     print("an upload that takes longer than the registry's own drain")
-    goal, old = start_registry(stage, want, 1, budget=1)
+    goal, old = start_registry(stage, want, "1s", budget=1)
     upload = Upload()
     want.send({**goal, "serial": 2})
     want.state("the old one drains", draining_pid=old, passing=True)
@@ -135,21 +141,63 @@ def test_keeps_its_port(stage, want):
 
 
 def test_keeps_its_debug_port(stage, want):
-    print("one that keeps the port of its debug server to its end")
-    goal, old = start_program(stage, want, 1, [real.PORT, real.PORT + 1], drain_ms=LONG_MS, debug=f"127.0.0.1:{real.PORT + 1}")
+    print("the next process starts without the debug server while the old one has that port")
+    debug = f"127.0.0.1:{real.PORT + 1}"
+    goal, old = start_registry(stage, want, f"100s, debug: {{addr: '{debug}'}}", debug=debug)
+    wait_for("the debug server", lambda: is_listening(real.PORT + 1))
+    upload = Upload()
     want.send({**goal, "serial": 2})
-    wait_for("the port of its clients is free", lambda: not is_listening(real.PORT))
-    time.sleep(0.3)  # for attempts, of which none may start a process
-    want.state("the next one waits for the other", state="starting", pid=0, draining_pid=old, starts=1)
-    os.kill(old, signal.SIGUSR1)
-    now = want.state("and has both ports then", state="running", draining_pid=0)
+    want.state("the next one does not wait", state="running", draining_pid=old)
+    wait_for("it serves", real.is_there)
+    check("the upload succeeds", upload.finish() == 202)
+    now = want.state("the old one is gone", state="running", draining_pid=0)
     check("it was started once", now["starts"] == "2" and now["exits_exited"] == "0", now)
-    stop_program(want, goal)
+    want.send({**goal, "serial": 3})
+    wait_for("the debug server after another restart", lambda: is_listening(real.PORT + 1))
+
+
+def test_progress_decides(stage, want):
+    print("a slow upload outlives draintimeout and a stalled upload of a later process")
+    goal, slow_pid = start_registry(stage, want, "1s", override_drain=1, stall_ms=5000)
+    slow = Upload()
+    want.send({**goal, "serial": 2})
+    stalled_pid = int(want.state("a second process", state="running", draining_pid=slow_pid, starts=2)["pid"])
+    wait_for("it serves", real.is_there)
+    stalled = Upload()
+    want.send({**goal, "serial": 3})
+    wait_for("the stalled process to be killed", lambda: slow.send_a_byte() and not is_alive(stalled_pid))
+    check("the slow upload succeeds", slow.finish() == 202)
+    check("the stalled connection is closed", isinstance(stalled.finish(), OSError))
+    want.state("each exit is counted", state="running", draining_pid=0, starts=3, exits_killed=1, exits_asked=1)
+
+
+def test_all_slots_in_use(stage, want):
+    print("a restart waits for a slot, and a new launcher finds all processes")
+    goal, pid = start_registry(stage, want, "100s")
+    uploads, pids = [], []
+    for serial in range(2, 10):
+        uploads.append(Upload())
+        pids.append(pid)
+        want.send({**goal, "serial": serial})
+        wait_for("another process", lambda: all(map(Upload.send_a_byte, uploads)) and
+                 int(want.status["registry"]["pid"]) not in (0, pid) and real.is_there())
+        pid = int(want.status["registry"]["pid"])
+    stage.end(signal.SIGKILL, want)
+    stage.start()
+    want.state("the next launcher serves", state="running", pid=pid, draining_pid=pids[0])
+    want.send({**goal, "serial": 9})
+    all(map(Upload.send_a_byte, uploads))
+    want.send({**goal, "serial": 10})
+    check("all nine processes run", all(map(is_alive, [*pids, pid])) and real.is_there())
+    check("an upload succeeds", uploads.pop(2).finish() == 202)
+    wait_for("the deferred restart", lambda: all(map(Upload.send_a_byte, uploads)) and
+             int(want.status["registry"]["pid"]) not in (0, pid))
+    check("the other uploads succeed", [upload.finish() for upload in uploads] == [202] * 7)
 
 
 def test_wanted_again(stage, want):
     print("wanted again while it drains")
-    goal, old = start_registry(stage, want, 100)
+    goal, old = start_registry(stage, want, "100s")
     upload = Upload()
     want.send({**goal, "run": 0})
     want.state("it stops", state="stopping")

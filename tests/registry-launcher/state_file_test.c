@@ -53,7 +53,9 @@ static struct registry_state_file sample_state(void)
         .started_ns = 99,
         .backend = REGISTRY_BACKEND_EXEC,
         .cgroup = "/sys/fs/cgroup/x",
-        .uses_alternate_unit = true,
+        .slot = 3,
+        .draining_processes =
+            {[1] = {.pid = 7}, [4] = {.pid = 8, .deadline_ns = 9, .cgroup = "/x+5"}},
     };
 
     memset(state.config_digest, 'd', sizeof(state.config_digest) - 1);
@@ -103,7 +105,11 @@ static void state_survives_round_trip(void **unused)
     assert_int_equal(loaded.backend, state.backend);
     assert_string_equal(loaded.config_digest, state.config_digest);
     assert_string_equal(loaded.cgroup, state.cgroup);
-    assert_true(loaded.uses_alternate_unit);
+    assert_int_equal(loaded.slot, 3);
+    assert_int_equal(loaded.draining_processes[1].pid, 7);
+    assert_int_equal(loaded.draining_processes[4].deadline_ns, 9);
+    assert_string_equal(loaded.draining_processes[4].cgroup, "/x+5");
+    assert_int_equal(loaded.first_draining_process.pid, 7); /* For an older launcher. */
     registry_state_file_remove(dir, "registry");
     assert_int_equal(read_back("registry", &loaded, &desired_state), -ENOENT);
 }
@@ -176,6 +182,7 @@ static void detects_every_truncation(void **unused)
     "\x06\0\x20\xff\x02\0xx" /* A desired state of unknown version 255. */
 
 #define SECOND_UNIT "\x01"
+#define NO_SLOTS    "\0\0\0\0" /* Two options, the slot, and an empty array. */
 #define NO_CACHE    "\x01"
 
 static void expect_found(const char *bytes, size_t length_bytes, bool second_unit)
@@ -194,11 +201,11 @@ static void expect_found(const char *bytes, size_t length_bytes, bool second_uni
     assert_false(loaded.disable_upload_purging);
     assert_string_equal(loaded.config_digest, "d");
     assert_string_equal(loaded.cgroup, "/c");
-    assert_int_equal(loaded.draining_process.pid, 1);
-    assert_int_equal(loaded.draining_process.start_time_ticks, 2);
-    assert_int_equal(loaded.draining_process.deadline_ns, 3);
-    assert_string_equal(loaded.draining_process.cgroup, "/l");
-    assert_int_equal(loaded.uses_alternate_unit, second_unit);
+    assert_int_equal(loaded.draining_processes[!second_unit].pid, 1);
+    assert_int_equal(loaded.draining_processes[!second_unit].start_time_ticks, 2);
+    assert_int_equal(loaded.draining_processes[!second_unit].deadline_ns, 3);
+    assert_string_equal(loaded.draining_processes[!second_unit].cgroup, "/l");
+    assert_int_equal(loaded.slot, second_unit);
 }
 
 static void reads_older_and_newer_versions(void **unused)
@@ -207,7 +214,7 @@ static void reads_older_and_newer_versions(void **unused)
     static const char current[] =
         "\x4b\0\x01\x03\x47\0" HEAD SECOND_UNIT UNKNOWN_VERSION_DESIRED_STATE;
     static const char newer[] =
-        "\x4d\0\x01\x03\x49\0" HEAD SECOND_UNIT NO_CACHE "?" UNKNOWN_VERSION_DESIRED_STATE;
+        "\x51\0\x01\x03\x4d\0" HEAD SECOND_UNIT NO_CACHE NO_SLOTS "?" UNKNOWN_VERSION_DESIRED_STATE;
 
     (void)unused;
     expect_found(older, sizeof(older) - 1, false);

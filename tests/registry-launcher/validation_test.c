@@ -97,7 +97,7 @@ static void rejects_each_invalid_field(void **state)
     assert_non_null(registry_validation_check_registry_desired_state(&desired_state));
 
     desired_state = valid_desired_state();
-    desired_state.params.drain_timeout_ns = 3601 * NS_PER_S;
+    desired_state.params.drain_timeout_ns = REGISTRY_DRAIN_TIMEOUT_MAX_H * NS_PER_HOUR + 1;
     assert_non_null(registry_validation_check_registry_desired_state(&desired_state));
 
     desired_state = valid_desired_state();

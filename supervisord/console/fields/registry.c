@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/console/fields/registry.h"
 
+#include "supervisord/console/format/display.h"
 #include "supervisord/world/vip_health.h"
 
 void fields_registry_visit_all_registries(struct field_iterator *iterator)
@@ -53,6 +54,27 @@ static const char *get_hook_state_name(int state)
 
 FIELD_DEFINE_NUMBER_GETTER(is_upload_purging_enabled, world_registry,
                            !object->status.disable_upload_purging)
+
+static void write_draining_processes(const struct field_context *ctx, FILE *out)
+{
+    const struct world_registry *registry = ctx->object;
+    const struct registry_drain_status *status = &registry->drain_status;
+    char duration[DISPLAY_DURATION_TEXT_BYTES];
+
+    for (size_t i = 0; i < status->process_count; i++) {
+        const struct registry_drain_status_process *process = &status->processes[i];
+        const int64_t elapsed_ns = monotime_since((struct monotime){process->started_ns}, ctx->now);
+
+        fprintf(out, "%spid %lld for %s, %u connection%s", i > 0 ? "; " : "",
+                (long long)process->pid, display_format_duration(elapsed_ns, duration),
+                process->client_count, process->client_count == 1 ? "" : "s");
+        if (process->idle_ns >= NS_PER_S)
+            fprintf(out, ", no progress for %s",
+                    display_format_duration(process->idle_ns, duration));
+    }
+    if (status->is_restart_deferred)
+        fputs("; a restart waits until one of them has finished", out);
+}
 
 /*
  * Writes the regha_bundle_info metric. Its digest label identifies the configuration that the
@@ -166,7 +188,13 @@ static const struct field registry_fields[] = {
              "cluster."},
     {"draining_pid", "DRAINING PID", REGISTRY_FIELD(NONZERO_NUMBER, status.draining_pid),
      .valid_if = IF_REGISTRY_STATUS_KNOWN,
-     .help = "Process ID of the previous registry process while it completes its requests."},
+     .help = "Process ID of an old registry process while it completes its requests."},
+    {"draining_processes", NULL, REGISTRY_FIELD(NUMBER, drain_status.process_count),
+     .valid_if = IF_REGISTRY_STATUS_KNOWN, FIELD_GAUGE_METRIC("regha_registry_draining_processes"),
+     .help = "Registry processes that accept no new connections and finish their transfers."},
+    {"draining", "DRAINING", FIELD_FROM_TEXT_WRITER(OPTIONAL_STRING, write_draining_processes),
+     .valid_if = IF_REGISTRY_STATUS_KNOWN,
+     .help = "Each draining process, with its connections and its time without progress."},
     {"drifted", "DRIFTED", REGISTRY_FIELD(FLAG, has_config_drift),
      FIELD_GAUGE_METRIC("regha_bundle_drift", .export_if = IF_REGISTRY_STATUS_KNOWN),
      .help = "Whether the running configuration differs from another node's or from the files on "

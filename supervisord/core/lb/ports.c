@@ -511,6 +511,8 @@ void lb_ports_handle_kernel_status(struct core *core, const struct net_lb_status
     core->needs_reconcile |= status->state != lb_port->status.state ||
                              !address_is_same(&status->address, &lb_port->status.address);
     lb_port->status = *status;
+    lb_port->status_received_at = now;
+    core->needs_reconcile |= lb_port->is_delivering_responses;
 }
 
 void lb_ports_handle_measurements(struct core *core, const struct net_lb_measurements *measurements,
@@ -559,6 +561,31 @@ static void schedule_reevaluation(struct core *core, struct monotime evaluate_at
                          monotime_min(core->evaluation_timer.deadline, evaluate_at));
 }
 
+/*
+ * A registry exits when it has written its last response, of which the kernel may still hold
+ * megabytes. A shutdown must wait for those too.
+ */
+static bool may_have_undelivered_responses(struct world_lb_port *lb_port, struct monotime now)
+{
+    const struct world_registry *registry = lb_port->registry;
+
+    if (!registry)
+        return false;
+    if (registry->has_launcher_status &&
+        (registry->status.pid != 0 || registry->status.draining_pid != 0))
+        lb_port->registry_exited_at = (struct monotime){0};
+    else if (lb_port->registry_exited_at.ns == 0)
+        lb_port->registry_exited_at = now;
+    if (lb_port->registry_exited_at.ns == 0)
+        return true;
+    const int64_t elapsed_ns = monotime_since(lb_port->registry_exited_at, now);
+    if (lb_port->status.unacked_connections > 0)
+        return elapsed_ns < registry->settings.params.drain_timeout_ns;
+    /* After recent traffic, only a status from after the exit shows that nothing is queued. */
+    return lb_port->status_received_at.ns <= lb_port->registry_exited_at.ns &&
+           monotime_since(lb_port->drain_state.last_traffic_at, now) < LB_DRAIN_IDLE_TIMEOUT_NS;
+}
+
 void lb_ports_update_drain_state(struct core *core, struct monotime now)
 {
     struct world *world = &core->world;
@@ -570,12 +597,18 @@ void lb_ports_update_drain_state(struct core *core, struct monotime now)
             lb_port->drain_state.started_at = (struct monotime){0};
         } else if (lb_port->drain_state.started_at.ns == 0) {
             lb_port->drain_state.started_at = now;
-            lb_port->is_finishing_connections = true;
+            lb_port->is_finishing_connections = lb_port->is_delivering_responses = true;
         }
         lb_port->drain_state.timeout_ns = world->settings->policy.lb_drain_timeout_ns;
         lb_port->is_finishing_connections &=
             lb_port->status.state <= NET_LB_RULES_INSTALLED && !world->is_override_forced &&
             !monotime_is_deadline_reached(lb_drain_deadline(&lb_port->drain_state), now);
+        lb_port->is_delivering_responses &= lb_port->drain_state.started_at.ns != 0 &&
+                                            lb_port->status.state <= NET_LB_RULES_INSTALLED &&
+                                            !world->is_override_forced &&
+                                            may_have_undelivered_responses(lb_port, now);
+        if (lb_port->is_delivering_responses)
+            schedule_reevaluation(core, monotime_add(now, NS_PER_S));
         if (lb_port->is_finishing_connections)
             schedule_reevaluation(core, lb_drain_deadline(&lb_port->drain_state));
     }
@@ -633,7 +666,8 @@ static void build_lb_port_desired_state(const struct world_lb_port *lb_port,
             desired_state->addresses[desired_state->address_count++] = params->addresses[i];
     desired_state->is_node_list_incomplete = lb_port->startup_completed_at.ns == 0;
     desired_state->failover_count = lb_port->failover_count;
-    desired_state->is_draining = lb_port->is_finishing_connections;
+    desired_state->is_draining =
+        lb_port->is_finishing_connections || lb_port->is_delivering_responses;
     desired_state->node_count = (uint8_t)lb_port->node_count;
     for (size_t i = 0; i < lb_port->node_count; i++) {
         if (lb_port->nodes[i].node->is_local)
@@ -742,6 +776,30 @@ bool lb_ports_have_recent_traffic(const struct world *world, const struct world_
                 LB_DRAIN_IDLE_TIMEOUT_NS)
             return true;
     return false;
+}
+
+const struct world_lb_port *lb_ports_find_delivering_port(const struct world *world)
+{
+    for (size_t i = 0; i < world->lb_port_count; i++)
+        if (world->lb_ports[i].is_delivering_responses)
+            return &world->lb_ports[i];
+    return NULL;
+}
+
+bool lb_ports_are_known_to_be_idle(const struct world *world, const struct world_registry *registry,
+                                   struct monotime now)
+{
+    bool is_measured = false;
+
+    for (size_t i = 0; i < world->lb_port_count; i++) {
+        const struct world_lb_port *lb_port = &world->lb_ports[i];
+
+        is_measured |= lb_port->registry == registry &&
+                       lb_port->status.state == NET_LB_RULES_INSTALLED &&
+                       monotime_since(lb_port->created_at, lb_port->status_received_at) >
+                           2 * LB_DRAIN_IDLE_TIMEOUT_NS;
+    }
+    return is_measured && !lb_ports_have_recent_traffic(world, registry, now);
 }
 
 bool lb_ports_keep_connections_on_handover(const struct world *world,

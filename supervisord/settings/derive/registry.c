@@ -13,8 +13,9 @@
 #define HTTP_SECRET_KDF_SUBKEY_ID 1
 #define DRAIN_TIMEOUT_DEFAULT_NS  (30 * NS_PER_S)
 #define DRAIN_TIMEOUT_MARGIN_NS   (5 * NS_PER_S)
-#define DRAIN_TIMEOUT_MAX_NS      (3600 * NS_PER_S) /* The maximum that drain_timeout allows. */
-#define SYSTEMD_STOP_TIMEOUT_NS   (300 * NS_PER_S)  /* Matches TimeoutStopSec= in etc/systemd. */
+#define DRAIN_TIMEOUT_MAX_NS      (REGISTRY_DRAIN_TIMEOUT_MAX_H * NS_PER_HOUR)
+#define DRAIN_TIMEOUT_LONG_NS     NS_PER_HOUR /* Replaces the 30s that setup used to write. */
+#define SYSTEMD_STOP_TIMEOUT_NS   (65 * NS_PER_MINUTE) /* Matches TimeoutStopSec= in etc/systemd. */
 
 _Static_assert(CLUSTER_SECRET_KEY_BYTES == crypto_kdf_KEYBYTES,
                "a cluster key is one of crypto_kdf");
@@ -105,7 +106,7 @@ static void set_default_user(struct defaults_context *defaults, struct settings_
 }
 
 /* Returns true if the default command is used, false if the operator configured one. */
-static bool set_default_command(struct defaults_context *defaults,
+static void set_default_command(struct defaults_context *defaults,
                                 struct settings_registry *registry)
 {
     struct registry_params *params = &registry->params;
@@ -128,7 +129,6 @@ static bool set_default_command(struct defaults_context *defaults,
     if (r < 0 && may_run_registry(defaults))
         report_config_warning(defaults, params->argv, "program %s does not exist on this host",
                               binary);
-    return is_default;
 }
 
 /*
@@ -177,19 +177,23 @@ static void add_files_from_config(struct defaults_context *defaults,
 /*
  * Sets the default of `handover`, which lets a restart start the new registry process while the old
  * one drains. It is on only if http.draintimeout is set, because only then does the old process
- * free its port early. It is off for a custom command, which may lock resources other than the
- * port.
+ * free its port early. It is off for a command other than "PROGRAM serve FILE", which may lock
+ * resources other than the port.
  */
 static void set_default_overlapping_restart(struct defaults_context *defaults,
                                             struct settings_registry *registry,
-                                            const struct registry_config_info *info,
-                                            bool is_default_command)
+                                            const struct registry_config_info *info)
 {
+    static const char plain_arguments[] = "serve\0" REGISTRY_BUNDLE_CONFIG_PATH;
     struct registry_params *params = &registry->params;
+    const size_t program_bytes = strlen(params->argv) + 1;
+    const bool is_plain_command =
+        params->argv_bytes == program_bytes + sizeof(plain_arguments) &&
+        memcmp(params->argv + program_bytes, plain_arguments, sizeof(plain_arguments)) == 0;
 
     if (defaults_is_field_set(defaults, &params->supports_overlapping_restart))
         return;
-    params->supports_overlapping_restart = info && info->drain_timeout_ns > 0 && is_default_command;
+    params->supports_overlapping_restart = info && info->drain_timeout_ns > 0 && is_plain_command;
     defaults_record_origin(defaults, registry, "handover",
                            params->supports_overlapping_restart ? "http.draintimeout in config.yml"
                                                                 : NULL);
@@ -217,12 +221,12 @@ static void copy_environment_settings(struct defaults_context *defaults,
 static const char *find_drain_timeout_warning(int64_t drain_ns,
                                               const struct registry_config_info *info)
 {
-    if (info && info->drain_timeout_ns > drain_ns)
+    if (info && info->drain_timeout_ns > drain_ns && !info->has_former_default_drain_timeout)
         return "is shorter than http.draintimeout in config.yml, so the registry can be "
                "killed while it finishes requests";
     if (drain_ns > SYSTEMD_STOP_TIMEOUT_NS)
-        return "exceeds systemd's stop timeout of 5 minutes: raise TimeoutStopSec= in "
-               "regha-registry@.service and regha-launcher.service, or systemd kills the "
+        return "exceeds systemd's stop timeout of 65 minutes: raise TimeoutStopSec= in "
+               "regha-drain.service, regha-registry@.service and regha-launcher.service, or systemd kills the "
                "registry at shutdown";
     return NULL;
 }
@@ -233,14 +237,20 @@ static void set_default_drain_timeout(struct defaults_context *defaults,
 {
     int64_t *drain_ns = &registry->params.drain_timeout_ns;
 
+    registry->params.overrides_drain_timeout = info && info->has_former_default_drain_timeout;
     if (!defaults_is_field_set(defaults, drain_ns)) {
-        const bool has_drain_timeout = info && info->drain_timeout_ns > 0;
-        *drain_ns = has_drain_timeout ? info->drain_timeout_ns + DRAIN_TIMEOUT_MARGIN_NS
-                                      : DRAIN_TIMEOUT_DEFAULT_NS;
-        if (*drain_ns > DRAIN_TIMEOUT_MAX_NS)
-            *drain_ns = DRAIN_TIMEOUT_MAX_NS;
-        defaults_record_origin(defaults, registry, "drain_timeout",
-                               has_drain_timeout ? "http.draintimeout in config.yml" : NULL);
+        const char *origin = NULL;
+
+        *drain_ns = DRAIN_TIMEOUT_DEFAULT_NS;
+        if (registry->params.overrides_drain_timeout) {
+            *drain_ns = DRAIN_TIMEOUT_LONG_NS;
+        } else if (info && info->drain_timeout_ns > 0) {
+            *drain_ns =
+                MIN(info->drain_timeout_ns, DRAIN_TIMEOUT_MAX_NS - DRAIN_TIMEOUT_MARGIN_NS) +
+                DRAIN_TIMEOUT_MARGIN_NS;
+            origin = "http.draintimeout in config.yml";
+        }
+        defaults_record_origin(defaults, registry, "drain_timeout", origin);
     }
     const char *warning = find_drain_timeout_warning(*drain_ns, info);
     if (warning)
@@ -429,12 +439,12 @@ void settings_registry_fill_defaults(struct defaults_context *defaults, size_t r
     set_default_name(defaults, registry, registry_index);
     set_default_router(defaults, registry);
     set_default_user(defaults, registry);
-    const bool is_default_command = set_default_command(defaults, registry);
+    set_default_command(defaults, registry);
     check_command_uses_bundle(defaults, registry);
     copy_environment_settings(defaults, registry);
     const struct registry_config_info *info = load_registry_info(defaults, registry);
     set_default_drain_timeout(defaults, registry, info);
-    set_default_overlapping_restart(defaults, registry, info, is_default_command);
+    set_default_overlapping_restart(defaults, registry, info);
     if (info)
         apply_registry_info(defaults, registry, info);
 }

@@ -63,12 +63,12 @@ void setup_config_format_registry_yaml(const struct setup_answers *answers, stru
                        "http:\n"
                        "  addr: :",
                        answers->port, "\n", NULL);
-    strbuf_add_strings(text,
-                       "  draintimeout: 30s # time to finish requests in flight when the registry "
-                       "stops\n"
-                       "  headers:\n"
-                       "    X-Content-Type-Options: [nosniff]\n",
-                       NULL);
+    strbuf_add_strings(
+        text,
+        "  draintimeout: 1h # longest time for a stopping registry to finish transfers\n"
+        "  headers:\n"
+        "    X-Content-Type-Options: [nosniff]\n",
+        NULL);
 }
 
 void setup_config_format_regha_conf(const struct setup_answers *answers, struct strbuf *text)

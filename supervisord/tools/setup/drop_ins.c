@@ -15,7 +15,8 @@
 #define LAUNCHER_UNIT "regha-launcher.service"
 #define TEXT_BYTES    (4 * PATH_MAX)
 
-/* While a registry drains, its successor runs in a second unit. */
+/* While a registry drains, its successor runs in a second unit. The generator
+ * regha-registry-slots gives the further units the drop-ins of the second. */
 enum unit { UNIT_LAUNCHER, UNIT_REGISTRY, UNIT_SECOND_REGISTRY, UNIT_COUNT };
 
 struct drop_in {

@@ -155,6 +155,7 @@ DEFINE_CHANGE(failed, PROBE.failure_counts[PROBE_REASON_CONNECTION_REFUSED]++)
 DEFINE_CHANGE(shallow, PROBE.storage_test_skipped = true)
 DEFINE_CHANGE(registry_state, REGISTRY.status.state = REGISTRY_BACKOFF)
 DEFINE_CHANGE(wanted, REGISTRY.should_run = false)
+DEFINE_CHANGE(draining_processes, REGISTRY.drain_status.process_count = 2)
 DEFINE_CHANGE(starts, REGISTRY.status.start_count++)
 
 /* Another node's probe of the virtual address fails. */
@@ -405,6 +406,9 @@ static const struct {
      "regha_registry_wanted{registry=\"registry\"} 0"},
     {"regha_registry_clients_served", change_clients, NULL,
      "regha_registry_clients_served{registry=\"registry\"} 0"},
+    {"regha_registry_draining_processes", change_draining_processes,
+     "regha_registry_draining_processes{registry=\"registry\"} 0",
+     "regha_registry_draining_processes{registry=\"registry\"} 2"},
     {"regha_registry_starts_total", change_starts,
      "regha_registry_starts_total{registry=\"registry\"} 2",
      "regha_registry_starts_total{registry=\"registry\"} 3"},

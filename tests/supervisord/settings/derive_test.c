@@ -116,7 +116,7 @@ static void test_vip_probe_ignores_unverified_server_name(void **state)
 }
 
 /*
- * A custom command may hold more resources than a port, so handover is off unless it is enabled
+ * A command with other arguments may hold more resources than a port, so handover is off unless it is enabled
  * explicitly.
  */
 static void test_custom_command_disables_handover_default(void **state)
@@ -126,9 +126,9 @@ static void test_custom_command_disables_handover_default(void **state)
         bool handover;
     } rows[] = {
         {"", true},
-        {"command = ( \"/usr/bin/docker-registry\", \"serve\", \"{bundle}/registry.yml\" );",
-         false},
-        {"command = ( \"/usr/bin/docker-registry\", \"serve\", \"{bundle}/registry.yml\" ); "
+        {"command = ( \"/usr/bin/docker-registry\", \"serve\", \"{bundle}/registry.yml\" );", true},
+        {"command = ( \"/usr/bin/docker-registry\", \"run\", \"{bundle}/registry.yml\" );", false},
+        {"command = ( \"/usr/bin/docker-registry\", \"run\", \"{bundle}/registry.yml\" ); "
          "handover = true;",
          true},
         {"handover = false;", false},

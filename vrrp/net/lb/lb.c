@@ -147,6 +147,8 @@ static size_t send_syn_acks_to_recorded_clients(const struct net_lb_table *table
  * six seconds).
  */
 #define DRAIN_CLIENT_RETRANSMITS_MAX 5
+/* Nor does it wait for a client that has read nothing for this long. */
+#define DRAIN_CLIENT_IDLE_MAX_MS 60000
 
 static const uint8_t families[ADDRESS_FAMILY_COUNT] = {AF_INET, AF_INET6};
 
@@ -399,7 +401,8 @@ static void count_unacked_socket(void *owner, const struct net_socket *socket)
 {
     struct net_load_balancer *lb = owner;
 
-    if (socket->unacked_bytes == 0 || socket->retransmits >= DRAIN_CLIENT_RETRANSMITS_MAX)
+    if (socket->unacked_bytes == 0 || socket->retransmits >= DRAIN_CLIENT_RETRANSMITS_MAX ||
+        socket->statistics.idle_ms >= DRAIN_CLIENT_IDLE_MAX_MS)
         return;
     for (size_t i = 0; i < lb->port_count; i++) {
         const struct net_lb_port_binding *binding = &lb->port_bindings[i];
@@ -426,7 +429,7 @@ static void count_unacked_connections(struct net_load_balancer *lb)
     }
     /* Errors are ignored, because the byte counters still show whether traffic flows. */
     if (is_draining)
-        (void)net_sockets_for_each(NET_SOCKETS_OPEN_OR_CLOSING, count_unacked_socket, lb);
+        (void)net_sockets_for_each(NET_SOCKETS_WITH_STATISTICS, count_unacked_socket, lb);
 }
 
 static void report_status(struct net_load_balancer *lb, size_t port_index,

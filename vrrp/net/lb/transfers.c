@@ -16,14 +16,14 @@
 
 static bool is_slow(const struct net_socket *socket)
 {
-    const struct net_tcp_statistics *statistics = &socket->statistics;
+    const struct tcp_statistics *statistics = &socket->statistics;
 
     return socket->unacked_bytes >= SLOW_QUEUED_BYTES_MIN &&
            statistics->network_limited_us >= US_PER_S &&
            statistics->acked_bytes < SLOW_BYTES_PER_S * statistics->network_limited_us / US_PER_S;
 }
 
-static bool is_retransmitting(const struct net_tcp_statistics *statistics)
+static bool is_retransmitting(const struct tcp_statistics *statistics)
 {
     return statistics->retransmitted_segments >= RETRANSMITTED_SEGMENTS_MIN &&
            statistics->retransmitted_segments > statistics->data_segments / RETRANSMITTED_DIVISOR;

@@ -59,14 +59,13 @@ static struct address read_address(uint8_t family, const __be32 bytes[4])
     return address_from_bytes(family, &ipv6);
 }
 
-static struct net_tcp_statistics read_statistics(struct nlmsghdr *message)
+static struct tcp_statistics read_statistics(struct nlmsghdr *message)
 {
     const struct nlattr *attribute =
         nlmsg_find_attr(message, sizeof(struct inet_diag_msg), INET_DIAG_INFO);
 
-    return attribute != NULL
-               ? net_tcp_statistics_parse(nla_data(attribute), (size_t)nla_len(attribute))
-               : (struct net_tcp_statistics){0};
+    return attribute != NULL ? tcp_statistics_parse(nla_data(attribute), (size_t)nla_len(attribute))
+                             : (struct tcp_statistics){0};
 }
 
 static void handle_socket(const struct sock_diag_query *sock_diag_query, struct nlmsghdr *message)

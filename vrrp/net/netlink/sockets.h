@@ -12,7 +12,7 @@
 #include <sys/types.h>
 
 #include "base/net/address.h"
-#include "vrrp/net/netlink/tcp_statistics.h"
+#include "base/net/tcp_statistics.h"
 
 struct nl_sock;
 
@@ -21,9 +21,9 @@ struct net_socket {
     struct address remote_address; /* An IPv4 address if an IPv6 socket has an IPv4 peer. */
     uint16_t remote_port;
     uint16_t local_port;
-    uint32_t unacked_bytes; /* Bytes written but not acknowledged; a FIN counts as one. */
-    uint8_t retransmits;    /* Consecutive retransmissions or window probes. */
-    struct net_tcp_statistics statistics; /* Zero unless they were requested. */
+    uint32_t unacked_bytes;           /* Bytes written but not acknowledged; a FIN counts as one. */
+    uint8_t retransmits;              /* Consecutive retransmissions or window probes. */
+    struct tcp_statistics statistics; /* Zero unless they were requested. */
     uid_t uid;
     uint8_t family;                               /* Address family of the socket itself. */
     struct inet_diag_sockid id;                   /* Identifies the socket to the kernel. */

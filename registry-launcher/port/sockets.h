@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * port/sockets - lists the TCP sockets of this network namespace, and those of one process.
+ *
+ * These functions may block, so they run in a helper process. Source: sock_diag(7), proc(5).
+ */
+#ifndef REGISTRY_LAUNCHER_PORT_SOCKETS_H
+#define REGISTRY_LAUNCHER_PORT_SOCKETS_H
+
+#include <stdbool.h>
+#include <sys/types.h>
+
+#include "base/net/address.h"
+#include "base/net/tcp_statistics.h"
+
+struct registry_socket {
+    struct address local_address;
+    uint16_t local_port;
+    uint32_t inode;
+    uid_t uid;
+    uint64_t cgroup_id; /* The inode of the cgroup's directory; 0 if unknown. */
+    struct tcp_statistics statistics;
+};
+
+enum registry_sockets_state {
+    REGISTRY_SOCKETS_LISTENING,
+    REGISTRY_SOCKETS_CONNECTED, /* Including those that one end has closed for writing. */
+};
+
+/* Passes each socket in this state to `handle`. Returns 0, or a negative errno if some are missing. */
+int registry_sockets_for_each(enum registry_sockets_state state,
+                              void (*handle)(void *owner, const struct registry_socket *socket),
+                              void *owner);
+
+/* The inodes of the sockets that one process has open. */
+struct registry_socket_set {
+    uint32_t *inodes; /* Sorted. */
+    size_t count;
+};
+
+/* Needs the user of the process. Returns 0, or a negative errno and an empty set. */
+int registry_sockets_read_set(pid_t pid, struct registry_socket_set *ret_set);
+bool registry_sockets_set_contains(const struct registry_socket_set *set, uint32_t inode);
+void registry_sockets_free_set(struct registry_socket_set *set);
+
+#endif

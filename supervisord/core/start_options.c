@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/core/start_options.h"
+
+#include "supervisord/core/lb/ports.h"
+#include "supervisord/world/journal.h"
+
+/* Returns the purpose of a restart for the log, or NULL if the registry needs none now. */
+static const char *find_restart_purpose(const struct world *world,
+                                        const struct world_registry *registry, struct monotime now)
+{
+    const struct settings_registry *settings = &registry->settings;
+    const struct registry_drain_status *drain = &registry->drain_status;
+    const bool is_drain_status_current = drain->pid == registry->status.pid;
+
+    if (is_drain_status_current && drain->lacks_debug_server && drain->process_count == 0)
+        return "to turn the debug server on again";
+    if (registry->status.disable_descriptor_cache != settings->is_cache_disabled &&
+        !lb_ports_have_recent_traffic(world, registry, now))
+        return settings->is_cache_disabled ? "to turn the blob descriptor cache off"
+                                           : "to turn the blob descriptor cache on";
+    /* This process would still cut its transfers after 30 s, so it must have none. */
+    if (is_drain_status_current && settings->params.overrides_drain_timeout &&
+        !drain->overrides_drain_timeout && settings->params.supports_overlapping_restart &&
+        lb_ports_are_known_to_be_idle(world, registry, now))
+        return "so that later restarts let long transfers finish";
+    return NULL;
+}
+
+static bool may_need_restart(const struct world_registry *registry)
+{
+    return registry->status.disable_descriptor_cache != registry->settings.is_cache_disabled ||
+           registry->drain_status.lacks_debug_server ||
+           (registry->settings.params.overrides_drain_timeout &&
+            !registry->drain_status.overrides_drain_timeout);
+}
+
+void start_options_restart_if_outdated(struct core *core, struct world_registry *registry,
+                                       struct monotime now)
+{
+    const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_INFO,
+                                        registry->settings.params.name, "", "restarted"};
+
+    if (!registry->has_launcher_status || !registry->should_run ||
+        !registry->settings.is_config_parsed || registry->status.state != REGISTRY_RUNNING ||
+        registry->status.pid == registry->outdated_options_pid || !may_need_restart(registry) ||
+        operator_is_paused(&core->world.overrides, core->world.wall_ns))
+        return;
+    const char *purpose = find_restart_purpose(&core->world, registry, now);
+    if (purpose == NULL) {
+        (void)loop_timer_set(
+            core->loop, &core->evaluation_timer,
+            monotime_min(core->evaluation_timer.deadline, monotime_add(now, NS_PER_S)));
+        return;
+    }
+    registry->outdated_options_pid = registry->status.pid;
+    if (registry->status.disable_descriptor_cache != registry->settings.is_cache_disabled)
+        registry->restart_serial++;
+    else
+        registry->restart_hold =
+            (struct world_restart_hold){WORLD_RESTART_HOLD_BEFORE_RESTART, now, 0};
+    journal_add(&core->world, now, &entry, "restarted %s", purpose);
+}
