@@ -1,0 +1,95 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Three nodes as `reghactl setup` makes them: active-active, with TLS, a login and a shared configuration."""
+import base64
+import http.client
+import json
+import socket
+import ssl
+
+import garage
+from cluster import Cluster
+from lab import VIP
+from machine import wait_for
+from shared_config import COMMAND_S
+from sharing import states
+
+PORT = 5000
+USER = "alice"
+
+
+class DefaultCluster(Cluster):
+    """The images are in a directory that all nodes mount."""
+
+    def __init__(self, storage=False, **options):
+        super().__init__(storage=storage, nodes=("n1", "n2", "n3"), **options)
+        self.password = self.tls = None
+
+    def configure(self, **_):
+        """Setup writes the files."""
+
+    def storage_options(self):
+        """The options and the environment that select the store."""
+        return ("--folder", "/media/registry"), None
+
+    def start_and_wait(self):
+        first = self.nodes[0]
+        options, environment = self.storage_options()
+        addresses = " ".join(node.address for node in self.nodes)
+        result = json.loads(first.run("reghactl", "-j", "setup", "--yes", "--shared-config", "--tls", "--login", USER,
+                                      "--address", VIP, "--nodes", addresses, *options,
+                                      environment=environment, seconds=COMMAND_S).stdout)
+        self.password = result["password"]
+        for node in self.nodes:
+            if node is not first:
+                node.run("reghactl", "setup", "--join", "-", text_in=result["token"] + "\n", seconds=COMMAND_S)
+            self.start([node])
+            node.ctl("show", "info")
+        self.tls = ssl.create_default_context(cadata=first.ctl("certificate", "ca").stdout)
+        self.wait_all_serve()
+        return self.wait_primary(30)
+
+    def wait_all_serve(self):
+        wanted = {node.name: {"serves"} for node in self.nodes}
+        wait_for("all nodes to serve", lambda: all(states(node) == wanted for node in self.nodes), 120, every=0.3)
+
+    def restore(self):
+        """The next test starts from whatever is left."""
+
+    def connect(self):
+        """A new connection from the client to the VIP. Its small buffer makes the server notice a slow reader."""
+        with self.client.inside_network():
+            plain = socket.socket()
+        plain.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 32768)
+        plain.settimeout(120)
+        plain.connect((VIP, PORT))
+        connection = http.client.HTTPConnection(VIP, PORT)
+        connection.sock = self.tls.wrap_socket(plain, server_hostname=VIP)
+        return connection
+
+    @property
+    def login(self):
+        return {"Authorization": "Basic " + base64.b64encode(f"{USER}:{self.password}".encode()).decode()}
+
+    def request(self, method, path, body=None):
+        """One request on a new connection, without a retry. Returns the response, with its content in `body`."""
+        connection = self.connect()
+        try:
+            connection.request(method, path.removeprefix(f"https://{VIP}:{PORT}"), body, self.login)
+            response = connection.getresponse()
+            response.body = response.read()
+            return response
+        finally:
+            connection.close()
+
+
+class DefaultGarageCluster(DefaultCluster):
+    """The images are in a Garage with a copy on each node."""
+
+    make_minio = garage.Garage
+
+    def __init__(self, **options):
+        super().__init__(storage=True, **options)
+
+    def storage_options(self):
+        return (("--access-key", garage.ACCESS_KEY, "--bucket", garage.BUCKET),
+                {"REGHA_SECRET_KEY": garage.SECRET_KEY})
