@@ -5,20 +5,20 @@ import sys
 import tempfile
 from xml.etree import ElementTree
 
-from check_run import run
+from check_run import last, run
 
 PYTEST = (sys.executable, "-m", "pytest")
 TESTS_FAILED = 1  # pytest's exit status
 
 
-def indented(output, lines):
-    return "\n    ".join(["", *output.strip().splitlines()[-lines:]])
+class CollectionError(Exception):
+    pass
 
 
 def files_with_short_tests(directory):
     status, output = run([*PYTEST, "--collect-only", "-qq", "-m", "not long", directory], 300)
     if status:
-        raise ValueError(f"pytest cannot collect {directory}:{indented(output, 30)}")
+        raise CollectionError(f"pytest cannot collect {directory}:{last(output, 30)}")
     return sorted({line.partition("::")[0] for line in output.splitlines() if "::" in line})
 
 
@@ -54,8 +54,8 @@ def job(path, seconds, *options, label="", **environment):
             cases = read_cases(report)
         failures = sum(add_case(summary, f"{name} {case.get('name').removeprefix('test_')}", case) for case in cases)
         if failures:
-            summary.say(indented(output, 150))
+            summary.say(last(output, 150))
         if not cases or status != (TESTS_FAILED if failures else 0):
-            summary.fail(name, f"status {status}{indented(output, 30)}")
+            summary.fail(name, f"status {status}{last(output, 30)}")
 
     return name, steps

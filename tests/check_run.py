@@ -21,6 +21,10 @@ def say_now(line: str) -> None:
     print(line, flush=True)
 
 
+def last(output: str, lines: int = 15) -> str:
+    return "\n    ".join([""] + output.strip().splitlines()[-lines:])
+
+
 class Summary:
     """The results so far. `say` prints a line, or keeps it where other steps print theirs meanwhile."""
 
@@ -165,18 +169,3 @@ class Aside:
         self._thread.join()
         summary.say("\n".join([f"-- {self._name}", *self._lines]))
         summary.add(self._summary)
-
-
-def side_by_side(summary: Summary, jobs: Sequence[tuple[str, Steps]], lanes: int = 2) -> None:
-    """So many at a time, in this order."""
-    waiting = list(jobs)
-    running: list[Aside] = []
-    while waiting or running:
-        while waiting and len(running) < lanes:
-            running.append(Aside(*waiting.pop(0)))
-        ended = [job for job in running if job.has_ended()]
-        for job in ended:
-            job.join(summary)
-            running.remove(job)
-        if not ended:
-            time.sleep(0.1)

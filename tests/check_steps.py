@@ -14,8 +14,10 @@ import signal
 import sys
 import time
 
+import check_prepare
 import check_pytest
-from check_run import MARK, ROOT, RUNNING, Aside, Summary, end, run, side_by_side
+from check_run import MARK, ROOT, RUNNING, Aside, Summary, end, last, run
+from check_schedule import longest_first, run_in_lanes
 from vrrp.stalls import Stalls
 
 PYTHON = "/usr/bin/python3"
@@ -24,10 +26,6 @@ WAITING_JOBS = str(2 * int(JOBS))  # for tests that mostly wait
 GIVES_WAY_S = 2400  # the limit of a step that may get a processor only when the lab has ended
 SKIPPED = 77  # the exit status of a step that cannot run here
 C_FOLDERS = ("supervisord", "vrrp", "probes", "registry-launcher", "tests")
-
-
-def last(output, lines=15):
-    return "\n    ".join([""] + output.strip().splitlines()[-lines:])
 
 
 def command(summary, name, argv, seconds=300, **options):
@@ -151,6 +149,7 @@ def boot():
     """Machines with a real systemd."""
     packaged = ("tests/boot/package_test.py", "tests/boot/first_pull_test.py")  # one process builds the package once
     return [check_pytest.job(packaged[0], 1800, packaged[1], "-m", "not long"),
+            ("boot/launcher", lambda summary: unit_tests(summary, "build", "unit", "-R", "^boot/")),
             *(check_pytest.job(path, 900, "-m", "not long")
               for path in check_pytest.files_with_short_tests("tests/boot") if path not in (KERNEL, *packaged))]
 
@@ -177,6 +176,12 @@ def sanitized_lab():
     return [check_pytest.job(f"tests/lab/{path}", 900, "-m", "not long", label="sanitized ",
                              REGHA_BUILD=str(ROOT / "build-asan"), REGHA_LAB_SECONDS="15")
             for path in ("robustness/wrong_input_test.py", "failover/kill_test.py")]
+
+
+def after_build(is_built, job):
+    """The job waits for this future, and is left out if the build has failed."""
+    name, steps = job
+    return name, lambda summary: steps(summary) if is_built.result() else None
 
 
 def snapshot():
@@ -244,7 +249,7 @@ def judged_by_no_clock(summary, with_sanitizers):
 
 def whole(summary):
     """Nothing is beside the unit tests, some of which judge milliseconds. The lab mostly waits, for packets, timers
-    and MinIO: two of its scenarios run at a time, and what only computes takes what they leave of the processors.
+    and MinIO: several of its scenarios run at a time, and what only computes takes what they leave of the processors.
     That may be nothing for seconds, so no test with a deadline or a timer is among it."""
     print("== unit tests", flush=True)
     unit_tests(summary, "build", "unit", "-E", "^boot/", "-LE", "^(sanitized|computes)$")
@@ -253,15 +258,14 @@ def whole(summary):
     print("== lab", flush=True)
     if os.geteuid() == 0:
         beside.append(Aside("Debian's kernel", debian_kernel(), niceness=19))
-        unit_tests(summary, "build", "unit", "-R", "^boot/")
-        side_by_side(summary, [*boot(), *lab(), *distribution_lab()])
+        run_in_lanes(summary, [*longest_first([*boot(), *lab(), *distribution_lab()]),
+                               *(after_build(with_sanitizers, job) for job in sanitized_lab())])
     else:
         summary.skip("lab and boot", "needs root")
     with summary.timed("wait for build-asan"):
         is_built = with_sanitizers.result()
     if is_built:
         print("== under sanitizers", flush=True)
-        side_by_side(summary, sanitized_lab() if os.geteuid() == 0 else [])
         unit_tests(summary, "build-asan", "sanitized", "-E", "^boot/", "-LE", "^(plain|computes)$", jobs=WAITING_JOBS)
     with summary.timed("wait for what runs beside the lab"):
         for steps_aside in beside:
@@ -274,12 +278,13 @@ def some(summary, word):
     sanitized = [job for job in sanitized_lab() if word in job[0]]
     if not plain and not sanitized:
         summary.fail("--only", f"no scenario has {word} in its name")
-    side_by_side(summary, plain, lanes=1)
-    if sanitized and build(summary, "sanitize"):
-        side_by_side(summary, sanitized, lanes=1)
+    for _, steps in plain + (sanitized if sanitized and build(summary, "sanitize") else []):
+        steps(summary)
 
 
 def steps(summary, options):
+    is_whole = not options.quick and not options.only
+    preparations = check_prepare.start() if is_whole and os.geteuid() == 0 else []
     print("== build", flush=True)
     built = build(summary, "gcc")
     if built and options.quick:
@@ -287,9 +292,11 @@ def steps(summary, options):
         unit_tests(summary, "build", "unit", "-E", "^(lab|boot|long)/", "-LE", "^computes$")
     print("== lint", flush=True)
     lint(summary)
+    for preparation in preparations:
+        preparation.join(summary)
     if options.only and built:
         some(summary, options.only)
-    elif built and not options.quick:
+    elif built and is_whole:
         whole(summary)
 
 
@@ -305,6 +312,8 @@ def main():
         nothing_left(summary, before)
     except KeyboardInterrupt:
         summary.fail("check", "interrupted")
+    except check_pytest.CollectionError as error:
+        summary.fail("check", str(error))
     finally:
         for process in list(RUNNING):
             end(process)

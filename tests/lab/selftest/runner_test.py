@@ -107,3 +107,22 @@ def test_a_signal_ends_the_run_after_the_cleanup(tree):
     status, output = check(tree, "terminated")
     assert status == 1 and output.endswith("0 passed, 1 failed, 0 skipped\n"), output
     assert (tree / "cleaned").exists()
+
+
+LANES = """
+import check_run, check_schedule, threading
+check_schedule.LIGHT_S = {"light 1": 1, "light 2": 1}
+first_three, summary = threading.Barrier(3), check_run.Summary()
+def job(name, is_first):
+    return name, lambda steps: (is_first and first_three.wait(30), steps.ok(name))
+check_schedule.run_in_lanes(summary, [job("heavy 1", True), job("heavy 2", True), job("heavy 3", False),
+                                      job("light 1", True), job("light 2", False)])
+assert check_schedule.next_job(["heavy 3"], ["heavy 1", "heavy 2"]) is None
+assert check_schedule.next_job(["light 2"], ["heavy 1", "heavy 2", "light 1"]) is None
+summary.finish(0)
+"""
+
+
+def test_only_a_light_scenario_is_the_third():
+    status, output = run(ROOT / "tests", sys.executable, "-c", LANES)
+    assert status == 0 and output.endswith("5 passed, 0 failed, 0 skipped\n"), output

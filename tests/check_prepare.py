@@ -1,0 +1,27 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Fills /var/cache/regha-lab while tests/check builds regha, so that no test waits for a download or a build."""
+import sys
+
+from check_run import Aside, run
+
+# The statements of a list run one after the other. tests/lab/kit and tests/boot both have a module `machine`.
+GO_BUILDS = (("tests/lab/kit", "import minio; minio.find()"),
+             ("tests/lab/kit", "import golang, registry; golang.build('registry', registry.DISTRIBUTION)"))
+DOWNLOADS = (("tests/lab/kit", "import garage; garage.find()"),
+             ("tests/boot", "import machine; machine.make_root(print)"),
+             ("tests/boot", "import emulator; emulator.find_kernel('bookworm')"),
+             ("tests/lab/kit", "import ceph; ceph.find()"))
+
+
+def run_all(summary, statements):
+    """A failure is not counted here: the test that needs the result tries again, and fails or is skipped."""
+    for directory, statement in statements:
+        name = statement.partition("; ")[2]
+        with summary.timed(name):
+            status, output = run([sys.executable, "-c", statement], 1200, PYTHONPATH=directory)
+        summary.say(f"  {name}: status {status}: {output[-400:]}" if status else f"  {name}")
+
+
+def start():
+    return [Aside("Go builds", lambda summary: run_all(summary, GO_BUILDS)),
+            Aside("downloads", lambda summary: run_all(summary, DOWNLOADS))]
