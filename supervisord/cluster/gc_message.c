@@ -45,7 +45,7 @@ static const struct wire_field job_fields[] = {
 };
 
 static const struct wire_field request_fields[] = {
-    WIRE_BOUNDED_INT_FIELD(gc_request, kind, GC_REQUEST_EXTEND_PAUSE_UNTIL_RECOVERED),
+    WIRE_BOUNDED_INT_FIELD(gc_request, kind, GC_REQUEST_CHECK_QUOTA_RECOVERY),
     WIRE_BOOL_FIELD(gc_request, readonly),
     WIRE_INT_FIELD(gc_request, pause_id),
     WIRE_BOUNDED_INT_FIELD(gc_request, duration_ns, GC_MESSAGE_DURATION_MAX_NS),

@@ -67,6 +67,8 @@ enum gc_request_kind {
      * node has completed a recovery (tools/gc/recovery.h). This is not a flag, which older nodes would ignore.
      */
     GC_REQUEST_EXTEND_PAUSE_UNTIL_RECOVERED,
+    /* Like GC_REQUEST_CHECK_GC_ALLOWED. Nodes that cannot recover under a quota do not decode it. */
+    GC_REQUEST_CHECK_QUOTA_RECOVERY,
 };
 
 struct gc_request {

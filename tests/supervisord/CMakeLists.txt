@@ -83,7 +83,8 @@ endforeach()
 add_test(NAME supervisord/gc/program COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/gc/program_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(supervisord/gc/program PROPERTIES TIMEOUT 600 LABELS "slow;sanitized" COST 20)
-# tests/lab/long runs verify_test.py and uploads_test.py with every store and registry version.
+# tests/lab/long runs all cases of these tests.
+set(lock_cases OnGarage WithClock Recovery OnVersionedCeph.test_ceph_needs_no_setting_and_its_runs_leave_nothing_behind)
 set(verify_cases Minio3 Garage2 FaultyStore)
 set(uploads_cases Minio3 Garage2 FaultyStore)
 foreach(name retention uploads verify lock replicas)
@@ -91,6 +92,10 @@ foreach(name retention uploads verify lock replicas)
     ${CMAKE_CURRENT_SOURCE_DIR}/gc/${name}_test.py ${CMAKE_BINARY_DIR}/bin ${${name}_cases})
   set_tests_properties(supervisord/gc/${name} PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "slow;sanitized" COST 20)
 endforeach()
+add_test(NAME supervisord/gc/full COMMAND Python3::Interpreter
+  ${CMAKE_CURRENT_SOURCE_DIR}/gc/full_test.py ${CMAKE_BINARY_DIR}/bin
+  -k OnGarage.test_frees_space_under_an_object_quota -k under_that_quota -k unrecorded -k free_inode)
+set_tests_properties(supervisord/gc/full PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 10)
 add_test(NAME supervisord/gc/container COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/gc/container_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(supervisord/gc/container PROPERTIES TIMEOUT 300 LABELS "slow;sanitized")
@@ -104,7 +109,7 @@ add_test(NAME lab/gc_property COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/gc/property_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(lab/gc_property PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "slow;sanitized" COST 20)
 add_test(NAME lab/gc_property_ceph COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/gc/property_test.py ${CMAKE_BINARY_DIR}/bin --store ceph --count 1)
+  ${CMAKE_CURRENT_SOURCE_DIR}/gc/property_test.py ${CMAKE_BINARY_DIR}/bin --store ceph --count 1 --version 3)
 set_tests_properties(lab/gc_property_ceph PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "slow;sanitized" COST 10)
 
 # What is promised under random evidence; and that each promise would be missed.

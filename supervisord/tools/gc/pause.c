@@ -130,6 +130,38 @@ static int send_extend_pause_request(struct gc_run *gc_run, struct monotime end)
     return r;
 }
 
+/* A recovery does not pause the other nodes, so only the lock excludes another recovery. */
+static int allow_missing_lock(const struct gc_run *gc_run, int result)
+{
+    return gc_store_is_out_of_space(result) && gc_run->job->task != GC_TASK_RECOVER ? 0 : result;
+}
+
+static int renew_lock(struct gc_run *gc_run)
+{
+    const struct monotime next_renewal_at = gc_run->next_lock_renewal_at;
+
+    /* Waiting for the lock runs the periodic tasks, which must not start another renewal. */
+    gc_run->next_lock_renewal_at = MONOTIME_NEVER;
+    const int r = gc_run->store->driver->renew_lock(gc_run->store);
+    gc_run->next_lock_renewal_at = next_renewal_at;
+    return allow_missing_lock(gc_run, r);
+}
+
+static int check_nodes_can_recover_under_quota(void *owner)
+{
+    struct gc_run *gc_run = owner;
+    struct err cause;
+
+    if (!gc_run->can_recover_under_quota &&
+        gc_pause_send_request(gc_run, GC_REQUEST_CHECK_QUOTA_RECOVERY, 0, &cause) < 0)
+        return err_set(
+            gc_run->err, EDQUOT,
+            "the bucket's quota is reached; raise it, or upgrade regha on all nodes (%.150s)",
+            cause.text);
+    gc_run->can_recover_under_quota = true;
+    return 0;
+}
+
 int gc_pause_extend(struct gc_run *gc_run, struct monotime end)
 {
     struct gc_store *store = gc_run->store;
@@ -137,7 +169,7 @@ int gc_pause_extend(struct gc_run *gc_run, struct monotime end)
 
     store->storage_time_ns = 0;
     store->deadline = monotime_add(gc_run->pause_end_at, STORAGE_RESPONSE_GRACE_NS);
-    int r = store->driver->renew_lock(store);
+    int r = renew_lock(gc_run);
     if (r == 0 && monotime_is_deadline_reached(end, monotime_now()))
         r = gc_pause_fail_timeout(gc_run);
     if (r == 0)
@@ -167,7 +199,7 @@ static int renew_lock_and_extend_pause(struct gc_run *gc_run, struct monotime no
                    ? gc_pause_extend(gc_run, monotime_add(now, READONLY_PAUSE_EXTENSION_NS))
                    : 0;
     const int r = gc_pause_send_request(gc_run, GC_REQUEST_CHECK_GC_ALLOWED, 0, gc_run->err);
-    return r < 0 || !gc_run->has_gc_lock ? r : gc_run->store->driver->renew_lock(gc_run->store);
+    return r < 0 || !gc_run->has_gc_lock ? r : renew_lock(gc_run);
 }
 
 static int run_periodic_tasks(void *owner)
@@ -230,14 +262,18 @@ int gc_pause_begin(struct gc_run *gc_run)
     const struct gc_job *job = gc_run->job;
     const int64_t duration_ns =
         job->readonly ? job->restart_timeout_ns : job->settings.registry_pause_duration_ns;
+    uint64_t pause_id;
 
-    randombytes_buf(&gc_run->pause_id, sizeof(gc_run->pause_id));
-    gc_run->pause_id |= 1;
+    randombytes_buf(&pause_id, sizeof(pause_id));
+    pause_id |= 3; /* Not 0, even without its lowest bit. */
+    int r = needs_intent(gc_run) ? gc_intent_prepare_pause(gc_run->store, &pause_id) : 0;
+    gc_run->pause_id = pause_id;
     gc_run->store->intent_pause_id = needs_intent(gc_run) ? gc_run->pause_id : 0;
     gc_run->pause_start_at = monotime_now();
     gc_run->store->deadline = gc_run->pause_end_at = monotime_add(monotime_now(), duration_ns);
     gc_run->store->max_requests_per_s = 0;
-    int r = gc_pause_send_request(gc_run, GC_REQUEST_PAUSE_REGISTRY, duration_ns, gc_run->err);
+    if (r == 0)
+        r = gc_pause_send_request(gc_run, GC_REQUEST_PAUSE_REGISTRY, duration_ns, gc_run->err);
     if (r < 0 || !job->readonly)
         return r;
     /*
@@ -335,7 +371,8 @@ int gc_pause_acquire_lock(struct gc_run *gc_run)
             "nothing is deleted on a replicated %s while Redis is the registry's cache, because pulls could refill the cache with deleted blobs after a failure; see regha-gc(8)",
             store->kind->product);
     snprintf(holder, sizeof(holder), "%s in cluster %.12s", job->node_name, job->node_list_digest);
-    const int r = store->driver->acquire_lock(store, holder, lifetime_ns);
+    const int r =
+        allow_missing_lock(gc_run, store->driver->acquire_lock(store, holder, lifetime_ns));
     gc_run->has_gc_lock = r == 0;
     return r < 0 ? r : store->driver->check_listing_consistency(store);
 }
@@ -348,6 +385,7 @@ int gc_pause_init(struct gc_run *gc_run)
         return err_set_from_errno(gc_run->err, "cannot create a timer");
     gc_run->next_lock_renewal_at = monotime_add(monotime_now(), LOCK_RENEW_INTERVAL_NS);
     gc_run->store->on_progress = run_periodic_tasks;
+    gc_run->store->on_intent_refused = check_nodes_can_recover_under_quota;
     gc_run->store->owner = gc_run;
     gc_run->store->max_requests_per_s = gc_run->job->settings.max_requests_per_s;
     return 0;

@@ -36,7 +36,8 @@ struct gc_run {
     uint64_t pause_id; /* ID of the current registry pause; 0 while the registries are running. */
     struct monotime pause_start_at;
     struct monotime pause_end_at; /* No deletion starts after this time. */
-    bool has_gc_lock;
+    bool has_gc_lock; /* Also set while the storage has no space for the lock; see run.h. */
+    bool can_recover_under_quota; /* All nodes have confirmed it. */
     /* The nodes have confirmed the pause, and nothing has been deleted since. */
     bool is_pause_confirmed;
 };

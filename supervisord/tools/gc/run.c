@@ -353,6 +353,18 @@ static int run_task(struct gc_run *gc_run)
     return job->task == GC_TASK_USAGE ? measure_usage(gc_run) : verify_and_repair(gc_run);
 }
 
+/* A store that is still over its quota does not fail the run, because reghad has logged the tags. */
+static int save_removal_log(struct gc_run *gc_run)
+{
+    const int r = gc_removal_log_save(&gc_run->removal_log);
+
+    if (!gc_store_is_out_of_space(r))
+        return r;
+    fprintf(stderr, "the removed tags are listed only in the log of reghad: %s\n",
+            gc_run->err->text);
+    return 0;
+}
+
 int gc_run_execute(int socket, const struct gc_job *job, struct gc_store *store,
                    const struct registry_storage *config, struct gc_report *report)
 {
@@ -372,7 +384,7 @@ int gc_run_execute(int socket, const struct gc_job *job, struct gc_store *store,
     report->phase = GC_PHASE_MARKING;
     r = run_task(&gc_run);
     if (r == 0)
-        r = gc_removal_log_save(&gc_run.removal_log);
+        r = save_removal_log(&gc_run);
     gc_removal_log_close(&gc_run.removal_log);
     report->request_count = store->request_count;
     report->is_bucket_versioned = store->is_versioned;

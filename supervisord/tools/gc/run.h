@@ -17,6 +17,11 @@
  * - A manifest that is pushed later is validated against the storage by a registry whose cache is
  *   empty.
  *
+ * None of this depends on the lock, so a run continues while the storage has no space for it and no
+ * other collector holds it. A node takes part in one pause at a time, so two such runs delete in
+ * turns, and each sees the other's deletions as it would a client's. Every renewal tries to take
+ * the lock, and ends the run if another collector has taken it.
+ *
  * A pause ends in these steps:
  *
  * - After `pause_end_at`, no deletion starts.

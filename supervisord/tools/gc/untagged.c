@@ -67,6 +67,20 @@ static void write_untagged_times(const struct gc_mark_state *mark, int64_t now_n
     }
 }
 
+/* Deletes the file that could not be rewritten if it lists a manifest that has a tag again. */
+static int delete_file_if_outdated(const struct gc_mark_state *mark)
+{
+    const struct gc_blob *blob = mark->graph.blobs;
+
+    while (blob && (blob->untagged_since_ns == 0 || blob->is_untagged))
+        blob = blob->next;
+    if (!blob)
+        return 0;
+    const int r =
+        gc_store_enqueue(mark->store, GC_STORE_DELETE, NULL, UNTAGGED_TIMESTAMPS_FILE_KEY);
+    return r < 0 ? r : gc_store_run_requests(mark->store, NULL);
+}
+
 int gc_untagged_save_timestamps(const struct gc_mark_state *mark)
 {
     struct gc_store *store = mark->store;
@@ -85,11 +99,5 @@ int gc_untagged_save_timestamps(const struct gc_mark_state *mark)
     else
         r = store->driver->write_object(store, UNTAGGED_TIMESTAMPS_FILE_KEY, content);
     free(content);
-    /*
-     * If the storage is full, empty the file and continue, because garbage collection is needed
-     * most then. The old lines must not stay, because their manifests may have been tagged since.
-     */
-    if (r == -ENOSPC || r == -EDQUOT)
-        r = store->driver->write_object(store, UNTAGGED_TIMESTAMPS_FILE_KEY, "");
-    return r;
+    return gc_store_is_out_of_space(r) ? delete_file_if_outdated(mark) : r;
 }

@@ -294,7 +294,7 @@ class Reghad:
                         self.totals = Totals(*struct.unpack_from("<9Q", rest), *texts(rest[72:], 1))
                         self.tags_in_grace_period = int.from_bytes(rest[-8:], "little")
                     continue
-                self.orders.append(("ask", "close", "keep", "open", "keep until recovered")[got[4]])
+                self.orders.append(("ask", "close", "keep", "open", "keep until recovered", "ask about quota")[got[4]])
                 self.pause_id = int.from_bytes(got[6:14], "little") or self.pause_id
                 refusal = (on or {}).get(self.orders[-1], lambda: None)()
                 self.socket.send(message(ANSWER, text(refusal or "")))

@@ -519,15 +519,39 @@ class InBucket(Either, unittest.TestCase):
     def test_a_full_store(self):
         for answer in (error(507, "XMinioStorageFull"), error(400, "XMinioAdminBucketQuotaExceeded"), error(403, "QuotaExceeded")):
             self.fail_at("PUT", "", answer)
-            self.refuses("is full" if answer[0] == 507 else "quota is reached")
-            self.assertEqual(self.deletes(dry_run=True).garbage, 1)
+            self.deletes(self.store.layer("garbage"))
 
-    def test_a_store_with_room_for_the_lock_only(self):
-        self.store.fault = lambda *asked: (error(507, "XMinioStorageFull") if asked == ("PUT", "regha/gc-untagged") and
-                                           self.store.asked.count(asked) == 1 else None)
-        self.store.image(self.image)
+    def test_a_full_store_is_listed_past_caches(self):
+        queries, answer = [], self.store.list
+        self.store.list = lambda prefix, query: queries.append(query.get("x-regha-nonce")) or answer(prefix, query)
+        self.fail_at("PUT", "", error(507, "XMinioStorageFull"))
         self.deletes(self.garbage)
-        self.assertEqual(self.store.objects["regha/gc-untagged"][0], "")
+        self.assertEqual((None in queries, len(set(queries))), (False, len(queries)))
+
+    def test_a_full_store_does_not_override_the_lock_of_another_collector(self):
+        def take():
+            self.store.age = 0
+            self.store.put(LOCK, "600 0123456789abcdef n2\n")
+        self.refuses("n2 has the lock", on={"close": lambda: take() or self.fail_at("PUT", "", error(403, "QuotaExceeded"))})
+        self.refuses("n2 has the lock")
+        self.store.remove(LOCK)
+        self.refuses("n2 has the lock", on={"close": take})
+
+    def test_the_lock_is_taken_once_there_is_room(self):
+        self.fail_at("PUT", "", error(403, "QuotaExceeded"))
+        locks = []
+        self.deletes(self.garbage, on={"close": lambda: self.fail_at(None, "", None), "keep": lambda: locks.append(self.store.objects[LOCK][0])})
+        self.assertRegex(locks[0], "^[1-9].* n1 ")
+
+    def test_a_full_store_keeps_the_untagged_times_unless_one_is_outdated(self):
+        image = self.store.image(self.store.layer("another config"))
+        self.see_untagged()
+        self.fail_at("PUT", "", error(507, "XMinioStorageFull"))
+        self.deletes()
+        self.assertIn(image, self.store.objects["regha/gc-untagged"][0])
+        self.store.index(image, tag="index")
+        self.deletes()
+        self.assertNotIn("regha/gc-untagged", self.store.objects)
 
     def test_no_working_lock(self):
         for self.store.ignored in ("If-None-Match", "If-Match"):

@@ -308,7 +308,8 @@ class InBucket(AnyStore, unittest.TestCase):
         self.run_gc(rules=LAST_2)
         self.assertEqual({line[1] for line in self.logged()}, {"t0", "t1"})
         refuse_while_stored(self.images[3])
-        self.run_gc("gc-removed", rules=[Rule("ci/*", 1)])
+        self.run_gc(rules=[Rule("ci/*", 1)])
+        self.assertEqual({line[1] for line in self.logged()}, {"t0", "t1"})
 
     def test_old_tags_stay_if_a_client_deletes_the_newer_ones(self):
         def delete_newest(verb, key):

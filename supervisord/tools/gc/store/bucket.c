@@ -609,7 +609,7 @@ static int check_listing_consistency(struct gc_store *store)
     if (r == 0)
         r = gc_http_put(&bucket->blocking_http, key, "", NULL);
     if (r < 0)
-        return r;
+        return gc_store_is_out_of_space(r) ? 0 : r;
     memcpy(version_id, bucket->blocking_http.response.version_id, sizeof(version_id));
     r = verify_test_object_is_listed((struct own_objects_listing){
         bucket, LISTING_TEST_KEY_PREFIX, GC_HTTP_LIST_OBJECTS, count_entry_if_key_matches, key, 0});
@@ -630,12 +630,21 @@ static int write_object(struct gc_store *store, const char *key, const char *con
     return r < 0 ? r : purge_old_versions(bucket, key);
 }
 
-static int write_object_once(struct gc_store *store, const char *key, const char *content)
+static int write_object_once(struct gc_store *store, const char *key, const char *content,
+                             bool as_metadata)
 {
     struct gc_http_client *http = &((struct bucket *)store)->blocking_http;
-    const int r = gc_http_perform(
-        http, &(struct gc_http_request){"PUT", key, .body = content, .must_stay_in_order = true});
+    struct gc_http_request request = {"PUT", key, .body = content, .must_stay_in_order = true};
+    char header[2 * GC_STORE_METADATA_BYTES_MAX] = GC_HTTP_CONTENT_HEADER;
 
+    if (as_metadata) {
+        sodium_bin2base64(header + strlen(header), sizeof(header) - strlen(header),
+                          (const uint8_t *)content, strlen(content),
+                          sodium_base64_VARIANT_ORIGINAL);
+        request.extra_header = header;
+        request.body = "";
+    }
+    const int r = gc_http_perform(http, &request);
     if (http->response.status == 200)
         return 0;
     store->unanswered_delete_count += http->response.status / 100 != 4;

@@ -18,6 +18,7 @@
 struct directory_store {
     struct gc_store store; /* Must be first: the driver casts struct gc_store to this struct. */
     int lock_fd;
+    int clock_fd; /* The root directory, if there was no space for the lock file; else -1. */
     char chunk[GC_STORE_CHUNK_BYTES];
 };
 
@@ -158,18 +159,19 @@ static int read_part_of_file(struct gc_store *store, const struct gc_store_reque
 static int read_storage_clock(struct gc_store *store, int64_t *ret_ns)
 {
     const struct directory_store *directory_store = (struct directory_store *)store;
+    const int fd =
+        directory_store->lock_fd >= 0 ? directory_store->lock_fd : directory_store->clock_fd;
     struct stat lock_stat;
 
     /*
      * Normally the time is read from the lock file's mtime. A dry run takes no lock, so it uses the
      * local clock.
      */
-    if (directory_store->lock_fd < 0) {
+    if (fd < 0) {
         *ret_ns = wall_clock_ns();
         return 0;
     }
-    if (futimens(directory_store->lock_fd, NULL) < 0 ||
-        fstat(directory_store->lock_fd, &lock_stat) < 0)
+    if (futimens(fd, NULL) < 0 || fstat(fd, &lock_stat) < 0)
         return err_set_from_errno(store->err,
                                   "cannot read the current time from the registry's file system");
     *ret_ns = get_timestamp_ns(lock_stat.st_mtim);
@@ -269,7 +271,9 @@ static int write_file(struct gc_store *store, const char *key, const char *conte
                                                .temporary_path = TEMPORARY_FILE_PATH,
                                                .mode = 0644,
                                                .flags = FILE_REPLACE_FSYNC_FILE};
-    const int r = file_replace(AT_FDCWD, &target, content, strlen(content));
+    const int r = ((struct directory_store *)store)->lock_fd < 0
+                      ? -ENOSPC
+                      : file_replace(AT_FDCWD, &target, content, strlen(content));
 
     return r < 0 ? err_set(store->err, -r, "%s cannot be written: %s", key, strerror(-r)) : 0;
 }
@@ -287,7 +291,7 @@ static int try_lock_file(int fd)
  * Touches the lock file and verifies that this process still holds the lock. The file's mtime
  * serves as the storage's clock. The file stays empty, so that it needs no space on a full disk.
  */
-static int renew_lock(struct gc_store *store)
+static int touch_lock(struct gc_store *store)
 {
     const struct directory_store *directory_store = (struct directory_store *)store;
     struct stat locked_file_stat, lock_path_stat;
@@ -303,6 +307,20 @@ static int renew_lock(struct gc_store *store)
     return 0;
 }
 
+static int continue_without_lock_file(struct directory_store *directory_store, int error)
+{
+    int64_t unused_ns;
+
+    if (directory_store->clock_fd < 0 &&
+        (directory_store->clock_fd = open(".", O_RDONLY | O_CLOEXEC)) < 0)
+        return err_set_from_errno(directory_store->store.err,
+                                  "cannot open the registry's directory");
+    const int r = read_storage_clock(&directory_store->store, &unused_ns);
+    return r < 0 ? r
+                 : err_set(directory_store->store.err, error,
+                           GC_STORE_LOCK_KEY " cannot be written: %s", strerror(error));
+}
+
 static int acquire_lock(struct gc_store *store, const char *holder, int64_t lifetime_ns)
 {
     struct directory_store *directory_store = (struct directory_store *)store;
@@ -312,6 +330,8 @@ static int acquire_lock(struct gc_store *store, const char *holder, int64_t life
     if (mkdir("regha", 0755) == 0 || errno == EEXIST)
         directory_store->lock_fd =
             open(GC_STORE_LOCK_KEY, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0644);
+    if (directory_store->lock_fd < 0 && gc_store_is_out_of_space(-errno))
+        return continue_without_lock_file(directory_store, errno);
     if (directory_store->lock_fd < 0 && errno == EROFS)
         return err_set(
             store->err, EROFS,
@@ -326,7 +346,13 @@ static int acquire_lock(struct gc_store *store, const char *holder, int64_t life
     if (r < 0 || try_lock_file(second_lock_fd) != -EBUSY)
         return err_set(store->err, ENOLCK,
                        "the file system of the registry's directory does not support file locks");
-    return renew_lock(store);
+    return touch_lock(store);
+}
+
+static int renew_lock(struct gc_store *store)
+{
+    return ((struct directory_store *)store)->lock_fd >= 0 ? touch_lock(store)
+                                                           : acquire_lock(store, NULL, 0);
 }
 
 /*
@@ -344,6 +370,7 @@ static void close_directory(struct gc_store *store)
     struct directory_store *directory_store = (struct directory_store *)store;
 
     cleanup_close(&directory_store->lock_fd);
+    cleanup_close(&directory_store->clock_fd);
     free(directory_store);
 }
 
@@ -362,7 +389,7 @@ int gc_directory_open(const char *root, struct gc_store **ret_store, struct err 
                                                .err = err,
                                                .deadline = MONOTIME_NEVER,
                                                .kind = store_kind_get(STORE_KIND_DIRECTORY)};
-    directory_store->lock_fd = -1;
+    directory_store->lock_fd = directory_store->clock_fd = -1;
     *ret_store = &directory_store->store;
     return 0;
 }

@@ -60,7 +60,7 @@ static void set_listing_query(struct s3_request *s3_request, const struct gc_htt
 static int set_request_options(struct gc_http_client *http, const struct gc_http_request *request)
 {
     const struct gc_store *store = http->store;
-    char key[2 * GC_KEY_BYTES];
+    char key[2 * GC_KEY_BYTES], nonce[17];
     struct s3_request s3 = {.method = request->method ? request->method : "GET",
                             .query = {request->query_parameter, request->more_parameters[0],
                                       request->more_parameters[1], request->more_parameters[2]},
@@ -74,6 +74,10 @@ static int set_request_options(struct gc_http_client *http, const struct gc_http
         set_listing_query(&s3, request, key);
     else if (request->key)
         s3.object_key = key;
+    if (request->listing_kind != GC_HTTP_NO_LISTING && store->refuses_new_objects) {
+        snprintf(nonce, sizeof(nonce), "%08x%08x", randombytes_random(), randombytes_random());
+        s3.query[S3_QUERY_PARAMETERS_MAX - 1] = (struct s3_parameter){"x-regha-nonce", nonce};
+    }
     if (request->expires_at_storage_deadline && store->storage_deadline_ns != 0 &&
         s3_uses_proxy(http->config))
         set_presigned_expiry(&s3, store);
@@ -101,11 +105,26 @@ static size_t receive_body(const char *bytes, size_t size, size_t count, void *o
     return size * count;
 }
 
+static bool receive_content_header(struct gc_http_response *response, const char *base64,
+                                   size_t length)
+{
+    uint8_t content[GC_STORE_METADATA_BYTES_MAX];
+    size_t content_bytes;
+
+    return sodium_base642bin(content, sizeof(content), base64, length, " \r\n", &content_bytes,
+                             NULL, sodium_base64_VARIANT_ORIGINAL) == 0 &&
+           receive_body((const char *)content, 1, content_bytes, response) == content_bytes;
+}
+
 static size_t receive_header(const char *bytes, size_t size, size_t count, void *owner)
 {
     struct gc_http_response *response = owner;
     char line[GC_STORE_HEADER_VALUE_BYTES] = "", *value = line;
+    const size_t skip = strlen(GC_HTTP_CONTENT_HEADER);
 
+    if (size * count > skip && strncasecmp(bytes, GC_HTTP_CONTENT_HEADER, skip) == 0)
+        return receive_content_header(response, bytes + skip, size * count - skip) ? size * count
+                                                                                   : 0;
     if (size * count < sizeof(line))
         memcpy(line, bytes, size * count);
     line[strcspn(line, "\r\n")] = '\0';
@@ -255,7 +274,9 @@ int gc_http_put(struct gc_http_client *http, const char *key, const char *conten
         return err_set(http->store->err, EBUSY,
                        "another garbage collector has taken the lock, or the storage failed while "
                        "the lock was written");
-    return gc_http_set_error(http, key, "written");
+    const int error = gc_http_set_error(http, key, "written");
+    http->store->refuses_new_objects |= content[0] == '\0' && gc_store_is_out_of_space(error);
+    return error;
 }
 
 bool gc_http_try_delete(struct gc_http_client *http, const char *key, const char *version_id)

@@ -12,6 +12,9 @@
 #include "base/net/s3_response.h"
 #include "supervisord/tools/gc/store/page.h"
 
+/* Holds an object's content in base64, which a response then has as its body. */
+#define GC_HTTP_CONTENT_HEADER "x-amz-meta-regha-content: "
+
 /* An S3 response. Members for absent headers are "" or 0. */
 struct gc_http_response {
     CURLcode curl_result;

@@ -132,7 +132,7 @@ static int check_claims(struct gc_listing_lock *lock)
                     (int)(length - 1 - strlen(DIRECTORY)), claim->key + strlen(DIRECTORY),
                     (long long)MAX(claim->expiry_s + 1 - now_s, 0));
     }
-    if (r == 0 && !is_own_claim_listed)
+    if (r == 0 && lock->has_claim && !is_own_claim_listed)
         return err_set(err, ESTALE,
                        "the storage's listings lag behind its writes: a new object in " DIRECTORY
                        " was not listed");
@@ -155,28 +155,7 @@ static int write_and_extend(struct gc_listing_lock *lock, const char *key)
     return 0;
 }
 
-int gc_listing_lock_acquire(struct gc_listing_lock *lock, const char *holder, int64_t lifetime_ns)
-{
-    const struct monotime give_up_at = monotime_add(monotime_now(), CONTENTION_TIMEOUT_NS);
-    struct gc_store *store = lock->http.store;
-    char name[101];
-
-    snprintf(name, sizeof(name), "%s", holder);
-    for (char *c = name; *(c += strspn(c, HOLDER_CHARACTERS)) != '\0';)
-        *c = '_';
-    lock->lifetime_s = lifetime_ns / NS_PER_S + 1;
-    snprintf(lock->claim_key, sizeof(lock->claim_key), DIRECTORY "%s.%d.%08x%08x", name,
-             (int)lock->lifetime_s, randombytes_random(), randombytes_random());
-    int r = write_and_extend(lock, lock->claim_key);
-    while (r == 0 && (r = check_claims(lock)) == -EAGAIN &&
-           !monotime_is_deadline_reached(give_up_at, monotime_now())) {
-        gc_store_sleep_until(monotime_add(monotime_now(), POLL_INTERVAL_NS));
-        r = store->on_progress(store->owner);
-    }
-    return r < 0 ? r : gc_listing_lock_renew(lock);
-}
-
-int gc_listing_lock_renew(struct gc_listing_lock *lock)
+static int renew_claim(struct gc_listing_lock *lock)
 {
     const struct monotime previous_expiry = lock->expires_at;
     const int64_t previous_storage_expiry_s = lock->storage_expiry_s;
@@ -185,6 +164,10 @@ int gc_listing_lock_renew(struct gc_listing_lock *lock)
 
     snprintf(renewal_key, sizeof(renewal_key), "%s" RENEWAL_SUFFIX, lock->claim_key);
     int r = write_and_extend(lock, renewal_key);
+    if (gc_store_is_out_of_space(r)) {
+        gc_listing_lock_release(lock);
+        lock->has_claim = false;
+    }
     if (r < 0)
         return r;
     /* The storage's clock is checked too, because this machine's clock stops in a suspension. */
@@ -199,6 +182,46 @@ int gc_listing_lock_renew(struct gc_listing_lock *lock)
     return gc_http_is_not_found(&lock->http)
                ? err_set(err, EBUSY, "another garbage collector has taken the lock")
                : gc_http_set_error(&lock->http, lock->claim_key, "read");
+}
+
+/* Waits for the other claims to disappear even if the storage has no space for this one. */
+static int claim_lock(struct gc_listing_lock *lock)
+{
+    const struct monotime give_up_at = monotime_add(monotime_now(), CONTENTION_TIMEOUT_NS);
+    struct gc_store *store = lock->http.store;
+
+    snprintf(lock->claim_key, sizeof(lock->claim_key), DIRECTORY "%s.%d.%08x%08x", lock->holder,
+             (int)lock->lifetime_s, randombytes_random(), randombytes_random());
+    const int write_result = write_and_extend(lock, lock->claim_key);
+    const struct err write_err = *store->err;
+    int r = gc_store_is_out_of_space(write_result) ? 0 : write_result;
+
+    lock->has_claim = write_result == 0;
+    while (r == 0 && (r = check_claims(lock)) == -EAGAIN &&
+           !monotime_is_deadline_reached(give_up_at, monotime_now())) {
+        gc_store_sleep_until(monotime_add(monotime_now(), POLL_INTERVAL_NS));
+        r = store->on_progress(store->owner);
+    }
+    if (r < 0)
+        return r;
+    *store->err = write_err;
+    return lock->has_claim ? renew_claim(lock) : write_result;
+}
+
+int gc_listing_lock_acquire(struct gc_listing_lock *lock, const char *holder, int64_t lifetime_ns)
+{
+    snprintf(lock->holder, sizeof(lock->holder), "%s", holder);
+    for (char *c = lock->holder; *(c += strspn(c, HOLDER_CHARACTERS)) != '\0';)
+        *c = '_';
+    lock->lifetime_s = lifetime_ns / NS_PER_S + 1;
+    return claim_lock(lock);
+}
+
+int gc_listing_lock_renew(struct gc_listing_lock *lock)
+{
+    const int r = lock->has_claim ? renew_claim(lock) : 0;
+
+    return lock->has_claim ? r : claim_lock(lock);
 }
 
 void gc_listing_lock_release(struct gc_listing_lock *lock)

@@ -26,6 +26,8 @@
 struct gc_listing_lock {
     struct gc_http_client http;
     char claim_key[GC_LISTING_LOCK_KEY_BYTES]; /* Empty before the first write. */
+    char holder[101];
+    bool has_claim;
     int64_t lifetime_s;
     /* When the claim expires, by this machine's clock and by the storage's. */
     struct monotime expires_at;

@@ -52,6 +52,8 @@ static int write_lock_object(struct gc_lock *lock, const char *etag)
     snprintf(line, sizeof(line), "%ld %08x%08x %s\n", lock->lifetime_s, randombytes_random(),
              randombytes_random(), lock->owner_name);
     const int r = gc_http_put(&lock->http, GC_STORE_LOCK_KEY, line, condition_header);
+    if (gc_store_is_out_of_space(r))
+        lock->etag[0] = '\0';
     if (r < 0)
         return r;
     copy_bare_etag(lock->http.response.etag, lock->etag);
@@ -147,11 +149,10 @@ static int verify_conditional_write_fails(struct gc_lock *lock, const char *etag
     return r == -EBUSY ? 0 : r;
 }
 
-int gc_lock_acquire(struct gc_lock *lock, const char *owner_name, int64_t lifetime_ns)
+static int take_lock(struct gc_lock *lock)
 {
-    snprintf(lock->owner_name, sizeof(lock->owner_name), "%s", owner_name);
-    lock->lifetime_s = (long)(lifetime_ns / NS_PER_S) + 1;
     int r = read_lock_object(lock);
+
     if (r == 0)
         r = gc_http_is_not_found(&lock->http) ? create_lock_object(lock) : take_over_lock(lock);
     if (r == 0)
@@ -159,9 +160,19 @@ int gc_lock_acquire(struct gc_lock *lock, const char *owner_name, int64_t lifeti
     return r < 0 ? r : verify_conditional_write_fails(lock, WRONG_ETAG);
 }
 
+int gc_lock_acquire(struct gc_lock *lock, const char *owner_name, int64_t lifetime_ns)
+{
+    snprintf(lock->owner_name, sizeof(lock->owner_name), "%s", owner_name);
+    lock->lifetime_s = (long)(lifetime_ns / NS_PER_S) + 1;
+    return take_lock(lock);
+}
+
 int gc_lock_renew(struct gc_lock *lock)
 {
-    return write_lock_object(lock, lock->etag);
+    const int r = lock->etag[0] != '\0' ? write_lock_object(lock, lock->etag) : 0;
+
+    /* A full storage may not have checked the condition, so the lock is read again. */
+    return lock->etag[0] != '\0' ? r : take_lock(lock);
 }
 
 void gc_lock_release(struct gc_lock *lock)

@@ -19,6 +19,8 @@
 #define GC_STORE_OBJECT_BYTES_MAX   ((size_t)64 * 1024 * 1024)
 #define GC_STORE_PARTIAL_READ_BYTES 64
 #define GC_STORE_CHUNK_BYTES        ((size_t)1024 * 1024)
+/* Fits into one header after encoding, and Garage stores it without a data block. */
+#define GC_STORE_METADATA_BYTES_MAX 3000
 #define GC_STORE_HEADER_VALUE_BYTES 128 /* Buffer size for an ETag or an S3 version ID. */
 
 enum gc_store_operation {
@@ -95,17 +97,22 @@ struct gc_store_driver {
     int (*write_object)(struct gc_store *store, const char *key, const char *content);
     /*
      * Like write_object(), but without a retry, which the first attempt could overtake. A write with
-     * an unknown outcome counts as an unanswered deletion. NULL for a directory.
+     * an unknown outcome counts as an unanswered deletion. With `as_metadata`, the object has a size
+     * of 0, and a read returns the content nevertheless. NULL for a directory.
      */
-    int (*write_object_once)(struct gc_store *store, const char *key, const char *content);
+    int (*write_object_once)(struct gc_store *store, const char *key, const char *content,
+                             bool as_metadata);
     /*
      * Acquires the gc lock for `lifetime_ns`, and verifies that the lock would exclude another
      * regha-gc.
      */
     int (*acquire_lock)(struct gc_store *store, const char *holder, int64_t lifetime_ns);
-    /* Renews the gc lock and updates `storage_time_ns`. */
+    /*
+     * Renews the gc lock, or acquires it if the storage had no space for it, and updates
+     * `storage_time_ns`. Both functions report a lack of space only if nobody else has the lock.
+     */
     int (*renew_lock)(struct gc_store *store);
-    /* Fails unless listings immediately show an object that was just written. */
+    /* Fails unless listings immediately show a new object, if the storage has space for one. */
     int (*check_listing_consistency)(struct gc_store *store);
     /* Reads the storage's clock, rounded down, and updates `storage_time_ns`. */
     int (*read_clock)(struct gc_store *store, int64_t *ret_ns);
@@ -137,6 +144,10 @@ struct gc_store {
     /* Unless 0, a deletion fails unless the intent record of this pause lists it; see intent.h. */
     uint64_t intent_pause_id;
     bool has_intent; /* This process has written an intent record, and has not yet cleared it. */
+    /* The storage had no space for an empty object, so listings are untested and bypass caches. */
+    bool refuses_new_objects;
+    /* Called before a quota changes how deletions are recorded; an error prevents the deletions. */
+    int (*on_intent_refused)(void *owner);
     /* Called often during long operations; an error aborts the operation. */
     int (*on_progress)(void *owner);
     void *owner;

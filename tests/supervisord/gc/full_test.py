@@ -1,0 +1,238 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""gc on real stores that refuse its writes, because of a quota or a full disk. Usage: BIN [TEST]. Needs root."""
+import base64
+import contextlib
+import errno
+import json
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+import unittest
+
+import real
+from pretended import Reghad, Rule, data
+
+INTENT, UNTIL_RECOVERED = "regha/gc-intent", "keep until recovered"
+
+
+class WithImages(unittest.TestCase):
+    def prepare(self, store):
+        """`app` and `old` have an image each, `ci` has two, and 30 layers are garbage. gc has never run."""
+        self.store, self.config = store, self.make_directory() / "config.yml"
+        self.config.write_text("version: 0.1\n" + store.yaml.removeprefix("version: 0.1\n"))
+        self.layers, store.age = {}, 0
+        for repository, tag in (("app", "t"), ("old", "t"), ("ci", "expired"), ("ci", "kept")):
+            if tag == "kept":
+                real.Minio.wait_for_next_second()
+            self.layers[repository, tag] = layer = store.layer(repository + tag, repository)
+            store.image(layer, tag=tag, repository=repository)
+        self.garbage = {data(store.layer(f"garbage {number}", "a/" + "long" * 40)) for number in range(30)}
+        real.Minio.wait_for_next_second()
+
+    def make_directory(self):
+        return pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir="/dev/shm")))
+
+    def start(self):
+        return Reghad([PROGRAM, "serve", self.config])
+
+    def collect(self, reghad=None, **job):
+        return (reghad or self.start()).run(**{"consistent": True, "grace": 1e-9, "readonly": True, **job})
+
+    def images(self):
+        keys = self.store.keys()
+        return {image for image, layer in self.layers.items() if data(layer) in keys}
+
+    def frees_space(self, refill=lambda: None):
+        """Each kind of run starts on a full store."""
+        expected = set(self.layers)
+        for job, removed in (({"readonly": False}, None), ({"delete": "old"}, ("old", "t")),
+                             ({"rules": [Rule("ci", 1)]}, ("ci", "expired"))):
+            refill()
+            expected.discard(removed)
+            self.assertEqual(self.collect(**job).reason, "", job)
+            self.assertEqual((self.images(), self.garbage & self.store.keys()), (expected, set()), job)
+        reghad = self.start()
+        self.assertEqual((self.collect(reghad, task="verify", deep=True).reason, reghad.offenders), ("", []))
+
+    def put_status(self, content):
+        """Tries to create an object, and leaves none."""
+        status = self.store.minio.request("PUT", f"/{self.store.name}/new", body=content).status
+        self.store.request("DELETE", "new")
+        return status
+
+
+class OnGarage(WithImages):
+    """The jobs do not set single_copy, so gc behaves as on a replicated Garage."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.server = cls.enterClassContext(real.Garage(real.garage.find()))
+
+    def setUp(self):
+        self.prepare(self.server.bucket())
+
+    def set_quota(self, option, value):
+        """Garage's commands know only global names, and IDs."""
+        listing = self.server.run("json-api", "ListBuckets").stdout
+        identity = next(bucket["id"] for bucket in json.loads(listing) if f'"{self.store.name}"' in json.dumps(bucket))
+        self.server.run("bucket", "set-quotas", identity, option, str(value)).check_returncode()
+
+    def interrupt(self):
+        """Kills the collector after its first deletions. Returns the ID of the pause."""
+        reghad = self.start()
+
+        def kill_after_deletions():
+            if not self.garbage <= self.store.keys():
+                reghad.process.kill()
+        with contextlib.suppress(ConnectionError):
+            self.collect(reghad, peers=True, readonly=False, on={UNTIL_RECOVERED: kill_after_deletions})
+        self.assertEqual(reghad.process.wait(), -9)
+        return reghad.pause_id
+
+    def recover(self, pause_id):
+        return self.collect(task="recover", interrupted=pause_id).reason
+
+    def repeats_recorded_deletions(self, pause_id, record):
+        """An object that is put back stands for one whose deletion has reached a single copy."""
+        keys = {line.split()[1] for line in record.decode().splitlines()[1:]}
+        self.assertTrue(keys and keys <= self.garbage, keys)
+        for key in keys:
+            self.store.put(key, "")
+        self.assertEqual((self.recover(pause_id), keys & self.store.keys()), ("", set()))
+
+    def test_frees_space_under_a_size_quota(self):
+        self.set_quota("--max-size", 1)
+        self.assertEqual(self.put_status(b"x"), 403)
+        self.frees_space()
+
+    def test_frees_space_under_an_object_quota(self):
+        self.set_quota("--max-objects", 1)
+        self.assertEqual(self.put_status(b""), 403)
+        self.frees_space()
+
+    def test_frees_space_with_room_for_only_some_of_its_objects(self):
+        for room in range(5):
+            if room > 0:
+                self.prepare(self.server.bucket())
+            self.set_quota("--max-objects", len(self.store.keys()) + room)
+            self.assertEqual((self.collect().reason, self.garbage & self.store.keys()), ("", set()), room)
+
+    def test_a_run_under_a_size_quota_is_recovered_under_that_quota(self):
+        self.set_quota("--max-size", 1)
+        pause_id = self.interrupt()
+        header = self.store.request("HEAD", self.store.prefix + INTENT).headers["x-amz-meta-regha-content"]
+        self.repeats_recorded_deletions(pause_id, base64.b64decode(header))
+
+    def test_an_existing_record_is_used_under_an_object_quota_but_recovery_needs_the_lock(self):
+        self.store.put(INTENT, "")
+        self.set_quota("--max-objects", 1)
+        pause_id = self.interrupt()
+        self.assertIn("quota is reached", self.recover(pause_id))
+        self.set_quota("--max-objects", "none")
+        self.repeats_recorded_deletions(pause_id, self.store.get(INTENT))
+
+    def test_no_node_recovers_from_unrecorded_deletions(self):
+        self.set_quota("--max-objects", 1)
+        pause_id = self.interrupt()
+        self.set_quota("--max-objects", "none")
+        for _ in ("this node", "the next node"):
+            self.assertIn("no room to record", self.recover(pause_id))
+
+    def test_nothing_is_deleted_if_a_node_could_not_recover(self):
+        before = self.store.keys()
+        for option in ("--max-size", "--max-objects"):
+            self.set_quota(option, 1)
+            reghad = self.start()
+            report = self.collect(reghad, on={"ask about quota": lambda: "n2: cannot decode the gc request"})
+            self.assertIn("upgrade regha", report.reason)
+            self.assertEqual((self.store.keys(), reghad.orders[-1]), (before, "open"))
+
+    def test_the_claim_of_another_collector_counts_under_an_object_quota(self):
+        self.store.put("regha/gc-locks/a.46.0123456789abcdef", "")
+        self.set_quota("--max-objects", 1)
+        self.assertIn("of a has the lock", self.collect().reason)
+
+
+class OnCeph(WithImages):
+    @classmethod
+    def setUpClass(cls):
+        cls.server = cls.enterClassContext(real.Ceph(real.ceph.find()))
+
+    def frees_space_under(self, limit):
+        self.prepare(self.server.bucket())
+        for words in (("set", limit), ("enable",)):
+            self.server.run("radosgw-admin", "quota", *words, "--quota-scope=bucket", "--bucket", self.store.name)
+        real.wait_for("the quota", lambda: self.put_status(b"") == 403, 60, every=0.2)
+        self.frees_space()
+
+    def test_frees_space_under_a_size_quota(self):
+        self.frees_space_under("--max-size=1K")
+
+    def test_frees_space_under_an_object_quota(self):
+        self.frees_space_under("--max-objects=1")
+
+
+class OnSmallDisk(WithImages):
+    def mount(self, options):
+        self.disk = self.make_directory() / "drive"
+        self.disk.mkdir()
+        subprocess.run(["mount", "-t", "tmpfs", "-o", options, "small", self.disk], check=True)
+        self.addCleanup(subprocess.run, ["umount", self.disk], check=True)
+
+    def fill(self, size_bytes):
+        with self.assertRaises(OSError) as raised:
+            while True:
+                with tempfile.NamedTemporaryFile(dir=self.disk, buffering=0, delete=False) as file:
+                    file.write(bytes(size_bytes))
+        self.assertEqual(raised.exception.errno, errno.ENOSPC)
+
+
+class InDirectory(OnSmallDisk):
+    def test_frees_space_without_a_free_block(self):
+        self.mount("size=2m")
+        self.prepare(real.Directory(self.disk))
+        self.frees_space(lambda: self.fill(1 << 20))
+
+    def test_frees_space_without_a_free_inode(self):
+        self.mount("nr_inodes=500")
+        self.prepare(real.Directory(self.disk))
+        self.frees_space(lambda: self.fill(0))
+
+
+class OnMinio(OnSmallDisk):
+    def setUp(self):
+        self.mount("size=32m")
+        self.server = self.enterContext(real.Minio(self.disk.parent, MINIO_SCANNER_SPEED="fastest"))
+        self.prepare(self.server.bucket())
+
+    def refill(self):
+        self.fill(1 << 20)
+        real.wait_for("MinIO to notice the full disk", lambda: self.put_status(b"") == 507, 60, every=0.2)
+
+    def test_frees_space_on_a_full_disk(self):
+        self.frees_space(self.refill)
+
+    def test_frees_space_on_a_full_disk_that_has_its_files(self):
+        """MinIO checks the free space only for a new object, and otherwise runs into the error."""
+        self.assertEqual(self.collect(grace=3600).reason, "")
+        self.frees_space(self.refill)
+
+    def test_frees_space_under_a_quota(self):
+        quota = json.dumps({"quota": 100, "size": 100, "quotatype": "hard"}).encode()
+        response = self.server.request("PUT", "/minio/admin/v3/set-bucket-quota", {"bucket": self.store.name}, quota)
+        self.assertEqual(response.status, 200, response.body)
+        real.wait_for("MinIO to measure the bucket", lambda: self.put_status(b"") == 400, 300, every=0.5)
+        self.frees_space()
+
+
+if __name__ == "__main__":
+    if os.geteuid() != 0 or not all(map(real.is_installed, real.STORES)):
+        print("skipped: needs root, Garage, Ceph and MinIO")
+        sys.exit(77)
+    if "REGHA_OWN_MOUNTS" not in os.environ:
+        os.execvpe("unshare", ["unshare", "--mount", sys.executable, *sys.argv], {**os.environ, "REGHA_OWN_MOUNTS": ""})
+    PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
+    unittest.main()
