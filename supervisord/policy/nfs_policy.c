@@ -8,6 +8,8 @@ static bool has_stale_cache(const struct nfs_policy_node *node)
 
 static bool is_better_sole_server(const struct nfs_policy_node *a, const struct nfs_policy_node *b)
 {
+    if (a->is_on_trial != b->is_on_trial)
+        return b->is_on_trial;
     if (a->report.is_sole_server != b->report.is_sole_server)
         return a->report.is_sole_server;
     return a->id < b->id;
@@ -23,7 +25,7 @@ void nfs_policy_restrict_serving(struct nfs_policy_node *nodes, size_t count)
             continue;
         /* A local directory does not count as safe, because it may be an empty mount point. */
         if (!has_stale_cache(&nodes[i]))
-            has_safe_server |= nodes[i].report.is_nfs;
+            has_safe_server |= nodes[i].report.is_nfs && !nodes[i].is_on_trial;
         else if (!sole_server || is_better_sole_server(&nodes[i], sole_server))
             sole_server = &nodes[i];
     }

@@ -20,7 +20,8 @@ struct nfs_policy_report {
 
 struct nfs_policy_node {
     uint32_t id;
-    bool is_serving; /* The node takes new connections of a load-balanced port. */
+    bool is_serving;  /* The node takes new connections of a load-balanced port. */
+    bool is_on_trial; /* It takes only a part of its share, so it cannot replace other nodes. */
     struct nfs_policy_report report;
 };
 

@@ -328,6 +328,7 @@ static void apply_nfs_policy(const struct world *world, const struct world_lb_po
         const struct world_lb_node *node = &lb_port->nodes[i];
 
         nodes[i].id = node->id;
+        nodes[i].is_on_trial = lb_port->outliers.nodes[i].verdict.is_on_trial;
         nodes[i].report = world_storage_mount_get_report(world, lb_port->registry, node->node);
         nodes[i].is_serving = states[i] == LB_NODE_TAKING_CONNECTIONS ||
                               (states[i] == LB_NODE_SUSPECT && nodes[i].report.is_sole_server &&

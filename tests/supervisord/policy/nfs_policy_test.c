@@ -28,12 +28,13 @@ static struct nfs_policy_report make_report(char letter)
 static void node_with_stale_cache_never_serves_beside_another(void **state)
 {
     static const struct {
-        const char *nodes, *before, *after;
+        const char *nodes, *before, *after; /* A node serves (+), is on trial (t) or rests (-). */
     } rows[] = {
         {"sss", "+++", "+++"}, {"snl", "+++", "+++"}, {"ooo", "+++", "+++"}, {"sds", "+++", "+-+"},
         {"sds", "-+-", "-+-"}, {"Dsd", "+++", "-+-"}, {"ddd", "+++", "--+"}, {"dDd", "+++", "-+-"},
         {"dDd", "+-+", "--+"}, {"DDd", "+++", "-+-"}, {"doo", "+++", "+--"}, {"doo", "-++", "-++"},
-        {"dl", "++", "+-"},    {"dso", "+++", "-+-"}, {"dd", "--", "--"},
+        {"dl", "++", "+-"},    {"dso", "+++", "-+-"}, {"dd", "--", "--"},    {"sd", "t+", "-+"},
+        {"dD", "+t", "+-"},
     };
 
     (void)state;
@@ -43,7 +44,8 @@ static void node_with_stale_cache_never_serves_beside_another(void **state)
         char after[NODES_MAX + 1] = "";
 
         for (size_t i = 0; i < count; i++)
-            nodes[i] = (struct nfs_policy_node){(uint32_t)(count - i), rows[row].before[i] == '+',
+            nodes[i] = (struct nfs_policy_node){(uint32_t)(count - i), rows[row].before[i] != '-',
+                                                rows[row].before[i] == 't',
                                                 make_report(rows[row].nodes[i])};
         nfs_policy_restrict_serving(nodes, count);
         for (size_t i = 0; i < count; i++)
