@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Runs in the emulator: two nodes on a real NFS server, set up as in regha-install(7), go through STEPS in order.
 
-usage: nfs_cluster_program.py VERSION [PUSHES]   Prints one JSON object per step, and stops at the first failure.
+usage: nfs_cluster_program.py VERSION PUSHES   Prints one JSON object per step, and stops at the first failure.
 """
 import json
 import os
@@ -209,7 +209,7 @@ STEPS = (setup_refuses_defaults_and_accepts_the_guide, pushes_with_documented_op
 
 
 def main():
-    cluster = NfsCluster(sys.argv[1], int(sys.argv[2]) if len(sys.argv) > 2 else 100)
+    cluster = NfsCluster(sys.argv[1], int(sys.argv[2]))
     for step in STEPS:
         try:
             print(json.dumps({"step": step.__name__, "figure": step(cluster)}))

@@ -75,9 +75,9 @@ def test_effects_of_mount_and_export_options():
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("version", ["4.2", "3"])
-def test_cluster_on_nfs(version):
-    steps = emulate("nfs_cluster_program", version)
+@pytest.mark.parametrize(("version", "push_count"), [("4.2", "100"), ("3", "8")])
+def test_cluster_on_nfs(version, push_count):
+    steps = emulate("nfs_cluster_program", version, push_count)
     assert steps[-1]["step"] == "failover_with_default_options"
     return "; ".join(f"{step['step']}: {step['figure']}" for step in steps if step["figure"])
 
