@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # regha-launcher. message.c is also linked by reghad.
-regha_pure(registry-launcher bundle/paths drain/drain fsm validation jobs/hook_queue port/listen
+regha_pure(registry-launcher bundle/paths bundle/users drain/drain fsm validation jobs/hook_queue port/listen
   spawn/allowlist_parse restart)
 target_link_libraries(registry_launcher_pure PUBLIC supervisord_base_pure)
 

@@ -362,6 +362,27 @@ static void handle_exited(void *owner, const struct registry_backend_exit_info *
 static const struct registry_backend_callbacks backend_callbacks = {
     .on_forked = handle_forked, .on_spawned = handle_spawned, .on_exited = handle_exited};
 
+/* Writes the bundle for the next start. That may also put it into effect in the current process. */
+static void prepare_bundle(struct registry_instance *instance, struct monotime now)
+{
+    struct registry_state_file *saved_state = &instance->saved_state;
+    char digest[REGISTRY_DIGEST_BYTES];
+    const enum registry_bundle_selector_result selection =
+        registry_bundle_selector_select(&instance->bundle_selector, now, digest);
+
+    if (instance->desired_state.users_item == 0 || selection == REGISTRY_BUNDLE_NOT_ON_DISK_YET ||
+        saved_state->config_digest[0] == '\0' || strcmp(saved_state->config_digest, digest) == 0)
+        return;
+    if (selection == REGISTRY_BUNDLE_READY && saved_state->bundle_dir_digest[0] != '\0' &&
+        strcmp(saved_state->bundle_dir_digest, instance->bundle_selector.equivalent_dir_digest) ==
+            0) {
+        memcpy(saved_state->config_digest, digest, sizeof(digest));
+        try_save_state(instance);
+    } else {
+        memcpy(instance->restart_digest, digest, sizeof(digest));
+    }
+}
+
 /*
  * Resumes a start that was waiting for its configuration bundle. If no start is waiting, prepares
  * the bundle for the next start.
@@ -369,12 +390,12 @@ static const struct registry_backend_callbacks backend_callbacks = {
 static void resume_start_or_prepare_bundle(void *owner, struct monotime now)
 {
     struct registry_instance *instance = owner;
-    char digest[REGISTRY_DIGEST_BYTES];
 
+    memset(instance->restart_digest, 0, sizeof(instance->restart_digest));
     if (instance->waits_for_bundle)
         spawn_registry(instance, now);
     else
-        (void)registry_bundle_selector_select(&instance->bundle_selector, now, digest);
+        prepare_bundle(instance, now);
     registry_report_status(instance);
 }
 

@@ -26,6 +26,7 @@ struct registry_instance {
     bool unit_start_interrupted;
     /* A start is waiting for its configuration bundle to be written to disk. */
     bool waits_for_bundle;
+    char restart_digest[REGISTRY_DIGEST_BYTES]; /* See struct registry_drain_status. */
     struct registry_fsm fsm;
     struct registry_process_tracker processes;
     struct registry_unit unit;

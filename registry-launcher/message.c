@@ -45,6 +45,7 @@ static const struct wire_field registry_desired_state_fields[] = {
     WIRE_BOUNDED_INT_FIELD(registry_desired_state, params.stall_timeout_ns, INT64_MAX),
     WIRE_BOOL_FIELD(registry_desired_state, params.overrides_drain_timeout),
     WIRE_BOOL_FIELD(registry_desired_state, wants_drain_status),
+    WIRE_INT_FIELD(registry_desired_state, users_item),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
@@ -112,6 +113,7 @@ static const struct wire_field drain_status_fields[] = {
     WIRE_BOOL_FIELD(registry_drain_status, lacks_debug_server),
     WIRE_BOOL_FIELD(registry_drain_status, is_restart_deferred),
     WIRE_ARRAY_FIELD(registry_drain_status, processes, process_count, draining_process_fields),
+    WIRE_TEXT_FIELD(registry_drain_status, restart_digest),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 

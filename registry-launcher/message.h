@@ -73,6 +73,11 @@ struct registry_desired_state {
     /* Digest of the configuration bundle to start with; "" selects the local files. */
     char bundle_digest[REGISTRY_DIGEST_BYTES];
     bool wants_drain_status; /* An older reghad does not accept a registry_drain_status. */
+    /*
+     * Index of the htpasswd file among the items of that bundle, or 0. If it is set, the running
+     * processes get these users without a restart.
+     */
+    uint16_t users_item;
 };
 
 struct registry_status {
@@ -123,6 +128,8 @@ struct registry_drain_status {
         int64_t idle_ns;    /* Time without progress. */
         uint32_t client_count;
     } processes[REGISTRY_SLOT_COUNT];
+    /* The desired bundle, if replacing the users was not enough to put it into effect; else "". */
+    char restart_digest[REGISTRY_DIGEST_BYTES];
 };
 
 /*

@@ -162,6 +162,7 @@ static void send_drain_status(struct registry_instance *instance)
     status.pid = instance->saved_state.pid;
     status.overrides_drain_timeout = instance->saved_state.overrides_drain_timeout;
     status.lacks_debug_server = instance->saved_state.disable_debug_server;
+    memcpy(status.restart_digest, instance->restart_digest, sizeof(status.restart_digest));
     status.is_restart_deferred = instance->fsm.is_restart_deferred;
     for (uint8_t slot = 0; slot < REGISTRY_SLOT_COUNT; slot++) {
         const struct registry_drain *drain = &instance->fsm.drains[slot];

@@ -36,7 +36,7 @@ struct registry_state_file {
     /* Options that the process was started with. */
     bool readonly, disable_upload_purging, disable_descriptor_cache;
     bool overrides_drain_timeout, disable_debug_server;
-    /* Digest of the configuration that the process was started with. */
+    /* Digest of the configuration that the process was started with, or whose users it took. */
     char config_digest[REGISTRY_DIGEST_BYTES];
     /* Digest that names the directory of the configuration bundle in use; "" if none. */
     char bundle_dir_digest[REGISTRY_DIGEST_BYTES];

@@ -8,17 +8,25 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/cleanup.h"
 #include "base/digest.h"
 #include "base/file.h"
+#include "base/macro.h"
 #include "registry-launcher/bundle/paths.h"
+#include "registry-launcher/bundle/users.h"
 #include "registry-launcher/spawn/child.h"
 
 /* Name of the file that stores the packed bundle next to its extracted files. */
 #define ENCODED_BUNDLE_FILE "bundle"
-#define TEMP_DIR_NAME       ".new"
+/*
+ * Its name once the directory has had the users of another bundle. After a downgrade, an older
+ * launcher then writes the directory again instead of starting the registry with those users.
+ */
+#define MODIFIED_BUNDLE_FILE "bundle.modified"
+#define TEMP_NAME            ".new"
 /*
  * Extra buffer space, because file paths in the configuration get longer when they are rewritten to
  * point into the bundle directory.
@@ -27,7 +35,45 @@
 
 struct install_result {
     char error[REGISTRY_BUNDLE_DIR_ERROR_BYTES];
+    uint8_t is_in_effect; /* Not a bool, because the helper is not trusted. */
 };
+
+/* The bundle from which a directory was written. The items point into `file`. */
+struct stored_bundle {
+    struct file file;
+    struct bundle bundle;
+};
+
+static void free_stored_bundle(struct stored_bundle *stored)
+{
+    if (stored->file.bytes != NULL)
+        explicit_bzero(stored->file.bytes, stored->file.length_bytes);
+    file_free(&stored->file);
+}
+
+static int read_stored_bundle(const char *path, const char *digest,
+                              struct stored_bundle *ret_stored, struct err *err)
+{
+    char bundle_path[REGISTRY_BUNDLE_DIR_PATH_BYTES + sizeof(MODIFIED_BUNDLE_FILE)];
+    char actual_digest[DIGEST_TEXT_BYTES];
+    struct file *file = &ret_stored->file;
+    struct err read_err;
+
+    snprintf(bundle_path, sizeof(bundle_path), "%s/" ENCODED_BUNDLE_FILE, path);
+    int r = file_read(bundle_path, BUNDLE_BYTES_MAX, file, &read_err);
+    if (r == -ENOENT) {
+        snprintf(bundle_path, sizeof(bundle_path), "%s/" MODIFIED_BUNDLE_FILE, path);
+        r = file_read(bundle_path, BUNDLE_BYTES_MAX, file, &read_err);
+    }
+    if (r < 0)
+        return err_set(err, -r, "%.150s/" ENCODED_BUNDLE_FILE " %.80s", path, read_err.text);
+    digest_compute(file->bytes, file->length_bytes, actual_digest);
+    if (strcmp(actual_digest, digest) != 0 ||
+        bundle_decode((const uint8_t *)file->bytes, file->length_bytes, &ret_stored->bundle) < 0)
+        return err_set(err, EPROTO, "the configuration bundle in %.150s does not match its digest",
+                       path);
+    return 0;
+}
 
 int registry_bundle_dir_build_path(const char *base_dir, const char *name, const char *digest,
                                    char ret_path[REGISTRY_BUNDLE_DIR_PATH_BYTES])
@@ -190,19 +236,19 @@ static int write_bundle_dir(const struct registry_bundle_dir_write_job *job, con
     int parent_fd = open(parent_path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     if (parent_fd < 0)
         return err_set_from_errno(err, "cannot open %.100s", parent_path);
-    remove_dir(parent_fd, TEMP_DIR_NAME);
-    move_dir_aside(parent_fd, TEMP_DIR_NAME);
+    remove_dir(parent_fd, TEMP_NAME);
+    move_dir_aside(parent_fd, TEMP_NAME);
     remove_dir(parent_fd, job->digest);
     move_dir_aside(parent_fd, job->digest);
-    if (mkdirat(parent_fd, TEMP_DIR_NAME, 0700) < 0)
+    if (mkdirat(parent_fd, TEMP_NAME, 0700) < 0)
         return err_set_from_errno(err, "cannot create a directory in %.100s", parent_path);
     CLEANUP(cleanup_close)
-    int dir_fd = openat(parent_fd, TEMP_DIR_NAME, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    int dir_fd = openat(parent_fd, TEMP_NAME, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     const int r = dir_fd < 0 ? -errno : write_files(dir_fd, path, job, bundle);
     if (r < 0)
         return err_set(err, -r, "cannot write the configuration bundle to %.100s: %s", parent_path,
                        strerror(-r));
-    if (renameat(parent_fd, TEMP_DIR_NAME, parent_fd, job->digest) < 0)
+    if (renameat(parent_fd, TEMP_NAME, parent_fd, job->digest) < 0)
         return err_set_from_errno(err, "cannot rename the bundle directory in %.100s", parent_path);
     remove_unused_dirs(job, parent_fd);
     return 0;
@@ -228,12 +274,89 @@ static int install_bundle(const struct registry_bundle_dir_write_job *job, struc
     return write_bundle_dir(job, path, &bundle, err);
 }
 
+/*
+ * Replaces the file of `item_index` in the directory `path` with `users`, unless they are equal.
+ * The registry only compares modification times, so each one is later than the last, whatever the
+ * resolution and the steps of the clock.
+ */
+static int replace_users_file(const char *path, const struct bundle *bundle, size_t item_index,
+                              const struct bundle_item *users)
+{
+    char name[REGISTRY_BUNDLE_FILE_NAME_BYTES];
+    char file_path[REGISTRY_BUNDLE_DIR_PATH_BYTES + sizeof(name)];
+    CLEANUP(file_free) struct file old = {.bytes = NULL};
+    struct err ignored_err;
+
+    registry_bundle_paths_format_file_name(bundle, item_index, name);
+    snprintf(file_path, sizeof(file_path), "%s/%s", path, name);
+    int r = file_read(file_path, BUNDLE_BYTES_MAX, &old, &ignored_err);
+    if (r < 0 || (old.length_bytes == users->data_bytes &&
+                  memcmp(old.bytes, users->data, users->data_bytes) == 0))
+        return r;
+    const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT},
+                                      {.tv_sec = MAX(time(NULL), old.stat.st_mtim.tv_sec + 1)}};
+    CLEANUP(cleanup_close)
+    int dir_fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (dir_fd < 0 || (renameat(dir_fd, ENCODED_BUNDLE_FILE, dir_fd, MODIFIED_BUNDLE_FILE) < 0 &&
+                       errno != ENOENT))
+        return -errno;
+    (void)unlinkat(dir_fd, TEMP_NAME, 0);
+    r = write_file(dir_fd, TEMP_NAME, users->data, users->data_bytes);
+    if (r == 0 && (utimensat(dir_fd, TEMP_NAME, times, 0) < 0 ||
+                   renameat(dir_fd, TEMP_NAME, dir_fd, name) < 0))
+        return -errno;
+    return r;
+}
+
+/* Returns true if a process that uses the directory `digest` now runs with the bundle `next`. */
+static bool pass_users_to_dir(const struct registry_bundle_dir_write_job *job,
+                              const struct bundle *next, const char *digest)
+{
+    const struct bundle_item *users = &next->items[job->users_item];
+    CLEANUP(free_stored_bundle) struct stored_bundle old = {.file.bytes = NULL};
+    char path[REGISTRY_BUNDLE_DIR_PATH_BYTES];
+    struct err ignored_err; /* The process is restarted instead, or is already draining. */
+
+    if (digest[0] == '\0' || !registry_bundle_users_is_well_formed(users) ||
+        registry_bundle_dir_build_path(job->base_dir, job->name, digest, path) < 0 ||
+        read_stored_bundle(path, digest, &old, &ignored_err) < 0)
+        return false;
+    const size_t item_index = bundle_find_file(&old.bundle, users->name);
+    return item_index != 0 && replace_users_file(path, &old.bundle, item_index, users) == 0 &&
+           registry_bundle_users_can_skip_restart(&old.bundle, next, job->users_item);
+}
+
+/* Gives all directories the users of the installed bundle. Its own may have those of a later one. */
+static int spread_users(const struct registry_bundle_dir_write_job *job,
+                        struct install_result *result, struct err *err)
+{
+    CLEANUP(free_stored_bundle) struct stored_bundle stored = {.file.bytes = NULL};
+    const struct bundle *bundle = &stored.bundle;
+    char path[REGISTRY_BUNDLE_DIR_PATH_BYTES];
+
+    /* install_bundle() has checked the length. */
+    (void)registry_bundle_dir_build_path(job->base_dir, job->name, job->digest, path);
+    int r = read_stored_bundle(path, job->digest, &stored, err);
+    if (r < 0 || job->users_item >= bundle->count ||
+        bundle->items[job->users_item].kind != BUNDLE_ITEM_FILE)
+        return r;
+    r = replace_users_file(path, bundle, job->users_item, &bundle->items[job->users_item]);
+    if (r < 0)
+        return err_set(err, -r, "cannot replace the htpasswd file in %.100s: %s", path,
+                       strerror(-r));
+    result->is_in_effect = pass_users_to_dir(job, bundle, job->digests_to_keep[0]);
+    (void)pass_users_to_dir(job, bundle, job->digests_to_keep[1]);
+    return 0;
+}
+
 static void install_bundle_in_child(const void *argument, int socket)
 {
+    const struct registry_bundle_dir_write_job *job = argument;
     struct install_result install_result = {.error = ""};
     struct err err;
 
-    if (install_bundle(argument, &err) < 0)
+    if (install_bundle(job, &err) < 0 ||
+        (job->users_item != 0 && spread_users(job, &install_result, &err) < 0))
         snprintf(install_result.error, sizeof(install_result.error), "%.190s", err.text);
     registry_helper_process_send_reply(socket, &install_result, sizeof(install_result), -1);
 }
@@ -251,7 +374,7 @@ int registry_bundle_dir_start_write(struct registry_helper_process *helper,
                                          now, err);
 }
 
-void registry_bundle_dir_parse_write_reply(const struct registry_helper_process_reply *reply,
+bool registry_bundle_dir_parse_write_reply(const struct registry_helper_process_reply *reply,
                                            char ret_error[REGISTRY_BUNDLE_DIR_ERROR_BYTES])
 {
     struct install_result install_result = {
@@ -264,6 +387,7 @@ void registry_bundle_dir_parse_write_reply(const struct registry_helper_process_
         memcpy(&install_result, reply->bytes, sizeof(install_result));
     install_result.error[sizeof(install_result.error) - 1] = '\0';
     memcpy(ret_error, install_result.error, sizeof(install_result.error));
+    return install_result.is_in_effect != 0;
 }
 
 /* Builds the argument and environment strings in one buffer. */
@@ -328,53 +452,32 @@ static bool write_argv_and_environment(struct string_writer *string_writer,
     return true;
 }
 
-static int build_command_from_bundle(const struct file *file, const char *path, const char *digest,
-                                     struct registry_bundle_dir_command_line *command_line,
-                                     struct err *err)
+int registry_bundle_dir_load_command_line(const char *path, const char *digest,
+                                          struct registry_bundle_dir_command_line *ret_command_line,
+                                          struct err *err)
 {
-    char actual_digest[DIGEST_TEXT_BYTES];
-    struct bundle bundle;
+    CLEANUP(free_stored_bundle) struct stored_bundle stored = {.file.bytes = NULL};
 
-    digest_compute(file->bytes, file->length_bytes, actual_digest);
-    if (strcmp(actual_digest, digest) != 0 ||
-        bundle_decode((const uint8_t *)file->bytes, file->length_bytes, &bundle) < 0)
-        return err_set(err, EPROTO, "the configuration bundle in %.150s does not match its digest",
-                       path);
-    const size_t size_bytes = file->length_bytes + PATH_REWRITE_EXTRA_BYTES;
-    command_line->strings = malloc(size_bytes);
+    memset(ret_command_line, 0, sizeof(*ret_command_line));
+    const int r = read_stored_bundle(path, digest, &stored, err);
+    if (r < 0)
+        return r;
+    const size_t size_bytes = stored.file.length_bytes + PATH_REWRITE_EXTRA_BYTES;
+    ret_command_line->strings = malloc(size_bytes);
     struct string_writer string_writer = {
-        {.bundle = &bundle, .dir = path, .expand_placeholder = true},
-        command_line->strings,
+        {.bundle = &stored.bundle, .dir = path, .expand_placeholder = true},
+        ret_command_line->strings,
         size_bytes};
-    if (command_line->strings == NULL)
+    if (ret_command_line->strings == NULL)
         return err_set(err, ENOMEM, "out of memory for the bundle");
-    if (!write_argv_and_environment(&string_writer, &bundle, command_line)) {
-        registry_bundle_dir_free_command_line(command_line);
+    if (!write_argv_and_environment(&string_writer, &stored.bundle, ret_command_line)) {
+        registry_bundle_dir_free_command_line(ret_command_line);
         return err_set(
             err, EINVAL,
             "the configuration bundle in %.150s has a command or variable that is not allowed",
             path);
     }
     return 0;
-}
-
-int registry_bundle_dir_load_command_line(const char *path, const char *digest,
-                                          struct registry_bundle_dir_command_line *ret_command_line,
-                                          struct err *err)
-{
-    char bundle_path[REGISTRY_BUNDLE_DIR_PATH_BYTES + sizeof(ENCODED_BUNDLE_FILE)];
-    struct file file;
-    struct err read_err;
-
-    memset(ret_command_line, 0, sizeof(*ret_command_line));
-    snprintf(bundle_path, sizeof(bundle_path), "%s/" ENCODED_BUNDLE_FILE, path);
-    const int read_result = file_read(bundle_path, BUNDLE_BYTES_MAX, &file, &read_err);
-    if (read_result < 0)
-        return err_set(err, -read_result, "%.150s %.80s", bundle_path, read_err.text);
-    const int r = build_command_from_bundle(&file, path, digest, ret_command_line, err);
-    explicit_bzero(file.bytes, file.length_bytes);
-    file_free(&file);
-    return r;
 }
 
 void registry_bundle_dir_free_command_line(struct registry_bundle_dir_command_line *command_line)

@@ -6,6 +6,9 @@
  * A helper process running as the registry's user verifies the digest and writes the directory,
  * which only that user can access. The process that is about to execute the registry reads its
  * command line and environment from there.
+ *
+ * Only the htpasswd file changes afterwards. The directories of running and draining processes get
+ * that of the newest bundle, so that all processes accept the same users; see bundle/users.h.
  */
 #ifndef REGISTRY_LAUNCHER_BUNDLE_DIR_H
 #define REGISTRY_LAUNCHER_BUNDLE_DIR_H
@@ -27,8 +30,10 @@ struct registry_bundle_dir_write_job {
     const char *name;
     const char *user;
     const char *digest;
-    const char
-        *digests_to_keep[2]; /* Digests whose directories must not be removed; "" if unused. */
+    /* Directories that must not be removed, beginning with the current process's; "" if unused. */
+    const char *digests_to_keep[2];
+    /* Index of the bundle's htpasswd file; 0 leaves that file as it is in existing directories. */
+    uint16_t users_item;
     /* Content of the bundle. If NULL, the job only checks whether the bundle is already on disk. */
     const void *bytes;
     size_t length_bytes;
@@ -44,9 +49,9 @@ int registry_bundle_dir_start_write(struct registry_helper_process *helper,
 
 /*
  * Sets `ret_error` to "" if the helper reports that the bundle is on disk, otherwise to an error
- * message.
+ * message. Returns true if a process in the first directory to keep now runs with the bundle.
  */
-void registry_bundle_dir_parse_write_reply(const struct registry_helper_process_reply *reply,
+bool registry_bundle_dir_parse_write_reply(const struct registry_helper_process_reply *reply,
                                            char ret_error[REGISTRY_BUNDLE_DIR_ERROR_BYTES]);
 
 int registry_bundle_dir_build_path(const char *base_dir, const char *name, const char *digest,

@@ -43,7 +43,10 @@ static void handle_write_done(void *owner, struct registry_helper_process_reply 
     struct registry_bundle_selector *selector = owner;
     char error[REGISTRY_BUNDLE_DIR_ERROR_BYTES];
 
-    registry_bundle_dir_parse_write_reply(reply, error);
+    if (!registry_bundle_dir_parse_write_reply(reply, error))
+        selector->equivalent_dir_digest[0] = '\0';
+    if (error[0] != '\0')
+        selector->last_write_users_item = 0;
     if (error[0] != '\0' && !selector->last_write_had_content &&
         find_bundle_memfd(selector, selector->write_in_progress_digest) >= 0) {
         /*
@@ -127,7 +130,8 @@ static int start_write(struct registry_bundle_selector *selector, int bundle_fd,
         .name = selector->desired_state->params.name,
         .user = allowlist_entry.user,
         .digest = selector->write_in_progress_digest,
-        .digests_to_keep = {selector->in_use_digests[0], selector->in_use_digests[1]}};
+        .digests_to_keep = {selector->in_use_digests[0], selector->in_use_digests[1]},
+        .users_item = selector->last_write_users_item};
     struct stat stat;
     void *bytes = NULL;
     int r = registry_allowlist_lookup(selector->context->allowlist_path, job.name, NULL,
@@ -161,8 +165,13 @@ static void write_bundle(struct registry_bundle_selector *selector, const char *
     snprintf(selector->write_in_progress_digest, sizeof(selector->write_in_progress_digest), "%s",
              digest);
     selector->last_write_had_content = bundle_fd >= 0;
+    selector->last_write_users_item = selector->desired_state->users_item;
+    memcpy(selector->equivalent_dir_digest, selector->in_use_digests[0],
+           sizeof(selector->equivalent_dir_digest));
     if (start_write(selector, bundle_fd, now, &err) == 0)
         return;
+    selector->last_write_users_item = 0;
+    selector->equivalent_dir_digest[0] = '\0';
     record_failure(selector, digest, err.text);
     selector->write_in_progress_digest[0] = '\0';
 }
@@ -180,6 +189,15 @@ static const char *select_bundle_digest(const struct registry_bundle_selector *s
     return last_capture->error[0] == '\0' && last_capture->digest[0] != '\0'
                ? last_capture->digest
                : selector->last_written_digest;
+}
+
+/* A write of another bundle, even a failed one, may have changed the users in every directory. */
+static bool are_users_current(const struct registry_bundle_selector *selector)
+{
+    const uint16_t users_item = selector->desired_state->users_item;
+
+    return users_item == 0 || (users_item == selector->last_write_users_item &&
+                               selector->write_in_progress_digest[0] == '\0');
 }
 
 /* Decides how to proceed after the bundle could not be written. */
@@ -207,7 +225,7 @@ registry_bundle_selector_select(struct registry_bundle_selector *selector, struc
         return REGISTRY_BUNDLE_NOT_ON_DISK_YET; /* The local files are still being read. */
     if (digest[0] == '\0')
         return REGISTRY_BUNDLE_USE_LOCAL_FILES;
-    if (strcmp(selector->last_written_digest, digest) == 0)
+    if (strcmp(selector->last_written_digest, digest) == 0 && are_users_current(selector))
         return REGISTRY_BUNDLE_READY;
     /* Allow a retry if the last write failed only because the bundle's content had not arrived. */
     if (!selector->last_write_had_content && find_bundle_memfd(selector, digest) >= 0)

@@ -8,7 +8,7 @@
  * sends it. Until the cluster has agreed on a bundle, this node's own files are used.
  *
  * The bundle is written to its directory as soon as it is known, so that a start does not have to
- * wait for it.
+ * wait for it. The running process gets the bundle's users at the same time.
  */
 #ifndef REGISTRY_LAUNCHER_BUNDLE_SELECTOR_H
 #define REGISTRY_LAUNCHER_BUNDLE_SELECTOR_H
@@ -36,6 +36,13 @@ struct registry_bundle_selector {
     bool last_write_had_content;
     /* Digest of the last bundle written successfully. */
     char last_written_digest[REGISTRY_DIGEST_BYTES];
+    /* The `users_item` of the last write; 0 if that write has failed. */
+    uint16_t last_write_users_item;
+    /*
+     * The directory that the last write has made equivalent to its bundle by replacing the users;
+     * "" if none. During a write, the directory for which that is attempted.
+     */
+    char equivalent_dir_digest[REGISTRY_DIGEST_BYTES];
     /* Digest of the bundle that could not be written. */
     char failed_write_digest[REGISTRY_DIGEST_BYTES];
     /*

@@ -212,3 +212,11 @@ const struct bundle_item *bundle_get_config_file(const struct bundle *bundle)
 {
     return &bundle->items[0];
 }
+
+size_t bundle_find_file(const struct bundle *bundle, const char *path)
+{
+    for (size_t i = 0; i < bundle->count; i++)
+        if (bundle->items[i].kind == BUNDLE_ITEM_FILE && strcmp(bundle->items[i].name, path) == 0)
+            return i;
+    return 0;
+}

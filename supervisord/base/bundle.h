@@ -90,6 +90,9 @@ int bundle_decode(const uint8_t *bytes, size_t length_bytes, struct bundle *ret_
  */
 const struct bundle_item *bundle_get_config_file(const struct bundle *bundle);
 
+/* Returns the index of the BUNDLE_ITEM_FILE with this path, or 0 if there is none. */
+size_t bundle_find_file(const struct bundle *bundle, const char *path);
+
 /* True for BUNDLE_ITEM_FILE, BUNDLE_ITEM_MISSING_FILE and BUNDLE_ITEM_DIRECTORY. */
 bool bundle_is_file_kind(enum bundle_item_kind kind);
 

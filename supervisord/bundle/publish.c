@@ -252,13 +252,43 @@ bool bundle_publish_write_trial_outcome(const struct agreement *agreement, const
     return true;
 }
 
+bool bundle_publish_write_outdated_node(const struct agreement *agreement, FILE *out)
+{
+    const struct bundle_consensus *consensus = &agreement->state.consensus;
+
+    for (size_t node = 0; node < consensus->node_count; node++)
+        if (consensus->reports[node].is_reachable &&
+            !bundle_agreement_has_node_restarted(agreement, node)) {
+            fprintf(out, "pending: registry \"%s\" has not restarted on %s yet\n",
+                    agreement->registry->settings.params.name,
+                    agreement->replication->world->nodes[node]->settings.name);
+            return true;
+        }
+    return false;
+}
+
+/*
+ * All nodes take new users at once, so a command can wait for them, unlike for a rolling restart.
+ * The time is limited, because an old version of regha does not report its registry's bundle.
+ */
+static bool has_just_replaced_users(const struct agreement *agreement)
+{
+    const struct world_registry *registry = agreement->registry;
+
+    return registry->bundle.users_replaced_at.ns != 0 &&
+           monotime_since(registry->bundle.users_replaced_at, monotime_now()) <
+               (int64_t)agreement->state.consensus.node_count * registry->settings.start_timeout_ns;
+}
+
 void bundle_publish_write_outcome(const struct world *world, FILE *out)
 {
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct agreement *agreement = world->registries[i]->bundle_consensus;
 
         if (bundle_publish_write_trial_outcome(
-                agreement, agreement->state.own_report.config_files_digest, out))
+                agreement, agreement->state.own_report.config_files_digest, out) ||
+            (has_just_replaced_users(agreement) &&
+             bundle_publish_write_outdated_node(agreement, out)))
             return;
     }
     fputs("serving\n", out);

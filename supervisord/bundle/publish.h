@@ -52,4 +52,7 @@ void bundle_publish_write_outcome(const struct world *world, FILE *out);
 bool bundle_publish_write_trial_outcome(const struct agreement *agreement, const char *digest,
                                         FILE *out);
 
+/* Writes a "pending" line and returns true if a reachable node still runs another bundle. */
+bool bundle_publish_write_outdated_node(const struct agreement *agreement, FILE *out);
+
 #endif

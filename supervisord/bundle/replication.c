@@ -495,6 +495,15 @@ static void update_restart_report(struct agreement *agreement, struct monotime n
                                       !bundle_trial_is_in_progress(&agreement->state.own_report));
 }
 
+/* Uses the current version, because the step that gets these inputs may only then make it active. */
+static bool may_need_no_restart(const struct agreement *agreement)
+{
+    const char *digest = agreement->state.own_report.current_version.digest;
+
+    return strcmp(agreement->registry->drain_status.restart_digest, digest) != 0 &&
+           bundle_status_find_users_item(agreement, digest) != 0;
+}
+
 static struct bundle_step_inputs gather_consensus_inputs(const struct agreement *agreement,
                                                          struct monotime now)
 {
@@ -521,6 +530,7 @@ static struct bundle_step_inputs gather_consensus_inputs(const struct agreement 
         .should_run_registry = registry->should_run,
         .running_bundle_digest =
             registry->status.pid != 0 ? registry->status.running_config_digest : "",
+        .may_need_no_restart = may_need_no_restart(agreement),
         .auto_publish_delay_ns = replication->auto_publish_delay_ns,
         .restart_stagger_ns = get_restart_stagger_ns(agreement),
         .must_wait_for_earlier_node = must_wait_for_earlier_node(agreement),
@@ -710,7 +720,10 @@ static void evaluate_agreement(struct agreement *agreement,
         ((done_steps_mask >> BUNDLE_STEP_RESTART_REGISTRY) & 1) != 0;
     changes->must_recompute_default_settings |=
         read_settings_from_active_bundle(agreement, inputs.running_bundle_digest);
+    const uint16_t previous_users_item = agreement->registry->bundle.users_item;
     bundle_status_update(agreement);
+    changes->must_resend_desired_state |=
+        agreement->registry->bundle.users_item != previous_users_item;
 }
 
 /*
@@ -907,6 +920,12 @@ void bundle_replication_handle_local_files(struct world_registry *registry,
         strcmp(bundle_data->digest, agreement->state.own_report.config_files_digest) != 0)
         bundle_agreement_set_local_files(agreement, bundle_data);
     bundle_buffer_unref(bundle_data);
+}
+
+void bundle_replication_request_evaluation(struct world_registry *registry)
+{
+    if (registry->bundle_consensus)
+        registry->bundle_consensus->needs_evaluation = true;
 }
 
 int bundle_replication_send_to_launcher(const struct world_registry *registry,

@@ -69,6 +69,9 @@ void bundle_replication_apply_settings(struct bundle_replication *replication, b
 void bundle_replication_handle_local_files(struct world_registry *registry,
                                            const struct registry_bundle_info *snapshot, int fd);
 
+/* Call when regha-launcher has reported whether the active bundle needs a restart. */
+void bundle_replication_request_evaluation(struct world_registry *registry);
+
 struct bundle_replication_changes {
     /*
      * The desired state must be sent to regha-launcher again, because a registry's bundle has

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/bundle.h"
+#include "base/macro.h"
 #include "supervisord/bundle/diff.h"
 #include "supervisord/world/readiness.h"
 
@@ -87,14 +88,16 @@ struct bundle_trial_inputs bundle_rollback_gather_registry_health(const struct a
     const struct world_registry *registry = agreement->registry;
     const struct registry_status *status = &registry->status;
     const struct probe_state *probe = world_readiness_find_probe(world, registry);
-    const bool was_probed_since_start = probe && probe->attempt_started_at.ns > status->started_ns;
+    const int64_t configured_ns = MAX(status->started_ns, registry->bundle.users_replaced_at.ns);
+    const bool was_probed_since_start = probe && probe->attempt_started_at.ns > configured_ns;
     const struct probe_state *bucket_probe = world_readiness_find_bucket_probe(world, registry);
     struct bundle_trial_inputs inputs = {
         .is_registry_state_known =
             registry->has_launcher_status && world->processes[WORLD_PROCESS_LAUNCHER].is_connected,
         .has_registry_become_ready = status->pid != 0 &&
                                      world_readiness_is_registry_alive(registry) &&
-                                     world_readiness_has_passed_probe(world, registry),
+                                     world_readiness_has_passed_probe(world, registry) &&
+                                     (!probe || probe->last_success_started_at.ns > configured_ns),
         .has_probe_error = status->pid != 0 && was_probed_since_start && is_error_reply(probe),
         .is_probe_inconclusive = status->state == REGISTRY_RUNNING && was_probed_since_start &&
                                  probe->outcome == PROBE_OUTCOME_UNKNOWN,

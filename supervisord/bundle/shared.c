@@ -216,33 +216,18 @@ void bundle_shared_publish(struct bundle_replication *replication, uid_t uid)
     }
 }
 
-/* Returns the name of a reachable node that has not restarted the registry yet, or NULL. */
-static const char *find_restarting_node(const struct agreement *agreement)
-{
-    const struct bundle_consensus *consensus = &agreement->state.consensus;
-
-    for (size_t node = 0; node < consensus->node_count; node++)
-        if (consensus->reports[node].is_reachable &&
-            !bundle_agreement_has_node_restarted(agreement, node))
-            return agreement->replication->world->nodes[node]->settings.name;
-    return NULL;
-}
-
 /* Returns false and writes nothing if the registry runs with its bundle everywhere. */
 static bool write_unfinished_outcome(const struct agreement *agreement, FILE *out)
 {
     CLEANUP(unref_buffer) struct bundle_buffer *wanted = get_registry_bundle(agreement);
     const char *name = agreement->registry->settings.params.name;
-    const char *node = find_restarting_node(agreement);
 
     if (needs_publishing(agreement, wanted))
         fprintf(out, "pending: the bundle of registry \"%s\" is not published yet\n", name);
     else if (wanted && bundle_publish_write_trial_outcome(agreement, wanted->digest, out))
         return true;
-    else if (node)
-        fprintf(out, "pending: registry \"%s\" has not restarted on %s yet\n", name, node);
     else
-        return false;
+        return bundle_publish_write_outdated_node(agreement, out);
     return true;
 }
 

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/bundle.h"
+
 /*
  * Counts the nodes with a different registry binary. This is only informational, because packages
  * are upgraded node by node.
@@ -83,6 +85,20 @@ static void describe_replication_problem(const struct agreement *agreement, char
         (void)bundle_status_describe_lost_votes(agreement, message, size_bytes);
 }
 
+uint16_t bundle_status_find_users_item(const struct agreement *agreement, const char *digest)
+{
+    const struct registry_cache_entry *entry = registry_cache_find(
+        agreement->replication->registry_cache, agreement->registry->settings.params.config_path);
+    const struct bundle_buffer *buffer = bundle_agreement_find_by_digest(agreement, digest);
+    struct bundle bundle;
+
+    if (!entry || !buffer || bundle_decode(buffer->bytes, buffer->length_bytes, &bundle) < 0)
+        return 0;
+    const struct registry_config_info *info =
+        entry->has_bundle_info ? &entry->bundle_info : &entry->local_file_info;
+    return (uint16_t)bundle_find_file(&bundle, info->htpasswd_path);
+}
+
 void bundle_status_update(struct agreement *agreement)
 {
     const struct bundle_step_state *state = &agreement->state;
@@ -91,6 +107,11 @@ void bundle_status_update(struct agreement *agreement)
     bundle_status->is_consensus_possible = !agreement->replication->disabled_reason;
     bundle_status->is_startup_bundle_known = state->is_active_version_known;
     bundle_status->is_confirmed_by_majority = state->is_confirmed_by_majority;
+    /* Only a majority can change the users, so that an isolated node never returns to former ones. */
+    bundle_status->users_item =
+        state->is_confirmed_by_majority
+            ? bundle_status_find_users_item(agreement, state->active_version.digest)
+            : 0;
     bundle_status->generation = state->active_version.generation;
     memcpy(bundle_status->digest, state->active_version.digest, sizeof(bundle_status->digest));
     memcpy(bundle_status->local_files_digest, state->own_report.config_files_digest,

@@ -17,4 +17,7 @@ void bundle_status_update(struct agreement *agreement);
 bool bundle_status_describe_lost_votes(const struct agreement *agreement, char *message,
                                        size_t size_bytes);
 
+/* Returns the index of the htpasswd file in the bundle `digest`, or 0 if it has none. */
+uint16_t bundle_status_find_users_item(const struct agreement *agreement, const char *digest);
+
 #endif

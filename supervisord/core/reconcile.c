@@ -108,6 +108,19 @@ static void send_router_desired_states(struct core *core, bool send_all, struct 
 }
 
 /*
+ * Until a restarted reghad knows the cluster's bundle, a registry that crashes gets the one that it
+ * had. The local files may still list a user who was removed on another node.
+ */
+static const char *get_bundle_digest(const struct core *core, const struct world_registry *registry)
+{
+    if (!core->bundles || registry->bundle.is_startup_bundle_known)
+        return registry->bundle.digest;
+    return registry->last_desired_state.bundle_digest[0] != '\0'
+               ? registry->last_desired_state.bundle_digest
+               : registry->status.running_config_digest;
+}
+
+/*
  * Sends the desired state of the registries to regha-launcher. The launcher ignores restart
  * requests in the first update after connecting, so a pending restart is sent in the next update.
  *
@@ -133,18 +146,20 @@ static void send_registry_desired_states(struct core *core, bool send_all, struc
             .disable_upload_purging = registry->is_upload_purging_disabled,
             .disable_descriptor_cache = registry->settings.is_cache_disabled,
             .wants_drain_status = true,
+            .users_item = registry->bundle.users_item,
         };
 
         if (space_watch_must_end_drain(registry))
             desired_state.params.drain_timeout_ns = 0;
         is_restart_postponed |= desired_state.restart_generation != registry->restart_serial;
-        memcpy(desired_state.bundle_digest, registry->bundle.digest,
+        memcpy(desired_state.bundle_digest, get_bundle_digest(core, registry),
                sizeof(desired_state.bundle_digest));
         if (send_all || !registry->is_desired_state_sent ||
             strcmp(desired_state.bundle_digest, registry->last_desired_state.bundle_digest) != 0)
             registry->must_send_bundle = true;
         const bool should_send_config =
             registry->must_send_bundle &&
+            strcmp(desired_state.bundle_digest, registry->bundle.digest) == 0 &&
             strcmp(desired_state.bundle_digest, registry->status.local_config_digest) != 0;
         if (!send_all && registry->is_desired_state_sent && !should_send_config &&
             memcmp(&desired_state, &registry->last_desired_state, sizeof(desired_state)) == 0)

@@ -371,6 +371,26 @@ static void log_registry_change(struct world *world, const struct world_registry
     journal_add(world, now, &entry, "%s", text);
 }
 
+/* The trial of a bundle that took effect without a restart needs a probe from after that moment. */
+static void note_replaced_users(struct core *core, struct world_registry *registry,
+                                const struct registry_status *status, struct monotime now)
+{
+    const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_INFO, status->name, "", ""};
+
+    if (status->pid == 0 || status->pid != registry->status.pid) {
+        registry->bundle.users_replaced_at = (struct monotime){0};
+        return;
+    }
+    if (strcmp(status->running_config_digest, registry->status.running_config_digest) == 0)
+        return;
+    registry->bundle.users_replaced_at = now;
+    probe_set_run_probe_now(core->world.probes, registry->settings.readiness_probe, now);
+    bundle_replication_request_evaluation(registry);
+    journal_add(&core->world, now, &entry,
+                "took the users of configuration %.12s without a restart",
+                status->running_config_digest);
+}
+
 static void handle_registry_status(struct core *core, const struct registry_status *status,
                                    struct monotime now)
 {
@@ -384,6 +404,7 @@ static void handle_registry_status(struct core *core, const struct registry_stat
      */
     if (registry->status.name[0] != '\0')
         log_registry_change(&core->world, registry, status, now);
+    note_replaced_users(core, registry, status, now);
     registry->status = *status;
     registry->has_launcher_status = true;
     core->needs_reconcile = true;
@@ -393,8 +414,11 @@ static void handle_drain_status(struct core *core, const struct registry_drain_s
 {
     struct world_registry *registry = world_find_registry(&core->world, status->name);
 
-    if (registry)
-        registry->drain_status = *status;
+    if (!registry)
+        return;
+    if (strcmp(status->restart_digest, registry->drain_status.restart_digest) != 0)
+        bundle_replication_request_evaluation(registry);
+    registry->drain_status = *status;
 }
 
 static void handle_registry_config_files(struct core *core,

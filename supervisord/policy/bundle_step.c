@@ -394,7 +394,9 @@ static bool is_step_due(enum bundle_step step, const struct bundle_step_state *s
                 !get_publish_delay_reason(state, inputs, now));
     case BUNDLE_STEP_RESTART_REGISTRY:
         return should_restart_registry(state, inputs) &&
-               !get_restart_delay_reason(state, inputs, now);
+               !get_restart_delay_reason(state, inputs, now) &&
+               (!inputs->may_need_no_restart ||
+                monotime_since(state->restart_due_since, now) >= BUNDLE_STEP_USERS_TIMEOUT_NS);
     case BUNDLE_STEP_NONE:
         break;
     }

@@ -15,6 +15,8 @@
 
 /* Delay before retrying after a failure. */
 #define BUNDLE_STEP_RETRY_DELAY_NS (5 * NS_PER_S)
+/* Limits the wait for regha-launcher to replace the users. An older launcher never does. */
+#define BUNDLE_STEP_USERS_TIMEOUT_NS (10 * NS_PER_S)
 
 struct bundle_step_state {
     /* The reports of all nodes. The local node's entry reflects what is saved on disk. */
@@ -94,6 +96,8 @@ struct bundle_step_inputs {
      * bundle.
      */
     const char *running_bundle_digest;
+    /* regha-launcher has yet to find out whether replacing the users makes a restart unnecessary. */
+    bool may_need_no_restart;
     /* New files are published after staying unchanged for this long. */
     int64_t auto_publish_delay_ns;
     /*

@@ -50,6 +50,9 @@ struct world_bundle {
     uint64_t generation;
     /* Digest of the active bundle; empty if this node's local files are used. */
     char digest[DIGEST_TEXT_BYTES];
+    uint16_t users_item; /* See struct registry_desired_state. */
+    /* When the running process last took a new bundle without a restart; 0 if it has not. */
+    struct monotime users_replaced_at;
     /* Digest of the local configuration files; empty while unknown. */
     char local_files_digest[DIGEST_TEXT_BYTES];
     bool lacks_vote_record;        /* This node has no saved record of how it voted on bundles. */

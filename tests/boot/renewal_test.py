@@ -22,6 +22,20 @@ def probe_reads_with_its_login(machine):
                                          for row in reghactl(machine, "show probes")), 30, 0.2)
 
 
+def users_change_without_restart(machine):
+    def status(password):
+        return machine.run("curl", "-s", "-o", "/dev/null", "-w", "%{http_code}", "-u", f"bob:{password}",
+                           "http://127.0.0.1:5000/v2/")
+
+    before = reghactl(machine, "show registries")[0]
+    expect(before["backend"] == "systemd", f"the registry has no unit: {before}")
+    password = reghactl(machine, "user add bob")["password"]
+    expect(status(password) == "200", "the new user is refused")
+    reghactl(machine, "user remove bob")
+    expect(status(password) == "401", "the removed user is accepted")
+    expect(reghactl(machine, "show registries")[0]["pid"] == before["pid"], "the registry was restarted")
+
+
 def service_renews_when_due(machine):
     expect(machine.show("regha-renew.timer", "ActiveState") == "active", "the timer does not run")
     first = reghactl(machine, "certificate install --own-ca")["sha256"]
@@ -40,6 +54,7 @@ def machine():
 
 @pytest.mark.long
 @pytest.mark.steps
-@pytest.mark.parametrize("case", [run.it_is_installed, run.units_are_well_formed, run.all_start, probe_reads_with_its_login, service_renews_when_due])
+@pytest.mark.parametrize("case", [run.it_is_installed, run.units_are_well_formed, run.all_start, probe_reads_with_its_login,
+                                  users_change_without_restart, service_renews_when_due])
 def test_renewal(machine, case):
     return run.run_case(case, machine)

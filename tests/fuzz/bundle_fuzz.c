@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/bundle.h"
+#include "registry-launcher/bundle/users.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
@@ -24,5 +25,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     assert(bundle_encode(&bundle, reencoded, size) == (int64_t)size);
     assert(memcmp(reencoded, bytes, size) == 0);
     free(reencoded);
+    for (size_t i = 0; i < bundle.count; i++)
+        (void)registry_bundle_users_can_skip_restart(&bundle, &bundle, i);
     return 0;
 }

@@ -18,7 +18,9 @@
 #include <cmocka.h>
 
 #include "base/bundle.h"
+#include "base/cleanup.h"
 #include "base/digest.h"
+#include "base/file.h"
 #include "base/macro.h"
 
 #define NAME "registry"
@@ -29,6 +31,9 @@ struct fixture {
     char dir[40];
     /* Error message of the last job; empty on success. */
     char message[REGISTRY_BUNDLE_DIR_ERROR_BYTES];
+    uint16_t users_item;
+    const char *draining_digest;
+    bool is_in_effect; /* Result of the last job. */
 };
 
 /* An encoded bundle with its digest. */
@@ -38,11 +43,12 @@ struct sample {
     char digest[DIGEST_TEXT_BYTES];
 };
 
-static struct sample make_sample(const char *config)
+static struct sample make_sample_with_users(const char *config, const char *users)
 {
-    static const struct bundle_item others[] = {
-        {BUNDLE_ITEM_FILE, "/etc/docker/registry/htpasswd", "user:hash", 9},
+    const struct bundle_item others[] = {
+        {BUNDLE_ITEM_FILE, "/etc/docker/registry/htpasswd", users, strlen(users)},
         {BUNDLE_ITEM_ARGUMENT, "", "/usr/bin/registry", 17},
+        {BUNDLE_ITEM_ARGUMENT, "", "serve", 5},
         {BUNDLE_ITEM_ARGUMENT, "", "{bundle}/registry.yml", 21},
         {BUNDLE_ITEM_ENV_VARIABLE, "REGISTRY_A", "b", 1},
     };
@@ -60,13 +66,18 @@ static struct sample make_sample(const char *config)
     return sample;
 }
 
+static struct sample make_sample(const char *config)
+{
+    return make_sample_with_users(config, "user:hash");
+}
+
 static void handle_done(void *owner, struct registry_helper_process_reply *answer,
                         struct monotime now)
 {
     struct fixture *fixture = owner;
 
     (void)now;
-    registry_bundle_dir_parse_write_reply(answer, fixture->message);
+    fixture->is_in_effect = registry_bundle_dir_parse_write_reply(answer, fixture->message);
 }
 
 static void handle_idle(void *owner, struct monotime now)
@@ -88,6 +99,7 @@ static int set_up(void **state)
     registry_helper_process_init(&fixture->helper, fixture->loop, "test", fixture);
     fixture->helper.on_done = handle_done;
     fixture->helper.on_child_reaped = handle_idle;
+    fixture->draining_digest = "";
     *state = fixture;
     return 0;
 }
@@ -118,14 +130,15 @@ static int tear_down(void **state)
 static const char *install(struct fixture *fixture, const struct sample *sample,
                            size_t length_bytes, const char *digest, const char *kept)
 {
-    const struct registry_bundle_dir_write_job job = {.base_dir = fixture->dir,
-                                                      .name = NAME,
-                                                      .user = "nobody",
-                                                      .digest = digest,
-                                                      .digests_to_keep = {kept, ""},
-                                                      .bytes =
-                                                          length_bytes > 0 ? sample->bytes : NULL,
-                                                      .length_bytes = length_bytes};
+    const struct registry_bundle_dir_write_job job = {
+        .base_dir = fixture->dir,
+        .name = NAME,
+        .user = "nobody",
+        .digest = digest,
+        .digests_to_keep = {kept, fixture->draining_digest},
+        .users_item = fixture->users_item,
+        .bytes = length_bytes > 0 ? sample->bytes : NULL,
+        .length_bytes = length_bytes};
     struct err err;
 
     if (geteuid() != 0)
@@ -162,8 +175,8 @@ static void bundle_is_private_to_its_user(void **state)
     assert_int_equal(registry_bundle_dir_build_path(fixture->dir, NAME, sample.digest, path), 0);
     assert_int_equal(registry_bundle_dir_load_command_line(path, sample.digest, &program, &err), 0);
     snprintf(config, sizeof(config), "%s/registry.yml", path);
-    assert_int_equal(program.argc, 2);
-    assert_string_equal(program.argv[1], config);
+    assert_int_equal(program.argc, 3);
+    assert_string_equal(program.argv[2], config);
     assert_string_equal(program.environment.variables[0], "REGISTRY_A=b");
     registry_bundle_dir_free_command_line(&program);
 }
@@ -231,6 +244,82 @@ static void removes_unused_bundles(void **state)
     assert_true(file_exists(fixture, samples[2].digest, "bundle", &st));
 }
 
+/* Returns true if the process in the directory of `running` needs no restart for `sample`. */
+static bool switch_to(struct fixture *fixture, const struct sample *sample,
+                      const struct sample *running)
+{
+    assert_string_equal(
+        install(fixture, sample, sample->length_bytes, sample->digest, running->digest), "");
+    return fixture->is_in_effect;
+}
+
+/* Returns the modification time. */
+static time_t expect_users(const struct fixture *fixture, const struct sample *sample,
+                           const char *users)
+{
+    CLEANUP(file_free) struct file file = {.bytes = NULL};
+    char path[256];
+    struct err err;
+
+    snprintf(path, sizeof(path), "%s/" NAME "/%s/1-htpasswd", fixture->dir, sample->digest);
+    assert_int_equal(file_read(path, 100, &file, &err), 0);
+    assert_string_equal(file.bytes, users);
+    assert_int_equal(file.stat.st_mode & 07777, 0400);
+    return file.stat.st_mtime;
+}
+
+static void each_change_of_users_has_a_later_time(void **state)
+{
+    struct fixture *fixture = *state;
+    const struct sample first = make_sample_with_users("a: 1", "a:1"),
+                        second = make_sample_with_users("a: 1", "b:2");
+    struct stat st;
+
+    fixture->users_item = 1;
+    (void)switch_to(fixture, &first, &first);
+    const time_t first_s = expect_users(fixture, &first, "a:1");
+    assert_true(switch_to(fixture, &second, &first));
+    const time_t second_s = expect_users(fixture, &first, "b:2");
+    assert_true(second_s > first_s);
+    assert_false(file_exists(fixture, first.digest, "bundle", &st)); /* For older launchers. */
+    assert_true(switch_to(fixture, &second, &first));
+    assert_int_equal(expect_users(fixture, &first, "b:2"), second_s);
+    assert_true(switch_to(fixture, &first, &first));
+    assert_true(expect_users(fixture, &first, "a:1") > second_s);
+}
+
+static void draining_process_gets_the_users_too(void **state)
+{
+    struct fixture *fixture = *state;
+    const struct sample draining = make_sample_with_users("a: 1", "a:1"),
+                        running = make_sample_with_users("a: 2", "a:1"),
+                        next = make_sample_with_users("a: 3", "b:2");
+
+    fixture->users_item = 1;
+    fixture->draining_digest = draining.digest;
+    (void)switch_to(fixture, &draining, &draining);
+    assert_false(switch_to(fixture, &running, &draining));
+    assert_false(switch_to(fixture, &next, &running));
+    (void)expect_users(fixture, &draining, "b:2");
+    (void)expect_users(fixture, &running, "b:2");
+}
+
+static void users_stay_if_malformed_or_unconfirmed(void **state)
+{
+    struct fixture *fixture = *state;
+    const struct sample first = make_sample_with_users("a: 1", "a:1"),
+                        second = make_sample_with_users("a: 1", "b:2"),
+                        malformed = make_sample_with_users("a: 1", "c");
+
+    fixture->users_item = 1;
+    (void)switch_to(fixture, &first, &first);
+    assert_true(switch_to(fixture, &second, &first));
+    assert_false(switch_to(fixture, &malformed, &first));
+    fixture->users_item = 0;
+    assert_false(switch_to(fixture, &first, &first));
+    (void)expect_users(fixture, &first, "b:2");
+}
+
 static void validates_helper_reply(void **state)
 {
     const struct registry_helper_process_reply truncated = {NULL, "x", 1, -1},
@@ -253,8 +342,13 @@ static void validates_helper_reply(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        FIXTURE_TEST(bundle_is_private_to_its_user), FIXTURE_TEST(rejects_data_with_wrong_digest),
-        FIXTURE_TEST(rewrites_damaged_bundle),       FIXTURE_TEST(removes_unused_bundles),
+        FIXTURE_TEST(bundle_is_private_to_its_user),
+        FIXTURE_TEST(rejects_data_with_wrong_digest),
+        FIXTURE_TEST(rewrites_damaged_bundle),
+        FIXTURE_TEST(removes_unused_bundles),
+        FIXTURE_TEST(each_change_of_users_has_a_later_time),
+        FIXTURE_TEST(draining_process_gets_the_users_too),
+        FIXTURE_TEST(users_stay_if_malformed_or_unconfirmed),
         cmocka_unit_test(validates_helper_reply),
     };
 

@@ -128,6 +128,18 @@ def play(stage, want, home):
     status, upload = ask("POST", "/v2/lab/blobs/uploads/")
     check("an upload begins", status == 202)
 
+    print("the users change")
+    former = want.status["registry"]["digest"]
+    (stage.folder / "htpasswd").write_text("")
+    want.send(wanted, "read registry 1")
+    digest = want.state("the files are read", read_serial=1)["captured_digest"]
+    want.send({**wanted, "bundle": digest, "users_item": 1})
+    want.state("the same process has the new users", pid=pid, digest=digest)
+    check("the removed user is refused", ask("GET", "/v2/")[0] == 401)
+    (stage.folder / "htpasswd").write_text(f"puller:{hashed}\n")
+    want.send({**wanted, "bundle": former, "users_item": 1})
+    want.state("the same process has the former users again", pid=pid, digest=former)
+
     print("podman is killed")
     begun = time.monotonic()
     os.kill(pid, signal.SIGKILL)

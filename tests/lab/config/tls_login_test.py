@@ -7,13 +7,15 @@ import time
 import pytest
 
 import registry
+from bundles import bundle
 from cluster import REGISTRY
 from lab import VIP
 from machine import FOLDER, LabError, wait_for
 from scenario import require
-from shared_config import COMMAND_S, REGHA_CONF, SharedCluster, edit, path_of
+from shared_config import COMMAND_S, REGHA_CONF, SharedCluster, edit, path_of, run
 
 PASSWORD = "chosen password"
+USERS = "/etc/docker/registry/htpasswd"
 
 
 class TlsCluster(SharedCluster):
@@ -107,16 +109,72 @@ def test_own_ca(cluster):
     return f"no failover; {len(rounds)} pushes and pulls during the renewal, none failed"
 
 
+def registry_pids(cluster):
+    return [node.ctl_json("show", "registries")[0]["pid"] for node in cluster.nodes]
+
+
+@contextlib.contextmanager
+def without_restart(cluster):
+    before = registry_pids(cluster)
+    yield
+    wait_healthy(cluster)
+    assert registry_pids(cluster) == before
+    assert all(node.ctl_json("show", "registries")[0]["digest"] == bundle(node)["digest"] for node in cluster.nodes)
+
+
+def test_users_change_without_restart(cluster):
+    n1, n2, n3 = cluster.nodes
+    with without_restart(cluster), undisturbed(cluster) as rounds:
+        first = change(n1, "user", "add", "bob")["password"]
+        assert cluster.status("-u", f"bob:{first}") == "200"
+        second = change(n2, "user", "add", "bob", "--force")["password"]
+        assert (cluster.status("-u", f"bob:{first}"), cluster.status("-u", f"bob:{second}")) == ("401", "200")
+        change(n3, "user", "remove", "bob")
+        assert cluster.status("-u", f"bob:{second}") == "401"
+    return f"{len(rounds)} pushes and pulls, none failed"
+
+
 @pytest.mark.long
-def test_users_and_gc(cluster):
-    with undisturbed(cluster) as rounds:
-        password = change(cluster.nodes[0], "user", "add", "bob")["password"]
-        require(cluster.status("-u", f"bob:{password}") == "200", "bob cannot log in")
-        change(cluster.nodes[2], "user", "remove", "bob")
-        require(cluster.status("-u", f"bob:{password}") == "401", "bob can still log in")
+def test_revoked_login_stays_revoked(cluster):
+    n1, n2, n3 = cluster.nodes
+    login = "carol:" + change(n1, "user", "add", "carol")["password"]
+    change(n1, "certificate", "renew")  # The new processes have a directory that was written with carol.
+    with without_restart(cluster):
+        users = path_of(n1, USERS)
+        users.write_text("".join(line for line in users.read_text().splitlines(True) if not line.startswith("carol:")))
+        change(n1, "apply")
+        assert cluster.status("-u", login) == "401"
+        for process in ("regha-launcher", "reghad"):
+            n3.wait_pid(process, 30, other_than=n3.kill(process)[1])
+            assert cluster.status("-u", login) == "401"
+            wait_healthy(cluster)
+    n3.wait_pid(cluster.registry.process, 30, other_than=n3.kill(cluster.registry.process)[1])
+    n2.power_off()
+    cluster.revive(n2)
+    wait_for("all registries", lambda: cluster.status("-u", f"alice:{PASSWORD}") == "200", 60, every=0.3)
+    assert cluster.status("-u", login) == "401"
+    cluster.wait_in_sync()
+    wait_healthy(cluster)
+
+
+@pytest.mark.long
+def test_bad_users_are_rolled_back(cluster):
+    node = cluster.nodes[0]
+    with without_restart(cluster):
+        path_of(node, USERS).write_text("# nobody\n")
+        assert "credentials rejected" in run(node, "apply", status=1)
+        assert cluster.status("-u", f"alice:{PASSWORD}") == "200"
+    edit(node, USERS, "", "a line without a colon\n")
+    assert "rolled back" in run(node, "apply", status=1)
+    assert cluster.status("-u", f"alice:{PASSWORD}") == "200"
+    wait_healthy(cluster)
+
+
+@pytest.mark.long
+def test_gc_after_a_change_of_users(cluster):
+    change(cluster.nodes[0], "user", "add", "dave")
     with without_failover(cluster):
         cluster.primary().ctl("gc", seconds=COMMAND_S)
-    return f"{len(rounds)} pushes and pulls, none failed"
 
 
 @pytest.mark.long

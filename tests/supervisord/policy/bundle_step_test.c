@@ -228,6 +228,19 @@ static void outdated_registry_before_turn(struct fixture *fixture)
     fixture->inputs.restart_stagger_ns = 1;
 }
 
+static void outdated_registry_may_take_users(struct fixture *fixture)
+{
+    outdated_registry(fixture);
+    fixture->inputs.may_need_no_restart = true;
+}
+
+static void launcher_never_replaces_users(struct fixture *fixture)
+{
+    outdated_registry_may_take_users(fixture);
+    fixture->state.pending_restart_version = (struct bundle_consensus_version){1, "a"};
+    fixture->state.restart_due_since = monotime_add(now, -BUNDLE_STEP_USERS_TIMEOUT_NS);
+}
+
 static void outdated_registry_already_restarted(struct fixture *fixture)
 {
     outdated_registry(fixture);
@@ -364,6 +377,8 @@ static void test_next_step_for_each_state(void **state)
         {outdated_registry_while_paused, BUNDLE_STEP_NONE, "restart after reghactl resume"},
         {outdated_registry_before_turn, BUNDLE_STEP_NONE, "waits for its turn"},
         {outdated_registry_already_restarted, BUNDLE_STEP_NONE, NULL},
+        {outdated_registry_may_take_users, BUNDLE_STEP_NONE, NULL},
+        {launcher_never_replaces_users, BUNDLE_STEP_RESTART_REGISTRY, NULL},
         {outdated_registry_without_quorum, BUNDLE_STEP_NONE, NULL},
         {trial_running, BUNDLE_STEP_NONE, NULL},
         {trial_failing, BUNDLE_STEP_PROPOSE_VERSION, NULL},
