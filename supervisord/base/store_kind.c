@@ -62,6 +62,7 @@ static const struct store_kind_info kinds[STORE_KIND_COUNT] = {
                            .listing = STORE_LISTING_CONSISTENT_IF_CONFIRMED,
                            .conditional_writes = STORE_CONDITIONAL_WRITES_IGNORED,
                            .failed_writes_may_persist = true,
+                           .reuses_damaged_blocks = true,
                            .process_name = "garage",
                            .units = {"garage.service"}},
     /* Filers with their own metadata replicate asynchronously, so a listing may be stale. */

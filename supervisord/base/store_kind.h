@@ -80,6 +80,8 @@ struct store_kind_info {
     enum store_conditional_writes conditional_writes;
     /* A write that failed for lack of a quorum stays on some nodes, and can spread later. */
     bool failed_writes_may_persist;
+    /* A write does not replace a stored block with the same hash, even if that block is damaged. */
+    bool reuses_damaged_blocks;
     bool may_hide_directories; /* Delete markers can hide a directory from a plain listing. */
     const char *process_name;  /* As in /proc/PID/comm; NULL if unknown. */
     /* Usual systemd units, which regha-drain.service lists in After=. Unused entries are NULL. */

@@ -41,11 +41,12 @@ static const struct wire_field job_fields[] = {
     WIRE_INT_FIELD(gc_job, interrupted_pause_id),
     WIRE_TEXT_FIELD(gc_job, tags_to_delete),
     WIRE_BOOL_FIELD(gc_job, applies_grace_to_uploads),
+    WIRE_BOOL_FIELD(gc_job, should_remove_unreadable),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
 static const struct wire_field request_fields[] = {
-    WIRE_BOUNDED_INT_FIELD(gc_request, kind, GC_REQUEST_CHECK_QUOTA_RECOVERY),
+    WIRE_BOUNDED_INT_FIELD(gc_request, kind, GC_REQUEST_CHECK_STORAGE_NODES),
     WIRE_BOOL_FIELD(gc_request, readonly),
     WIRE_INT_FIELD(gc_request, pause_id),
     WIRE_BOUNDED_INT_FIELD(gc_request, duration_ns, GC_MESSAGE_DURATION_MAX_NS),

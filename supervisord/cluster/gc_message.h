@@ -51,6 +51,7 @@ struct gc_job {
     /* If set, only the tags of `repository_to_delete` that match this pattern are deleted. */
     char tags_to_delete[GC_MESSAGE_TAG_BYTES];
     bool applies_grace_to_uploads; /* The grace period replaces the registry's age for uploads. */
+    bool should_remove_unreadable;
 };
 
 enum gc_request_kind {
@@ -69,6 +70,8 @@ enum gc_request_kind {
     GC_REQUEST_EXTEND_PAUSE_UNTIL_RECOVERED,
     /* Like GC_REQUEST_CHECK_GC_ALLOWED. Nodes that cannot recover under a quota do not decode it. */
     GC_REQUEST_CHECK_QUOTA_RECOVERY,
+    /* Check that all storage nodes are up. reghad answers this request without the other nodes. */
+    GC_REQUEST_CHECK_STORAGE_NODES,
 };
 
 struct gc_request {

@@ -34,6 +34,7 @@ static bool *find_flag(struct gc_options *options, const char *argument)
         {"--stop", is_gc, &options->should_stop},
         {"--deep", is_verify, &job->is_deep},
         {"--repair", is_verify, &job->should_repair},
+        {"--remove-unreadable", is_verify, &job->should_remove_unreadable},
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(flags); i++)
@@ -88,6 +89,8 @@ static bool parse_options(const struct command_call *call, struct gc_options *op
                  !parse_option_with_value(options, argument, call->arguments[i]))
             return false;
     }
+    if (options->job.should_remove_unreadable && !options->job.should_repair)
+        return false;
     return !options->should_stop || call->argument_count == (options->registry_name ? 2U : 1U);
 }
 
@@ -175,6 +178,7 @@ static int run_task(struct command_call *call, enum gc_task task)
     if (options.should_stop)
         return stop_run(call, registry);
     job->settings = registry->settings.gc;
+    job->is_deep |= job->should_remove_unreadable;
     job->dry_run |= task != GC_TASK_COLLECT && !job->should_repair;
     if (options.untagged_min_age_ns > 0)
         job->settings.untagged_retention_ns = options.untagged_min_age_ns;

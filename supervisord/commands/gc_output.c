@@ -10,6 +10,9 @@
 /* gc shows this many of the problems that block it. The log has all of them. */
 #define GC_PROBLEMS_SHOWN_MAX 50
 
+#define NOT_CHECKED_WITHOUT_DEEP                                                                   \
+    "whether layers, configs and their links can be read and are intact; that needs reghactl verify --deep"
+
 static void format_usage_summary(const struct gc_report *report, char text[WORLD_GC_SUMMARY_BYTES])
 {
     char stored[WORLD_GC_SIZE_BYTES], garbage[WORLD_GC_SIZE_BYTES], uploads[WORLD_GC_SIZE_BYTES];
@@ -197,6 +200,9 @@ static void write_json(const struct gc_coordinator_run *run, FILE *out)
     if (run->job.task == GC_TASK_VERIFY) {
         write_json_number("tags", result->report.tag_count, out);
         write_json_number("damaged_tags", result->report.damaged_tag_count, out);
+        fprintf(out, ",\"deep\":%s", run->job.is_deep ? "true" : "false");
+        write_json_string(",", "not_checked", run->job.is_deep ? "" : NOT_CHECKED_WITHOUT_DEEP,
+                          out);
     } else {
         write_uploads_json(&result->report, out);
     }
@@ -217,5 +223,8 @@ int gc_output_write(struct command_call *call, int status, const char *summary,
     fprintf(call->out, "%s\n", summary);
     write_removals(&run->result.removals, run->job.dry_run, call->out);
     write_problems(&run->result.problems, get_problem_limit(run), call->out);
+    if (run->job.task == GC_TASK_VERIFY && !run->job.is_deep &&
+        run->result.report.phase == GC_PHASE_DONE)
+        fputs("not checked: " NOT_CHECKED_WITHOUT_DEEP "\n", call->out);
     return status;
 }

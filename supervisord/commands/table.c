@@ -277,8 +277,9 @@ const struct command_definition command_table_entries[] = {
     {"usage", READ_ONLY_COMMAND("[NAME]", 0, 1, COMMAND_PERMISSION_OPERATOR, command_gc_usage),
      "show the space that each repository uses"},
     {"verify",
-     MUTATING_COMMAND("[NAME] [--deep] [--repair [--dry-run] [--readonly] [--confirm]]", 0, 6,
-                      COMMAND_PERMISSION_OPERATOR, command_gc_verify),
+     MUTATING_COMMAND(
+         "[NAME] [--deep] [--repair [--remove-unreadable] [--dry-run] [--readonly] [--confirm]]", 0,
+         7, COMMAND_PERMISSION_OPERATOR, command_gc_verify),
      "list the tags that have missing or corrupt data"},
     {"switchover",
      COMMAND_ON_ACTIVE_NODE("VROUTER [to NODE] [--dry-run]", 1, 4, command_switch_run_switchover),

@@ -87,7 +87,11 @@ set_tests_properties(supervisord/gc/program PROPERTIES TIMEOUT 600 LABELS "slow;
 set(lock_cases OnGarage WithClock Recovery OnVersionedCeph.test_ceph_needs_no_setting_and_its_runs_leave_nothing_behind)
 set(verify_cases Minio3 Garage2 FaultyStore)
 set(uploads_cases Minio3 Garage2 FaultyStore)
-foreach(name retention uploads verify lock replicas)
+set(unreadable_cases Minio Directory Guards)
+add_library(bad_sectors MODULE gc/bad_sectors.c)
+target_link_libraries(bad_sectors PRIVATE strict)
+set_target_properties(bad_sectors PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+foreach(name retention unreadable uploads verify lock replicas)
   add_test(NAME supervisord/gc/${name} COMMAND Python3::Interpreter
     ${CMAKE_CURRENT_SOURCE_DIR}/gc/${name}_test.py ${CMAKE_BINARY_DIR}/bin ${${name}_cases})
   set_tests_properties(supervisord/gc/${name} PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "slow;sanitized" COST 20)

@@ -185,6 +185,20 @@ static void reply_to_collector(void *owner, const char *error_text)
     (void)gc_message_send(coordinator->io.fd, &gc_message_reply_layout, &reply);
 }
 
+static void reply_whether_storage_nodes_are_up(struct gc_coordinator *coordinator,
+                                               struct monotime now)
+{
+    const struct world *world = &coordinator->core->world;
+    const struct world_registry *registry =
+        world_find_registry(world, coordinator->request_template.registry);
+    struct err err = {"the registry is no longer configured"};
+
+    reply_to_collector(coordinator, registry && gc_precondition_check_storage_nodes(world, registry,
+                                                                                    now, &err) == 0
+                                        ? ""
+                                        : err.text);
+}
+
 static void handle_collector_request(struct gc_coordinator *coordinator,
                                      const struct gc_request *received_request, struct monotime now)
 {
@@ -204,6 +218,8 @@ static void handle_collector_request(struct gc_coordinator *coordinator,
                                    coordinator->core->world.gc_pause.interrupted_pause_id
                                ? ""
                                : "the gc pause has ended");
+    else if (request.kind == GC_REQUEST_CHECK_STORAGE_NODES)
+        reply_whether_storage_nodes_are_up(coordinator, now);
     else if (is_inspection(&coordinator->run.job))
         reply_to_collector(coordinator, request.kind == GC_REQUEST_CHECK_GC_ALLOWED
                                             ? ""

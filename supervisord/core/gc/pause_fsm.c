@@ -355,6 +355,7 @@ void gc_pause_fsm_handle_request(struct gc_pause_fsm *fsm, const struct gc_reque
     }
     if (r < 0 || request->kind == GC_REQUEST_CHECK_GC_ALLOWED ||
         request->kind == GC_REQUEST_CHECK_QUOTA_RECOVERY ||
+        request->kind == GC_REQUEST_CHECK_STORAGE_NODES ||
         request->kind == GC_REQUEST_RESUME_REGISTRY)
         requester.on_reply(requester.owner, requester.call_id, err.text);
     else

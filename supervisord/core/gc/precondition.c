@@ -7,6 +7,9 @@
 
 #include "supervisord/world/storage_mount.h"
 
+/* A healthy storage peer is probed twice per second. */
+#define PEER_REPLY_AGE_MAX_NS (2 * NS_PER_S)
+
 static int compare_strings(const void *a, const void *b)
 {
     return strcmp(a, b);
@@ -102,6 +105,64 @@ static int check_storage_is_healthy(const struct world *world, struct err *err)
             return err_set(err, EAGAIN, "the storage is degraded: %s is down",
                            world->breakers.peers[i].label);
     return 0;
+}
+
+static const struct probe_state *find_garage_probe(const struct world *world,
+                                                   const struct settings_store *store)
+{
+    for (size_t i = 0; i < probe_set_count(world->probes); i++) {
+        const struct probe_state *probe = probe_set_get_state(world->probes, i);
+
+        if (probe->params.type == PROBE_TYPE_GARAGE &&
+            strcmp(probe->params.url, store->health_url) == 0)
+            return probe;
+    }
+    return NULL;
+}
+
+static int check_all_nodes_are_storage_peers(const struct world *world, struct err *err)
+{
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct world_node *node = world->nodes[i];
+        bool is_peer = false;
+
+        for (size_t j = 0; j < world->breakers.peer_count; j++)
+            is_peer |= strcmp(world->breakers.peers[j].node_name, node->settings.name) == 0;
+        if (!is_peer && !node->is_local && !node->settings.is_witness)
+            return err_set(err, ENOTSUP,
+                           "the storage on node %s is not monitored; add it to breaker.peers",
+                           node->settings.name);
+    }
+    return 0;
+}
+
+int gc_precondition_check_storage_nodes(const struct world *world,
+                                        const struct world_registry *registry, struct monotime now,
+                                        struct err *err)
+{
+    const struct settings_store *store = &registry->settings.store;
+    const struct probe_state *garage = find_garage_probe(world, store);
+
+    if (garage)
+        probe_set_run_probe_now(world->probes, garage->params.name, now);
+    for (size_t i = 0; i < world->breakers.peer_count; i++) {
+        const struct breaker_view_peer *peer = &world->breakers.peers[i];
+
+        if (peer->is_refusing_connections || peer->is_warming_up || peer->last_reply_at.ns == 0 ||
+            monotime_since(peer->last_reply_at, now) > PEER_REPLY_AGE_MAX_NS)
+            return err_set(err, EAGAIN, "storage node %s is down or has only just returned",
+                           peer->label);
+    }
+    if (garage && (garage->outcome != PROBE_OUTCOME_SUCCESS || garage->has_offline_storage_nodes))
+        return err_set(err, EAGAIN, "Garage does not report all its nodes as online: %s",
+                       garage->text);
+    const int r = check_storage_is_healthy(world, err);
+    if (r < 0 || garage || !store->is_on_nodes)
+        return r;
+    if (store_kind_get(store->kind)->health_api == STORE_HEALTH_API_GARAGE)
+        return err_set(err, ENOTSUP,
+                       "no probe checks Garage's nodes; set store.health_url in regha.conf");
+    return check_all_nodes_are_storage_peers(world, err);
 }
 
 /*

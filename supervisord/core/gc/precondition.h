@@ -26,4 +26,12 @@ int gc_precondition_check(const struct core *core, const struct gc_request *requ
 int gc_precondition_check_mounts(const struct world *world, const struct world_registry *registry,
                                  struct err *err);
 
+/*
+ * Fails if a storage node is down, or if the nodes run the store and one might be down unnoticed.
+ * Also starts Garage's health probe, so that the next call has a recent result.
+ */
+int gc_precondition_check_storage_nodes(const struct world *world,
+                                        const struct world_registry *registry, struct monotime now,
+                                        struct err *err);
+
 #endif

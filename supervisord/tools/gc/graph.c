@@ -234,6 +234,17 @@ int gc_graph_add_unsafe_object(struct gc_mark_state *mark, enum gc_unsafe_object
     return 0;
 }
 
+int gc_graph_copy_read_failure(const struct gc_mark_state *mark,
+                               const struct gc_store_read_failure *failure,
+                               struct gc_store_read_failure **ret_copy)
+{
+    *ret_copy = gc_graph_allocate(mark, sizeof(*failure));
+    if (!*ret_copy)
+        return gc_graph_fail_no_memory(mark);
+    **ret_copy = *failure;
+    return 0;
+}
+
 void gc_graph_fini(struct gc_mark_state *mark)
 {
     tdestroy(mark->blob_tree, free_nothing);

@@ -42,7 +42,7 @@ struct gc_mark_state {
     /* Number of gc_mark_rescan() calls so far; 0 during gc_mark_scan_all(). */
     uint32_t scan_number;
     bool is_registry_paused;
-    /* Record each manifest's dependencies, and continue if a manifest cannot be read. */
+    /* Record each manifest's dependencies, and continue if a manifest or link cannot be read. */
     bool is_verifying;
     /*
      * This is the first gc_mark_rescan() call since the registries were paused. The deletions are
@@ -92,6 +92,9 @@ int gc_graph_add_reference(struct gc_mark_state *mark, struct gc_blob *from, str
                            enum gc_reference_kind kind);
 int gc_graph_add_unsafe_object(struct gc_mark_state *mark, enum gc_unsafe_object_reason reason,
                                const char *key, const char *version_id);
+int gc_graph_copy_read_failure(const struct gc_mark_state *mark,
+                               const struct gc_store_read_failure *failure,
+                               struct gc_store_read_failure **ret_copy);
 
 /* Returns zeroed memory that lives as long as the graph, or NULL. */
 void *gc_graph_allocate(const struct gc_mark_state *mark, size_t size_bytes);

@@ -39,6 +39,8 @@ static bool update_link_fingerprint(struct gc_mark_state *mark, struct gc_link_f
         return false;
     link->fingerprint = fingerprint;
     link->is_content_read = false;
+    if (link->read_failure)
+        link->read_failure->is_permanent = false;
     struct gc_repository *repository = link->repository;
     repository->is_written_during_gc |= mark->scan_number > 0;
     repository->written_ns = MAX(repository->written_ns, entry->written_ns);
@@ -345,6 +347,7 @@ static int handle_link_content(void *owner, const struct gc_store_request *reque
     struct gc_link_file *link = request->context;
     char digest[GC_KEY_DIGEST_BYTES];
 
+    link->read_failure = NULL;
     if (!bytes && !mark->is_registry_paused)
         link->fingerprint = 0; /* A client has deleted the link. */
     if ((!bytes || length == 0) &&
@@ -362,13 +365,24 @@ static int handle_link_content(void *owner, const struct gc_store_request *reque
     return 0;
 }
 
+int gc_mark_record_link_failure(void *owner, const struct gc_store_request *request,
+                                const struct gc_store_read_failure *failure)
+{
+    struct gc_link_file *link = request->context;
+
+    link->is_damaged = false;
+    return gc_graph_copy_read_failure(owner, failure, &link->read_failure);
+}
+
 int gc_mark_run_listings(struct gc_mark_state *mark)
 {
     return gc_store_run_requests(
-        mark->store, &(struct gc_store_handlers){.owner = mark,
-                                                 .on_entry = handle_listing_entry,
-                                                 .on_read = handle_link_content,
-                                                 .on_empty_listing = handle_empty_listing});
+        mark->store, &(struct gc_store_handlers){
+                         .owner = mark,
+                         .on_entry = handle_listing_entry,
+                         .on_read = handle_link_content,
+                         .on_read_error = mark->is_verifying ? gc_mark_record_link_failure : NULL,
+                         .on_empty_listing = handle_empty_listing});
 }
 
 /* Copies the flags and links of an alias (such as a sha512 digest) to the blobs that it names. */
@@ -493,11 +507,13 @@ static int parse_manifest(struct manifest_context *manifest_context, const char 
                : 0;
 }
 
-static int handle_unreadable_manifest(void *owner, const struct gc_store_request *request)
+static int handle_unreadable_manifest(void *owner, const struct gc_store_request *request,
+                                      const struct gc_store_read_failure *failure)
 {
     struct gc_blob *blob = request->context;
 
     (void)owner;
+    (void)failure;
     blob->content_state = GC_CONTENT_UNREADABLE;
     return 0;
 }

@@ -41,6 +41,10 @@ int gc_mark_queue_tag_listing(struct gc_mark_state *mark, const struct gc_tag *t
 int gc_mark_queue_blob_listing(struct gc_mark_state *mark, const struct gc_blob *blob);
 int gc_mark_run_listings(struct gc_mark_state *mark);
 
+/* An on_read_error() handler whose `owner` is the mark state, for a request whose context is a link. */
+int gc_mark_record_link_failure(void *owner, const struct gc_store_request *request,
+                                const struct gc_store_read_failure *failure);
+
 /* Reads the manifests that are unread or were missing. */
 int gc_mark_read_manifests(struct gc_mark_state *mark);
 

@@ -26,6 +26,7 @@ struct gc_run {
     struct gc_removal_log removal_log;
     int64_t start_ns; /* Start of the gc run on the storage's clock; all ages are relative to it. */
     struct monotime next_report_at, next_lock_renewal_at;
+    struct monotime next_blob_read_at; /* For gc.verify_rate. */
     timer_t self_kill_timer;
     uint64_t deletion_count; /* Grows with each deletion, to detect pauses without progress. */
     /*

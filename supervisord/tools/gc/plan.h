@@ -66,8 +66,9 @@ struct gc_link_file {
     uint8_t kind;         /* An enum gc_key_kind. */
     bool is_content_read; /* The link's content has been read since its fingerprint last changed. */
     bool has_unexpected_size;
-    bool is_damaged;    /* Verification found other content than the digest in the link's path. */
-    bool is_unreadable; /* Verification read another number of bytes than the listing showed. */
+    bool is_damaged; /* Verification found other content than the digest in the link's path. */
+    struct gc_store_read_failure
+        *read_failure; /* Why verification cannot read the link, or NULL. */
 };
 
 /* An unfinished upload. */
@@ -164,6 +165,8 @@ struct gc_blob {
     uint64_t size_bytes;
     int64_t written_ns; /* Latest write time of the blob's data and links. */
     int64_t data_written_ns, data_changed_ns;
+    /* The cause of GC_CHECKSUM_UNREADABLE; NULL if two reads returned different data. */
+    struct gc_store_read_failure *read_failure;
     uint64_t checksum_prefix; /* First bytes of the SHA-256 that was last computed from the data. */
     /*
      * When garbage collection first found this manifest to be unreachable from any tag; 0 if never.

@@ -29,6 +29,7 @@
 
 REPLACE(launcher_send_request_with_fd);
 REPLACE(log_write);
+REPLACE(probe_set_run_probe_now);
 
 #define FULLY_PAUSED (WORLD_GC_PAUSE_DELAYS_SYNS | WORLD_GC_PAUSE_STOPS_REGISTRY)
 #define PENDING      "(waits)"
@@ -43,6 +44,7 @@ static char last_reply[ERR_TEXT_BYTES], dir[32], marker_path[48];
 static int collectors; /* Number of collectors requested from the launcher. */
 /* If set, the collector sends this report and exits, and the next log line stops the loop. */
 static const struct gc_report *final_report;
+static int probe_request_count;
 static enum log_level last_log_level;
 static char last_log_fields[1024];
 
@@ -58,6 +60,14 @@ __wrap_log_write(enum log_level level, const char *message, const char *fields, 
     va_end(args);
     if (final_report)
         loop_stop(core->loop, 0);
+}
+
+void __wrap_probe_set_run_probe_now(struct probe_set *set, const char *name, struct monotime at)
+{
+    (void)set;
+    (void)name;
+    (void)at;
+    probe_request_count++;
 }
 
 static void answer_scheduled_job(int fd)
@@ -220,6 +230,47 @@ static void pause_is_refused_if_any_precondition_fails(void **state)
     send_order(GC_REQUEST_RESUME_REGISTRY);
     assert_string_equal(send_order(GC_REQUEST_PAUSE_REGISTRY), "the gc pause has already ended");
     assert_int_equal(world->gc_pause.effect_mask, 0);
+}
+
+static const char *check_storage_nodes(void)
+{
+    static struct err err;
+
+    return gc_precondition_check_storage_nodes(world, registry, now, &err) < 0 ? err.text : "";
+}
+
+static void unreadable_objects_need_evidence_of_all_storage_nodes(void **state)
+{
+    struct settings_store *store = &registry->settings.store;
+    struct breaker_view_peer *peers = world->breakers.peers;
+    struct probe_state *probe = &core_fixture.world.probes.states[0];
+
+    (void)state;
+    *store = (struct settings_store){.kind = STORE_KIND_MINIO, .is_on_nodes = true};
+    world->breakers.peer_count = 3;
+    peers[0] = (struct breaker_view_peer){.node_name = "n1", .last_reply_at = now};
+    peers[1] = (struct breaker_view_peer){.node_name = "n3", .last_reply_at = now};
+    peers[2] = (struct breaker_view_peer){.node_name = "n4", .last_reply_at = now};
+    assert_string_equal(check_storage_nodes(), "");
+    EXPECT_WITH_VALUE(peers[1].is_refusing_connections, true, check_storage_nodes(), "is down");
+    EXPECT_WITH_VALUE(peers[1].is_warming_up, true, check_storage_nodes(), "just returned");
+    EXPECT_WITH_VALUE(peers[1].last_reply_at.ns, 0, check_storage_nodes(), "is down");
+    EXPECT_WITH_VALUE(now.ns, now.ns + 3 * NS_PER_S, check_storage_nodes(), "is down");
+    EXPECT_WITH_VALUE(probe->healing_drive_count, 1, check_storage_nodes(), "healing");
+    EXPECT_WITH_VALUE(world->breakers.peer_count, 2, check_storage_nodes(), "n4 is not monitored");
+    store->kind = STORE_KIND_GARAGE;
+    EXPECT_WITH_VALUE(store->is_on_nodes, true, check_storage_nodes(), "store.health_url");
+    world->breakers.peer_count = 0;
+    store->is_on_nodes = false;
+    assert_string_equal(check_storage_nodes(), "");
+    store->is_on_nodes = true;
+    probe->params.type = PROBE_TYPE_GARAGE;
+    memcpy(store->health_url, probe->params.url, sizeof(store->health_url));
+    probe_request_count = 0;
+    assert_string_equal(check_storage_nodes(), "");
+    assert_int_equal(probe_request_count, 1);
+    EXPECT_WITH_VALUE(probe->has_offline_storage_nodes, true, check_storage_nodes(), "as online");
+    EXPECT_WITH_VALUE(probe->outcome, PROBE_OUTCOME_UNKNOWN, check_storage_nodes(), "as online");
 }
 
 /* Loads a bundle whose file has `bucket`, and whose environment overrides it with `override`. */
@@ -530,6 +581,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(pause_is_refused_if_any_precondition_fails),
+        TEST(unreadable_objects_need_evidence_of_all_storage_nodes),
         TEST(second_writer_is_found_through_the_environment),
         TEST(pause_lasts_from_registry_exit_until_deadline),
         TEST(readonly_pause_waits_for_readonly_registry),

@@ -263,14 +263,14 @@ class Reghad:
     def run(self, on=None, untagged=0, closed=30, rate=0, dry_run=False, readonly=False, peers=False, grace=3600,
             consistent=False, remove_dangling=False, task="gc", deep=False, repair=False, confirm=False, scheduled=False,
             verify_rate=0, rules=(), delete="", cluster="c", single_copy=False, interrupted=0, restart=30,
-            tags="", grace_for_uploads=False):
+            tags="", grace_for_uploads=False, remove_unreadable=False):
         dry_run = dry_run or (task in ("usage", "verify") and not repair)
         spans = [int(seconds * 1e9) for seconds in (untagged, grace, closed, 0.1)]
         job = struct.pack("<4qI3?q", *spans, rate, dry_run, readonly, peers, restart * 10**9) + text("n1") + text(cluster)
         more = struct.pack("<2?B4?IQ", consistent, remove_dangling, TASKS.index(task), deep, repair, confirm, scheduled,
                            verify_rate, len(rules)) + text(delete) + struct.pack("<?Q", single_copy, interrupted)
-        if tags or grace_for_uploads:
-            more += text(tags) + struct.pack("<?", grace_for_uploads)
+        if tags or grace_for_uploads or remove_unreadable:
+            more += text(tags) + struct.pack("<?", grace_for_uploads) + b"\1" * remove_unreadable
         if any(more):  # otherwise omitted, so that the regha-gc of 1039469 accepts the job too
             job += more
         with self.socket:
@@ -294,7 +294,7 @@ class Reghad:
                         self.totals = Totals(*struct.unpack_from("<9Q", rest), *texts(rest[72:], 1))
                         self.tags_in_grace_period = int.from_bytes(rest[-8:], "little")
                     continue
-                self.orders.append(("ask", "close", "keep", "open", "keep until recovered", "ask about quota")[got[4]])
+                self.orders.append(("ask", "close", "keep", "open", "keep until recovered", "ask about quota", "storage nodes")[got[4]])
                 self.pause_id = int.from_bytes(got[6:14], "little") or self.pause_id
                 refusal = (on or {}).get(self.orders[-1], lambda: None)()
                 self.socket.send(message(ANSWER, text(refusal or "")))

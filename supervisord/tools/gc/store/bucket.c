@@ -198,6 +198,37 @@ static int handle_exact_key_response(struct request_slot *slot)
     return handlers->on_entry(handlers->owner, slot->request, &entry);
 }
 
+/*
+ * Garage and MinIO close the connection if they cannot read the data, usually after the headers.
+ * libcurl reports CURLE_SEND_ERROR once several reused connections were closed without a response.
+ */
+static enum gc_store_failure_kind classify_read_failure(const struct gc_http_response *response)
+{
+    const CURLcode code = response->curl_result;
+
+    if (code == CURLE_OPERATION_TIMEDOUT)
+        return GC_STORE_FAILURE_TIMEOUT;
+    return response->status == 500 || code == CURLE_PARTIAL_FILE || code == CURLE_RECV_ERROR ||
+                   code == CURLE_GOT_NOTHING || code == CURLE_SEND_ERROR
+               ? GC_STORE_FAILURE_DATA
+               : GC_STORE_FAILURE_OTHER;
+}
+
+static int handle_read_error(struct request_slot *slot)
+{
+    const struct gc_http_response *response = &slot->http.response;
+    struct gc_store_read_failure failure = {.kind = classify_read_failure(response)};
+
+    if (response->status != 0)
+        snprintf(failure.reason, sizeof(failure.reason), "status %ld", response->status);
+    else
+        snprintf(failure.reason, sizeof(failure.reason), "%.63s",
+                 curl_easy_strerror(response->curl_result));
+    return gc_store_handle_read_error(&slot->bucket->store, slot->bucket->handlers, slot->request,
+                                      &failure,
+                                      gc_http_set_error(&slot->http, slot->request->key, "read"));
+}
+
 static int handle_response(struct request_slot *slot)
 {
     const struct gc_store_handlers *handlers = slot->bucket->handlers;
@@ -221,10 +252,9 @@ static int handle_response(struct request_slot *slot)
     /* Status 200 comes with the start of the object, whichever range was requested. */
     if (!(response->status == 200 && request->offset == 0) && !is_missing &&
         !(is_partial_read && response->status == 206))
-        return gc_store_handle_read_error(&slot->bucket->store, handlers, request,
-                                          gc_http_set_error(&slot->http, request->key, "read"));
-    return handlers->on_read(handlers->owner, request, is_missing ? NULL : response->body,
-                             response->body_bytes);
+        return handle_read_error(slot);
+    return gc_store_handle_read(&slot->bucket->store, handlers, request,
+                                is_missing ? NULL : response->body, response->body_bytes);
 }
 
 /*
@@ -242,11 +272,13 @@ static bool is_definitive_storage_response(const struct request_slot *slot)
 
 static int finish_request_in_slot(struct request_slot *slot)
 {
+    const struct gc_store_handlers *handlers = slot->bucket->handlers;
+
     if (slot->request->verb == GC_STORE_DELETE && !is_definitive_storage_response(slot))
         return gc_http_set_error(&slot->http, slot->request->key, "deleted");
     const struct monotime retry_at = gc_http_get_retry_time(
         &slot->http, slot->attempt_count, monotime_add(slot->first_attempt_at, RETRY_TIMEOUT_NS));
-    if (retry_at.ns != MONOTIME_NEVER.ns) {
+    if (retry_at.ns != MONOTIME_NEVER.ns && !(handlers && handlers->is_single_attempt)) {
         slot->retry_at = retry_at;
         return 0;
     }

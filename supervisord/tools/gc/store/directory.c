@@ -115,6 +115,18 @@ static int list_directory(struct gc_store *store, const struct gc_store_request 
     return r;
 }
 
+/* File systems report a failed checksum as EBADMSG, and damaged metadata as EUCLEAN. */
+static int handle_read_error(struct gc_store *store, const struct gc_store_request *request,
+                             const struct gc_store_handlers *handlers, int error)
+{
+    const bool is_damage = error == -EIO || error == -EBADMSG || error == -EUCLEAN;
+    struct gc_store_read_failure failure = {.kind = is_damage ? GC_STORE_FAILURE_DATA
+                                                              : GC_STORE_FAILURE_OTHER};
+
+    snprintf(failure.reason, sizeof(failure.reason), "%.63s", strerror(-error));
+    return gc_store_handle_read_error(store, handlers, request, &failure, error);
+}
+
 static int read_file(struct gc_store *store, const struct gc_store_request *request,
                      const struct gc_store_handlers *handlers)
 {
@@ -127,10 +139,10 @@ static int read_file(struct gc_store *store, const struct gc_store_request *requ
     if (r == -ENOENT)
         return handlers->on_read(handlers->owner, request, NULL, 0);
     if (r < 0)
-        return gc_store_handle_read_error(
-            store, handlers, request,
+        return handle_read_error(
+            store, request, handlers,
             err_set(store->err, -r, "%.160s %.80s", request->key, read_err.text));
-    r = handlers->on_read(handlers->owner, request, file.bytes, file.length_bytes);
+    r = gc_store_handle_read(store, handlers, request, file.bytes, file.length_bytes);
     file_free(&file);
     return r;
 }
@@ -150,10 +162,10 @@ static int read_part_of_file(struct gc_store *store, const struct gc_store_reque
         return handlers->on_read(handlers->owner, request, NULL, 0);
     const ssize_t length = fd < 0 ? -1 : pread(fd, bytes, size_bytes, (off_t)request->offset);
     if (length < 0)
-        return gc_store_handle_read_error(
-            store, handlers, request,
+        return handle_read_error(
+            store, request, handlers,
             err_set_from_errno(store->err, "%.160s cannot be read", request->key));
-    return handlers->on_read(handlers->owner, request, bytes, (size_t)length);
+    return gc_store_handle_read(store, handlers, request, bytes, (size_t)length);
 }
 
 static int read_storage_clock(struct gc_store *store, int64_t *ret_ns)

@@ -8,8 +8,9 @@
 #include <string.h>
 #include <time.h>
 
-/* More failed reads than this indicate an outage of the storage, not damaged objects. */
-#define READ_ERRORS_MAX 1000
+/* More refused reads in a row than this indicate an outage. A timeout counts as several. */
+#define OUTAGE_SCORE_MAX     1000
+#define TIMEOUT_OUTAGE_SCORE 10
 
 int gc_store_enqueue(struct gc_store *store, enum gc_store_operation verb, void *context,
                      const char *format, ...)
@@ -51,13 +52,30 @@ int gc_store_enqueue_chunk_read(struct gc_store *store, void *context, const cha
     return r;
 }
 
-int gc_store_handle_read_error(struct gc_store *store, const struct gc_store_handlers *handlers,
-                               const struct gc_store_request *request, int error)
+int gc_store_handle_read(struct gc_store *store, const struct gc_store_handlers *handlers,
+                         const struct gc_store_request *request, const char *bytes, size_t length)
 {
-    return handlers->on_read_error && error != -ETIME && error != -EAGAIN &&
-                   ++store->read_error_count <= READ_ERRORS_MAX
-               ? handlers->on_read_error(handlers->owner, request)
-               : error;
+    if (bytes) {
+        store->has_read_object = true;
+        store->outage_score = 0;
+    }
+    return handlers->on_read(handlers->owner, request, bytes, length);
+}
+
+int gc_store_handle_read_error(struct gc_store *store, const struct gc_store_handlers *handlers,
+                               const struct gc_store_request *request,
+                               const struct gc_store_read_failure *failure, int error)
+{
+    const bool is_timeout = failure->kind == GC_STORE_FAILURE_TIMEOUT;
+
+    store->has_read_error = true;
+    if (failure->kind != GC_STORE_FAILURE_DATA)
+        store->outage_score += is_timeout ? TIMEOUT_OUTAGE_SCORE : 1;
+    /* Throttling concerns all objects, and a timeout in a pause shows only that the pause is over. */
+    if (!handlers->on_read_error || error == -EAGAIN || store->outage_score > OUTAGE_SCORE_MAX ||
+        (is_timeout && store->deadline.ns != MONOTIME_NEVER.ns))
+        return error;
+    return handlers->on_read_error(handlers->owner, request, failure);
 }
 
 struct gc_store_request *gc_store_dequeue(struct gc_store *store)

@@ -72,6 +72,19 @@ struct gc_store_listing_entry {
     bool is_special_file; /* Neither a regular file nor a directory. */
 };
 
+enum gc_store_failure_kind {
+    GC_STORE_FAILURE_OTHER, /* No sign of damage, such as status 403 or 503, or no connection. */
+    GC_STORE_FAILURE_DATA, /* The store cannot deliver the data: EIO, status 500 or a short body. */
+    GC_STORE_FAILURE_TIMEOUT,
+};
+
+struct gc_store_read_failure {
+    enum gc_store_failure_kind kind;
+    char reason[64];
+    uint64_t offset;   /* Of a blob's chunk. Set by gc_checksum_read_blobs(). */
+    bool is_permanent; /* Set by gc_unreadable_confirm(). */
+};
+
 struct gc_store_handlers {
     void *owner;
     int (*on_entry)(void *owner, const struct gc_store_request *request,
@@ -82,7 +95,9 @@ struct gc_store_handlers {
     /* Optional: called if a listing returns no entries, but only if `may_hide_directories` is set. */
     int (*on_empty_listing)(void *owner, const struct gc_store_request *request);
     /* Optional: called if an object cannot be read. Without it, the error ends all requests. */
-    int (*on_read_error)(void *owner, const struct gc_store_request *request);
+    int (*on_read_error)(void *owner, const struct gc_store_request *request,
+                         const struct gc_store_read_failure *failure);
+    bool is_single_attempt; /* Failed requests are not retried. */
 };
 
 struct gc_store;
@@ -138,7 +153,8 @@ struct gc_store {
     uint32_t max_requests_per_s; /* Maximum requests per second; 0 means no limit. */
     struct monotime next_request_at;
     uint64_t request_count;
-    unsigned read_error_count;
+    bool has_read_object, has_read_error;
+    unsigned outage_score; /* Grows with failed reads, and returns to 0 after a successful one. */
     /* Delete requests without a final response, which the storage may still execute. */
     unsigned unanswered_delete_count;
     /* Unless 0, a deletion fails unless the intent record of this pause lists it; see intent.h. */
@@ -197,9 +213,14 @@ int gc_store_check_storage_deadline(const struct gc_store *store);
 /* For drivers: advances `storage_time_ns` to the timestamp of a response. */
 void gc_store_record_storage_time(struct gc_store *store, int64_t time_ns);
 
+/* For drivers: passes an object's content to on_read(). */
+int gc_store_handle_read(struct gc_store *store, const struct gc_store_handlers *handlers,
+                         const struct gc_store_request *request, const char *bytes, size_t length);
+
 /* For drivers: passes the failed read to on_read_error(), or returns `error` to end all requests. */
 int gc_store_handle_read_error(struct gc_store *store, const struct gc_store_handlers *handlers,
-                               const struct gc_store_request *request, int error);
+                               const struct gc_store_request *request,
+                               const struct gc_store_read_failure *failure, int error);
 
 /* For drivers: dequeues a request, which the caller frees. Returns NULL if the queue is empty. */
 struct gc_store_request *gc_store_dequeue(struct gc_store *store);

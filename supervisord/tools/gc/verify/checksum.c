@@ -6,6 +6,7 @@
 #include <sodium.h>
 
 #include "base/macro.h"
+#include "supervisord/tools/gc/mark.h"
 
 #define BLOBS_PER_BATCH_MAX 256
 #define BYTES_PER_MIB       (1024 * 1024)
@@ -18,19 +19,30 @@ struct blob_reader {
 
 struct checksum_run {
     struct gc_run *gc_run;
-    struct monotime next_read_at;
     struct blob_reader readers[BLOBS_PER_BATCH_MAX];
 };
 
-static void limit_rate(struct checksum_run *run, size_t length)
-{
-    const int64_t bytes_per_s =
-        (int64_t)run->gc_run->job->settings.verify_mib_per_s * BYTES_PER_MIB;
+static const struct gc_store_read_failure short_read = {
+    .kind = GC_STORE_FAILURE_DATA, .reason = "the size differs from the listing"};
+static const struct gc_store_read_failure not_found = {.kind = GC_STORE_FAILURE_DATA,
+                                                       .reason = "listed but not found"};
 
-    if (bytes_per_s == 0 || run->gc_run->pause_id != 0)
+void gc_checksum_limit_rate(struct gc_run *gc_run, size_t length)
+{
+    const int64_t bytes_per_s = (int64_t)gc_run->job->settings.verify_mib_per_s * BYTES_PER_MIB;
+
+    if (bytes_per_s == 0 || gc_run->pause_id != 0)
         return;
-    gc_store_sleep_until(run->next_read_at);
-    run->next_read_at = monotime_add(monotime_now(), (int64_t)length * NS_PER_S / bytes_per_s);
+    gc_store_sleep_until(gc_run->next_blob_read_at);
+    gc_run->next_blob_read_at =
+        monotime_add(monotime_now(), (int64_t)length * NS_PER_S / bytes_per_s);
+}
+
+/* A manifest is valid only if a read of it has matched its digest. */
+bool gc_checksum_is_unreadable(const struct gc_blob *blob)
+{
+    return blob->has_stored_data && blob->checksum_state == GC_CHECKSUM_UNREADABLE &&
+           blob->content_state != GC_CONTENT_VALID_MANIFEST;
 }
 
 static void finish_blob(struct blob_reader *reader)
@@ -47,12 +59,20 @@ static void finish_blob(struct blob_reader *reader)
                                : GC_CHECKSUM_WRONG;
 }
 
-static int handle_read_error(void *owner, const struct gc_store_request *request)
+static int handle_read_error(void *owner, const struct gc_store_request *request,
+                             const struct gc_store_read_failure *failure)
 {
+    const struct checksum_run *run = owner;
     const struct blob_reader *reader = request->context;
+    const int r =
+        gc_graph_copy_read_failure(&run->gc_run->mark, failure, &reader->blob->read_failure);
 
-    (void)owner;
+    if (r < 0)
+        return r;
     reader->blob->checksum_state = GC_CHECKSUM_UNREADABLE;
+    reader->blob->read_failure->offset = request->offset;
+    /* The rest of the blob is not read. */
+    run->gc_run->report->bytes_to_checksum -= reader->blob->size_bytes - reader->offset;
     return 0;
 }
 
@@ -64,18 +84,15 @@ static int handle_chunk(void *owner, const struct gc_store_request *request, con
     struct gc_blob *blob = reader->blob;
     const uint64_t remaining_bytes = blob->size_bytes - reader->offset;
 
-    if (!bytes) {
-        blob->has_stored_data = false;
-        blob->checksum_state = GC_CHECKSUM_UNKNOWN;
-        return 0;
-    }
+    if (!bytes)
+        return handle_read_error(owner, request, &not_found);
     /* A server that ignores the range sends the whole object. */
     if (length != MIN(remaining_bytes, GC_STORE_CHUNK_BYTES) && length != remaining_bytes)
-        return handle_read_error(owner, request);
+        return handle_read_error(owner, request, &short_read);
     crypto_hash_sha256_update(&reader->hash, (const uint8_t *)bytes, length);
     reader->offset += length;
     run->gc_run->report->checksummed_bytes += length;
-    limit_rate(run, length);
+    gc_checksum_limit_rate(run->gc_run, length);
     if (reader->offset < blob->size_bytes)
         return gc_store_enqueue_chunk_read(run->gc_run->store, reader, blob->digest,
                                            reader->offset);
@@ -96,6 +113,7 @@ static int read_batch(struct checksum_run *run, struct gc_blob **cursor)
             continue;
         struct blob_reader *reader = &run->readers[count++];
         *reader = (struct blob_reader){.blob = *cursor};
+        reader->blob->read_failure = NULL;
         crypto_hash_sha256_init(&reader->hash);
         r = gc_store_enqueue_chunk_read(run->gc_run->store, reader, reader->blob->digest, 0);
     }
@@ -129,17 +147,21 @@ static int handle_link_content(void *owner, const struct gc_store_request *reque
     struct gc_link_file *link = request->context;
     const struct gc_parsed_key key = gc_key_parse(link->key);
 
-    (void)owner;
-    link->is_unreadable = bytes && length != strlen(key.digest) && !link->has_unexpected_size;
-    link->is_damaged = bytes && !link->is_unreadable &&
-                       (length != strlen(key.digest) || memcmp(bytes, key.digest, length) != 0);
+    if (bytes && length != strlen(key.digest) && !link->has_unexpected_size)
+        return gc_mark_record_link_failure(owner, request, &short_read);
+    link->read_failure = NULL;
+    link->is_damaged =
+        bytes && (length != strlen(key.digest) || memcmp(bytes, key.digest, length) != 0);
     if (!bytes)
         link->fingerprint = 0;
     return 0;
 }
 
-int gc_checksum_read_links(struct gc_store *store)
+int gc_checksum_read_links(struct gc_mark_state *mark)
 {
-    return gc_store_run_requests(store,
-                                 &(struct gc_store_handlers){.on_read = handle_link_content});
+    const struct gc_store_handlers handlers = {.owner = mark,
+                                               .on_read = handle_link_content,
+                                               .on_read_error = gc_mark_record_link_failure};
+
+    return gc_store_run_requests(mark->store, &handlers);
 }

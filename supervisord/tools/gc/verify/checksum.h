@@ -4,8 +4,8 @@
  *
  * Functions return 0, or a negative errno with a message.
  */
-#ifndef SUPERVISORD_GC_CHECKSUM_H
-#define SUPERVISORD_GC_CHECKSUM_H
+#ifndef SUPERVISORD_GC_VERIFY_CHECKSUM_H
+#define SUPERVISORD_GC_VERIFY_CHECKSUM_H
 
 #include "supervisord/tools/gc/pause.h"
 
@@ -15,10 +15,15 @@
  */
 int gc_checksum_read_blobs(struct gc_run *gc_run);
 
+/* Call after a read of `length` bytes. Sleeps as gc.verify_rate requires. */
+void gc_checksum_limit_rate(struct gc_run *gc_run, size_t length);
+
+bool gc_checksum_is_unreadable(const struct gc_blob *blob);
+
 /* Queues a read of a layer or revision link, unless its path has another digest than a sha256. */
 int gc_checksum_queue_link(struct gc_store *store, struct gc_link_file *link);
 
-/* Reads the queued links, and sets their `is_damaged` and `is_unreadable`. */
-int gc_checksum_read_links(struct gc_store *store);
+/* Reads the queued links, and sets their `is_damaged` and `read_failure`. */
+int gc_checksum_read_links(struct gc_mark_state *mark);
 
 #endif

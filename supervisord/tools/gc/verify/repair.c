@@ -9,9 +9,12 @@
 #include "supervisord/tools/gc/store/intent.h"
 #include "supervisord/tools/gc/sweep.h"
 #include "supervisord/tools/gc/verify/checksum.h"
+#include "supervisord/tools/gc/verify/unreadable.h"
 
 #define BATCH_MAX                   8
 #define PAUSES_WITHOUT_PROGRESS_MAX 3
+/* Garage keeps smaller objects in its metadata, where they survive the loss of its data disk. */
+#define LARGE_BLOB_BYTES_MIN 4096
 
 struct blob_batch {
     struct gc_blob *blobs[BATCH_MAX];
@@ -21,6 +24,16 @@ struct blob_batch {
 static bool is_corrupt(const struct gc_blob *blob)
 {
     return blob->has_stored_data && blob->checksum_state == GC_CHECKSUM_WRONG;
+}
+
+static bool must_delete_data(const struct gc_blob *blob)
+{
+    return is_corrupt(blob) || gc_unreadable_is_lost_blob(blob);
+}
+
+static bool must_delete_link(const struct gc_link_file *link)
+{
+    return link->is_damaged || gc_unreadable_is_lost_link(link);
 }
 
 /* Fills the batch with blobs that need repair, and advances `*cursor` past them. */
@@ -51,7 +64,7 @@ static int read_corrupt_blobs_again(struct gc_run *gc_run, const struct blob_bat
     return r;
 }
 
-/* Lists the blobs again. Data that was replaced, such as from a backup, is no longer known as corrupt. */
+/* Lists the blobs and their lost links again. What was replaced, such as from a backup, is kept. */
 static int relist_blobs(struct gc_run *gc_run, const struct blob_batch *batch)
 {
     int64_t previous_times_ns[BATCH_MAX] = {0}, previous_change_times_ns[BATCH_MAX] = {0};
@@ -63,6 +76,11 @@ static int relist_blobs(struct gc_run *gc_run, const struct blob_batch *batch)
         previous_change_times_ns[i] = batch->blobs[i]->data_changed_ns;
         previous_sizes[i] = batch->blobs[i]->size_bytes;
         r = gc_mark_queue_blob_listing(&gc_run->mark, batch->blobs[i]);
+        for (const struct gc_link_file *link = batch->blobs[i]->links; link && r == 0;
+             link = link->next)
+            r = gc_unreadable_is_lost_link(link)
+                    ? gc_mark_queue_link_listing(&gc_run->mark, link->key)
+                    : 0;
     }
     if (r == 0)
         r = gc_mark_run_listings(&gc_run->mark);
@@ -81,7 +99,7 @@ static int read_damaged_links_again(struct gc_run *gc_run, const struct blob_bat
     for (size_t i = 0; i < batch->count; i++)
         for (struct gc_link_file *link = batch->blobs[i]->links; link && r == 0; link = link->next)
             r = link->is_damaged ? gc_checksum_queue_link(gc_run->store, link) : 0;
-    return r < 0 ? r : gc_checksum_read_links(gc_run->store);
+    return r < 0 ? r : gc_checksum_read_links(&gc_run->mark);
 }
 
 static int announce_blob(struct gc_run *gc_run, const struct gc_blob *blob)
@@ -89,15 +107,17 @@ static int announce_blob(struct gc_run *gc_run, const struct gc_blob *blob)
     int r = 0;
 
     for (const struct gc_link_file *link = blob->links; link && r == 0; link = link->next)
-        r = link->is_damaged
+        r = must_delete_link(link)
                 ? gc_pause_send_removal(gc_run, link->key, blob,
                                         "only the damaged link file is removed, not the blob")
                 : 0;
-    if (r < 0 || !is_corrupt(blob))
+    if (r < 0 || !must_delete_data(blob))
         return r;
     gc_run->report->deleted.blobs++;
     gc_run->report->deleted.bytes += blob->size_bytes;
-    return gc_pause_send_removal(gc_run, "", blob, "the blob's data does not match its digest");
+    return gc_pause_send_removal(gc_run, "", blob,
+                                 is_corrupt(blob) ? "the blob's data does not match its digest"
+                                                  : "the blob's data cannot be read");
 }
 
 /* The intact links of a corrupt blob stay, so that one push heals all repositories that use it. */
@@ -106,10 +126,10 @@ static int queue_deletions(struct gc_run *gc_run, const struct gc_blob *blob)
     int r = announce_blob(gc_run, blob);
 
     for (const struct gc_link_file *link = blob->links; link && r == 0; link = link->next)
-        r = link->is_damaged
+        r = must_delete_link(link)
                 ? gc_store_enqueue(gc_run->store, GC_STORE_DELETE, NULL, "%s", link->key)
                 : 0;
-    return r < 0 || !is_corrupt(blob)
+    return r < 0 || !must_delete_data(blob)
                ? r
                : gc_store_enqueue_blob_request(gc_run->store, GC_STORE_DELETE, NULL, blob->digest);
 }
@@ -117,17 +137,29 @@ static int queue_deletions(struct gc_run *gc_run, const struct gc_blob *blob)
 static void record_repair(struct gc_run *gc_run, struct gc_blob *blob)
 {
     for (struct gc_link_file *link = blob->links; link; link = link->next) {
-        if (link->is_damaged)
+        if (must_delete_link(link))
             link->fingerprint = 0;
         link->is_damaged = false;
     }
-    if (is_corrupt(blob)) {
+    if (must_delete_data(blob)) {
         blob->has_stored_data = false;
         blob->checksum_state = GC_CHECKSUM_UNKNOWN;
         blob->content_state = GC_CONTENT_MISSING;
     }
     blob->needs_repair = false;
     gc_run->deletion_count++;
+}
+
+static bool has_lost_object(const struct blob_batch *batch)
+{
+    for (size_t i = 0; i < batch->count; i++) {
+        if (gc_unreadable_is_lost_blob(batch->blobs[i]))
+            return true;
+        for (const struct gc_link_file *link = batch->blobs[i]->links; link; link = link->next)
+            if (gc_unreadable_is_lost_link(link))
+                return true;
+    }
+    return false;
 }
 
 static int repair_blobs(struct gc_run *gc_run, const struct blob_batch *batch)
@@ -138,6 +170,8 @@ static int repair_blobs(struct gc_run *gc_run, const struct blob_batch *batch)
         r = read_corrupt_blobs_again(gc_run, batch, GC_STORE_CHUNK_BYTES);
     if (r == 0)
         r = read_damaged_links_again(gc_run, batch);
+    if (r == 0 && has_lost_object(batch))
+        r = gc_unreadable_recheck(gc_run, batch->blobs, batch->count);
     if (r < 0 || gc_pause_is_over(gc_run))
         return r;
     r = gc_redis_evict_blobs(&gc_run->config->redis, gc_run->job, batch->blobs, batch->count,
@@ -155,14 +189,20 @@ static int repair_blobs(struct gc_run *gc_run, const struct blob_batch *batch)
 
 static bool is_dangling(const struct gc_tag *tag)
 {
-    return tag->current_link.fingerprint != 0 && gc_plan_is_dangling_tag(tag);
+    if (tag->current_link.fingerprint == 0 || !gc_plan_is_dangling_tag(tag))
+        return false;
+    /* A link that cannot be read may be an alias, which leads to an intact manifest. */
+    for (const struct gc_link_file *link = tag->target->links; link; link = link->next)
+        if (link->fingerprint != 0 && link->read_failure)
+            return false;
+    return true;
 }
 
-/* Returns true if the tag is dangling, or will be once its corrupt manifest is deleted. */
+/* Returns true if the tag is dangling, or will be once its manifest is deleted. */
 static bool is_lost(const struct gc_tag *tag)
 {
     return tag->target &&
-           (is_dangling(tag) || is_corrupt(gc_plan_resolve_digest_alias(tag->target)));
+           (is_dangling(tag) || must_delete_data(gc_plan_resolve_digest_alias(tag->target)));
 }
 
 static int handle_manifest_lookup(void *owner, const struct gc_store_request *request,
@@ -247,7 +287,8 @@ static bool has_work_left(const struct gc_run *gc_run)
 /* Damage to most of the storage suggests an unfinished restore or a fault on the read path. */
 static int check_extent_of_damage(struct gc_run *gc_run)
 {
-    unsigned long long tag_count = 0, lost_tag_count = 0, blob_count = 0, corrupt_count = 0;
+    unsigned long long tag_count = 0, lost_tag_count = 0, blob_count = 0, damaged_count = 0;
+    size_t large_count = 0, lost_large_count = 0;
 
     for (const struct gc_tag *tag = gc_run->mark.graph.tags; tag; tag = tag->next) {
         tag_count += tag->target != NULL;
@@ -255,15 +296,24 @@ static int check_extent_of_damage(struct gc_run *gc_run)
     }
     for (const struct gc_blob *blob = gc_run->mark.graph.blobs; blob; blob = blob->next) {
         blob_count += blob->has_stored_data;
-        corrupt_count += is_corrupt(blob);
+        damaged_count += must_delete_data(blob);
+        large_count += blob->has_stored_data && blob->size_bytes >= LARGE_BLOB_BYTES_MIN;
+        lost_large_count +=
+            gc_unreadable_is_lost_blob(blob) && blob->size_bytes >= LARGE_BLOB_BYTES_MIN;
     }
-    if (gc_run->job->is_confirmed || gc_run->job->dry_run ||
-        (2 * lost_tag_count <= tag_count && 2 * corrupt_count <= blob_count))
+    if (gc_run->job->is_confirmed || gc_run->job->dry_run)
+        return 0;
+    if (2 * lost_large_count > large_count)
+        return err_set(
+            gc_run->err, EPERM,
+            "%zu of the %zu blobs of at least 4 KiB cannot be read; check that the storage has all its disks, then add --confirm",
+            lost_large_count, large_count);
+    if (2 * lost_tag_count <= tag_count && 2 * damaged_count <= blob_count)
         return 0;
     return err_set(
         gc_run->err, EPERM,
         "the repair would remove %llu of %llu tags and %llu of %llu blobs; check that the storage is complete, then add --confirm",
-        lost_tag_count, tag_count, corrupt_count, blob_count);
+        lost_tag_count, tag_count, damaged_count, blob_count);
 }
 
 static int plan_repair(struct gc_run *gc_run)
@@ -273,10 +323,12 @@ static int plan_repair(struct gc_run *gc_run)
 
     if (r > 0)
         return err_set(gc_run->err, EPROTO, "part of the storage cannot be listed");
+    if (r == 0 && gc_run->job->should_remove_unreadable)
+        r = gc_unreadable_confirm(gc_run);
     for (struct gc_blob *blob = gc_run->mark.graph.blobs; blob; blob = blob->next) {
-        blob->needs_repair |= is_corrupt(blob);
+        blob->needs_repair |= must_delete_data(blob);
         for (const struct gc_link_file *link = blob->links; link; link = link->next)
-            blob->needs_repair |= link->is_damaged;
+            blob->needs_repair |= must_delete_link(link);
     }
     if (r == 0)
         r = check_extent_of_damage(gc_run);
@@ -289,7 +341,8 @@ static int plan_repair(struct gc_run *gc_run)
 static int read_restored_manifests(struct gc_run *gc_run)
 {
     for (struct gc_blob *blob = gc_run->mark.graph.blobs; blob; blob = blob->next)
-        if (blob->content_state == GC_CONTENT_DIGEST_MISMATCH && !is_corrupt(blob))
+        if ((blob->content_state == GC_CONTENT_DIGEST_MISMATCH && !is_corrupt(blob)) ||
+            (blob->content_state == GC_CONTENT_UNREADABLE && !gc_checksum_is_unreadable(blob)))
             blob->content_state = GC_CONTENT_UNREAD;
     return gc_mark_read_manifests(&gc_run->mark);
 }
@@ -311,6 +364,8 @@ int gc_repair_run(struct gc_run *gc_run)
 
     if (r == 0 && gc_run->job->dry_run)
         return announce_repair(gc_run);
+    if (r == 0)
+        r = gc_unreadable_expose_damaged_blocks(gc_run);
     while (r == 0 && has_work_left(gc_run)) {
         const uint64_t deletions_before = gc_run->deletion_count;
 

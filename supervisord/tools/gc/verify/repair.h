@@ -5,9 +5,10 @@
  *
  * A blob is deleted only if two complete reads gave the same wrong checksum, and a listing during the
  * pause shows it unchanged. Links, tags and small blobs are read once more during the pause.
+ * Objects that cannot be read are deleted only on request, under the conditions in unreadable.h.
  */
-#ifndef SUPERVISORD_GC_REPAIR_H
-#define SUPERVISORD_GC_REPAIR_H
+#ifndef SUPERVISORD_GC_VERIFY_REPAIR_H
+#define SUPERVISORD_GC_VERIFY_REPAIR_H
 
 #include "supervisord/tools/gc/pause.h"
 

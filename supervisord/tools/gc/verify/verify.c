@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/tools/gc/verify/verify.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -13,13 +14,17 @@
 #define RECHECK_DELAY_NS NS_PER_S
 #define LINK_KEY_BYTES   (GC_KEY_BYTES + GC_KEY_DIGEST_BYTES + 32)
 
-#define REMEDY_PUSH   "push the image again"
-#define REMEDY_REPAIR "run reghactl verify --repair, then push the image again"
-#define REMEDY_READ   "check the storage, and run reghactl verify again"
+#define REMEDY_PUSH        "push the image again"
+#define REMEDY_REPAIR      "run reghactl verify --repair, then push the image again"
+#define REMEDY_DEEP_REPAIR "run reghactl verify --deep --repair, then push the image again"
+#define REMEDY_REMOVE                                                                              \
+    "if all storage nodes are up and the error stays, run reghactl verify --repair --remove-unreadable, then push the image again"
+#define REMEDY_READ "check the storage, and run reghactl verify again"
 
 enum defect {
     DEFECT_NONE,
     DEFECT_TAG_LINK,
+    DEFECT_UNREADABLE_TAG_LINK,
     DEFECT_MISSING_DATA,
     DEFECT_CORRUPT_DATA,
     DEFECT_UNREADABLE_DATA,
@@ -34,20 +39,22 @@ static const struct {
     const char *text, *remedy;
 } defect_texts[] = {
     [DEFECT_TAG_LINK] = {"the tag's link file is missing or contains no digest", REMEDY_PUSH},
+    [DEFECT_UNREADABLE_TAG_LINK] = {"the tag's link file cannot be read", REMEDY_PUSH},
     [DEFECT_MISSING_DATA] = {"is missing", REMEDY_REPAIR},
-    [DEFECT_CORRUPT_DATA] = {"does not match its digest", REMEDY_REPAIR},
-    [DEFECT_UNREADABLE_DATA] = {"cannot be read", REMEDY_READ},
+    [DEFECT_CORRUPT_DATA] = {"does not match its digest", REMEDY_DEEP_REPAIR},
+    [DEFECT_UNREADABLE_DATA] = {"cannot be read", REMEDY_REMOVE},
     [DEFECT_WRONG_SIZE] = {"differs in size from what the manifest declares", "rebuild the image"},
     [DEFECT_INVALID_MANIFEST] = {"is not a valid manifest", "rebuild the image"},
     [DEFECT_MISSING_LINK] = {"is not linked in this repository", REMEDY_REPAIR},
-    [DEFECT_DAMAGED_LINK] = {"has a damaged link file in this repository", REMEDY_REPAIR},
-    [DEFECT_UNREADABLE_LINK] = {"has a link that cannot be read", REMEDY_READ},
+    [DEFECT_DAMAGED_LINK] = {"has a damaged link file in this repository", REMEDY_DEEP_REPAIR},
+    [DEFECT_UNREADABLE_LINK] = {"has a link that cannot be read", REMEDY_REMOVE},
 };
 
 struct finding {
     enum defect defect;
     struct gc_tag *tag;
-    const struct gc_pull_dependency *dependency; /* NULL for DEFECT_TAG_LINK. */
+    const struct gc_pull_dependency *dependency;      /* NULL for a defect of the tag's link. */
+    const struct gc_store_read_failure *read_failure; /* NULL if there is none or it is unknown. */
 };
 
 typedef int finding_callback(struct gc_run *gc_run, const struct finding *finding);
@@ -75,18 +82,20 @@ static const char *get_link_directory(const struct gc_run *gc_run,
                : NULL;
 }
 
-static enum defect check_link(const struct gc_run *gc_run, const struct gc_tag *tag,
-                              const struct gc_pull_dependency *dependency,
+/* Checks the link of `blob` in the finding's repository, and sets the finding's `read_failure`. */
+static enum defect check_link(const struct gc_run *gc_run, struct finding *finding,
                               const struct gc_blob *blob)
 {
     char key[LINK_KEY_BYTES];
 
-    for (size_t i = 0; get_link_directory(gc_run, dependency, i); i++) {
-        format_link_key(tag, blob, get_link_directory(gc_run, dependency, i), key);
+    for (size_t i = 0; get_link_directory(gc_run, finding->dependency, i); i++) {
+        format_link_key(finding->tag, blob, get_link_directory(gc_run, finding->dependency, i),
+                        key);
         const struct gc_link_file *link = gc_graph_find_link(&gc_run->mark, key);
         if (!link || link->fingerprint == 0)
             continue;
-        if (link->is_unreadable)
+        finding->read_failure = link->read_failure;
+        if (link->read_failure)
             return DEFECT_UNREADABLE_LINK;
         return link->is_damaged ? DEFECT_DAMAGED_LINK : DEFECT_NONE;
     }
@@ -97,8 +106,7 @@ static enum defect check_stored_data(const struct gc_blob *blob)
 {
     if (blob->checksum_state == GC_CHECKSUM_WRONG)
         return DEFECT_CORRUPT_DATA;
-    if (blob->checksum_state == GC_CHECKSUM_UNREADABLE ||
-        blob->content_state == GC_CONTENT_UNREADABLE ||
+    if (gc_checksum_is_unreadable(blob) || blob->content_state == GC_CONTENT_UNREADABLE ||
         blob->content_state == GC_CONTENT_DIGEST_MISMATCH)
         return DEFECT_UNREADABLE_DATA;
     return DEFECT_NONE;
@@ -109,10 +117,10 @@ static enum defect check_data(const struct gc_pull_dependency *dependency)
     const struct gc_blob *blob = gc_plan_resolve_digest_alias(dependency->blob);
     const bool is_manifest = dependency->kind == GC_DESCRIPTOR_MANIFEST;
 
+    if (blob->has_stored_data && check_stored_data(blob) != DEFECT_NONE)
+        return check_stored_data(blob);
     if (!blob->has_stored_data || (is_manifest && blob->content_state == GC_CONTENT_MISSING))
         return DEFECT_MISSING_DATA;
-    if (check_stored_data(blob) != DEFECT_NONE)
-        return check_stored_data(blob);
     if (is_manifest)
         return blob->content_state == GC_CONTENT_VALID_MANIFEST ? DEFECT_NONE
                                                                 : DEFECT_INVALID_MANIFEST;
@@ -124,14 +132,20 @@ static enum defect check_data(const struct gc_pull_dependency *dependency)
 static int check_dependency(struct gc_run *gc_run, struct gc_tag *tag,
                             const struct gc_pull_dependency *dependency, finding_callback *callback)
 {
-    struct finding finding = {check_data(dependency), tag, dependency};
+    const struct gc_blob *blob = gc_plan_resolve_digest_alias(dependency->blob);
+    struct finding finding = {check_data(dependency), tag, dependency, NULL};
 
+    if (finding.defect == DEFECT_UNREADABLE_DATA)
+        finding.read_failure = blob->read_failure;
+    /* An alias has no data of its own, and only its link names the blob. */
+    if (finding.defect == DEFECT_MISSING_DATA && !gc_key_is_sha256(blob->digest) &&
+        check_link(gc_run, &finding, blob) == DEFECT_UNREADABLE_LINK)
+        finding.defect = DEFECT_UNREADABLE_LINK;
     if (finding.defect == DEFECT_NONE)
-        finding.defect = check_link(gc_run, tag, dependency, dependency->blob);
+        finding.defect = check_link(gc_run, &finding, dependency->blob);
     /* The registry serves an alias only if the repository also links the blob's sha256 digest. */
     if (finding.defect == DEFECT_NONE && dependency->blob->alias_target)
-        finding.defect =
-            check_link(gc_run, tag, dependency, gc_plan_resolve_digest_alias(dependency->blob));
+        finding.defect = check_link(gc_run, &finding, blob);
     return finding.defect == DEFECT_NONE ? 0 : callback(gc_run, &finding);
 }
 
@@ -174,8 +188,11 @@ static int check_tag(struct gc_run *gc_run, struct gc_tag *tag, finding_callback
 {
     if (!tag_exists(tag) || tag->is_written_during_gc)
         return 0;
+    if (tag->current_link.fingerprint != 0 && tag->current_link.read_failure)
+        return callback(gc_run, &(struct finding){DEFECT_UNREADABLE_TAG_LINK, tag, NULL,
+                                                  tag->current_link.read_failure});
     if (!tag->target || tag->current_link.fingerprint == 0)
-        return callback(gc_run, &(struct finding){DEFECT_TAG_LINK, tag, NULL});
+        return callback(gc_run, &(struct finding){.defect = DEFECT_TAG_LINK, .tag = tag});
     int r = check_dependency(
         gc_run, tag,
         &(struct gc_pull_dependency){.blob = tag->target, .kind = GC_DESCRIPTOR_MANIFEST},
@@ -207,7 +224,8 @@ static int queue_second_look(struct gc_run *gc_run, const struct finding *findin
     if (!dependency)
         return 0;
     struct gc_blob *blob = gc_plan_resolve_digest_alias(dependency->blob);
-    if (blob->content_state == GC_CONTENT_MISSING || blob->content_state == GC_CONTENT_UNREADABLE)
+    if (!gc_checksum_is_unreadable(blob) &&
+        (blob->content_state == GC_CONTENT_MISSING || blob->content_state == GC_CONTENT_UNREADABLE))
         blob->content_state = GC_CONTENT_UNREAD;
     if (!blob->has_stored_data)
         r = gc_mark_queue_blob_listing(&gc_run->mark, blob);
@@ -239,6 +257,8 @@ static int read_blobs(struct gc_run *gc_run)
     for (struct gc_blob *blob = gc_run->mark.graph.blobs; blob; blob = blob->next) {
         const bool is_suspect =
             blob->content_state == GC_CONTENT_DIGEST_MISMATCH ||
+            blob->content_state == GC_CONTENT_UNREADABLE ||
+            blob->content_state == GC_CONTENT_MISSING ||
             (blob->is_child_manifest && blob->content_state == GC_CONTENT_NOT_JSON &&
              blob->size_bytes <= GC_STORE_CHUNK_BYTES);
 
@@ -250,8 +270,10 @@ static int read_blobs(struct gc_run *gc_run)
         r = gc_checksum_read_blobs(gc_run);
     /* If the second read of a manifest is correct, the first one was at fault. */
     for (struct gc_blob *blob = gc_run->mark.graph.blobs; blob; blob = blob->next)
-        if (blob->content_state == GC_CONTENT_DIGEST_MISMATCH &&
-            blob->checksum_state != GC_CHECKSUM_WRONG)
+        if ((blob->content_state == GC_CONTENT_DIGEST_MISMATCH &&
+             blob->checksum_state != GC_CHECKSUM_WRONG) ||
+            (blob->content_state == GC_CONTENT_UNREADABLE &&
+             blob->checksum_state == GC_CHECKSUM_CORRECT))
             blob->content_state = GC_CONTENT_UNREAD;
     return r;
 }
@@ -264,10 +286,10 @@ static int read_links(struct gc_run *gc_run, bool should_read_all)
     for (const struct gc_blob *blob = gc_run->mark.graph.blobs; blob; blob = blob->next)
         for (struct gc_link_file *link = blob->links; link && r == 0; link = link->next)
             r = should_read_all || link->has_unexpected_size || link->is_damaged ||
-                        link->is_unreadable
+                        link->read_failure
                     ? gc_checksum_queue_link(gc_run->store, link)
                     : 0;
-    return r < 0 ? r : gc_checksum_read_links(gc_run->store);
+    return r < 0 ? r : gc_checksum_read_links(&gc_run->mark);
 }
 
 static int stop_at_finding(struct gc_run *gc_run, const struct finding *finding)
@@ -324,6 +346,30 @@ static int flag_for_repair(struct gc_run *gc_run, const struct finding *finding)
     return 0;
 }
 
+static bool has_unreadable_blob(const struct gc_run *gc_run)
+{
+    for (const struct gc_blob *blob = gc_run->mark.graph.blobs; blob; blob = blob->next)
+        if (gc_checksum_is_unreadable(blob))
+            return true;
+    return false;
+}
+
+/* Reads the unreadable blobs again. Those that still fail are listed, in case they were deleted. */
+static int recheck_unreadable_blobs(struct gc_run *gc_run)
+{
+    for (struct gc_blob *blob = gc_run->mark.graph.blobs; blob; blob = blob->next)
+        if (gc_checksum_is_unreadable(blob))
+            blob->checksum_state = GC_CHECKSUM_REQUESTED;
+    int r = gc_checksum_read_blobs(gc_run);
+    for (struct gc_blob *blob = gc_run->mark.graph.blobs; blob && r == 0; blob = blob->next) {
+        if (!gc_checksum_is_unreadable(blob))
+            continue;
+        blob->has_stored_data = false;
+        r = gc_mark_queue_blob_listing(&gc_run->mark, blob);
+    }
+    return r < 0 ? r : gc_mark_run_listings(&gc_run->mark);
+}
+
 int gc_verify_find_damage(struct gc_run *gc_run)
 {
     struct gc_mark_state *mark = &gc_run->mark;
@@ -331,10 +377,17 @@ int gc_verify_find_damage(struct gc_run *gc_run)
 
     if (r == 0)
         r = read_links(gc_run, gc_run->job->is_deep);
-    if (r < 0 || check_all_tags(gc_run, stop_at_finding) == 0)
+    if (r == 0 && gc_run->store->has_read_error && !gc_run->store->has_read_object) {
+        const struct err last_err = *gc_run->err;
+
+        return err_set(gc_run->err, EIO, "the storage fails every read: %.220s", last_err.text);
+    }
+    if (r < 0 || (check_all_tags(gc_run, stop_at_finding) == 0 && !has_unreadable_blob(gc_run)))
         return r;
     mark->scan_number++;
     r = gc_pause_sleep(gc_run, RECHECK_DELAY_NS);
+    if (r == 0)
+        r = recheck_unreadable_blobs(gc_run);
     /* The first round can find an alias or a manifest that leads to more unlisted objects. */
     for (int round = 0; round < 2 && r == 0; round++)
         r = look_up_damaged_objects(gc_run);
@@ -353,36 +406,40 @@ static int send_finding(void *owner, const struct gc_storage_problem *problem)
     return gc_pause_send_problem(gc_run, problem);
 }
 
-static int report_blob(struct gc_run *gc_run, const char *key,
-                       const struct gc_pull_dependency *dependency, enum defect defect)
+static const char *get_remedy(const struct gc_run *gc_run, const struct finding *finding)
 {
-    /* After a repair, only the push is left to do. */
-    const bool is_repaired = gc_run->report->pause_count > 0 &&
-                             !gc_plan_resolve_digest_alias(dependency->blob)->needs_repair &&
-                             (defect == DEFECT_MISSING_DATA || defect == DEFECT_MISSING_LINK);
-    struct gc_storage_problem problem;
+    const enum defect defect = finding->defect;
 
-    gc_plan_resolve_digest_alias(dependency->blob)->is_defect_reported = true;
-    gc_problem_init_from_key(key, &problem);
-    snprintf(problem.description, sizeof(problem.description), "%s %.144s %s",
-             dependency->kind == GC_DESCRIPTOR_MANIFEST ? "manifest" : "blob",
-             dependency->blob->digest, defect_texts[defect].text);
-    snprintf(problem.remedy, sizeof(problem.remedy), "%s",
-             is_repaired ? REMEDY_PUSH : defect_texts[defect].remedy);
-    return send_finding(gc_run, &problem);
+    if (defect == DEFECT_UNREADABLE_DATA && !finding->read_failure)
+        return REMEDY_READ;
+    if (finding->read_failure && finding->read_failure->kind == GC_STORE_FAILURE_OTHER)
+        return REMEDY_READ;
+    /* After a repair, only the push is left to do. */
+    if ((defect == DEFECT_MISSING_DATA || defect == DEFECT_MISSING_LINK) &&
+        gc_run->report->pause_count > 0 &&
+        !gc_plan_resolve_digest_alias(finding->dependency->blob)->needs_repair)
+        return REMEDY_PUSH;
+    return defect_texts[defect].remedy;
 }
 
+/* The finding's `tag` is NULL for a blob that no tag uses. */
 static int report_finding(struct gc_run *gc_run, const struct finding *finding)
 {
+    const struct gc_pull_dependency *dependency = finding->dependency;
+    char subject[GC_KEY_DIGEST_BYTES + 16] = "";
     struct gc_storage_problem problem;
 
-    if (finding->dependency)
-        return report_blob(gc_run, finding->tag->current_link.key, finding->dependency,
-                           finding->defect);
-    gc_problem_init_from_key(finding->tag->current_link.key, &problem);
-    snprintf(problem.description, sizeof(problem.description), "%s",
-             defect_texts[finding->defect].text);
-    snprintf(problem.remedy, sizeof(problem.remedy), "%s", defect_texts[finding->defect].remedy);
+    if (dependency) {
+        gc_plan_resolve_digest_alias(dependency->blob)->is_defect_reported = true;
+        snprintf(subject, sizeof(subject), "%s %.144s ",
+                 dependency->kind == GC_DESCRIPTOR_MANIFEST ? "manifest" : "blob",
+                 dependency->blob->digest);
+    }
+    gc_problem_init_from_key(finding->tag ? finding->tag->current_link.key : "", &problem);
+    snprintf(problem.description, sizeof(problem.description), "%s%s%s%s", subject,
+             defect_texts[finding->defect].text, finding->read_failure ? ": " : "",
+             finding->read_failure ? finding->read_failure->reason : "");
+    snprintf(problem.remedy, sizeof(problem.remedy), "%s", get_remedy(gc_run, finding));
     return send_finding(gc_run, &problem);
 }
 
@@ -402,7 +459,8 @@ int gc_verify_report(struct gc_run *gc_run)
     for (struct gc_blob *blob = gc_run->mark.graph.blobs; blob && r >= 0; blob = blob->next)
         if (blob->has_stored_data && !blob->is_defect_reported &&
             check_stored_data(blob) != DEFECT_NONE)
-            r = report_blob(gc_run, "", &(struct gc_pull_dependency){.blob = blob},
-                            check_stored_data(blob));
+            r = report_finding(gc_run, &(struct finding){check_stored_data(blob), NULL,
+                                                         &(struct gc_pull_dependency){.blob = blob},
+                                                         blob->read_failure});
     return MIN(r, 0);
 }

@@ -7,8 +7,8 @@
  * it still exists and has not been pushed again. Functions return 0, or a negative errno with a
  * message.
  */
-#ifndef SUPERVISORD_GC_VERIFY_H
-#define SUPERVISORD_GC_VERIFY_H
+#ifndef SUPERVISORD_GC_VERIFY_VERIFY_H
+#define SUPERVISORD_GC_VERIFY_VERIFY_H
 
 #include "supervisord/tools/gc/pause.h"
 
