@@ -11,10 +11,10 @@ from check_run import Aside
 # Approximate seconds. A scenario that is not listed counts as heavy, with DEFAULT_S.
 DEFAULT_S = 45
 HEAVY_S = {
-    "boot/package": 330,
+    "boot/package": 220,
     "lab/failover/kill": 130,
     "boot/units": 120,
-    "boot/operate": 100,
+    "boot/operate": 90,
     "lab/config/membership": 90,
     "lab/failover/switchover": 90,
     "boot/launcher": 80,
@@ -22,6 +22,7 @@ HEAVY_S = {
     "lab/failover/failover": 70,
     "lab/gc/gc": 60,
     "lab/share/registry": 60,
+    "lab/storage/store": 55,
     "lab/config/trial": 50,
 }
 LIGHT_S = {
