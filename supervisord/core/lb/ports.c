@@ -587,6 +587,21 @@ static bool may_have_undelivered_responses(struct world_lb_port *lb_port, struct
            monotime_since(lb_port->drain_state.last_traffic_at, now) < LB_DRAIN_IDLE_TIMEOUT_NS;
 }
 
+/*
+ * A process from before an upgrade exits 30 s after SIGTERM. Its transfers get their time before
+ * the signal instead.
+ */
+static int64_t get_drain_timeout_ns(const struct world *world,
+                                    const struct world_registry *registry)
+{
+    const int64_t timeout_ns = world->settings->policy.lb_drain_timeout_ns;
+
+    if (registry && registry->settings.params.overrides_drain_timeout &&
+        !registry->drain_status.overrides_drain_timeout)
+        return MAX(timeout_ns, registry->settings.params.drain_timeout_ns);
+    return timeout_ns;
+}
+
 void lb_ports_update_drain_state(struct core *core, struct monotime now)
 {
     struct world *world = &core->world;
@@ -600,7 +615,7 @@ void lb_ports_update_drain_state(struct core *core, struct monotime now)
             lb_port->drain_state.started_at = now;
             lb_port->is_finishing_connections = lb_port->is_delivering_responses = true;
         }
-        lb_port->drain_state.timeout_ns = world->settings->policy.lb_drain_timeout_ns;
+        lb_port->drain_state.timeout_ns = get_drain_timeout_ns(world, lb_port->registry);
         lb_port->is_finishing_connections &=
             lb_port->status.state <= NET_LB_RULES_INSTALLED && !world->is_override_forced &&
             !monotime_is_deadline_reached(lb_drain_deadline(&lb_port->drain_state), now);

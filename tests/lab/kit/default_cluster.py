@@ -8,12 +8,13 @@ import ssl
 
 import garage
 from cluster import Cluster
-from lab import VIP
+from lab import CLIENT, VIP
 from machine import wait_for
 from shared_config import COMMAND_S
 from sharing import states
 
 PORT = 5000
+ROUTER = "vr51"
 USER = "alice"
 
 
@@ -70,16 +71,10 @@ class DefaultCluster(Cluster):
     def login(self):
         return {"Authorization": "Basic " + base64.b64encode(f"{USER}:{self.password}".encode()).decode()}
 
-    def request(self, method, path, body=None):
-        """One request on a new connection, without a retry. Returns the response, with its content in `body`."""
-        connection = self.connect()
-        try:
-            connection.request(method, path.removeprefix(f"https://{VIP}:{PORT}"), body, self.login)
-            response = connection.getresponse()
-            response.body = response.read()
-            return response
-        finally:
-            connection.close()
+    def node_of(self, connection):
+        port = connection.sock.getsockname()[1]
+        return next(node for node in self.nodes if node.is_running and
+                    node.run("ss", "-Htn", "state", "established", "dst", f"{CLIENT}:{port}").stdout)
 
 
 class DefaultGarageCluster(DefaultCluster):

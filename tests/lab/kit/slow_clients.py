@@ -1,14 +1,15 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Clients of a `DefaultCluster` that never retry: transfers that last as long as a test wants, and short requests."""
+"""Clients that never retry: transfers that last as long as a test wants, and short requests.
+
+A cluster provides `nodes`, the headers of a `login`, `connect()` for an HTTP connection to the VIP, and
+`node_of(connection)`.
+"""
 import concurrent.futures
 import hashlib
 import os
 import threading
 import time
-
-from default_cluster import PORT
-from lab import CLIENT, VIP
-from machine import LabError
+import urllib.parse
 
 LAYER_BYTES = 24_000_000
 STEP_BYTES, STEP_S = 8192, 0.5  # 16 kB/s, at which the layer lasts for 24 minutes
@@ -20,23 +21,32 @@ def digest_of(data):
 
 def expect(response, status):
     if response.status != status:
-        raise LabError(f"status {response.status} instead of {status}")
+        raise AssertionError(f"status {response.status} instead of {status}")
     return response
+
+
+def without_host(url):
+    return urllib.parse.urlsplit(url)._replace(scheme="", netloc="").geturl()
+
+
+def request(cluster, method, url, body=None):
+    """One request on a new connection. Returns the response, with its content in `body`."""
+    connection = cluster.connect()
+    try:
+        connection.request(method, without_host(url), body, cluster.login)
+        response = connection.getresponse()
+        response.body = response.read()
+        return response
+    finally:
+        connection.close()
 
 
 def push_layer(cluster):
     """Pushes a new layer for the pulls, and returns its digest."""
     layer = os.urandom(LAYER_BYTES)
-    location = expect(cluster.request("POST", "/v2/app/blobs/uploads/"), 202).getheader("Location")
-    expect(cluster.request("PUT", f"{location}&digest={digest_of(layer)}", layer), 201)
+    location = expect(request(cluster, "POST", "/v2/app/blobs/uploads/"), 202).getheader("Location")
+    expect(request(cluster, "PUT", f"{location}&digest={digest_of(layer)}", layer), 201)
     return digest_of(layer)
-
-
-def node_of(cluster, connection):
-    """The node that has the other end of this connection."""
-    port = connection.sock.getsockname()[1]
-    return next(node for node in cluster.nodes if node.is_on and
-                node.run("ss", "-Htn", "state", "established", "dst", f"{CLIENT}:{port}").stdout)
 
 
 class Pull:
@@ -53,7 +63,7 @@ class Pull:
     def finish(self):
         self._hash.update(self._response.read())
         if f"sha256:{self._hash.hexdigest()}" != self._digest:
-            raise LabError("the pulled layer is incomplete")
+            raise AssertionError("the pulled layer is incomplete")
 
 
 class Push:
@@ -61,8 +71,8 @@ class Push:
 
     def __init__(self, cluster, connection, _):
         self._cluster, self._connection, self._hash = cluster, connection, hashlib.sha256()
-        location = expect(cluster.request("POST", "/v2/app/blobs/uploads/"), 202).getheader("Location")
-        connection.putrequest("PATCH", location.removeprefix(f"https://{VIP}:{PORT}"))
+        location = expect(request(cluster, "POST", "/v2/app/blobs/uploads/"), 202).getheader("Location")
+        connection.putrequest("PATCH", without_host(location))
         for name, value in {**cluster.login, "Transfer-Encoding": "chunked"}.items():
             connection.putheader(name, value)
         connection.endheaders()
@@ -77,9 +87,9 @@ class Push:
         digest = f"sha256:{self._hash.hexdigest()}"
         self._connection.send(b"0\r\n\r\n")
         location = expect(self._connection.getresponse(), 202).getheader("Location")
-        expect(self._cluster.request("PUT", f"{location}&digest={digest}"), 201)
-        if digest_of(expect(self._cluster.request("GET", f"/v2/app/blobs/{digest}"), 200).body) != digest:
-            raise LabError("the pushed layer differs")
+        expect(request(self._cluster, "PUT", f"{location}&digest={digest}"), 201)
+        if digest_of(expect(request(self._cluster, "GET", f"/v2/app/blobs/{digest}"), 200).body) != digest:
+            raise AssertionError("the pushed layer differs")
 
 
 def begin(cluster, kind, digest, nodes):
@@ -87,14 +97,14 @@ def begin(cluster, kind, digest, nodes):
     transfers = {}
     for _ in range(200):
         connection = cluster.connect()
-        node = node_of(cluster, connection)
+        node = cluster.node_of(connection)
         if node in nodes and node not in transfers:
             transfers[node] = kind(cluster, connection, digest)
         else:
             connection.close()
         if len(transfers) == len(nodes):
             return list(transfers.values())
-    raise LabError(f"only {[node.name for node in transfers]} got a connection")
+    raise AssertionError(f"only {[node.name for node in transfers]} got a connection")
 
 
 class Repeating:
@@ -142,4 +152,4 @@ class LongTransfers:
 
 def short_requests(cluster):
     """A client that opens a new connection for each request."""
-    return Repeating(lambda: expect(cluster.request("GET", "/v2/"), 200), 0.1)
+    return Repeating(lambda: expect(request(cluster, "GET", "/v2/"), 200), 0.1)

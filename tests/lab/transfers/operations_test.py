@@ -8,7 +8,7 @@ import pytest
 
 import garage
 import registry
-from default_cluster import DefaultCluster, DefaultGarageCluster
+from default_cluster import ROUTER, DefaultCluster, DefaultGarageCluster
 from lab import ROOT
 from machine import wait_for
 from shared_config import COMMAND_S, REGHA_CONF, edit, path_of, run
@@ -49,7 +49,7 @@ def rotate_keys(cluster):
 def switch_over(cluster):
     active = cluster.wait_primary(30)
     target = next(node for node in cluster.nodes if node is not active)
-    run(active, "switchover", "registry", "to", target.name)
+    run(active, "switchover", ROUTER, "to", target.name)
 
 
 def change_s3_key(cluster):
@@ -86,7 +86,8 @@ def test_changes_and_drain_cut_no_transfer(cluster):
     transfers, requests = LongTransfers(cluster, push_layer(cluster)), short_requests(cluster)
     renew_certificate(cluster)
     sigterm_s = transfers.seconds
-    assert all("2 connections" in registry_of(node)["draining"] for node in cluster.nodes)
+    wait_for("each node to list its old process", lambda: all(
+        "2 connections" in (registry_of(node)["draining"] or "") for node in cluster.nodes), 30, every=0.3)
     for operation in (add_user, apply_config, switch_over):
         operation(cluster)
     last.init.send(signal.SIGTERM)
@@ -110,7 +111,8 @@ def change_with_stalled_clients(cluster, count):
         most = max(most, *(registry_of(node)["draining_processes"] + 1 for node in cluster.nodes))
     wait_until_nothing_drains(cluster)
     requests.finish()
-    assert 2 <= most <= PROCESSES_MAX
+    assert most <= PROCESSES_MAX
+    assert all(node.log_text().count("because its connections had stalled") == count for node in cluster.nodes)
     return f"{count} changes, {requests.count} requests without a failure, at most {most} processes on a node"
 
 

@@ -1,0 +1,67 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Under systemd, transfers of five minutes outlast a package upgrade, several restarts and a shutdown."""
+import contextlib
+import http.client
+import os
+import signal
+import socket
+
+import pytest
+
+from booted_cluster import CLIENT_ADDRESS, VIP, BootedCluster
+from machine import wait_for
+from operate import printed_password
+from slow_clients import LongTransfers, push_layer, short_requests
+from traffic import authorization, in_namespace
+
+LONG_S = 300
+
+
+class Cluster(BootedCluster):
+    def connect(self):
+        plain = in_namespace(self.lan.name, socket.socket)
+        plain.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 32768)
+        plain.settimeout(120)
+        plain.connect((VIP, 5000))
+        connection = http.client.HTTPConnection(VIP, 5000)
+        connection.sock = self.client.tls.wrap_socket(plain, server_hostname=VIP)
+        return connection
+
+    def node_of(self, connection):
+        client = f"{CLIENT_ADDRESS}:{connection.sock.getsockname()[1]}"
+        return next(node for node in self.members if node.run("ss", "-Htn", "state", "established", "dst", client))
+
+
+def set_up(cluster):
+    cluster.open()
+    output = cluster.set_up("--shared-config --tls --login alice")
+    cluster.paste_join_line(output, "n2", "n3")
+    cluster.login = authorization(("alice", printed_password(output)))
+    cluster.client.trust(cluster.nodes["n1"].read("/etc/regha/ca.crt"))
+    cluster.wait_healthy()
+
+
+@pytest.mark.long
+def test_upgrade_restarts_and_shutdown(package):
+    with contextlib.closing(Cluster(package)) as cluster:
+        set_up(cluster)
+        digest, first, running = push_layer(cluster), cluster.members[0], []
+        requests = short_requests(cluster)
+        for _ in range(2):
+            running.append(LongTransfers(cluster, digest, cluster.members))
+            first.shell("reghactl certificate renew")
+        assert first.show("regha-registry@registry:3.service", "ActiveState")["ActiveState"] == "active"
+        running.append(LongTransfers(cluster, digest, cluster.members))
+        for node in cluster.members:
+            node.install_package(package)
+        cluster.wait_healthy()
+        active = next(node for node in cluster.members if VIP in node.run("ip", "-o", "address"))
+        running.append(LongTransfers(cluster, digest, [active]))
+        os.kill(active.leader, signal.SIGRTMIN + 4)  # systemctl poweroff
+        for transfers in running:
+            wait_for(f"{LONG_S} s", lambda transfers=transfers: transfers.seconds >= LONG_S, 2 * LONG_S, 0.5)
+            assert active.nspawn.poll() is None
+            transfers.finish()
+        active.nspawn.wait(120)
+        requests.finish()
+        return f"20 transfers of {LONG_S} s or more, and {requests.count} short requests"

@@ -1,0 +1,37 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Today's releases of containerd, BuildKit, crane and the kubelet, built or fetched once into the lab's cache."""
+import os
+import pathlib
+import subprocess
+import tempfile
+
+import golang
+from garage import from_conda_forge
+from lab import say
+from machine import LabError
+
+# module, version, programs below cmd/, build tags
+CONTAINERD = ("github.com/containerd/containerd/v2", "v2.4.2", ("containerd", "containerd-shim-runc-v2", "ctr"),
+              "no_btrfs,no_devmapper,no_zfs,no_tracing")
+BUILDKIT = ("github.com/moby/buildkit", "v0.35.1", ("buildkitd", "buildctl"), "")
+
+
+def build(module, version, programs, tags):
+    """The directory of the programs. `go install` refuses modules that replace others, so one requires them."""
+    directory = golang.FOLDER / f"{programs[0]}-{version}"
+    if not all((directory / program).exists() for program in programs):
+        say(f"building {module}@{version}: some minutes, once")
+        packages = [f"{module}/cmd/{program}" for program in programs]
+        with tempfile.TemporaryDirectory() as work:
+            for words in (("mod", "init", "clients"), ("get", f"{module}@{version}"),
+                          ("build", "-mod=mod", "-tags", tags, "-ldflags", "-s -w", "-o", f"{directory}/", *packages)):
+                subprocess.run(["go", *words], cwd=work, check=True, env={**os.environ, "CGO_ENABLED": "0"})
+    return directory
+
+
+def fetch(package, program):
+    """The directory of a program from conda-forge."""
+    path = from_conda_forge(package, program)
+    if not path:
+        raise LabError(f"{program} is not in PATH, and micromamba could not install {package}")
+    return pathlib.Path(path).parent

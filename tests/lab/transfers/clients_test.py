@@ -1,0 +1,84 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""What happens to the pull and the push of each real client: the table TRANSFERS of regha(7)."""
+import time
+
+import pytest
+
+import registry
+from default_cluster import ROUTER, DefaultCluster
+from machine import wait_for
+from real_clients import CLIENTS, RealClient
+from shared_config import edit, run
+
+LAYER_BYTES = 4_000_000
+SLOW_KBIT = 300  # the layer then takes 107 s
+FORMER_LIMIT_S = 35
+
+pytestmark = [pytest.mark.long, pytest.mark.cluster(make=DefaultCluster)]
+
+
+def transfer_across(cluster, operation):
+    """Runs operation(node) while that node serves a pull and a push of each client. Returns the failures."""
+    if not hasattr(cluster, "clients"):
+        cluster.clients = [RealClient(cluster, name) for name in CLIENTS]
+    cluster.wait_all_serve()
+    node, transfers = cluster.wait_primary(30), {}
+    scripts = {client: client.prepare(LAYER_BYTES) for client in cluster.clients}
+    for client in cluster.clients:
+        client.aim_at(node)
+    for client in cluster.clients:
+        client.limit(SLOW_KBIT)
+        transfers[client] = {kind: client.begin(kind, script) for kind, script in scripts[client].items()}
+
+    def are_all_transferring():
+        return all(client.is_transferring(node, transfers[client].values()) for client in cluster.clients)
+    wait_for("all transfers to begin", are_all_transferring, 90, every=0.5)
+    operation(node)
+    for client in cluster.clients:
+        client.limit(None)
+    return {f"{client.name} {kind}": process.log.read_text().strip()[-150:]
+            for client in cluster.clients for kind, process in transfers[client].items() if process.wait(180) != 0}
+
+
+def keep_slow(seconds):
+    end = time.monotonic() + seconds
+    wait_for("slow transfers", lambda: time.monotonic() > end, seconds + 30, every=0.5)
+
+
+def test_changes(cluster):
+    def change(node):
+        run(node, "user", "add", "bob")
+        run(node, "key", "rotate")
+        run(node, "certificate", "renew")
+        edit(node, registry.PATH, "level: warn", "level: error")
+        run(node, "apply")
+        keep_slow(FORMER_LIMIT_S)
+    assert transfer_across(cluster, change) == {}
+
+
+def test_switchover_and_drain(cluster):
+    drained = {}
+
+    def drain(node):
+        target = next(other for other in cluster.nodes if other is not node)
+        run(node, "switchover", ROUTER, "to", target.name)
+        drained[node] = node.spawn("reghactl", "drain")
+        wait_for("the drain", lambda: node.ctl_json("show", "registries")[0]["draining_processes"] > 0, 60, every=0.3)
+    edit(cluster.nodes[0], "/etc/regha/regha.conf", "", 'policy = { share_drain = "1s"; };\n')
+    run(cluster.nodes[0], "apply")
+    assert transfer_across(cluster, drain) == {}
+    for node, command in drained.items():
+        assert command.wait(120) == 0
+        run(node, "ready")
+
+
+def test_garbage_collection(cluster):
+    def collect(node):
+        node.ctl("gc", check=False, seconds=120)
+    assert transfer_across(cluster, collect) == {}
+
+
+def test_power_failure(cluster):
+    failures = transfer_across(cluster, lambda node: node.power_off())
+    assert not {"docker pull", "docker push", "containerd pull", "buildkit pull"} & failures.keys(), failures
+    return "failed: " + ", ".join(failures)
