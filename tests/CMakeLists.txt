@@ -22,6 +22,7 @@ if(NOT REGHA_FUZZ) # whose counters are variables in every object
 endif()
 regha_lint(man man.py ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR}/man)
 regha_lint(troubleshoot troubleshoot.py ${CMAKE_SOURCE_DIR})
+regha_lint(storage_guide storage_guide.py ${CMAKE_SOURCE_DIR})
 regha_lint(commands commands.py ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR}/bin)
 regha_lint(catalog catalog.py ${CMAKE_SOURCE_DIR})
 regha_lint(purity_fails purity_test.py ${CMAKE_C_COMPILER})

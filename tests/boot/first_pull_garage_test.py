@@ -10,8 +10,6 @@ import pathlib
 import re
 import secrets
 import shutil
-import subprocess
-import sys
 import unittest.mock
 
 import pytest
@@ -19,14 +17,7 @@ import pytest
 import first_pull
 from first_pull import ADDRESSES, PASSWORD, USER
 from machine import Lan, Machine, codename, fresh_root, in_root, run
-from run import ROOT, expect, say
-
-
-def from_lab(expression):
-    """Evaluates an expression in tests/lab/kit, whose module `machine` cannot be imported beside this directory's."""
-    done = subprocess.run([sys.executable, "-B", "-c", f"import garage, guide, json; print(json.dumps({expression}))"],
-                          cwd=ROOT / "tests/lab/kit", stdout=subprocess.PIPE, text=True, check=True)
-    return json.loads(done.stdout)
+from run import expect, from_lab, say
 
 
 def prepare(machine, package, program):

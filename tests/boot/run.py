@@ -44,6 +44,13 @@ def say(text):
     print(text, flush=True)
 
 
+def from_lab(expression):
+    """Evaluates an expression in tests/lab/kit, whose module `machine` cannot be imported beside this directory's."""
+    done = subprocess.run([sys.executable, "-B", "-c", f"import garage, guide, json; print(json.dumps({expression}))"],
+                          cwd=ROOT / "tests/lab/kit", stdout=subprocess.PIPE, text=True, check=True)
+    return json.loads(done.stdout)
+
+
 def expect(condition, text):
     if not condition:
         raise MachineError(text)
@@ -125,7 +132,7 @@ def it_is_installed(machine):
 
 
 def units_are_well_formed(machine):
-    units = [f"/usr/lib/systemd/system/{unit}.service" for unit in (*UNITS, "regha-orphan", "regha-drain", "regha-renew", "regha-sync")]
+    units = [f"/usr/lib/systemd/system/{unit}.service" for unit in (*UNITS, "regha-orphan", "regha-drain", "regha-renew", "regha-sync", "regha-store")]
     status, out = machine.output("systemd-analyze", "verify", "--man=no", *units)
     expect(status == 0 and not out.strip(), out.strip())
 

@@ -17,11 +17,12 @@
 #include "base/strbuf.h"
 #include "supervisord/distribution/registry_endpoint.h"
 
-#define REQUEST_TIMEOUT_S 20L
-#define CONNECT_TIMEOUT_S 5L
-#define RETRY_TIMEOUT_NS  (30 * NS_PER_S)
-#define TEST_OBJECT_BODY  "regha setup\n"
-#define TEST_OBJECT_KEY   "regha/setup"
+#define REQUEST_TIMEOUT_S    20L
+#define CONNECT_TIMEOUT_S    5L
+#define UNAVAILABLE_ATTEMPTS 4
+#define RETRY_TIMEOUT_NS     (30 * NS_PER_S)
+#define TEST_OBJECT_BODY     "regha setup\n"
+#define TEST_OBJECT_KEY      "regha/setup"
 
 /*
  * regha-setup pushes a minimal image for the health probes to pull. The image has no layers, and
@@ -207,9 +208,12 @@ static int perform_request(const struct request *request, struct reply *ret_repl
 
     for (unsigned count = 1;; count++) {
         const int r = send_request_once(request, ret_reply, err);
+        /* After its peers have restarted, Garage fails the first request to each. */
+        const bool may_be_transient = ret_reply->status == 503 && count < UNAVAILABLE_ATTEMPTS;
 
         if (r < 0 ||
-            s3_response_get_limit(ret_reply->status, ret_reply->body) != S3_RESPONSE_THROTTLED)
+            (!may_be_transient &&
+             s3_response_get_limit(ret_reply->status, ret_reply->body) != S3_RESPONSE_THROTTLED))
             return r;
         const int64_t delay_ns =
             s3_response_get_retry_delay_ns(count, ret_reply->retry_after_s, randombytes_random());

@@ -121,6 +121,22 @@ static int find_health_url(const struct garage_server *garage, const struct url 
     return 0;
 }
 
+/* A joining node's Garage may listen elsewhere than the cluster's regha.conf expects. */
+static void warn_about_admin_address(const struct garage_server *garage,
+                                     const struct settings_store *store, size_t node_count)
+{
+    struct url url = {.port = store_kind_get(STORE_KIND_GARAGE)->health_port};
+    char host[URL_HOST_BYTES];
+
+    (void)url_parse(store->health_url, &url);
+    if (!find_common_host(garage->toml.admin_address, "127.0.0.1", node_count, host) ||
+        garage_toml_get_port(garage->toml.admin_address) != url.port)
+        fprintf(stderr,
+                "Warning: regha cannot reach Garage's health endpoint; set api_bind_addr = "
+                "\"127.0.0.1:%u\" under [admin] in %s, and restart Garage\n",
+                url.port, garage->config_path);
+}
+
 static bool is_store_on_nodes(const struct setup_machine *machine,
                               const struct setup_answers *answers, const char *host)
 {
@@ -159,21 +175,31 @@ static int confirm_garage(const struct setup_machine *machine, struct setup_opti
     if (r == 0 || is_on_nodes)
         garage_server_print_warnings(&garage, is_on_nodes ? answers->node_count : 1, "Warning",
                                      stderr);
-    if (configured)
+    if (configured) {
+        if (r == 0 && is_on_nodes)
+            warn_about_admin_address(&garage, configured, answers->node_count);
         return 0;
+    }
     apply_garage_config(&garage.toml, &answers->store);
     return find_health_url(&garage, &url, is_on_nodes, answers, err);
 }
 
 void setup_store_warn_about_configured_garage(const struct setup_machine *machine)
 {
-    const size_t node_count = machine->settings ? garage_server_count_nodes(machine->settings) : 0;
+    const struct setup_answers *values = &machine->configured_values;
+    const struct settings *settings = machine->settings;
     struct garage_server garage;
+    struct url url;
 
-    if (node_count == 0)
+    if (!setup_machine_is_configured(machine) ||
+        settings->registries[0].store.kind != STORE_KIND_GARAGE ||
+        (settings->self_index != SETTINGS_NO_NODE &&
+         settings->nodes[settings->self_index].is_witness) ||
+        url_parse(values->minio_url, &url) != URL_OK ||
+        !is_store_on_nodes(machine, values, url.host))
         return;
     (void)garage_server_inspect(NULL, &garage);
-    garage_server_print_warnings(&garage, node_count, "Warning", stderr);
+    garage_server_print_warnings(&garage, values->node_count, "Warning", stderr);
 }
 
 /* Garage names its region in every error response. */
