@@ -22,5 +22,7 @@ storage:
 http:
   addr: :5000
   draintimeout: 1h # longest time for a stopping registry to finish transfers
+  http2:
+    disabled: true # with TLS, HTTP/1.1 takes less CPU time
   headers:
     X-Content-Type-Options: [nosniff]

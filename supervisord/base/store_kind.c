@@ -12,6 +12,12 @@
 /* Sources: api.delete_cleanup_interval, and diskFillFraction in cmd/globals.go. */
 #define MINIO_DISK_USE .reclaim_delay_minutes = 5, .unusable_percent = 1
 
+/*
+ * For a store whose CopyObject only adds references to the data, while a copy by parts reads the
+ * data. 5 GiB is the most that Distribution accepts, and the limit of CopyObject on Ceph.
+ */
+#define COPIES_BY_REFERENCE .copy_threshold_bytes = INT64_C(5) << 30
+
 const char *const store_kind_names[STORE_KIND_COUNT] = {
     [STORE_KIND_AUTO] = "auto",           [STORE_KIND_MINIO] = "minio",
     [STORE_KIND_SILO] = "silo",           [STORE_KIND_GARAGE] = "garage",
@@ -59,6 +65,7 @@ static const struct store_kind_info kinds[STORE_KIND_COUNT] = {
                            .health_port = 3903,
                            .peer_ports = {3901},
                            .reclaim_delay_minutes = 10,
+                           COPIES_BY_REFERENCE,
                            .listing = STORE_LISTING_CONSISTENT_IF_CONFIRMED,
                            .conditional_writes = STORE_CONDITIONAL_WRITES_IGNORED,
                            .failed_writes_may_persist = true,
@@ -90,6 +97,7 @@ static const struct store_kind_info kinds[STORE_KIND_COUNT] = {
                          .server_header = "Ceph",
                          .anonymous_error = "<RequestId>tx00000",
                          .s3_port = 7480,
+                         COPIES_BY_REFERENCE,
                          .listing = STORE_LISTING_CONSISTENT,
                          .conditional_writes = STORE_CONDITIONAL_WRITES_ENFORCED_UNLESS_VERSIONED,
                          .process_name = "radosgw"},

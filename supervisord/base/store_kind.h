@@ -76,6 +76,11 @@ struct store_kind_info {
     unsigned warm_up_s;
     unsigned reclaim_delay_minutes; /* How long deleted objects keep their disk space. */
     unsigned unusable_percent;      /* The store refuses all writes to this last part of a disk. */
+    /*
+     * The registry's multipartcopythresholdsize; 0 leaves its default. A push ends with a copy of
+     * the layer, by one CopyObject request up to this size and by parts above it.
+     */
+    int64_t copy_threshold_bytes;
     enum store_listing listing;
     enum store_conditional_writes conditional_writes;
     /* A write that failed for lack of a quorum stays on some nodes, and can spread later. */

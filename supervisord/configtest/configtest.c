@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/configtest/configtest.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -9,6 +10,7 @@
 #include "supervisord/configtest/shutdown_order.h"
 #include "supervisord/configtest/storage.h"
 #include "supervisord/configtest/tls.h"
+#include "supervisord/distribution/registry_yaml.h"
 #include "supervisord/keepalived/other_daemon.h"
 #include "supervisord/settings/host.h"
 
@@ -140,6 +142,28 @@ static void warn_about_host_problems(const struct settings *settings,
     shutdown_order_warn_if_store_stops_early(err);
 }
 
+/* Names the settings that setup writes for a new cluster, unless config.yml has its own values. */
+static void suggest_registry_tuning(const struct settings_registry *registry,
+                                    const struct settings_host_ops *host, FILE *err)
+{
+    const struct store_kind_info *store = store_kind_get(registry->store.kind);
+    const struct registry_config_info *info;
+
+    if (host->get_registry_info(host->owner, &registry->params, &info) < 0)
+        return;
+    if (info->uses_tls && !info->has_http2_setting)
+        fprintf(err,
+                "note: %s: set http.http2.disabled to true, because HTTP/1.1 takes less CPU "
+                "time than HTTP/2\n",
+                registry->params.config_path);
+    if (store->copy_threshold_bytes > 0 && !info->has_copy_threshold)
+        fprintf(err,
+                "note: %s: set storage.%s.multipartcopythresholdsize to %" PRId64
+                ", or %s reads each large layer again at the end of its push\n",
+                registry->params.config_path, info->storage_driver, store->copy_threshold_bytes,
+                store->product);
+}
+
 static int validate_config(const char *path, const struct settings_host_ops *host,
                            bool should_dump_config, FILE *output_streams[2])
 {
@@ -162,6 +186,8 @@ static int validate_config(const char *path, const struct settings_host_ops *hos
     }
     warn_about_other_vrrp_daemon(settings, err);
     warn_about_host_problems(settings, host, err);
+    for (size_t i = 0; i < settings->registry_count; i++)
+        suggest_registry_tuning(&settings->registries[i], host, err);
     write_success_summary(path, settings, should_dump_config ? err : out);
     if (should_dump_config)
         settings_dump(settings, out);

@@ -28,6 +28,8 @@
 
 static const struct registry_schema_key keys_with_only_disabled_flag[] = {
     SCHEMA_KEY(ANY, "disabled", TYPE_BOOL, NONE), END_OF_KEYS};
+static const struct registry_schema_key http2_keys[] = {
+    SCHEMA_KEY(ANY, "disabled", TYPE_BOOL, HTTP2_DISABLED), END_OF_KEYS};
 static const struct registry_schema_key keys_with_only_enabled_flag[] = {
     SCHEMA_KEY(3, "enabled", TYPE_BOOL, NONE), END_OF_KEYS};
 
@@ -115,7 +117,7 @@ static const struct registry_schema_key http_section_keys[] = {
     STRUCT_KEY(ANY, "tls", tls_section_keys),
     SCHEMA_KEY(ANY, "headers", TYPE_HTTP_HEADERS, NONE),
     STRUCT_KEY(ANY, "debug", http_debug_keys),
-    STRUCT_KEY(ANY, "http2", keys_with_only_disabled_flag),
+    STRUCT_KEY(ANY, "http2", http2_keys),
     STRUCT_KEY(3, "h2c", keys_with_only_enabled_flag),
     END_OF_KEYS,
 };

@@ -319,6 +319,8 @@ static void extract_http(struct extractor *extractor)
     extract_drain_timeout(extractor);
     extract_http_host(extractor);
     extract_tls(extractor);
+    extractor->info.has_http2_setting =
+        find_setting_value(extractor, REGISTRY_SETTING_HTTP2_DISABLED);
     extractor->info.has_http_secret = find_setting_value(extractor, REGISTRY_SETTING_HTTP_SECRET);
 }
 
@@ -393,6 +395,10 @@ static void extract_storage(struct extractor *extractor)
     info->readonly = registry_option_get_bool(
         yaml_tree_find(yaml_tree_find(storage, "maintenance"), "readonly"), "enabled", false);
     info->s3_tls_verify = !registry_option_get_bool(options, "skipverify", false);
+    const struct yaml_value threshold = yaml_value_parse_scalar(
+        registry_option_get_string(options, "multipartcopythresholdsize"), true);
+    info->has_copy_threshold = threshold.kind == YAML_VALUE_INTEGER;
+    info->copy_threshold_bytes = info->has_copy_threshold ? threshold.integer : 0;
     for (size_t i = 0; i < ARRAY_SIZE(storage_endpoint_options); i++)
         if (strcmp(driver, storage_endpoint_options[i].driver) == 0)
             add_endpoint(extractor, yaml_tree_find(options, storage_endpoint_options[i].option),

@@ -43,6 +43,7 @@ struct registry_config_info {
     char tls_server_name[128];
     /* http.tls.clientcas is set, so a probe without a client certificate is rejected. */
     bool requires_client_certificate;
+    bool has_http2_setting;     /* http.http2.disabled is set, to either value. */
     bool has_http_secret;       /* http.secret is set. */
     bool readonly;              /* storage.maintenance.readonly.enabled is true. */
     bool is_pull_through_cache; /* proxy.remoteurl is set: the registry is a pull-through cache. */
@@ -56,6 +57,8 @@ struct registry_config_info {
     /* The registry reaches the S3 endpoint through HTTP_PROXY or HTTPS_PROXY. */
     bool s3_uses_http_proxy;
     char bucket[64];
+    bool has_copy_threshold; /* s3.multipartcopythresholdsize is set, to the next value. */
+    int64_t copy_threshold_bytes;
     /* The storage endpoint, if clients are redirected there to download images. */
     struct registry_endpoint download_redirect_target;
     bool has_explicit_redirect_setting; /* storage.redirect is set explicitly. */

@@ -84,15 +84,20 @@ static int configure_tls(struct admin_target *target, const char *certificate_pa
 {
     const struct registry_config_info *info = &target->info;
     char https_url[sizeof(info->external_url) + 1];
-    struct admin_target_key keys[4] = {{"http.tls.certificate", certificate_path},
-                                       {"http.tls.key", key_path}};
+    struct admin_target_key keys[5] = {{.path = "http.tls.certificate", .value = certificate_path},
+                                       {.path = "http.tls.key", .value = key_path}};
+    size_t count = 2;
     struct url url;
 
     /* The registry directs uploads to http.host, so its scheme must change too. */
     if (string_has_prefix(info->external_url, "http:") && parse_own_external_url(info, &url)) {
         snprintf(https_url, sizeof(https_url), "https%s", info->external_url + strlen("http"));
-        keys[2] = (struct admin_target_key){"http.host", https_url};
+        keys[count++] = (struct admin_target_key){.path = "http.host", .value = https_url};
     }
+    /* TLS would turn on HTTP/2. A renewal leaves the registry's protocols as they are. */
+    if (!info->uses_tls && !info->has_http2_setting)
+        keys[count] = (struct admin_target_key){
+            .path = "http.http2.disabled", .value = "true", .is_yaml = true};
     const int r = admin_target_set_keys(target, keys, err);
     if (r >= 0 && (strcmp(info->certificate_path, certificate_path) != 0 ||
                    strcmp(info->key_path, key_path) != 0))

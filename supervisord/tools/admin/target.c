@@ -123,7 +123,8 @@ int admin_target_set_keys(struct admin_target *target, const struct admin_target
     if (r == 0 && !yaml)
         return err_set(err, ENOENT, "%.200s cannot be read", path);
     for (; r >= 0 && keys->path; keys++)
-        r = yaml_edit_set_string(&yaml, keys->path, keys->value, err);
+        r = keys->is_yaml ? yaml_edit_set(&yaml, keys->path, keys->value, err)
+                          : yaml_edit_set_string(&yaml, keys->path, keys->value, err);
     if (r >= 0)
         r = admin_target_put_file(target, path, yaml, ADMIN_ACCESS_REGISTRY, err);
     free(yaml);

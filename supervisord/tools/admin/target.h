@@ -41,9 +41,10 @@ int admin_target_run(struct admin_call *call, const char *name, admin_target_han
 
 struct admin_target_key {
     const char *path, *value;
+    bool is_yaml; /* `value` is not a string to quote but YAML, such as "true". */
 };
 
-/* Sets string keys of config.yml, up to one with a NULL path, and updates `target->info`. */
+/* Sets keys of config.yml, up to one with a NULL path, and updates `target->info`. */
 int admin_target_set_keys(struct admin_target *target, const struct admin_target_key *keys,
                           struct err *err);
 

@@ -94,8 +94,9 @@ static int refuse_probe_user(const struct login *login, const char *name, struct
 static int configure_login(const struct login *login, const char *path, struct err *err)
 {
     struct admin_target *target = login->target;
-    const struct admin_target_key keys[] = {
-        {"auth.htpasswd.realm", "registry"}, {"auth.htpasswd.path", path}, {NULL, NULL}};
+    const struct admin_target_key keys[] = {{.path = "auth.htpasswd.realm", .value = "registry"},
+                                            {.path = "auth.htpasswd.path", .value = path},
+                                            {.path = NULL}};
 
     if (strcmp(target->info.htpasswd_path, path) == 0)
         return 0;

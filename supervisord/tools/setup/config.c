@@ -66,6 +66,8 @@ void setup_config_format_registry_yaml(const struct setup_answers *answers, stru
     strbuf_add_strings(
         text,
         "  draintimeout: 1h # longest time for a stopping registry to finish transfers\n"
+        "  http2:\n"
+        "    disabled: true # with TLS, HTTP/1.1 takes less CPU time\n"
         "  headers:\n"
         "    X-Content-Type-Options: [nosniff]\n",
         NULL);

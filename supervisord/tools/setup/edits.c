@@ -2,6 +2,7 @@
 #include "supervisord/tools/setup/edits.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <sodium.h>
 #include <stddef.h>
 #include <string.h>
@@ -123,6 +124,43 @@ static int edit_s3_storage(char **text, const struct setup_machine *machine,
     if (r < 0 || machine->needs_new_registry_config || uses_s3 || answers->bucket[0] == '\0')
         return r;
     return switch_driver_to_s3(text, info->storage_driver, err);
+}
+
+/* A value of the operator stays. The value that setup wrote for the previous store does not. */
+static int edit_copy_threshold(char **text, const struct setup_machine *machine,
+                               const struct setup_answers *answers, struct err *err)
+{
+    const struct registry_config_info *info = &machine->registry;
+    const enum store_kind old_kind = setup_machine_is_configured(machine)
+                                         ? machine->settings->registries[0].store.kind
+                                         : STORE_KIND_AUTO;
+    const int64_t old_bytes = store_kind_get(old_kind)->copy_threshold_bytes;
+    const int64_t new_bytes = store_kind_get(answers->store.kind)->copy_threshold_bytes;
+    char path[KEY_PATH_BYTES], value[24];
+
+    if (info->has_copy_threshold && (old_bytes == 0 || info->copy_threshold_bytes != old_bytes))
+        return 0;
+    format_s3_path(string_has_prefix(info->storage_driver, "s3") ? info->storage_driver : "s3",
+                   "multipartcopythresholdsize", path);
+    snprintf(value, sizeof(value), "%" PRId64, new_bytes);
+    return new_bytes > 0 ? yaml_edit_set(text, path, value, err)
+                         : yaml_edit_remove(text, path, err);
+}
+
+/* Tunes a new cluster or a new store. A file that cannot be edited still works, only slower. */
+static int tune_registry_config(char **text, const struct setup_machine *machine,
+                                const struct setup_answers *answers, struct err *err)
+{
+    const bool is_new_cluster = !setup_machine_is_configured(machine);
+    int r = 0;
+
+    if (answers->directory[0] == '\0' &&
+        (is_new_cluster || strcmp(answers->minio_url, machine->configured_values.minio_url) != 0))
+        r = edit_copy_threshold(text, machine, answers, err);
+    if (r != -ENOMEM && is_new_cluster && machine->registry.uses_tls &&
+        !machine->registry.has_http2_setting)
+        r = yaml_edit_set(text, "http.http2.disabled", "true", err);
+    return r == -ENOMEM ? r : 0;
 }
 
 static int edit_registry_config(char **text, const struct setup_machine *machine,
@@ -271,9 +309,11 @@ static int stage_registry_config(const struct setup_machine *machine,
                                         : admin_change_get(change, machine->registry_path);
     CLEANUP(cleanup_free_string)
     char *text = copy_or_generate(file, setup_config_format_registry_yaml, answers);
-    const int r = text ? edit_registry_config(&text, machine, answers, err)
-                       : err_set(err, ENOMEM, "out of memory");
+    int r = text ? edit_registry_config(&text, machine, answers, err)
+                 : err_set(err, ENOMEM, "out of memory");
 
+    if (r >= 0)
+        r = tune_registry_config(&text, machine, answers, err);
     return r < 0
                ? r
                : put_if_different(change, machine->registry_path, text, ADMIN_ACCESS_REGISTRY, err);

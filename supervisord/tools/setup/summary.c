@@ -10,6 +10,7 @@
 #include "base/file.h"
 #include "base/monotime.h"
 #include "base/net/tcp_probe.h"
+#include "supervisord/distribution/registry_binary.h"
 #include "supervisord/tools/admin/certificate.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/invite.h"
@@ -195,11 +196,23 @@ static void warn_about_directory(const struct setup_plan *plan)
             plan->directory.path ? " --folder PATH" : "");
 }
 
+/* Distribution 2.8 truncates a tag's link before it writes the link. Version 3 renames a file. */
+static void warn_about_tag_links(const struct setup_plan *plan)
+{
+    if (plan->changes_directory && !plan->machine->join &&
+        registry_binary_detect_major_version(plan->settings->registries[0].params.argv) == 2)
+        fputs(
+            "\nNote: with docker-registry 2.8 on a directory, a pull of a tag can fail with status "
+            "500 while\nthat tag is pushed again. Distribution 3 and S3 storage are not affected.\n",
+            stderr);
+}
+
 void setup_summary_warn(const struct setup_plan *plan)
 {
     const struct registry_config_info *registry = &plan->registry;
 
     warn_about_directory(plan);
+    warn_about_tag_links(plan);
     if (plan->firewall.command_count > 0 && !plan->opens_firewall) {
         fprintf(
             stderr,

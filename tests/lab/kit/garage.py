@@ -124,7 +124,7 @@ def free_ports(count):
 
 class Loopback(contextlib.ExitStack):
     """`with Loopback(find()) as server:` runs one node with BUCKET at `server.url`. Needs no root."""
-    parent_directory = None
+    parent_directory, durable = None, False
 
     def __init__(self, program):
         super().__init__()
@@ -144,7 +144,7 @@ class Loopback(contextlib.ExitStack):
         self.port, self.rpc_port, self.admin_port = ports = free_ports(3)
         self.url = f"http://127.0.0.1:{self.port}"
         self.config = self.directory / "garage.toml"
-        self.config.write_text(configuration(self.directory, "127.0.0.1", 1, ports))
+        self.config.write_text(configuration(self.directory, "127.0.0.1", 1, ports, durable=self.durable))
         self.config.chmod(0o600)
         with open(self.directory / "log", "wb") as log:
             self.process = subprocess.Popen([self.program, "-c", self.config, "server"], stdout=log, stderr=log,

@@ -83,6 +83,7 @@ def on_ceph(stage, server):
     done = run_setup(stage, server.url, "--region", "eu-west-1")  # Ceph rejects this region as a LocationConstraint
     assert done.returncode == 0, done.stdout + done.stderr
     assert 'kind = "ceph"' in stage.read("/etc/regha/regha.conf")
+    assert "multipartcopythresholdsize: 5368709120" in stage.read("/etc/docker/registry/config.yml")
     set_quota("set", "--max-objects=1")
     set_quota("enable")
     wait_for("health to name the quota", lambda: "storage-quota-reached" in reghactl("-j", "show", "health").stdout,

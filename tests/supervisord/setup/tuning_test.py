@@ -1,0 +1,174 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""When setup and the certificate commands tune config.yml, and when not: tuning_test.py PROGRAMS. Needs root."""
+
+import os
+import pathlib
+import re
+import shutil
+import sys
+import tempfile
+
+from program_test import ADDRESS, NODE, Stage
+
+# isort: split
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "gc"))
+import garage
+import real
+from machine import wait_for
+
+CONFIG = "/etc/docker/registry/config.yml"
+THRESHOLD, NO_HTTP2 = "multipartcopythresholdsize: 5368709120", re.compile(r"  http2:\n    disabled: true.*\n")
+
+
+class Node(Stage):
+    """regha does not run, so the commands only write files."""
+
+    def succeed(self, *words, **environment):
+        done = self.setup("--yes", *words, **environment)
+        assert done.returncode == 0, done.stdout + done.stderr
+        return done
+
+    def use(self, server, *words):
+        extra = ("--garage-config", server.config) if isinstance(server, real.Garage) else ()
+        return self.succeed(
+            "--nodes",
+            NODE,
+            "--address",
+            ADDRESS,
+            "--s3",
+            f"http://127.0.0.1:{server.port}",
+            "--region",
+            server.region,
+            "--access-key",
+            server.access_key,
+            *extra,
+            *words,
+            REGHA_SECRET_KEY=server.secret_key,
+        )
+
+    @property
+    def config(self):
+        return self.read(CONFIG)
+
+    @config.setter
+    def config(self, text):
+        (self.folder / CONFIG.lstrip("/")).write_text(text)
+
+    def notes(self):
+        """The keys that `reghad -t` suggests."""
+        return re.findall(r"(?m)^note: \S+ set (\S+) to", self.machine.run("reghad", "-t").stderr)
+
+    def forget_cluster(self):
+        shutil.rmtree(self.folder / "etc/regha")
+
+
+def untuned(config):
+    return NO_HTTP2.sub("", config).replace(f"    {THRESHOLD}\n", "")
+
+
+def negotiated_http_version(node, program):
+    server = node.machine.spawn(
+        program, "serve", CONFIG, log=node.folder / "registry.log", environment={"OTEL_TRACES_EXPORTER": "none"}
+    )
+    words = ("curl", "-sfk", "--http2", "-o", "/dev/null", "-w", "%{http_version}", "https://127.0.0.1:5000/v2/")
+    wait_for("the registry", lambda: node.machine.run(*words, check=False).returncode == 0, 60, every=0.1)
+    version = node.machine.run(*words).stdout
+    server.stop()
+    return version
+
+
+def new_cluster_is_tuned(node, store):
+    node.use(store)
+    plain = node.config
+    assert THRESHOLD in plain and NO_HTTP2.search(plain) and node.notes() == [], plain
+    node.succeed("--tls")
+    for program in filter(None, map(real.find_registry, (2, 3))):
+        assert negotiated_http_version(node, program) == "1.1", program
+    return plain
+
+
+def existing_cluster_only_gets_notes(node, store):
+    node.config = before = untuned(node.config)
+    assert negotiated_http_version(node, real.find_registry(2)) == "2"
+    node.use(store, "--tls")
+    node.succeed("--tls", "--dns-name", "registry.example.org")
+    node.machine.run("reghactl", "certificate", "renew")
+    assert node.config == before, node.config
+    assert node.notes() == ["http.http2.disabled", "storage.s3.multipartcopythresholdsize"]
+
+
+def first_setup_tunes_an_existing_file(node, store):
+    old = untuned(node.config)
+    aliased = old.replace("  s3:\n", "  s3: &store\n") + "copy: *store\n"
+    for text, has_threshold in ((aliased, False), (old, True)):
+        node.forget_cluster()
+        node.config = text
+        node.use(store)
+        assert (THRESHOLD in node.config) == has_threshold and NO_HTTP2.search(node.config), node.config
+
+
+def turning_on_tls_turns_off_http2(node, plain):
+    for name in ("tls.crt", "tls.key"):
+        node.machine.run("cp", f"/etc/docker/registry/{name}", "/run")
+    for command in (("setup", "--yes", "--tls"), ("certificate", "install", "/run/tls.crt", "/run/tls.key")):
+        node.config = untuned(plain)
+        assert "http.http2.disabled" not in node.notes()
+        node.machine.run("reghactl", *command)
+        assert NO_HTTP2.search(node.config) and THRESHOLD not in node.config, node.config
+        node.config = NO_HTTP2.sub("  http2: {disabled: false}\n", plain)
+        node.machine.run("reghactl", *command)
+        assert "tls.crt" in node.config and "http2: {disabled: false}" in node.config and node.notes() == [], (
+            node.config
+        )
+
+
+def threshold_follows_the_store(node, store, minio):
+    node.use(minio)
+    assert "multipartcopy" not in node.config and node.notes() == [], node.config
+    node.use(store)
+    assert THRESHOLD in node.config, node.config
+    own = "multipartcopythresholdsize: 0"
+    node.config = node.config.replace(THRESHOLD, own)
+    for server in (store, minio, store):
+        node.use(server)
+        assert own in node.config and node.notes() == [], node.config
+
+
+def directory_gets_a_note_once(node):
+    assert "status 500" in node.succeed("--folder", "/var/lib/images").stderr
+    assert "multipartcopy" not in node.config, node.config
+    assert "status 500" not in node.succeed("--folder", "/var/lib/images").stderr
+    if program := real.find_registry(3):
+        path = node.folder / "etc/regha/regha.conf"
+        path.write_text(
+            path.read_text().replace("mode =", f'command = ( "{program}", "serve", "{{bundle}}/registry.yml" ); mode =')
+        )
+        assert "status 500" not in node.succeed("--folder", "/var/lib/other").stderr
+
+
+def main(programs):
+    if os.geteuid() != 0 or not real.find_minio() or not real.find_registry(2):
+        print("skipped: needs root, MinIO and docker-registry")
+        return garage.SKIPPED
+    program = garage.find_or_skip("setup's tuning")
+    with tempfile.TemporaryDirectory() as directory:
+        os.chmod(directory, 0o755)
+        node = Node(pathlib.Path(directory), pathlib.Path(programs).resolve())
+        try:
+            node.begin()
+            node.machine.run("rm", "-r", "/run/systemd", "/etc/default/minio")
+            with node.machine.inside_network(), real.Garage(program) as store, real.Minio(directory) as minio:
+                plain = new_cluster_is_tuned(node, store)
+                existing_cluster_only_gets_notes(node, store)
+                first_setup_tunes_an_existing_file(node, store)
+                turning_on_tls_turns_off_http2(node, plain)
+                threshold_follows_the_store(node, store, minio)
+                directory_gets_a_note_once(node)
+        finally:
+            node.machine.switch_off()
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(*sys.argv[1:]))
