@@ -80,7 +80,9 @@ static void store_attempt_result(struct probe_state *state, const struct probe_v
     }
     if (verdict->write_access != PROBE_STORAGE_ACCESS_UNKNOWN)
         state->write_access = verdict->write_access;
-    if (verdict->read_back != PROBE_READ_BACK_INCONCLUSIVE)
+    /* A store that refuses writes loses none. */
+    if (verdict->read_back != PROBE_READ_BACK_INCONCLUSIVE ||
+        verdict->outcome == PROBE_OUTCOME_FAILURE)
         state->lost_write_count =
             verdict->read_back == PROBE_READ_BACK_LOST ? state->lost_write_count + 1 : 0;
     if (!verdict->server_responded)

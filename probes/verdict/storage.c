@@ -234,15 +234,13 @@ enum probe_read_back probe_verdict_storage_classify_read_back(const struct probe
                                                               const struct probe_reply *reply,
                                                               bool is_written_content)
 {
-    char code_buffer[PROBE_REPLY_HEADER_VALUE_BYTES];
-
     if (transfer == PROBE_TRANSFER_CONNECTION_RESET)
         return PROBE_READ_BACK_LOST;
     if (transfer != PROBE_TRANSFER_DONE)
         return PROBE_READ_BACK_INCONCLUSIVE;
     if (reply->status == 200 && is_written_content)
         return PROBE_READ_BACK_INTACT;
-    if (reply->status >= 500 && strcmp(get_error_code(reply, code_buffer), "SlowDown") != 0)
+    if (reply->status == 500)
         return PROBE_READ_BACK_LOST;
     return (reply->status == 200 || reply->status == 404) && params->bucket.writer_name[0] != '\0'
                ? PROBE_READ_BACK_LOST

@@ -53,6 +53,21 @@ bool server_process_find_word(int pid, const char *list, const char *prefix, str
     return is_found;
 }
 
+/* Any user can start a setuid program under a server's name, so the effective UID is no evidence. */
+static uid_t read_real_uid(int pid)
+{
+    FILE *file = open_list(pid, "status");
+    uid_t uid = (uid_t)-1;
+    char line[256];
+
+    while (file && uid == (uid_t)-1 && fgets(line, sizeof(line), file))
+        if (string_has_prefix(line, "Uid:"))
+            uid = (uid_t)strtoul(line + strlen("Uid:"), NULL, 10);
+    if (file)
+        fclose(file);
+    return uid;
+}
+
 int server_process_find(const char *name)
 {
     struct stat own_network, network;
@@ -64,15 +79,13 @@ int server_process_find(const char *name)
         return 0;
     for (size_t i = 0; i < paths.gl_pathc; i++) {
         const int pid = (int)strtol(paths.gl_pathv[i] + strlen("/proc/"), NULL, 10);
-        struct stat process;
         char path[64];
 
         snprintf(path, sizeof(path), "/proc/%d/ns/net", pid);
         if (server_process_find_word(pid, "comm", name, NULL) &&
             server_process_find_word(pid, "cmdline", "server", NULL) && stat(path, &network) == 0 &&
-            network.st_ino == own_network.st_ino && stat(paths.gl_pathv[i], &process) == 0 &&
-            process.st_uid < lowest_uid) {
-            lowest_uid = process.st_uid;
+            network.st_ino == own_network.st_ino && read_real_uid(pid) < lowest_uid) {
+            lowest_uid = read_real_uid(pid);
             found_pid = pid;
         }
     }

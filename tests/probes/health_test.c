@@ -131,6 +131,18 @@ static void test_records_success_and_failure_times(void **unused)
     assert_int_equal(state.attempt_ended_at.ns, time_at(4, DURATION_NS).ns);
 }
 
+static void test_a_refused_write_ends_the_count_of_lost_writes(void **unused)
+{
+    struct probe_state state = started_state();
+
+    (void)unused;
+    state.lost_write_count = 2;
+    record_result(&state, '?', 0);
+    assert_int_equal(state.lost_write_count, 2);
+    record_result(&state, 'F', 1);
+    assert_int_equal(state.lost_write_count, 0);
+}
+
 static void test_pending_while_health_may_change(void **unused)
 {
     struct probe_state state = started_state();
@@ -273,6 +285,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_rise_and_fall_thresholds),
         cmocka_unit_test(test_records_success_and_failure_times),
+        cmocka_unit_test(test_a_refused_write_ends_the_count_of_lost_writes),
         cmocka_unit_test(test_pending_while_health_may_change),
         cmocka_unit_test(test_inapplicable_probe_ignores_results),
         cmocka_unit_test(test_startup_grace_period),

@@ -14,6 +14,8 @@
 #define DISCOVERY_WAIT_NS (10 * NS_PER_S)
 /* Pushes could use up this much within the normal interval of one second. */
 #define FAST_POLL_HEADROOM_BYTES (UINT64_C(1) << 30)
+/* After this many failed measurements, a disk's last level no longer keeps pushes refused. */
+#define FAILED_MEASUREMENTS_MAX 30
 
 /* Returns whether the disk must be measured again at once. */
 static bool record_measurement(const struct settings_store *store, const struct probe_state *probe,
@@ -28,6 +30,8 @@ static bool record_measurement(const struct settings_store *store, const struct 
         snprintf(disk->error, sizeof(disk->error), "%s",
                  probe->outcome == PROBE_OUTCOME_SUCCESS ? "the file system reports no size"
                                                          : probe->text);
+        if (probe->streak_length >= FAILED_MEASUREMENTS_MAX)
+            disk->verdict.level = FREE_SPACE_UNKNOWN;
         return false;
     }
     disk->error[0] = '\0';
@@ -155,14 +159,18 @@ void space_watch_find_disks(struct core *core, struct monotime now)
 }
 
 static enum free_space_level get_local_level(const struct world *world,
-                                             const struct world_space *space)
+                                             const struct world_registry *registry)
 {
+    const struct world_space *space = &registry->space;
     enum free_space_level level = FREE_SPACE_UNKNOWN;
 
     for (size_t i = 0; i < probe_set_count(world->probes); i++) {
         const struct probe_state *probe = probe_set_get_state(world->probes, i);
+        const char *path = probe->params.registry_config_path;
 
         if (probe->params.failure_scope == PROBE_FAILURE_SCOPE_SHARED &&
+            !registry->settings.store.is_directory &&
+            (path[0] == '\0' || strcmp(path, registry->settings.params.config_path) == 0) &&
             probe->lost_write_count >= FREE_SPACE_LOST_WRITES_LIMIT)
             return FREE_SPACE_LOSING_WRITES;
     }
@@ -176,7 +184,7 @@ static void find_worst_level(const struct world *world, struct world_registry *r
 {
     struct world_space *space = &registry->space;
 
-    space->level = space->worst_level = get_local_level(world, space);
+    space->level = space->worst_level = get_local_level(world, registry);
     space->worst_node[0] = '\0';
     if (!free_space_applies_peer_level(registry->settings.store.is_directory, space->level))
         return;
