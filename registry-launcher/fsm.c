@@ -155,7 +155,7 @@ handle_desired_state_while_up(struct registry_fsm *fsm,
     const unsigned actions = enter_stopping(fsm, now);
     if (fsm->should_run)
         registry_drain_shorten(&fsm->drains[fsm->slot],
-                               monotime_add(now, REGISTRY_FSM_BLOCKING_DRAIN_TIMEOUT_NS));
+                               monotime_add(now, REGISTRY_BLOCKING_DRAIN_TIMEOUT_NS));
     return actions;
 }
 
@@ -326,7 +326,7 @@ static void handle_port_busy(struct registry_fsm *fsm, struct monotime now)
         return;
     fsm->is_spawning = false;
     fsm->waits_for_port = true;
-    if (waited_ns >= REGISTRY_FSM_BLOCKING_DRAIN_TIMEOUT_NS)
+    if (waited_ns >= REGISTRY_BLOCKING_DRAIN_TIMEOUT_NS)
         registry_drain_shorten(&fsm->drains[fsm->previous_slot], now);
     fsm->deadline = monotime_add(now, poll_fast ? REGISTRY_FSM_PORT_FAST_POLL_NS
                                                 : REGISTRY_FSM_PORT_SLOW_POLL_NS);

@@ -40,8 +40,6 @@
  * because no client is served until the old process exits.
  */
 #define REGISTRY_FSM_SHORT_DRAIN_TIMEOUT_NS (2 * NS_PER_S)
-/* Limits the drain in a restart if the new process cannot start until the old one has exited. */
-#define REGISTRY_FSM_BLOCKING_DRAIN_TIMEOUT_NS (35 * NS_PER_S)
 /*
  * Intervals for polling whether the old, draining process has released the listen port. That
  * normally takes under a millisecond, so polling slows down after a while.

@@ -118,7 +118,7 @@ struct registry_drain_status {
     char name[REGISTRY_NAME_BYTES];
     int64_t pid;                  /* The current process, which the next two members describe. */
     bool overrides_drain_timeout; /* See struct registry_params. */
-    bool lacks_debug_server;      /* An old process had the debug port when this one started. */
+    bool lacks_debug_server;      /* The debug port was busy at the start, and is free now. */
     bool is_restart_deferred;     /* A restart waits because all slots are in use. */
     uint8_t process_count;
     /* The processes that have received SIGTERM. */

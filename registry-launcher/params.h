@@ -46,6 +46,8 @@
 #define REGISTRY_SLOT_COUNT 9
 
 #define REGISTRY_DRAIN_TIMEOUT_MAX_H 24
+/* Limits a drain that holds up something urgent, such as a new process that cannot start before. */
+#define REGISTRY_BLOCKING_DRAIN_TIMEOUT_NS (35 * NS_PER_S)
 
 enum registry_backend {
     REGISTRY_BACKEND_AUTO, /* systemd if available, otherwise exec. */

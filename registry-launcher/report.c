@@ -161,7 +161,9 @@ static void send_drain_status(struct registry_instance *instance)
     memcpy(status.name, instance->status.name, sizeof(status.name));
     status.pid = instance->saved_state.pid;
     status.overrides_drain_timeout = instance->saved_state.overrides_drain_timeout;
-    status.lacks_debug_server = instance->saved_state.disable_debug_server;
+    status.lacks_debug_server =
+        instance->saved_state.disable_debug_server &&
+        !registry_port_checker_is_address_busy(&instance->port_checker.listen_addresses[1]);
     memcpy(status.restart_digest, instance->restart_digest, sizeof(status.restart_digest));
     status.is_restart_deferred = instance->fsm.is_restart_deferred;
     for (uint8_t slot = 0; slot < REGISTRY_SLOT_COUNT; slot++) {

@@ -10,6 +10,8 @@
 
 #define MEASUREMENT_INTERVAL_MIN_NS (500 * NS_PER_MS)
 #define MEASUREMENT_TIMEOUT_NS      (5 * NS_PER_S)
+/* A commit is a series of requests to the storage, and a measurement can fall between two. */
+#define STORAGE_REQUEST_GAP_MS 3000
 
 /* The helper's reply for one slot. It has only integers, so any bytes are a valid value. */
 struct slot_reply {
@@ -37,8 +39,9 @@ static void count_socket(void *owner, const struct registry_socket *socket)
         if (is_client) {
             reply->client_count++;
             reply->idle_ms = MIN(reply->idle_ms, socket->statistics.idle_ms);
-        } else {
-            reply->awaits_storage |= socket->statistics.awaits_response;
+        } else if (socket->local_port != meter->debug_port) {
+            reply->awaits_storage |= socket->statistics.awaits_response ||
+                                     socket->statistics.idle_ms < STORAGE_REQUEST_GAP_MS;
         }
     }
 }
@@ -112,6 +115,7 @@ void registry_drain_meter_start(struct registry_drain_meter *meter,
     meter->next_start_at = monotime_add(now, MEASUREMENT_INTERVAL_MIN_NS);
     memcpy(meter->pids, pids, sizeof(meter->pids));
     meter->port = address.port;
+    meter->debug_port = registry_listen_parse(params->debug_address, &address) ? address.port : 0;
     meter->is_container = registry_params_is_container_engine(params->argv);
     meter->is_only_process = meter->is_container || !params->supports_overlapping_restart;
     (void)registry_helper_process_start(&meter->helper, &job, MEASUREMENT_TIMEOUT_NS, now,

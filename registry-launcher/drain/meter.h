@@ -21,7 +21,7 @@ struct registry_drain_meter {
     struct registry_helper_process helper;
     struct monotime next_start_at;
     pid_t pids[REGISTRY_SLOT_COUNT];
-    uint16_t port;
+    uint16_t port, debug_port;
     /* All connections to `port` count, because a wrapper or a container's child may own them. */
     bool is_only_process;
     bool is_container;

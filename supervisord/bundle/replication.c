@@ -460,11 +460,12 @@ static bool must_wait_for_earlier_node(const struct agreement *agreement)
         !consensus->reports[consensus->self_index].is_registry_ready)
         return false;
     for (size_t node = 0; node < consensus->self_index; node++) {
-        const struct peer_status_registry *peer = peer_status_registry(
-            &agreement->replication->world->nodes[node]->status, settings->params.name);
+        const struct peer_status *status = &agreement->replication->world->nodes[node]->status;
+        const struct peer_status_registry *peer =
+            peer_status_registry(status, settings->params.name);
 
-        if (consensus->reports[node].is_reachable && peer && peer->state != REGISTRY_STOPPED &&
-            !(peer->flags & PEER_STATUS_REGISTRY_READY) &&
+        if (consensus->reports[node].is_reachable && !status->is_paused && peer &&
+            peer->state != REGISTRY_STOPPED && !(peer->flags & PEER_STATUS_REGISTRY_READY) &&
             !bundle_agreement_has_node_restarted(agreement, node))
             return true;
     }

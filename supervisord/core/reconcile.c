@@ -151,6 +151,9 @@ static void send_registry_desired_states(struct core *core, bool send_all, struc
 
         if (space_watch_must_end_drain(registry))
             desired_state.params.drain_timeout_ns = 0;
+        else if (core->world.is_override_forced && !registry->should_run)
+            desired_state.params.drain_timeout_ns =
+                MIN(desired_state.params.drain_timeout_ns, REGISTRY_BLOCKING_DRAIN_TIMEOUT_NS);
         is_restart_postponed |= desired_state.restart_generation != registry->restart_serial;
         memcpy(desired_state.bundle_digest, get_bundle_digest(core, registry),
                sizeof(desired_state.bundle_digest));

@@ -12,7 +12,7 @@ static const char *find_restart_purpose(const struct world *world,
     const struct registry_drain_status *drain = &registry->drain_status;
     const bool is_drain_status_current = drain->pid == registry->status.pid;
 
-    if (is_drain_status_current && drain->lacks_debug_server && drain->process_count == 0)
+    if (is_drain_status_current && drain->lacks_debug_server)
         return "to turn the debug server on again";
     if (registry->status.disable_descriptor_cache != settings->is_cache_disabled &&
         !lb_ports_have_recent_traffic(world, registry, now))

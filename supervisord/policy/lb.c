@@ -4,6 +4,8 @@
 #include "base/macro.h"
 
 #define UNDAMPED_FLAPS         3
+#define COMMIT_NS_PER_BYTE     50 /* 20 MB/s */
+#define COMMIT_MAX_NS          (300 * NS_PER_S)
 #define FLAP_COUNT_MAX         7
 #define HOLD_PER_FLAP_NS       NS_PER_S
 #define FLAP_DECAY_INTERVAL_NS (5 * NS_PER_S)
@@ -26,6 +28,17 @@ enum lb_node_state lb_evaluate_node(const struct lb_node_inputs *inputs)
     return inputs->is_reported_ready && !inputs->is_excluded_from_new_connections
                ? LB_NODE_TAKING_CONNECTIONS
                : LB_NODE_STANDBY;
+}
+
+void lb_drain_record_traffic(struct lb_drain_state *drain, uint64_t received_bytes,
+                             struct monotime now)
+{
+    if (monotime_since(drain->last_traffic_at, now) > drain->commit_ns + LB_DRAIN_IDLE_TIMEOUT_NS)
+        drain->commit_ns = 0;
+    drain->commit_ns =
+        MIN(drain->commit_ns + (int64_t)MIN(received_bytes, UINT32_MAX) * COMMIT_NS_PER_BYTE,
+            COMMIT_MAX_NS);
+    drain->last_traffic_at = now;
 }
 
 struct monotime lb_drain_deadline(const struct lb_drain_state *drain)

@@ -84,7 +84,12 @@ struct lb_drain_state {
     struct monotime started_at;
     struct monotime last_traffic_at; /* When data was last transferred or queued. */
     int64_t timeout_ns;
+    int64_t commit_ns; /* How long after the last traffic a client may be waiting for a commit. */
 };
+
+/* Adds the time that a slow store needs to commit `received_bytes` to `commit_ns`. */
+void lb_drain_record_traffic(struct lb_drain_state *drain, uint64_t received_bytes,
+                             struct monotime now);
 
 /* Traffic below this many bytes per second comes from probes and idle clients. */
 #define LB_BUSY_THRESHOLD_BYTES_PER_S 16384

@@ -237,7 +237,7 @@ static void kills_a_process_only_when_it_has_stalled(void **state)
 
 static void limits_a_drain_that_blocks_the_next_process(void **state)
 {
-    const int64_t limit_ns = now.ns + REGISTRY_FSM_BLOCKING_DRAIN_TIMEOUT_NS;
+    const int64_t limit_ns = now.ns + REGISTRY_BLOCKING_DRAIN_TIMEOUT_NS;
     struct registry_fsm fsm;
 
     (void)state;

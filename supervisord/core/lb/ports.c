@@ -508,7 +508,11 @@ void lb_ports_handle_kernel_status(struct core *core, const struct net_lb_status
     if (status->unacked_connections > 0 ||
         total_bytes - previous_counters->sent_bytes - previous_counters->received_bytes >=
             LB_BUSY_THRESHOLD_BYTES_PER_S)
-        lb_port->drain_state.last_traffic_at = now;
+        lb_drain_record_traffic(
+            &lb_port->drain_state,
+            status->counters.received_bytes -
+                MIN(previous_counters->received_bytes, status->counters.received_bytes),
+            now);
     core->needs_reconcile |= status->state != lb_port->status.state ||
                              !address_is_same(&status->address, &lb_port->status.address);
     lb_port->status = *status;
@@ -810,6 +814,9 @@ bool lb_ports_are_known_to_be_idle(const struct world *world, const struct world
     for (size_t i = 0; i < world->lb_port_count; i++) {
         const struct world_lb_port *lb_port = &world->lb_ports[i];
 
+        if (lb_port->registry == registry && monotime_since(lb_port->drain_state.last_traffic_at,
+                                                            now) < lb_port->drain_state.commit_ns)
+            return false;
         is_measured |= lb_port->registry == registry &&
                        lb_port->status.state == NET_LB_RULES_INSTALLED &&
                        monotime_since(lb_port->created_at, lb_port->status_received_at) >

@@ -245,9 +245,12 @@ static void set_default_drain_timeout(struct defaults_context *defaults,
         if (registry->params.overrides_drain_timeout) {
             *drain_ns = DRAIN_TIMEOUT_LONG_NS;
         } else if (info && info->drain_timeout_ns > 0) {
-            *drain_ns =
-                MIN(info->drain_timeout_ns, DRAIN_TIMEOUT_MAX_NS - DRAIN_TIMEOUT_MARGIN_NS) +
-                DRAIN_TIMEOUT_MARGIN_NS;
+            /* During an upgrade, the older launcher refuses more than an hour. */
+            const int64_t max_ns =
+                info->drain_timeout_ns <= NS_PER_HOUR ? NS_PER_HOUR : DRAIN_TIMEOUT_MAX_NS;
+
+            *drain_ns = MIN(info->drain_timeout_ns, max_ns - DRAIN_TIMEOUT_MARGIN_NS) +
+                        DRAIN_TIMEOUT_MARGIN_NS;
             origin = "http.draintimeout in config.yml";
         }
         defaults_record_origin(defaults, registry, "drain_timeout", origin);

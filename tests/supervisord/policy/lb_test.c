@@ -89,6 +89,12 @@ static void test_leave_ends_when_idle_or_at_limit(void **state)
     assert_int_equal(lb_drain_deadline(&leave).ns, 130 * NS_PER_S + LB_DRAIN_IDLE_TIMEOUT_NS);
     leave.last_traffic_at.ns = 159 * NS_PER_S;
     assert_int_equal(lb_drain_deadline(&leave).ns, 160 * NS_PER_S);
+    /* The commit of a slow upload takes as long as that of a fast one. */
+    for (int64_t second = 200; second < 400; second++)
+        lb_drain_record_traffic(&leave, 1000000, (struct monotime){second * NS_PER_S});
+    assert_int_equal(leave.commit_ns, 10 * NS_PER_S);
+    lb_drain_record_traffic(&leave, 0, (struct monotime){420 * NS_PER_S});
+    assert_int_equal(leave.commit_ns, 0);
 }
 
 /* Makes the node late for 100 ms, and returns whether it is still treated so afterwards. */
