@@ -39,7 +39,6 @@ static const struct wire_field job_fields[] = {
     WIRE_TEXT_FIELD(gc_job, repository_to_delete),
     WIRE_BOOL_FIELD(gc_job, has_single_copy),
     WIRE_INT_FIELD(gc_job, interrupted_pause_id),
-    WIRE_TEXT_FIELD(gc_job, tags_to_delete),
     WIRE_BOOL_FIELD(gc_job, applies_grace_to_uploads),
     WIRE_BOOL_FIELD(gc_job, should_remove_unreadable),
     WIRE_END_OF_EXTENSIBLE_FIELDS,

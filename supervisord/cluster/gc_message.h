@@ -45,11 +45,13 @@ struct gc_job {
     bool should_repair;
     bool is_confirmed; /* The operator has confirmed a removal that needs confirmation. */
     bool is_scheduled;
-    char repository_to_delete[GC_MESSAGE_REPOSITORY_BYTES]; /* Empty if none. */
-    bool has_single_copy;                                   /* The value of store.single_copy. */
+    /*
+     * Empty, REPOSITORY or REPOSITORY:PATTERN. The tag pattern has no field of its own, because an
+     * older collector would ignore that and delete the whole repository.
+     */
+    char repository_to_delete[GC_MESSAGE_REPOSITORY_BYTES];
+    bool has_single_copy;          /* The value of store.single_copy. */
     uint64_t interrupted_pause_id; /* For GC_TASK_RECOVER, which also sets `readonly`. */
-    /* If set, only the tags of `repository_to_delete` that match this pattern are deleted. */
-    char tags_to_delete[GC_MESSAGE_TAG_BYTES];
     bool applies_grace_to_uploads; /* The grace period replaces the registry's age for uploads. */
     bool should_remove_unreadable;
 };

@@ -46,15 +46,13 @@ static bool *find_flag(struct gc_options *options, const char *argument)
 /* Parses REPOSITORY, or REPOSITORY:TAG if `has_tag` is set. A job has only one such target. */
 static bool parse_deletion_target(struct gc_job *job, const char *value, bool has_tag)
 {
-    const size_t name_bytes = has_tag ? strcspn(value, ":") : strlen(value);
-    const char *tag = value + name_bytes + (value[name_bytes] == ':');
+    const char *colon = strchr(value, ':');
 
-    if (job->repository_to_delete[0] != '\0' || name_bytes == 0 || value[0] == '-' ||
-        name_bytes >= sizeof(job->repository_to_delete) || (has_tag && tag[0] == '\0') ||
-        strlen(tag) >= sizeof(job->tags_to_delete))
+    if (job->repository_to_delete[0] != '\0' || strchr("-:", value[0]) ||
+        strlen(value) >= sizeof(job->repository_to_delete) || has_tag != (colon != NULL) ||
+        (colon && colon[1] == '\0'))
         return false;
-    memcpy(job->repository_to_delete, value, name_bytes);
-    memcpy(job->tags_to_delete, tag, strlen(tag));
+    memcpy(job->repository_to_delete, value, strlen(value));
     return true;
 }
 
@@ -182,7 +180,10 @@ static int run_task(struct command_call *call, enum gc_task task)
     job->dry_run |= task != GC_TASK_COLLECT && !job->should_repair;
     if (options.untagged_min_age_ns > 0)
         job->settings.untagged_retention_ns = options.untagged_min_age_ns;
-    job->applies_grace_to_uploads = options.grace_ns > 0;
+    /* While pushes are accepted, a recent upload may still be running. */
+    job->applies_grace_to_uploads = options.grace_ns > 0 &&
+                                    registry->space.decision.refuses_pushes &&
+                                    registry->should_be_readonly;
     if (options.grace_ns > 0)
         job->settings.min_blob_age_ns = options.grace_ns;
     if (gc_coordinator_start_collection(core, registry, *job, call->now, &err) < 0) {

@@ -192,11 +192,12 @@ static void reply_whether_storage_nodes_are_up(struct gc_coordinator *coordinato
     const struct world_registry *registry =
         world_find_registry(world, coordinator->request_template.registry);
     struct err err = {"the registry is no longer configured"};
+    const struct gc_job *job = &coordinator->run.job;
+    const bool are_nodes_up =
+        registry && gc_precondition_check_storage_nodes(
+                        world, registry, job->is_confirmed || job->dry_run, now, &err) == 0;
 
-    reply_to_collector(coordinator, registry && gc_precondition_check_storage_nodes(world, registry,
-                                                                                    now, &err) == 0
-                                        ? ""
-                                        : err.text);
+    reply_to_collector(coordinator, are_nodes_up ? "" : err.text);
 }
 
 static void handle_collector_request(struct gc_coordinator *coordinator,
@@ -321,7 +322,8 @@ int gc_coordinator_start_collection(struct core *core, struct world_registry *re
     job.has_other_nodes = settings->node_count > 1;
     job.has_single_copy = registry->settings.store.has_single_copy;
     job.restart_timeout_ns =
-        registry->settings.params.drain_timeout_ns + registry->settings.start_timeout_ns;
+        MIN(registry->settings.params.drain_timeout_ns, REGISTRY_BLOCKING_DRAIN_TIMEOUT_NS) +
+        registry->settings.start_timeout_ns;
     snprintf(job.node_name, sizeof(job.node_name), "%s",
              settings->self_index == SETTINGS_NO_NODE ? "a node"
                                                       : settings->nodes[settings->self_index].name);

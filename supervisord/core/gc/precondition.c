@@ -137,8 +137,8 @@ static int check_all_nodes_are_storage_peers(const struct world *world, struct e
 }
 
 int gc_precondition_check_storage_nodes(const struct world *world,
-                                        const struct world_registry *registry, struct monotime now,
-                                        struct err *err)
+                                        const struct world_registry *registry, bool is_confirmed,
+                                        struct monotime now, struct err *err)
 {
     const struct settings_store *store = &registry->settings.store;
     const struct probe_state *garage = find_garage_probe(world, store);
@@ -157,8 +157,14 @@ int gc_precondition_check_storage_nodes(const struct world *world,
         return err_set(err, EAGAIN, "Garage does not report all its nodes as online: %s",
                        garage->text);
     const int r = check_storage_is_healthy(world, err);
-    if (r < 0 || garage || !store->is_on_nodes)
+    if (r < 0 || garage || store->is_directory)
         return r;
+    if (!store->is_on_nodes)
+        return is_confirmed
+                   ? 0
+                   : err_set(
+                         err, ENOTSUP,
+                         "regha cannot see the nodes of this store; check that all are up, then add --confirm");
     if (store_kind_get(store->kind)->health_api == STORE_HEALTH_API_GARAGE)
         return err_set(err, ENOTSUP,
                        "no probe checks Garage's nodes; set store.health_url in regha.conf");

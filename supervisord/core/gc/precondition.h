@@ -27,11 +27,12 @@ int gc_precondition_check_mounts(const struct world *world, const struct world_r
                                  struct err *err);
 
 /*
- * Fails if a storage node is down, or if the nodes run the store and one might be down unnoticed.
- * Also starts Garage's health probe, so that the next call has a recent result.
+ * Fails if a storage node is down, or might be down unnoticed. `is_confirmed` vouches for the nodes
+ * of an external store. Also starts Garage's health probe, so that the next call has a recent
+ * result.
  */
 int gc_precondition_check_storage_nodes(const struct world *world,
-                                        const struct world_registry *registry, struct monotime now,
-                                        struct err *err);
+                                        const struct world_registry *registry, bool is_confirmed,
+                                        struct monotime now, struct err *err);
 
 #endif

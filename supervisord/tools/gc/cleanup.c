@@ -20,7 +20,8 @@
 #define RELISTED_LAYER_LINKS_MAX 1000
 
 /* A tag within gc.grace stays, because no later run would delete the image that it leaves behind. */
-static int expire_matching_tags(struct gc_run *gc_run, struct gc_repository *repository)
+static int expire_matching_tags(struct gc_run *gc_run, struct gc_repository *repository,
+                                const char *pattern)
 {
     const struct gc_job *job = gc_run->job;
 
@@ -30,8 +31,7 @@ static int expire_matching_tags(struct gc_run *gc_run, struct gc_repository *rep
         char name[GC_KEY_BYTES];
 
         snprintf(name, sizeof(name), "%.*s", (int)parsed.tag_length, key + parsed.tag_offset);
-        if (tag->current_link.repository != repository ||
-            fnmatch(job->tags_to_delete, name, 0) != 0)
+        if (tag->current_link.repository != repository || fnmatch(pattern, name, 0) != 0)
             continue;
         tag->is_expired = gc_run->start_ns - tag->written_ns >= job->settings.min_blob_age_ns;
         gc_run->report->tags_in_grace_period += !tag->is_expired;
@@ -39,23 +39,25 @@ static int expire_matching_tags(struct gc_run *gc_run, struct gc_repository *rep
     }
     if (repository->allows_release)
         return 0;
-    return err_set(
-        gc_run->err, ENOENT, "%.100s:%.64s matches no tag%s", repository->name, job->tags_to_delete,
-        gc_run->report->tags_in_grace_period > 0 ? " that is older than gc.grace; add --grace 1s"
-                                                 : "");
+    return err_set(gc_run->err, ENOENT, "%.80s:%.64s matches no tag%s", repository->name, pattern,
+                   gc_run->report->tags_in_grace_period > 0
+                       ? " that is older than gc.grace; add --grace 1s while no push is running"
+                       : "");
 }
 
 int gc_cleanup_begin_deletion(struct gc_run *gc_run)
 {
-    const char *name = gc_run->job->repository_to_delete;
+    const char *target = gc_run->job->repository_to_delete, *colon = strchr(target, ':');
     struct gc_repository *repository = gc_run->mark.graph.repositories;
+    char name[GC_MESSAGE_REPOSITORY_BYTES];
 
+    snprintf(name, sizeof(name), "%.*s", (int)strcspn(target, ":"), target);
     while (repository && strcmp(repository->name, name) != 0)
         repository = repository->next;
     if (!repository || (!repository->links && !repository->has_directories))
         return err_set(gc_run->err, ENOENT, "there is no repository %.200s", name);
-    if (gc_run->job->tags_to_delete[0] != '\0')
-        return expire_matching_tags(gc_run, repository);
+    if (colon)
+        return expire_matching_tags(gc_run, repository, colon + 1);
     repository->is_being_deleted = repository->allows_release = true;
     /* The first scan cannot compare fingerprints, so a push during that scan shows by its time. */
     repository->is_written_during_gc |= repository->written_ns >= gc_run->start_ns;

@@ -11,7 +11,7 @@
 
 #include "supervisord/tools/gc/pause.h"
 
-/* Expires the job's `tags_to_delete`, or else everything in its `repository_to_delete`. */
+/* Expires the tags or the whole repository that the job's `repository_to_delete` names. */
 int gc_cleanup_begin_deletion(struct gc_run *gc_run);
 
 /* Fails if a push has interrupted the deletion of the repository. */

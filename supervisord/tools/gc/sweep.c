@@ -48,7 +48,7 @@ int gc_sweep_announce_tag(struct gc_run *gc_run, const struct gc_tag *tag)
         snprintf(reason, sizeof(reason), "the tag's manifest is lost");
     else if (tag->is_signature)
         snprintf(reason, sizeof(reason), "the tag is a signature, and the signed image is deleted");
-    else if (gc_run->job->tags_to_delete[0] != '\0')
+    else if (gc_run->job->repository_to_delete[0] != '\0')
         snprintf(reason, sizeof(reason), "deleted on request");
     else
         gc_retention_explain(&gc_run->job->settings, tag, reason, sizeof(reason));

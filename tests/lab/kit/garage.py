@@ -2,6 +2,7 @@
 """A real Garage: one node on loopback (`Loopback`), or three nodes of the lab (`GarageCluster`)."""
 import contextlib
 import fcntl
+import itertools
 import os
 import pathlib
 import shutil
@@ -178,6 +179,13 @@ class Garage:
     def start_all(self, nodes):
         for node in nodes:
             self.start(node)
+
+    def connect_all(self):
+        """Stands in for the recipe's bootstrap_peers after all nodes have restarted."""
+        for node, other in itertools.combinations(self._lab.nodes, 2):
+            words = (self.program, "node", "connect", other.run(self.program, "node", "id", "-q").stdout.strip())
+            wait_for("garage node connect", lambda node=node, words=words: node.run(*words, check=False).returncode == 0,
+                     60, every=0.3)
 
     def make_bucket(self, _):
         initialize([lambda *words, node=node: node.run(self.program, *words, check=False) for node in self._lab.nodes])

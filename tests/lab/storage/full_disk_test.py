@@ -71,8 +71,9 @@ def test_layer_larger_than_one_nodes_free_space(cluster):
 
 
 @pytest.mark.parametrize("words", [
-    "--delete-tag prod", "--delete-tag prod:", "--delete-tag :v0", "--delete-tag prod:" + "v" * 129,
-    "--delete-tag prod:v0 --delete-repository prod", "--grace 0s", "--grace soon", "--grace",
+    "--delete-tag prod", "--delete-tag prod:", "--delete-tag :v0", "--delete-tag prod:" + "v" * 251,
+    "--delete-tag prod:v0 --delete-repository prod", "--delete-repository prod:v0",
+    "--grace 0s", "--grace soon", "--grace",
 ], ids=lambda words: words[:46])
 def test_malformed_deletion_is_a_usage_error(cluster, words):
     assert cluster.nodes[0].ctl("gc", *words.split(), check=False).returncode == 2
@@ -133,6 +134,8 @@ def test_restarts_while_full(cluster, store):
             cluster.forget_link(node)
             node.power_on()
             cluster.minio.start(node)
+        if isinstance(cluster, SmallGarage):
+            cluster.minio.connect_all()
         cluster.start()
         never_accepts(cluster.serves)
         cluster.wait_whole()

@@ -232,11 +232,15 @@ static void pause_is_refused_if_any_precondition_fails(void **state)
     assert_int_equal(world->gc_pause.effect_mask, 0);
 }
 
+static bool is_confirmed = true;
+
 static const char *check_storage_nodes(void)
 {
     static struct err err;
 
-    return gc_precondition_check_storage_nodes(world, registry, now, &err) < 0 ? err.text : "";
+    return gc_precondition_check_storage_nodes(world, registry, is_confirmed, now, &err) < 0
+               ? err.text
+               : "";
 }
 
 static void unreadable_objects_need_evidence_of_all_storage_nodes(void **state)
@@ -263,6 +267,7 @@ static void unreadable_objects_need_evidence_of_all_storage_nodes(void **state)
     world->breakers.peer_count = 0;
     store->is_on_nodes = false;
     assert_string_equal(check_storage_nodes(), "");
+    EXPECT_WITH_VALUE(is_confirmed, false, check_storage_nodes(), "add --confirm");
     store->is_on_nodes = true;
     probe->params.type = PROBE_TYPE_GARAGE;
     memcpy(store->health_url, probe->params.url, sizeof(store->health_url));

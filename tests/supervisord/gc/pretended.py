@@ -268,9 +268,10 @@ class Reghad:
         spans = [int(seconds * 1e9) for seconds in (untagged, grace, closed, 0.1)]
         job = struct.pack("<4qI3?q", *spans, rate, dry_run, readonly, peers, restart * 10**9) + text("n1") + text(cluster)
         more = struct.pack("<2?B4?IQ", consistent, remove_dangling, TASKS.index(task), deep, repair, confirm, scheduled,
-                           verify_rate, len(rules)) + text(delete) + struct.pack("<?Q", single_copy, interrupted)
-        if tags or grace_for_uploads or remove_unreadable:
-            more += text(tags) + struct.pack("<?", grace_for_uploads) + b"\1" * remove_unreadable
+                           verify_rate, len(rules)) + text(f"{delete}:{tags}" if tags else delete)
+        more += struct.pack("<?Q", single_copy, interrupted)
+        if grace_for_uploads or remove_unreadable:
+            more += struct.pack("<?", grace_for_uploads) + b"\1" * remove_unreadable
         if any(more):  # otherwise omitted, so that the regha-gc of 1039469 accepts the job too
             job += more
         with self.socket:

@@ -164,10 +164,7 @@ static int renew_claim(struct gc_listing_lock *lock)
 
     snprintf(renewal_key, sizeof(renewal_key), "%s" RENEWAL_SUFFIX, lock->claim_key);
     int r = write_and_extend(lock, renewal_key);
-    if (gc_store_is_out_of_space(r)) {
-        gc_listing_lock_release(lock);
-        lock->has_claim = false;
-    }
+    lock->has_claim = !gc_store_is_out_of_space(r);
     if (r < 0)
         return r;
     /* The storage's clock is checked too, because this machine's clock stops in a suspension. */
@@ -190,6 +187,7 @@ static int claim_lock(struct gc_listing_lock *lock)
     const struct monotime give_up_at = monotime_add(monotime_now(), CONTENTION_TIMEOUT_NS);
     struct gc_store *store = lock->http.store;
 
+    gc_listing_lock_release(lock);
     snprintf(lock->claim_key, sizeof(lock->claim_key), DIRECTORY "%s.%d.%08x%08x", lock->holder,
              (int)lock->lifetime_s, randombytes_random(), randombytes_random());
     const int write_result = write_and_extend(lock, lock->claim_key);
@@ -202,6 +200,8 @@ static int claim_lock(struct gc_listing_lock *lock)
         gc_store_sleep_until(monotime_add(monotime_now(), POLL_INTERVAL_NS));
         r = store->on_progress(store->owner);
     }
+    /* A claim that has not won must not be renewed as if it had. */
+    lock->has_claim &= r == 0;
     if (r < 0)
         return r;
     *store->err = write_err;

@@ -224,8 +224,13 @@ static int queue_next_block_read(const struct gc_run *gc_run,
 static int skip_intact_blocks(void *owner, const struct gc_store_request *request,
                               const char *bytes, size_t length)
 {
+    const struct gc_blob *blob = request->context;
+    const int r = request->offset == blob->read_failure->offset
+                      ? check_repeated_read(owner, request, bytes, length)
+                      : 0;
+
     gc_checksum_limit_rate(owner, length);
-    return bytes ? queue_next_block_read(owner, request, GC_STORE_CHUNK_BYTES) : 0;
+    return r == 0 && bytes ? queue_next_block_read(owner, request, GC_STORE_CHUNK_BYTES) : r;
 }
 
 static int skip_damaged_block(void *owner, const struct gc_store_request *request,
