@@ -30,6 +30,7 @@ import time
 TESTS = pathlib.Path(__file__).resolve().parent.parent
 sys.path += [str(TESTS / "lab/kit"), str(TESTS / "supervisord/setup"), str(TESTS / "supervisord/gc")]
 import ceph  # noqa: E402
+import client_programs  # noqa: E402
 import default_cluster  # noqa: E402
 import garage  # noqa: E402
 import real  # noqa: E402
@@ -41,6 +42,13 @@ from program_test import ADDRESS, NODE, Stage  # noqa: E402  # isort: skip
 
 MB, SMALL_IMAGES, SMALL_LAYER_BYTES = 1_000_000, 100, 100_000
 SETUP, DEFAULTS = "setup", "Distribution's defaults"
+CONTAINERD_CONFIG = """version = 3
+root = "{0}/containerd"
+state = "{0}/containerd-state"
+grpc.address = "{0}/containerd.sock"
+disabled_plugins = ["io.containerd.grpc.v1.cri", "io.containerd.cri.v1.images", "io.containerd.cri.v1.runtime",
+                    "io.containerd.internal.v1.opt", "io.containerd.nri.v1.nri"]
+"""
 
 
 class Side:
@@ -255,6 +263,34 @@ def compare(sides, options, directory):
             print(f"  {figure:18} {statistics.median(samples):6.2f} ({spread}), ratio {ratio:.2f}")
 
 
+def push_with_containerd(side, size, directory, undo):
+    """Pushes one large layer with containerd 2, which gives up if a commit takes 30 s. Returns the seconds."""
+    programs, socket = pathlib.Path(client_programs.build(*client_programs.CONTAINERD)), directory / "containerd.sock"
+    (directory / "containerd.toml").write_text(CONTAINERD_CONFIG.format(directory))
+    daemon = subprocess.Popen([programs / "containerd", "--config", directory / "containerd.toml", "-l", "error"])
+    undo.callback(daemon.wait)
+    undo.callback(daemon.terminate)
+    wait_for("containerd", socket.exists, 60, every=0.1)
+
+    def ctr(*words, **options):
+        subprocess.run([programs / "ctr", "--address", socket, *words], check=True, stdout=subprocess.PIPE, **options)
+
+    def ingest(content, media_type):
+        ctr("content", "ingest", real.digest_of(content), input=content)
+        return {"mediaType": media_type, "digest": real.digest_of(content), "size": len(content)}
+
+    layer = {"mediaType": real.LAYER, "digest": write_layer(directory / "layer", size), "size": size}
+    with open(directory / "layer", "rb") as file:
+        ctr("content", "ingest", "layer", stdin=file)
+    image = {"schemaVersion": 2, "mediaType": real.IMAGE, "config": ingest(b"{}", real.CONFIG), "layers": [layer]}
+    manifest = ingest(json.dumps(image).encode(), real.IMAGE)["digest"]
+    name, started = side.url.removeprefix("https://").replace("/v2", "") + ":large", time.monotonic()
+    ctr("images", "push", "--local", "--skip-verify", "--manifest-type", real.IMAGE, "--manifest", manifest, name)
+    seconds = time.monotonic() - started
+    assert json.loads(side.curl(f"{side.url}/manifests/large")) == image
+    return seconds
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("programs", type=pathlib.Path)
@@ -264,6 +300,7 @@ def main():
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--cluster", action="store_true", help="only with garage or directory")
     parser.add_argument("--alone", action="store_true", help="leave out Distribution's defaults")
+    parser.add_argument("--containerd", action="store_true", help="also push the large layer with containerd 2")
     parser.add_argument(
         "--also",
         action="append",
@@ -274,12 +311,16 @@ def main():
     options = parser.parse_args()
     if options.cluster and (options.store not in ("garage", "directory") or options.alone or options.also):
         parser.error("--cluster needs garage or directory, and excludes --alone and --also")
+    if options.cluster and options.containerd:
+        parser.error("--cluster excludes --containerd")
     with contextlib.ExitStack() as undo:
         directory = pathlib.Path(undo.enter_context(tempfile.TemporaryDirectory(prefix="regha-bench-")))
         directory.chmod(0o755)
-        compare(
-            (start_cluster if options.cluster else start_single_machine)(options, directory, undo), options, directory
-        )
+        sides = (start_cluster if options.cluster else start_single_machine)(options, directory, undo)
+        compare(sides, options, directory)
+        if options.containerd:
+            seconds = push_with_containerd(sides[SETUP], options.megabytes * MB, directory, undo)
+            print(f"containerd pushed {options.megabytes} MB in {seconds:.0f} s")
 
 
 if __name__ == "__main__":
