@@ -17,6 +17,7 @@ import argparse
 import collections
 import contextlib
 import hashlib
+import io
 import json
 import os
 import pathlib
@@ -24,6 +25,7 @@ import re
 import statistics
 import subprocess
 import sys
+import tarfile
 import tempfile
 import time
 
@@ -55,7 +57,7 @@ class Side:
     """The registry processes `pids`, which have one configuration and serve at `address`."""
 
     def __init__(self, address, pids, login=()):
-        self.url, self.pids, self.login = f"https://{address}/v2/bench", pids, login
+        self.address, self.url, self.pids, self.login = address, f"https://{address}/v2/bench", pids, login
         self.samples = collections.defaultdict(list)
 
     def curl(self, *words, body=None):
@@ -263,6 +265,27 @@ def compare(sides, options, directory):
             print(f"  {figure:18} {statistics.median(samples):6.2f} ({spread}), ratio {ratio:.2f}")
 
 
+def write_image_archive(path, size):
+    """Writes an OCI archive with one layer, which is never held in memory. Returns the layer's digest."""
+    layer_path = path.with_name("layer")
+    layer = {"mediaType": real.LAYER, "digest": write_layer(layer_path, size), "size": size}
+    with tarfile.open(path, "w") as archive:
+
+        def add(value, media_type=None, name=None):
+            content = json.dumps(value).encode()
+            member = tarfile.TarInfo(name or "blobs/" + real.digest_of(content).replace(":", "/"))
+            member.size = len(content)
+            archive.addfile(member, io.BytesIO(content))
+            return {"mediaType": media_type, "digest": real.digest_of(content), "size": len(content)}
+
+        archive.add(layer_path, "blobs/" + layer["digest"].replace(":", "/"))
+        config = add({"architecture": "amd64", "os": "linux"}, real.CONFIG)
+        manifest = add({"schemaVersion": 2, "mediaType": real.IMAGE, "config": config, "layers": [layer]}, real.IMAGE)
+        add({"schemaVersion": 2, "manifests": [manifest]}, name="index.json")
+        add({"imageLayoutVersion": "1.0.0"}, name="oci-layout")
+    return layer["digest"]
+
+
 def push_with_containerd(side, size, directory, undo):
     """Pushes one large layer with containerd 2, which gives up if a commit takes 30 s. Returns the seconds."""
     programs, socket = pathlib.Path(client_programs.build(*client_programs.CONTAINERD)), directory / "containerd.sock"
@@ -272,22 +295,15 @@ def push_with_containerd(side, size, directory, undo):
     undo.callback(daemon.terminate)
     wait_for("containerd", socket.exists, 60, every=0.1)
 
-    def ctr(*words, **options):
-        subprocess.run([programs / "ctr", "--address", socket, *words], check=True, stdout=subprocess.PIPE, **options)
+    def ctr(*words):
+        subprocess.run([programs / "ctr", "--address", socket, *words], check=True, stdout=subprocess.PIPE)
 
-    def ingest(content, media_type):
-        ctr("content", "ingest", real.digest_of(content), input=content)
-        return {"mediaType": media_type, "digest": real.digest_of(content), "size": len(content)}
-
-    layer = {"mediaType": real.LAYER, "digest": write_layer(directory / "layer", size), "size": size}
-    with open(directory / "layer", "rb") as file:
-        ctr("content", "ingest", "layer", stdin=file)
-    image = {"schemaVersion": 2, "mediaType": real.IMAGE, "config": ingest(b"{}", real.CONFIG), "layers": [layer]}
-    manifest = ingest(json.dumps(image).encode(), real.IMAGE)["digest"]
-    name, started = side.url.removeprefix("https://").replace("/v2", "") + ":large", time.monotonic()
-    ctr("images", "push", "--local", "--skip-verify", "--manifest-type", real.IMAGE, "--manifest", manifest, name)
+    name, digest = f"{side.address}/bench:large", write_image_archive(directory / "image.tar", size)
+    ctr("images", "import", "--local", "--no-unpack", "--index-name", name, directory / "image.tar")
+    started = time.monotonic()
+    ctr("images", "push", "--local", "--skip-verify", name)
     seconds = time.monotonic() - started
-    assert json.loads(side.curl(f"{side.url}/manifests/large")) == image
+    assert f"content-length: {size}" in side.curl("--head", f"{side.url}/blobs/{digest}").lower()
     return seconds
 
 
