@@ -92,7 +92,8 @@ set(verify_cases Minio3 Garage2 FaultyStore)
 set(uploads_cases Minio3 Garage2 FaultyStore)
 set(unreadable_cases Minio Directory Guards)
 add_library(bad_sectors MODULE gc/bad_sectors.c)
-target_link_libraries(bad_sectors PRIVATE strict)
+target_compile_options(bad_sectors PRIVATE -Wall -Wextra -Werror)  # `strict` is for executables
+target_compile_definitions(bad_sectors PRIVATE _GNU_SOURCE)
 set_target_properties(bad_sectors PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 foreach(name retention unreadable uploads verify lock replicas)
   add_test(NAME supervisord/gc/${name} COMMAND Python3::Interpreter
