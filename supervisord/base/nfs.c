@@ -51,7 +51,7 @@ struct nfs_mount nfs_evaluate_mount(const struct mountinfo_entry *entry)
     if (!mount.is_nfs)
         return mount;
     mount.faults = find_faults(entry->options);
-    for (size_t i = 0; entry->source[i] != '\0' && i < sizeof(mount.source) - 1; i++)
+    for (size_t i = 0; i < sizeof(mount.source) - 1 && entry->source[i] != '\0'; i++)
         mount.source[i] = (unsigned char)entry->source[i] < ' ' ? '?' : entry->source[i];
     return mount;
 }

@@ -85,6 +85,8 @@ int mount_evaluate_storage(const char *root_directory, struct nfs_mount *ret_nfs
     /* A lookup below the root directory also triggers an automount on that directory. */
     strbuf_add_strings(&buf, root_directory, "/docker/registry/v2", NULL);
     const int r = buf.is_truncated ? -ENAMETOOLONG : mount_find_by_path(path, &mount);
-    *ret_nfs = r < 0 ? (struct nfs_mount){.is_nfs = false} : nfs_evaluate_mount(&mount.entry);
+    *ret_nfs = (struct nfs_mount){.is_nfs = false};
+    if (r >= 0)
+        *ret_nfs = nfs_evaluate_mount(&mount.entry);
     return r;
 }
