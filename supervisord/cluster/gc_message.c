@@ -29,7 +29,7 @@ static const struct wire_field job_fields[] = {
     WIRE_TEXT_FIELD(gc_job, node_list_digest),
     WIRE_BOOL_FIELD(gc_job, settings.has_consistent_listing),
     WIRE_BOOL_FIELD(gc_job, remove_dangling_tags),
-    WIRE_BOUNDED_INT_FIELD(gc_job, task, GC_TASK_RECOVER),
+    WIRE_BOUNDED_INT_FIELD(gc_job, task, GC_TASK_RESUME),
     WIRE_BOOL_FIELD(gc_job, is_deep),
     WIRE_BOOL_FIELD(gc_job, should_repair),
     WIRE_BOOL_FIELD(gc_job, is_confirmed),
@@ -41,11 +41,12 @@ static const struct wire_field job_fields[] = {
     WIRE_INT_FIELD(gc_job, interrupted_pause_id),
     WIRE_BOOL_FIELD(gc_job, applies_grace_to_uploads),
     WIRE_BOOL_FIELD(gc_job, should_remove_unreadable),
+    WIRE_BOUNDED_INT_FIELD(gc_job, settings.keep_deleted_ns, INT64_MAX),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
 static const struct wire_field request_fields[] = {
-    WIRE_BOUNDED_INT_FIELD(gc_request, kind, GC_REQUEST_CHECK_STORAGE_NODES),
+    WIRE_BOUNDED_INT_FIELD(gc_request, kind, GC_REQUEST_END_REMOVAL),
     WIRE_BOOL_FIELD(gc_request, readonly),
     WIRE_INT_FIELD(gc_request, pause_id),
     WIRE_BOUNDED_INT_FIELD(gc_request, duration_ns, GC_MESSAGE_DURATION_MAX_NS),
@@ -86,6 +87,9 @@ static const struct wire_field report_fields[] = {
     WIRE_INT_FIELD(gc_report, bytes_to_checksum),
     WIRE_TEXT_FIELD(gc_report, retention_warning),
     WIRE_INT_FIELD(gc_report, tags_in_grace_period),
+    BLOB_TOTALS_WIRE_FIELDS(undoable),
+    WIRE_INT_FIELD(gc_report, restored_key_count),
+    WIRE_BOUNDED_INT_FIELD(gc_report, waiting_ns, INT64_MAX),
     WIRE_END_OF_FIELDS,
 };
 

@@ -30,7 +30,13 @@
 #define GC_MESSAGE_REPOSITORY_BYTES 256
 #define GC_MESSAGE_TAG_BYTES        129
 
-enum gc_task { GC_TASK_COLLECT, GC_TASK_USAGE, GC_TASK_VERIFY, GC_TASK_RECOVER };
+enum gc_task {
+    GC_TASK_COLLECT,
+    GC_TASK_USAGE,
+    GC_TASK_VERIFY,
+    GC_TASK_RECOVER, /* Completes the deletions of a pause that an older release left unfinished. */
+    GC_TASK_RESUME,  /* Finishes an interrupted removal, if the storage has its journal. */
+};
 
 struct gc_job {
     struct settings_gc settings;
@@ -74,6 +80,14 @@ enum gc_request_kind {
     GC_REQUEST_CHECK_QUOTA_RECOVERY,
     /* Check that all storage nodes are up. reghad answers this request without the other nodes. */
     GC_REQUEST_CHECK_STORAGE_NODES,
+    /*
+     * Check that this collector is the only one of the cluster that writes, and that no registry has
+     * an in-memory cache. The reply may take `duration_ns`.
+     */
+    GC_REQUEST_HOLD_LEASE,
+    /* Start GC_TASK_RESUME if the lease ends before GC_REQUEST_END_REMOVAL. */
+    GC_REQUEST_BEGIN_REMOVAL,
+    GC_REQUEST_END_REMOVAL, /* The storage has no journal of an unfinished removal. */
 };
 
 struct gc_request {
@@ -131,6 +145,10 @@ struct gc_report {
     /* Why retention needs confirmation. A scheduled run has then skipped it. */
     char retention_warning[ERR_TEXT_BYTES];
     uint64_t tags_in_grace_period; /* Tags that no retention rule keeps, but gc.grace does. */
+    /* Unused data that stays for gc.keep_deleted. `garbage` does not include it. */
+    struct gc_blob_totals undoable;
+    uint64_t restored_key_count; /* Deleted objects that a concurrent push turned out to need. */
+    int64_t waiting_ns;          /* Time spent in the waits of gc.settle and on copying. */
 };
 
 /*

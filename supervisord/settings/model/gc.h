@@ -26,6 +26,7 @@ struct settings_gc {
     int64_t schedule_offset_ns;
     int64_t untagged_retention_ns; /* Age at which untagged manifests are deleted; 0 means never. */
     int64_t min_blob_age_ns;
+    int64_t keep_deleted_ns; /* The undo period: how long removed images keep their data. */
     int64_t registry_pause_duration_ns;
     int64_t unanswered_request_wait_ns;
     uint32_t max_requests_per_s; /* Storage requests per second; 0 means no limit. */

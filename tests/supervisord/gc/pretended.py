@@ -19,7 +19,7 @@ IMAGE, INDEX = "application/vnd.oci.image.manifest.v1+json", "application/vnd.oc
 SECRET = "very-secret"
 DAY = 86400
 JOB, ORDER, ANSWER, REPORT, OFFENDER, RULE, REMOVAL, USAGE = range(64, 72)
-TASKS = ("gc", "usage", "verify", "recover")
+TASKS = ("gc", "usage", "verify", "recover", "resume")
 SIZES = {}  # of the blobs that any Store has written
 Rule = collections.namedtuple("Rule", "repositories keep_last keep_younger_than keep_tags", defaults=(0, 0, ()))
 Removal = collections.namedtuple("Removal", "repository tag digest reason")
@@ -263,15 +263,16 @@ class Reghad:
     def run(self, on=None, untagged=0, closed=30, rate=0, dry_run=False, readonly=False, peers=False, grace=3600,
             consistent=False, remove_dangling=False, task="gc", deep=False, repair=False, confirm=False, scheduled=False,
             verify_rate=0, rules=(), delete="", cluster="c", single_copy=False, interrupted=0, restart=30,
-            tags="", grace_for_uploads=False, remove_unreadable=False):
+            tags="", grace_for_uploads=False, remove_unreadable=False, keep_deleted=0, settle=0.1):
         dry_run = dry_run or (task in ("usage", "verify") and not repair)
-        spans = [int(seconds * 1e9) for seconds in (untagged, grace, closed, 0.1)]
+        spans = [int(seconds * 1e9) for seconds in (untagged, grace, closed, settle)]
         job = struct.pack("<4qI3?q", *spans, rate, dry_run, readonly, peers, restart * 10**9) + text("n1") + text(cluster)
         more = struct.pack("<2?B4?IQ", consistent, remove_dangling, TASKS.index(task), deep, repair, confirm, scheduled,
                            verify_rate, len(rules)) + text(f"{delete}:{tags}" if tags else delete)
         more += struct.pack("<?Q", single_copy, interrupted)
-        if grace_for_uploads or remove_unreadable:
-            more += struct.pack("<?", grace_for_uploads) + b"\1" * remove_unreadable
+        newer = struct.pack("<2?q", grace_for_uploads, remove_unreadable, int(keep_deleted * 1e9))
+        if any(newer):  # otherwise omitted, so that the regha-gc of 40a66469 accepts the job too
+            more += newer
         if any(more):  # otherwise omitted, so that the regha-gc of 1039469 accepts the job too
             job += more
         with self.socket:
@@ -293,9 +294,12 @@ class Reghad:
                     self.report = Report(*struct.unpack_from("<B14Q2?", got, 4), *texts(got[4 + 115:], 1))
                     if rest := got[4 + 115 + 2 + len(self.report.reason.encode()):]:
                         self.totals = Totals(*struct.unpack_from("<9Q", rest), *texts(rest[72:], 1))
-                        self.tags_in_grace_period = int.from_bytes(rest[-8:], "little")
+                        rest = rest[72 + 2 + len(self.totals.warning.encode()):].ljust(48, b"\0")
+                        (self.tags_in_grace_period, self.undoable, self.undoable_bytes, _, self.restored_keys,
+                         self.waiting_ns) = struct.unpack_from("<6Q", rest)
                     continue
-                self.orders.append(("ask", "close", "keep", "open", "keep until recovered", "ask about quota", "storage nodes")[got[4]])
+                self.orders.append(("ask", "close", "keep", "open", "keep until recovered", "ask about quota", "storage nodes",
+                                    "lease", "begin", "end")[got[4]])
                 self.pause_id = int.from_bytes(got[6:14], "little") or self.pause_id
                 refusal = (on or {}).get(self.orders[-1], lambda: None)()
                 self.socket.send(message(ANSWER, text(refusal or "")))
