@@ -130,9 +130,9 @@ static int announce_repository(struct gc_run *gc_run, const struct gc_repository
 
     snprintf(key, sizeof(key), "%s" GC_KEY_LAYERS_DIR, repository->prefix);
     gc_run->report->removed_repository_count++;
-    return gc_pause_send_removal(gc_run, key, NULL,
-                                 repository->is_being_deleted ? "deleted on request"
-                                                              : "the repository is empty");
+    return gc_channel_send_removal(gc_run, key, NULL,
+                                   repository->is_being_deleted ? "deleted on request"
+                                                                : "the repository is empty");
 }
 
 int gc_cleanup_announce_repositories(struct gc_run *gc_run)
@@ -212,7 +212,7 @@ static int delete_link_batch(struct gc_run *gc_run, struct gc_link_file **cursor
         return 0;
     int r = gc_redis_evict_blobs(&gc_run->config->redis, gc_run->job, blobs, count, gc_run->err);
     if (r == 0)
-        r = gc_pause_confirm(gc_run);
+        r = gc_lease_confirm(gc_run);
     for (size_t i = 0; i < count && r == 0; i++) {
         links[i]->fingerprint = 0;
         r = gc_store_enqueue(gc_run->store, GC_STORE_DELETE, NULL, "%s", links[i]->key);
@@ -225,7 +225,7 @@ static int prune_directories(struct gc_run *gc_run, const struct gc_repository *
 {
     static const char *const names[] = {GC_KEY_MANIFESTS_DIR, GC_KEY_LAYERS_DIR,
                                         GC_KEY_UPLOADS_DIR};
-    const int r = gc_pause_confirm(gc_run);
+    const int r = gc_lease_confirm(gc_run);
 
     for (size_t i = 0; i < ARRAY_SIZE(names) && r == 0; i++) {
         char directory[GC_KEY_BYTES + sizeof(GC_KEY_MANIFESTS_DIR)];
@@ -249,7 +249,7 @@ static int remove_repository(struct gc_run *gc_run, struct gc_repository *reposi
         return r;
     for (size_t i = 0; i < ARRAY_SIZE(order); i++) {
         for (struct gc_link_file *cursor = repository->links; cursor && r == 0;) {
-            if (gc_pause_is_over(gc_run))
+            if (gc_lease_is_over(gc_run))
                 return 0;
             r = delete_link_batch(gc_run, &cursor, order[i]);
         }
@@ -267,7 +267,7 @@ int gc_cleanup_remove_repositories(struct gc_run *gc_run)
 
     for (struct gc_repository *repository = gc_run->mark.graph.repositories; repository && r == 0;
          repository = repository->next)
-        r = is_removable(gc_run, repository) && !gc_pause_is_over(gc_run)
+        r = is_removable(gc_run, repository) && !gc_lease_is_over(gc_run)
                 ? remove_repository(gc_run, repository)
                 : 0;
     return r;

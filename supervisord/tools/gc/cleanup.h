@@ -9,7 +9,7 @@
 #ifndef SUPERVISORD_GC_CLEANUP_H
 #define SUPERVISORD_GC_CLEANUP_H
 
-#include "supervisord/tools/gc/pause.h"
+#include "supervisord/tools/gc/lease.h"
 
 /* Expires the tags or the whole repository that the job's `repository_to_delete` names. */
 int gc_cleanup_begin_deletion(struct gc_run *gc_run);

@@ -12,14 +12,14 @@
  */
 static int repeat_deletions(struct gc_run *gc_run, const char *record)
 {
-    int r = gc_pause_begin(gc_run);
+    int r = gc_lease_begin(gc_run);
 
     if (r == 0)
         r = gc_intent_queue_deletions(gc_run->store, record);
     if (r == 0)
         r = gc_store_run_requests(gc_run->store, NULL);
     gc_store_discard_queue(gc_run->store);
-    return gc_pause_end(gc_run, r);
+    return gc_lease_end(gc_run, r);
 }
 
 int gc_recovery_run(struct gc_run *gc_run)

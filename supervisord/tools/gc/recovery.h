@@ -17,7 +17,7 @@
 #ifndef SUPERVISORD_GC_RECOVERY_H
 #define SUPERVISORD_GC_RECOVERY_H
 
-#include "supervisord/tools/gc/pause.h"
+#include "supervisord/tools/gc/lease.h"
 
 /* Needs the gc lock. Returns 0 if this node may accept pushes again, or a negative errno. */
 int gc_recovery_run(struct gc_run *gc_run);

@@ -51,7 +51,7 @@ static int find_garbage_and_problems(struct gc_run *gc_run)
 {
     find_garbage(gc_run);
     return gc_problem_report_all(&gc_run->mark, gc_run->job->remove_dangling_tags,
-                                 gc_pause_send_problem, gc_run);
+                                 gc_channel_send_problem, gc_run);
 }
 
 /*
@@ -88,7 +88,7 @@ static int rescan_while_registries_paused(struct gc_run *gc_run)
     if (r == 0)
         r = gc_mark_rescan(mark, true);
     bool has_other_writer =
-        mark->newest_link_written_ns - pause_start_ns > GC_PAUSE_STORAGE_CLOCK_RESOLUTION_NS;
+        mark->newest_link_written_ns - pause_start_ns > GC_LEASE_STORAGE_CLOCK_RESOLUTION_NS;
     const struct monotime now = monotime_now();
     if (r == 0 && !has_other_writer &&
         (gc_run->job->readonly ||
@@ -101,7 +101,7 @@ static int rescan_while_registries_paused(struct gc_run *gc_run)
                        "a program outside this cluster writes to the storage: while all nodes were "
                        "paused, it wrote %.160s",
                        mark->newest_link_key);
-    return r == -ETIME ? gc_pause_fail_timeout(gc_run) : r;
+    return r == -ETIME ? gc_lease_fail_timeout(gc_run) : r;
 }
 
 static int delete_during_pause(struct gc_run *gc_run)
@@ -130,7 +130,7 @@ static int pause_registries_and_delete(struct gc_run *gc_run)
                              gc_run->job->readonly
                                  ? UINT64_MAX
                                  : MANIFESTS_PER_PAUSE_MIN + 2 * gc_run->deletions_in_last_pause);
-    int r = gc_pause_begin(gc_run);
+    int r = gc_lease_begin(gc_run);
     if (r == 0)
         r = rescan_while_registries_paused(gc_run);
     if (r == 0)
@@ -138,18 +138,18 @@ static int pause_registries_and_delete(struct gc_run *gc_run)
     if (r == 0)
         r = gc_cleanup_check_deletion(gc_run);
     if (r == 0)
-        r = gc_pause_extend(gc_run, gc_run->pause_end_at);
+        r = gc_lease_extend(gc_run, gc_run->pause_end_at);
     /*
      * Do not retry after a failed deletion, because the in-memory graph no longer matches the
      * storage.
      */
     if (r == 0 && delete_during_pause(gc_run) < 0)
         r = -EIO;
-    r = gc_pause_end(gc_run, r);
+    r = gc_lease_end(gc_run, r);
     gc_run->deletions_in_last_pause = MAX(report->deleted.manifests - before.deleted.manifests,
                                           report->removed_tag_count - before.removed_tag_count);
     return r == 0 && gc_run->deletion_count == deletions_before && has_work_left(gc_run)
-               ? gc_pause_fail_timeout(gc_run)
+               ? gc_lease_fail_timeout(gc_run)
                : r;
 }
 
@@ -183,7 +183,7 @@ static int run_sweep_phase(struct gc_run *gc_run, struct gc_retention *retention
             !gc_run->job->readonly)
             r = 0;
         if (r == 0 && has_work_left(gc_run))
-            r = gc_pause_wait_for_next(gc_run);
+            r = gc_lease_wait_for_next(gc_run);
         if (r == 0)
             r = rescan_while_registries_run(gc_run, retention);
     }
@@ -288,7 +288,7 @@ static int collect_garbage(struct gc_run *gc_run)
     if (r < 0 || job->dry_run)
         return r;
     gc_run->report->phase = GC_PHASE_SWEEPING;
-    r = gc_pause_send_progress(gc_run);
+    r = gc_channel_send_progress(gc_run);
     find_garbage(gc_run);
     if (r == 0 && has_work_left(gc_run))
         r = run_sweep_phase(gc_run, retention);
@@ -301,7 +301,7 @@ static int measure_usage(struct gc_run *gc_run)
 
     /* An object that hides a directory makes the figures wrong; other damage does not. */
     if (r == 0)
-        r = gc_problem_report_hidden_content(&gc_run->mark, gc_pause_send_problem, gc_run);
+        r = gc_problem_report_hidden_content(&gc_run->mark, gc_channel_send_problem, gc_run);
     if (r > 0)
         return err_set(gc_run->err, EPROTO, "part of the storage cannot be listed");
     find_garbage(gc_run);
@@ -327,21 +327,21 @@ static int verify_and_repair(struct gc_run *gc_run)
 static int run_task(struct gc_run *gc_run)
 {
     const struct gc_job *job = gc_run->job;
-    int r = gc_pause_send_request(gc_run, GC_REQUEST_CHECK_GC_ALLOWED, 0, gc_run->err);
+    int r = gc_channel_send_request(gc_run, GC_REQUEST_CHECK_GC_ALLOWED, 0, gc_run->err);
 
     if (r == 0 && (job->task == GC_TASK_COLLECT || !job->dry_run))
         r = gc_redis_evict_blobs(&gc_run->config->redis, job, NULL, 0, gc_run->err);
     if (r == 0)
         r = gc_run->store->driver->detect_properties(gc_run->store);
     if (r == 0 && !job->dry_run)
-        r = gc_pause_acquire_lock(gc_run);
+        r = gc_lease_acquire_lock(gc_run);
     if (r == 0 && job->task == GC_TASK_RECOVER)
         return gc_recovery_run(gc_run);
     if (r == 0 && !job->dry_run)
         r = gc_removal_log_open(&gc_run->removal_log, gc_run->store);
     /* Let the clock tick, so that a push before this command is older than the run. */
     if (r == 0 && job->repository_to_delete[0] != '\0')
-        r = gc_pause_sleep(gc_run, GC_PAUSE_STORAGE_CLOCK_RESOLUTION_NS);
+        r = gc_lease_sleep(gc_run, GC_LEASE_STORAGE_CLOCK_RESOLUTION_NS);
     if (r == 0)
         r = gc_run->store->driver->read_clock(gc_run->store, &gc_run->start_ns);
     if (r == 0)
@@ -377,7 +377,7 @@ int gc_run_execute(int socket, const struct gc_job *job, struct gc_store *store,
         .err = store->err,
         .mark = {.store = store, .is_verifying = job->task == GC_TASK_VERIFY},
     };
-    int r = gc_pause_init(&gc_run);
+    int r = gc_lease_init(&gc_run);
 
     if (r < 0)
         return r;
@@ -389,6 +389,6 @@ int gc_run_execute(int socket, const struct gc_job *job, struct gc_store *store,
     report->request_count = store->request_count;
     report->is_bucket_versioned = store->is_versioned;
     gc_graph_fini(&gc_run.mark);
-    gc_pause_fini(&gc_run);
+    gc_lease_fini(&gc_run);
     return r;
 }

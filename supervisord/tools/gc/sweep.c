@@ -53,7 +53,7 @@ int gc_sweep_announce_tag(struct gc_run *gc_run, const struct gc_tag *tag)
     else
         gc_retention_explain(&gc_run->job->settings, tag, reason, sizeof(reason));
     gc_run->report->removed_tag_count++;
-    const int r = gc_pause_send_removal(gc_run, tag->current_link.key, tag->target, reason);
+    const int r = gc_channel_send_removal(gc_run, tag->current_link.key, tag->target, reason);
     if (r < 0 || !is_dangling || gc_run->job->task != GC_TASK_COLLECT)
         return r;
     gc_problem_describe_dangling_tag(tag,
@@ -61,7 +61,7 @@ int gc_sweep_announce_tag(struct gc_run *gc_run, const struct gc_tag *tag)
                                          ? "no action needed, the tag would be removed"
                                          : "no action needed, the tag was removed",
                                      &problem);
-    return gc_pause_send_problem(gc_run, &problem);
+    return gc_channel_send_problem(gc_run, &problem);
 }
 
 /*
@@ -110,9 +110,9 @@ static int delete_links(struct gc_run *gc_run, const struct batch *batch,
     int count = LINKS_PER_BATCH_MAX, r = 0;
 
     while (r == 0 && count == LINKS_PER_BATCH_MAX) {
-        if (stage != DELETION_STAGE_TAG_CURRENT_LINK && gc_pause_is_over(gc_run))
+        if (stage != DELETION_STAGE_TAG_CURRENT_LINK && gc_lease_is_over(gc_run))
             return 1;
-        r = gc_pause_confirm(gc_run);
+        r = gc_lease_confirm(gc_run);
         count = r < 0 ? r : queue_link_deletions(gc_run->store, batch, stage);
         r = count < 0 ? count : gc_intent_run_deletions(gc_run->store);
     }
@@ -123,7 +123,7 @@ static int remove_tags(struct gc_run *gc_run, const struct batch *batch)
 {
     int r = delete_links(gc_run, batch, DELETION_STAGE_TAG_HISTORY_LINKS);
 
-    if (r == 0 && gc_pause_is_over(gc_run))
+    if (r == 0 && gc_lease_is_over(gc_run))
         return 1;
     for (const struct gc_tag *tag = batch->tags; tag && r == 0; tag = tag->next_in_batch)
         r = gc_sweep_announce_tag(gc_run, tag);

@@ -7,7 +7,7 @@
 #ifndef SUPERVISORD_GC_SWEEP_H
 #define SUPERVISORD_GC_SWEEP_H
 
-#include "supervisord/tools/gc/pause.h"
+#include "supervisord/tools/gc/lease.h"
 
 /* Deletes what was selected for this pause, until the pause is over. */
 int gc_sweep_delete(struct gc_run *gc_run);

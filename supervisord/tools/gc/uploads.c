@@ -124,7 +124,7 @@ static int tolerate_failure(struct multipart_scan *scan, int result)
         return 0;
     snprintf(problem.description, sizeof(problem.description),
              "abandoned uploads may use more space than reported: %s", scan->gc_run->err->text);
-    return gc_pause_send_problem(scan->gc_run, &problem);
+    return gc_channel_send_problem(scan->gc_run, &problem);
 }
 
 static int list_multipart_uploads(struct multipart_scan *scan)

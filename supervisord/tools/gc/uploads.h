@@ -9,7 +9,7 @@
 #ifndef SUPERVISORD_GC_UPLOADS_H
 #define SUPERVISORD_GC_UPLOADS_H
 
-#include "supervisord/tools/gc/pause.h"
+#include "supervisord/tools/gc/lease.h"
 
 /* Returns true if an upload that was last written at this time is abandoned. */
 bool gc_uploads_is_abandoned(const struct gc_run *gc_run, int64_t written_ns);

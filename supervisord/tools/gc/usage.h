@@ -7,7 +7,7 @@
 #ifndef SUPERVISORD_GC_USAGE_H
 #define SUPERVISORD_GC_USAGE_H
 
-#include "supervisord/tools/gc/pause.h"
+#include "supervisord/tools/gc/lease.h"
 
 /* Sends a gc_repository_usage for each repository, and counts the tags. Call at most once. */
 int gc_usage_report(struct gc_run *gc_run);

@@ -7,7 +7,7 @@
 #ifndef SUPERVISORD_GC_VERIFY_CHECKSUM_H
 #define SUPERVISORD_GC_VERIFY_CHECKSUM_H
 
-#include "supervisord/tools/gc/pause.h"
+#include "supervisord/tools/gc/lease.h"
 
 /*
  * Reads each blob in the state GC_CHECKSUM_REQUESTED, and sets its `checksum_state`. A blob is wrong

@@ -108,16 +108,16 @@ static int announce_blob(struct gc_run *gc_run, const struct gc_blob *blob)
 
     for (const struct gc_link_file *link = blob->links; link && r == 0; link = link->next)
         r = must_delete_link(link)
-                ? gc_pause_send_removal(gc_run, link->key, blob,
-                                        "only the damaged link file is removed, not the blob")
+                ? gc_channel_send_removal(gc_run, link->key, blob,
+                                          "only the damaged link file is removed, not the blob")
                 : 0;
     if (r < 0 || !must_delete_data(blob))
         return r;
     gc_run->report->deleted.blobs++;
     gc_run->report->deleted.bytes += blob->size_bytes;
-    return gc_pause_send_removal(gc_run, "", blob,
-                                 is_corrupt(blob) ? "the blob's data does not match its digest"
-                                                  : "the blob's data cannot be read");
+    return gc_channel_send_removal(gc_run, "", blob,
+                                   is_corrupt(blob) ? "the blob's data does not match its digest"
+                                                    : "the blob's data cannot be read");
 }
 
 /* The intact links of a corrupt blob stay, so that one push heals all repositories that use it. */
@@ -172,12 +172,12 @@ static int repair_blobs(struct gc_run *gc_run, const struct blob_batch *batch)
         r = read_damaged_links_again(gc_run, batch);
     if (r == 0 && has_lost_object(batch))
         r = gc_unreadable_recheck(gc_run, batch->blobs, batch->count);
-    if (r < 0 || gc_pause_is_over(gc_run))
+    if (r < 0 || gc_lease_is_over(gc_run))
         return r;
     r = gc_redis_evict_blobs(&gc_run->config->redis, gc_run->job, batch->blobs, batch->count,
                              gc_run->err);
     if (r == 0)
-        r = gc_pause_confirm(gc_run);
+        r = gc_lease_confirm(gc_run);
     for (size_t i = 0; i < batch->count && r == 0; i++)
         r = queue_deletions(gc_run, batch->blobs[i]);
     if (r == 0)
@@ -266,9 +266,9 @@ static int repair_during_pause(struct gc_run *gc_run)
     int r = 0;
 
     gc_run->mark.scan_number++;
-    while (r == 0 && !gc_pause_is_over(gc_run) && fill_batch(&blobs, &batch))
+    while (r == 0 && !gc_lease_is_over(gc_run) && fill_batch(&blobs, &batch))
         r = repair_blobs(gc_run, &batch);
-    while (r == 0 && !gc_pause_is_over(gc_run) && tags)
+    while (r == 0 && !gc_lease_is_over(gc_run) && tags)
         r = remove_dangling_tags(gc_run, &tags);
     return r;
 }
@@ -370,21 +370,21 @@ int gc_repair_run(struct gc_run *gc_run)
         const uint64_t deletions_before = gc_run->deletion_count;
 
         gc_run->report->phase = GC_PHASE_SWEEPING;
-        r = gc_pause_begin(gc_run);
+        r = gc_lease_begin(gc_run);
         if (r == 0)
             r = gc_run->store->driver->check_listing_consistency(gc_run->store);
         if (r == 0)
-            r = gc_pause_extend(gc_run, gc_run->pause_end_at);
+            r = gc_lease_extend(gc_run, gc_run->pause_end_at);
         if (r == 0 && repair_during_pause(gc_run) < 0)
             r = -EIO;
-        r = gc_pause_end(gc_run, r);
+        r = gc_lease_end(gc_run, r);
         if (r == 0 && gc_run->deletion_count == deletions_before && has_work_left(gc_run))
-            r = gc_pause_fail_timeout(gc_run);
+            r = gc_lease_fail_timeout(gc_run);
         pauses_without_progress = r == -EAGAIN ? pauses_without_progress + 1 : 0;
         if (r == -EAGAIN && pauses_without_progress < PAUSES_WITHOUT_PROGRESS_MAX)
             r = 0;
         if (r == 0 && has_work_left(gc_run))
-            r = gc_pause_wait_for_next(gc_run);
+            r = gc_lease_wait_for_next(gc_run);
     }
     return r < 0 ? r : read_restored_manifests(gc_run);
 }

@@ -10,7 +10,7 @@
 #ifndef SUPERVISORD_GC_VERIFY_REPAIR_H
 #define SUPERVISORD_GC_VERIFY_REPAIR_H
 
-#include "supervisord/tools/gc/pause.h"
+#include "supervisord/tools/gc/lease.h"
 
 /* Call after gc_verify_find_damage(), with the lock unless this is a dry run. Returns 0, or a negative errno with a message. */
 int gc_repair_run(struct gc_run *gc_run);

@@ -43,7 +43,7 @@ bool gc_unreadable_is_lost_link(const struct gc_link_file *link)
 static int check_storage_nodes(const struct gc_run *gc_run)
 {
     struct err cause_err;
-    const int r = gc_pause_send_request(gc_run, GC_REQUEST_CHECK_STORAGE_NODES, 0, &cause_err);
+    const int r = gc_channel_send_request(gc_run, GC_REQUEST_CHECK_STORAGE_NODES, 0, &cause_err);
 
     return r < 0 ? err_set(gc_run->err, EBUSY, NOT_REMOVED "%.200s", cause_err.text) : 0;
 }
@@ -162,7 +162,7 @@ static int run_round(struct gc_run *gc_run)
     if (r == 0)
         r = check_storage_nodes(gc_run);
     if (r == 0)
-        r = gc_pause_sleep(gc_run, ROUND_INTERVAL_NS);
+        r = gc_lease_sleep(gc_run, ROUND_INTERVAL_NS);
     return r < 0 ? r : check_storage_nodes(gc_run);
 }
 

@@ -15,7 +15,7 @@
 #ifndef SUPERVISORD_GC_VERIFY_UNREADABLE_H
 #define SUPERVISORD_GC_VERIFY_UNREADABLE_H
 
-#include "supervisord/tools/gc/pause.h"
+#include "supervisord/tools/gc/lease.h"
 
 /* Runs the rounds, and then sets `is_permanent` in the objects' read failures. */
 int gc_unreadable_confirm(struct gc_run *gc_run);

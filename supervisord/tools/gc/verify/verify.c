@@ -385,7 +385,7 @@ int gc_verify_find_damage(struct gc_run *gc_run)
     if (r < 0 || (check_all_tags(gc_run, stop_at_finding) == 0 && !has_unreadable_blob(gc_run)))
         return r;
     mark->scan_number++;
-    r = gc_pause_sleep(gc_run, RECHECK_DELAY_NS);
+    r = gc_lease_sleep(gc_run, RECHECK_DELAY_NS);
     if (r == 0)
         r = recheck_unreadable_blobs(gc_run);
     /* The first round can find an alias or a manifest that leads to more unlisted objects. */
@@ -403,7 +403,7 @@ static int send_finding(void *owner, const struct gc_storage_problem *problem)
     struct gc_run *gc_run = owner;
 
     gc_run->report->finding_count++;
-    return gc_pause_send_problem(gc_run, problem);
+    return gc_channel_send_problem(gc_run, problem);
 }
 
 static const char *get_remedy(const struct gc_run *gc_run, const struct finding *finding)

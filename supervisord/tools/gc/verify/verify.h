@@ -10,7 +10,7 @@
 #ifndef SUPERVISORD_GC_VERIFY_VERIFY_H
 #define SUPERVISORD_GC_VERIFY_VERIFY_H
 
-#include "supervisord/tools/gc/pause.h"
+#include "supervisord/tools/gc/lease.h"
 
 /* Checks the scanned storage, and sets `needs_repair` of each blob that a tag cannot get. */
 int gc_verify_find_damage(struct gc_run *gc_run);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/tools/gc/pause.h"
+#include "supervisord/tools/gc/lease.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -11,7 +11,6 @@
 #include "supervisord/tools/gc/channel.h"
 #include "supervisord/tools/gc/store/intent.h"
 
-#define PROGRESS_REPORT_INTERVAL_NS (250 * NS_PER_MS)
 /*
  * Interval for renewing the gc lock and for checking that all nodes still allow garbage collection.
  */
@@ -27,60 +26,6 @@
 #define STORAGE_RESPONSE_GRACE_NS      (2 * NS_PER_S)
 #define SELF_KILL_DELAY_NS             (1 * NS_PER_S)
 
-int gc_pause_send_progress(struct gc_run *gc_run)
-{
-    struct gc_report *report = gc_run->report;
-
-    if (report->phase == GC_PHASE_MARKING) {
-        report->stored.blobs = gc_run->mark.blob_count;
-        report->stored.manifests = gc_run->mark.manifest_count;
-    }
-    report->request_count = gc_run->store->request_count;
-    gc_run->next_report_at = monotime_add(monotime_now(), PROGRESS_REPORT_INTERVAL_NS);
-    return gc_channel_send(gc_run->socket, &gc_message_report_layout, report, gc_run->err);
-}
-
-int gc_pause_send_problem(void *owner, const struct gc_storage_problem *problem)
-{
-    const struct gc_run *gc_run = owner;
-
-    return gc_channel_send(gc_run->socket, &gc_message_storage_problem_layout, problem,
-                           gc_run->err);
-}
-
-int gc_pause_send_removal(const struct gc_run *gc_run, const char *key, const struct gc_blob *blob,
-                          const char *reason)
-{
-    const struct gc_parsed_key parsed = gc_key_parse(key);
-    const size_t start = strlen(GC_KEY_REPOSITORIES_DIR);
-    struct gc_removal removal = {.repository = ""};
-
-    if (parsed.repo_prefix_length > start)
-        snprintf(removal.repository, sizeof(removal.repository), "%.*s",
-                 (int)(parsed.repo_prefix_length - 1 - start), key + start);
-    snprintf(removal.tag, sizeof(removal.tag), "%.*s", (int)parsed.tag_length,
-             key + parsed.tag_offset);
-    snprintf(removal.digest, sizeof(removal.digest), "%.144s", blob ? blob->digest : "");
-    snprintf(removal.reason, sizeof(removal.reason), "%s", reason);
-    gc_removal_log_add(&gc_run->removal_log, gc_run->start_ns, &removal);
-    return gc_channel_send(gc_run->socket, &gc_message_removal_layout, &removal, gc_run->err);
-}
-
-int gc_pause_send_request(const struct gc_run *gc_run, enum gc_request_kind kind,
-                          int64_t duration_ns, struct err *err)
-{
-    const struct gc_request request = {.kind = (uint8_t)kind,
-                                       .readonly = gc_run->job->readonly,
-                                       .pause_id = gc_run->pause_id,
-                                       .duration_ns = duration_ns};
-    struct gc_reply reply = {""};
-    int r = gc_channel_send(gc_run->socket, &gc_message_request_layout, &request, err);
-
-    if (r == 0)
-        r = gc_channel_receive(gc_run->socket, &gc_message_reply_layout, &reply, duration_ns, err);
-    return r == 0 && reply.refusal_reason[0] ? err_set(err, EAGAIN, "%s", reply.refusal_reason) : r;
-}
-
 /*
  * Arms a timer that kills this process with SIGKILL before any node resumes its registry. Otherwise
  * the process could stall after checking the deadline, and send a DELETE while clients push again.
@@ -95,7 +40,7 @@ static int arm_self_kill_timer(const struct gc_run *gc_run, struct monotime kill
                : 0;
 }
 
-int gc_pause_fail_timeout(const struct gc_run *gc_run)
+int gc_lease_fail_timeout(const struct gc_run *gc_run)
 {
     if (gc_run->job->readonly)
         return err_set(gc_run->err, EIO, "the storage did not respond in time");
@@ -121,7 +66,7 @@ static bool needs_intent(const struct gc_run *gc_run)
 static int send_extend_pause_request(struct gc_run *gc_run, struct monotime end)
 {
     const int64_t remaining_ns = monotime_since(monotime_now(), get_self_kill_time(end));
-    const int r = gc_pause_send_request(
+    const int r = gc_channel_send_request(
         gc_run,
         needs_intent(gc_run) ? GC_REQUEST_EXTEND_PAUSE_UNTIL_RECOVERED : GC_REQUEST_EXTEND_PAUSE,
         remaining_ns + gc_run->job->settings.unanswered_request_wait_ns, gc_run->err);
@@ -153,7 +98,7 @@ static int check_nodes_can_recover_under_quota(void *owner)
     struct err cause;
 
     if (!gc_run->can_recover_under_quota &&
-        gc_pause_send_request(gc_run, GC_REQUEST_CHECK_QUOTA_RECOVERY, 0, &cause) < 0)
+        gc_channel_send_request(gc_run, GC_REQUEST_CHECK_QUOTA_RECOVERY, 0, &cause) < 0)
         return err_set(
             gc_run->err, EDQUOT,
             "the bucket's quota is reached; raise it, or upgrade regha on all nodes (%.150s)",
@@ -162,7 +107,7 @@ static int check_nodes_can_recover_under_quota(void *owner)
     return 0;
 }
 
-int gc_pause_extend(struct gc_run *gc_run, struct monotime end)
+int gc_lease_extend(struct gc_run *gc_run, struct monotime end)
 {
     struct gc_store *store = gc_run->store;
     const struct monotime start = monotime_now();
@@ -171,7 +116,7 @@ int gc_pause_extend(struct gc_run *gc_run, struct monotime end)
     store->deadline = monotime_add(gc_run->pause_end_at, STORAGE_RESPONSE_GRACE_NS);
     int r = renew_lock(gc_run);
     if (r == 0 && monotime_is_deadline_reached(end, monotime_now()))
-        r = gc_pause_fail_timeout(gc_run);
+        r = gc_lease_fail_timeout(gc_run);
     if (r == 0)
         r = send_extend_pause_request(gc_run, end);
     if (r < 0)
@@ -185,7 +130,7 @@ int gc_pause_extend(struct gc_run *gc_run, struct monotime end)
      */
     if (__builtin_add_overflow(store->storage_time_ns,
                                monotime_since(start, store->deadline) +
-                                   GC_PAUSE_STORAGE_CLOCK_RESOLUTION_NS,
+                                   GC_LEASE_STORAGE_CLOCK_RESOLUTION_NS,
                                &store->storage_deadline_ns))
         return err_set(gc_run->err, EPROTO, "the storage reports an invalid time");
     return arm_self_kill_timer(gc_run, get_self_kill_time(end));
@@ -196,9 +141,9 @@ static int renew_lock_and_extend_pause(struct gc_run *gc_run, struct monotime no
     gc_run->next_lock_renewal_at = monotime_add(now, LOCK_RENEW_INTERVAL_NS);
     if (gc_run->pause_id != 0)
         return gc_run->job->readonly
-                   ? gc_pause_extend(gc_run, monotime_add(now, READONLY_PAUSE_EXTENSION_NS))
+                   ? gc_lease_extend(gc_run, monotime_add(now, READONLY_PAUSE_EXTENSION_NS))
                    : 0;
-    const int r = gc_pause_send_request(gc_run, GC_REQUEST_CHECK_GC_ALLOWED, 0, gc_run->err);
+    const int r = gc_channel_send_request(gc_run, GC_REQUEST_CHECK_GC_ALLOWED, 0, gc_run->err);
     return r < 0 || !gc_run->has_gc_lock ? r : renew_lock(gc_run);
 }
 
@@ -209,7 +154,7 @@ static int run_periodic_tasks(void *owner)
     int r = 0;
 
     if (monotime_is_deadline_reached(gc_run->next_report_at, now))
-        r = gc_pause_send_progress(gc_run);
+        r = gc_channel_send_progress(gc_run);
     /*
      * Do not renew while DELETE requests are in flight. A failed renewal would abort them with an
      * unknown outcome, and the registries could then not be resumed early.
@@ -220,7 +165,7 @@ static int run_periodic_tasks(void *owner)
     return r;
 }
 
-int gc_pause_sleep(struct gc_run *gc_run, int64_t duration_ns)
+int gc_lease_sleep(struct gc_run *gc_run, int64_t duration_ns)
 {
     const struct monotime end = monotime_add(monotime_now(), duration_ns);
     int r = 0;
@@ -238,7 +183,7 @@ int gc_pause_sleep(struct gc_run *gc_run, int64_t duration_ns)
  * expired. The check is an extension request with an unchanged end time, which the nodes need not
  * save to disk.
  */
-int gc_pause_confirm(struct gc_run *gc_run)
+int gc_lease_confirm(struct gc_run *gc_run)
 {
     struct gc_store *store = gc_run->store;
     int64_t unused_ns;
@@ -254,10 +199,10 @@ int gc_pause_confirm(struct gc_run *gc_run)
     if (r < 0 || gc_run->report->may_have_deleted_objects)
         return r;
     gc_run->report->may_have_deleted_objects = true;
-    return gc_pause_send_progress(gc_run);
+    return gc_channel_send_progress(gc_run);
 }
 
-int gc_pause_begin(struct gc_run *gc_run)
+int gc_lease_begin(struct gc_run *gc_run)
 {
     const struct gc_job *job = gc_run->job;
     const int64_t duration_ns =
@@ -273,7 +218,7 @@ int gc_pause_begin(struct gc_run *gc_run)
     gc_run->store->deadline = gc_run->pause_end_at = monotime_add(monotime_now(), duration_ns);
     gc_run->store->max_requests_per_s = 0;
     if (r == 0)
-        r = gc_pause_send_request(gc_run, GC_REQUEST_PAUSE_REGISTRY, duration_ns, gc_run->err);
+        r = gc_channel_send_request(gc_run, GC_REQUEST_PAUSE_REGISTRY, duration_ns, gc_run->err);
     if (r < 0 || !job->readonly)
         return r;
     /*
@@ -281,10 +226,10 @@ int gc_pause_begin(struct gc_run *gc_run)
      * the gc.settle time, so that the storage can finish that write.
      */
     r = renew_lock_and_extend_pause(gc_run, monotime_now());
-    return r < 0 ? r : gc_pause_sleep(gc_run, job->settings.unanswered_request_wait_ns);
+    return r < 0 ? r : gc_lease_sleep(gc_run, job->settings.unanswered_request_wait_ns);
 }
 
-int gc_pause_end(struct gc_run *gc_run, int result)
+int gc_lease_end(struct gc_run *gc_run, int result)
 {
     struct gc_store *store = gc_run->store;
     const struct err result_err = *gc_run->err;
@@ -298,7 +243,7 @@ int gc_pause_end(struct gc_run *gc_run, int result)
     (void)arm_self_kill_timer(gc_run, (struct monotime){0});
     /* Errors are ignored, because each node also resumes at its own deadline. */
     if (r == 0 && store->unanswered_delete_count == 0)
-        (void)gc_pause_send_request(gc_run, GC_REQUEST_RESUME_REGISTRY, 0, &ignored_err);
+        (void)gc_channel_send_request(gc_run, GC_REQUEST_RESUME_REGISTRY, 0, &ignored_err);
     gc_run->pause_id = store->intent_pause_id = 0;
     store->deadline = MONOTIME_NEVER;
     store->storage_deadline_ns = 0;
@@ -311,19 +256,19 @@ int gc_pause_end(struct gc_run *gc_run, int result)
     return result;
 }
 
-bool gc_pause_is_over(const struct gc_run *gc_run)
+bool gc_lease_is_over(const struct gc_run *gc_run)
 {
     return monotime_is_deadline_reached(gc_run->pause_end_at, monotime_now());
 }
 
-int gc_pause_wait_for_next(struct gc_run *gc_run)
+int gc_lease_wait_for_next(struct gc_run *gc_run)
 {
     const int64_t pause_ns = MIN(gc_run->job->settings.registry_pause_duration_ns,
                                  MAX(gc_run->report->longest_pause_ns, ASSUMED_PAUSE_MIN_NS));
 
     return gc_run->job->readonly
                ? 0
-               : gc_pause_sleep(gc_run, pause_ns * REGISTRY_UPTIME_TO_PAUSE_RATIO);
+               : gc_lease_sleep(gc_run, pause_ns * REGISTRY_UPTIME_TO_PAUSE_RATIO);
 }
 
 static int fail_unknown_listing_consistency(struct err *err)
@@ -345,7 +290,7 @@ static int fail_unknown_listing_consistency(struct err *err)
                    products);
 }
 
-int gc_pause_acquire_lock(struct gc_run *gc_run)
+int gc_lease_acquire_lock(struct gc_run *gc_run)
 {
     const struct gc_job *job = gc_run->job;
     struct gc_store *store = gc_run->store;
@@ -377,7 +322,7 @@ int gc_pause_acquire_lock(struct gc_run *gc_run)
     return r < 0 ? r : store->driver->check_listing_consistency(store);
 }
 
-int gc_pause_init(struct gc_run *gc_run)
+int gc_lease_init(struct gc_run *gc_run)
 {
     struct sigevent event = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGKILL};
 
@@ -391,7 +336,7 @@ int gc_pause_init(struct gc_run *gc_run)
     return 0;
 }
 
-void gc_pause_fini(struct gc_run *gc_run)
+void gc_lease_fini(struct gc_run *gc_run)
 {
     gc_run->store->owner = NULL;
     timer_delete(gc_run->self_kill_timer);
