@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* All that the collector reads from a store, and an order of another node. */
 #include <assert.h>
+#include <search.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -76,11 +77,31 @@ static void check_intent(const char *record)
     }
 }
 
+static void free_nothing(void *node)
+{
+    (void)node;
+}
+
+static void check_tag_record(struct gc_mark_state *mark, const char *bytes, size_t length)
+{
+    struct gc_tag_record record = {.mark = mark};
+
+    (void)gc_tag_record_parse(&record, bytes, length, false);
+    for (const struct gc_tag_entry *entry = record.entries; entry; entry = entry->next) {
+        check_digest(entry->digest);
+        assert(!strstr(entry->repository, "..") && !strchr(entry->tag, '/'));
+        assert(entry->pushed_ns >= 0 && !gc_tag_record_find_tag(&record, entry));
+    }
+    tdestroy(record.tree, free_nothing);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
 {
     const char *raw = (const char *)bytes;
     char digest[GC_KEY_DIGEST_BYTES], *text = strndup(raw, length);
     struct arena *arena = arena_new();
+    struct gc_store store = {.err = &(struct err){""}};
+    struct gc_mark_state mark = {.store = &store, .arena = arena};
     struct gc_page_cursor next;
     struct gc_storage_problem offender;
     struct gc_request order;
@@ -101,9 +122,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
     const int r = gc_manifest_parse(raw, length, check_reference, &has_references);
     assert(r == 0 || !has_references);
     assert(r < 0 || gc_manifest_list_descriptors(raw, length, check_descriptor, NULL) == 0);
-    gc_retention_parse_file(&(struct gc_retention){.mark = &(struct gc_mark_state){.arena = arena}},
-                            raw, length);
-    gc_untagged_parse_timestamps(&(struct gc_mark_state){.arena = arena}, raw, length);
+    gc_retention_parse_file(&(struct gc_retention){.mark = &mark}, raw, length);
+    gc_untagged_parse_timestamps(&mark, raw, length);
+    check_tag_record(&mark, raw, length);
     (void)wire_decode(&gc_message_storage_problem_layout, bytes, length, &offender,
                       sizeof(offender));
     (void)wire_decode(&gc_message_request_layout, bytes, length, &order, sizeof(order));

@@ -13,6 +13,7 @@
 #define DIGEST_HEX_LENGTH_MIN       32
 #define DIGEST_HEX_LENGTH_MAX       128
 #define SHA256_HEX_LENGTH           64
+#define REPOSITORY_LENGTH_MAX       255
 #define TAG_LENGTH_MAX              128
 
 static bool skip_prefix(const char **cursor, const char *prefix)
@@ -99,18 +100,22 @@ static enum gc_key_kind parse_blob_path(const char *rest, struct gc_parsed_key *
     return strcmp(hex + SHA256_HEX_LENGTH, "/data") == 0 ? GC_KEY_BLOB_DATA : GC_KEY_OTHER;
 }
 
+static bool is_valid_tag(const char *tag, size_t length)
+{
+    return length <= TAG_LENGTH_MAX && strspn(tag, ALPHANUMERIC "_") > 0 &&
+           strspn(tag, ALPHANUMERIC "_.-") == length;
+}
+
 static enum gc_key_kind parse_tag_path(const char *key, const char *tag,
                                        struct gc_parsed_key *parsed_key)
 {
     const size_t length = strcspn(tag, "/");
     const char *rest = tag + length;
-    const bool is_valid = length <= TAG_LENGTH_MAX && strspn(tag, ALPHANUMERIC "_") > 0 &&
-                          strspn(tag, ALPHANUMERIC "_.-") == length;
 
     parsed_key->tag_offset = (size_t)(tag - key);
     parsed_key->tag_length = length;
     if (*rest == '\0' || strcmp(rest, "/current") == 0)
-        return is_valid ? GC_KEY_DIRECTORY : GC_KEY_OTHER;
+        return is_valid_tag(tag, length) ? GC_KEY_DIRECTORY : GC_KEY_OTHER;
     if (strcmp(rest, "/current/link") == 0)
         return GC_KEY_TAG_CURRENT_LINK;
     /*
@@ -172,6 +177,12 @@ static bool is_valid_repository_name(const char *name)
         if (!is_valid_name_component(slash + 1, LOWER_ALPHANUMERIC, 2))
             return false;
     return true;
+}
+
+bool gc_key_is_valid_name(const char *repository, const char *tag)
+{
+    return strlen(repository) <= REPOSITORY_LENGTH_MAX && !strstr(repository, "/_") &&
+           is_valid_repository_name(repository) && is_valid_tag(tag, strlen(tag));
 }
 
 struct gc_parsed_key gc_key_parse(const char *key)

@@ -99,7 +99,8 @@ struct gc_tag {
     struct gc_blob *signed_blob;
     struct gc_tag *next, *next_signature_tag, *next_in_batch;
     int64_t written_ns;
-    bool is_written_during_gc; /* The tag was written during this gc run. */
+    struct gc_tag_entry *entry; /* Set by gc_tag_record_load(). */
+    bool is_written_during_gc;  /* The tag was written during this gc run. */
     /*
      * The tag points to a signature of `signed_blob`. Unlike a normal tag, it protects its manifest
      * from deletion only as long as `signed_blob` is kept. Set by gc_plan_find_garbage().

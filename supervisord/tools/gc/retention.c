@@ -9,6 +9,7 @@
 
 #include "base/duration.h"
 #include "base/macro.h"
+#include "supervisord/tools/gc/untagged.h"
 
 #define STATE_FILE_KEY "regha/gc-retention"
 #define HEX_LENGTH     64
@@ -98,7 +99,7 @@ static struct gc_tag **sort_tags(const struct gc_mark_state *mark, size_t *ret_c
  */
 static bool count_and_check_if_kept(const struct gc_retention *retention, const struct gc_tag *tag)
 {
-    const struct policy policy = get_policy(retention->settings, tag);
+    const struct policy policy = get_policy(&retention->job->settings, tag);
     struct gc_repository *repository = tag->current_link.repository;
     const int64_t age_ns = retention->now_ns - tag->written_ns;
 
@@ -115,7 +116,7 @@ static bool count_and_check_if_kept(const struct gc_retention *retention, const 
 
 static bool is_in_grace_period(const struct gc_retention *retention, const struct gc_tag *tag)
 {
-    return retention->now_ns - tag->written_ns < retention->settings->min_blob_age_ns;
+    return retention->now_ns - tag->written_ns < retention->job->settings.min_blob_age_ns;
 }
 
 /*
@@ -150,9 +151,14 @@ static bool has_reset_timestamps(const struct gc_retention *retention, struct gc
     return affects_expired_tag && manifest_count > CONCURRENT_PUSHES_MAX;
 }
 
-int gc_retention_expire_tags(struct gc_retention *retention)
+static bool has_rules(const struct gc_job *job)
 {
-    const struct settings_gc *settings = retention->settings;
+    return job->settings.retention_rule_count > 0 && job->repository_to_delete[0] == '\0';
+}
+
+static int apply_rules(struct gc_retention *retention)
+{
+    const struct settings_gc *settings = &retention->job->settings;
     size_t count;
     struct gc_tag **tags = sort_tags(retention->mark, &count);
 
@@ -167,15 +173,61 @@ int gc_retention_expire_tags(struct gc_retention *retention)
                    is_new = is_in_grace_period(retention, tags[i]);
 
         tags[i]->is_expired = !is_kept && !is_new;
-        retention->tags_in_grace_period += !is_kept && is_new;
+        retention->report->tags_in_grace_period += !is_kept && is_new;
     }
     retention->has_reset_timestamps = has_reset_timestamps(retention, tags, count);
     free(tags);
     return 0;
 }
 
+/* Sets the report's warning if removing the expired tags needs the operator's confirmation. */
+static void warn_of_risky_expiry(const struct gc_retention *retention)
+{
+    struct gc_report *report = retention->report;
+    unsigned long long tag_count = 0, expired_count = 0;
+
+    for (const struct gc_tag *tag = retention->mark->graph.tags; tag; tag = tag->next) {
+        tag_count += tag->target && !tag->signed_blob;
+        expired_count += gc_plan_is_expired_tag(tag) && !tag->signed_blob;
+    }
+    if (retention->has_reset_timestamps)
+        snprintf(
+            report->retention_warning, sizeof(report->retention_warning),
+            "copying the storage seems to have reset the tags' timestamps, so the %llu expired "
+            "tags might not be the oldest",
+            expired_count);
+    else if (2 * expired_count > tag_count)
+        snprintf(report->retention_warning, sizeof(report->retention_warning),
+                 "%llu of all %llu tags would be removed", expired_count, tag_count);
+}
+
+int gc_retention_expire_tags(struct gc_retention *retention)
+{
+    const struct gc_job *job = retention->job;
+    const char *warning = retention->report->retention_warning;
+    const int r = has_rules(job) ? apply_rules(retention) : 0;
+
+    if (r < 0)
+        return r;
+    if (!job->is_confirmed)
+        warn_of_risky_expiry(retention);
+    else if (retention->has_reset_timestamps)
+        retention->confirmed_until_ns = retention->now_ns;
+    if (warning[0] != '\0' && !job->dry_run && !job->is_scheduled)
+        return err_set(retention->mark->store->err, EPERM,
+                       "%.160s; review them with --dry-run, then add --confirm", warning);
+    for (struct gc_tag *tag = retention->mark->graph.tags; tag; tag = tag->next) {
+        tag->is_expired &= warning[0] == '\0' || job->dry_run;
+        if (gc_plan_is_expired_tag(tag))
+            tag->target->is_released = true;
+    }
+    return job->dry_run ? 0 : gc_untagged_save_timestamps(retention->mark);
+}
+
 int gc_retention_review(struct gc_retention *retention)
 {
+    if (!has_rules(retention->job))
+        return 0;
     size_t count;
     struct gc_tag **tags = sort_tags(retention->mark, &count);
 
@@ -237,12 +289,17 @@ static int handle_file_content(void *owner, const struct gc_store_request *reque
 int gc_retention_load(struct gc_retention *retention)
 {
     struct gc_store *store = retention->mark->store;
-    const int r = gc_store_enqueue(store, GC_STORE_READ, NULL, STATE_FILE_KEY);
+    const struct gc_store_handlers handlers = {.owner = retention, .on_read = handle_file_content};
+    int r = gc_untagged_load_timestamps(retention->mark);
 
-    return r < 0 ? r
-                 : gc_store_run_requests(
-                       store, &(struct gc_store_handlers){.owner = retention,
-                                                          .on_read = handle_file_content});
+    if (r < 0 || retention->job->task != GC_TASK_COLLECT)
+        return r;
+    retention->record.mark = retention->mark;
+    r = gc_tag_record_load(&retention->record, retention->now_ns);
+    if (r < 0 || !has_rules(retention->job))
+        return r;
+    r = gc_store_enqueue(store, GC_STORE_READ, NULL, STATE_FILE_KEY);
+    return r < 0 ? r : gc_store_run_requests(store, &handlers);
 }
 
 static void write_lines(const struct gc_retention *retention, FILE *out)
@@ -260,7 +317,7 @@ static void write_lines(const struct gc_retention *retention, FILE *out)
     }
 }
 
-int gc_retention_save(const struct gc_retention *retention)
+static int save_state(const struct gc_retention *retention)
 {
     struct gc_store *store = retention->mark->store;
     char *content = NULL;
@@ -275,4 +332,17 @@ int gc_retention_save(const struct gc_retention *retention)
     free(content);
     /* Retention is needed most if the storage is full, and a lost line only keeps a manifest. */
     return gc_store_is_out_of_space(r) ? 0 : r;
+}
+
+int gc_retention_save(const struct gc_retention *retention)
+{
+    for (const struct gc_tag *tag = retention->mark->graph.tags; tag; tag = tag->next) {
+        if (tag->entry && (gc_plan_is_removable_tag(tag) ||
+                           (tag->is_signature && tag->signed_blob->is_garbage))) {
+            tag->entry->state = GC_TAG_EXPIRED;
+            tag->entry->ended_ns = retention->now_ns;
+        }
+    }
+    const int r = gc_tag_record_save(&retention->record, 0);
+    return r < 0 || !has_rules(retention->job) ? r : save_state(retention);
 }

@@ -15,24 +15,36 @@
 #ifndef SUPERVISORD_GC_RETENTION_H
 #define SUPERVISORD_GC_RETENTION_H
 
-#include "supervisord/tools/gc/graph.h"
+#include "supervisord/tools/gc/tag_record.h"
 
+/* To initialize it, zero it and set the first four members. */
 struct gc_retention {
     struct gc_mark_state *mark;
-    const struct settings_gc *settings;
+    const struct gc_job *job;
+    struct gc_report *report;
     int64_t now_ns; /* Start of the run, by the storage's clock. */
+    struct gc_tag_record record;
     int64_t confirmed_until_ns;
-    bool has_reset_timestamps;     /* A copy seems to have reset the timestamp of an expired tag. */
-    uint64_t tags_in_grace_period; /* Tags that only gc.grace keeps. */
+    bool has_reset_timestamps; /* A copy seems to have reset the timestamp of an expired tag. */
 };
 
 void gc_retention_parse_file(struct gc_retention *retention, const char *bytes, size_t length);
-int gc_retention_load(struct gc_retention *retention);
-/* Needs the result of a preview by gc_plan_find_garbage(). */
-int gc_retention_save(const struct gc_retention *retention);
 
-/* Sets `is_expired` of each tag that is older than gc.grace and that no rule keeps. Call once, after the first scan. */
+/* Reads what earlier runs have recorded. Call after the first scan, before gc_plan_find_garbage(). */
+int gc_retention_load(struct gc_retention *retention);
+
+/*
+ * Sets `is_expired` of each tag that is older than gc.grace and that no rule keeps. A job that
+ * deletes on request has set it already. Fails if the removal needs a confirmation. Call once, after
+ * gc_plan_find_garbage().
+ */
 int gc_retention_expire_tags(struct gc_retention *retention);
+
+/*
+ * Writes what later runs need. Call before the first deletion, with the result of a preview by
+ * gc_plan_find_garbage().
+ */
+int gc_retention_save(const struct gc_retention *retention);
 
 /*
  * Keeps the expired tags that are now among the newest, because clients have deleted newer ones.

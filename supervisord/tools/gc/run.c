@@ -13,7 +13,6 @@
 #include "supervisord/tools/gc/redis.h"
 #include "supervisord/tools/gc/retention.h"
 #include "supervisord/tools/gc/sweep.h"
-#include "supervisord/tools/gc/untagged.h"
 #include "supervisord/tools/gc/uploads.h"
 #include "supervisord/tools/gc/usage.h"
 #include "supervisord/tools/gc/verify/repair.h"
@@ -161,7 +160,7 @@ static int rescan_while_registries_run(struct gc_run *gc_run, struct gc_retentio
 {
     int r = gc_mark_rescan(&gc_run->mark, false);
 
-    if (r == 0 && retention)
+    if (r == 0)
         r = gc_retention_review(retention);
     if (r == 0)
         r = find_garbage_and_problems(gc_run);
@@ -190,55 +189,6 @@ static int run_sweep_phase(struct gc_run *gc_run, struct gc_retention *retention
     return r;
 }
 
-/* Sets the report's warning if removing the expired tags needs the operator's confirmation. */
-static void warn_of_risky_expiry(struct gc_run *gc_run, bool has_reset_timestamps)
-{
-    struct gc_report *report = gc_run->report;
-    unsigned long long tag_count = 0, expired_count = 0;
-
-    for (const struct gc_tag *tag = gc_run->mark.graph.tags; tag; tag = tag->next) {
-        tag_count += tag->target && !tag->signed_blob;
-        expired_count += gc_plan_is_expired_tag(tag) && !tag->signed_blob;
-    }
-    if (has_reset_timestamps)
-        snprintf(
-            report->retention_warning, sizeof(report->retention_warning),
-            "copying the storage seems to have reset the tags' timestamps, so the %llu expired "
-            "tags might not be the oldest",
-            expired_count);
-    else if (2 * expired_count > tag_count)
-        snprintf(report->retention_warning, sizeof(report->retention_warning),
-                 "%llu of all %llu tags would be removed", expired_count, tag_count);
-}
-
-/* Expires the tags of the repository to delete, or else those that no rule of `retention` keeps. */
-static int expire_tags(struct gc_run *gc_run, struct gc_retention *retention)
-{
-    const struct gc_job *job = gc_run->job;
-    const char *warning = gc_run->report->retention_warning;
-    int r = retention ? gc_retention_load(retention) : gc_cleanup_begin_deletion(gc_run);
-
-    if (r == 0 && retention)
-        r = gc_retention_expire_tags(retention);
-    if (r < 0)
-        return r;
-    if (retention)
-        gc_run->report->tags_in_grace_period = retention->tags_in_grace_period;
-    if (!job->is_confirmed)
-        warn_of_risky_expiry(gc_run, retention && retention->has_reset_timestamps);
-    else if (retention && retention->has_reset_timestamps)
-        retention->confirmed_until_ns = gc_run->start_ns;
-    if (warning[0] != '\0' && !job->dry_run && !job->is_scheduled)
-        return err_set(gc_run->err, EPERM, "%.160s; review them with --dry-run, then add --confirm",
-                       warning);
-    for (struct gc_tag *tag = gc_run->mark.graph.tags; tag; tag = tag->next) {
-        tag->is_expired &= warning[0] == '\0' || job->dry_run;
-        if (gc_plan_is_expired_tag(tag))
-            tag->target->is_released = true;
-    }
-    return 0;
-}
-
 /* Reports the tags and repositories that a real run would remove. */
 static int announce_removals(struct gc_run *gc_run)
 {
@@ -259,7 +209,7 @@ static int preview_collection(struct gc_run *gc_run, const struct gc_retention *
     find_garbage(gc_run);
     if (gc_run->job->dry_run)
         r = announce_removals(gc_run);
-    else if (retention)
+    else
         r = gc_retention_save(retention);
     gc_run->mark.graph.is_preview = false;
     return r;
@@ -268,36 +218,34 @@ static int preview_collection(struct gc_run *gc_run, const struct gc_retention *
 static int collect_garbage(struct gc_run *gc_run)
 {
     const struct gc_job *job = gc_run->job;
-    const bool deletes_repository = job->repository_to_delete[0] != '\0';
-    struct gc_retention state = {
-        .mark = &gc_run->mark, .settings = &job->settings, .now_ns = gc_run->start_ns};
-    struct gc_retention *retention =
-        job->settings.retention_rule_count > 0 && !deletes_repository ? &state : NULL;
-    int r = gc_untagged_load_timestamps(&gc_run->mark);
+    struct gc_retention retention = {
+        .mark = &gc_run->mark, .job = job, .report = gc_run->report, .now_ns = gc_run->start_ns};
+    int r = gc_retention_load(&retention);
 
     if (r == 0)
         r = find_garbage_and_problems(gc_run);
-    if (r == 0 && (retention || deletes_repository))
-        r = expire_tags(gc_run, retention);
-    if (r == 0 && !job->dry_run)
-        r = gc_untagged_save_timestamps(&gc_run->mark);
+    if (r == 0 && job->repository_to_delete[0] != '\0')
+        r = gc_cleanup_begin_deletion(gc_run);
+    if (r == 0)
+        r = gc_retention_expire_tags(&retention);
     if (r == 0)
         r = gc_uploads_remove_abandoned(gc_run);
     if (r == 0)
-        r = preview_collection(gc_run, retention);
+        r = preview_collection(gc_run, &retention);
     if (r < 0 || job->dry_run)
         return r;
     gc_run->report->phase = GC_PHASE_SWEEPING;
     r = gc_channel_send_progress(gc_run);
     find_garbage(gc_run);
     if (r == 0 && has_work_left(gc_run))
-        r = run_sweep_phase(gc_run, retention);
+        r = run_sweep_phase(gc_run, &retention);
     return r < 0 ? r : gc_usage_report(gc_run);
 }
 
 static int measure_usage(struct gc_run *gc_run)
 {
-    int r = gc_untagged_load_timestamps(&gc_run->mark);
+    int r = gc_retention_load(&(struct gc_retention){
+        .mark = &gc_run->mark, .job = gc_run->job, .now_ns = gc_run->start_ns});
 
     /* An object that hides a directory makes the figures wrong; other damage does not. */
     if (r == 0)

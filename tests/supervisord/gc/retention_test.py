@@ -89,6 +89,30 @@ class AnyStore:
         self.run_gc(rules=LAST_2)
         self.assertEqual(self.logged(), [(f"{number:01018}",) for number in range(1, 4096)] + self.reghad.removals)
 
+    def recorded(self):
+        """{(tag, digest): (state, time of push)} of ci/app."""
+        rows = [line.split("\t") for line in self.read("regha/gc-tags").splitlines()]
+        return {(row[1], row[2].removeprefix("sha256:")): (row[3], int(row[4])) for row in rows if row[0] == "ci/app"}
+
+    def test_the_record_keeps_removed_deleted_and_overwritten_tags(self):
+        self.run_gc()
+        before = self.recorded()
+        self.store.tag(self.images[3], "t2", "ci/app")
+        self.store.remove("repositories/ci/app/_manifests/tags/t1/current/link")
+        self.run_gc(delete="ci/app", tags="t0")
+        after = self.recorded()
+        self.assertEqual([after[key] for key in sorted(before)], [(state, before[key][1]) for state, key in zip("EDOC", sorted(before))])
+        self.assertEqual(after.keys() - before.keys(), {("t2", self.images[3])})
+
+    def test_damaged_lines_of_the_record_are_skipped_and_a_newer_format_is_refused(self):
+        self.run_gc()
+        before, content = self.recorded(), self.read("regha/gc-tags")
+        self.store.put("regha/gc-tags", content.replace("\tC\t", "\t\t", 6) + "ci/app\t../x\n" + "x" * 5000 + "\nci/app")
+        self.run_gc()
+        self.assertEqual(self.recorded(), before)
+        self.store.put("regha/gc-tags", content.replace("regha-tags 1", "regha-tags 2"))
+        self.changes_nothing("from a newer release", rules=LAST_2)
+
     def test_a_tag_is_kept_if_any_rule_keeps_it(self):
         self.run_gc(rules=[Rule("ci/*", 1), Rule("*/app", 0, 8.5 * DAY), Rule("ci/a??", keep_tags=("x", "t[0]"))])
         self.assertEqual(self.tags(), {"t0", "t2", "t3"})

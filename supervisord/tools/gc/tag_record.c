@@ -1,0 +1,278 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/gc/tag_record.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <search.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/macro.h"
+
+#define RECORD_KEY     "regha/gc-tags"
+#define BACKUP_KEY     "regha/gc-tags-restored"
+#define FORMAT_NAME    "regha-tags "
+#define HEADER         FORMAT_NAME "1\n"
+#define LINE_BYTES_MAX (2 * GC_KEY_BYTES)
+/* Entries of deleted images fill up to this size, so that a restore of an old backup finds them. */
+#define HISTORY_BYTES_MAX (4 * 1024 * 1024)
+
+static int compare_names(const void *a, const void *b)
+{
+    const struct gc_tag_entry *left = a, *right = b;
+    int order = strcmp(left->repository, right->repository);
+
+    if (order == 0)
+        order = strcmp(left->tag, right->tag);
+    return order != 0 ? order : strcmp(left->digest, right->digest);
+}
+
+static struct gc_tag_entry *add_entry(struct gc_tag_record *record,
+                                      const struct gc_tag_entry *model)
+{
+    struct arena *arena = record->mark->arena;
+    struct gc_tag_entry *entry = gc_graph_allocate(record->mark, sizeof(*entry));
+
+    if (!entry)
+        return NULL;
+    *entry = *model;
+    if (!(entry->repository = arena_strdup(arena, model->repository)) ||
+        !(entry->tag = arena_strdup(arena, model->tag)) ||
+        !(entry->digest = arena_strdup(arena, model->digest)))
+        return NULL;
+    entry->next = record->entries;
+    record->entries = entry;
+    record->entry_count++;
+    return entry;
+}
+
+static bool has_valid_names(const struct gc_tag_entry *entry)
+{
+    char digest[GC_KEY_DIGEST_BYTES];
+
+    return gc_key_is_valid_name(entry->repository, entry->tag) &&
+           gc_key_parse_digest(entry->digest, strlen(entry->digest), digest);
+}
+
+/* The entry's strings point into `line`. */
+static bool parse_line(char *line, struct gc_tag_entry *entry)
+{
+    int64_t *const times[] = {&entry->pushed_ns, &entry->ended_ns, &entry->returned_ns,
+                              &entry->link_written_ns, &entry->data_written_ns};
+
+    entry->repository = strsep(&line, "\t");
+    entry->tag = strsep(&line, "\t");
+    entry->digest = strsep(&line, "\t");
+    const char *state = strsep(&line, "\t");
+    for (size_t i = 0; i < ARRAY_SIZE(times); i++) {
+        const char *number = strsep(&line, "\t");
+
+        if (!number || number[0] == '\0' || number[strspn(number, "0123456789")] != '\0')
+            return false;
+        *times[i] = strtoll(number, NULL, 10);
+    }
+    entry->state = (uint8_t)state[0];
+    return strlen(state) == 1 && strchr(entry->ended_ns == 0 ? "CR" : "EDO", state[0]) &&
+           has_valid_names(entry);
+}
+
+int gc_tag_record_parse(struct gc_tag_record *record, const char *bytes, size_t length,
+                        bool is_backup)
+{
+    if (length >= strlen(HEADER) && memcmp(bytes, FORMAT_NAME, strlen(FORMAT_NAME)) == 0 &&
+        memcmp(bytes, HEADER, strlen(HEADER)) != 0)
+        return err_set(record->mark->store->err, EPROTONOSUPPORT,
+                       "%s in the storage is from a newer release of regha",
+                       is_backup ? BACKUP_KEY : RECORD_KEY);
+    for (const char *end = bytes + length, *newline;
+         (newline = memchr(bytes, '\n', (size_t)(end - bytes))); bytes = newline + 1) {
+        struct gc_tag_entry parsed = {.next = NULL}, *entry;
+        char line[LINE_BYTES_MAX];
+
+        *(char *)mempcpy(line, bytes, MIN((size_t)(newline - bytes), sizeof(line) - 1)) = '\0';
+        if (!parse_line(line, &parsed))
+            continue;
+        struct gc_tag_entry *const *node = tfind(&parsed, &record->tree, compare_names);
+        entry = node ? *node : add_entry(record, &parsed);
+        if (!entry || !tsearch(entry, &record->tree, compare_names))
+            return gc_graph_fail_no_memory(record->mark);
+        entry->is_in_backup |= is_backup;
+    }
+    return 0;
+}
+
+static int handle_file_content(void *owner, const struct gc_store_request *request,
+                               const char *bytes, size_t length)
+{
+    struct gc_tag_record *record = owner;
+    const bool is_backup = strcmp(request->key, BACKUP_KEY) == 0;
+
+    record->has_backup |= bytes && is_backup;
+    return bytes ? gc_tag_record_parse(record, bytes, length, is_backup) : 0;
+}
+
+static int read_file(struct gc_tag_record *record, const char *key)
+{
+    const struct gc_store_handlers handlers = {.owner = record, .on_read = handle_file_content};
+    const int r = gc_store_enqueue(record->mark->store, GC_STORE_READ, NULL, "%s", key);
+
+    return r < 0 ? r : gc_store_run_requests(record->mark->store, &handlers);
+}
+
+struct gc_tag *gc_tag_record_find_tag(const struct gc_tag_record *record,
+                                      const struct gc_tag_entry *entry)
+{
+    char key[LINE_BYTES_MAX];
+
+    if (snprintf(key, sizeof(key), GC_KEY_REPOSITORIES_DIR "%s/" GC_KEY_TAGS_DIR "%s/current/link",
+                 entry->repository, entry->tag) >= (int)sizeof(key))
+        return NULL;
+    struct gc_tag *tag = (struct gc_tag *)gc_graph_find_link(record->mark, key);
+    return tag && tag->target ? tag : NULL;
+}
+
+static void confirm_entry(struct gc_tag_entry *entry, struct gc_tag *tag)
+{
+    const int64_t data_written_ns = gc_plan_resolve_digest_alias(tag->target)->data_written_ns;
+    const bool is_rewritten = tag->written_ns > entry->link_written_ns,
+               is_copied = entry->data_written_ns != 0 && entry->data_written_ns != data_written_ns;
+
+    if (entry->ended_ns != 0) {
+        /* An unchanged link shows that a run ended before it could remove the tag. */
+        entry->state = is_rewritten && entry->is_in_backup ? GC_TAG_RESTORED : GC_TAG_CURRENT;
+        entry->returned_ns = is_rewritten ? tag->written_ns : entry->returned_ns;
+        entry->ended_ns = 0;
+    } else if (is_rewritten && !is_copied) {
+        entry->state = GC_TAG_CURRENT;
+        entry->pushed_ns = tag->written_ns;
+        entry->returned_ns = 0;
+    }
+    entry->link_written_ns = tag->written_ns;
+    entry->data_written_ns = data_written_ns;
+    entry->stored_tag = tag;
+    tag->entry = entry;
+}
+
+static int add_new_tag(struct gc_tag_record *record, struct gc_tag *tag)
+{
+    const struct gc_parsed_key key = gc_key_parse(tag->current_link.key);
+    char name[GC_KEY_BYTES];
+
+    snprintf(name, sizeof(name), "%.*s", (int)key.tag_length,
+             tag->current_link.key + key.tag_offset);
+    struct gc_tag_entry *entry =
+        add_entry(record, &(struct gc_tag_entry){.repository = tag->current_link.repository->name,
+                                                 .tag = name,
+                                                 .digest = tag->target->digest,
+                                                 .state = GC_TAG_CURRENT});
+    if (!entry)
+        return gc_graph_fail_no_memory(record->mark);
+    confirm_entry(entry, tag);
+    return 0;
+}
+
+static void free_nothing(void *node)
+{
+    (void)node;
+}
+
+int gc_tag_record_load(struct gc_tag_record *record, int64_t now_ns)
+{
+    int r = read_file(record, RECORD_KEY);
+
+    if (r == 0)
+        r = read_file(record, BACKUP_KEY);
+    tdestroy(record->tree, free_nothing);
+    record->tree = NULL;
+    record->now_ns = now_ns;
+    for (struct gc_tag_entry *entry = record->entries; entry; entry = entry->next) {
+        struct gc_tag *tag = gc_tag_record_find_tag(record, entry);
+
+        if (tag && strcmp(tag->target->digest, entry->digest) == 0) {
+            confirm_entry(entry, tag);
+        } else if (entry->ended_ns == 0) {
+            entry->state = tag ? GC_TAG_OVERWRITTEN : GC_TAG_DELETED;
+            entry->ended_ns = now_ns;
+        }
+    }
+    for (struct gc_tag *tag = record->mark->graph.tags; tag && r == 0; tag = tag->next)
+        r = tag->target && !tag->entry ? add_new_tag(record, tag) : 0;
+    return r;
+}
+
+void gc_tag_record_mark_restored(const struct gc_tag_record *record, struct gc_tag_entry *entry,
+                                 int64_t now_ns)
+{
+    const struct gc_tag *replaced = gc_tag_record_find_tag(record, entry);
+
+    if (replaced && replaced->entry) {
+        replaced->entry->state = GC_TAG_OVERWRITTEN;
+        replaced->entry->ended_ns = record->now_ns;
+    }
+    entry->state = GC_TAG_RESTORED;
+    entry->ended_ns = entry->data_written_ns = 0;
+    /* The storage's clock is rounded down to seconds. */
+    entry->returned_ns = entry->link_written_ns = now_ns + NS_PER_S;
+}
+
+/* Sorts the current entries first, and then those that ended last. */
+static int compare_by_importance(const void *a, const void *b)
+{
+    const uint64_t left = (uint64_t)(*(struct gc_tag_entry *const *)a)->ended_ns - 1,
+                   right = (uint64_t)(*(struct gc_tag_entry *const *)b)->ended_ns - 1;
+
+    return (left < right) - (left > right);
+}
+
+static int write_entries(const struct gc_tag_record *record, int64_t keep_deleted_ns, FILE *out)
+{
+    struct gc_tag_entry **entries = calloc(record->entry_count + 1, sizeof(struct gc_tag_entry *));
+    size_t count = 0, length = 0, history_length = 0;
+
+    if (!entries)
+        return -ENOMEM;
+    for (struct gc_tag_entry *entry = record->entries; entry; entry = entry->next)
+        if (has_valid_names(entry))
+            entries[count++] = entry;
+    qsort(entries, count, sizeof(struct gc_tag_entry *), compare_by_importance);
+    fputs(HEADER, out);
+    for (size_t i = 0; i < count && length + 2 * LINE_BYTES_MAX < GC_STORE_OBJECT_BYTES_MAX; i++) {
+        const struct gc_tag_entry *entry = entries[i];
+        struct gc_blob *manifest = gc_graph_find_blob(record->mark, entry->digest);
+        const bool is_history =
+            entry->ended_ns != 0 && record->now_ns - entry->ended_ns > keep_deleted_ns &&
+            !(manifest && gc_plan_resolve_digest_alias(manifest)->has_stored_data);
+
+        if (is_history && history_length > HISTORY_BYTES_MAX)
+            continue;
+        const size_t line_length = (size_t)fprintf(
+            out,
+            "%s\t%s\t%s\t%c\t%" PRId64 "\t%" PRId64 "\t%" PRId64 "\t%" PRId64 "\t%" PRId64 "\n",
+            entry->repository, entry->tag, entry->digest, entry->state, entry->pushed_ns,
+            entry->ended_ns, entry->returned_ns, entry->link_written_ns, entry->data_written_ns);
+        length += line_length;
+        history_length += is_history ? line_length : 0;
+    }
+    free(entries);
+    return ferror(out) ? -ENOMEM : 0;
+}
+
+int gc_tag_record_save(const struct gc_tag_record *record, int64_t keep_deleted_ns)
+{
+    struct gc_store *store = record->mark->store;
+    char *content = NULL;
+    size_t length;
+    FILE *out = open_memstream(&content, &length);
+    int r = out ? write_entries(record, keep_deleted_ns, out) : -ENOMEM;
+
+    if ((out && fclose(out) != 0) || r < 0)
+        r = err_set(store->err, ENOMEM, "out of memory");
+    else
+        r = store->driver->write_object(store, RECORD_KEY, content);
+    free(content);
+    if (r < 0 || !record->has_backup)
+        return gc_store_is_out_of_space(r) ? 0 : r;
+    r = gc_store_enqueue(store, GC_STORE_DELETE, NULL, BACKUP_KEY);
+    return r < 0 ? r : gc_store_run_requests(store, NULL);
+}
