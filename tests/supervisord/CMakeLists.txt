@@ -104,6 +104,12 @@ add_test(NAME supervisord/gc/full COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/gc/full_test.py ${CMAKE_BINARY_DIR}/bin
   -k OnGarage.test_frees_space_under_an_object_quota -k under_that_quota -k unrecorded -k free_inode)
 set_tests_properties(supervisord/gc/full PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 10)
+add_executable(store_driver gc/store_driver.c)
+target_link_libraries(store_driver PRIVATE gc strict)
+set_target_properties(store_driver PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+add_test(NAME supervisord/gc/store COMMAND Python3::Interpreter
+  ${CMAKE_CURRENT_SOURCE_DIR}/gc/store_test.py ${CMAKE_BINARY_DIR}/bin Directory FaultyStore Minio Garage)
+set_tests_properties(supervisord/gc/store PROPERTIES TIMEOUT 600 LABELS "slow;sanitized")
 add_test(NAME supervisord/gc/container COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/gc/container_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(supervisord/gc/container PROPERTIES TIMEOUT 300 LABELS "slow;sanitized")

@@ -220,6 +220,14 @@ static const char *null_if_empty(const char *setting)
     return setting[0] ? setting : NULL;
 }
 
+static bool is_step_of_multipart_upload(const struct s3_request *request)
+{
+    for (size_t i = 0; i < S3_QUERY_PARAMETERS_MAX; i++)
+        if (request->query[i].value && strcmp(request->query[i].name, "uploadId") == 0)
+            return true;
+    return false;
+}
+
 /*
  * Adds the headers of a write request. A bucket policy can require each of them, and a bucket with
  * default retention requires Content-MD5.
@@ -238,9 +246,13 @@ static void add_write_headers(struct message *message)
     md5[0] ^= message->request->is_dry_run_write;
     sodium_bin2base64(message->content_md5, sizeof(message->content_md5), md5, sizeof(md5),
                       sodium_base64_VARIANT_ORIGINAL);
-    insert_sorted_field(headers, "content-md5", message->content_md5);
+    if (message->request->copy_source)
+        insert_sorted_field(headers, "x-amz-copy-source", message->request->copy_source);
+    else
+        insert_sorted_field(headers, "content-md5", message->content_md5);
     insert_sorted_field(headers, "content-type", "application/octet-stream");
-    if (!message->request->object_key)
+    /* Amazon S3 accepts the object's properties only in the request that starts an upload. */
+    if (!message->request->object_key || is_step_of_multipart_upload(message->request))
         return;
     insert_sorted_field(headers, "x-amz-acl", null_if_empty(config->object_acl));
     if (config->server_side_encryption)

@@ -87,6 +87,7 @@ struct s3_request {
     /* Request body, or NULL. The string must stay valid until the response arrives. */
     const char *body;
     const char *extra_header; /* An additional header such as "If-Match: VALUE", or NULL. */
+    const char *copy_source;  /* Makes a PUT a copy of "/BUCKET/KEY", which is percent-encoded. */
     /*
      * Tests write access without writing: the request has a wrong Content-MD5, so a server that
      * would accept the write responds with BadDigest.

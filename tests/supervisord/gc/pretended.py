@@ -114,7 +114,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         query = dict(urllib.parse.parse_qsl(url.query, keep_blank_values=True))
         body = self.rfile.read(int(self.headers.get("Content-Length", 0))).decode()
         verb = "LIST" if "prefix" in query else self.command
-        if "uploads" in query or "uploadId" in query:
+        if "x-amz-copy-source" in self.headers:
+            verb = "COPY"  # its key is the target
+        elif "uploads" in query or "uploadId" in query:
             verb = "UPLOADS" if "uploads" in query else {"GET": "PARTS", "DELETE": "ABORT"}[verb]
         key = query.get("prefix", ("uploadId" not in query and url.query) or urllib.parse.unquote(url.path)).removeprefix("/bucket/").removeprefix(bucket.prefix)
         with bucket.lock:
@@ -223,6 +225,12 @@ class Bucket(Store, http.server.ThreadingHTTPServer):
             return 200, self.garble(self.list(key, query))
         if verb in ("GET", "HEAD"):
             return (200, there[0]) if there else error(404, "NoSuchKey")
+        if verb == "COPY":
+            source = self.objects.get(urllib.parse.unquote(headers["x-amz-copy-source"]).removeprefix("/bucket/" + self.prefix))
+            if not source:
+                return error(404, "NoSuchKey")
+            self.objects[key] = source[0], time.time()
+            return 200, f"<CopyObjectResult><ETag>{etag(source[0])}</ETag></CopyObjectResult>"
         if verb == "DELETE":
             self.remove(key)
             return 204, ""

@@ -11,6 +11,7 @@
 
 #include "base/macro.h"
 #include "base/strbuf.h"
+#include "supervisord/tools/gc/store/copy.h"
 #include "supervisord/tools/gc/store/listing_lock.h"
 #include "supervisord/tools/gc/store/lock.h"
 
@@ -46,6 +47,7 @@ struct bucket {
      * one is being parsed.
      */
     struct gc_http_client blocking_http, cleanup_http;
+    struct gc_http_client copy_http; /* on_progress() may use the others during a copy. */
     struct gc_lock lock;
     struct gc_listing_lock listing_lock; /* Replaces `lock` without conditional writes. */
 };
@@ -98,14 +100,22 @@ static const char *format_range_header(const struct gc_store_request *request,
     return ret_header;
 }
 
+static const char *get_method(enum gc_store_operation operation)
+{
+    if (operation == GC_STORE_WRITE)
+        return "PUT";
+    return operation == GC_STORE_DELETE ? "DELETE" : "GET";
+}
+
 static int send_request_in_slot(struct request_slot *slot)
 {
     char range_header[RANGE_HEADER_BYTES];
     struct gc_store *store = &slot->bucket->store;
     const enum gc_store_operation operation = slot->request->verb;
     const struct gc_http_request request = {
-        .method = operation == GC_STORE_DELETE ? "DELETE" : "GET",
+        .method = get_method(operation),
         .key = slot->request->key,
+        .body = slot->request->content,
         .listing_kind = get_listing_kind(slot),
         .is_non_recursive = operation == GC_STORE_LIST_ONE_LEVEL,
         .cursor = &slot->cursor,
@@ -242,6 +252,9 @@ static int handle_response(struct request_slot *slot)
         return response->status == 204 || response->status == 200 || is_missing
                    ? 0
                    : gc_http_set_error(&slot->http, request->key, "deleted");
+    if (request->verb == GC_STORE_WRITE)
+        return response->status == 200 ? 0
+                                       : gc_http_set_error(&slot->http, request->key, "written");
     if (get_listing_kind(slot) != GC_HTTP_NO_LISTING)
         return handle_listing_page(slot);
     if (request->verb == GC_STORE_LOOKUP_EXACT_KEY)
@@ -400,6 +413,7 @@ struct own_objects_listing {
                     const struct gc_store_listing_entry *entry);
     const char *expected_key;
     unsigned match_count; /* Number of entries that on_entry() has found or deleted. */
+    struct gc_page_cursor cursor, next; /* The start of the page, and of the following one. */
 };
 
 static int handle_own_object_entry(void *owner, struct gc_store_listing_entry *entry)
@@ -412,15 +426,15 @@ static int handle_own_object_entry(void *owner, struct gc_store_listing_entry *e
 }
 
 /*
- * Lists the first page of regha-gc's own objects. Returns 1 if more pages follow, 0 if not, or a
+ * Lists one page of regha-gc's own objects. Returns 1 if more pages follow, 0 if not, or a
  * negative errno: -EBADMSG if the response is not a valid page.
  */
 static int list_own_objects(struct own_objects_listing *listing)
 {
     struct gc_http_client *http = &listing->bucket->blocking_http;
-    struct gc_page_cursor next;
-    int r = gc_http_perform(
-        http, &(struct gc_http_request){.key = listing->prefix, .listing_kind = listing->kind});
+    int r = gc_http_perform(http, &(struct gc_http_request){.key = listing->prefix,
+                                                            .listing_kind = listing->kind,
+                                                            .cursor = &listing->cursor});
 
     listing->match_count = 0;
     if (r < 0)
@@ -431,10 +445,10 @@ static int list_own_objects(struct own_objects_listing *listing)
     }
     const struct gc_listing_page page = {http->response.body, http->response.body_bytes,
                                          listing->kind == GC_HTTP_LIST_VERSIONS};
-    r = gc_page_parse(&page, handle_own_object_entry, listing, &next);
+    r = gc_page_parse(&page, handle_own_object_entry, listing, &listing->next);
     if (r < 0)
         return r == -EBADMSG ? fail_incomplete_listing(listing->bucket, listing->prefix) : r;
-    return next.token[0] != '\0';
+    return listing->next.token[0] != '\0';
 }
 
 static int delete_listed_entry(struct own_objects_listing *listing,
@@ -488,6 +502,54 @@ static int purge_old_versions(struct bucket *bucket, const char *prefix)
                ? delete_listed_objects((struct own_objects_listing){
                      bucket, prefix, GC_HTTP_LIST_VERSIONS, .on_entry = delete_if_old_version})
                : 0;
+}
+
+static int delete_if_not_latest(struct own_objects_listing *listing,
+                                const struct gc_store_listing_entry *entry)
+{
+    return entry->is_latest_version ? 0 : delete_listed_entry(listing, entry);
+}
+
+static int delete_if_marker(struct own_objects_listing *listing,
+                            const struct gc_store_listing_entry *entry)
+{
+    return entry->is_delete_marker ? delete_listed_entry(listing, entry) : 0;
+}
+
+/* Deleting shifts the pages, so this moves on only from a page in which nothing was deleted. */
+static int delete_in_all_pages(struct own_objects_listing listing)
+{
+    int r;
+
+    while ((r = list_own_objects(&listing)) > 0) {
+        if (listing.match_count > 0)
+            continue;
+        if (strcmp(listing.next.token, listing.cursor.token) == 0)
+            return -EBADMSG;
+        listing.cursor = listing.next;
+    }
+    return r;
+}
+
+/* Removing a delete marker would bring back an old version, so all of those must be gone first. */
+static int purge_versions(struct gc_store *store, const char *prefix)
+{
+    struct own_objects_listing listing = {(struct bucket *)store, prefix, GC_HTTP_LIST_VERSIONS,
+                                          .on_entry = delete_if_not_latest};
+
+    if (!listing.bucket->may_have_versions)
+        return 0;
+    int r = delete_in_all_pages(listing);
+    listing.on_entry = delete_if_marker;
+    if (r == 0)
+        r = delete_in_all_pages(listing);
+    return r == -EBADMSG ? 0 : r; /* The credentials may not list or delete versions. */
+}
+
+static int copy_object(struct gc_store *store, const char *source_key, const char *target_key,
+                       uint64_t size_bytes)
+{
+    return gc_copy_object(&((struct bucket *)store)->copy_http, source_key, target_key, size_bytes);
 }
 
 /*
@@ -643,11 +705,12 @@ static int check_listing_consistency(struct gc_store *store)
     if (r < 0)
         return gc_store_is_out_of_space(r) ? 0 : r;
     memcpy(version_id, bucket->blocking_http.response.version_id, sizeof(version_id));
-    r = verify_test_object_is_listed((struct own_objects_listing){
-        bucket, LISTING_TEST_KEY_PREFIX, GC_HTTP_LIST_OBJECTS, count_entry_if_key_matches, key, 0});
+    r = verify_test_object_is_listed(
+        (struct own_objects_listing){bucket, LISTING_TEST_KEY_PREFIX, GC_HTTP_LIST_OBJECTS,
+                                     count_entry_if_key_matches, .expected_key = key});
     if (r == 0 && store->must_list_versions)
         r = verify_test_object_is_listed((struct own_objects_listing){
-            bucket, key, GC_HTTP_LIST_VERSIONS, count_entry_if_key_matches, key, 0});
+            bucket, key, GC_HTTP_LIST_VERSIONS, count_entry_if_key_matches, .expected_key = key});
     delete_test_object(bucket, key, version_id);
     return r;
 }
@@ -746,6 +809,7 @@ static void close_bucket(struct gc_store *store)
         gc_http_fini(&bucket->slots[i].http);
     gc_http_fini(&bucket->blocking_http);
     gc_http_fini(&bucket->cleanup_http);
+    gc_http_fini(&bucket->copy_http);
     gc_http_fini(&bucket->lock.http);
     gc_http_fini(&bucket->listing_lock.http);
     curl_multi_cleanup(bucket->curl_multi);
@@ -774,7 +838,9 @@ int gc_bucket_open(const struct s3_config *config, struct gc_store **ret_store, 
                                                   check_listing_consistency,
                                                   read_storage_server_time,
                                                   close_bucket,
-                                                  NULL};
+                                                  NULL,
+                                                  copy_object,
+                                                  purge_versions};
     struct bucket *bucket = calloc(1, sizeof(*bucket));
 
     if (!bucket || !build_registry_key_prefix(config->root_directory, bucket->prefix) ||
@@ -790,8 +856,8 @@ int gc_bucket_open(const struct s3_config *config, struct gc_store **ret_store, 
                                       .deadline = MONOTIME_NEVER,
                                       .bucket = config->bucket,
                                       .prefix = bucket->prefix};
-    bucket->blocking_http = bucket->cleanup_http = bucket->lock.http = bucket->listing_lock.http =
-        http;
+    bucket->blocking_http = bucket->cleanup_http = bucket->copy_http = http;
+    bucket->lock.http = bucket->listing_lock.http = http;
     for (size_t i = 0; i < CONCURRENT_REQUESTS_MAX; i++) {
         bucket->slots[i].bucket = bucket;
         bucket->slots[i].http = http;

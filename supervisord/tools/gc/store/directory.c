@@ -8,12 +8,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/sendfile.h>
 
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/wall_clock.h"
 
 #define TEMPORARY_FILE_PATH "regha/gc-new"
+#define RENAME_ATTEMPTS_MAX 10
+#define COPY_STEP_BYTES     ((size_t)16 * 1024 * 1024)
 
 struct directory_store {
     struct gc_store store; /* Must be first: the driver casts struct gc_store to this struct. */
@@ -257,6 +260,70 @@ static int delete_file(struct gc_store *store, char *key)
     return 0;
 }
 
+static int set_write_error(struct gc_store *store, const char *key, int error)
+{
+    /* -ENOENT would mean that the source of a copy is missing. */
+    return err_set(store->err, error == -ENOENT ? EIO : -error, "%.160s cannot be written: %s", key,
+                   strerror(-error));
+}
+
+static int write_queued_file(struct gc_store *store, const char *key, const char *content)
+{
+    struct file_replace_params params = {.path = key,
+                                         .temporary_path = TEMPORARY_FILE_PATH,
+                                         .mode = 0666,
+                                         .flags = FILE_REPLACE_FSYNC_FILE};
+    int r = -ENOENT;
+
+    for (int i = 0; i < RENAME_ATTEMPTS_MAX && (r == -ENOENT || r == -EXDEV); i++) {
+        if (i > 0) /* regha/ is missing or on another file system, or a parent was just removed. */
+            params.temporary_path = NULL;
+        if ((r = file_make_parent_dirs(key)) == 0)
+            r = file_replace(AT_FDCWD, &params, content, strlen(content));
+    }
+    return r < 0 ? set_write_error(store, key, r) : 0;
+}
+
+static int copy_content(struct gc_store *store, int source_fd, const char *path)
+{
+    CLEANUP(cleanup_close)
+    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
+    ssize_t length = fd < 0 ? -1 : 1;
+    int r = 0;
+
+    while (length > 0 && (r = store->on_progress(store->owner)) == 0)
+        if ((length = sendfile(fd, source_fd, NULL, COPY_STEP_BYTES)) >= 0 && fdatasync(fd) < 0)
+            length = -1;
+    return length < 0 ? set_write_error(store, path, -errno) : r;
+}
+
+/* Uses a hard link if the file system allows it, because that needs neither time nor space. */
+static int copy_file(struct gc_store *store, const char *source_key, const char *target_key,
+                     uint64_t size_bytes)
+{
+    char path[GC_KEY_BYTES + sizeof(".new")];
+    int r = gc_store_begin_request(store);
+
+    (void)size_bytes;
+    if (r < 0)
+        return r;
+    CLEANUP(cleanup_close)
+    int fd = open(source_key, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0)
+        return err_set_from_errno(store->err, "%.160s cannot be copied", source_key);
+    if ((size_t)snprintf(path, sizeof(path), "%s.new", target_key) >= sizeof(path))
+        return set_write_error(store, target_key, -ENAMETOOLONG);
+    (void)unlink(path);
+    if ((r = file_make_parent_dirs(path)) < 0)
+        return set_write_error(store, target_key, r);
+    if (link(source_key, path) < 0)
+        r = copy_content(store, fd, path);
+    if (r == 0 && rename(path, target_key) < 0)
+        r = set_write_error(store, target_key, -errno);
+    (void)unlink(path); /* rename() keeps both names if they are links to the same file. */
+    return r;
+}
+
 static int run_requests(struct gc_store *store, const struct gc_store_handlers *handlers)
 {
     int r = 0;
@@ -266,6 +333,8 @@ static int run_requests(struct gc_store *store, const struct gc_store_handlers *
 
         if (request->verb == GC_STORE_DELETE)
             r = delete_file(store, request->key);
+        else if (request->verb == GC_STORE_WRITE)
+            r = write_queued_file(store, request->key, request->content);
         else if (request->verb == GC_STORE_READ)
             r = read_file(store, request, handlers);
         else if (request->verb == GC_STORE_READ_FIRST_BYTES || request->verb == GC_STORE_READ_CHUNK)
@@ -287,7 +356,7 @@ static int write_file(struct gc_store *store, const char *key, const char *conte
                       ? -ENOSPC
                       : file_replace(AT_FDCWD, &target, content, strlen(content));
 
-    return r < 0 ? err_set(store->err, -r, "%s cannot be written: %s", key, strerror(-r)) : 0;
+    return r < 0 ? set_write_error(store, key, r) : 0;
 }
 
 static int try_lock_file(int fd)
@@ -389,8 +458,8 @@ static void close_directory(struct gc_store *store)
 int gc_directory_open(const char *root, struct gc_store **ret_store, struct err *err)
 {
     static const struct gc_store_driver driver = {
-        skip_s3_only_step, run_requests,       write_file,      NULL, acquire_lock, renew_lock,
-        skip_s3_only_step, read_storage_clock, close_directory, prune};
+        skip_s3_only_step, run_requests,       write_file,      NULL,  acquire_lock, renew_lock,
+        skip_s3_only_step, read_storage_clock, close_directory, prune, copy_file,    NULL};
 
     if (chdir(root) < 0 || chdir("docker/registry/v2") < 0)
         return err_set_from_errno(err, "cannot open the directory %.160s/docker/registry/v2", root);

@@ -65,7 +65,8 @@ static int set_request_options(struct gc_http_client *http, const struct gc_http
                             .query = {request->query_parameter, request->more_parameters[0],
                                       request->more_parameters[1], request->more_parameters[2]},
                             .body = request->body,
-                            .extra_header = request->extra_header};
+                            .extra_header = request->extra_header,
+                            .copy_source = request->copy_source};
 
     if ((size_t)snprintf(key, sizeof(key), "%s%s", store->prefix,
                          request->key ? request->key : "") >= sizeof(key))
@@ -164,10 +165,22 @@ static int enable_reset_on_close(void *owner, curl_socket_t socket, curlsocktype
                : CURL_SOCKOPT_OK;
 }
 
-static void set_transport_options(struct gc_http_client *http)
+static int report_progress(void *owner, curl_off_t download_total, curl_off_t downloaded,
+                           curl_off_t upload_total, curl_off_t uploaded)
+{
+    struct gc_http_client *http = owner;
+
+    (void)download_total, (void)downloaded, (void)upload_total, (void)uploaded;
+    if (http->response.progress_error == 0)
+        http->response.progress_error = http->store->on_progress(http->store->owner);
+    return http->response.progress_error != 0;
+}
+
+static void set_transport_options(struct gc_http_client *http, int64_t extra_timeout_ns)
 {
     const int64_t remaining_ns = monotime_since(monotime_now(), http->store->deadline);
-    const long timeout_ms = (long)(MIN(remaining_ns, REQUEST_TIMEOUT_NS) / NS_PER_MS);
+    const long timeout_ms =
+        (long)(MIN(remaining_ns, REQUEST_TIMEOUT_NS + extra_timeout_ns) / NS_PER_MS);
     CURL *curl = http->curl;
 
     curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, MAX(timeout_ms, 1L));
@@ -184,16 +197,20 @@ static void set_transport_options(struct gc_http_client *http)
     curl_easy_setopt(curl, CURLOPT_WRITEDATA, &http->response);
     curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, receive_header);
     curl_easy_setopt(curl, CURLOPT_HEADERDATA, &http->response);
+    curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, report_progress);
+    curl_easy_setopt(curl, CURLOPT_XFERINFODATA, http);
+    curl_easy_setopt(curl, CURLOPT_NOPROGRESS, (long)!http->response.is_slow);
 }
 
 int gc_http_prepare(struct gc_http_client *http, const struct gc_http_request *request)
 {
     free(http->response.body);
-    http->response = (struct gc_http_response){.body = calloc(1, 1)};
+    http->response =
+        (struct gc_http_response){.body = calloc(1, 1), .is_slow = request->extra_timeout_ns > 0};
     if (!http->response.body || (!http->curl && !(http->curl = curl_easy_init())))
         return err_set(http->store->err, ENOMEM, "out of memory");
     curl_easy_reset(http->curl);
-    set_transport_options(http);
+    set_transport_options(http, request->extra_timeout_ns);
     return set_request_options(http, request);
 }
 
@@ -204,6 +221,9 @@ void gc_http_finish(struct gc_http_client *http, CURLcode code)
     http->response.curl_result = code;
     if (code == CURLE_OK)
         curl_easy_getinfo(http->curl, CURLINFO_RESPONSE_CODE, &http->response.status);
+    if (http->response.is_slow && http->response.status == 200 &&
+        !strstr(http->response.body, "</ETag>"))
+        http->response.status = strstr(http->response.body, "StorageFull</Code>") ? 507 : 500;
     http->response.limit = s3_response_get_limit(http->response.status, http->response.body);
     if (!__builtin_mul_overflow(http->response.date_header_s, NS_PER_S, &time_ns))
         gc_store_record_storage_time(http->store, time_ns);
@@ -251,6 +271,8 @@ int gc_http_perform(struct gc_http_client *http, const struct gc_http_request *r
             return r;
         http->store->request_count++;
         gc_http_finish(http, curl_easy_perform(http->curl));
+        if (http->response.progress_error < 0)
+            return http->response.progress_error;
         if (request->must_stay_in_order && http->response.status / 100 != 4)
             break;
         send_at = gc_http_get_retry_time(http, count, give_up_at);

@@ -28,6 +28,8 @@ struct gc_http_response {
     bool has_minio_error_header;
     bool is_delete_marker;
     int64_t date_header_s, last_modified_s;
+    bool is_slow;       /* The request had `extra_timeout_ns`. */
+    int progress_error; /* The error with which on_progress() has aborted the request. */
 };
 
 /*
@@ -56,6 +58,12 @@ struct gc_http_request {
     bool is_non_recursive;
     const struct gc_page_cursor *cursor; /* Where a listing continues; NULL for the first page. */
     const char *extra_header;
+    const char *copy_source; /* See struct s3_request. */
+    /*
+     * For requests that keep the storage busy. on_progress() is called meanwhile, and status 200
+     * counts as a failure unless the body has an ETag, because S3 sends the status first.
+     */
+    int64_t extra_timeout_ns;
     const char *body; /* Must stay valid until the response has arrived. */
     /* The storage must reject this request if it arrives after `store->storage_deadline_ns`. */
     bool expires_at_storage_deadline;

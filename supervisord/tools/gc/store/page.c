@@ -272,3 +272,9 @@ int gc_page_parse_multipart(const struct gc_multipart_page *page, gc_page_entry_
                             : parse_upload(element, callback, owner);
     return r;
 }
+
+bool gc_page_read_element(const char *xml, const char *name, char *ret_text, size_t size_bytes)
+{
+    return read_element_text((struct text_slice){xml, xml + strlen(xml)}, name, ret_text,
+                             size_bytes);
+}

@@ -49,4 +49,7 @@ int gc_page_parse(const struct gc_listing_page *page, gc_page_entry_callback *ca
 int gc_page_parse_multipart(const struct gc_multipart_page *page, gc_page_entry_callback *callback,
                             void *owner, struct gc_page_cursor *ret_next_cursor);
 
+/* Copies the text of a response's first element with this name. Returns false if there is none. */
+bool gc_page_read_element(const char *xml, const char *name, char *ret_text, size_t size_bytes);
+
 #endif

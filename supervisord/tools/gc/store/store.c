@@ -52,6 +52,27 @@ int gc_store_enqueue_chunk_read(struct gc_store *store, void *context, const cha
     return r;
 }
 
+int gc_store_enqueue_write(struct gc_store *store, void *context, const char *key,
+                           const char *content)
+{
+    const int r = gc_store_enqueue(store, GC_STORE_WRITE, context, "%s", key);
+
+    if (r == 0)
+        store->queue->content = content;
+    return r;
+}
+
+int gc_store_copy(struct gc_store *store, const char *source_key, const char *target_key,
+                  uint64_t size_bytes)
+{
+    return store->driver->copy(store, source_key, target_key, size_bytes);
+}
+
+int gc_store_purge_versions(struct gc_store *store, const char *prefix)
+{
+    return store->driver->purge_versions ? store->driver->purge_versions(store, prefix) : 0;
+}
+
 int gc_store_handle_read(struct gc_store *store, const struct gc_store_handlers *handlers,
                          const struct gc_store_request *request, const char *bytes, size_t length)
 {

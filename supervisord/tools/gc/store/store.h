@@ -40,6 +40,7 @@ enum gc_store_operation {
     GC_STORE_READ_FIRST_BYTES, /* Read at least the first GC_STORE_PARTIAL_READ_BYTES of an object. */
     GC_STORE_READ_CHUNK,       /* Read up to GC_STORE_CHUNK_BYTES, starting at `offset`. */
     GC_STORE_DELETE,
+    GC_STORE_WRITE,
 };
 
 struct gc_store_request {
@@ -47,7 +48,8 @@ struct gc_store_request {
     enum gc_store_operation verb;
     void *context; /* User data for the handlers. */
     uint64_t offset;
-    bool is_in_intent; /* The intent record lists this deletion. */
+    const char *content; /* Of GC_STORE_WRITE. */
+    bool is_in_intent;   /* The intent record lists this deletion. */
     char key[];
 };
 
@@ -137,6 +139,9 @@ struct gc_store_driver {
      * parents. NULL if the storage has no directories.
      */
     void (*prune)(const char *directory, bool include_parents);
+    int (*copy)(struct gc_store *store, const char *source_key, const char *target_key,
+                uint64_t size_bytes);
+    int (*purge_versions)(struct gc_store *store, const char *prefix); /* NULL for a directory. */
 };
 
 struct gc_store {
@@ -194,6 +199,20 @@ int gc_store_enqueue_blob_request(struct gc_store *store, enum gc_store_operatio
 
 int gc_store_enqueue_chunk_read(struct gc_store *store, void *context, const char *digest,
                                 uint64_t offset);
+
+/* Queues an atomic write. `content` must stay valid until gc_store_run_requests() has returned. */
+int gc_store_enqueue_write(struct gc_store *store, void *context, const char *key,
+                           const char *content);
+
+/*
+ * Copies an object within the store and replaces the target. It calls on_progress() meanwhile.
+ * Returns -ENOENT if the source does not exist, and -ENOSPC or -EDQUOT if the copy does not fit.
+ */
+int gc_store_copy(struct gc_store *store, const char *source_key, const char *target_key,
+                  uint64_t size_bytes);
+
+/* In a versioned bucket, removes the old versions and delete markers below a prefix in regha/. */
+int gc_store_purge_versions(struct gc_store *store, const char *prefix);
 
 /*
  * Executes all queued requests. The queue is empty afterwards, even on failure. `handlers` may be
