@@ -207,7 +207,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The storage on {{ $labels.instance }} is full or loses writes: all pushes are refused"
-          description: "Pulls still work. 'reghactl show health' names the disk; delete images with 'reghactl gc' or enlarge it."
+          description: "Pulls still work. 'reghactl show health' names the disk; delete images with 'reghactl gc --keep-deleted 0' or enlarge it."
           runbook: "man regha-troubleshoot, entry ReghaStoreFull"
           runbook_url: "man/regha-troubleshoot.7.md#reghastorefull"
       - alert: ReghaRegistryNotRunning

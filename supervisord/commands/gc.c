@@ -15,7 +15,8 @@ struct gc_options {
     bool should_stop;
     /* Minimum age of untagged manifests to delete (--untagged); 0 selects the configured value. */
     int64_t untagged_min_age_ns;
-    int64_t grace_ns; /* Replaces gc.grace (--grace); 0 selects the configured value. */
+    int64_t grace_ns;        /* Replaces gc.grace (--grace); 0 selects the configured value. */
+    int64_t keep_deleted_ns; /* Replaces gc.keep_deleted (--keep-deleted) unless it is negative. */
 };
 
 /* Returns the flag that `argument` sets for this task, or NULL. */
@@ -67,6 +68,9 @@ static bool parse_option_with_value(struct gc_options *options, const char *name
         return parse_age(value, &options->untagged_min_age_ns);
     if (strcmp(name, "--grace") == 0)
         return parse_age(value, &options->grace_ns);
+    if (strcmp(name, "--keep-deleted") == 0)
+        return duration_parse(strcmp(value, "0") == 0 ? "0s" : value, &options->keep_deleted_ns) ==
+               0;
     if (strcmp(name, "--delete-tag") == 0)
         return parse_deletion_target(&options->job, value, true);
     return strcmp(name, "--delete-repository") == 0 &&
@@ -157,7 +161,7 @@ static int stop_run(struct command_call *call, const struct world_registry *regi
 static int run_task(struct command_call *call, enum gc_task task)
 {
     struct core *core = call->context->core;
-    struct gc_options options = {.job = {.task = (uint8_t)task}};
+    struct gc_options options = {.job = {.task = (uint8_t)task}, .keep_deleted_ns = -1};
     struct gc_job *job = &options.job;
     char text[WORLD_GC_SUMMARY_BYTES];
     struct err err;
@@ -180,6 +184,8 @@ static int run_task(struct command_call *call, enum gc_task task)
     job->dry_run |= task != GC_TASK_COLLECT && !job->should_repair;
     if (options.untagged_min_age_ns > 0)
         job->settings.untagged_retention_ns = options.untagged_min_age_ns;
+    if (options.keep_deleted_ns >= 0)
+        job->settings.keep_deleted_ns = options.keep_deleted_ns;
     /* While pushes are accepted, a recent upload may still be running. */
     job->applies_grace_to_uploads = options.grace_ns > 0 &&
                                     registry->space.decision.refuses_pushes &&

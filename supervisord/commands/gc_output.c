@@ -16,12 +16,16 @@
 static void format_usage_summary(const struct gc_report *report, char text[WORLD_GC_SUMMARY_BYTES])
 {
     char stored[WORLD_GC_SIZE_BYTES], garbage[WORLD_GC_SIZE_BYTES], uploads[WORLD_GC_SIZE_BYTES];
+    char undoable[WORLD_GC_SIZE_BYTES + 40] = "";
 
+    if (report->undoable.blobs > 0)
+        snprintf(undoable, sizeof(undoable), "; kept for gc.keep_deleted: %s",
+                 world_gc_format_size(report->undoable.bytes, stored));
     snprintf(text, WORLD_GC_SUMMARY_BYTES,
-             "stored: %s; garbage: %s; abandoned uploads: %" PRIu64 " (%s)",
+             "stored: %s; garbage: %s; abandoned uploads: %" PRIu64 " (%s)%s",
              world_gc_format_size(report->stored.bytes, stored),
              world_gc_format_size(report->garbage.bytes, garbage), report->abandoned_upload_count,
-             world_gc_format_size(report->abandoned_upload_bytes, uploads));
+             world_gc_format_size(report->abandoned_upload_bytes, uploads), undoable);
 }
 
 static void format_verify_summary(const struct gc_coordinator_run *run,
@@ -152,17 +156,19 @@ static void write_json_list(const struct gc_result_list *list, const char *const
     fputc(']', out);
 }
 
-static void write_uploads_json(const struct gc_report *report, FILE *out)
+static void write_unused_data_json(const struct gc_report *report, FILE *out)
 {
     write_json_number("abandoned_uploads", report->abandoned_upload_count, out);
     write_json_number("abandoned_upload_bytes", report->abandoned_upload_bytes, out);
+    write_json_number("undoable_blobs", report->undoable.blobs, out);
+    write_json_number("undoable_bytes", report->undoable.bytes, out);
 }
 
 static void write_usage_json(const struct gc_result *result, FILE *out)
 {
     write_json_number("stored_bytes", result->report.stored.bytes, out);
     write_json_number("garbage_bytes", result->report.garbage.bytes, out);
-    write_uploads_json(&result->report, out);
+    write_unused_data_json(&result->report, out);
     write_json_number("repository_count", result->repository_count, out);
     fputs(",\"repositories\":[", out);
     for (size_t i = 0; i < result->stored_repository_count; i++) {
@@ -204,7 +210,7 @@ static void write_json(const struct gc_coordinator_run *run, FILE *out)
         write_json_string(",", "not_checked", run->job.is_deep ? "" : NOT_CHECKED_WITHOUT_DEEP,
                           out);
     } else {
-        write_uploads_json(&result->report, out);
+        write_unused_data_json(&result->report, out);
     }
 }
 

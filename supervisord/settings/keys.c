@@ -249,6 +249,11 @@ static const struct config_key gc_config_keys[] = {
      CONFIG_KEY_RANGE(NS_PER_S, YEAR_NS), CONFIG_KEY_DEFAULT("2h"),
      CONFIG_KEY_HELP(
          "how long garbage collection keeps a new blob, whose push may still be in progress")},
+    {"keep_deleted", CONFIG_KEY_DURATION(settings_gc, keep_deleted_ns),
+     CONFIG_KEY_RANGE(0, YEAR_NS),
+     CONFIG_KEY_DEFAULT_DESCRIPTION("0s, which frees the data at once"), CONFIG_KEY_OMIT_IF_UNSET,
+     CONFIG_KEY_HELP(
+         "how long the data of a removed image stays, so that reghactl undelete can restore it")},
     {"rate", CONFIG_KEY_INT(settings_gc, max_requests_per_s), CONFIG_KEY_RANGE(0, 100000),
      CONFIG_KEY_DEFAULT("500"),
      CONFIG_KEY_HELP(

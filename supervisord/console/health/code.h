@@ -13,7 +13,8 @@
  *
  * A hint is shown after "look at:" and must give a command or an action that leads to the repair.
  * In a hint, {name} stands for the name of the issue's object, and {detail} for the text of
- * health_report_set_hint_detail().
+ * health_report_set_hint_detail(). {free} stands for the option of gc that ends the undo period, if
+ * a registry has one.
  */
 #define HEALTH_CODE_TABLE(CODE)                                                                    \
     /* This node */                                                                                \
@@ -198,12 +199,13 @@
          "reghactl show probes {name}, then start the missing storage servers, free space or "     \
          "correct the S3 keys")                                                                    \
     CODE(STORAGE_QUOTA_REACHED, "storage-quota-reached",                                           \
-         "reghactl usage, then delete images and run reghactl gc, or raise the bucket's quota")    \
+         "reghactl usage, then delete images and run reghactl gc{free}, or raise the "             \
+         "bucket's quota")                                                                         \
     CODE(STORAGE_SPACE_LOW, "storage-space-low",                                                   \
-         "reghactl usage, then delete images and run reghactl gc, or enlarge the disk")            \
+         "reghactl usage, then delete images and run reghactl gc{free}, or enlarge the disk")      \
     CODE(STORAGE_FULL, "storage-full",                                                             \
-         "reghactl usage, then run reghactl gc --delete-tag REPOSITORY:TAG, or enlarge the disk; " \
-         "see \"Recover from a full disk\" in regha-operate(7)")                                   \
+         "reghactl usage, then run reghactl gc{free} --delete-tag REPOSITORY:TAG, or enlarge the " \
+         "disk; see \"Recover from a full disk\" in regha-operate(7)")                             \
     CODE(STORAGE_SPACE_UNKNOWN, "storage-space-unknown",                                           \
          "list the store's directories in store.disks of regha.conf, and let the user regha "      \
          "search their parents (chmod o+x)")                                                       \

@@ -35,6 +35,14 @@ void health_report_set_hint_detail(struct health_report *report, const char *for
     va_end(args);
 }
 
+static bool has_undo_period(const struct world *world)
+{
+    for (size_t i = 0; i < world->registry_count; i++)
+        if (world->registries[i]->settings.gc.keep_deleted_ns > 0)
+            return true;
+    return false;
+}
+
 static void expand_hint(const struct health_report *report, struct health_issue *issue)
 {
     struct strbuf hint = strbuf_from_buffer(issue->hint, sizeof(issue->hint));
@@ -46,6 +54,9 @@ static void expand_hint(const struct health_report *report, struct health_issue 
         } else if (string_has_prefix(rest, "{detail}")) {
             strbuf_add(&hint, report->hint_detail);
             rest += strlen("{detail}");
+        } else if (string_has_prefix(rest, "{free}")) {
+            strbuf_add(&hint, has_undo_period(report->world) ? " --keep-deleted 0" : "");
+            rest += strlen("{free}");
         } else {
             strbuf_add_bytes(&hint, rest++, 1);
         }

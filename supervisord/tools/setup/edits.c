@@ -364,6 +364,8 @@ static int stage_regha_config(const struct setup_machine *machine,
         r = setup_store_edit_config(&text, machine, answers, err);
     if (r >= 0)
         r = declare_directory_shared(&text, machine, answers, err);
+    if (r >= 0 && options->enables_undo)
+        r = settings_edit_set_string(&text, "registries[0].gc.keep_deleted", "72h", err);
     if (r >= 0 && options->storage_ca_path && !answers->skips_storage_verification)
         r = stage_storage_ca(machine, options->storage_ca_path, change, &text, err);
     return r < 0 ? r : put_if_different(change, ADMIN_REGHA_CONF, text, ADMIN_ACCESS_PUBLIC, err);

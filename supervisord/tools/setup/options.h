@@ -19,6 +19,7 @@ struct setup_options {
     char login_user[128]; /* The user to add; "" leaves the login as it is. */
     /* False leaves the feature as it is. */
     bool enables_tls, enables_shared_config;
+    bool enables_undo; /* Only interactive setup of a new cluster sets this. */
     bool opens_firewall;
     bool keeps_join_file;
     bool assume_yes; /* Never prompt. */

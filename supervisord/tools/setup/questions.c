@@ -154,6 +154,7 @@ static int prompt_login_user(struct setup_options *options, struct err *err)
 static int prompt_features(const struct setup_machine *machine, struct setup_options *options,
                            struct err *err)
 {
+    options->enables_undo = true;
     if (!options->enables_shared_config)
         options->enables_shared_config = setup_prompt_confirm(
             "Share the configuration, so that any node can change it for all?", true);

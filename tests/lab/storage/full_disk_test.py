@@ -73,7 +73,7 @@ def test_layer_larger_than_one_nodes_free_space(cluster):
 @pytest.mark.parametrize("words", [
     "--delete-tag prod", "--delete-tag prod:", "--delete-tag :v0", "--delete-tag prod:" + "v" * 251,
     "--delete-tag prod:v0 --delete-repository prod", "--delete-repository prod:v0",
-    "--grace 0s", "--grace soon", "--grace",
+    "--grace 0s", "--grace soon", "--grace", "--keep-deleted 3", "--keep-deleted -1h", "--keep-deleted",
 ], ids=lambda words: words[:46])
 def test_malformed_deletion_is_a_usage_error(cluster, words):
     assert cluster.nodes[0].ctl("gc", *words.split(), check=False).returncode == 2
@@ -206,6 +206,28 @@ def test_pushed_full_and_recovered_by_the_guide(cluster, store):
     require_service(cluster, client, RECLAIM_S)
     return (f"{images} images acknowledged, 0 lost, {left:.0f} of {DISK_MIB} MiB left; "
             f"pushes resumed {time.monotonic() - begun:.0f} s after gc")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("store", [
+    pytest.param(make, id=make.__name__, marks=pytest.mark.cluster(make=make, start=False, fresh=True))
+    for make in (SmallDirectory, SmallMinio)])
+def test_full_with_an_undo_period(cluster, store):
+    """A deletion frees nothing until the option from the hint ends the undo period."""
+    for node in cluster.nodes:
+        path = node.etc / "regha/regha.conf"
+        path.write_text(path.read_text().replace("mode =", 'gc = { keep_deleted = "72h"; settle = "1s"; }; mode =', 1))
+    cluster.start_and_wait()
+    client, node = push_first_image(cluster), cluster.nodes[1]
+    push_until_refused(cluster, client)
+    cluster.wait_refusing()
+    wait_code(cluster.nodes, "storage-full")
+    assert "reghactl gc --keep-deleted 0" in node.ctl("show", "health", check=False).stdout
+    node.ctl("gc", "--grace", "1s", "--confirm", "--delete-tag", "ci/app:pr-?", seconds=300)
+    assert "kept for gc.keep_deleted" in node.ctl("usage").stdout
+    run_procedure(node)
+    assert "kept for gc.keep_deleted" not in node.ctl("usage").stdout
+    require_service(cluster, client, RECLAIM_S)
 
 
 @pytest.mark.long

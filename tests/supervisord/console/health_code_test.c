@@ -537,7 +537,7 @@ static struct health_issue find_issue(enum health_code code)
 /* An empty {name} or {detail} leaves a space next to punctuation or to an end of the hint. */
 static void check_hint_is_complete(const struct health_issue *issue)
 {
-    static const char *const gaps[] = {"  ", " ,", " ;", "{name", "{detail"};
+    static const char *const gaps[] = {"  ", " ,", " ;", "{name", "{detail", "{free"};
     char padded[HEALTH_TEXT_BYTES + 2];
 
     snprintf(padded, sizeof(padded), " %s ", issue->hint);
@@ -567,6 +567,23 @@ static void test_every_code_is_raised_by_its_fault(void **state)
             fail_msg("the fault that is injected for %s does not raise it", name);
         assert_string_equal(issue.code_name, name);
         check_hint_is_complete(&issue);
+    }
+}
+
+static void test_hints_for_space_end_an_undo_period(void **state)
+{
+    static const enum health_code codes[] = {
+        HEALTH_CODE_STORAGE_QUOTA_REACHED, HEALTH_CODE_STORAGE_SPACE_LOW, HEALTH_CODE_STORAGE_FULL};
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(codes); i++) {
+        init_healthy_cluster();
+        inject_fault(codes[i]);
+        const struct health_issue without = find_issue(codes[i]);
+        assert_null(strstr(without.hint, "--keep-deleted"));
+        world->registries[0]->settings.gc.keep_deleted_ns = NS_PER_HOUR;
+        const struct health_issue with = find_issue(codes[i]);
+        assert_non_null(strstr(with.hint, "reghactl gc --keep-deleted 0"));
     }
 }
 
@@ -632,6 +649,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_every_code_is_raised_by_its_fault),
+        cmocka_unit_test(test_hints_for_space_end_an_undo_period),
         cmocka_unit_test(test_every_code_survives_a_heartbeat),
         cmocka_unit_test(test_peer_issue_keeps_its_code_but_is_not_counted),
         cmocka_unit_test(test_issue_of_mixed_releases_is_listed_once_with_its_code),

@@ -223,6 +223,26 @@ def hear(terminal, heard, question):
     return heard
 
 
+def only_a_terminal_sets_an_undo_period(stage, words):
+    config = stage.folder / "etc/docker/registry/config.yml"
+    original = config.read_text()
+    stage.machine.run("mv", "/run/systemd", "/run/no-systemd")
+    master, terminal = pty.openpty()
+    conversation = subprocess.Popen(stage.machine.enter_words([PROGRAM, "setup", *map(str, words)]), stdin=terminal, stdout=terminal,
+                                    stderr=terminal, start_new_session=True, env={**ENVIRONMENT, "PATH": f"{stage.folder}/sbin:{PATH}"})
+    os.close(terminal)
+    heard = ""
+    for question, answer in (("Share the configuration", "n"), ("Use TLS", "n"), ("Require a login", "n"), ("Make these changes", "y")):
+        heard = hear(master, heard, question)
+        os.write(master, (answer + "\n").encode())
+    assert conversation.wait(120) == 0, heard
+    os.close(master)
+    assert 'keep_deleted = "72h"' in stage.read(FILES[0]), stage.read(FILES[0])
+    stage.machine.run("sh", "-c", "mv /run/no-systemd /run/systemd && rm -r /etc/regha /etc/docker/registry/config.yml.before-setup")
+    config.write_text(original)
+    print("  ok on a terminal, a new cluster gets an undo period", flush=True)
+
+
 def by_hand(stage):
     """On a terminal: a file that differs is asked about, and the secret is not echoed."""
     master, terminal = pty.openpty()
@@ -282,7 +302,9 @@ def main(programs):
             words = ("--nodes", NODE, "--address", ADDRESS, "--access-key", KEY)
             dry_run(stage, (*words, "--secret-file", stage.folder / "secret"))
             long_paths_survive_an_edit(stage)
+            only_a_terminal_sets_an_undo_period(stage, (*words, "--secret-file", stage.folder / "secret"))
             first_pull(stage, words)
+            assert "keep_deleted" not in stage.read(FILES[0])
             again(stage)
             storage_in_environment(stage)
             (stage.folder / "wrong").chmod(0o600)
