@@ -465,7 +465,7 @@ static bool must_wait_for_earlier_node(const struct agreement *agreement)
             peer_status_registry(status, settings->params.name);
 
         if (consensus->reports[node].is_reachable && !status->is_paused && peer &&
-            peer->state != REGISTRY_STOPPED && !(peer->flags & PEER_STATUS_REGISTRY_READY) &&
+            peer->state != REGISTRY_STOPPED && !peer_status_is_registry_serving(peer) &&
             !bundle_agreement_has_node_restarted(agreement, node))
             return true;
     }

@@ -9,6 +9,7 @@
 #include "base/monotime.h"
 #include "base/net/address.h"
 #include "probes/message.h"
+#include "registry-launcher/message.h"
 #include "supervisord/policy/free_space.h"
 
 /*
@@ -837,4 +838,9 @@ const struct peer_status_lb_port *peer_status_lb_port(const struct peer_status *
         if (status->lb_ports[i].id == id)
             return &status->lb_ports[i];
     return NULL;
+}
+
+bool peer_status_is_registry_serving(const struct peer_status_registry *registry)
+{
+    return (registry->flags & PEER_STATUS_REGISTRY_READY) && registry->state != REGISTRY_STOPPING;
 }

@@ -249,4 +249,7 @@ const struct peer_status_registry *peer_status_registry(const struct peer_status
 const struct peer_status_lb_port *peer_status_lb_port(const struct peer_status *status,
                                                       uint32_t id);
 
+/* A stopping registry keeps PEER_STATUS_REGISTRY_READY, although it has closed its port. */
+bool peer_status_is_registry_serving(const struct peer_status_registry *registry);
+
 #endif

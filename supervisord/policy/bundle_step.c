@@ -321,7 +321,12 @@ static void update_publish_and_restart_timers(struct bundle_step_state *state,
                                           &state->active_version)) {
         state->pending_restart_version = state->active_version;
         state->restart_due_since = now;
+    } else if (inputs->must_wait_for_earlier_node) {
+        /* Otherwise the turns of all later nodes would pass, and they would restart together. */
+        state->restart_due_since =
+            monotime_add(state->restart_due_since, monotime_since(state->timers_updated_at, now));
     }
+    state->timers_updated_at = now;
 }
 
 /*

@@ -64,7 +64,8 @@ struct bundle_step_state {
     struct monotime unpublished_files_since;
     /* The version that the registry must be restarted with. */
     struct bundle_consensus_version pending_restart_version;
-    struct monotime restart_due_since;
+    struct monotime restart_due_since; /* Advances while an earlier node does not serve. */
+    struct monotime timers_updated_at;
     /*
      * The version for which the registry was last restarted. Each version causes at most one
      * restart.

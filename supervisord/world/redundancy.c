@@ -39,7 +39,7 @@ static int check_node_serves(const struct world *world, const struct world_node 
             peer_status_registry(&node->status, settings->params.name);
 
         if (settings->mode == RUN_MODE_ACTIVE_ACTIVE &&
-            (!registry || !(registry->flags & PEER_STATUS_REGISTRY_READY)))
+            (!registry || !peer_status_is_registry_serving(registry)))
             return err_set(err, EBUSY, "registry \"%s\" is not ready on node %s",
                            settings->params.name, name);
     }

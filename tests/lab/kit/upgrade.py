@@ -15,18 +15,19 @@ COMING, FORMER = "/media/coming", "/media/former"  # a folder of the lab's, seen
 CACHE = pathlib.Path("/var/cache/regha-lab")
 
 
-def build(commit):
+def build(commit, *tools):
     """The folder in which the programs of that commit are built. A build directory is returned as it is."""
     if pathlib.Path(commit, "bin/reghad").exists():
         return pathlib.Path(commit).resolve()
     name = subprocess.check_output(["git", "-C", ROOT, "rev-parse", "--short", f"{commit}^{{commit}}"], text=True).strip()
     source = CACHE / f"regha-{name}"
-    if not (source / "build/bin/reghad").exists():
+    programs = (*DAEMONS, "reghactl", "regha-init", *tools)
+    if not all((source / "build/bin" / program).exists() for program in programs):
         source.mkdir(parents=True, exist_ok=True)
         archive = subprocess.Popen(["git", "-C", ROOT, "archive", name], stdout=subprocess.PIPE)
         subprocess.run(["tar", "-x", "-C", source], stdin=archive.stdout, check=True)
         subprocess.run(["cmake", "-G", "Ninja", "-S", source, "-B", source / "build"], stdout=subprocess.DEVNULL, check=True)
-        subprocess.run(["ninja", "-C", source / "build", *DAEMONS, "reghactl", "regha-init"], stdout=subprocess.DEVNULL, check=True)
+        subprocess.run(["ninja", "-C", source / "build", *programs], stdout=subprocess.DEVNULL, check=True)
     return source / "build"
 
 

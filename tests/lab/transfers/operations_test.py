@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """No planned operation cuts a pull or a push of a client that never retries."""
+import contextlib
+import http.client
 import re
 import signal
 import time
@@ -12,12 +14,14 @@ from default_cluster import ROUTER, DefaultCluster, DefaultGarageCluster
 from lab import ROOT
 from machine import wait_for
 from shared_config import COMMAND_S, REGHA_CONF, edit, path_of, run
-from slow_clients import LongTransfers, Pull, begin, push_layer, short_requests
+from sharing import states
+from slow_clients import STEP_S, LongTransfers, Pull, Repeating, begin, push_layer, short_requests
 from upgrade import build, replace
 
 LONG_S = 300
 FORMER_LINE = "draintimeout: 30s # time to finish requests in flight when the registry stops"
 FORMER_LIMIT_S = 35
+ROLLING_DELAY_S = 20  # the second node's turn in a rolling restart: twice start_timeout
 PROCESSES_MAX = 7  # with stalled clients; nine are possible only while all have transfers
 
 pytestmark = pytest.mark.cluster(make=DefaultCluster)
@@ -121,6 +125,33 @@ def test_stalled_clients_are_closed(cluster):
     return change_with_stalled_clients(cluster, 2)
 
 
+def test_rolling_restart_waits_for_the_previous_node(cluster):
+    """Without overlapping processes, the first node serves nothing until its transfer has finished."""
+    first, *others = cluster.nodes
+    edit(first, REGHA_CONF, "registries = ( {", "registries = ( { handover = false;")
+    run(first, "apply")
+    cluster.wait_all_serve()
+    pids = {node: node.registry_pid() for node in cluster.nodes}
+    (pull,) = begin(cluster, Pull, push_layer(cluster), [first])
+    reader = Repeating(pull.step, STEP_S)
+    edit(first, registry.PATH, "", "# changed\n")
+    apply = first.spawn("reghactl", "apply")
+    wait_for("the first node to stop serving", lambda: states(others[0]).get(first.name) != {"serves"}, 60, every=0.3)
+    requests, end = short_requests(cluster), time.monotonic() + ROLLING_DELAY_S + 3
+
+    def has_waited():
+        restarted = [node.name for node in others if node.registry_pid() != pids[node]]
+        assert not restarted or first.registry_pid() != pids[first], f"{restarted} did not wait"
+        return time.monotonic() > end
+    wait_for("the turn of the second node to pass", has_waited, 60, every=0.5)
+    reader.finish()
+    with contextlib.suppress(OSError, http.client.HTTPException):  # on a slow machine, the 35 s may be over
+        pull.finish()
+    assert apply.wait(COMMAND_S) == 0
+    requests.finish()
+    assert all(node.registry_pid() not in (None, pids[node]) for node in cluster.nodes)
+
+
 @pytest.mark.long
 @pytest.mark.cluster(make=DefaultCluster, fresh=True)
 def test_ten_changes_with_stalled_clients(cluster):
@@ -155,7 +186,7 @@ def test_five_minute_transfers_across_each_operation(cluster):
 
 
 @pytest.mark.long
-@pytest.mark.cluster(make=lambda: DefaultCluster(build=build("40a66469")), fresh=True)
+@pytest.mark.cluster(make=lambda: DefaultCluster(build=build("40a66469", "regha-setup", "regha-admin")), fresh=True)
 def test_upgrade_corrects_the_timeout(cluster):
     """The transfers during the upgrade finish. The registries restart once they are idle, and then drain in full."""
     digest = push_layer(cluster)

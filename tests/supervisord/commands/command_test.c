@@ -838,6 +838,9 @@ static void test_wait_redundant_names_what_is_missing(void **state)
     expect_not_redundant("reghactl ready n4");
     status->registries[0].flags = 0;
     expect_not_redundant("registry \"registry\" is not ready on node n4");
+    status->registries[0].state = REGISTRY_STOPPING;
+    expect_not_redundant("registry \"registry\" is not ready on node n4");
+    status->registries[0].state = REGISTRY_RUNNING;
     memset(status->routers, 0, sizeof(status->routers));
     expect_not_redundant("node n4 cannot take over virtual router registry");
     fixture->registries[0].bundle.reachable_count = 3;

@@ -414,6 +414,27 @@ static void test_next_step_for_each_state(void **state)
     }
 }
 
+static void test_turn_does_not_pass_while_an_earlier_node_is_down(void **state)
+{
+    struct fixture fixture = make_fixture();
+    struct bundle_consensus_node_report *reports = fixture.state.consensus.reports;
+    int64_t second = 0;
+
+    (void)state;
+    fixture.own = &reports[0];
+    fixture.second = &reports[1];
+    fixture.third = &reports[2];
+    outdated_registry(&fixture);
+    fixture.inputs.restart_stagger_ns = 10 * NS_PER_S;
+    for (; second < 100; second++) {
+        fixture.inputs.must_wait_for_earlier_node = second > 0 && second <= 35;
+        if (bundle_step_choose_next(&fixture.state, &fixture.inputs, fixture.done,
+                                    monotime_add(now, second * NS_PER_S)) != BUNDLE_STEP_NONE)
+            break;
+    }
+    assert_int_equal(second, 35 + 10);
+}
+
 /* A start waits for a majority. Without one it uses the last bundle known locally. */
 static void test_start_waits_for_quorum_then_falls_back(void **state)
 {
@@ -471,6 +492,7 @@ int main(void)
         cmocka_unit_test(test_failing_bundle_is_no_rollback_target),
         cmocka_unit_test(test_rollback_publishes_previous_bundle),
         cmocka_unit_test(test_next_step_for_each_state),
+        cmocka_unit_test(test_turn_does_not_pass_while_an_earlier_node_is_down),
         cmocka_unit_test(test_start_waits_for_quorum_then_falls_back),
     };
 
