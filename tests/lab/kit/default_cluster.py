@@ -88,3 +88,6 @@ class DefaultGarageCluster(DefaultCluster):
     def storage_options(self):
         return (("--access-key", garage.ACCESS_KEY, "--bucket", garage.BUCKET),
                 {"REGHA_SECRET_KEY": garage.SECRET_KEY})
+
+    def _is_whole(self, node, running):
+        return self.minio.is_ready(node)

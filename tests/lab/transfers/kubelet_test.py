@@ -13,7 +13,7 @@ import client_programs
 import guide
 from cluster import REGISTRY
 from default_cluster import DefaultCluster
-from machine import PATH, wait_for
+from machine import PATH, LabError, wait_for
 from real_clients import AUTH_FILE, ClientMachine
 
 # The kubelet sets these unless they have these values. The worker sees them as private files.
@@ -57,6 +57,8 @@ class Worker(ClientMachine):
     def _protect_host(self):
         mounts = [line.split() for line in pathlib.Path("/proc/mounts").read_text().splitlines()]
         for _, path, kind, options, *_ in (mount for mount in mounts if mount[1].startswith("/sys/fs/cgroup")):
+            if kind == "cgroup2" and path != "/sys/fs/cgroup":
+                continue  # crun refuses to run if it sees both versions of cgroups
             read_only = "" if kind == "tmpfs" else f"; mount -o remount,bind,ro {path}"
             self.shell(f"mkdir -p {path}; mount -t {kind} -o {options.replace('ro,', '')} none {path}{read_only}")
         self.shell("mount -t tmpfs none /var/log; mount -t tmpfs none /var/tmp; "
@@ -68,7 +70,8 @@ class Worker(ClientMachine):
         """Writes /opt/image.tar, an image that does nothing."""
         podman = "podman --storage-driver=vfs --cgroup-manager=cgroupfs --events-backend=none"
         self.shell(f"cd /opt; head -c {megabytes}M /dev/urandom >data; tar -cf root.tar idle data; rm -f image.tar; "
-                   f"{podman} import --change CMD=/idle root.tar {name}; {podman} save -o image.tar {name}")
+                   f"""{podman} import --change 'CMD ["/idle"]' root.tar {name}; """
+                   f"{podman} save -o image.tar {name}")
 
     def push_image(self, name, megabytes):
         self.build_image(f"{REGISTRY}/{name}", megabytes)
@@ -97,8 +100,9 @@ class Worker(ClientMachine):
                        for pod in pods for status in pod["status"].get("containerStatuses", []))
         try:
             wait_for(f"the pod {name}", is_running, 120, every=0.5)
-        finally:
+        except LabError:
             print((self.cluster.logs / "worker-daemon.log").read_text()[-3000:])
+            raise
 
 
 def test_pod_starts(cluster):
