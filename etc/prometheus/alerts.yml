@@ -210,6 +210,33 @@ groups:
           description: "Pulls still work. 'reghactl show health' names the disk; delete images with 'reghactl gc --keep-deleted 0' or enlarge it."
           runbook: "man regha-troubleshoot, entry ReghaStoreFull"
           runbook_url: "man/regha-troubleshoot.7.md#reghastorefull"
+      - alert: ReghaGcFailed
+        expr: regha_health_issues{code="gc-failed"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The last garbage collection on {{ $labels.instance }} failed"
+          description: "Unused data accumulates. 'reghactl show gc' on that node gives the reason."
+          runbook: "man regha-troubleshoot, entry ReghaGcFailed"
+          runbook_url: "man/regha-troubleshoot.7.md#reghagcfailed"
+      - alert: ReghaGcPostponed
+        expr: regha_gc_postponed == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The scheduled garbage collection of registry {{ $labels.registry }} cannot start on {{ $labels.instance }}"
+          description: "Unused data accumulates. 'reghactl show gc' on that node gives the reason."
+          runbook: "man regha-troubleshoot, entry ReghaGcPostponed"
+          runbook_url: "man/regha-troubleshoot.7.md#reghagcpostponed"
+      - alert: ReghaGcRetentionSkipped
+        expr: regha_gc_retention_skipped == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Garbage collection on {{ $labels.instance }} skipped the retention rules of registry {{ $labels.registry }}"
+          description: "Old tags stay until you review 'reghactl gc --dry-run' and run 'reghactl gc --confirm' on that node."
+          runbook: "man regha-troubleshoot, entry ReghaGcRetentionSkipped"
+          runbook_url: "man/regha-troubleshoot.7.md#reghagcretentionskipped"
       - alert: ReghaRegistryNotRunning
         expr: regha_registry_wanted == 1 and on (cluster, instance, registry) regha_registry_state{state="running"} == 0
         for: 15s

@@ -17,6 +17,8 @@ FIELD_DEFINE_NUMBER_GETTER(get_remaining_gc_pause_ns, world_registry,
                                    ctx->world->gc_pause.interrupted_pause_id == 0
                                ? monotime_since(ctx->now, ctx->world->gc_pause.expires_at)
                                : FIELD_NO_VALUE)
+FIELD_DEFINE_NUMBER_GETTER(is_gc_postponed, world_registry,
+                           object->gc.postponement_reason[0] != '\0')
 
 static void write_gc_summary(const struct field_context *ctx, FILE *out)
 {
@@ -136,6 +138,8 @@ static const struct field gc_fields[] = {
      .help = "When the Active node begins the next scheduled collection."},
     {"postponed", "POSTPONED", GC_FIELD(OPTIONAL_STRING, postponement_reason),
      .help = "Why a scheduled garbage collection has not started although it is due."},
+    {FIELD_FROM_GETTER(FLAG, is_gc_postponed), FIELD_GAUGE_METRIC("regha_gc_postponed"),
+     .help = "Whether a scheduled garbage collection is due but cannot start."},
     {"text", "RESULT", FIELD_FROM_TEXT_WRITER(OPTIONAL_STRING, write_gc_summary),
      .help = "Progress or result of the latest collection."},
     {.help = NULL},

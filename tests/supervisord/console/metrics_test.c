@@ -181,6 +181,7 @@ DEFINE_CHANGE(usage, (REGISTRY.gc = (struct world_gc){
                           .report = {.phase = GC_PHASE_DONE, .abandoned_upload_bytes = 70},
                           .removed_tag_count = 4,
                           .is_retention_skipped = true,
+                          .postponement_reason = "a node is down",
                           .largest_repositories = {{"a/b", 3, 900, 500, 1000 * NS_PER_S}},
                           .largest_repository_count = 1}))
 DEFINE_CHANGE(closed,
@@ -458,6 +459,8 @@ static const struct {
     {"regha_gc_retention_skipped", change_usage,
      "regha_gc_retention_skipped{registry=\"registry\"} 0",
      "regha_gc_retention_skipped{registry=\"registry\"} 1"},
+    {"regha_gc_postponed", change_usage, "regha_gc_postponed{registry=\"registry\"} 0",
+     "regha_gc_postponed{registry=\"registry\"} 1"},
     {"regha_repository_bytes", change_usage, NULL,
      "regha_repository_bytes{registry=\"registry\",repository=\"a/b\"} 900"},
     {"regha_repository_exclusive_bytes", change_usage, NULL,
