@@ -51,6 +51,9 @@ struct gc_job {
     bool should_repair;
     bool is_confirmed; /* The operator has confirmed a removal that needs confirmation. */
     bool is_scheduled;
+    /* These two shape reghad's reply, and are not sent to regha-gc. An empty pattern matches all. */
+    bool wants_details;
+    char report_pattern[GC_MESSAGE_REPOSITORY_BYTES];
     /*
      * Empty, REPOSITORY or REPOSITORY:PATTERN. The tag pattern has no field of its own, because an
      * older collector would ignore that and delete the whole repository.

@@ -32,6 +32,7 @@ static bool *find_flag(struct gc_options *options, const char *argument)
         {"--readonly", is_gc || is_verify, &job->readonly},
         {"--confirm", is_gc || is_verify, &job->is_confirmed},
         {"--remove-dangling-tags", is_gc, &job->remove_dangling_tags},
+        {"--details", is_gc, &job->wants_details},
         {"--stop", is_gc, &options->should_stop},
         {"--deep", is_verify, &job->is_deep},
         {"--repair", is_verify, &job->should_repair},
@@ -64,6 +65,14 @@ static bool parse_age(const char *value, int64_t *ret_age_ns)
 
 static bool parse_option_with_value(struct gc_options *options, const char *name, const char *value)
 {
+    struct gc_job *job = &options->job;
+
+    if (strcmp(name, "--repository") == 0 && job->task != GC_TASK_VERIFY)
+        return job->report_pattern[0] == '\0' && !strchr("-", value[0]) &&
+               (size_t)snprintf(job->report_pattern, sizeof(job->report_pattern), "%s", value) <
+                   sizeof(job->report_pattern);
+    if (job->task != GC_TASK_COLLECT)
+        return false;
     if (strcmp(name, "--untagged") == 0)
         return parse_age(value, &options->untagged_min_age_ns);
     if (strcmp(name, "--grace") == 0)
@@ -72,9 +81,8 @@ static bool parse_option_with_value(struct gc_options *options, const char *name
         return duration_parse(strcmp(value, "0") == 0 ? "0s" : value, &options->keep_deleted_ns) ==
                0;
     if (strcmp(name, "--delete-tag") == 0)
-        return parse_deletion_target(&options->job, value, true);
-    return strcmp(name, "--delete-repository") == 0 &&
-           parse_deletion_target(&options->job, value, false);
+        return parse_deletion_target(job, value, true);
+    return strcmp(name, "--delete-repository") == 0 && parse_deletion_target(job, value, false);
 }
 
 static bool parse_options(const struct command_call *call, struct gc_options *options)
@@ -87,7 +95,7 @@ static bool parse_options(const struct command_call *call, struct gc_options *op
             *flag = true;
         else if (argument[0] != '-' && !options->registry_name)
             options->registry_name = argument;
-        else if (options->job.task != GC_TASK_COLLECT || ++i == call->argument_count ||
+        else if (++i == call->argument_count ||
                  !parse_option_with_value(options, argument, call->arguments[i]))
             return false;
     }
@@ -171,6 +179,10 @@ static int run_task(struct command_call *call, enum gc_task task)
             call, WORLD_COMMAND_USAGE_ERROR, "usage: %s %s%s", call->definition->name,
             call->definition->argument_synopsis,
             task == GC_TASK_COLLECT ? "; AGE is a duration such as 720h, at least 1s" : "");
+    if (task == GC_TASK_COLLECT && job->report_pattern[0] != '\0' && !job->dry_run)
+        return command_call_finish(
+            call, WORLD_COMMAND_USAGE_ERROR,
+            "--repository needs --dry-run, because it limits only the report and not the run");
     if (job->should_repair && call->permission_level < COMMAND_PERMISSION_ADMIN)
         return command_call_finish(call, WORLD_COMMAND_DENIED,
                                    "permission denied: \"verify --repair\" is restricted to root");

@@ -9,6 +9,8 @@
 
 /* gc shows this many of the problems that block it. The log has all of them. */
 #define GC_PROBLEMS_SHOWN_MAX 50
+/* Without --details, gc shows totals per repository instead of more removals than this. */
+#define GC_REMOVALS_SHOWN_MAX 100
 
 #define NOT_CHECKED_WITHOUT_DEEP                                                                   \
     "whether layers, configs and their links can be read and are intact; that needs reghactl verify --deep"
@@ -80,37 +82,85 @@ static uint64_t get_problem_limit(const struct gc_coordinator_run *run)
 
 static void write_problems(const struct gc_result_list *list, uint64_t limit, FILE *out)
 {
-    uint64_t count = 0;
+    const size_t count = MIN(list->stored_count, limit);
 
-    for (const struct gc_result_entry *entry = list->first; entry && count < limit;
-         entry = entry->next, count++)
+    for (size_t i = 0; i < count; i++) {
+        const struct gc_result_entry *entry = &list->entries[i];
+
         fprintf(out, "  %s%s%s: %s\n    remedy: %s\n",
                 entry->repository[0] ? entry->repository : "storage", entry->tag[0] ? ":" : "",
                 entry->tag, entry->subject, entry->explanation);
+    }
     if (list->count > count)
         fprintf(out, "  and %" PRIu64 " more; reghad's log lists all %" PRIu64 "\n",
                 list->count - count, list->count);
 }
 
-static void write_removals(const struct gc_result_list *list, bool is_dry_run, FILE *out)
+/* The two lists of removals share one limit, so that the reply fits that of reghactl. */
+static uint64_t get_manifest_limit(const struct gc_result *result)
 {
-    uint64_t count = 0;
-
-    for (const struct gc_result_entry *entry = list->first; entry; entry = entry->next, count++)
-        fprintf(out, "  %s %s%s%s%s%s (%s)\n", is_dry_run ? "would remove" : "removed",
-                entry->repository, entry->tag[0] ? ":" : "", entry->tag,
-                entry->repository[0] && entry->subject[0] ? "@" : "", entry->subject,
-                entry->explanation);
-    if (list->count > count)
-        fprintf(out, "  and %" PRIu64 " more\n", list->count - count);
+    return GC_RESULT_ENTRIES_MAX - result->removals.stored_count;
 }
 
-static void write_usage_table(const struct gc_result *result, FILE *out)
+/* Returns the number of removals that were left out. */
+static uint64_t write_removal_list(const struct gc_result_list *list, uint64_t limit,
+                                   const char *verb, FILE *out)
+{
+    const size_t count = MIN(list->stored_count, limit);
+
+    for (size_t i = 0; i < count; i++) {
+        const struct gc_result_entry *entry = &list->entries[i];
+
+        fprintf(out, "  %s %s%s%s%s%s (%s)\n", verb, entry->repository, entry->tag[0] ? ":" : "",
+                entry->tag, entry->repository[0] && entry->subject[0] ? "@" : "", entry->subject,
+                entry->explanation);
+    }
+    return list->count - count;
+}
+
+static void write_totals_table(const struct gc_result *result, FILE *out)
 {
     int width = (int)strlen("REPOSITORY");
 
+    for (const struct gc_result_totals *totals = result->totals; totals; totals = totals->next)
+        width = MAX(width, (int)strlen(totals->repository));
+    fprintf(out, "  %-*s  %6s  %s\n", width, "REPOSITORY", "TAGS", "UNTAGGED");
+    for (const struct gc_result_totals *totals = result->totals; totals; totals = totals->next)
+        fprintf(out, "  %-*s  %6" PRIu64 "  %8" PRIu64 "%s\n", width, totals->repository,
+                totals->tag_count, totals->manifest_count,
+                totals->is_repository_removed ? "  and the repository" : "");
+}
+
+static void write_removals(const struct gc_coordinator_run *run, FILE *out)
+{
+    const struct gc_result *result = &run->result;
+    const char *verb = run->job.dry_run ? "would remove" : "removed";
+    const char *full_list = "the file regha/gc-removed in the storage has the list";
+
+    if (result->totals && !run->job.wants_details &&
+        result->removals.count + result->manifest_removals.count > GC_REMOVALS_SHOWN_MAX) {
+        write_totals_table(result, out);
+        fprintf(out, "%s\n",
+                run->job.dry_run ? "for the list, add --details or --repository PATTERN"
+                                 : full_list);
+        return;
+    }
+    uint64_t omitted_count = write_removal_list(&result->removals, UINT64_MAX, verb, out);
+    omitted_count +=
+        write_removal_list(&result->manifest_removals, get_manifest_limit(result), verb, out);
+    if (omitted_count > 0)
+        fprintf(out, "  and %" PRIu64 " more; %s\n", omitted_count,
+                run->job.dry_run ? "to see them, add --repository PATTERN" : full_list);
+}
+
+static void write_usage_table(const struct gc_coordinator_run *run, FILE *out)
+{
+    const struct gc_result *result = &run->result;
+    int width = (int)strlen("REPOSITORY");
+
     for (size_t i = 0; i < result->stored_repository_count; i++)
-        width = MAX(width, (int)strlen(result->repositories[i].name));
+        if (gc_result_is_reported(&run->job, result->repositories[i].name))
+            width = MAX(width, (int)strlen(result->repositories[i].name));
     fprintf(out, "%-*s  %6s  %10s  %10s  %s\n", width, "REPOSITORY", "TAGS", "SIZE", "EXCLUSIVE",
             "LAST PUSH");
     for (size_t i = 0; i < result->stored_repository_count; i++) {
@@ -118,6 +168,8 @@ static void write_usage_table(const struct gc_result *result, FILE *out)
         char size[WORLD_GC_SIZE_BYTES], exclusive[WORLD_GC_SIZE_BYTES],
             time[DISPLAY_TIME_TEXT_BYTES];
 
+        if (!gc_result_is_reported(&run->job, usage->name))
+            continue;
         fprintf(out, "%-*s  %6" PRIu64 "  %10s  %10s  %.16s\n", width, usage->name,
                 usage->tag_count, world_gc_format_size(usage->bytes, size),
                 world_gc_format_size(usage->exclusive_bytes, exclusive),
@@ -140,14 +192,20 @@ static void write_json_number(const char *name, uint64_t value, FILE *out)
     fprintf(out, ",\"%s\":%" PRIu64, name, value);
 }
 
+static void write_json_flag(const char *name, bool value, FILE *out)
+{
+    fprintf(out, ",\"%s\":%s", name, value ? "true" : "false");
+}
+
 /* `names` has the singular of the list's name, and the names of an entry's subject and explanation. */
 static void write_json_list(const struct gc_result_list *list, const char *const names[3],
                             uint64_t limit, FILE *out)
 {
     fprintf(out, ",\"%s_count\":%" PRIu64 ",\"%ss\":[", names[0], list->count, names[0]);
-    for (const struct gc_result_entry *entry = list->first; entry && limit > 0;
-         entry = entry->next, limit--) {
-        write_json_string(entry == list->first ? "{" : ",{", "repository", entry->repository, out);
+    for (size_t i = 0; i < MIN(list->stored_count, limit); i++) {
+        const struct gc_result_entry *entry = &list->entries[i];
+
+        write_json_string(i == 0 ? "{" : ",{", "repository", entry->repository, out);
         write_json_string(",", "tag", entry->tag, out);
         write_json_string(",", names[1], entry->subject, out);
         write_json_string(",", names[2], entry->explanation, out);
@@ -164,8 +222,24 @@ static void write_unused_data_json(const struct gc_report *report, FILE *out)
     write_json_number("undoable_bytes", report->undoable.bytes, out);
 }
 
-static void write_usage_json(const struct gc_result *result, FILE *out)
+static void write_totals_json(const struct gc_result *result, FILE *out)
 {
+    fputs(",\"repository_totals\":[", out);
+    for (const struct gc_result_totals *totals = result->totals; totals; totals = totals->next) {
+        write_json_string(totals == result->totals ? "{" : ",{", "name", totals->repository, out);
+        write_json_number("tags", totals->tag_count, out);
+        write_json_number("untagged", totals->manifest_count, out);
+        write_json_flag("removed", totals->is_repository_removed, out);
+        fputc('}', out);
+    }
+    fputc(']', out);
+}
+
+static void write_usage_json(const struct gc_coordinator_run *run, FILE *out)
+{
+    const struct gc_result *result = &run->result;
+    const char *opening = "{";
+
     write_json_number("stored_bytes", result->report.stored.bytes, out);
     write_json_number("garbage_bytes", result->report.garbage.bytes, out);
     write_unused_data_json(&result->report, out);
@@ -175,7 +249,10 @@ static void write_usage_json(const struct gc_result *result, FILE *out)
         const struct gc_repository_usage *usage = &result->repositories[i];
         char time[DISPLAY_TIME_TEXT_BYTES];
 
-        write_json_string(i == 0 ? "{" : ",{", "name", usage->name, out);
+        if (!gc_result_is_reported(&run->job, usage->name))
+            continue;
+        write_json_string(opening, "name", usage->name, out);
+        opening = ",{";
         write_json_number("tags", usage->tag_count, out);
         write_json_number("bytes", usage->bytes, out);
         write_json_number("exclusive_bytes", usage->exclusive_bytes, out);
@@ -193,24 +270,39 @@ static void write_json(const struct gc_coordinator_run *run, FILE *out)
 {
     static const char *const problem_names[] = {"offender", "problem", "remedy"};
     static const char *const removal_names[] = {"removal", "digest", "reason"};
+    static const char *const manifest_names[] = {"untagged_removal", "digest", "reason"};
     const struct gc_result *result = &run->result;
+    const struct gc_report *report = &result->report;
+    /* A dry run of a repair counts what it would delete in `deleted`. */
+    const struct gc_blob_totals *freed =
+        run->job.dry_run && run->job.task == GC_TASK_COLLECT && report->phase == GC_PHASE_DONE
+            ? &report->garbage
+            : &report->deleted;
 
     write_json_list(&result->problems, problem_names, get_problem_limit(run), out);
     if (run->job.task == GC_TASK_USAGE) {
-        if (result->report.phase == GC_PHASE_DONE)
-            write_usage_json(result, out);
+        if (report->phase == GC_PHASE_DONE)
+            write_usage_json(run, out);
         return;
     }
     write_json_list(&result->removals, removal_names, UINT64_MAX, out);
-    fprintf(out, ",\"changed\":%s", result->report.may_have_deleted_objects ? "true" : "false");
+    write_json_flag("changed", report->may_have_deleted_objects, out);
+    write_json_number("freed_bytes", freed->bytes, out);
+    write_json_number("freed_blobs", freed->blobs, out);
+    write_json_flag("needs_confirmation", report->retention_warning[0] != '\0', out);
+    write_json_string(",", "confirmation_reason", report->retention_warning, out);
     if (run->job.task == GC_TASK_VERIFY) {
-        write_json_number("tags", result->report.tag_count, out);
-        write_json_number("damaged_tags", result->report.damaged_tag_count, out);
-        fprintf(out, ",\"deep\":%s", run->job.is_deep ? "true" : "false");
+        write_json_number("tags", report->tag_count, out);
+        write_json_number("damaged_tags", report->damaged_tag_count, out);
+        write_json_flag("deep", run->job.is_deep, out);
         write_json_string(",", "not_checked", run->job.is_deep ? "" : NOT_CHECKED_WITHOUT_DEEP,
                           out);
     } else {
-        write_unused_data_json(&result->report, out);
+        write_unused_data_json(report, out);
+        write_json_number("restored_objects", report->restored_key_count, out);
+        write_json_list(&result->manifest_removals, manifest_names, get_manifest_limit(result),
+                        out);
+        write_totals_json(result, out);
     }
 }
 
@@ -225,9 +317,9 @@ int gc_output_write(struct command_call *call, int status, const char *summary,
         return command_call_finish(call, status, "}");
     }
     if (run->job.task == GC_TASK_USAGE && run->result.report.phase == GC_PHASE_DONE)
-        write_usage_table(&run->result, call->out);
+        write_usage_table(run, call->out);
     fprintf(call->out, "%s\n", summary);
-    write_removals(&run->result.removals, run->job.dry_run, call->out);
+    write_removals(run, call->out);
     write_problems(&run->result.problems, get_problem_limit(run), call->out);
     if (run->job.task == GC_TASK_VERIFY && !run->job.is_deep &&
         run->result.report.phase == GC_PHASE_DONE)

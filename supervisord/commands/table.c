@@ -271,10 +271,12 @@ const struct command_definition command_table_entries[] = {
      "start, stop or restart a registry on this node, or make it read-only"},
     {"gc",
      MUTATING_COMMAND(
-         "[NAME] [--dry-run] [--untagged AGE] [--readonly] [--remove-dangling-tags] [--delete-repository REPOSITORY] [--delete-tag REPOSITORY:TAG] [--grace AGE] [--keep-deleted AGE] [--confirm] [--stop]",
-         0, 13, COMMAND_PERMISSION_ADMIN, command_gc_run),
+         "[NAME] [--dry-run] [--untagged AGE] [--readonly] [--remove-dangling-tags] [--delete-repository REPOSITORY] [--delete-tag REPOSITORY:TAG] [--grace AGE] [--keep-deleted AGE] [--confirm] [--details] [--repository PATTERN] [--stop]",
+         0, 15, COMMAND_PERMISSION_ADMIN, command_gc_run),
      "run garbage collection: delete data that no image uses"},
-    {"usage", READ_ONLY_COMMAND("[NAME]", 0, 1, COMMAND_PERMISSION_OPERATOR, command_gc_usage),
+    {"usage",
+     READ_ONLY_COMMAND("[NAME] [--repository PATTERN]", 0, 3, COMMAND_PERMISSION_OPERATOR,
+                       command_gc_usage),
      "show the space that each repository uses"},
     {"verify",
      MUTATING_COMMAND(

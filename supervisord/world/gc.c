@@ -65,12 +65,11 @@ static void write_gc_result(FILE *out, const struct gc_report *report, bool dry_
         fprintf(out, "; %s gc --confirm: %s",
                 dry_run ? "a real run needs" : "retention was skipped and needs",
                 report->retention_warning);
-    if (report->pause_count > 0) {
-        write_count_with_noun(out, "; ", report->pause_count, "registry pause");
-        fprintf(out, " of at most %.1f s", (double)report->longest_pause_ns / (double)NS_PER_S);
-    }
     if (report->undoable.blobs > 0)
         write_blob_totals(out, "; kept for gc.keep_deleted: ", &report->undoable);
+    if (report->restored_key_count > 0)
+        write_count_with_noun(out, "; restored for concurrent pushes: ", report->restored_key_count,
+                              "object");
     if (report->tags_in_grace_period > 0)
         write_count_with_noun(
             out, "; kept for gc.grace, despite retention: ", report->tags_in_grace_period, "tag");

@@ -78,9 +78,8 @@ static void record_collection(struct world *world, struct world_registry *regist
     log_gc_progress(world, registry, now);
 }
 
-static void record_usage(struct world_gc *gc, struct gc_result *result)
+static void record_usage(struct world_gc *gc, const struct gc_result *result)
 {
-    gc_result_sort_largest_first(result);
     gc->largest_repository_count = MIN(result->stored_repository_count, WORLD_GC_REPOSITORIES_MAX);
     for (size_t i = 0; i < gc->largest_repository_count; i++)
         gc->largest_repositories[i] = result->repositories[i];
@@ -114,6 +113,7 @@ static void finish_garbage_collection(struct gc_coordinator *coordinator, const 
 
     disconnect_collector(coordinator);
     coordinator->run.is_running = false;
+    gc_result_sort(&coordinator->run.result);
     if (report->phase < GC_PHASE_DONE) {
         report->phase = GC_PHASE_FAILED;
         snprintf(report->reason, sizeof(report->reason), "%s", reason);
@@ -166,7 +166,7 @@ static bool record_list_entry(struct gc_coordinator_run *run, const uint8_t *byt
         0)
         gc_result_add_problem(&run->result, &problem);
     else if (wire_decode(&gc_message_removal_layout, bytes, length, &removal, sizeof(removal)) == 0)
-        gc_result_add_removal(&run->result, &removal, run->job.dry_run);
+        gc_result_add_removal(&run->result, &removal, &run->job);
     else if (wire_decode(&gc_message_usage_layout, bytes, length, &usage, sizeof(usage)) == 0)
         gc_result_add_usage(&run->result, &usage);
     else

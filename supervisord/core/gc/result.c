@@ -1,28 +1,74 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/core/gc/result.h"
 
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/log.h"
 #include "supervisord/console/format/display.h"
 
-#define REPOSITORIES_PER_ALLOCATION 256
+#define ENTRIES_PER_ALLOCATION 256
+
+/* Returns `array` with room for one more than `count` entries, or NULL if there is none. */
+static void *make_room(void *array, size_t count, size_t entry_bytes)
+{
+    if (count >= GC_RESULT_ENTRIES_MAX)
+        return NULL;
+    return count % ENTRIES_PER_ALLOCATION == 0
+               ? reallocarray(array, count + ENTRIES_PER_ALLOCATION, entry_bytes)
+               : array;
+}
+
+static const char *copy_string(struct gc_result *result, const char *string)
+{
+    return result->arena || (result->arena = arena_new()) ? arena_strdup(result->arena, string)
+                                                          : NULL;
+}
 
 static void append_entry(struct gc_result *result, struct gc_result_list *list,
                          const struct gc_result_entry *values)
 {
-    if (list->count++ >= GC_RESULT_ENTRIES_MAX ||
-        (!result->arena && !(result->arena = arena_new())))
+    struct gc_result_entry *entries = make_room(list->entries, list->stored_count, sizeof(*values));
+
+    list->count++;
+    if (!entries)
         return;
-    struct gc_result_entry *entry = arena_allocate(result->arena, 1, sizeof(*entry));
-    if (!entry || !(entry->repository = arena_strdup(result->arena, values->repository)) ||
-        !(entry->tag = arena_strdup(result->arena, values->tag)) ||
-        !(entry->subject = arena_strdup(result->arena, values->subject)) ||
-        !(entry->explanation = arena_strdup(result->arena, values->explanation)))
-        return;
-    *(list->last ? &list->last->next : &list->first) = entry;
-    list->last = entry;
+    list->entries = entries;
+    const struct gc_result_entry copy = {
+        copy_string(result, values->repository), copy_string(result, values->tag),
+        copy_string(result, values->subject), copy_string(result, values->explanation)};
+    if (copy.repository && copy.tag && copy.subject && copy.explanation)
+        entries[list->stored_count++] = copy;
+}
+
+static void add_to_totals(struct gc_result *result, const struct gc_removal *removal)
+{
+    struct gc_result_totals **slot = &result->totals;
+
+    while (*slot && strcmp((*slot)->repository, removal->repository) < 0)
+        slot = &(*slot)->next;
+    if (!*slot || strcmp((*slot)->repository, removal->repository) != 0) {
+        const char *name = copy_string(result, removal->repository);
+        struct gc_result_totals *totals =
+            name ? arena_allocate(result->arena, 1, sizeof(*totals)) : NULL;
+
+        if (!totals)
+            return;
+        *totals = (struct gc_result_totals){.next = *slot, .repository = name};
+        *slot = totals;
+    }
+    if (removal->tag[0] != '\0')
+        (*slot)->tag_count++;
+    else if (removal->digest[0] != '\0')
+        (*slot)->manifest_count++;
+    else
+        (*slot)->is_repository_removed = true;
+}
+
+bool gc_result_is_reported(const struct gc_job *job, const char *repository)
+{
+    return job->report_pattern[0] == '\0' || fnmatch(job->report_pattern, repository, 0) == 0;
 }
 
 void gc_result_add_problem(struct gc_result *result, struct gc_storage_problem *problem)
@@ -30,7 +76,7 @@ void gc_result_add_problem(struct gc_result *result, struct gc_storage_problem *
     char repository[sizeof(problem->repository)], tag[sizeof(problem->tag)];
     char description[sizeof(problem->description)], remedy[sizeof(problem->remedy)];
     const struct gc_result_entry entry = {
-        NULL, display_sanitize_text(problem->repository), display_sanitize_text(problem->tag),
+        display_sanitize_text(problem->repository), display_sanitize_text(problem->tag),
         display_sanitize_text(problem->description), display_sanitize_text(problem->remedy)};
 
     log_warning("gc found a problem in the storage",
@@ -42,38 +88,41 @@ void gc_result_add_problem(struct gc_result *result, struct gc_storage_problem *
     append_entry(result, &result->problems, &entry);
 }
 
-void gc_result_add_removal(struct gc_result *result, struct gc_removal *removal, bool is_dry_run)
+void gc_result_add_removal(struct gc_result *result, struct gc_removal *removal,
+                           const struct gc_job *job)
 {
     char repository[2 * sizeof(removal->repository)], tag[2 * sizeof(removal->tag)];
     char digest[2 * sizeof(removal->digest)], reason[2 * sizeof(removal->reason)];
     const struct gc_result_entry entry = {
-        NULL, display_sanitize_text(removal->repository), display_sanitize_text(removal->tag),
+        display_sanitize_text(removal->repository), display_sanitize_text(removal->tag),
         display_sanitize_text(removal->digest), display_sanitize_text(removal->reason)};
 
-    if (!is_dry_run)
+    if (!job->dry_run)
         log_info("gc is removing content from the storage",
                  "registry=%s repository=\"%s\" tag=\"%s\" digest=\"%s\" reason=\"%s\"",
                  result->registry, log_quote(entry.repository, repository, sizeof(repository)),
                  log_quote(entry.tag, tag, sizeof(tag)),
                  log_quote(entry.subject, digest, sizeof(digest)),
                  log_quote(entry.explanation, reason, sizeof(reason)));
-    append_entry(result, &result->removals, &entry);
+    if (!gc_result_is_reported(job, entry.repository))
+        return;
+    /* A repair announces damaged objects with a digest and without a tag too. */
+    const bool is_repair = job->task == GC_TASK_VERIFY;
+    const bool is_manifest = !is_repair && entry.tag[0] == '\0' && entry.subject[0] != '\0';
+    append_entry(result, is_manifest ? &result->manifest_removals : &result->removals, &entry);
+    if (!is_repair)
+        add_to_totals(result, removal);
 }
 
 void gc_result_add_usage(struct gc_result *result, struct gc_repository_usage *usage)
 {
-    const size_t count = result->stored_repository_count;
+    struct gc_repository_usage *repositories =
+        make_room(result->repositories, result->stored_repository_count, sizeof(*usage));
 
-    if (result->repository_count++ >= GC_RESULT_ENTRIES_MAX)
+    result->repository_count++;
+    if (!repositories)
         return;
-    if (count % REPOSITORIES_PER_ALLOCATION == 0) {
-        void *larger =
-            reallocarray(result->repositories, count + REPOSITORIES_PER_ALLOCATION, sizeof(*usage));
-
-        if (!larger)
-            return;
-        result->repositories = larger;
-    }
+    result->repositories = repositories;
     display_sanitize_text(usage->name);
     result->repositories[result->stored_repository_count++] = *usage;
 }
@@ -87,8 +136,26 @@ static int compare_largest_first(const void *a, const void *b)
     return left->bytes > right->bytes ? -1 : 1;
 }
 
-void gc_result_sort_largest_first(struct gc_result *result)
+static int compare_names(const void *a, const void *b)
 {
+    const struct gc_result_entry *left = a, *right = b;
+    int order = strcmp(left->repository, right->repository);
+
+    if (order == 0)
+        order = strverscmp(left->tag, right->tag);
+    return order != 0 ? order : strcmp(left->subject, right->subject);
+}
+
+static void sort_list(const struct gc_result_list *list)
+{
+    if (list->entries)
+        qsort(list->entries, list->stored_count, sizeof(*list->entries), compare_names);
+}
+
+void gc_result_sort(struct gc_result *result)
+{
+    sort_list(&result->removals);
+    sort_list(&result->manifest_removals);
     if (result->repositories)
         qsort(result->repositories, result->stored_repository_count, sizeof(*result->repositories),
               compare_largest_first);
@@ -97,6 +164,9 @@ void gc_result_sort_largest_first(struct gc_result *result)
 void gc_result_clear(struct gc_result *result)
 {
     arena_free(result->arena);
+    free(result->problems.entries);
+    free(result->removals.entries);
+    free(result->manifest_removals.entries);
     free(result->repositories);
     memset(result, 0, sizeof(*result));
 }

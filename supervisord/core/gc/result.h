@@ -12,15 +12,23 @@
 #define GC_RESULT_ENTRIES_MAX 30000
 
 struct gc_result_entry {
-    struct gc_result_entry *next;
     const char *repository, *tag;
     const char *subject;     /* A problem's description, or the digest of what was removed. */
     const char *explanation; /* A problem's remedy, or the reason for a removal. */
 };
 
 struct gc_result_list {
-    struct gc_result_entry *first, *last;
+    struct gc_result_entry *entries;
+    size_t stored_count;
     uint64_t count; /* Includes the entries that were not stored. */
+};
+
+/* What a run has removed from one repository, including the entries that were not stored. */
+struct gc_result_totals {
+    struct gc_result_totals *next;
+    const char *repository;
+    uint64_t tag_count, manifest_count;
+    bool is_repository_removed;
 };
 
 /* To initialize it, zero it. */
@@ -28,6 +36,8 @@ struct gc_result {
     char registry[REGISTRY_NAME_BYTES];
     struct gc_report report;
     struct gc_result_list problems, removals;
+    struct gc_result_list manifest_removals; /* The untagged manifests that a collection removes. */
+    struct gc_result_totals *totals;         /* Sorted by repository. */
     struct gc_repository_usage *repositories;
     size_t stored_repository_count;
     uint64_t repository_count;
@@ -36,10 +46,15 @@ struct gc_result {
 
 /* These sanitize the strings of the message in place. */
 void gc_result_add_problem(struct gc_result *result, struct gc_storage_problem *problem);
-void gc_result_add_removal(struct gc_result *result, struct gc_removal *removal, bool is_dry_run);
+void gc_result_add_removal(struct gc_result *result, struct gc_removal *removal,
+                           const struct gc_job *job);
 void gc_result_add_usage(struct gc_result *result, struct gc_repository_usage *usage);
 
-void gc_result_sort_largest_first(struct gc_result *result);
+/* Returns true unless the job's `report_pattern` excludes the repository. */
+bool gc_result_is_reported(const struct gc_job *job, const char *repository);
+
+/* Sorts the removals by name, and the repositories by size, with the largest first. */
+void gc_result_sort(struct gc_result *result);
 void gc_result_clear(struct gc_result *result);
 
 #endif

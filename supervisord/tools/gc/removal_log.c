@@ -55,7 +55,7 @@ void gc_removal_log_add(const struct gc_removal_log *log, int64_t run_start_ns,
          tag[4 * sizeof(removal->tag)];
     struct tm utc;
 
-    if (!log->stream || removal->tag[0] == '\0')
+    if (!log->stream || (removal->tag[0] == '\0' && removal->digest[0] == '\0'))
         return;
     if (gmtime_r(&seconds, &utc))
         strftime(time_text, sizeof(time_text), "%FT%TZ", &utc);

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * removal_log - keeps the list of removed tags in the file regha/gc-removed in the storage, because
- * journald drops lines when a run removes thousands of tags.
+ * removal_log - keeps the list of removed tags and images in the file regha/gc-removed in the
+ * storage, because journald drops lines when a run removes thousands of tags.
  *
  * Each line has the start of the run, the repository, the tag, the digest and the reason, separated
- * by tabs. Functions return 0, or a negative errno with a message in `store->err`.
+ * by tabs. The tag is empty for an untagged manifest or a damaged object. Functions return 0, or a
+ * negative errno with a message in `store->err`.
  */
 #ifndef SUPERVISORD_GC_REMOVAL_LOG_H
 #define SUPERVISORD_GC_REMOVAL_LOG_H
@@ -27,7 +28,7 @@ struct gc_removal_log {
 int gc_removal_log_open(struct gc_removal_log *log, struct gc_store *store);
 void gc_removal_log_close(struct gc_removal_log *log);
 
-/* Adds a line in memory. Has no effect unless the log is open and the removal is that of a tag. */
+/* Adds a line in memory. Has no effect if the log is closed, or for a whole repository. */
 void gc_removal_log_add(const struct gc_removal_log *log, int64_t run_start_ns,
                         const struct gc_removal *removal);
 
