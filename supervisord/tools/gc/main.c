@@ -6,6 +6,7 @@
  * to reghad as standard input. It has no event loop and blocks in each step.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,6 +16,7 @@
 
 #include <sodium.h>
 
+#include "base/cleanup.h"
 #include "base/file.h"
 #include "base/os/mount.h"
 #include "base/os/options.h"
@@ -34,9 +36,12 @@
  * regha-gc opened the wrong storage, it could delete blobs there while other registries are
  * writing.
  */
-static int check_storage_is_supported(const struct registry_storage *storage, struct err *err)
+static int check_storage_is_supported(const struct registry_storage *storage,
+                                      const struct gc_job *job, struct err *err)
 {
-    if (storage->is_pull_through_cache)
+    const bool needs_cache = job->task == GC_TASK_COLLECT || !job->dry_run;
+
+    if (storage->is_pull_through_cache && job->task != GC_TASK_USAGE)
         return err_set(err, ENOTSUP,
                        "the registry is a pull-through cache, which removes its blobs itself");
     if (storage->inaccessible_reason[0] != '\0')
@@ -46,7 +51,8 @@ static int check_storage_is_supported(const struct registry_storage *storage, st
                        "%s has different effects in Distribution 2.8 and 3, and the version of the "
                        "registry's program is unknown; see regha-gc(8)",
                        storage->version_dependent_setting);
-    if (storage->cache == REGISTRY_STORAGE_CACHE_REDIS && !storage->redis.is_standalone_without_tls)
+    if (needs_cache && storage->cache == REGISTRY_STORAGE_CACHE_REDIS &&
+        !storage->redis.is_standalone_without_tls)
         return err_set(err, ENOTSUP,
                        "gc cannot clear the registry's cache: only a single Redis server without "
                        "TLS is supported");
@@ -68,7 +74,7 @@ static int read_storage_config(const char *path, const char *const *environment,
     file_free(&file);
     if (r < 0)
         return err_set(err, -r, "the registry's configuration is invalid: %.200s", cause_err.text);
-    return check_storage_is_supported(ret_storage, err);
+    return 0;
 }
 
 static int read_container_storage_config(char **argv, struct registry_storage *ret_storage,
@@ -127,6 +133,23 @@ static int check_mount_options(const char *directory, struct err *err)
                    nfs_format_remedy(nfs.faults).text);
 }
 
+/* The registry creates its directory tree with the first push. */
+static bool is_directory_unused(const struct registry_storage *config)
+{
+    CLEANUP(cleanup_close)
+    int fd = config->driver == REGISTRY_STORAGE_FILESYSTEM
+                 ? open(config->directory, O_PATH | O_DIRECTORY | O_CLOEXEC)
+                 : -1;
+
+    return fd >= 0 && faccessat(fd, "docker/registry/v2", F_OK, 0) < 0 && errno == ENOENT;
+}
+
+/* Returns true if the job fails unless the storage has certain content. */
+static bool needs_content(const struct gc_job *job)
+{
+    return job->task > GC_TASK_VERIFY || job->repository_to_delete[0] != '\0';
+}
+
 static int run_gc_job(int argc, char **argv)
 {
     struct gc_report report = {.phase = GC_PHASE_STARTING};
@@ -139,13 +162,15 @@ static int run_gc_job(int argc, char **argv)
 
     if (r == 0)
         r = read_registry_storage_config(argc, argv, &config, &err);
+    if (r == 0)
+        r = check_storage_is_supported(&config, &job, &err);
     if (r == 0 && config.driver == REGISTRY_STORAGE_FILESYSTEM && !job.dry_run)
         r = check_mount_options(config.directory, &err);
-    if (r == 0)
+    if (r == 0 && (needs_content(&job) || !is_directory_unused(&config)))
         r = config.driver == REGISTRY_STORAGE_FILESYSTEM
                 ? gc_directory_open(config.directory, &store, &err)
                 : gc_bucket_open(&config.s3, &store, &err);
-    if (r == 0)
+    if (r == 0 && store)
         r = gc_run_execute(STDIN_FILENO, &job, store, &config, &report);
     report.phase = r < 0 ? GC_PHASE_FAILED : GC_PHASE_DONE;
     snprintf(report.reason, sizeof(report.reason), "%s", r < 0 ? err.text : "");

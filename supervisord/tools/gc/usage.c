@@ -54,6 +54,9 @@ int gc_usage_report(struct gc_run *gc_run)
     struct gc_repository *repositories = gc_run->mark.graph.repositories;
     int r = 0;
 
+    /* gc frees nothing in a pull-through cache. */
+    if (gc_run->config->is_pull_through_cache)
+        gc_run->report->garbage = (struct gc_blob_totals){0};
     for (struct gc_repository *repository = repositories; repository; repository = repository->next)
         for (const struct gc_link_file *link = repository->links; link;
              link = link->next_in_repository)
