@@ -90,6 +90,7 @@ static const struct wire_field report_fields[] = {
     BLOB_TOTALS_WIRE_FIELDS(undoable),
     WIRE_INT_FIELD(gc_report, restored_key_count),
     WIRE_BOUNDED_INT_FIELD(gc_report, waiting_ns, INT64_MAX),
+    WIRE_INT_FIELD(gc_report, damaged_untagged_count),
     WIRE_END_OF_FIELDS,
 };
 

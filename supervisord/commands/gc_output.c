@@ -34,16 +34,19 @@ static void format_verify_summary(const struct gc_coordinator_run *run,
                                   char text[WORLD_GC_SUMMARY_BYTES])
 {
     const struct gc_report *report = &run->result.report;
-    char repairs[96] = "";
+    char untagged[96] = "", repairs[96] = "";
 
+    if (report->untagged_manifests > 0)
+        snprintf(untagged, sizeof(untagged), "; untagged images: %" PRIu64 " of %" PRIu64,
+                 report->damaged_untagged_count, report->untagged_manifests);
     if (report->removed_tag_count + report->deleted.blobs > 0)
         snprintf(repairs, sizeof(repairs), "; %s tags: %" PRIu64 ", blobs: %" PRIu64,
                  run->job.dry_run ? "would remove" : "removed", report->removed_tag_count,
                  report->deleted.blobs);
     snprintf(text, WORLD_GC_SUMMARY_BYTES,
-             "%s: %" PRIu64 " of %" PRIu64 " tags have missing or corrupt data%s",
+             "%s: %" PRIu64 " of %" PRIu64 " tags have missing or corrupt data%s%s",
              report->finding_count > 0 ? "DAMAGED" : "OK", report->damaged_tag_count,
-             report->tag_count, repairs);
+             report->tag_count, untagged, repairs);
 }
 
 void gc_output_format_summary(const struct gc_coordinator_run *run,
@@ -294,6 +297,8 @@ static void write_json(const struct gc_coordinator_run *run, FILE *out)
     if (run->job.task == GC_TASK_VERIFY) {
         write_json_number("tags", report->tag_count, out);
         write_json_number("damaged_tags", report->damaged_tag_count, out);
+        write_json_number("untagged_images", report->untagged_manifests, out);
+        write_json_number("damaged_untagged_images", report->damaged_untagged_count, out);
         write_json_flag("deep", run->job.is_deep, out);
         write_json_string(",", "not_checked", run->job.is_deep ? "" : NOT_CHECKED_WITHOUT_DEEP,
                           out);

@@ -282,7 +282,7 @@ const struct command_definition command_table_entries[] = {
      MUTATING_COMMAND(
          "[NAME] [--deep] [--repair [--remove-unreadable] [--dry-run] [--readonly] [--confirm]]", 0,
          7, COMMAND_PERMISSION_OPERATOR, command_gc_verify),
-     "list the tags that have missing or corrupt data"},
+     "list the images that have missing or corrupt data"},
     {"switchover",
      COMMAND_ON_ACTIVE_NODE("VROUTER [to NODE] [--dry-run]", 1, 4, command_switch_run_switchover),
      "move a virtual router's VIPs gracefully to a healthy node"},

@@ -67,6 +67,8 @@ struct gc_link_file {
     bool is_content_read; /* The link's content has been read since its fingerprint last changed. */
     bool has_unexpected_size;
     bool is_damaged; /* Verification found other content than the digest in the link's path. */
+    /* Used only inside verify.c. A parent is a tag or an index in the same repository. */
+    bool has_parent, is_rechecked;
     struct gc_store_read_failure
         *read_failure; /* Why verification cannot read the link, or NULL. */
 };

@@ -9,8 +9,6 @@
 #define SNPRINTF_INTO_ARRAY(array, ...) snprintf(array, sizeof(array), __VA_ARGS__)
 
 #define REMEDY_DANGLING_TAG "push the image again, or run reghactl gc --remove-dangling-tags"
-#define REMEDY_DELETE_IMAGE                                                                        \
-    "delete the image through the registry's API (DELETE /v2/NAME/manifests/DIGEST)"
 
 struct problem_check_context {
     const struct gc_mark_state *mark;
@@ -195,7 +193,7 @@ static void describe_manifest_defect(const char *key, const struct gc_blob *mani
             "restore its file `data` from a backup, or delete that file and push the image again");
     else
         SNPRINTF_INTO_ARRAY(
-            ret_problem->remedy, "%s" REMEDY_DELETE_IMAGE,
+            ret_problem->remedy, "%s" GC_PROBLEM_REMEDY_DELETE_IMAGE,
             manifest->content_state == GC_CONTENT_MISSING ? "push the image again, or " : "");
 }
 

@@ -10,6 +10,9 @@
 
 #include "supervisord/tools/gc/mark.h"
 
+#define GC_PROBLEM_REMEDY_DELETE_IMAGE                                                             \
+    "delete the image through the registry's API (DELETE /v2/NAME/manifests/DIGEST)"
+
 /*
  * Called for each problem that is found. Returns 0, or a negative errno with a message in
  * `store->err`.

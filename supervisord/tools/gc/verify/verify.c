@@ -19,7 +19,7 @@
 #define REMEDY_DEEP_REPAIR "run reghactl verify --deep --repair, then push the image again"
 #define REMEDY_REMOVE                                                                              \
     "if all storage nodes are up and the error stays, run reghactl verify --repair --remove-unreadable, then push the image again"
-#define REMEDY_READ "check the storage, and run reghactl verify again"
+#define REMEDY_READ "check the storage, and run reghactl verify --deep again"
 
 enum defect {
     DEFECT_NONE,
@@ -52,20 +52,21 @@ static const struct {
 
 struct finding {
     enum defect defect;
-    struct gc_tag *tag;
+    /* A tag's current link, or an untagged manifest's revision link; NULL for an unused blob. */
+    const struct gc_link_file *image;
     const struct gc_pull_dependency *dependency;      /* NULL for a defect of the tag's link. */
     const struct gc_store_read_failure *read_failure; /* NULL if there is none or it is unknown. */
 };
 
 typedef int finding_callback(struct gc_run *gc_run, const struct finding *finding);
 
-static void format_link_key(const struct gc_tag *tag, const struct gc_blob *blob,
+static void format_link_key(const struct gc_link_file *image, const struct gc_blob *blob,
                             const char *directory, char ret_key[LINK_KEY_BYTES])
 {
     const int algorithm_length = (int)strcspn(blob->digest, ":");
 
-    snprintf(ret_key, LINK_KEY_BYTES, "%s%s%.*s/%s/link", tag->current_link.repository->prefix,
-             directory, algorithm_length, blob->digest, blob->digest + algorithm_length + 1);
+    snprintf(ret_key, LINK_KEY_BYTES, "%s%s%.*s/%s/link", image->repository->prefix, directory,
+             algorithm_length, blob->digest, blob->digest + algorithm_length + 1);
 }
 
 /* Returns the i-th directory through whose link the registry serves the dependency, or NULL. */
@@ -89,7 +90,7 @@ static enum defect check_link(const struct gc_run *gc_run, struct finding *findi
     char key[LINK_KEY_BYTES];
 
     for (size_t i = 0; get_link_directory(gc_run, finding->dependency, i); i++) {
-        format_link_key(finding->tag, blob, get_link_directory(gc_run, finding->dependency, i),
+        format_link_key(finding->image, blob, get_link_directory(gc_run, finding->dependency, i),
                         key);
         const struct gc_link_file *link = gc_graph_find_link(&gc_run->mark, key);
         if (!link || link->fingerprint == 0)
@@ -129,11 +130,11 @@ static enum defect check_data(const struct gc_pull_dependency *dependency)
                : DEFECT_NONE;
 }
 
-static int check_dependency(struct gc_run *gc_run, struct gc_tag *tag,
+static int check_dependency(struct gc_run *gc_run, const struct gc_link_file *image,
                             const struct gc_pull_dependency *dependency, finding_callback *callback)
 {
     const struct gc_blob *blob = gc_plan_resolve_digest_alias(dependency->blob);
-    struct finding finding = {check_data(dependency), tag, dependency, NULL};
+    struct finding finding = {check_data(dependency), image, dependency, NULL};
 
     if (finding.defect == DEFECT_UNREADABLE_DATA)
         finding.read_failure = blob->read_failure;
@@ -183,35 +184,81 @@ static bool tag_exists(const struct gc_tag *tag)
     return tag->current_link.fingerprint != 0;
 }
 
-/* Calls `callback` for each defect that a pull of the tag would meet. */
-static int check_tag(struct gc_run *gc_run, struct gc_tag *tag, finding_callback *callback)
+/* Calls `callback` for each defect that a pull of `root` would meet. */
+static int check_image(struct gc_run *gc_run, const struct gc_link_file *image,
+                       struct gc_blob *root, finding_callback *callback)
 {
-    if (!tag_exists(tag) || tag->is_written_during_gc)
-        return 0;
-    if (tag->current_link.fingerprint != 0 && tag->current_link.read_failure)
-        return callback(gc_run, &(struct finding){DEFECT_UNREADABLE_TAG_LINK, tag, NULL,
-                                                  tag->current_link.read_failure});
-    if (!tag->target || tag->current_link.fingerprint == 0)
-        return callback(gc_run, &(struct finding){.defect = DEFECT_TAG_LINK, .tag = tag});
     int r = check_dependency(
-        gc_run, tag,
-        &(struct gc_pull_dependency){.blob = tag->target, .kind = GC_DESCRIPTOR_MANIFEST},
+        gc_run, image, &(struct gc_pull_dependency){.blob = root, .kind = GC_DESCRIPTOR_MANIFEST},
         callback);
-    for (const struct gc_blob *manifest =
-             list_pulled_manifests(gc_plan_resolve_digest_alias(tag->target));
+
+    for (const struct gc_blob *manifest = list_pulled_manifests(gc_plan_resolve_digest_alias(root));
          manifest; manifest = manifest->next_reachable)
         for (const struct gc_pull_dependency *entry = manifest->dependencies; entry && r == 0;
              entry = entry->next)
-            r = check_dependency(gc_run, tag, entry, callback);
+            r = check_dependency(gc_run, image, entry, callback);
     return r;
 }
 
-static int check_all_tags(struct gc_run *gc_run, finding_callback *callback)
+static int check_tag(struct gc_run *gc_run, const struct gc_tag *tag, finding_callback *callback)
+{
+    const struct gc_link_file *link = &tag->current_link;
+
+    if (!tag_exists(tag) || tag->is_written_during_gc)
+        return 0;
+    if (link->fingerprint != 0 && link->read_failure)
+        return callback(
+            gc_run, &(struct finding){DEFECT_UNREADABLE_TAG_LINK, link, NULL, link->read_failure});
+    if (!tag->target || link->fingerprint == 0)
+        return callback(gc_run, &(struct finding){.defect = DEFECT_TAG_LINK, .image = link});
+    return check_image(gc_run, link, tag->target, callback);
+}
+
+/* A manifest that was pushed under another digest also has a link under its sha256 digest. */
+static bool is_settled_revision(const struct gc_link_file *link)
+{
+    return link->kind == GC_KEY_REVISION_LINK && link->fingerprint != 0 &&
+           !link->blob->is_written_during_gc && gc_key_is_sha256(gc_key_parse(link->key).digest);
+}
+
+static bool is_untagged_image(const struct gc_link_file *link)
+{
+    return !link->has_parent && is_settled_revision(link);
+}
+
+static void set_has_parent(const struct gc_repository *repository, struct gc_blob *manifest)
+{
+    for (struct gc_link_file *link = gc_plan_resolve_digest_alias(manifest)->links; link;
+         link = link->next)
+        link->has_parent |= link->repository == repository;
+}
+
+/* Sets `has_parent`, so that a defect is reported once for its image and not for each part. */
+static void find_untagged_images(const struct gc_blob_graph *graph)
+{
+    for (const struct gc_blob *blob = graph->blobs; blob; blob = blob->next)
+        for (struct gc_link_file *link = blob->links; link; link = link->next)
+            link->has_parent = false;
+    for (const struct gc_tag *tag = graph->tags; tag; tag = tag->next)
+        if (tag->target && tag->current_link.fingerprint != 0)
+            set_has_parent(tag->current_link.repository, tag->target);
+    for (const struct gc_blob *blob = graph->blobs; blob; blob = blob->next)
+        for (const struct gc_pull_dependency *entry = blob->dependencies; entry;
+             entry = entry->next)
+            for (const struct gc_link_file *link = blob->links;
+                 link && entry->kind != GC_DESCRIPTOR_BLOB; link = link->next)
+                set_has_parent(is_settled_revision(link) ? link->repository : NULL, entry->blob);
+}
+
+static int check_all_images(struct gc_run *gc_run, finding_callback *callback)
 {
     int r = 0;
 
-    for (struct gc_tag *tag = gc_run->mark.graph.tags; tag && r == 0; tag = tag->next)
+    for (const struct gc_tag *tag = gc_run->mark.graph.tags; tag && r == 0; tag = tag->next)
         r = check_tag(gc_run, tag, callback);
+    for (struct gc_blob *blob = gc_run->mark.graph.blobs; blob; blob = blob->next)
+        for (const struct gc_link_file *link = blob->links; link && r == 0; link = link->next)
+            r = is_untagged_image(link) ? check_image(gc_run, link, blob, callback) : 0;
     return r;
 }
 
@@ -230,10 +277,10 @@ static int queue_second_look(struct gc_run *gc_run, const struct finding *findin
     if (!blob->has_stored_data)
         r = gc_mark_queue_blob_listing(&gc_run->mark, blob);
     for (size_t i = 0; r == 0 && get_link_directory(gc_run, dependency, i); i++) {
-        format_link_key(finding->tag, dependency->blob, get_link_directory(gc_run, dependency, i),
+        format_link_key(finding->image, dependency->blob, get_link_directory(gc_run, dependency, i),
                         key);
         r = gc_mark_queue_link_listing(&gc_run->mark, key);
-        format_link_key(finding->tag, blob, get_link_directory(gc_run, dependency, i), key);
+        format_link_key(finding->image, blob, get_link_directory(gc_run, dependency, i), key);
         if (r == 0 && blob != dependency->blob)
             r = gc_mark_queue_link_listing(&gc_run->mark, key);
     }
@@ -252,7 +299,7 @@ static int request_checksum_if_size_differs(struct gc_run *gc_run, const struct 
 
 static int read_blobs(struct gc_run *gc_run)
 {
-    int r = check_all_tags(gc_run, request_checksum_if_size_differs);
+    int r = check_all_images(gc_run, request_checksum_if_size_differs);
 
     for (struct gc_blob *blob = gc_run->mark.graph.blobs; blob; blob = blob->next) {
         const bool is_suspect =
@@ -329,9 +376,35 @@ static int recheck_damaged_tags(struct gc_run *gc_run)
     return r;
 }
 
+static int queue_listing_if_damaged(struct gc_run *gc_run, struct gc_link_file *link)
+{
+    link->is_rechecked =
+        is_settled_revision(link) && check_image(gc_run, link, link->blob, stop_at_finding) != 0;
+    return link->is_rechecked ? gc_mark_queue_link_listing(&gc_run->mark, link->key) : 0;
+}
+
+/* Lists the links of damaged manifests again, to find those that were deleted or pushed meanwhile. */
+static int recheck_damaged_revisions(struct gc_run *gc_run)
+{
+    struct gc_mark_state *mark = &gc_run->mark;
+    int r = 0;
+
+    mark->scan_number++;
+    for (const struct gc_blob *blob = mark->graph.blobs; blob; blob = blob->next)
+        for (struct gc_link_file *link = blob->links; link && r == 0; link = link->next)
+            r = queue_listing_if_damaged(gc_run, link);
+    if (r == 0)
+        r = gc_mark_run_listings(mark);
+    for (const struct gc_blob *blob = mark->graph.blobs; blob && r == 0; blob = blob->next)
+        for (struct gc_link_file *link = blob->links; link; link = link->next)
+            if (link->is_rechecked)
+                forget_link_if_unlisted(mark, link);
+    return r;
+}
+
 static int look_up_damaged_objects(struct gc_run *gc_run)
 {
-    int r = check_all_tags(gc_run, queue_second_look);
+    int r = check_all_images(gc_run, queue_second_look);
 
     if (r == 0)
         r = gc_mark_run_listings(&gc_run->mark);
@@ -373,8 +446,9 @@ static int recheck_unreadable_blobs(struct gc_run *gc_run)
 int gc_verify_find_damage(struct gc_run *gc_run)
 {
     struct gc_mark_state *mark = &gc_run->mark;
-    int r = read_blobs(gc_run);
 
+    find_untagged_images(&mark->graph);
+    int r = read_blobs(gc_run);
     if (r == 0)
         r = read_links(gc_run, gc_run->job->is_deep);
     if (r == 0 && gc_run->store->has_read_error && !gc_run->store->has_read_object) {
@@ -382,7 +456,7 @@ int gc_verify_find_damage(struct gc_run *gc_run)
 
         return err_set(gc_run->err, EIO, "the storage fails every read: %.220s", last_err.text);
     }
-    if (r < 0 || (check_all_tags(gc_run, stop_at_finding) == 0 && !has_unreadable_blob(gc_run)))
+    if (r < 0 || (check_all_images(gc_run, stop_at_finding) == 0 && !has_unreadable_blob(gc_run)))
         return r;
     mark->scan_number++;
     r = gc_lease_sleep(gc_run, RECHECK_DELAY_NS);
@@ -394,8 +468,11 @@ int gc_verify_find_damage(struct gc_run *gc_run)
     if (r == 0)
         r = read_links(gc_run, false);
     if (r == 0)
+        r = recheck_damaged_revisions(gc_run);
+    if (r == 0)
         r = recheck_damaged_tags(gc_run);
-    return r < 0 ? r : check_all_tags(gc_run, flag_for_repair);
+    find_untagged_images(&mark->graph);
+    return r < 0 ? r : check_all_images(gc_run, flag_for_repair);
 }
 
 static int send_finding(void *owner, const struct gc_storage_problem *problem)
@@ -415,14 +492,29 @@ static const char *get_remedy(const struct gc_run *gc_run, const struct finding 
     if (finding->read_failure && finding->read_failure->kind == GC_STORE_FAILURE_OTHER)
         return REMEDY_READ;
     /* After a repair, only the push is left to do. */
-    if ((defect == DEFECT_MISSING_DATA || defect == DEFECT_MISSING_LINK) &&
-        gc_run->report->pause_count > 0 &&
+    if ((defect == DEFECT_MISSING_DATA || defect == DEFECT_MISSING_LINK) && !gc_run->job->dry_run &&
         !gc_plan_resolve_digest_alias(finding->dependency->blob)->needs_repair)
         return REMEDY_PUSH;
     return defect_texts[defect].remedy;
 }
 
-/* The finding's `tag` is NULL for a blob that no tag uses. */
+/* Names the image, and adds a way to end the finding, because an untagged image may be unwanted. */
+static void describe_untagged_image(const struct finding *finding,
+                                    struct gc_storage_problem *problem)
+{
+    const struct gc_link_file *link = finding->image;
+    const struct gc_storage_problem cause = *problem;
+
+    snprintf(problem->description, sizeof(problem->description), "untagged image %.144s: %.1000s",
+             link->blob->digest, cause.description);
+    if (link->blob->has_stored_data && !link->is_damaged && !link->read_failure)
+        snprintf(problem->remedy, sizeof(problem->remedy),
+                 "%.200s, or " GC_PROBLEM_REMEDY_DELETE_IMAGE, cause.remedy);
+    else
+        snprintf(problem->remedy, sizeof(problem->remedy),
+                 "%.200s, or delete the key %.1100s from the storage", cause.remedy, link->key);
+}
+
 static int report_finding(struct gc_run *gc_run, const struct finding *finding)
 {
     const struct gc_pull_dependency *dependency = finding->dependency;
@@ -435,12 +527,25 @@ static int report_finding(struct gc_run *gc_run, const struct finding *finding)
                  dependency->kind == GC_DESCRIPTOR_MANIFEST ? "manifest" : "blob",
                  dependency->blob->digest);
     }
-    gc_problem_init_from_key(finding->tag ? finding->tag->current_link.key : "", &problem);
+    gc_problem_init_from_key(finding->image ? finding->image->key : "", &problem);
     snprintf(problem.description, sizeof(problem.description), "%s%s%s%s", subject,
              defect_texts[finding->defect].text, finding->read_failure ? ": " : "",
              finding->read_failure ? finding->read_failure->reason : "");
     snprintf(problem.remedy, sizeof(problem.remedy), "%s", get_remedy(gc_run, finding));
+    if (finding->image && finding->image->kind == GC_KEY_REVISION_LINK)
+        describe_untagged_image(finding, &problem);
     return send_finding(gc_run, &problem);
+}
+
+static int report_untagged_image(struct gc_run *gc_run, const struct gc_link_file *link)
+{
+    struct gc_report *report = gc_run->report;
+    const uint64_t findings_before = report->finding_count;
+    const int r = check_image(gc_run, link, link->blob, report_finding);
+
+    report->untagged_manifests++;
+    report->damaged_untagged_count += report->finding_count > findings_before;
+    return r;
 }
 
 int gc_verify_report(struct gc_run *gc_run)
@@ -448,14 +553,20 @@ int gc_verify_report(struct gc_run *gc_run)
     struct gc_report *report = gc_run->report;
     int r = gc_problem_report_hidden_content(&gc_run->mark, send_finding, gc_run);
 
-    for (struct gc_tag *tag = gc_run->mark.graph.tags; tag && r >= 0; tag = tag->next) {
+    for (const struct gc_tag *tag = gc_run->mark.graph.tags; tag && r >= 0; tag = tag->next) {
         const uint64_t findings_before = report->finding_count;
 
         r = check_tag(gc_run, tag, report_finding);
         report->tag_count += tag_exists(tag);
         report->damaged_tag_count += report->finding_count > findings_before;
     }
-    /* A corrupt blob matters even without a tag, because the next push would reuse it. */
+    /* A repair may have removed tags. */
+    find_untagged_images(&gc_run->mark.graph);
+    report->untagged_manifests = 0;
+    for (const struct gc_blob *blob = gc_run->mark.graph.blobs; blob; blob = blob->next)
+        for (const struct gc_link_file *link = blob->links; link && r >= 0; link = link->next)
+            r = is_untagged_image(link) ? report_untagged_image(gc_run, link) : 0;
+    /* A corrupt blob matters even outside any image, because the next push would reuse it. */
     for (struct gc_blob *blob = gc_run->mark.graph.blobs; blob && r >= 0; blob = blob->next)
         if (blob->has_stored_data && !blob->is_defect_reported &&
             check_stored_data(blob) != DEFECT_NONE)
