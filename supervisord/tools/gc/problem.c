@@ -98,8 +98,8 @@ static int report_unsafe_object(struct problem_check_context *context,
     } else {
         SNPRINTF_INTO_ARRAY(problem.description, "%s is listed but contains no digest",
                             unsafe_object->key);
-        SNPRINTF_INTO_ARRAY(problem.remedy,
-                            "push the image again, or delete this key from the storage");
+        SNPRINTF_INTO_ARRAY(problem.remedy, "push the image again, or delete %s from the storage",
+                            problem.tag[0] != '\0' ? "the tag's directory" : "this key");
     }
     return report_problem(context, &problem);
 }

@@ -302,9 +302,9 @@ class Reghad:
                     self.report = Report(*struct.unpack_from("<B14Q2?", got, 4), *texts(got[4 + 115:], 1))
                     if rest := got[4 + 115 + 2 + len(self.report.reason.encode()):]:
                         self.totals = Totals(*struct.unpack_from("<9Q", rest), *texts(rest[72:], 1))
-                        rest = rest[72 + 2 + len(self.totals.warning.encode()):].ljust(48, b"\0")
+                        rest = rest[72 + 2 + len(self.totals.warning.encode()):].ljust(56, b"\0")
                         (self.tags_in_grace_period, self.undoable, self.undoable_bytes, _, self.restored_keys,
-                         self.waiting_ns) = struct.unpack_from("<6Q", rest)
+                         self.waiting_ns, self.damaged_untagged) = struct.unpack_from("<7Q", rest)
                     continue
                 self.orders.append(("ask", "close", "keep", "open", "keep until recovered", "ask about quota", "storage nodes",
                                     "lease", "begin", "end")[got[4]])

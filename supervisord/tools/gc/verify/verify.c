@@ -19,7 +19,8 @@
 #define REMEDY_DEEP_REPAIR "run reghactl verify --deep --repair, then push the image again"
 #define REMEDY_REMOVE                                                                              \
     "if all storage nodes are up and the error stays, run reghactl verify --repair --remove-unreadable, then push the image again"
-#define REMEDY_READ "check the storage, and run reghactl verify --deep again"
+#define REMEDY_REBUILD GC_PROBLEM_REMEDY_DELETE_IMAGE ", then rebuild the image"
+#define REMEDY_READ    "check the storage, and run reghactl verify --deep again"
 
 enum defect {
     DEFECT_NONE,
@@ -43,8 +44,8 @@ static const struct {
     [DEFECT_MISSING_DATA] = {"is missing", REMEDY_REPAIR},
     [DEFECT_CORRUPT_DATA] = {"does not match its digest", REMEDY_DEEP_REPAIR},
     [DEFECT_UNREADABLE_DATA] = {"cannot be read", REMEDY_REMOVE},
-    [DEFECT_WRONG_SIZE] = {"differs in size from what the manifest declares", "rebuild the image"},
-    [DEFECT_INVALID_MANIFEST] = {"is not a valid manifest", "rebuild the image"},
+    [DEFECT_WRONG_SIZE] = {"differs in size from what the manifest declares", REMEDY_REBUILD},
+    [DEFECT_INVALID_MANIFEST] = {"is not a valid manifest", REMEDY_REBUILD},
     [DEFECT_MISSING_LINK] = {"is not linked in this repository", REMEDY_REPAIR},
     [DEFECT_DAMAGED_LINK] = {"has a damaged link file in this repository", REMEDY_DEEP_REPAIR},
     [DEFECT_UNREADABLE_LINK] = {"has a link that cannot be read", REMEDY_REMOVE},
@@ -223,7 +224,7 @@ static bool is_settled_revision(const struct gc_link_file *link)
 
 static bool is_untagged_image(const struct gc_link_file *link)
 {
-    return !link->has_parent && is_settled_revision(link);
+    return !link->has_parent && is_settled_revision(link) && link->blob->has_stored_data;
 }
 
 static void set_has_parent(const struct gc_repository *repository, struct gc_blob *manifest)
@@ -498,21 +499,24 @@ static const char *get_remedy(const struct gc_run *gc_run, const struct finding 
     return defect_texts[defect].remedy;
 }
 
-/* Names the image, and adds a way to end the finding, because an untagged image may be unwanted. */
-static void describe_untagged_image(const struct finding *finding,
+/* Names the image, and offers deletion instead of a push, because the image may be unwanted. */
+static void describe_untagged_image(const struct gc_link_file *link,
                                     struct gc_storage_problem *problem)
 {
-    const struct gc_link_file *link = finding->image;
     const struct gc_storage_problem cause = *problem;
 
     snprintf(problem->description, sizeof(problem->description), "untagged image %.144s: %.1000s",
              link->blob->digest, cause.description);
-    if (link->blob->has_stored_data && !link->is_damaged && !link->read_failure)
+    if (!strstr(cause.remedy, REMEDY_PUSH))
+        return;
+    /* The registry deletes only a manifest that it can serve. */
+    if (link->blob->content_state == GC_CONTENT_VALID_MANIFEST && !link->is_damaged &&
+        !link->read_failure)
         snprintf(problem->remedy, sizeof(problem->remedy),
-                 "%.200s, or " GC_PROBLEM_REMEDY_DELETE_IMAGE, cause.remedy);
+                 "%.200s or " GC_PROBLEM_REMEDY_DELETE_IMAGE, cause.remedy);
     else
         snprintf(problem->remedy, sizeof(problem->remedy),
-                 "%.200s, or delete the key %.1100s from the storage", cause.remedy, link->key);
+                 "%.200s or delete the key %.1100s from the storage", cause.remedy, link->key);
 }
 
 static int report_finding(struct gc_run *gc_run, const struct finding *finding)
@@ -533,7 +537,7 @@ static int report_finding(struct gc_run *gc_run, const struct finding *finding)
              finding->read_failure ? finding->read_failure->reason : "");
     snprintf(problem.remedy, sizeof(problem.remedy), "%s", get_remedy(gc_run, finding));
     if (finding->image && finding->image->kind == GC_KEY_REVISION_LINK)
-        describe_untagged_image(finding, &problem);
+        describe_untagged_image(finding->image, &problem);
     return send_finding(gc_run, &problem);
 }
 

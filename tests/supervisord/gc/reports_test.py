@@ -1,0 +1,222 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""What gc, usage and verify report is true, and their remedies work. Usage: BIN [TEST]."""
+
+import json
+import os
+import pathlib
+import re
+import shutil
+import sys
+import tempfile
+import unittest
+
+import real
+from pretended import IMAGE, Bucket, Reghad, data, error, revision
+
+PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
+FLAGS = {"--deep": "deep", "--repair": "repair", "--remove-dangling-tags": "remove_dangling"}
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir="/dev/shm")))
+        self.config = self.directory / "config.yml"
+
+    def start_registry(self, name="store", version=2, more=""):
+        if not real.find_registry(version):
+            self.skipTest(f"needs Distribution {version}")
+        (self.directory / name).mkdir()
+        self.store = real.Directory(self.directory / name)
+        self.registry = self.enterContext(real.Registry(version, self.store.yaml, self.directory, more))
+        self.config = self.registry.config
+        return self.registry
+
+    def run_job(self, task, **job):
+        reghad = Reghad([PROGRAM, "serve", self.config])
+        reghad.run(task=task, **job)
+        return reghad
+
+    def run_command(self, remedy):
+        task, flags = re.search(r"run reghactl (\w+)((?: --[a-z-]+)*)", remedy).groups()
+        return self.run_job(task, **{FLAGS[flag]: True for flag in flags.split()})
+
+
+class Image:
+    """push() skips the blobs that the registry has, as clients do."""
+
+    def __init__(self, registry, store, name, tag):
+        self.registry, self.store, self.name, self.tag = registry, store, name, tag
+        self.rebuild()
+
+    def rebuild(self):
+        self.blobs = json.dumps({"name": self.name}).encode(), os.urandom(32)
+        self.push()
+
+    def push(self, size_error=0):
+        config, layer = ({"mediaType": real.LAYER, "digest": real.digest_of(b), "size": len(b)} for b in self.blobs)
+        for blob in self.blobs:
+            if self.registry.request("HEAD", f"/v2/{self.name}/blobs/{real.digest_of(blob)}").status == 404:
+                self.registry.blob(self.name, blob)
+        layer["size"] += size_error
+        self.body = json.dumps({"schemaVersion": 2, "mediaType": IMAGE, "config": config, "layers": [layer]}).encode()
+        self.digest = self.registry.manifest(self.name, self.body, self.tag)["digest"]
+        self.manifest, self.layer = data(self.digest[7:]), data(layer["digest"][7:])
+        self.layer_link = f"repositories/{self.name}/_layers/sha256/{layer['digest'][7:]}/link"
+        self.tag_link = f"repositories/{self.name}/_manifests/tags/{self.tag}/current/link"
+
+    def garble(self, key):
+        self.store.put(key, b"x" * len(self.store.get(key)))
+
+    def replace_manifest(self, content):
+        self.digest = "sha256:" + self.store.manifest(content, self.tag, self.name)
+
+
+DAMAGE = {
+    "missing-layer": lambda image: image.store.remove(image.layer),
+    "corrupt-layer": lambda image: image.garble(image.layer),
+    "missing-link": lambda image: image.store.remove(image.layer_link),
+    "garbled-link": lambda image: image.garble(image.layer_link),
+    "wrong-size": lambda image: image.push(size_error=1),
+    "missing-manifest": lambda image: image.store.remove(image.manifest),
+    "corrupt-manifest": lambda image: image.garble(image.manifest),
+    "invalid-manifest": lambda image: image.replace_manifest("{" + image.name),
+    "garbled-tag": lambda image: image.garble(image.tag_link),
+    "symbolic-link": lambda image: (image.store.tree / f"repositories/{image.name}/_layers/odd").symlink_to("/"),
+}
+BLOCKS_GC = ("missing-manifest", "corrupt-manifest", "invalid-manifest", "garbled-tag", "symbolic-link")
+
+
+class Remedies(Case):
+    """Each image gets one damage. unreadable_test.py and real_test.py run the remedies for faults of the store."""
+
+    def follow(self, step, image, problem):
+        key = re.search(r"repositories/\S+", f"{step} {problem}")
+        if step.startswith("run reghactl"):
+            self.assertEqual(self.run_command(step).report.reason, "")
+        elif step == "push the image again":
+            image.push()
+        elif step == "rebuild the image":
+            image.rebuild()
+        elif step.startswith("delete the image through the registry's API"):
+            self.registry.request("DELETE", f"/v2/{image.name}/manifests/{image.digest}", expect=202)
+        elif step == "restore its file `data` from a backup":
+            self.store.put(image.manifest, image.body)
+        elif step == "delete that file":
+            self.store.remove(image.manifest)
+        elif step.startswith(("delete this key", "delete the key", "remove it")):
+            self.store.remove(key[0])
+        elif step == "delete the tag's directory from the storage":
+            shutil.rmtree((self.store.tree / key[0]).parents[1])
+        elif step == "replace a symbolic link with a copy of its target":
+            self.store.remove(key[0])
+            (self.store.tree / key[0]).mkdir()
+        else:
+            self.fail(f"no test follows the remedy: {step}")
+
+    def check(self, task, names, tag, choice):
+        """Follows the first or the last alternative of each remedy."""
+        self.start_registry(version=2 + choice)
+        for number in range(3):  # so that no repair needs confirmation
+            self.registry.image("intact", f"t{number}")
+        images = {name: Image(self.registry, self.store, name, tag) for name in names}
+        for name, image in images.items():
+            DAMAGE[name](image)
+        found = {each.repository: each for each in self.run_job(task, deep=task == "verify").offenders}
+        self.assertEqual(found.keys(), images.keys())
+        remedies = {name: each.remedy.split(", or ")[-choice] for name, each in found.items()}
+        # A command heals all images, so the weaker commands come first.
+        for name in sorted(names, key=lambda name: remedies[name].count("--")):
+            for step in re.split(", then | and (?=push)", remedies[name]):
+                self.follow(step.split(" or ")[-choice], images[name], found[name].problem)
+            if step.split(" or ")[-choice] == "push the image again":
+                self.assertEqual(self.registry.missing(name, tag or images[name].digest), [], remedies[name])
+        self.assertEqual(self.run_job("gc").report.reason, "")
+        self.assertEqual(self.run_job("verify", deep=True).offenders, [])
+
+    def test_verify_of_tags(self):
+        self.check("verify", DAMAGE, "t", 0)
+
+    def test_verify_of_untagged_images(self):
+        self.check("verify", DAMAGE.keys() - {"garbled-tag", "missing-manifest"}, None, 0)
+
+    def test_last_alternative_for_untagged_images(self):
+        self.check("verify", DAMAGE.keys() - {"garbled-tag", "missing-manifest"}, None, 1)
+
+    def test_gc(self):
+        self.check("gc", BLOCKS_GC, "t", 0)
+
+    def test_last_alternative_of_gc(self):
+        self.check("gc", BLOCKS_GC, "t", 1)
+
+
+class InBucket(Case):
+    def setUp(self):
+        super().setUp()
+        self.store = store = Bucket()
+        self.addCleanup(store.server_close)
+        self.addCleanup(store.shutdown)
+        self.config.write_text(store.yaml)
+        self.layer = store.layer("layer")
+        self.image = store.image(store.layer("config"), self.layer)
+
+    def test_the_remedy_for_a_read_error_reads_again(self):
+        self.store.fault = lambda *request: request == ("GET", data(self.layer)) and error(403, "AccessDenied")
+        (found,) = self.run_job("verify", deep=True).offenders
+        self.assertEqual(self.run_command(found.remedy).offenders, [found])
+
+    def test_a_defect_is_reported_once_per_image_and_repository(self):
+        index = self.store.index(self.image)
+        self.store.tag(self.image, "t", "tagged")
+        self.store.layer("config", "tagged")
+        self.store.image(self.store.layer("intact"))
+        self.store.remove(data(self.layer))
+        reghad = self.run_job("verify")
+        self.assertEqual(
+            [each[:3] for each in reghad.offenders],
+            [
+                ("tagged", "t", f"blob sha256:{self.layer} is missing"),
+                ("a/b", "", f"untagged image sha256:{index}: blob sha256:{self.layer} is missing"),
+            ],
+        )
+        self.assertEqual((reghad.totals.damaged_tags, reghad.damaged_untagged, reghad.report.untagged), (1, 1, 2))
+
+    def test_an_untagged_image_that_is_deleted_during_the_check_is_no_damage(self):
+        self.store.remove(data(self.layer))
+        second_look = ("LIST", data(self.layer).removesuffix("data"))
+        self.store.fault = lambda *request: request == second_look and self.store.remove(revision(self.image))
+        reghad = self.run_job("verify")
+        self.assertEqual((reghad.report.reason, reghad.offenders), ("", []))
+
+    def test_jobs_that_only_read_need_no_access_to_redis(self):
+        self.config.write_text(
+            self.store.yaml + "  cache:\n    blobdescriptor: redis\nredis:\n  addrs: [127.0.0.1:1, 127.0.0.1:2]\n"
+        )
+        self.assertEqual([self.run_job(task).report.reason for task in ("usage", "verify")], ["", ""])
+        self.assertIn("Redis", self.run_job("gc").report.reason)
+
+
+class Usage(Case):
+    def test_a_directory_before_the_first_push(self):
+        self.start_registry()
+        for task, dry_run in (("usage", True), ("verify", True), ("gc", True), ("gc", False)):
+            reghad = self.run_job(task, dry_run=dry_run)
+            self.assertEqual((reghad.report.reason, reghad.report.stored, reghad.usage), ("", 0, {}))
+        self.assertNotEqual(self.run_job("gc", delete="a").report.reason, "")
+        (self.directory / "store").rmdir()
+        self.assertIn("cannot open the directory", self.run_job("usage").report.reason)
+
+    def test_a_mirror(self):
+        upstream = self.start_registry("upstream")
+        upstream.image("team/app", "t")
+        size = sum(size for key, (_, size) in self.store.objects().items() if key.startswith("blobs/"))
+        mirror = self.start_registry("mirror", more=f"proxy:\n  remoteurl: http://127.0.0.1:{upstream.port}\n")
+        self.assertEqual(mirror.missing("team/app", "t"), [])
+        real.wait_for("the mirror to store the image", lambda: self.run_job("usage").report.stored_bytes == size, 60)
+        self.store.layer("a layer whose manifest has expired")
+        reghad = self.run_job("usage", grace=1e-9)
+        self.assertEqual((reghad.usage["team/app"][:3], reghad.report.garbage), ((1, size, size), 0))
+        self.assertIn("pull-through", self.run_job("gc").report.reason)
+
+
+unittest.main()
