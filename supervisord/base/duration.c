@@ -16,11 +16,14 @@ static const struct unit {
     const char *name;
     int64_t length_ns;
 } units[] = {
-    {"h", INT64_C(3600000000000)}, {"m", INT64_C(60000000000)}, {"s", INT64_C(1000000000)},
-    {"ms", INT64_C(1000000)},      {"us", INT64_C(1000)},       {"ns", INT64_C(1)},
+    {"w", INT64_C(604800000000000)}, {"d", INT64_C(86400000000000)},
+    {"h", INT64_C(3600000000000)},   {"m", INT64_C(60000000000)},
+    {"s", INT64_C(1000000000)},      {"ms", INT64_C(1000000)},
+    {"us", INT64_C(1000)},           {"ns", INT64_C(1)},
 };
 
-#define UNIT_COUNT ARRAY_SIZE(units)
+#define UNIT_COUNT                ARRAY_SIZE(units)
+#define LONGEST_FORMATTED_UNIT_NS INT64_C(3600000000000)
 
 static const struct unit *find_unit(const char *name)
 {
@@ -58,7 +61,7 @@ struct duration duration_from_ns(int64_t duration_ns)
 {
     size_t i = 0;
 
-    while (duration_ns % units[i].length_ns != 0)
+    while (units[i].length_ns > LONGEST_FORMATTED_UNIT_NS || duration_ns % units[i].length_ns != 0)
         i++;
     return (struct duration){duration_ns / units[i].length_ns, units[i].name};
 }

@@ -19,7 +19,7 @@ int duration_parse(const char *text, int64_t *ret_ns);
 
 /*
  * Expresses `duration_ns` in the largest unit that leaves no remainder; print the count followed by
- * the unit.
+ * the unit. Days and weeks are not used, because older releases cannot parse them.
  */
 struct duration duration_from_ns(int64_t duration_ns);
 

@@ -2,7 +2,10 @@
 #include "supervisord/cluster/gc_message.h"
 
 #include <errno.h>
+#include <string.h>
 #include <sys/socket.h>
+
+#include "base/fnv.h"
 
 enum {
     MESSAGE_TYPE_JOB = 64,
@@ -42,6 +45,7 @@ static const struct wire_field job_fields[] = {
     WIRE_BOOL_FIELD(gc_job, applies_grace_to_uploads),
     WIRE_BOOL_FIELD(gc_job, should_remove_unreadable),
     WIRE_BOUNDED_INT_FIELD(gc_job, settings.keep_deleted_ns, INT64_MAX),
+    WIRE_TEXT_FIELD(gc_job, settings.keep_file),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
@@ -53,6 +57,7 @@ static const struct wire_field request_fields[] = {
     WIRE_TEXT_FIELD(gc_request, registry),
     WIRE_TEXT_FIELD(gc_request, bundle_digest),
     WIRE_TEXT_FIELD(gc_request, node_list_digest),
+    WIRE_INT_FIELD(gc_request, retention_hash),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
@@ -107,7 +112,13 @@ static const struct wire_field retention_rule_fields[] = {
     WIRE_INT_FIELD(settings_retention_rule, keep_last),
     WIRE_BOUNDED_INT_FIELD(settings_retention_rule, keep_younger_than_ns, INT64_MAX),
     WIRE_VARIABLE_BYTES_FIELD(settings_retention_rule, tag_patterns, tag_patterns_bytes),
-    WIRE_END_OF_FIELDS,
+    WIRE_INT_FIELD(settings_retention_rule, keep_images),
+    WIRE_BOUNDED_INT_FIELD(settings_retention_rule, untagged_retention_ns, INT64_MAX),
+    WIRE_VARIABLE_BYTES_FIELD(settings_retention_rule, selected_tags, selected_tags_bytes),
+    WIRE_VARIABLE_BYTES_FIELD(settings_retention_rule, excluded_repositories,
+                              excluded_repositories_bytes),
+    WIRE_TEXT_FIELD(settings_retention_rule, group_separator),
+    WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
 static const struct wire_field removal_fields[] = {
@@ -154,6 +165,29 @@ int gc_message_send(int socket, const struct wire_layout *layout, const void *va
     if (length < 0)
         return length;
     return send(socket, bytes, (size_t)length, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 ? -errno : 0;
+}
+
+static uint64_t hash_bytes(uint64_t hash, const char *bytes, size_t length)
+{
+    return fnv64_add(fnv64_add_value(hash, length), bytes, length);
+}
+
+uint64_t gc_message_hash_rule(const struct settings_gc *settings,
+                              const struct settings_retention_rule *rule)
+{
+    uint64_t hash = hash_bytes(FNV64_INIT, settings->keep_file, strlen(settings->keep_file));
+
+    hash = fnv64_add_value(hash, rule->keep_last);
+    hash = fnv64_add_value(hash, rule->keep_images);
+    hash = fnv64_add_value(hash, (uint64_t)rule->keep_younger_than_ns);
+    hash = fnv64_add_value(hash, (uint64_t)rule->untagged_retention_ns);
+    hash = fnv64_add_value(hash, (uint8_t)rule->group_separator[0]);
+    hash = hash_bytes(hash, rule->tag_patterns, rule->tag_patterns_bytes);
+    hash = hash_bytes(hash, rule->selected_tags, rule->selected_tags_bytes);
+    hash = hash_bytes(hash, rule->excluded_repositories, rule->excluded_repositories_bytes);
+    hash = hash_bytes(hash, rule->repository_pattern, strlen(rule->repository_pattern));
+    /* FNV is nearly linear, so without this step different sets of rules could have equal sums. */
+    return fnv64_add_value(hash, hash >> 32);
 }
 
 const char *gc_message_phase_name(enum gc_phase phase)

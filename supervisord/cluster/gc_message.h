@@ -103,6 +103,8 @@ struct gc_request {
     char registry[REGISTRY_NAME_BYTES];
     char bundle_digest[DIGEST_TEXT_BYTES];
     char node_list_digest[DIGEST_TEXT_BYTES];
+    /* Hash of the settings that decide what is deleted; 0 if the job does not depend on them. */
+    uint64_t retention_hash;
 };
 
 struct gc_reply {
@@ -193,6 +195,13 @@ extern const struct wire_layout gc_message_job_layout, gc_message_request_layout
 
 /* Encodes `value` and sends it without blocking. Returns 0 or a negative errno. */
 int gc_message_send(int socket, const struct wire_layout *layout, const void *value);
+
+/*
+ * Returns a hash of the rule and the path of gc.keep_file. The hash of several rules is the sum,
+ * because their order has no effect. It is stored and sent to other nodes, so it must not change.
+ */
+uint64_t gc_message_hash_rule(const struct settings_gc *settings,
+                              const struct settings_retention_rule *rule);
 
 /* Returns the name of the phase, for example "marking". */
 const char *gc_message_phase_name(enum gc_phase phase);

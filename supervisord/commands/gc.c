@@ -5,6 +5,7 @@
 #include "supervisord/commands/gc_output.h"
 #include "supervisord/commands/table.h"
 #include "supervisord/console/format/display.h"
+#include "supervisord/settings/settings.h"
 
 #define GC_COMMAND_TIMEOUT_NS (7 * 24 * NS_PER_HOUR)
 
@@ -13,6 +14,7 @@ struct gc_options {
     const char *registry_name;
     struct gc_job job;
     bool should_stop;
+    bool is_preview; /* A dry run with the settings in regha.conf, which may not be loaded yet. */
     /* Minimum age of untagged manifests to delete (--untagged); 0 selects the configured value. */
     int64_t untagged_min_age_ns;
     int64_t grace_ns;        /* Replaces gc.grace (--grace); 0 selects the configured value. */
@@ -33,6 +35,7 @@ static bool *find_flag(struct gc_options *options, const char *argument)
         {"--confirm", is_gc || is_verify, &job->is_confirmed},
         {"--remove-dangling-tags", is_gc, &job->remove_dangling_tags},
         {"--details", is_gc, &job->wants_details},
+        {"--preview", is_gc, &options->is_preview},
         {"--stop", is_gc, &options->should_stop},
         {"--deep", is_verify, &job->is_deep},
         {"--repair", is_verify, &job->should_repair},
@@ -166,13 +169,67 @@ static int stop_run(struct command_call *call, const struct world_registry *regi
                                     "stopping regha-gc");
 }
 
-static int run_task(struct command_call *call, enum gc_task task)
+static int start_job(struct command_call *call, struct world_registry *registry,
+                     struct gc_options *options, const struct settings_gc *settings)
 {
-    struct core *core = call->context->core;
-    struct gc_options options = {.job = {.task = (uint8_t)task}, .keep_deleted_ns = -1};
-    struct gc_job *job = &options.job;
+    struct gc_job *job = &options->job;
     char text[WORLD_GC_SUMMARY_BYTES];
     struct err err;
+
+    job->settings = *settings;
+    job->is_deep |= job->should_remove_unreadable;
+    job->dry_run |= job->task != GC_TASK_COLLECT && !job->should_repair;
+    if (options->untagged_min_age_ns > 0)
+        job->settings.untagged_retention_ns = options->untagged_min_age_ns;
+    if (options->keep_deleted_ns >= 0)
+        job->settings.keep_deleted_ns = options->keep_deleted_ns;
+    /* While pushes are accepted, a recent upload may still be running. */
+    job->applies_grace_to_uploads = options->grace_ns > 0 &&
+                                    registry->space.decision.refuses_pushes &&
+                                    registry->should_be_readonly;
+    if (options->grace_ns > 0)
+        job->settings.min_blob_age_ns = options->grace_ns;
+    if (gc_coordinator_start_collection(call->context->core, registry, *job, call->now, &err) < 0) {
+        snprintf(text, sizeof(text), "%s: %s",
+                 job->task == GC_TASK_COLLECT ? "nothing was deleted" : "not started",
+                 display_sanitize_text(err.text));
+        return write_refusal(call, text);
+    }
+    call->gc_run_serial = gc_coordinator_get_run(call->context->core)->serial;
+    return command_call_set_pending(call, poll_started_run, GC_COMMAND_TIMEOUT_NS,
+                                    "starting regha-gc");
+}
+
+static int start_preview(struct command_call *call, struct world_registry *registry,
+                         struct gc_options *options)
+{
+    struct core *core = call->context->core;
+    struct settings *settings = NULL;
+    const struct settings_gc *gc = NULL;
+    char text[WORLD_GC_SUMMARY_BYTES] = "";
+    FILE *errors = fmemopen(text, sizeof(text) - 1, "w");
+
+    if (errors) {
+        (void)registry_cache_read_settings(&core->registry_cache, core->world.settings_path, errors,
+                                           NULL, &settings);
+        fclose(errors);
+    }
+    for (size_t i = 0; settings && i < settings->registry_count; i++)
+        if (strcmp(settings->registries[i].params.name, registry->settings.params.name) == 0)
+            gc = &settings->registries[i].gc;
+    options->job.dry_run = true;
+    text[strcspn(text, "\n")] = '\0';
+    const char *error = settings ? "regha.conf no longer has this registry" : text;
+    display_sanitize_text(text);
+    const int status = gc ? start_job(call, registry, options, gc) : write_refusal(call, error);
+    settings_free(settings);
+    return status;
+}
+
+static int run_task(struct command_call *call, enum gc_task task)
+{
+    struct gc_options options = {.job = {.task = (uint8_t)task}, .keep_deleted_ns = -1};
+    const struct gc_job *job = &options.job;
 
     if (!parse_options(call, &options))
         return command_call_finish(
@@ -191,28 +248,8 @@ static int run_task(struct command_call *call, enum gc_task task)
         return WORLD_COMMAND_USAGE_ERROR;
     if (options.should_stop)
         return stop_run(call, registry);
-    job->settings = registry->settings.gc;
-    job->is_deep |= job->should_remove_unreadable;
-    job->dry_run |= task != GC_TASK_COLLECT && !job->should_repair;
-    if (options.untagged_min_age_ns > 0)
-        job->settings.untagged_retention_ns = options.untagged_min_age_ns;
-    if (options.keep_deleted_ns >= 0)
-        job->settings.keep_deleted_ns = options.keep_deleted_ns;
-    /* While pushes are accepted, a recent upload may still be running. */
-    job->applies_grace_to_uploads = options.grace_ns > 0 &&
-                                    registry->space.decision.refuses_pushes &&
-                                    registry->should_be_readonly;
-    if (options.grace_ns > 0)
-        job->settings.min_blob_age_ns = options.grace_ns;
-    if (gc_coordinator_start_collection(core, registry, *job, call->now, &err) < 0) {
-        snprintf(text, sizeof(text), "%s: %s",
-                 task == GC_TASK_COLLECT ? "nothing was deleted" : "not started",
-                 display_sanitize_text(err.text));
-        return write_refusal(call, text);
-    }
-    call->gc_run_serial = gc_coordinator_get_run(core)->serial;
-    return command_call_set_pending(call, poll_started_run, GC_COMMAND_TIMEOUT_NS,
-                                    "starting regha-gc");
+    return options.is_preview ? start_preview(call, registry, &options)
+                              : start_job(call, registry, &options, &registry->settings.gc);
 }
 
 int command_gc_run(struct command_call *call)

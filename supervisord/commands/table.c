@@ -271,7 +271,7 @@ const struct command_definition command_table_entries[] = {
      "start, stop or restart a registry on this node, or make it read-only"},
     {"gc",
      MUTATING_COMMAND(
-         "[NAME] [--dry-run] [--untagged AGE] [--readonly] [--remove-dangling-tags] [--delete-repository REPOSITORY] [--delete-tag REPOSITORY:TAG] [--grace AGE] [--keep-deleted AGE] [--confirm] [--details] [--repository PATTERN] [--stop]",
+         "[NAME] [--dry-run] [--preview] [--untagged AGE] [--readonly] [--remove-dangling-tags] [--delete-repository REPOSITORY] [--delete-tag REPOSITORY:TAG] [--grace AGE] [--keep-deleted AGE] [--confirm] [--details] [--repository PATTERN] [--stop]",
          0, 15, COMMAND_PERMISSION_ADMIN, command_gc_run),
      "run garbage collection: delete data that no image uses"},
     {"usage",

@@ -7,6 +7,7 @@
 
 #include "supervisord/tools/gc/mark.h"
 #include "supervisord/tools/gc/retention.h"
+#include "supervisord/tools/gc/retention/keep_file.h"
 #include "supervisord/tools/gc/store/intent.h"
 #include "supervisord/tools/gc/store/page.h"
 #include "supervisord/tools/gc/untagged.h"
@@ -125,6 +126,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
     gc_retention_parse_file(&(struct gc_retention){.mark = &mark}, raw, length);
     gc_untagged_parse_timestamps(&mark, raw, length);
     check_tag_record(&mark, raw, length);
+    (void)gc_keep_file_parse(&mark, text, strlen(text));
     (void)wire_decode(&gc_message_storage_problem_layout, bytes, length, &offender,
                       sizeof(offender));
     (void)wire_decode(&gc_message_request_layout, bytes, length, &order, sizeof(order));

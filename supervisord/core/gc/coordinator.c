@@ -299,6 +299,8 @@ int gc_coordinator_start_collection(struct core *core, struct world_registry *re
                                  .readonly = job.readonly || job.dry_run};
 
     gc_precondition_fill_request(&core->world, registry, &request);
+    if (job.task != GC_TASK_COLLECT || job.dry_run)
+        request.retention_hash = 0;
     int r = is_inspection(&job) || job.task == GC_TASK_RECOVER
                 ? 0
                 : gc_precondition_check(core, &request, err);

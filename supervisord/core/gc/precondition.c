@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/fnv.h"
 #include "supervisord/world/storage_mount.h"
 
 /* A healthy storage peer is probed twice per second. */
@@ -42,6 +43,18 @@ static void compute_node_list_digest(const struct world *world, char ret_digest[
     digest_compute(text, used_bytes, ret_digest);
 }
 
+static uint64_t hash_retention_settings(const struct settings_gc *gc)
+{
+    uint64_t hash = fnv64_add(FNV64_INIT, gc->keep_file, strlen(gc->keep_file));
+
+    hash = fnv64_add_value(hash, (uint64_t)gc->untagged_retention_ns);
+    hash = fnv64_add_value(hash, (uint64_t)gc->min_blob_age_ns);
+    hash = fnv64_add_value(hash, (uint64_t)gc->keep_deleted_ns);
+    for (size_t i = 0; i < gc->retention_rule_count; i++)
+        hash += gc_message_hash_rule(gc, &gc->retention_rules[i]);
+    return hash;
+}
+
 void gc_precondition_fill_request(const struct world *world, const struct world_registry *registry,
                                   struct gc_request *request)
 {
@@ -51,6 +64,7 @@ void gc_precondition_fill_request(const struct world *world, const struct world_
                                       : registry->status.local_config_digest,
            sizeof(request->bundle_digest));
     compute_node_list_digest(world, request->node_list_digest);
+    request->retention_hash = hash_retention_settings(&registry->settings.gc);
 }
 
 static int check_cluster_is_stable(const struct world *world, struct err *err)
@@ -269,6 +283,10 @@ int gc_precondition_check(const struct core *core, const struct gc_request *requ
     gc_precondition_fill_request(world, registry, &local_request);
     if (strcmp(local_request.node_list_digest, request->node_list_digest) != 0)
         return err_set(err, EAGAIN, "the node list differs from that of the node that runs gc");
+    if (request->retention_hash != 0 && request->retention_hash != local_request.retention_hash)
+        return err_set(err, EAGAIN,
+                       "gc.retention, gc.keep_file, gc.untagged, gc.grace or gc.keep_deleted "
+                       "differs from that of the node that runs gc; see reghactl apply");
     if (!local_request.bundle_digest[0] ||
         strcmp(local_request.bundle_digest, request->bundle_digest) != 0)
         return err_set(

@@ -111,7 +111,12 @@ REFUSED(DEBUG_URL, "must be http://host:port or https://host:port")
 REFUSED(READ_FORM, "must be repository:tag, such as \"library/any:latest\", or repository@digest")
 REFUSED(TIMEOUT_EXCEEDS_INTERVAL, "must be at most $value")
 REFUSED(RESTART_MAX, "must be at least $value")
-REFUSED(RETENTION_KEEPS_NOTHING, "needs keep_last, keep_younger_than or keep_tags in its rule")
+REFUSED(RETENTION_KEEPS_NOTHING,
+        "needs keep_images, keep_last, keep_younger_than or keep_tags in its rule")
+REFUSED(RETENTION_SEPARATOR,
+        "must be \"-\", \"_\" or \".\", in a rule with keep_images or keep_last")
+WARNED(RETENTION_SHORT_AGE,
+       "but that is under an hour: m means minutes, not months; d means days, and w weeks")
 REFUSED(RETENTION_PATTERN,
         "must be a name with the wildcards *, ? or [0-9], not a regular expression")
 REFUSED(COMMAND_PATH, "must be an absolute path without spaces or #")

@@ -38,22 +38,44 @@ static bool is_valid_pattern(const char *pattern, const char *characters)
     return true;
 }
 
+static void check_patterns(struct settings_checker *checker, const char *patterns,
+                           size_t patterns_bytes, const char *characters)
+{
+    for (size_t i = 0; i < patterns_bytes; i += strlen(patterns + i) + 1)
+        if (!is_valid_pattern(patterns + i, characters))
+            settings_check_add_finding(checker, SETTINGS_FAULT_RETENTION_PATTERN, patterns + i,
+                                       NULL);
+}
+
+static void check_age(struct settings_checker *checker, const int64_t *age_ns)
+{
+    if (*age_ns > 0 && *age_ns < NS_PER_HOUR)
+        settings_check_add_finding(checker, SETTINGS_FAULT_RETENTION_SHORT_AGE, age_ns, NULL);
+}
+
 static void check_rule(struct settings_checker *checker, const struct settings_retention_rule *rule)
 {
-    if (!is_valid_pattern(rule->repository_pattern, REPOSITORY_CHARACTERS))
-        settings_check_add_finding(checker, SETTINGS_FAULT_RETENTION_PATTERN,
-                                   rule->repository_pattern, NULL);
-    if (rule->keep_last == 0 && rule->keep_younger_than_ns == 0 && rule->tag_patterns_bytes == 0)
+    const bool keeps_tags = settings_retention_rule_has_limit(rule) || rule->tag_patterns_bytes > 0;
+
+    check_patterns(checker, rule->repository_pattern, 1, REPOSITORY_CHARACTERS);
+    check_patterns(checker, rule->excluded_repositories, rule->excluded_repositories_bytes,
+                   REPOSITORY_CHARACTERS);
+    if (!keeps_tags && (rule->untagged_retention_ns == 0 || rule->selected_tags_bytes > 0))
         settings_check_add_finding(checker, SETTINGS_FAULT_RETENTION_KEEPS_NOTHING,
                                    rule->repository_pattern, NULL);
-    for (size_t i = 0; i < rule->tag_patterns_bytes; i += strlen(rule->tag_patterns + i) + 1)
-        if (!is_valid_pattern(rule->tag_patterns + i, TAG_CHARACTERS))
-            settings_check_add_finding(checker, SETTINGS_FAULT_RETENTION_PATTERN,
-                                       rule->tag_patterns + i, NULL);
+    check_patterns(checker, rule->selected_tags, rule->selected_tags_bytes, TAG_CHARACTERS);
+    check_patterns(checker, rule->tag_patterns, rule->tag_patterns_bytes, TAG_CHARACTERS);
+    if (rule->group_separator[0] != '\0' &&
+        (!strchr("-_.", rule->group_separator[0]) || rule->keep_last + rule->keep_images == 0))
+        settings_check_add_finding(checker, SETTINGS_FAULT_RETENTION_SEPARATOR,
+                                   rule->group_separator, NULL);
+    check_age(checker, &rule->keep_younger_than_ns);
+    check_age(checker, &rule->untagged_retention_ns);
 }
 
 void settings_check_retention_rules(struct settings_checker *checker, const struct settings_gc *gc)
 {
+    check_age(checker, &gc->untagged_retention_ns);
     for (size_t i = 0; i < gc->retention_rule_count; i++)
         check_rule(checker, &gc->retention_rules[i]);
 }

@@ -19,7 +19,20 @@ struct settings_retention_rule {
     int64_t keep_younger_than_ns; /* 0 keeps no tag because of its age. */
     char tag_patterns[1024];      /* Consecutive NUL-terminated strings. */
     uint16_t tag_patterns_bytes;
+    uint32_t keep_images;
+    int64_t untagged_retention_ns; /* 0 leaves untagged manifests to gc.untagged. */
+    char selected_tags[1024];      /* Like `tag_patterns`; empty selects all tags. */
+    uint16_t selected_tags_bytes;
+    char excluded_repositories[1024];
+    uint16_t excluded_repositories_bytes;
+    char group_separator[2];
 };
+
+/* Returns true if the rule keeps tags by their number or age. */
+static inline bool settings_retention_rule_has_limit(const struct settings_retention_rule *rule)
+{
+    return rule->keep_last > 0 || rule->keep_images > 0 || rule->keep_younger_than_ns > 0;
+}
 
 struct settings_gc {
     int64_t interval_ns; /* Interval between garbage collections; 0 means only on command. */
@@ -38,6 +51,7 @@ struct settings_gc {
     uint32_t verify_mib_per_s; /* Rate at which `verify` reads blobs; 0 means no limit. */
     struct settings_retention_rule *retention_rules;
     size_t retention_rule_count;
+    char keep_file[256]; /* Path of the list of images that must stay, or empty. */
 };
 
 #endif

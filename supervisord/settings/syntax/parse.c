@@ -179,7 +179,7 @@ static void write_syntax_hint(const struct config_key *key, const config_setting
                 key->max < INT64_C(60000000000) ? "ms" : "s");
     else if (key->kind == CONFIG_KEY_KIND_DURATION && type == CONFIG_TYPE_STRING &&
              duration_parse(config_setting_get_string(setting), &duration_ns) == -EINVAL)
-        fputs("; the units are ms, s, m and h", out);
+        fputs("; the units are ms, s, m, h, d and w", out);
     else if (key->arity != CONFIG_KEY_ARITY_SINGLE_VALUE &&
              key->kind != CONFIG_KEY_KIND_GROUP_LIST && type == CONFIG_TYPE_STRING &&
              !config_setting_is_list(config_setting_parent(setting)))

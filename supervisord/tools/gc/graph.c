@@ -65,6 +65,18 @@ struct gc_link_file *gc_graph_find_link(const struct gc_mark_state *mark, const 
     return find_by_key(&mark->link_tree, key);
 }
 
+struct gc_tag *gc_graph_find_tag(const struct gc_mark_state *mark, const char *repository,
+                                 const char *name)
+{
+    char key[GC_KEY_BYTES];
+
+    return snprintf(key, sizeof(key),
+                    GC_KEY_REPOSITORIES_DIR "%s/" GC_KEY_TAGS_DIR "%s/current/link", repository,
+                    name) < (int)sizeof(key)
+               ? find_by_key(&mark->link_tree, key)
+               : NULL;
+}
+
 struct gc_blob *gc_graph_add_blob(struct gc_mark_state *mark, const char *digest)
 {
     struct gc_blob *blob = gc_graph_find_blob(mark, digest);

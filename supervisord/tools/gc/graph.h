@@ -66,6 +66,8 @@ struct gc_mark_state {
 /* These return NULL if the graph has no such object. `digest` is "ALGORITHM:HEX". */
 struct gc_blob *gc_graph_find_blob(const struct gc_mark_state *mark, const char *digest);
 struct gc_link_file *gc_graph_find_link(const struct gc_mark_state *mark, const char *key);
+struct gc_tag *gc_graph_find_tag(const struct gc_mark_state *mark, const char *repository,
+                                 const char *name);
 struct gc_upload *gc_graph_find_upload(const struct gc_mark_state *mark, const char *key,
                                        size_t length);
 

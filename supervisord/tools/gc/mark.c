@@ -38,6 +38,7 @@ static bool update_link_fingerprint(struct gc_mark_state *mark, struct gc_link_f
     if (fingerprint == link->fingerprint)
         return false;
     link->fingerprint = fingerprint;
+    link->written_ns = entry->written_ns;
     link->is_content_read = false;
     if (link->read_failure)
         link->read_failure->is_permanent = false;

@@ -133,28 +133,106 @@ static void propagate_keep_marks(struct gc_blob *blobs)
     }
 }
 
-static bool release_blob(struct gc_blob *blob)
+static bool is_revision_link(const struct gc_link_file *link)
 {
-    const bool was_released = blob->is_released;
-
-    blob->is_released = true;
-    return !was_released;
+    return link->kind == GC_KEY_REVISION_LINK && link->fingerprint != 0;
 }
 
-/* Releases the children, signatures and referrers of a released manifest. */
-static bool propagate_release_from_blob(struct gc_blob *blob)
+int64_t gc_plan_get_revision_time(const struct gc_blob *manifest,
+                                  const struct gc_repository *repository)
+{
+    for (const struct gc_link_file *link = manifest->links; link; link = link->next)
+        if (is_revision_link(link) && link->repository == repository)
+            return link->written_ns;
+    return 0;
+}
+
+bool gc_plan_release_manifest(struct gc_blob *manifest, const struct gc_repository *repository)
+{
+    manifest = gc_plan_resolve_digest_alias(manifest);
+    bool has_changed = !manifest->is_released;
+
+    manifest->is_released = true;
+    for (struct gc_link_file *link = manifest->links; link; link = link->next) {
+        if (!is_revision_link(link) || !link->repository->allows_release ||
+            (repository && link->repository != repository))
+            continue;
+        has_changed |= !link->is_released;
+        link->is_released = true;
+    }
+    return has_changed;
+}
+
+static bool is_released_link(const struct gc_link_file *link)
+{
+    return link->is_released || link->repository->is_being_deleted;
+}
+
+bool gc_plan_is_released_everywhere(const struct gc_blob *blob)
+{
+    if (!blob->is_released)
+        return false;
+    for (const struct gc_link_file *link = blob->links; link; link = link->next)
+        if (is_revision_link(link) && !is_released_link(link))
+            return false;
+    return true;
+}
+
+static bool has_released_subject(const struct gc_blob *blob)
+{
+    for (const struct gc_reference *ref = blob->references; ref; ref = ref->next)
+        if (ref->kind == GC_REFERENCE_OCI_SUBJECT &&
+            gc_plan_is_released_everywhere(gc_plan_resolve_digest_alias(ref->blob)))
+            return true;
+    return false;
+}
+
+/* A client that adds a referrer writes a new index of all referrers, and leaves the old one behind. */
+static bool lists_only_released_referrers(const struct gc_blob *blob)
+{
+    for (const struct gc_reference *ref = blob->references; ref; ref = ref->next)
+        if (ref->kind == GC_REFERENCE_BLOB || ref->kind == GC_REFERENCE_OCI_SUBJECT ||
+            !has_released_subject(ref->blob))
+            return false;
+    return blob->references != NULL;
+}
+
+/* Releases the children of an index in the repositories that have the index. */
+static bool release_children(const struct gc_blob *index)
 {
     bool has_changed = false;
 
-    for (const struct gc_reference *ref = blob->references; ref; ref = ref->next) {
-        if (ref->kind == GC_REFERENCE_OCI_SUBJECT)
+    for (const struct gc_reference *ref = index->references; ref; ref = ref->next) {
+        if (ref->kind == GC_REFERENCE_BLOB || ref->kind == GC_REFERENCE_OCI_SUBJECT)
+            continue;
+        for (const struct gc_link_file *link = index->links; link; link = link->next)
             has_changed |=
-                gc_plan_resolve_digest_alias(ref->blob)->is_released && release_blob(blob);
-        else if (ref->kind != GC_REFERENCE_BLOB && blob->is_released)
-            has_changed |= release_blob(ref->blob);
+                is_revision_link(link) && gc_plan_release_manifest(ref->blob, link->repository);
     }
+    return has_changed;
+}
+
+/* Releases the signature, and the earlier ones that it has replaced. */
+static bool release_signatures(const struct gc_tag *tag)
+{
+    bool has_changed = gc_plan_release_manifest(tag->target, tag->current_link.repository);
+
+    for (const struct gc_tag_history_entry *entry = tag->history; entry; entry = entry->next)
+        has_changed |= gc_plan_release_manifest(entry->link->blob, tag->current_link.repository);
+    return has_changed;
+}
+
+/* Releases the children, signatures and referrers of a manifest that no repository wants. */
+static bool propagate_release_from_blob(struct gc_blob *blob)
+{
+    bool has_changed = (has_released_subject(blob) || lists_only_released_referrers(blob)) &&
+                       gc_plan_release_manifest(blob, NULL);
+
+    if (!gc_plan_is_released_everywhere(blob))
+        return has_changed;
+    has_changed |= release_children(blob);
     for (const struct gc_tag *tag = blob->signature_tags; tag; tag = tag->next_signature_tag)
-        has_changed |= blob->is_released && tag->is_signature && release_blob(tag->target);
+        has_changed |= tag->is_signature && release_signatures(tag);
     return has_changed;
 }
 
@@ -167,16 +245,29 @@ static void propagate_releases(struct gc_blob *blobs)
     }
 }
 
-/* A repository without a retention rule keeps its copy of a released manifest. */
-static bool is_released_everywhere(const struct gc_blob *blob)
+static bool is_untagged_for(const struct gc_blob *blob, int64_t duration_ns, int64_t now_ns)
 {
-    if (!blob->is_released)
-        return false;
-    for (const struct gc_link_file *link = blob->links; link; link = link->next)
-        if (link->kind == GC_KEY_REVISION_LINK && link->fingerprint != 0 &&
-            !link->repository->allows_release)
-            return false;
-    return true;
+    return duration_ns > 0 && blob->untagged_since_ns > 0 &&
+           now_ns - blob->untagged_since_ns >= duration_ns;
+}
+
+/* Returns true if one of the repositories that have the manifest keeps it without a tag. */
+static bool is_wanted_untagged(const struct gc_blob *blob, const struct settings_gc *settings,
+                               int64_t now_ns)
+{
+    bool has_link = false;
+
+    for (const struct gc_link_file *link = blob->links; link; link = link->next) {
+        const int64_t by_rule_ns = link->repository->untagged_retention_ns;
+
+        has_link |= is_revision_link(link);
+        if (is_revision_link(link) && !is_released_link(link) &&
+            !is_untagged_for(blob, by_rule_ns > 0 ? by_rule_ns : settings->untagged_retention_ns,
+                             now_ns))
+            return true;
+    }
+    return !has_link && !blob->is_released &&
+           !is_untagged_for(blob, settings->untagged_retention_ns, now_ns);
 }
 
 static bool is_in_grace_period(const struct gc_blob *blob, const struct settings_gc *settings,
@@ -192,14 +283,14 @@ static bool is_in_grace_period(const struct gc_blob *blob, const struct settings
 static bool is_gc_root(const struct gc_blob *blob, const struct settings_gc *settings,
                        int64_t now_ns)
 {
+    if (blob->is_pinned)
+        return true;
     if (!blob->is_manifest && !is_parsed_manifest(blob))
         return false;
     if (!is_parsed_manifest(blob) || !blob->has_stored_data ||
         is_in_grace_period(blob, settings, now_ns))
         return true;
-    return blob->is_manifest && !is_released_everywhere(blob) &&
-           (settings->untagged_retention_ns == 0 || blob->untagged_since_ns == 0 ||
-            now_ns - blob->untagged_since_ns < settings->untagged_retention_ns);
+    return blob->is_manifest && is_wanted_untagged(blob, settings, now_ns);
 }
 
 /*
@@ -238,12 +329,13 @@ static void classify_tags(const struct gc_blob_graph *graph, const struct settin
                           int64_t now_ns)
 {
     for (struct gc_tag *tag = graph->tags; tag; tag = tag->next)
-        tag->is_signature =
-            is_signature(tag) && !(graph->is_preview && gc_plan_is_expired_tag(tag));
+        tag->is_signature = is_signature(tag) && !tag->current_link.is_pinned &&
+                            !(graph->is_preview && gc_plan_is_expired_tag(tag));
     propagate_releases(graph->blobs);
     for (struct gc_tag *tag = graph->tags; tag; tag = tag->next)
         if (tag->is_signature && !tag->current_link.repository->allows_release &&
-            is_released_everywhere(tag->signed_blob) && !is_young_tag(tag, settings, now_ns))
+            gc_plan_is_released_everywhere(tag->signed_blob) &&
+            !is_young_tag(tag, settings, now_ns))
             tag->is_signature = false;
 }
 

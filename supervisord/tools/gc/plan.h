@@ -22,9 +22,11 @@ struct gc_repository {
     int64_t last_push_ns;                 /* Latest write time of a tag or revision link. */
     uint64_t used_bytes, exclusive_bytes; /* Computed by gc_usage_report(). */
     uint32_t upload_count;                /* Unfinished uploads that this run has not removed. */
-    /* Used only inside retention.c: the newest tags counted so far, and the time of the last one. */
-    uint32_t newest_tag_count;
-    int64_t oldest_counted_tag_ns;
+    int64_t untagged_retention_ns;        /* By its retention rules; 0 selects gc.untagged. */
+    uint64_t rules_hash;                  /* Of the retention rules that apply; 0 if none does. */
+    uint32_t counted_tag_count, expired_tag_count; /* Used only inside gc_guard_check(). */
+    bool has_confirmed_rules;
+    bool has_unknown_order; /* A copy has reset timestamps that the record of tags lacks. */
     /* Released manifests may be deleted here: a retention rule matches, or `is_being_deleted`. */
     bool allows_release;
     bool is_being_deleted;     /* The operator has requested the deletion of the repository. */
@@ -61,12 +63,15 @@ struct gc_link_file {
     struct gc_link_file *next_in_repository;
     /* Hash of the link's write time and ETag in the last listing; 0 if the link was deleted. */
     uint64_t fingerprint;
+    int64_t written_ns;
     /* The last scan (gc_mark_rescan() call) that listed this link. */
     uint32_t last_seen_scan_number;
     uint8_t kind;         /* An enum gc_key_kind. */
     bool is_content_read; /* The link's content has been read since its fingerprint last changed. */
     bool has_unexpected_size;
-    bool is_damaged; /* Verification found other content than the digest in the link's path. */
+    bool is_released; /* A revision link whose repository no longer wants the manifest. */
+    bool is_pinned;   /* gc.keep_file lists this tag, or this manifest in this repository. */
+    bool is_damaged;  /* Verification found other content than the digest in the link's path. */
     /* Used only inside verify.c. A parent is a tag or an index in the same repository. */
     bool has_parent, is_rechecked;
     struct gc_store_read_failure
@@ -197,11 +202,9 @@ struct gc_blob {
     bool is_visited;           /* Used only while a list linked by `next_reachable` is built. */
     bool is_shared;            /* Several repositories use the blob. Set by gc_usage_report(). */
     bool needs_repair;
-    /*
-     * The manifest belongs to an expired tag or a deleted repository. Once no tag leads to it, it
-     * is garbage without waiting for gc.untagged.
-     */
+    /* The manifest belongs to an expired tag or a deleted repository, in at least one repository. */
     bool is_released;
+    bool is_pinned; /* gc.keep_file lists the digest. */
 
     /* The following flags are set by gc_plan_find_garbage() and gc_plan_select_deletions(). */
     bool is_untagged; /* The blob is a manifest that is not reachable from any tag. */
@@ -252,6 +255,22 @@ bool gc_plan_is_dangling_tag(const struct gc_tag *tag);
 
 /* Returns true if the tag has expired, and no client has pushed or deleted it since. */
 bool gc_plan_is_expired_tag(const struct gc_tag *tag);
+
+/* Returns when the manifest was last pushed to the repository, or 0 if it is not there. */
+int64_t gc_plan_get_revision_time(const struct gc_blob *manifest,
+                                  const struct gc_repository *repository);
+
+/*
+ * Releases a manifest in `repository`, or if that is NULL, in all. Only affects repositories with
+ * `allows_release`. Returns true if anything has changed.
+ */
+bool gc_plan_release_manifest(struct gc_blob *manifest, const struct gc_repository *repository);
+
+/*
+ * Returns true if every repository that has the manifest has released it. Once no tag leads to it,
+ * it is garbage without waiting for gc.untagged.
+ */
+bool gc_plan_is_released_everywhere(const struct gc_blob *blob);
 
 /* Returns true if the tag is dangling or expired. */
 bool gc_plan_is_removable_tag(const struct gc_tag *tag);

@@ -2,260 +2,38 @@
 #include "supervisord/tools/gc/retention.h"
 
 #include <errno.h>
-#include <fnmatch.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/duration.h"
 #include "base/macro.h"
+#include "supervisord/tools/gc/retention/guard.h"
+#include "supervisord/tools/gc/retention/keep_file.h"
+#include "supervisord/tools/gc/retention/rules.h"
 #include "supervisord/tools/gc/untagged.h"
 
 #define STATE_FILE_KEY "regha/gc-retention"
 #define HEX_LENGTH     64
 #define LINE_BYTES     (HEX_LENGTH + 1 + 19 + 1)
-/* A tag from further in the future has a wrong timestamp, and must not displace other tags. */
-#define CLOCK_SKEW_MAX_NS NS_PER_MINUTE
-/* Up to this many manifests or tags can be out of order because of concurrent pushes. */
-#define CONCURRENT_PUSHES_MAX 3
-
-/* The combined effect of all rules that match a tag's repository. */
-struct policy {
-    bool has_rule, has_patterns, is_kept_by_pattern;
-    uint32_t keep_last;
-    int64_t keep_younger_than_ns;
-};
-
-static bool applies_to(const struct settings_retention_rule *rule,
-                       const struct gc_repository *repository)
-{
-    /* An error of fnmatch() counts as a mismatch here, and as a match in get_policy(). */
-    return fnmatch(rule->repository_pattern, repository->name, 0) == 0;
-}
-
-static struct policy get_policy(const struct settings_gc *settings, const struct gc_tag *tag)
-{
-    const struct gc_parsed_key key = gc_key_parse(tag->current_link.key);
-    struct policy policy = {.has_rule = false};
-    char name[GC_KEY_BYTES];
-
-    snprintf(name, sizeof(name), "%.*s", (int)key.tag_length,
-             tag->current_link.key + key.tag_offset);
-    for (size_t i = 0; i < settings->retention_rule_count; i++) {
-        const struct settings_retention_rule *rule = &settings->retention_rules[i];
-
-        if (!applies_to(rule, tag->current_link.repository))
-            continue;
-        policy.has_rule = true;
-        policy.has_patterns |= rule->tag_patterns_bytes > 0;
-        policy.keep_last = MAX(policy.keep_last, rule->keep_last);
-        policy.keep_younger_than_ns = MAX(policy.keep_younger_than_ns, rule->keep_younger_than_ns);
-        for (size_t j = 0; j < rule->tag_patterns_bytes; j += strlen(rule->tag_patterns + j) + 1)
-            policy.is_kept_by_pattern |= fnmatch(rule->tag_patterns + j, name, 0) != FNM_NOMATCH;
-    }
-    return policy;
-}
-
-/* Returns true unless the tag is named like a signature, is dangling, or was not in the last scan. */
-static bool is_ordinary_tag(const struct gc_mark_state *mark, const struct gc_tag *tag)
-{
-    return tag->target && !tag->signed_blob && tag->current_link.fingerprint != 0 &&
-           tag->current_link.last_seen_scan_number == mark->scan_number &&
-           gc_plan_resolve_digest_alias(tag->target)->content_state == GC_CONTENT_VALID_MANIFEST;
-}
-
-static int compare_newest_first(const void *a, const void *b)
-{
-    const struct gc_tag *left = *(struct gc_tag *const *)a, *right = *(struct gc_tag *const *)b;
-
-    return (left->written_ns < right->written_ns) - (left->written_ns > right->written_ns);
-}
-
-/* Returns the ordinary tags, newest first, in an array that the caller frees; NULL without memory. */
-static struct gc_tag **sort_tags(const struct gc_mark_state *mark, size_t *ret_count)
-{
-    size_t count = 0;
-
-    for (const struct gc_tag *tag = mark->graph.tags; tag; tag = tag->next)
-        count++;
-    struct gc_tag **tags = calloc(count + 1, sizeof(struct gc_tag *));
-    if (!tags)
-        return NULL;
-    count = 0;
-    for (struct gc_tag *tag = mark->graph.tags; tag; tag = tag->next)
-        if (is_ordinary_tag(mark, tag))
-            tags[count++] = tag;
-    qsort(tags, count, sizeof(struct gc_tag *), compare_newest_first);
-    for (struct gc_repository *repository = mark->graph.repositories; repository;
-         repository = repository->next)
-        repository->newest_tag_count = 0;
-    *ret_count = count;
-    return tags;
-}
-
-/*
- * Counts the tag, and returns true if a rule keeps it. Call for the tags in sorted order. A tag with the
- * same timestamp as the last of the newest is kept too, because their order is unknown.
- */
-static bool count_and_check_if_kept(const struct gc_retention *retention, const struct gc_tag *tag)
-{
-    const struct policy policy = get_policy(&retention->job->settings, tag);
-    struct gc_repository *repository = tag->current_link.repository;
-    const int64_t age_ns = retention->now_ns - tag->written_ns;
-
-    if (!policy.has_rule || age_ns < -CLOCK_SKEW_MAX_NS)
-        return true;
-    if (repository->newest_tag_count < policy.keep_last) {
-        repository->newest_tag_count++;
-        repository->oldest_counted_tag_ns = tag->written_ns;
-    }
-    return (policy.keep_last > 0 && tag->written_ns == repository->oldest_counted_tag_ns) ||
-           policy.is_kept_by_pattern ||
-           (policy.keep_younger_than_ns > 0 && age_ns < policy.keep_younger_than_ns);
-}
-
-static bool is_in_grace_period(const struct gc_retention *retention, const struct gc_tag *tag)
-{
-    return retention->now_ns - tag->written_ns < retention->job->settings.min_blob_age_ns;
-}
-
-/*
- * A push writes a manifest just before its first tag, so manifests and tags alternate in time. A
- * copy writes the manifests before all tags, or after many of them.
- */
-static bool is_out_of_push_order(struct gc_tag *const *tags, size_t count, size_t i)
-{
-    const int64_t manifest_ns = gc_plan_resolve_digest_alias(tags[i]->target)->data_written_ns;
-
-    return manifest_ns <= tags[count - 1]->written_ns ||
-           manifest_ns >
-               tags[i > CONCURRENT_PUSHES_MAX ? i - CONCURRENT_PUSHES_MAX : 0]->written_ns;
-}
-
-static bool has_reset_timestamps(const struct gc_retention *retention, struct gc_tag *const *tags,
-                                 size_t count)
-{
-    size_t manifest_count = 0;
-    bool affects_expired_tag = false;
-
-    for (size_t i = 0; i < count; i++) {
-        if (tags[i]->written_ns <= retention->confirmed_until_ns ||
-            !is_out_of_push_order(tags, count, i))
-            continue;
-        affects_expired_tag |= tags[i]->is_expired;
-        manifest_count += !tags[i]->target->is_visited;
-        tags[i]->target->is_visited = true;
-    }
-    for (size_t i = 0; i < count; i++)
-        tags[i]->target->is_visited = false;
-    return affects_expired_tag && manifest_count > CONCURRENT_PUSHES_MAX;
-}
 
 static bool has_rules(const struct gc_job *job)
 {
     return job->settings.retention_rule_count > 0 && job->repository_to_delete[0] == '\0';
 }
 
-static int apply_rules(struct gc_retention *retention)
+static void assign_rules(const struct settings_gc *settings, struct gc_repository *repository)
 {
-    const struct settings_gc *settings = &retention->job->settings;
-    size_t count;
-    struct gc_tag **tags = sort_tags(retention->mark, &count);
+    for (size_t i = 0; i < settings->retention_rule_count; i++) {
+        const struct settings_retention_rule *rule = &settings->retention_rules[i];
 
-    if (!tags)
-        return gc_graph_fail_no_memory(retention->mark);
-    for (struct gc_repository *repository = retention->mark->graph.repositories; repository;
-         repository = repository->next)
-        for (size_t i = 0; i < settings->retention_rule_count; i++)
-            repository->allows_release |= applies_to(&settings->retention_rules[i], repository);
-    for (size_t i = 0; i < count; i++) {
-        const bool is_kept = count_and_check_if_kept(retention, tags[i]),
-                   is_new = is_in_grace_period(retention, tags[i]);
-
-        tags[i]->is_expired = !is_kept && !is_new;
-        retention->report->tags_in_grace_period += !is_kept && is_new;
+        if (!gc_rules_applies_to(rule, repository->name))
+            continue;
+        repository->allows_release = true;
+        repository->rules_hash += gc_message_hash_rule(settings, rule);
+        repository->untagged_retention_ns =
+            MAX(repository->untagged_retention_ns, rule->untagged_retention_ns);
     }
-    retention->has_reset_timestamps = has_reset_timestamps(retention, tags, count);
-    free(tags);
-    return 0;
-}
-
-/* Sets the report's warning if removing the expired tags needs the operator's confirmation. */
-static void warn_of_risky_expiry(const struct gc_retention *retention)
-{
-    struct gc_report *report = retention->report;
-    unsigned long long tag_count = 0, expired_count = 0;
-
-    for (const struct gc_tag *tag = retention->mark->graph.tags; tag; tag = tag->next) {
-        tag_count += tag->target && !tag->signed_blob;
-        expired_count += gc_plan_is_expired_tag(tag) && !tag->signed_blob;
-    }
-    if (retention->has_reset_timestamps)
-        snprintf(
-            report->retention_warning, sizeof(report->retention_warning),
-            "copying the storage seems to have reset the tags' timestamps, so the %llu expired "
-            "tags might not be the oldest",
-            expired_count);
-    else if (2 * expired_count > tag_count)
-        snprintf(report->retention_warning, sizeof(report->retention_warning),
-                 "%llu of all %llu tags would be removed", expired_count, tag_count);
-}
-
-int gc_retention_expire_tags(struct gc_retention *retention)
-{
-    const struct gc_job *job = retention->job;
-    const char *warning = retention->report->retention_warning;
-    const int r = has_rules(job) ? apply_rules(retention) : 0;
-
-    if (r < 0)
-        return r;
-    if (!job->is_confirmed)
-        warn_of_risky_expiry(retention);
-    else if (retention->has_reset_timestamps)
-        retention->confirmed_until_ns = retention->now_ns;
-    if (warning[0] != '\0' && !job->dry_run && !job->is_scheduled)
-        return err_set(retention->mark->store->err, EPERM,
-                       "%.160s; review them with --dry-run, then add --confirm", warning);
-    for (struct gc_tag *tag = retention->mark->graph.tags; tag; tag = tag->next) {
-        tag->is_expired &= warning[0] == '\0' || job->dry_run;
-        if (gc_plan_is_expired_tag(tag))
-            tag->target->is_released = true;
-    }
-    return job->dry_run ? 0 : gc_untagged_save_timestamps(retention->mark);
-}
-
-int gc_retention_review(struct gc_retention *retention)
-{
-    if (!has_rules(retention->job))
-        return 0;
-    size_t count;
-    struct gc_tag **tags = sort_tags(retention->mark, &count);
-
-    if (!tags)
-        return gc_graph_fail_no_memory(retention->mark);
-    for (struct gc_tag *tag = retention->mark->graph.tags; tag; tag = tag->next)
-        tag->is_expired &= is_ordinary_tag(retention->mark, tag);
-    for (size_t i = 0; i < count; i++)
-        tags[i]->is_expired &=
-            !count_and_check_if_kept(retention, tags[i]) && !is_in_grace_period(retention, tags[i]);
-    free(tags);
-    return 0;
-}
-
-void gc_retention_explain(const struct settings_gc *settings, const struct gc_tag *tag, char *text,
-                          size_t size_bytes)
-{
-    const struct policy policy = get_policy(settings, tag);
-    const struct duration age = duration_from_ns(policy.keep_younger_than_ns);
-    char rank[48] = "", older[48] = "", all[128];
-
-    if (policy.keep_last > 0)
-        snprintf(rank, sizeof(rank), ", not among the newest %u", (unsigned)policy.keep_last);
-    if (policy.keep_younger_than_ns > 0)
-        snprintf(older, sizeof(older), ", older than %lld%s", (long long)age.count, age.unit);
-    snprintf(all, sizeof(all), "%s%s%s", rank, older,
-             policy.has_patterns ? ", not in keep_tags" : "");
-    snprintf(text, size_bytes, "retention:%s", all + (all[0] == ','));
 }
 
 void gc_retention_parse_file(struct gc_retention *retention, const char *bytes, size_t length)
@@ -269,11 +47,15 @@ void gc_retention_parse_file(struct gc_retention *retention, const char *bytes, 
         if (sscanf(line, "%64[0-9a-f] %19[0-9]", hex, time_text) != 2)
             return;
         const int64_t time_ns = strtoll(time_text, NULL, 10);
+        const uint64_t hash = strtoull(hex, NULL, 16);
         struct gc_blob *blob = gc_graph_find_blob(retention->mark, digest);
-        if (strspn(hex, "0") == HEX_LENGTH)
-            retention->confirmed_until_ns = time_ns;
+        if (hash == 0)
+            retention->trusted_until_ns = time_ns;
         else if (blob && blob->written_ns <= time_ns)
-            blob->is_released = true;
+            gc_plan_release_manifest(blob, NULL);
+        for (struct gc_repository *repository = retention->mark->graph.repositories;
+             repository && time_ns == 0 && hash != 0; repository = repository->next)
+            repository->has_confirmed_rules |= repository->rules_hash == hash;
     }
 }
 
@@ -286,35 +68,184 @@ static int handle_file_content(void *owner, const struct gc_store_request *reque
     return 0;
 }
 
+/* A manifest can outlive its expired tag by many runs, while another repository has a tag for it. */
+static void release_manifests_of_former_tags(const struct gc_tag_record *record)
+{
+    for (const struct gc_tag_entry *entry = record->entries; entry; entry = entry->next) {
+        struct gc_blob *manifest =
+            entry->state == GC_TAG_EXPIRED ? gc_graph_find_blob(record->mark, entry->digest) : NULL;
+
+        for (const struct gc_link_file *link = manifest ? manifest->links : NULL; link;
+             link = link->next)
+            if (link->kind == GC_KEY_REVISION_LINK && link->written_ns <= entry->link_written_ns &&
+                strcmp(link->repository->name, entry->repository) == 0)
+                gc_plan_release_manifest(manifest, link->repository);
+    }
+}
+
 int gc_retention_load(struct gc_retention *retention)
 {
-    struct gc_store *store = retention->mark->store;
+    const struct gc_job *job = retention->job;
+    struct gc_mark_state *mark = retention->mark;
     const struct gc_store_handlers handlers = {.owner = retention, .on_read = handle_file_content};
-    int r = gc_untagged_load_timestamps(retention->mark);
+    int r = job->settings.keep_file[0] ? gc_keep_file_load(mark, job->settings.keep_file) : 0;
 
-    if (r < 0 || retention->job->task != GC_TASK_COLLECT)
+    /* A report deletes nothing, so it can do without the list. */
+    if (r == 0 || job->task != GC_TASK_COLLECT)
+        r = gc_untagged_load_timestamps(mark);
+    if (r < 0 || job->task != GC_TASK_COLLECT)
         return r;
-    retention->record.mark = retention->mark;
+    retention->record.mark = mark;
     r = gc_tag_record_load(&retention->record, retention->now_ns);
-    if (r < 0 || !has_rules(retention->job))
+    if (r < 0 || !has_rules(job))
         return r;
-    r = gc_store_enqueue(store, GC_STORE_READ, NULL, STATE_FILE_KEY);
-    return r < 0 ? r : gc_store_run_requests(store, &handlers);
+    for (struct gc_repository *repository = mark->graph.repositories; repository;
+         repository = repository->next)
+        assign_rules(&job->settings, repository);
+    release_manifests_of_former_tags(&retention->record);
+    r = gc_store_enqueue(mark->store, GC_STORE_READ, NULL, STATE_FILE_KEY);
+    return r < 0 ? r : gc_store_run_requests(mark->store, &handlers);
+}
+
+/*
+ * A tag that has returned may have been pushed again, so it stays as long as a new tag would. If it
+ * is known to be restored, only a scheduled run spares it, because nobody reviews that run.
+ */
+static bool is_rejected_by_rules(const struct gc_retention *retention, const struct gc_tag *tag)
+{
+    const struct gc_tag_entry *entry = tag->entry;
+
+    return entry && (entry->verdict == GC_VERDICT_EXPIRED ||
+                     (entry->verdict == GC_VERDICT_KEPT_IF_NEW && entry->state == GC_TAG_RESTORED &&
+                      !retention->job->is_scheduled));
+}
+
+static int apply_rules(struct gc_retention *retention)
+{
+    const struct gc_job *job = retention->job;
+    int r = gc_rules_evaluate(&retention->record, &job->settings);
+
+    if (r == 0 && !job->is_confirmed)
+        r = gc_guard_find_copied_tags(retention->mark, retention->trusted_until_ns);
+    if (r < 0)
+        return r;
+    if (r == 0)
+        retention->trusted_until_ns = retention->now_ns;
+    for (struct gc_tag *tag = retention->mark->graph.tags; tag; tag = tag->next) {
+        const bool is_rejected = is_rejected_by_rules(retention, tag),
+                   is_new = retention->now_ns - tag->written_ns < job->settings.min_blob_age_ns;
+
+        tag->is_expired = is_rejected && !is_new;
+        retention->report->tags_in_grace_period += is_rejected && is_new;
+    }
+    return 0;
+}
+
+static int check_nothing_pinned_is_deleted(const struct gc_mark_state *mark)
+{
+    for (const struct gc_repository *repository = mark->graph.repositories; repository;
+         repository = repository->next) {
+        for (const struct gc_link_file *link = repository->links; link;
+             link = link->next_in_repository) {
+            const struct gc_tag *tag =
+                link->kind == GC_KEY_TAG_CURRENT_LINK ? (const struct gc_tag *)link : NULL;
+
+            if (link->is_pinned && (tag ? tag->is_expired : repository->is_being_deleted))
+                return err_set(mark->store->err, EPERM, "gc.keep_file lists %.80s%c%.140s",
+                               repository->name, tag ? ':' : '@',
+                               tag ? tag->entry->tag : link->blob->digest);
+        }
+    }
+    return 0;
+}
+
+/* A scheduled run leaves out the repositories that need a confirmation; any other run ends. */
+static int skip_unconfirmed_removals(const struct gc_retention *retention)
+{
+    const struct gc_blob_graph *graph = &retention->mark->graph;
+
+    if (!retention->job->is_scheduled) {
+        const int r =
+            gc_tag_record_save(&retention->record, retention->job->settings.keep_deleted_ns);
+
+        return r < 0 ? r
+                     : err_set(retention->mark->store->err, EPERM,
+                               "%.160s; review them with --dry-run, then add --confirm",
+                               retention->report->retention_warning);
+    }
+    for (struct gc_tag *tag = graph->tags; tag; tag = tag->next)
+        tag->is_expired &= tag->current_link.repository->has_confirmed_rules &&
+                           !tag->current_link.repository->has_unknown_order;
+    for (struct gc_repository *repository = graph->repositories; repository;
+         repository = repository->next)
+        if (!repository->has_confirmed_rules && repository->untagged_retention_ns > 0)
+            repository->untagged_retention_ns = INT64_MAX;
+    return 0;
+}
+
+int gc_retention_expire_tags(struct gc_retention *retention)
+{
+    const struct gc_job *job = retention->job;
+    const struct gc_blob_graph *graph = &retention->mark->graph;
+    int r =
+        has_rules(job) ? apply_rules(retention) : check_nothing_pinned_is_deleted(retention->mark);
+
+    if (r == 0 && !job->is_confirmed &&
+        gc_guard_check(graph, job, retention->report->retention_warning) && !job->dry_run)
+        r = skip_unconfirmed_removals(retention);
+    if (r < 0)
+        return r;
+    for (struct gc_tag *tag = graph->tags; tag; tag = tag->next)
+        if (gc_plan_is_expired_tag(tag))
+            gc_plan_release_manifest(tag->target, tag->current_link.repository);
+    return job->dry_run ? 0 : gc_untagged_save_timestamps(retention->mark);
+}
+
+int gc_retention_review(struct gc_retention *retention)
+{
+    if (!has_rules(retention->job))
+        return 0;
+    const int r = gc_rules_evaluate(&retention->record, &retention->job->settings);
+    for (struct gc_tag *tag = retention->mark->graph.tags; tag; tag = tag->next)
+        tag->is_expired = tag->is_expired && (tag->entry->verdict == GC_VERDICT_EXPIRED ||
+                                              tag->entry->verdict == GC_VERDICT_KEPT_IF_NEW);
+    return r;
+}
+
+void gc_retention_explain(const struct settings_gc *settings, const struct gc_tag *tag, char *text,
+                          size_t size_bytes)
+{
+    gc_rules_explain(settings, tag->entry, text, size_bytes);
+}
+
+static void write_line(FILE *out, uint64_t hash, int64_t time_ns)
+{
+    fprintf(out, "%0*" PRIx64 " %019" PRId64 "\n", HEX_LENGTH, hash, time_ns);
 }
 
 static void write_lines(const struct gc_retention *retention, FILE *out)
 {
-    size_t lines_left = GC_STORE_OBJECT_BYTES_MAX / LINE_BYTES - 1;
+    const struct gc_blob_graph *graph = &retention->mark->graph;
+    const long length_max = (long)GC_STORE_OBJECT_BYTES_MAX - LINE_BYTES;
 
-    fprintf(out, "%0*d %019lld\n", HEX_LENGTH, 0, (long long)retention->confirmed_until_ns);
-    for (const struct gc_blob *blob = retention->mark->graph.blobs; blob && lines_left > 0;
-         blob = blob->next) {
-        if (!blob->is_released || !blob->is_untagged || !gc_key_is_sha256(blob->digest))
+    write_line(out, 0, retention->trusted_until_ns);
+    for (const struct gc_repository *repository = graph->repositories; repository;
+         repository = repository->next) {
+        const struct gc_repository *same = repository->next;
+
+        if (repository->rules_hash == 0 ||
+            !(repository->has_confirmed_rules || retention->job->is_confirmed))
             continue;
-        fprintf(out, "%s %019lld\n", blob->digest + strlen(GC_KEY_SHA256_PREFIX),
-                (long long)blob->written_ns);
-        lines_left--;
+        while (same && same->rules_hash != repository->rules_hash)
+            same = same->next;
+        if (!same)
+            write_line(out, repository->rules_hash, 0);
     }
+    for (const struct gc_blob *blob = graph->blobs; blob; blob = blob->next)
+        if (blob->is_untagged && gc_plan_is_released_everywhere(blob) &&
+            gc_key_is_sha256(blob->digest) && ftell(out) <= length_max)
+            fprintf(out, "%s %019" PRId64 "\n", blob->digest + strlen(GC_KEY_SHA256_PREFIX),
+                    blob->written_ns);
 }
 
 static int save_state(const struct gc_retention *retention)
@@ -337,12 +268,14 @@ static int save_state(const struct gc_retention *retention)
 int gc_retention_save(const struct gc_retention *retention)
 {
     for (const struct gc_tag *tag = retention->mark->graph.tags; tag; tag = tag->next) {
-        if (tag->entry && (gc_plan_is_removable_tag(tag) ||
-                           (tag->is_signature && tag->signed_blob->is_garbage))) {
-            tag->entry->state = GC_TAG_EXPIRED;
-            tag->entry->ended_ns = retention->now_ns;
-        }
+        if (!tag->entry ||
+            !(gc_plan_is_removable_tag(tag) || (tag->is_signature && tag->signed_blob->is_garbage)))
+            continue;
+        tag->entry->state = GC_TAG_EXPIRED;
+        tag->entry->ended_ns = retention->now_ns;
+        tag->entry->link_written_ns = MAX(
+            tag->written_ns, gc_plan_get_revision_time(tag->target, tag->current_link.repository));
     }
-    const int r = gc_tag_record_save(&retention->record, 0);
+    const int r = gc_tag_record_save(&retention->record, retention->job->settings.keep_deleted_ns);
     return r < 0 || !has_rules(retention->job) ? r : save_state(retention);
 }

@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * retention - decides which tags have expired under the retention rules.
+ * retention - decides which tags have expired, and which manifests are released with them.
  *
- * A tag's age is the time of its last push. Tags expire only once, after the first scan; a review can
- * only keep more. An expired tag protects its image like any other until a pause has removed it.
+ * Tags expire only once, after the first scan; a review can only keep more. An expired tag protects
+ * its image like any other until it has been removed.
  *
  * The file regha/gc-retention in the storage has lines "HEX TIME", with 19 digits of nanoseconds by
- * the storage's clock. Each names a released manifest and its last write. It lets the next run
- * finish the work if this one ends between removing a tag and deleting its manifest. The line whose
- * HEX is all zeros holds the time up to which the operator has confirmed the tags' timestamps.
+ * the storage's clock:
+ *
+ * - Most name a released manifest and its last write. They let the next run finish the work if this
+ *   one ends between removing a tag and deleting all of its image.
+ * - If HEX is zero, the timestamps of the manifests written up to TIME are trusted.
+ * - If TIME is zero, HEX is the hash of a repository's rules, which the operator has confirmed.
  *
  * Functions return 0, or a negative errno with a message in `store->err`.
  */
@@ -24,13 +27,15 @@ struct gc_retention {
     struct gc_report *report;
     int64_t now_ns; /* Start of the run, by the storage's clock. */
     struct gc_tag_record record;
-    int64_t confirmed_until_ns;
-    bool has_reset_timestamps; /* A copy seems to have reset the timestamp of an expired tag. */
+    int64_t trusted_until_ns;
 };
 
 void gc_retention_parse_file(struct gc_retention *retention, const char *bytes, size_t length);
 
-/* Reads what earlier runs have recorded. Call after the first scan, before gc_plan_find_garbage(). */
+/*
+ * Reads gc.keep_file and what earlier runs have recorded. Call after the first scan, before
+ * gc_plan_find_garbage().
+ */
 int gc_retention_load(struct gc_retention *retention);
 
 /*
@@ -48,7 +53,7 @@ int gc_retention_save(const struct gc_retention *retention);
 
 /*
  * Keeps the expired tags that are now among the newest, because clients have deleted newer ones.
- * Call after each rescan outside a pause.
+ * Call after a rescan that has listed the tags of their repositories.
  */
 int gc_retention_review(struct gc_retention *retention);
 

@@ -36,6 +36,8 @@ int gc_run_receive_job(int socket, struct gc_job *ret_job,
     for (size_t i = 0; r == 0 && i < ret_job->settings.retention_rule_count; i++) {
         r = gc_channel_receive(socket, &gc_message_retention_rule_layout, &ret_rules[i], 0, err);
         ret_rules[i].tag_patterns[sizeof(ret_rules[i].tag_patterns) - 1] = '\0';
+        ret_rules[i].selected_tags[sizeof(ret_rules[i].selected_tags) - 1] = '\0';
+        ret_rules[i].excluded_repositories[sizeof(ret_rules[i].excluded_repositories) - 1] = '\0';
     }
     return r;
 }

@@ -123,12 +123,8 @@ static int read_file(struct gc_tag_record *record, const char *key)
 struct gc_tag *gc_tag_record_find_tag(const struct gc_tag_record *record,
                                       const struct gc_tag_entry *entry)
 {
-    char key[LINE_BYTES_MAX];
+    struct gc_tag *tag = gc_graph_find_tag(record->mark, entry->repository, entry->tag);
 
-    if (snprintf(key, sizeof(key), GC_KEY_REPOSITORIES_DIR "%s/" GC_KEY_TAGS_DIR "%s/current/link",
-                 entry->repository, entry->tag) >= (int)sizeof(key))
-        return NULL;
-    struct gc_tag *tag = (struct gc_tag *)gc_graph_find_link(record->mark, key);
     return tag && tag->target ? tag : NULL;
 }
 
@@ -143,11 +139,17 @@ static void confirm_entry(struct gc_tag_entry *entry, struct gc_tag *tag)
         entry->state = is_rewritten && entry->is_in_backup ? GC_TAG_RESTORED : GC_TAG_CURRENT;
         entry->returned_ns = is_rewritten ? tag->written_ns : entry->returned_ns;
         entry->ended_ns = 0;
+    } else if (is_rewritten && !is_copied && entry->is_in_backup) {
+        /* Either the restore or a push has written the link. */
+        entry->state = GC_TAG_CURRENT;
+        entry->returned_ns = tag->written_ns;
     } else if (is_rewritten && !is_copied) {
         entry->state = GC_TAG_CURRENT;
         entry->pushed_ns = tag->written_ns;
         entry->returned_ns = 0;
     }
+    if (entry->pushed_ns == 0)
+        entry->pushed_ns = tag->written_ns;
     entry->link_written_ns = tag->written_ns;
     entry->data_written_ns = data_written_ns;
     entry->stored_tag = tag;
@@ -209,6 +211,7 @@ void gc_tag_record_mark_restored(const struct gc_tag_record *record, struct gc_t
     if (replaced && replaced->entry) {
         replaced->entry->state = GC_TAG_OVERWRITTEN;
         replaced->entry->ended_ns = record->now_ns;
+        replaced->entry->stored_tag = NULL;
     }
     entry->state = GC_TAG_RESTORED;
     entry->ended_ns = entry->data_written_ns = 0;
@@ -249,8 +252,9 @@ static int write_entries(const struct gc_tag_record *record, int64_t keep_delete
         const size_t line_length = (size_t)fprintf(
             out,
             "%s\t%s\t%s\t%c\t%" PRId64 "\t%" PRId64 "\t%" PRId64 "\t%" PRId64 "\t%" PRId64 "\n",
-            entry->repository, entry->tag, entry->digest, entry->state, entry->pushed_ns,
-            entry->ended_ns, entry->returned_ns, entry->link_written_ns, entry->data_written_ns);
+            entry->repository, entry->tag, entry->digest, entry->state,
+            entry->has_doubtful_time ? 0 : entry->pushed_ns, entry->ended_ns, entry->returned_ns,
+            entry->link_written_ns, entry->data_written_ns);
         length += line_length;
         history_length += is_history ? line_length : 0;
     }

@@ -27,6 +27,14 @@ enum gc_tag_state {
     GC_TAG_OVERWRITTEN = 'O', /* The tag points to another manifest now. */
 };
 
+/* What the retention rules make of a tag. The highest value of any rule counts. */
+enum gc_tag_verdict {
+    GC_VERDICT_NO_RULE,
+    GC_VERDICT_EXPIRED,
+    GC_VERDICT_KEPT_IF_NEW, /* Expired by `pushed_ns`, but not by `returned_ns`. */
+    GC_VERDICT_KEPT,
+};
+
 /* There is one entry for each combination of repository, tag and digest. */
 struct gc_tag_entry {
     const char *repository, *tag, *digest;
@@ -42,6 +50,9 @@ struct gc_tag_entry {
     struct gc_tag_entry *next;
     struct gc_tag *stored_tag; /* The tag in the graph, if it points to `digest`. */
     bool is_in_backup;
+    bool
+        has_doubtful_time; /* `pushed_ns` is saved as 0, so that the next run does not rely on it. */
+    uint8_t verdict;       /* An enum gc_tag_verdict. Set by gc_rules_evaluate(). */
 };
 
 /* To initialize it, zero it and set `mark`. The entries live as long as the graph. */

@@ -89,9 +89,17 @@ def test_rules(cluster):
     client, node = Client(cluster), cluster.nodes[0]
     gone, pinned, newest = (patiently("a push", lambda: client.push(repository="ci/app")) for _ in range(3))
     patiently("a push", client.push)
-    cluster.reload(f'retention = ( {{ repositories = "ci/*"; keep_last = 1; keep_tags = ( "none", "{pinned.tag}" ); }} );')
+    rules = f'retention = ( {{ repositories = "ci/*"; keep_last = 1; keep_tags = ( "none", "{pinned.tag}" ); }} );'
+    cluster.configure("retention = 1;")
+    require("gc.retention: is 1" in (text := gc(node, "--preview")[1]), text)
+    cluster.configure(rules)
     line = f"ci/app:{gone.tag}@{gone.digest} (retention: not among the newest 1, not in keep_tags)"
-    patiently("the preview", lambda: require(f"would remove {line}" in (text := collect(node, "--dry-run")), text))
+    patiently("the preview", lambda: require(f"would remove {line}" in (text := collect(node, "--preview")), text))
+    require(line not in collect(node, "--dry-run"), "the preview has loaded the rule")
+    node.ctl("reload")
+    patiently("a refusal", lambda: require("gc.keep_deleted differs" in (text := gc(node)[1]), text))
+    require(f"would remove {line}" in collect(node, "--dry-run"), "the other nodes' rules have changed the dry run")
+    cluster.reload(rules)
     text = collect(node, "--readonly")
     require(f'tag="{gone.tag}" digest="{gone.digest}"' in node.log_text("regha"), "the log lacks the tag")
     require(node.metric("regha_repository_tags", repository="ci/app") == 2, f"the metrics disagree with: {text}")

@@ -21,7 +21,8 @@ DAY = 86400
 JOB, ORDER, ANSWER, REPORT, OFFENDER, RULE, REMOVAL, USAGE = range(64, 72)
 TASKS = ("gc", "usage", "verify", "recover", "resume")
 SIZES = {}  # of the blobs that any Store has written
-Rule = collections.namedtuple("Rule", "repositories keep_last keep_younger_than keep_tags", defaults=(0, 0, ()))
+Rule = collections.namedtuple("Rule", "repositories keep_last keep_younger_than keep_tags keep_images untagged tags excluded separator",
+                              defaults=(0, 0, (), 0, 0, (), (), ""))
 Removal = collections.namedtuple("Removal", "repository tag digest reason")
 Usage = collections.namedtuple("Usage", "tags bytes exclusive_bytes last_push_ns")
 Totals = collections.namedtuple("Totals", "tags removed_tags removed_repositories uploads upload_bytes damaged_tags findings "
@@ -256,6 +257,14 @@ def message(kind, body):
     return struct.pack("<BBH", kind, 1, len(body)) + body
 
 
+def encode_rule(rule):
+    def patterns(words):
+        return text("".join(f"{word}\0" for word in words))
+    newer = struct.pack("<Iq", rule.keep_images, int(rule.untagged * 1e9)) + patterns(rule.tags) + patterns(rule.excluded) + text(rule.separator)
+    return (text(rule.repositories) + struct.pack("<Iq", rule.keep_last, int(rule.keep_younger_than * 1e9)) + patterns(rule.keep_tags)
+            + newer * any(newer))  # as the reghad of 40a66469 sends it
+
+
 class Reghad:
     """Runs one collection. `on` has a function for a kind of order; a text that it returns is a refusal."""
 
@@ -271,14 +280,14 @@ class Reghad:
     def run(self, on=None, untagged=0, closed=30, rate=0, dry_run=False, readonly=False, peers=False, grace=3600,
             consistent=False, remove_dangling=False, task="gc", deep=False, repair=False, confirm=False, scheduled=False,
             verify_rate=0, rules=(), delete="", cluster="c", single_copy=False, interrupted=0, restart=30,
-            tags="", grace_for_uploads=False, remove_unreadable=False, keep_deleted=0, settle=0.1):
+            tags="", grace_for_uploads=False, remove_unreadable=False, keep_deleted=0, settle=0.1, keep_file=""):
         dry_run = dry_run or (task in ("usage", "verify") and not repair)
         spans = [int(seconds * 1e9) for seconds in (untagged, grace, closed, settle)]
         job = struct.pack("<4qI3?q", *spans, rate, dry_run, readonly, peers, restart * 10**9) + text("n1") + text(cluster)
         more = struct.pack("<2?B4?IQ", consistent, remove_dangling, TASKS.index(task), deep, repair, confirm, scheduled,
                            verify_rate, len(rules)) + text(f"{delete}:{tags}" if tags else delete)
         more += struct.pack("<?Q", single_copy, interrupted)
-        newer = struct.pack("<2?q", grace_for_uploads, remove_unreadable, int(keep_deleted * 1e9))
+        newer = struct.pack("<2?q", grace_for_uploads, remove_unreadable, int(keep_deleted * 1e9)) + text(keep_file)
         if any(newer):  # otherwise omitted, so that the regha-gc of 40a66469 accepts the job too
             more += newer
         if any(more):  # otherwise omitted, so that the regha-gc of 1039469 accepts the job too
@@ -286,8 +295,7 @@ class Reghad:
         with self.socket:
             self.socket.send(message(JOB, job))
             for rule in rules:
-                self.socket.send(message(RULE, text(rule.repositories) + struct.pack("<Iq", rule.keep_last, int(rule.keep_younger_than * 1e9))
-                                         + text("".join(f"{pattern}\0" for pattern in rule.keep_tags))))
+                self.socket.send(message(RULE, encode_rule(rule)))
             while got := self.socket.recv(4096):
                 if got[0] == OFFENDER:
                     self.offenders.append(Offender(*texts(got[4:], 4)))

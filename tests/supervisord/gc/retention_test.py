@@ -16,7 +16,7 @@ PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
 LAST_2 = [Rule("ci/*", 2)]
 
 
-class AnyStore:
+class Fixture:
     """ci/app has the tags t0 (oldest) to t3, one day apart. prod has five tags and no rule."""
 
     def setUp(self):
@@ -59,6 +59,8 @@ class AnyStore:
                 action()
         return {"close": close}
 
+
+class AnyStore(Fixture):
     def test_without_a_matching_rule_nothing_is_removed(self):
         self.changes_nothing()
         self.changes_nothing(rules=[Rule("ci", 1), Rule("app", 1), Rule("ci/app?", 1)])
@@ -357,6 +359,192 @@ class InBucket(AnyStore, unittest.TestCase):
             self.store.fault = lambda verb, key: None
             self.run_gc(rules=LAST_2)
             self.assertEqual(self.is_stored(*self.images), [False, False, True, True])
+
+
+class Rules(Fixture, unittest.TestCase):
+    """What the rules mean. That does not depend on the kind of store."""
+    make_store, read = InDirectory.make_store, InDirectory.read
+
+    def expired(self, *rules, **job):
+        self.changes_nothing(rules=rules, dry_run=True, **job)
+        return {removal.tag for removal in self.reghad.removals if removal.tag}
+
+    def tag(self, image, tag, days, repository="ci/app"):
+        self.store.age = days * DAY
+        self.store.tag(image, tag, repository)
+
+    def index(self, tag, *images):
+        return self.store.manifest({"schemaVersion": 2, "mediaType": INDEX, "manifests": [*map(named, images)]}, tag, "ci/app")
+
+    def back_up(self):
+        return {key: self.read(key) for key in self.store.keys()}
+
+    def restore(self, backup, days):
+        """Writes the missing objects, those of the oldest tag last."""
+        missing = backup.keys() - self.store.keys()
+        for number, key in enumerate(sorted(missing, key=lambda key: (key.startswith("blobs"), "/revisions/" in key, key), reverse=True)):
+            self.store.age = days * DAY - number
+            self.store.put(key, backup[key])
+
+    def keep_file(self, content):
+        (self.directory / "keep").write_bytes(content if isinstance(content, bytes) else content.encode())
+        return str(self.directory / "keep")
+
+    def test_keep_images_counts_digests_without_protected_tags(self):
+        for name in ("latest", "sha-3"):
+            self.tag(self.images[3], name, 6)
+        self.push("ci/app", "v1", 5)
+        self.assertEqual(self.expired(Rule("ci/*", 3, keep_tags=("v*",))), {"t0", "t1", "t2", "t3"})
+        self.assertEqual(self.expired(Rule("ci/*", keep_images=2), Rule("ci/app", keep_tags=("v*",))), {"t0", "t1"})
+        self.assertEqual(self.reghad.removals[0].reason, "retention: not among the newest 2 images, not in keep_tags")
+
+    def test_a_rule_counts_and_removes_only_its_tags_in_its_repositories(self):
+        for number in range(3):
+            self.push("ci/app", f"pr-{number}", 5 - number)
+        self.assertEqual(self.expired(Rule("*", 1, tags=("pr-*",))), {"pr-0", "pr-1"})
+        self.assertEqual(self.expired(Rule("*", 1, tags=("pr-*",)), Rule("*", 3, tags=("x", "t?"))), {"pr-0", "pr-1", "t0"})
+        self.assertEqual(self.expired(Rule("*", 4, excluded=("x", "ci/*"))), {"v0"})
+
+    def test_tags_are_counted_per_prefix(self):
+        for number, name in enumerate(("main-1", "fix-a-1", "fix-b-1", "main-2", "fix-a-2", "main-3")):
+            self.push("ci/app", name, 6 - number / 2)
+        self.assertEqual(self.expired(Rule("ci/*", keep_images=1, separator="-")), {"t0", "t1", "t2", "main-1", "main-2", "fix-a-1"})
+
+    def test_a_rule_expires_what_a_moving_tag_leaves_behind(self):
+        left, shared = self.push("ci/app", "main", 5), self.push("ci/app", "main", 4)
+        self.store.put(revision(shared, "prod"), f"sha256:{shared}")
+        newest, elsewhere = self.push("ci/app", "main", 3), self.push("prod", None, 3)
+        self.changes_nothing(rules=[Rule("ci/*", untagged=DAY)])
+        self.run_gc(rules=[Rule("ci/*", untagged=1e-9)])
+        self.assertEqual((self.is_stored(left, shared, newest, elsewhere), len(self.tags())), ([False, True, True, True], 5))
+        self.run_gc(rules=[Rule("ci/*", untagged=DAY)], untagged=1e-9)
+        self.assertEqual(self.is_stored(shared, elsewhere), [True, False])
+
+    def test_the_keep_file_protects_tags_and_digests(self):
+        untagged, rule = self.push("ci/app", None, 50), Rule("ci/*", 1)
+        t1 = f"sha256:{self.images[1]}"
+        for content in (f"ci/app:t0\n{t1}\n", f"\ufeff# running\r\nlocalhost/ci/app:t0 # old\r\n\r\nci/app@{t1}", f"# running\rci/app:t0\r@{t1}\r",
+                        f'"10.0.0.1:5000/ci/app:t0","docker-pullable://[fd00::1]:5000/ci/app:gone@{t1}" docker.io/library/nginx prod:t2'):
+            self.assertEqual(self.expired(rule, keep_file=self.keep_file(content)), {"t2"}, content)
+        path = self.keep_file(f"ci/app:t0 ci/app@sha256:{untagged}")
+        for _ in range(2):
+            self.run_gc(rules=[rule], keep_file=path, untagged=1e-9)
+        self.assertEqual((self.tags(), self.is_stored(untagged)), ({"t0", "t3"}, [True]))
+        self.changes_nothing("gc.keep_file lists ci/app:t0", keep_file=path, delete="ci/app", tags="t*")
+        self.changes_nothing("gc.keep_file lists ci/app@", keep_file=self.keep_file(f"sha256:{untagged}"), delete="ci/app")
+
+    def test_nothing_is_deleted_without_a_valid_keep_file(self):
+        self.store.layer("garbage", "prod")
+        self.changes_nothing("/missing cannot be opened", rules=LAST_2, keep_file=str(self.directory / "missing"), scheduled=True)
+        self.changes_nothing(task="usage", keep_file=str(self.directory / "missing"))
+        for content, reason in ((" \n", "is empty"), ("ci/app:t0".encode("utf-16"), "not ASCII or UTF-8"), ("# a\nt0", '"t0" in line 2'),
+                                ("ci/app:t*", "line 1"), ("sha256:12ab", "line 1"), (f"ci/app@sha256:{self.images[0][:40]}", "line 1")):
+            self.changes_nothing(reason, rules=LAST_2, keep_file=self.keep_file(content), confirm=True)
+
+    def test_a_promoted_image_stays_until_every_repository_has_released_it(self):
+        self.store.put(revision(self.images[0], "prod"), f"sha256:{self.images[0]}")
+        self.tag(self.images[1], "copy", 5, "ci/other")
+        rules = [*LAST_2, Rule("prod", keep_tags=("*",))]
+        for _ in range(2):
+            self.run_gc(rules=rules)
+        self.assertEqual((self.tags(), self.is_stored(*self.images[:2])), ({"t2", "t3"}, [True, True]))
+        for number in range(2):
+            self.push("ci/other", f"new{number}", 2 + number)
+        self.run_gc(rules=rules)
+        self.assertEqual(self.is_stored(*self.images[:2]), [True, False])
+
+    def test_replaced_signatures_and_indexes_of_referrers_go_with_their_image(self):
+        def sign(image):
+            referrers = [self.push("ci/app", None, 5, subject={**named(image), "mediaType": IMAGE}) for _ in range(2)]
+            return [image, *referrers, self.index(None, referrers[0]), self.index(f"sha256-{image}", *referrers),
+                    *(self.push("ci/app", f"sha256-{image}.sig", 5) for _ in range(2))]
+        old, new = sign(self.images[0]), sign(self.images[3])
+        self.run_gc(rules=LAST_2)
+        self.assertEqual((any(self.is_stored(*old)), all(self.is_stored(*new))), (False, True))
+
+    def test_a_rule_that_was_meant_to_protect_needs_confirmation(self):
+        self.changes_nothing('the rule for "*" keeps only its keep_tags, so 1 of the 5 tags of prod', rules=[Rule("ci/*", 9), Rule("*", keep_tags=("v[1-4]",))])
+        self.changes_nothing("4 of the 4 tags of ci/app", rules=[Rule("ci/*", keep_tags=("latest",))])
+        self.run_gc(rules=[Rule("ci/*", keep_tags=("t3",)), Rule("prod", 9)])
+        self.assertEqual(self.tags(), {"t3"})
+
+    def test_a_regular_expression_that_matches_nothing_needs_confirmation(self):
+        for rules in ([Rule("ci/*", 3, keep_tags=("x", "t.*"))], [Rule("*", 4, excluded=("pro.*",))], [*LAST_2, Rule("ci/.*", 9)]):
+            self.changes_nothing("looks like a regular expression", rules=rules)
+        self.push("ci/app", "rc.1", 20)
+        self.run_gc(rules=[Rule("ci/*", 3, keep_tags=("rc.*", "v1.*", "v*.*.*"))])
+        self.assertEqual(self.tags(), {"rc.1", "t1", "t2", "t3"})
+
+    def test_confirmed_rules_keep_running_until_they_change(self):
+        def push_builds(day):
+            for number in range(12):
+                self.push("ci/app", f"day{day}-{number}", 6 - day - number / 100)
+        rules = [*LAST_2, Rule("ci/app", keep_tags=("day0-*",))]
+        self.run_gc(rules=rules, confirm=True)
+        push_builds(1)
+        self.run_gc(rules=[Rule("prod", 4), *reversed(rules)], scheduled=True)
+        self.assertEqual((self.tags(), self.reghad.totals.warning), ({"day1-10", "day1-11"}, ""))
+        push_builds(2)
+        self.run_gc(rules=[*rules, Rule("prod", keep_tags=("v.*",))], scheduled=True)
+        self.assertEqual((len(self.tags()), len(self.tags("prod")), "v.*" in self.reghad.totals.warning), (2, 4, True))
+        push_builds(3)
+        self.changes_nothing("12 of all 18 tags", rules=LAST_2)
+
+    def test_images_that_are_pushed_again_are_the_newest(self):
+        images = [*self.images, *(self.push("ci/app", f"t{number}", 10 - number) for number in range(4, 7))]
+        for days, order in ((3, range(6, -1, -1)), (2, range(7))):
+            for position, number in enumerate(order):
+                self.tag(images[number], f"t{number}", days - position / 100)
+            self.assertEqual((self.expired(Rule("ci/*", 6)), self.reghad.totals.warning), ({f"t{order[0]}"}, ""))
+            self.run_gc()
+
+    def test_a_move_does_not_change_the_order(self):
+        self.run_gc()
+        backup = self.back_up()
+        for directory in ("blobs", "repositories"):
+            shutil.rmtree(self.store.tree / directory)
+        self.restore(backup, 2)
+        self.push("ci/app", "t4", 1)
+        for _ in range(2):
+            self.run_gc(rules=[Rule("ci/*", 3)])
+            self.assertEqual(self.tags(), {"t2", "t3", "t4"})
+
+    def remove_and_restore(self):
+        self.run_gc()
+        backup, record = self.back_up(), self.read("regha/gc-tags")
+        for number in (4, 5):
+            self.push("ci/app", f"t{number}", 10 - number)
+        self.run_gc(rules=LAST_2)
+        self.restore(backup, 3)
+        return record
+
+    def test_tags_that_return_displace_none_and_stay_like_new_ones(self):
+        self.remove_and_restore()
+        self.changes_nothing(rules=LAST_2)
+        for number in (6, 7):
+            self.push("ci/app", f"t{number}", 8 - number)
+        self.run_gc(rules=LAST_2, confirm=True)
+        self.assertEqual(self.tags(), {"t6", "t7"})
+
+    def test_a_scheduled_run_spares_restored_tags(self):
+        self.store.put("regha/gc-tags-restored", self.remove_and_restore())
+        self.changes_nothing(rules=LAST_2, scheduled=True)
+        self.assertFalse((self.store.tree / "regha/gc-tags-restored").exists())
+        self.run_gc(rules=LAST_2)
+        self.assertEqual(self.tags(), {"t4", "t5"})
+
+    def test_the_record_of_a_backup_replaces_a_lost_one(self):
+        self.store.put("regha/gc-tags-restored", self.remove_and_restore())
+        self.store.remove("regha/gc-tags")
+        self.assertEqual(self.expired(*LAST_2), {"t0", "t1", "t2", "t3"})
+
+    def test_tags_that_were_lost_and_restored_between_two_runs_displace_none(self):
+        self.run_gc()
+        backup = self.back_up()
+        shutil.rmtree(self.store.tree / "repositories/ci/app/_manifests/tags/t0")
+        self.restore(backup, 2)
+        self.store.put("regha/gc-tags-restored", self.read("regha/gc-tags"))
+        self.assertEqual(self.expired(*LAST_2), {"t1"})
 
 
 unittest.main()

@@ -742,6 +742,24 @@ static void retention_regex(struct fixture *fixture)
     add_retention_rule(fixture, "*", ".*-stable");
 }
 
+static void retention_of_minutes(struct fixture *fixture)
+{
+    add_retention_rule(fixture, "*", "v*")->keep_younger_than_ns = 6 * NS_PER_MINUTE;
+}
+
+static void retention_of_untagged_only(struct fixture *fixture)
+{
+    struct settings_retention_rule *rule = add_retention_rule(fixture, "*", "");
+
+    rule->tag_patterns_bytes = 0;
+    rule->untagged_retention_ns = NS_PER_HOUR;
+}
+
+static void retention_groups_without_count(struct fixture *fixture)
+{
+    SET(add_retention_rule(fixture, "*", "v*")->group_separator, "-");
+}
+
 static void retention_open_set(struct fixture *fixture)
 {
     add_retention_rule(fixture, "*", "v[0-9");
@@ -1002,6 +1020,9 @@ static const struct row {
     {"a retention rule", valid_retention_rule, NO_FAULT},
     {"a rule keeps something", retention_keeps_nothing, SETTINGS_FAULT_RETENTION_KEEPS_NOTHING},
     {"no regular expression", retention_regex, SETTINGS_FAULT_RETENTION_PATTERN},
+    {"minutes are not months", retention_of_minutes, SETTINGS_FAULT_RETENTION_SHORT_AGE},
+    {"a rule for untagged manifests", retention_of_untagged_only, NO_FAULT},
+    {"groups need a count", retention_groups_without_count, SETTINGS_FAULT_RETENTION_SEPARATOR},
     {"a set is closed", retention_open_set, SETTINGS_FAULT_RETENTION_PATTERN},
     {"a range ascends", retention_reversed_range, SETTINGS_FAULT_RETENTION_PATTERN},
     {"no trailing slash", retention_directory, SETTINGS_FAULT_RETENTION_PATTERN},
