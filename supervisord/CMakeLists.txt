@@ -8,7 +8,7 @@ regha_pure(supervisord policy/bundle_consensus policy/bundle_step policy/bundle_
   policy/free_space policy/hook_state policy/nfs_policy settings/check/check
   settings/check/environment settings/check/probe keepalived/token tools/setup/answers settings/garage_toml
   tools/setup/config tools/setup/minio_volumes tools/gc/key
-  tools/gc/manifest tools/gc/plan settings/check/retention settings/check/garage settings/syntax/toml)
+  tools/gc/manifest tools/gc/plan tools/gc/removal/revival settings/check/retention settings/check/garage settings/syntax/toml)
 target_link_libraries(supervisord_pure PUBLIC probes_pure)
 
 # regha_layer(DIRECTORY LIBRARY...): a library of the sources in DIRECTORY, except the pure ones

@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "supervisord/tools/gc/mark.h"
+#include "supervisord/tools/gc/recovery.h"
 #include "supervisord/tools/gc/retention.h"
 #include "supervisord/tools/gc/retention/keep_file.h"
-#include "supervisord/tools/gc/store/intent.h"
 #include "supervisord/tools/gc/store/page.h"
 #include "supervisord/tools/gc/untagged.h"
 
@@ -71,7 +71,7 @@ static void check_intent(const char *record)
 {
     struct gc_store store = {.err = &(struct err){""}};
 
-    (void)gc_intent_queue_deletions(&store, record);
+    (void)gc_recovery_queue_deletions(&store, record);
     while (store.queue) {
         assert(!strstr(store.queue->key, "/../"));
         free(gc_store_dequeue(&store));
@@ -96,6 +96,24 @@ static void check_tag_record(struct gc_mark_state *mark, const char *bytes, size
     tdestroy(record.tree, free_nothing);
 }
 
+static int check_journal_entry(void *owner, const struct gc_entry *entry)
+{
+    (void)owner;
+    assert(!strstr(entry->key, "/../") && strncmp(entry->key, "regha/", 6) != 0);
+    if (entry->kind != GC_KEY_OTHER)
+        check_digest(entry->digest);
+    return 0;
+}
+
+static void check_journal(const char *bytes, size_t length)
+{
+    struct gc_entry last = {.next = NULL}, first = {.next = &last};
+
+    (void)gc_journal_parse_record(bytes, length, check_journal_entry, NULL);
+    (void)gc_journal_parse_state(&(struct gc_journal){.part_count = 1, .entries = &first}, bytes,
+                                 length);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
 {
     const char *raw = (const char *)bytes;
@@ -111,6 +129,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
     assert(text && arena);
     check_key(text);
     check_intent(text);
+    check_journal(raw, length);
     if (gc_key_parse_digest(raw, length, digest))
         check_digest(digest);
     (void)gc_page_parse(&(struct gc_listing_page){raw, length, false}, check_entry, NULL, &next);

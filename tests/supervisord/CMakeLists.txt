@@ -95,14 +95,14 @@ add_library(bad_sectors MODULE gc/bad_sectors.c)
 target_compile_options(bad_sectors PRIVATE -Wall -Wextra -Werror)  # `strict` is for executables
 target_compile_definitions(bad_sectors PRIVATE _GNU_SOURCE)
 set_target_properties(bad_sectors PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-foreach(name reports retention unreadable uploads verify lock replicas)
+foreach(name race reports retention unreadable uploads verify lock replicas)
   add_test(NAME supervisord/gc/${name} COMMAND Python3::Interpreter
     ${CMAKE_CURRENT_SOURCE_DIR}/gc/${name}_test.py ${CMAKE_BINARY_DIR}/bin ${${name}_cases})
   set_tests_properties(supervisord/gc/${name} PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "slow;sanitized" COST 20)
 endforeach()
 add_test(NAME supervisord/gc/full COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/gc/full_test.py ${CMAKE_BINARY_DIR}/bin
-  -k OnGarage.test_frees_space_under_an_object_quota -k under_that_quota -k unrecorded -k free_inode)
+  -k OnGarage.test_frees_space_under_an_object_quota -k without_a_record -k undo_period -k free_inode)
 set_tests_properties(supervisord/gc/full PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 10)
 add_executable(store_driver gc/store_driver.c)
 target_link_libraries(store_driver PRIVATE gc strict)

@@ -92,10 +92,7 @@ int gc_channel_send_removal(const struct gc_run *gc_run, const char *key,
 int gc_channel_send_request(const struct gc_run *gc_run, enum gc_request_kind kind,
                             int64_t duration_ns, struct err *err)
 {
-    const struct gc_request request = {.kind = (uint8_t)kind,
-                                       .readonly = gc_run->job->readonly,
-                                       .pause_id = gc_run->pause_id,
-                                       .duration_ns = duration_ns};
+    const struct gc_request request = {.kind = (uint8_t)kind, .duration_ns = duration_ns};
     struct gc_reply reply = {""};
     int r = gc_channel_send(gc_run->socket, &gc_message_request_layout, &request, err);
 

@@ -26,6 +26,13 @@ struct gc_unsafe_object {
     const char *version_id; /* S3 version ID; "" if unknown. */
 };
 
+/* What a rescan lists. Each depth includes the earlier ones. */
+enum gc_rescan_depth {
+    GC_RESCAN_MANIFESTS, /* New manifests, and all revision links of the watched repositories. */
+    GC_RESCAN_TAGS,      /* The tags of the watched repositories. */
+    GC_RESCAN_LAYERS,    /* New layer links to condemned blobs. */
+};
+
 /* State of the mark phase. To initialize it, zero it and set `store`. */
 struct gc_mark_state {
     struct gc_store *store;
@@ -41,26 +48,15 @@ struct gc_mark_state {
     uint64_t object_version_count;
     /* Number of gc_mark_rescan() calls so far; 0 during gc_mark_scan_all(). */
     uint32_t scan_number;
-    bool is_registry_paused;
+    enum gc_rescan_depth depth; /* Of the last rescan. */
     /* Record each manifest's dependencies, and continue if a manifest or link cannot be read. */
     bool is_verifying;
-    /*
-     * This is the first gc_mark_rescan() call since the registries were paused. The deletions are
-     * based on this scan. A second scan in the same pause only checks that nothing writes to the
-     * storage.
-     */
-    bool is_first_scan_of_pause;
     /* Rescan with one recursive listing of repositories/, instead of directory by directory. */
     bool use_recursive_listing;
     /* Rescans must also list links whose path has a digest other than sha256. */
     bool must_list_non_sha256_links;
     bool is_root_listing_empty; /* The listing of docker/registry/v2/ was empty. */
-    /*
-     * Key and write time of the most recently written link that the last rescan found to be new or
-     * changed.
-     */
-    const char *newest_link_key;
-    int64_t newest_link_written_ns;
+    bool has_unlisted_link;     /* The last rescan omitted a link that exists. */
 };
 
 /* These return NULL if the graph has no such object. `digest` is "ALGORITHM:HEX". */

@@ -1,8 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * lease - coordinates a run with the nodes and with other collectors.
+ * lease - ensures that one collector at a time writes to the storage.
  *
- * run.h describes the protocol. Functions block, and return 0 or a negative errno with a message.
+ * Two collectors would delete what the other is about to restore. The lock in the storage excludes
+ * all others. A run continues while the storage has no space for the lock, because a majority of the
+ * nodes also grants a lease to one collector at a time.
+ *
+ * A collector that has lost the lock must not delete. While it deletes, each renewal sets these limits:
+ *
+ * - After DELETION_WINDOW_NS, no request starts, and requests without a response are abandoned.
+ * - SELF_KILL_DELAY_NS later, a timer kills regha-gc, in case it has stalled before sending a DELETE.
+ * - gc.settle later, the lock expires.
+ *
+ * The collector's clock stops while its virtual machine is suspended, so the first limit is also
+ * checked against the storage's clock. Functions block, and return 0 or a negative errno with a
+ * message.
  */
 #ifndef SUPERVISORD_GC_LEASE_H
 #define SUPERVISORD_GC_LEASE_H
@@ -11,31 +23,32 @@
 
 #define GC_LEASE_STORAGE_CLOCK_RESOLUTION_NS NS_PER_S
 
-/* From now on, storage requests also renew the lock and send progress reports. */
+/* From now on, storage requests also renew the lease and the lock, and send progress reports. */
 int gc_lease_init(struct gc_run *gc_run);
 void gc_lease_fini(struct gc_run *gc_run);
+
+/* Obtains reghad's permission for the job, which includes the lease if the job writes. */
+int gc_lease_request(struct gc_run *gc_run);
 
 /* Fails unless deleting from the storage is safe and no other collector runs. */
 int gc_lease_acquire_lock(struct gc_run *gc_run);
 
-int gc_lease_begin(struct gc_run *gc_run);
-/* Renews the gc lock and has every node extend its pause, so that deleting is safe until `end`. */
-int gc_lease_extend(struct gc_run *gc_run, struct monotime end);
-/* Fails unless all registries are still paused. Call before each batch of deletions. */
-int gc_lease_confirm(struct gc_run *gc_run);
-/* Call even if gc_lease_begin() failed. Returns `result` if that is an error, else its own. */
-int gc_lease_end(struct gc_run *gc_run, int result);
+/* Call before a removal writes its state or a copy. The nodes resume it if this collector dies. */
+int gc_lease_begin_removal(struct gc_run *gc_run);
 
-/* Sets the error for a pause that was too short. Returns -EAGAIN if another pause may succeed. */
-int gc_lease_fail_timeout(const struct gc_run *gc_run);
+/*
+ * Executes the queued deletions of the registry's keys. Returns 1, and discards them, if the run must
+ * stop.
+ */
+int gc_lease_run_deletions(struct gc_run *gc_run);
 
-/* Returns true if no further deletion may start in this pause. */
-bool gc_lease_is_over(const struct gc_run *gc_run);
+/* Returns true if `stop_cause` is set: a sweep must repair what it can, and end. */
+bool gc_lease_is_stopping(const struct gc_run *gc_run);
 
-/* Lets the registries serve the clients that have waited for the last pause. */
-int gc_lease_wait_for_next(struct gc_run *gc_run);
+/* Returns -ECANCELED with `stop_cause` as the message, if that is set. */
+int gc_lease_check_not_stopping(const struct gc_run *gc_run);
 
-/* Sleeps, and keeps renewing the lock meanwhile. */
+/* Sleeps, and keeps renewing meanwhile. */
 int gc_lease_sleep(struct gc_run *gc_run, int64_t duration_ns);
 
 #endif

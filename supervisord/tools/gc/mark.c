@@ -47,10 +47,6 @@ static bool update_link_fingerprint(struct gc_mark_state *mark, struct gc_link_f
     repository->written_ns = MAX(repository->written_ns, entry->written_ns);
     if (link->kind == GC_KEY_REVISION_LINK || link->kind == GC_KEY_TAG_CURRENT_LINK)
         repository->last_push_ns = MAX(repository->last_push_ns, entry->written_ns);
-    if (entry->written_ns >= mark->newest_link_written_ns) {
-        mark->newest_link_key = link->key;
-        mark->newest_link_written_ns = entry->written_ns;
-    }
     return mark->scan_number > 0;
 }
 
@@ -109,8 +105,6 @@ static int record_link(struct gc_mark_state *mark, const struct gc_store_listing
     if (link->kind == GC_KEY_REVISION_LINK) {
         blob->is_manifest = true;
         mark->must_list_non_sha256_links |= !is_sha256;
-        if (is_written_during_gc)
-            link->repository->last_change_scan_number = mark->scan_number;
     }
     return is_sha256 && strcmp(blob->digest, parsed->digest) == 0 ? 0 : queue_link_read(mark, link);
 }
@@ -183,8 +177,7 @@ static int visit_revision_directory(struct gc_mark_state *mark, const char *pare
 
     snprintf(key, sizeof(key), "%slink", directory);
     struct gc_link_file *link = gc_graph_find_link(mark, key);
-    if (link && link->fingerprint != 0 &&
-        !(mark->is_registry_paused && link->blob->is_selected_for_deletion)) {
+    if (link && link->fingerprint != 0) {
         link->last_seen_scan_number = mark->scan_number;
         return 0;
     }
@@ -204,30 +197,69 @@ static int visit_revision_directory(struct gc_mark_state *mark, const char *pare
     return gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, NULL, "%s", parent);
 }
 
-static int visit_directory(struct gc_mark_state *mark, const char *parent, const char *directory)
+/* Queues a listing of a layer link's directory if the link would keep condemned data. */
+static int visit_layer_directory(struct gc_mark_state *mark, const char *directory)
 {
-    struct gc_store *store = mark->store;
-    const char *name = directory + strlen(parent), *repository_suffix = strstr(parent, "/_");
+    char key[GC_KEY_BYTES + sizeof("link")];
 
-    if (repository_suffix && strcmp(repository_suffix, "/" GC_KEY_REVISIONS_DIR "sha256/") == 0)
-        return visit_revision_directory(mark, parent, directory);
-    if (repository_suffix) /* `name` is a digest algorithm's directory in _layers or revisions. */
-        return strcmp(name, "sha256/") == 0 ? 0 : queue_recursive_listing(store, directory);
-    if (name[0] != '_')
-        return gc_store_enqueue(store, GC_STORE_LIST_ONE_LEVEL, NULL, "%s", directory);
-    if (strcmp(name, GC_KEY_LAYERS_DIR) == 0 && mark->must_list_non_sha256_links)
-        return gc_store_enqueue(store, GC_STORE_LIST_ONE_LEVEL, NULL, "%s", directory);
-    if (strcmp(name, GC_KEY_MANIFESTS_DIR) != 0)
+    snprintf(key, sizeof(key), "%slink", directory);
+    const struct gc_blob *blob = gc_graph_find_blob(mark, gc_key_parse(key).digest);
+    return blob && blob->is_condemned ? gc_mark_queue_link_listing(mark, key) : 0;
+}
+
+static int visit_layers_directory(const struct gc_mark_state *mark, const char *directory)
+{
+    const int r =
+        mark->depth == GC_RESCAN_LAYERS
+            ? gc_store_enqueue(mark->store, GC_STORE_LIST_ONE_LEVEL, NULL, "%ssha256/", directory)
+            : 0;
+
+    return r < 0 || !mark->must_list_non_sha256_links
+               ? r
+               : gc_store_enqueue(mark->store, GC_STORE_LIST_ONE_LEVEL, NULL, "%s", directory);
+}
+
+static int visit_manifests_directory(struct gc_mark_state *mark, const char *parent,
+                                     const char *directory)
+{
+    const struct gc_repository *repository = gc_graph_add_repository(mark, parent, strlen(parent));
+    struct gc_store *store = mark->store;
+
+    if (!repository)
+        return gc_graph_fail_no_memory(mark);
+    /* Deeper rescans list these links again, because only that finds objects that hide some. */
+    if (repository->is_watched && mark->depth == GC_RESCAN_MANIFESTS)
         return 0;
     int r =
         gc_store_enqueue(store, GC_STORE_LIST_ONE_LEVEL, NULL, "%srevisions/sha256/", directory);
     /* Check for an object named revisions/sha256, which could hide entries of that directory. */
-    if (r == 0 && store->is_minio && mark->is_first_scan_of_pause)
+    if (r == 0 && store->is_minio && mark->depth != GC_RESCAN_MANIFESTS)
         r = gc_store_enqueue(store, GC_STORE_LOOKUP_EXACT_KEY, NULL, "%srevisions/sha256",
                              directory);
     return r < 0 || !mark->must_list_non_sha256_links
                ? r
                : gc_store_enqueue(store, GC_STORE_LIST_ONE_LEVEL, NULL, "%srevisions/", directory);
+}
+
+static int visit_directory(struct gc_mark_state *mark, const char *parent, const char *directory)
+{
+    const char *name = directory + strlen(parent), *repository_suffix = strstr(parent, "/_");
+
+    if (repository_suffix && strcmp(repository_suffix, "/" GC_KEY_REVISIONS_DIR "sha256/") == 0)
+        return visit_revision_directory(mark, parent, directory);
+    if (repository_suffix && strcmp(repository_suffix, "/" GC_KEY_LAYERS_DIR "sha256/") == 0)
+        return visit_layer_directory(mark, directory);
+    if (repository_suffix) /* `name` is a digest algorithm's directory in _layers or revisions. */
+        return strcmp(name, "sha256/") == 0 ? 0 : queue_recursive_listing(mark->store, directory);
+    if (name[0] != '_')
+        return gc_store_enqueue(mark->store, GC_STORE_LIST_ONE_LEVEL, NULL, "%s", directory);
+    if (strcmp(parent, GC_KEY_REPOSITORIES_DIR) == 0)
+        return 0;
+    if (strcmp(name, GC_KEY_LAYERS_DIR) == 0)
+        return visit_layers_directory(mark, directory);
+    return strcmp(name, GC_KEY_MANIFESTS_DIR) == 0
+               ? visit_manifests_directory(mark, parent, directory)
+               : 0;
 }
 
 static bool is_subdirectory(const char *parent, const char *key)
@@ -349,13 +381,12 @@ static int handle_link_content(void *owner, const struct gc_store_request *reque
     char digest[GC_KEY_DIGEST_BYTES];
 
     link->read_failure = NULL;
-    if (!bytes && !mark->is_registry_paused)
+    if (!bytes)
         link->fingerprint = 0; /* A client has deleted the link. */
-    if ((!bytes || length == 0) &&
-        (!mark->is_registry_paused || link->kind != GC_KEY_TAG_CURRENT_LINK))
+    if (!bytes || length == 0)
         return 0; /* Ignore a missing or empty link: it is being written or is unusable. */
     link->is_content_read = true;
-    if (!bytes || !gc_key_parse_digest(bytes, length, digest))
+    if (!gc_key_parse_digest(bytes, length, digest))
         return gc_graph_add_unsafe_object(mark, GC_UNSAFE_OBJECT_INVALID_LINK, link->key, "");
     struct gc_blob *target = gc_graph_add_blob(mark, digest);
     if (!target)
@@ -646,36 +677,52 @@ int gc_mark_scan_all(struct gc_mark_state *mark)
     if (r == 0)
         r = check_root_directory_not_hidden(mark);
     mark->use_recursive_listing = is_recursive_list_cheaper(mark);
-    if (r == 0 && mark->blob_count > 0 && mark->link_count == 0 && !mark->unsafe_objects)
-        return err_set(
-            mark->store->err, EPROTO,
-            "the storage lists blobs but no repository, so part of the data might be missing");
     return r < 0 ? r : gc_mark_read_manifests(mark);
 }
 
-static int queue_manifests_and_tags_listing(struct gc_mark_state *mark,
-                                            struct gc_repository *repository)
+int gc_mark_add_known_link(struct gc_mark_state *mark, const char *key, struct gc_blob *target,
+                           struct gc_link_file **ret_link)
 {
-    if (repository->last_full_listing_scan == mark->scan_number)
-        return 0;
-    repository->last_full_listing_scan = mark->scan_number;
-    return gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, NULL, "%s" GC_KEY_MANIFESTS_DIR,
-                            repository->prefix);
+    const struct gc_parsed_key parsed = gc_key_parse(key);
+    struct gc_tag *tag =
+        parsed.kind == GC_KEY_TAG_CURRENT_LINK ? gc_graph_add_tag(mark, key, &parsed) : NULL;
+
+    if (parsed.kind == GC_KEY_TAG_CURRENT_LINK)
+        *ret_link = tag ? &tag->current_link : NULL;
+    else
+        *ret_link = gc_graph_add_link(mark, key, &parsed);
+    if (!*ret_link)
+        return gc_graph_fail_no_memory(mark);
+    if (tag && !tag->target)
+        record_tag_target(tag, target);
+    return tag || (*ret_link)->is_content_read ? 0 : record_link_target(mark, *ret_link, target);
 }
 
-/* Queues a listing of each repository that has a garbage manifest or an expired tag. */
-static int queue_repository_listings(struct gc_mark_state *mark)
+int gc_mark_add_known_manifest(struct gc_mark_state *mark, struct gc_blob *blob,
+                               const char *content)
 {
-    int r = 0;
+    if (!matches_digest(blob, content, strlen(content)))
+        return -EBADMSG;
+    blob->is_manifest = true;
+    blob->size_bytes = strlen(content);
+    return blob->content_state == GC_CONTENT_VALID_MANIFEST
+               ? 0
+               : parse_manifest(&(struct manifest_context){mark, blob}, content, strlen(content));
+}
 
-    for (const struct gc_blob *blob = mark->graph.blobs; blob; blob = blob->next)
-        for (const struct gc_link_file *link = blob->links;
-             link && r == 0 && blob->is_manifest && blob->is_garbage; link = link->next)
-            r = queue_manifests_and_tags_listing(mark, link->repository);
-    for (const struct gc_tag *tag = mark->graph.tags; tag && r == 0; tag = tag->next)
-        if (gc_plan_is_expired_tag(tag))
-            r = queue_manifests_and_tags_listing(mark, tag->current_link.repository);
-    return r;
+/* A repository that is being removed is listed whole, because any new link revives it. */
+static int queue_watched_listings(struct gc_mark_state *mark, struct gc_repository *repository)
+{
+    const bool lists_tags = repository->entry || mark->depth != GC_RESCAN_MANIFESTS;
+    const int r =
+        gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, NULL, "%s%s", repository->prefix,
+                         lists_tags ? GC_KEY_MANIFESTS_DIR : GC_KEY_REVISIONS_DIR);
+
+    repository->last_full_listing_scan = mark->scan_number;
+    return r < 0 || !repository->entry
+               ? r
+               : gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, NULL,
+                                  "%s" GC_KEY_LAYERS_DIR, repository->prefix);
 }
 
 int gc_mark_queue_link_listing(struct gc_mark_state *mark, const char *link_key)
@@ -700,88 +747,43 @@ int gc_mark_queue_blob_listing(struct gc_mark_state *mark, const struct gc_blob 
                             GC_KEY_BLOBS_DIR "sha256/%.2s/%s/", hex, hex);
 }
 
-static bool tag_may_be_removed(const struct gc_tag *tag)
-{
-    return tag->target && (tag->is_selected_for_deletion ||
-                           (tag->signed_blob && tag->signed_blob->is_selected_for_deletion));
-}
-
-/*
- * Queues listings of the signature tags that the manifest could have. A new signature is itself a
- * new manifest, so only repositories with a changed revision link are checked.
- */
-static int queue_signature_tag_listings(struct gc_mark_state *mark, const struct gc_blob *manifest)
-{
-    int r = 0;
-
-    for (const struct gc_link_file *link = manifest->links; link; link = link->next) {
-        if (link->kind != GC_KEY_REVISION_LINK ||
-            link->repository->last_change_scan_number != mark->scan_number)
-            continue;
-        for (size_t i = 0; gc_key_signature_suffix(i) && r == 0; i++)
-            r = gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, mark,
-                                 "%s" GC_KEY_TAGS_DIR "sha256-%s%s/", link->repository->prefix,
-                                 manifest->digest + strlen(GC_KEY_SHA256_PREFIX),
-                                 gc_key_signature_suffix(i));
-    }
-    return r;
-}
-
-static int list_tags_affected_by_deletion(struct gc_mark_state *mark)
-{
-    int r = 0;
-
-    for (const struct gc_tag *tag = mark->graph.tags; tag && r == 0; tag = tag->next)
-        if (tag_may_be_removed(tag))
-            r = gc_mark_queue_tag_listing(mark, tag);
-    for (const struct gc_blob *blob = mark->graph.blobs; blob && r == 0; blob = blob->next)
-        if (blob->is_selected_for_deletion)
-            r = queue_signature_tag_listings(mark, blob);
-    return r < 0 ? r : gc_mark_run_listings(mark);
-}
-
+/* A client can delete a link and push it again during one listing, but hardly during two. */
 static int handle_link_missing_from_listing(void *owner, const struct gc_store_request *request,
                                             const char *bytes, size_t length)
 {
-    const struct gc_mark_state *mark = owner;
+    struct gc_mark_state *mark = owner;
     struct gc_link_file *link = request->context;
 
     (void)length;
-    if (bytes && mark->is_registry_paused)
+    if (bytes && link->is_unlisted)
         return err_set(mark->store->err, EBADMSG,
                        "the storage returned an incomplete listing that omits %.200s", link->key);
+    link->is_unlisted = bytes != NULL;
+    mark->has_unlisted_link |= link->is_unlisted;
     if (!bytes)
         link->fingerprint = 0;
     return 0;
 }
 
-static int queue_link_read_if_unlisted(const struct gc_mark_state *mark, struct gc_link_file *link)
-{
-    return link->fingerprint != 0 && link->last_seen_scan_number != mark->scan_number
-               ? gc_store_enqueue(mark->store, GC_STORE_READ, link, "%s", link->key)
-               : 0;
-}
-
 /*
- * Reads the known links that the last listing omitted. If one still exists, the listing is
- * incomplete and may have omitted a new link too.
+ * Reads the known revision links that the last listing omitted. If one still exists, the listing may
+ * have omitted a new link too.
  */
 static int check_links_missing_from_listing(struct gc_mark_state *mark)
 {
+    const struct gc_store_handlers handlers = {.owner = mark,
+                                               .on_read = handle_link_missing_from_listing};
     int r = 0;
 
-    for (const struct gc_blob *blob = mark->graph.blobs; blob; blob = blob->next)
-        for (struct gc_link_file *link = blob->links; link && r == 0; link = link->next)
-            r = link->kind == GC_KEY_REVISION_LINK ? queue_link_read_if_unlisted(mark, link) : 0;
-    for (struct gc_tag *tag = mark->graph.tags; tag && r == 0; tag = tag->next)
-        r = mark->is_registry_paused && tag_may_be_removed(tag)
-                ? queue_link_read_if_unlisted(mark, &tag->current_link)
-                : 0;
-    return r < 0
-               ? r
-               : gc_store_run_requests(
-                     mark->store, &(struct gc_store_handlers){
-                                      .owner = mark, .on_read = handle_link_missing_from_listing});
+    for (const struct gc_blob *blob = mark->graph.blobs; blob; blob = blob->next) {
+        for (struct gc_link_file *link = blob->links; link && r == 0; link = link->next) {
+            if (link->last_seen_scan_number == mark->scan_number)
+                link->is_unlisted = false;
+            else if (link->kind == GC_KEY_REVISION_LINK && link->fingerprint != 0)
+                r = gc_store_enqueue(mark->store, GC_STORE_READ, link, "%s", link->key);
+        }
+    }
+    return r < 0 ? r : gc_store_run_requests(mark->store, &handlers);
 }
 
 static bool has_unresolved_digest_alias(const struct gc_mark_state *mark)
@@ -800,12 +802,15 @@ static int rescan_repositories(struct gc_mark_state *mark)
             ? queue_recursive_listing(mark->store, GC_KEY_REPOSITORIES_DIR)
             : gc_store_enqueue(mark->store, GC_STORE_LIST_ONE_LEVEL, NULL, GC_KEY_REPOSITORIES_DIR);
 
+    mark->scan_number++;
+    mark->has_unlisted_link = false;
+    for (struct gc_repository *each = mark->graph.repositories; each && r == 0; each = each->next)
+        r = each->is_watched && !mark->use_recursive_listing ? queue_watched_listings(mark, each)
+                                                             : 0;
     if (r == 0)
         r = queue_hidden_directory_check(mark->store, GC_KEY_REPOSITORIES_DIR);
     if (r == 0)
         r = gc_mark_run_listings(mark);
-    if (r == 0 && mark->is_registry_paused)
-        r = list_tags_affected_by_deletion(mark);
     if (r == 0)
         r = check_root_directory_not_hidden(mark);
     /*
@@ -817,27 +822,19 @@ static int rescan_repositories(struct gc_mark_state *mark)
     return r < 0 ? r : gc_mark_read_manifests(mark);
 }
 
-int gc_mark_rescan(struct gc_mark_state *mark, bool is_registry_paused)
+int gc_mark_rescan(struct gc_mark_state *mark, enum gc_rescan_depth depth)
 {
-    int r = 0;
+    mark->depth = depth;
+    for (;;) {
+        const int r = rescan_repositories(mark);
+        /* An unknown digest other than a sha256 may be an alias of a garbage blob. */
+        const bool must_list_aliases =
+            !mark->must_list_non_sha256_links && has_unresolved_digest_alias(mark);
 
-    mark->scan_number++;
-    mark->is_first_scan_of_pause = is_registry_paused && !mark->is_registry_paused;
-    mark->is_registry_paused = is_registry_paused;
-    mark->newest_link_key = NULL;
-    mark->newest_link_written_ns = 0;
-    if (!is_registry_paused)
-        r = queue_repository_listings(mark);
-    if (r == 0)
-        r = rescan_repositories(mark);
-    if (r < 0 || mark->must_list_non_sha256_links || !has_unresolved_digest_alias(mark))
-        return r;
-    /*
-     * A manifest references an unknown non-sha256 digest, which may be an alias of a garbage blob.
-     * Scan again, including alias links.
-     */
-    mark->must_list_non_sha256_links = true;
-    return rescan_repositories(mark);
+        if (r < 0 || !(must_list_aliases || mark->has_unlisted_link))
+            return r;
+        mark->must_list_non_sha256_links |= must_list_aliases;
+    }
 }
 
 int gc_mark_recheck_deleted_blobs(struct gc_mark_state *mark)

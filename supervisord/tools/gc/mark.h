@@ -19,15 +19,16 @@
 int gc_mark_scan_all(struct gc_mark_state *mark);
 
 /*
- * Rescans the storage for manifests that were pushed since the last call, and reads them. Also
- * rereads the tags of repositories that contain garbage manifests or expired tags.
- *
- * If `is_paused`, no registry is writing, so every listed object must be readable. Listing all tags
- * would make the pause too long. Only the tags to be removed and the revision links of the
- * manifests to be deleted are then checked. This suffices because the registry rewrites a
- * manifest's revision link whenever it tags the manifest.
+ * Finds the pushes since the last scan, and reads their manifests. Every push of a manifest writes
+ * its revision link, so the other repositories' tags need not be listed.
  */
-int gc_mark_rescan(struct gc_mark_state *mark, bool is_registry_paused);
+int gc_mark_rescan(struct gc_mark_state *mark, enum gc_rescan_depth depth);
+
+/* These add what a removal has deleted to the graph, without marking it as present. */
+int gc_mark_add_known_link(struct gc_mark_state *mark, const char *key, struct gc_blob *target,
+                           struct gc_link_file **ret_link);
+int gc_mark_add_known_manifest(struct gc_mark_state *mark, struct gc_blob *blob,
+                               const char *content);
 
 /*
  * Lists the blobs that this gc run deleted and that a new manifest references, to find out whether

@@ -293,21 +293,6 @@ static bool is_gc_root(const struct gc_blob *blob, const struct settings_gc *set
     return blob->is_manifest && is_wanted_untagged(blob, settings, now_ns);
 }
 
-/*
- * Adds `delta` to the reference count of each blob that the manifest references. A reference to an
- * alias digest also counts for the canonical blob, which has the data.
- */
-static void adjust_reference_counts(const struct gc_blob *manifest, int delta)
-{
-    for (const struct gc_reference *ref = manifest->references; ref; ref = ref->next) {
-        if (ref->kind == GC_REFERENCE_OCI_SUBJECT || ref->kind == GC_REFERENCE_DIGEST_ALIAS)
-            continue;
-        ref->blob->reference_count += (uint32_t)delta;
-        if (ref->blob->alias_target)
-            ref->blob->alias_target->reference_count += (uint32_t)delta;
-    }
-}
-
 static void add_to_totals(struct gc_blob_totals *totals, const struct gc_blob *blob)
 {
     totals->blobs++;
@@ -341,16 +326,12 @@ static void classify_tags(const struct gc_blob_graph *graph, const struct settin
 
 static void mark_tagged_blobs_to_keep(const struct gc_blob_graph *graph)
 {
-    for (struct gc_blob *blob = graph->blobs; blob; blob = blob->next) {
+    for (struct gc_blob *blob = graph->blobs; blob; blob = blob->next)
         blob->must_keep = blob->was_tagged_during_gc;
-        blob->reference_count = 0;
-    }
-    for (struct gc_tag *tag = graph->tags; tag; tag = tag->next) {
-        if (tag->is_signature)
-            tag->target->reference_count++;
-        else if (tag->target && !(graph->is_preview && gc_plan_is_expired_tag(tag)))
+    for (struct gc_tag *tag = graph->tags; tag; tag = tag->next)
+        if (tag->target && !tag->is_signature &&
+            !(graph->is_preview && gc_plan_is_expired_tag(tag)))
             tag->target->must_keep = true;
-    }
     propagate_keep_marks(graph->blobs);
 }
 
@@ -362,7 +343,6 @@ void gc_plan_find_garbage(const struct gc_blob_graph *graph, const struct settin
     for (struct gc_blob *blob = graph->blobs; blob; blob = blob->next) {
         blob->is_untagged = blob->is_manifest && !blob->must_keep;
         blob->must_keep |= is_gc_root(blob, settings, now_ns);
-        adjust_reference_counts(blob, 1);
     }
     for (const struct gc_tag *tag = graph->tags; tag; tag = tag->next)
         if (tag->is_signature && is_young_tag(tag, settings, now_ns))
@@ -388,64 +368,17 @@ void gc_plan_find_garbage(const struct gc_blob_graph *graph, const struct settin
     }
 }
 
-static bool is_garbage_manifest(const struct gc_blob *blob)
+bool gc_plan_has_link(const struct gc_blob *blob)
 {
-    return blob->is_garbage && is_parsed_manifest(blob);
-}
-
-/*
- * Ensures that two related garbage manifests are deleted together: if only one is selected, selects
- * the other too and returns true.
- */
-static bool select_manifests_together(struct gc_blob *manifest, struct gc_blob *related_manifest)
-{
-    if (!is_garbage_manifest(related_manifest) ||
-        related_manifest->is_selected_for_deletion == manifest->is_selected_for_deletion)
-        return false;
-    related_manifest->is_selected_for_deletion = manifest->is_selected_for_deletion = true;
-    return true;
-}
-
-static bool select_related_manifests(struct gc_blob *manifest)
-{
-    bool has_changed = false;
-
-    for (const struct gc_reference *ref = manifest->references; ref; ref = ref->next)
-        has_changed |= select_manifests_together(manifest, gc_plan_resolve_digest_alias(ref->blob));
-    for (const struct gc_tag *tag = manifest->signature_tags; tag; tag = tag->next_signature_tag)
-        has_changed |= tag->is_signature && select_manifests_together(manifest, tag->target);
-    return has_changed;
-}
-
-void gc_plan_select_deletions(const struct gc_blob_graph *graph, uint64_t count)
-{
-    uint64_t manifests_left = count, tags_left = count;
-
-    for (struct gc_tag *tag = graph->tags; tag; tag = tag->next) {
-        tag->is_selected_for_deletion = tags_left > 0 && gc_plan_is_removable_tag(tag);
-        tags_left -= tag->is_selected_for_deletion;
-    }
-    for (struct gc_blob *blob = graph->blobs; blob; blob = blob->next) {
-        blob->is_selected_for_deletion = manifests_left > 0 && is_garbage_manifest(blob);
-        manifests_left -= blob->is_selected_for_deletion;
-    }
-    for (bool has_changed = true; has_changed;) {
-        has_changed = false;
-        for (struct gc_blob *blob = graph->blobs; blob; blob = blob->next)
-            has_changed |= is_garbage_manifest(blob) && select_related_manifests(blob);
-    }
-}
-
-bool gc_plan_may_delete_blob(const struct gc_blob *blob)
-{
-    return blob->is_garbage && blob->reference_count == 0 &&
-           (!is_parsed_manifest(blob) || blob->is_selected_for_deletion);
+    for (const struct gc_link_file *link = blob->links; link; link = link->next)
+        if (link->fingerprint != 0)
+            return true;
+    return false;
 }
 
 void gc_plan_record_blob_deleted(struct gc_blob *blob, struct gc_blob_totals *deleted)
 {
     add_to_totals(deleted, blob);
-    adjust_reference_counts(blob, -1);
     blob->references = NULL;
     blob->content_state = GC_CONTENT_UNREAD;
     blob->has_stored_data = blob->is_manifest = blob->is_child_manifest = blob->is_garbage = false;
@@ -455,7 +388,6 @@ void gc_plan_record_blob_deleted(struct gc_blob *blob, struct gc_blob_totals *de
 
 void gc_plan_record_tag_removed(struct gc_tag *tag)
 {
-    tag->target->reference_count -= tag->is_signature;
     tag->target = NULL;
-    tag->is_signature = tag->is_expired = tag->is_selected_for_deletion = false;
+    tag->is_signature = tag->is_expired = false;
 }

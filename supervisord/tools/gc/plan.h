@@ -13,6 +13,11 @@
 #include "supervisord/tools/gc/key.h"
 #include "supervisord/tools/gc/manifest.h"
 
+/* Stands for the fingerprint of a link that this run has written and not listed since. */
+#define GC_LINK_FINGERPRINT_UNLISTED 2
+
+struct gc_entry;
+
 struct gc_repository {
     const char *prefix; /* "repositories/NAME/" */
     const char *name;
@@ -34,6 +39,8 @@ struct gc_repository {
     bool has_directories; /* It exists in a file system, where directories outlive their files. */
     bool has_foreign_files;
     bool is_removed;
+    bool is_watched; /* Rescans list all its revision links, to find those that are rewritten. */
+    struct gc_entry *entry; /* Set while a sweep removes the whole repository. */
     uint32_t revision_count;
     /*
      * Number of revision directories that were listed one at a time during the scan
@@ -47,11 +54,6 @@ struct gc_repository {
     uint32_t last_single_listing_scan;
     /* Number of the last storage scan that listed all revision links of the repository at once. */
     uint32_t last_full_listing_scan;
-    /*
-     * Number of the last storage scan that found a new or rewritten revision link in the
-     * repository.
-     */
-    uint32_t last_change_scan_number;
 };
 
 /* A file named "link" in the registry's storage. It contains the digest of a blob. */
@@ -64,6 +66,7 @@ struct gc_link_file {
     /* Hash of the link's write time and ETag in the last listing; 0 if the link was deleted. */
     uint64_t fingerprint;
     int64_t written_ns;
+    struct gc_entry *entry; /* Set while the link is condemned. */
     /* The last scan (gc_mark_rescan() call) that listed this link. */
     uint32_t last_seen_scan_number;
     uint8_t kind;         /* An enum gc_key_kind. */
@@ -71,6 +74,7 @@ struct gc_link_file {
     bool has_unexpected_size;
     bool is_released; /* A revision link whose repository no longer wants the manifest. */
     bool is_pinned;   /* gc.keep_file lists this tag, or this manifest in this repository. */
+    bool is_unlisted; /* The last rescan omitted the link although it exists. */
     bool is_damaged;  /* Verification found other content than the digest in the link's path. */
     /* Used only inside verify.c. A parent is a tag or an index in the same repository. */
     bool has_parent, is_rechecked;
@@ -115,8 +119,6 @@ struct gc_tag {
     bool is_signature;
     /* No retention rule kept the tag, or its repository is deleted; see gc_plan_is_expired_tag(). */
     bool is_expired;
-    /* The tag is dangling or expired, and will be removed during the next registry pause. */
-    bool is_selected_for_deletion;
 };
 
 struct gc_reference {
@@ -180,15 +182,11 @@ struct gc_blob {
      * When garbage collection first found this manifest to be unreachable from any tag; 0 if never.
      */
     int64_t untagged_since_ns;
-    /*
-     * Number of manifest references and signature tags that point to this blob. The blob can be
-     * deleted only when this is 0.
-     */
-    uint32_t reference_count;
-    uint8_t content_state;  /* An enum gc_content_state. */
-    uint8_t checksum_state; /* An enum gc_checksum_state. */
-    bool has_stored_data;   /* A listing has shown the blob's data file. */
-    bool is_manifest;       /* The blob has a revision link or a tag. */
+    struct gc_entry *data_entry; /* Set while the data is condemned. */
+    uint8_t content_state;       /* An enum gc_content_state. */
+    uint8_t checksum_state;      /* An enum gc_checksum_state. */
+    bool has_stored_data;        /* A listing has shown the blob's data file. */
+    bool is_manifest;            /* The blob has a revision link or a tag. */
     /*
      * Another manifest, such as an image index, lists this blob as a manifest. The blob's content
      * may still be something else.
@@ -206,12 +204,17 @@ struct gc_blob {
     bool is_released;
     bool is_pinned; /* gc.keep_file lists the digest. */
 
-    /* The following flags are set by gc_plan_find_garbage() and gc_plan_select_deletions(). */
+    bool is_condemned; /* The running sweep has an entry for the blob's data or one of its links. */
+    bool has_condemned_tag;
+    /* The following flags are set from the records of removals; see journal.h. */
+    bool is_named_by_record;
+    bool is_recorded; /* A record lists the data as unused. */
+    bool is_undoable; /* A record within the undo period names the blob. */
+
+    /* The following flags are set by gc_plan_find_garbage(). */
     bool is_untagged; /* The blob is a manifest that is not reachable from any tag. */
     bool must_keep;
     bool is_garbage;
-    /* The manifest was selected for deletion in the next registry pause. */
-    bool is_selected_for_deletion;
 
     char digest[]; /* "ALGORITHM:HEX". */
 };
@@ -221,11 +224,7 @@ struct gc_blob_graph {
     struct gc_tag *tags;
     struct gc_repository *repositories;
     struct gc_upload *uploads;
-    /*
-     * Plan as if the expired tags were gone. Nothing may be deleted by such a plan, because a tag
-     * protects its image until it has been removed.
-     */
-    bool is_preview;
+    bool is_preview; /* Plan as if the expired tags were gone. */
 };
 
 /*
@@ -275,19 +274,8 @@ bool gc_plan_is_released_everywhere(const struct gc_blob *blob);
 /* Returns true if the tag is dangling or expired. */
 bool gc_plan_is_removable_tag(const struct gc_tag *tag);
 
-/*
- * Selects what to delete while the registries are next paused: up to `count` garbage manifests and
- * up to `count` removable tags. Garbage manifests that reference or sign each other are selected
- * together. The limit keeps the pause short, because each selected manifest costs one request to
- * check that it was not tagged again.
- */
-void gc_plan_select_deletions(const struct gc_blob_graph *graph, uint64_t count);
-
-/*
- * Returns true if the blob can be deleted now. A blob is deleted only after everything that
- * references it, so the sweep can safely stop at any point.
- */
-bool gc_plan_may_delete_blob(const struct gc_blob *blob);
+/* Returns true if the storage has a link to the blob. */
+bool gc_plan_has_link(const struct gc_blob *blob);
 
 void gc_plan_record_blob_deleted(struct gc_blob *blob, struct gc_blob_totals *deleted);
 void gc_plan_record_tag_removed(struct gc_tag *tag);

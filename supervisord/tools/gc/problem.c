@@ -313,8 +313,8 @@ int gc_problem_check_deleted_blob_references(const struct gc_mark_state *mark)
             continue;
         describe_manifest_defect(
             blob->links ? blob->links->key : "", blob,
-            "is new and references a deleted blob: something wrote to the storage during the gc "
-            "pause; push that image again",
+            "is new and references a deleted blob: the storage was too full for a copy of it; "
+            "push that image again",
             &problem);
         sanitize_problem(&problem);
         return err_set(mark->store->err, EPROTO, "%.250s", problem.description);

@@ -11,8 +11,9 @@
 #include "base/cleanup.h"
 #include "supervisord/distribution/registry_endpoint.h"
 
-#define SOCKET_TIMEOUT_S 1
-#define REPLY_LINE_BYTES 256
+#define SOCKET_TIMEOUT_S     1
+#define REPLY_LINE_BYTES     256
+#define BLOBS_PER_CONNECTION 64 /* The lease is renewed between two connections. */
 
 /*
  * Reads a Redis reply. For the commands used here it is one line: a status, a number or an error.
@@ -141,17 +142,15 @@ static int evict_blob(int fd, const struct gc_blob *blob, struct err *err)
     return r;
 }
 
-int gc_redis_evict_blobs(const struct registry_storage_redis *redis, const struct gc_job *job,
-                         struct gc_blob *const *blobs, size_t count, struct err *err)
+int gc_redis_evict_blobs(const struct gc_run *gc_run, struct gc_blob *const *blobs, size_t count)
 {
+    const struct registry_storage_redis *redis = &gc_run->config->redis;
+    struct err *err = gc_run->err;
+
     if (!redis->address[0])
         return 0;
-    if (job->readonly)
-        return err_set(err, ENOTSUP,
-                       "read-only registries would refill the Redis cache with deleted blobs; run "
-                       "gc without --readonly");
     CLEANUP(cleanup_close)
-    int fd = connect_to_redis(redis->address, job, err);
+    int fd = connect_to_redis(redis->address, gc_run->job, err);
     int r = fd < 0 ? fd : 0;
     if (r == 0 && redis->password[0])
         r = redis->user[0] ? run_redis_command(fd, "AUTH", redis->user, redis->password, err)
@@ -160,5 +159,22 @@ int gc_redis_evict_blobs(const struct registry_storage_redis *redis, const struc
         r = run_redis_command(fd, "SELECT", redis->database, NULL, err);
     for (size_t i = 0; i < count && r == 0; i++)
         r = evict_blob(fd, blobs[i], err);
+    return r;
+}
+
+int gc_redis_evict_entries(struct gc_run *gc_run, const struct gc_entry *entries)
+{
+    int r = 0;
+
+    while (entries && gc_run->config->redis.address[0] != '\0' && r == 0) {
+        struct gc_blob *blobs[BLOBS_PER_CONNECTION];
+        size_t count = 0;
+
+        for (; entries && count < BLOBS_PER_CONNECTION; entries = entries->next)
+            if (entries->state == GC_ENTRY_DELETED)
+                blobs[count++] = entries->blob;
+        r = gc_redis_evict_blobs(gc_run, blobs, count);
+        r = r < 0 ? r : gc_run->store->on_progress(gc_run->store->owner);
+    }
     return r;
 }

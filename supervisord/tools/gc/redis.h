@@ -2,22 +2,22 @@
 /*
  * redis - removes blobs from a registry's descriptor cache in Redis.
  *
- * That cache survives a restart of the registry. With a stale entry, the registry would accept a
- * manifest that references a deleted blob. Each entry is removed before its blob is deleted, so no
- * stale entry remains even if regha-gc crashes. The key layout is that of
+ * With a stale entry, the registry would accept a manifest that references a deleted blob, and would
+ * not store a deleted manifest again. The key layout is that of
  * registry/storage/cache/redis in Distribution.
  */
 #ifndef SUPERVISORD_GC_REDIS_H
 #define SUPERVISORD_GC_REDIS_H
 
-#include "supervisord/distribution/registry_storage.h"
-#include "supervisord/tools/gc/plan.h"
+#include "supervisord/tools/gc/state.h"
 
 /*
  * Removes the blobs from the registry's Redis cache; does nothing if the registry has none.
  * Connects and authenticates even if `count` is 0. Returns 0, or a negative errno with a message.
  */
-int gc_redis_evict_blobs(const struct registry_storage_redis *redis, const struct gc_job *job,
-                         struct gc_blob *const *blobs, size_t count, struct err *err);
+int gc_redis_evict_blobs(const struct gc_run *gc_run, struct gc_blob *const *blobs, size_t count);
+
+/* Like gc_redis_evict_blobs(), for the blobs of the entries that were deleted. */
+int gc_redis_evict_entries(struct gc_run *gc_run, const struct gc_entry *entries);
 
 #endif

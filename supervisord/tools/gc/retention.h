@@ -2,8 +2,7 @@
 /*
  * retention - decides which tags have expired, and which manifests are released with them.
  *
- * Tags expire only once, after the first scan; a review can only keep more. An expired tag protects
- * its image like any other until it has been removed.
+ * Tags expire only once, after the first scan; a review can only keep more.
  *
  * The file regha/gc-retention in the storage has lines "HEX TIME", with 19 digits of nanoseconds by
  * the storage's clock:

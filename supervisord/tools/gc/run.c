@@ -8,23 +8,18 @@
 #include "base/macro.h"
 #include "supervisord/tools/gc/channel.h"
 #include "supervisord/tools/gc/cleanup.h"
+#include "supervisord/tools/gc/lease.h"
 #include "supervisord/tools/gc/problem.h"
 #include "supervisord/tools/gc/recovery.h"
 #include "supervisord/tools/gc/redis.h"
+#include "supervisord/tools/gc/removal/condemn.h"
+#include "supervisord/tools/gc/removal/reclaim.h"
+#include "supervisord/tools/gc/removal/removal.h"
 #include "supervisord/tools/gc/retention.h"
-#include "supervisord/tools/gc/sweep.h"
 #include "supervisord/tools/gc/uploads.h"
 #include "supervisord/tools/gc/usage.h"
 #include "supervisord/tools/gc/verify/repair.h"
 #include "supervisord/tools/gc/verify/verify.h"
-
-/* Give up after this many consecutive registry pauses that delete nothing. */
-#define PAUSES_WITHOUT_DELETION_MAX 3
-/*
- * Number of manifests to select for deletion the first time that the registries are paused. In each
- * later pause the limit is this number plus twice the number deleted in the previous pause.
- */
-#define MANIFESTS_PER_PAUSE_MIN 32
 
 int gc_run_receive_job(int socket, struct gc_job *ret_job,
                        struct settings_retention_rule ret_rules[SETTINGS_GC_RETENTION_RULES_MAX],
@@ -46,6 +41,7 @@ static void find_garbage(struct gc_run *gc_run)
 {
     gc_plan_find_garbage(&gc_run->mark.graph, &gc_run->job->settings, gc_run->start_ns,
                          gc_run->report);
+    gc_reclaim_count_undoable(gc_run);
 }
 
 static int find_garbage_and_problems(struct gc_run *gc_run)
@@ -55,166 +51,60 @@ static int find_garbage_and_problems(struct gc_run *gc_run)
                                  gc_channel_send_problem, gc_run);
 }
 
-/*
- * Returns true if garbage blobs or removable tags remain. Without --remove-dangling-tags, a dangling
- * tag has already made the gc run fail.
- */
-static bool has_garbage_left(const struct gc_run *gc_run)
+/* The first scan of a large storage takes minutes, in which clients change the tags. */
+static int review_expired_tags(struct gc_run *gc_run, struct gc_retention *retention)
 {
-    for (const struct gc_tag *tag = gc_run->mark.graph.tags; tag; tag = tag->next)
-        if (gc_plan_is_removable_tag(tag))
-            return true;
-    return gc_run->report->garbage.blobs > gc_run->report->deleted.blobs;
-}
+    const struct gc_blob_graph *graph = &gc_run->mark.graph;
+    bool has_expired_tag = false;
 
-static bool has_work_left(const struct gc_run *gc_run)
-{
-    return has_garbage_left(gc_run) || gc_cleanup_has_removable_repository(gc_run);
-}
-
-/*
- * Rescans the storage while the registries are paused. Fails if another program is writing to the
- * storage. This is detected by a link that was written after the pause began or, if time permits,
- * by a change between two scans.
- */
-static int rescan_while_registries_paused(struct gc_run *gc_run)
-{
-    struct gc_mark_state *mark = &gc_run->mark;
-    int64_t pause_start_ns = 0;
-    int r = gc_run->store->driver->read_clock(gc_run->store, &pause_start_ns);
-
-    if (r == 0)
-        r = gc_run->store->driver->check_listing_consistency(gc_run->store);
-    const struct monotime start = monotime_now();
-    if (r == 0)
-        r = gc_mark_rescan(mark, true);
-    bool has_other_writer =
-        mark->newest_link_written_ns - pause_start_ns > GC_LEASE_STORAGE_CLOCK_RESOLUTION_NS;
-    const struct monotime now = monotime_now();
-    if (r == 0 && !has_other_writer &&
-        (gc_run->job->readonly ||
-         3 * monotime_since(start, now) < monotime_since(now, gc_run->pause_end_at))) {
-        r = gc_mark_rescan(mark, true);
-        has_other_writer = mark->newest_link_key != NULL;
+    for (const struct gc_tag *tag = graph->tags; tag; tag = tag->next) {
+        tag->current_link.repository->is_watched |= gc_plan_is_expired_tag(tag);
+        has_expired_tag |= gc_plan_is_expired_tag(tag);
     }
-    if (r == 0 && has_other_writer)
-        return err_set(gc_run->err, EBUSY,
-                       "a program outside this cluster writes to the storage: while all nodes were "
-                       "paused, it wrote %.160s",
-                       mark->newest_link_key);
-    return r == -ETIME ? gc_lease_fail_timeout(gc_run) : r;
-}
-
-static int delete_during_pause(struct gc_run *gc_run)
-{
-    const uint64_t tags_removed_before = gc_run->report->removed_tag_count;
-    const int r = gc_sweep_delete(gc_run);
-
-    if (r < 0)
-        return r;
-    /* The images of the removed tags are garbage now. The next pause selects and checks them. */
-    if (gc_run->report->removed_tag_count > tags_removed_before)
-        find_garbage(gc_run);
-    return has_garbage_left(gc_run) ? 0 : gc_cleanup_remove_repositories(gc_run);
-}
-
-/*
- * Pauses the registries once and deletes as much as time allows. Returns -EAGAIN if nothing was
- * deleted but another pause may succeed.
- */
-static int pause_registries_and_delete(struct gc_run *gc_run)
-{
-    const struct gc_report *report = gc_run->report, before = *report;
-    const uint64_t deletions_before = gc_run->deletion_count;
-
-    gc_plan_select_deletions(&gc_run->mark.graph,
-                             gc_run->job->readonly
-                                 ? UINT64_MAX
-                                 : MANIFESTS_PER_PAUSE_MIN + 2 * gc_run->deletions_in_last_pause);
-    int r = gc_lease_begin(gc_run);
-    if (r == 0)
-        r = rescan_while_registries_paused(gc_run);
-    if (r == 0)
-        r = find_garbage_and_problems(gc_run);
-    if (r == 0)
-        r = gc_cleanup_check_deletion(gc_run);
-    if (r == 0)
-        r = gc_lease_extend(gc_run, gc_run->pause_end_at);
-    /*
-     * Do not retry after a failed deletion, because the in-memory graph no longer matches the
-     * storage.
-     */
-    if (r == 0 && delete_during_pause(gc_run) < 0)
-        r = -EIO;
-    r = gc_lease_end(gc_run, r);
-    gc_run->deletions_in_last_pause = MAX(report->deleted.manifests - before.deleted.manifests,
-                                          report->removed_tag_count - before.removed_tag_count);
-    return r == 0 && gc_run->deletion_count == deletions_before && has_work_left(gc_run)
-               ? gc_lease_fail_timeout(gc_run)
-               : r;
-}
-
-/*
- * Rescans the storage while the registries are running, so that the scan during the next pause has
- * little to read.
- */
-static int rescan_while_registries_run(struct gc_run *gc_run, struct gc_retention *retention)
-{
-    int r = gc_mark_rescan(&gc_run->mark, false);
-
-    if (r == 0)
+    int r = has_expired_tag ? gc_mark_rescan(&gc_run->mark, GC_RESCAN_TAGS) : 0;
+    for (struct gc_repository *each = graph->repositories; each; each = each->next)
+        each->is_watched = false;
+    if (r == 0 && has_expired_tag)
         r = gc_retention_review(retention);
-    if (r == 0)
-        r = find_garbage_and_problems(gc_run);
-    if (r == 0)
-        r = gc_cleanup_check_deletion(gc_run);
-    if (r == 0)
-        r = gc_mark_recheck_deleted_blobs(&gc_run->mark);
-    return r < 0 ? r : gc_problem_check_deleted_blob_references(&gc_run->mark);
+    return r < 0 ? r : gc_cleanup_check_deletion(gc_run, false);
 }
 
-static int run_sweep_phase(struct gc_run *gc_run, struct gc_retention *retention)
+static int remove_garbage(struct gc_run *gc_run, const struct gc_retention *retention)
 {
-    int pauses_without_deletion = 0, r = rescan_while_registries_run(gc_run, retention);
+    struct gc_journal *journal = gc_removal_new_journal(gc_run);
 
-    while (r == 0 && has_work_left(gc_run)) {
-        r = pause_registries_and_delete(gc_run);
-        pauses_without_deletion = r == -EAGAIN ? pauses_without_deletion + 1 : 0;
-        if (r == -EAGAIN && pauses_without_deletion < PAUSES_WITHOUT_DELETION_MAX &&
-            !gc_run->job->readonly)
-            r = 0;
-        if (r == 0 && has_work_left(gc_run))
-            r = gc_lease_wait_for_next(gc_run);
-        if (r == 0)
-            r = rescan_while_registries_run(gc_run, retention);
-    }
-    return r;
-}
-
-/* Reports the tags and repositories that a real run would remove. */
-static int announce_removals(struct gc_run *gc_run)
-{
-    int r = 0;
-
-    for (const struct gc_tag *tag = gc_run->mark.graph.tags; tag && r == 0; tag = tag->next)
-        if (gc_plan_is_removable_tag(tag) || (tag->is_signature && tag->signed_blob->is_garbage))
-            r = gc_sweep_announce_tag(gc_run, tag);
-    return r < 0 ? r : gc_cleanup_announce_repositories(gc_run);
-}
-
-/* Computes the outcome of the whole run. A dry run reports it; a real run saves the releases. */
-static int preview_collection(struct gc_run *gc_run, const struct gc_retention *retention)
-{
-    int r = 0;
-
+    if (!journal)
+        return -ENOMEM;
     gc_run->mark.graph.is_preview = true;
-    find_garbage(gc_run);
-    if (gc_run->job->dry_run)
-        r = announce_removals(gc_run);
-    else
+    int r = find_garbage_and_problems(gc_run);
+    if (r == 0 && !gc_run->job->dry_run) {
+        gc_run->report->phase = GC_PHASE_SWEEPING;
         r = gc_retention_save(retention);
+    }
+    if (r == 0)
+        r = gc_channel_send_progress(gc_run);
+    if (r == 0)
+        r = gc_condemn_garbage(gc_run, journal);
     gc_run->mark.graph.is_preview = false;
-    return r;
+    return r < 0 ? r : gc_removal_run(gc_run, journal);
+}
+
+/* Frees the data of earlier runs even if the storage has no space for this run's record. */
+static int remove_and_reclaim(struct gc_run *gc_run, struct gc_retention *retention)
+{
+    int result = review_expired_tags(gc_run, retention);
+
+    if (result == 0)
+        result = remove_garbage(gc_run, retention);
+    if (result < 0 && !(gc_store_is_out_of_space(result) && gc_run->is_storage_settled))
+        return result;
+    const struct err cause = *gc_run->err;
+    int r = gc_reclaim_run(gc_run);
+    if (r == 0 && result < 0)
+        return err_set(gc_run->err, -result, "%s", cause.text);
+    if (r == 0)
+        r = gc_cleanup_check_deletion(gc_run, true);
+    return r < 0 ? r : gc_usage_report(gc_run);
 }
 
 static int collect_garbage(struct gc_run *gc_run)
@@ -232,16 +122,10 @@ static int collect_garbage(struct gc_run *gc_run)
         r = gc_retention_expire_tags(&retention);
     if (r == 0)
         r = gc_uploads_remove_abandoned(gc_run);
-    if (r == 0)
-        r = preview_collection(gc_run, &retention);
-    if (r < 0 || job->dry_run)
+    if (r < 0)
         return r;
-    gc_run->report->phase = GC_PHASE_SWEEPING;
-    r = gc_channel_send_progress(gc_run);
-    find_garbage(gc_run);
-    if (r == 0 && has_work_left(gc_run))
-        r = run_sweep_phase(gc_run, &retention);
-    return r < 0 ? r : gc_usage_report(gc_run);
+    return job->dry_run ? remove_garbage(gc_run, &retention)
+                        : remove_and_reclaim(gc_run, &retention);
 }
 
 static int measure_usage(struct gc_run *gc_run)
@@ -264,6 +148,11 @@ static int verify_and_repair(struct gc_run *gc_run)
 {
     int r = gc_verify_find_damage(gc_run);
 
+    /* A collector on another node may have begun to remove images since the scan. */
+    if (r == 0 && gc_run->job->dry_run)
+        r = gc_journal_list(&gc_run->mark, &gc_run->listing);
+    if (r == 0 && gc_run->job->dry_run)
+        r = gc_removal_hide_unfinished(gc_run);
     if (r < 0)
         return r;
     r = gc_run->job->should_repair ? gc_repair_run(gc_run) : 0;
@@ -274,13 +163,96 @@ static int verify_and_repair(struct gc_run *gc_run)
     return r < 0 ? r : report_result;
 }
 
+/* A removal can leave blobs without any repository. Otherwise the listing is suspect. */
+static int check_blobs_have_repository(const struct gc_run *gc_run)
+{
+    if (gc_run->mark.link_count > 0 || gc_run->mark.unsafe_objects)
+        return 0;
+    for (const struct gc_blob *blob = gc_run->mark.graph.blobs; blob; blob = blob->next)
+        if (blob->has_stored_data && !blob->is_named_by_record)
+            return err_set(
+                gc_run->err, EPROTO,
+                "the storage lists blobs but no repository, so part of the data might be missing");
+    return 0;
+}
+
+static int scan(struct gc_run *gc_run)
+{
+    gc_graph_fini(&gc_run->mark);
+    gc_run->mark = (struct gc_mark_state){.store = gc_run->store,
+                                          .is_verifying = gc_run->job->task == GC_TASK_VERIFY};
+    int r = gc_run->store->driver->read_clock(gc_run->store, &gc_run->start_ns);
+    if (r == 0)
+        r = gc_mark_scan_all(&gc_run->mark);
+    if (r == 0)
+        r = gc_journal_list(&gc_run->mark, &gc_run->listing);
+    if (r == 0)
+        r = gc_reclaim_read_records(gc_run);
+    return r < 0 ? r : check_blobs_have_repository(gc_run);
+}
+
+/* Leaves a graph of the storage in which no removal is in progress. */
+static int scan_and_resume(struct gc_run *gc_run)
+{
+    int r = scan(gc_run);
+
+    if (r == 0 && gc_run->job->dry_run)
+        return gc_removal_hide_unfinished(gc_run);
+    if (r < 0 || gc_run->is_storage_settled)
+        return r;
+    r = gc_lease_begin_removal(gc_run);
+    if (r == 0)
+        r = gc_removal_resume(gc_run);
+    if (r == 0)
+        r = gc_reclaim_resume(gc_run);
+    gc_run->is_storage_settled = r == 0;
+    if (r == 0)
+        r = gc_lease_check_not_stopping(gc_run);
+    return r < 0 ? r : scan(gc_run);
+}
+
+static bool has_expired_record(const struct gc_run *gc_run)
+{
+    for (const struct gc_journal *each = gc_run->listing.journals; each; each = each->next)
+        if (gc_journal_is_expired(each, gc_run->job->settings.keep_deleted_ns,
+                                  gc_run->store->storage_time_ns))
+            return true;
+    return false;
+}
+
+static int prepare_writing(struct gc_run *gc_run)
+{
+    gc_run->mark.arena = arena_new();
+    int r = gc_run->mark.arena ? gc_journal_list(&gc_run->mark, &gc_run->listing)
+                               : gc_graph_fail_no_memory(&gc_run->mark);
+
+    gc_run->is_storage_settled = r == 0 && !gc_journal_has_unfinished_removal(&gc_run->listing);
+    if (r == 0)
+        r = gc_removal_log_open(&gc_run->removal_log, gc_run->store);
+    /* Let the clock tick, so that a push before this command is older than the run. */
+    return r < 0 || gc_run->job->repository_to_delete[0] == '\0'
+               ? r
+               : gc_lease_sleep(gc_run, GC_LEASE_STORAGE_CLOCK_RESOLUTION_NS);
+}
+
+static int finish_interrupted_run(struct gc_run *gc_run)
+{
+    if (gc_run->is_storage_settled && !has_expired_record(gc_run))
+        return 0;
+    const int r = scan_and_resume(gc_run);
+    /* A problem blocks the next collection too, which then reports it. */
+    if (r < 0 || gc_problem_report_all(&gc_run->mark, false, NULL, NULL) < 0)
+        return r;
+    return gc_reclaim_run(gc_run);
+}
+
 static int run_task(struct gc_run *gc_run)
 {
     const struct gc_job *job = gc_run->job;
-    int r = gc_channel_send_request(gc_run, GC_REQUEST_CHECK_GC_ALLOWED, 0, gc_run->err);
+    int r = gc_lease_request(gc_run);
 
     if (r == 0 && (job->task == GC_TASK_COLLECT || !job->dry_run))
-        r = gc_redis_evict_blobs(&gc_run->config->redis, job, NULL, 0, gc_run->err);
+        r = gc_redis_evict_blobs(gc_run, NULL, 0);
     if (r == 0)
         r = gc_run->store->driver->detect_properties(gc_run->store);
     if (r == 0 && !job->dry_run)
@@ -288,14 +260,11 @@ static int run_task(struct gc_run *gc_run)
     if (r == 0 && job->task == GC_TASK_RECOVER)
         return gc_recovery_run(gc_run);
     if (r == 0 && !job->dry_run)
-        r = gc_removal_log_open(&gc_run->removal_log, gc_run->store);
-    /* Let the clock tick, so that a push before this command is older than the run. */
-    if (r == 0 && job->repository_to_delete[0] != '\0')
-        r = gc_lease_sleep(gc_run, GC_LEASE_STORAGE_CLOCK_RESOLUTION_NS);
+        r = prepare_writing(gc_run);
+    if (r == 0 && job->task == GC_TASK_RESUME)
+        return finish_interrupted_run(gc_run);
     if (r == 0)
-        r = gc_run->store->driver->read_clock(gc_run->store, &gc_run->start_ns);
-    if (r == 0)
-        r = gc_mark_scan_all(&gc_run->mark);
+        r = scan_and_resume(gc_run);
     if (r < 0)
         return r;
     if (job->task == GC_TASK_COLLECT)
@@ -325,7 +294,7 @@ int gc_run_execute(int socket, const struct gc_job *job, struct gc_store *store,
         .store = store,
         .report = report,
         .err = store->err,
-        .mark = {.store = store, .is_verifying = job->task == GC_TASK_VERIFY},
+        .mark = {.store = store},
     };
     int r = gc_lease_init(&gc_run);
 
@@ -333,6 +302,9 @@ int gc_run_execute(int socket, const struct gc_job *job, struct gc_store *store,
         return r;
     report->phase = GC_PHASE_MARKING;
     r = run_task(&gc_run);
+    /* If this request is lost, another collector finds nothing to resume. */
+    if (gc_run.is_storage_settled)
+        (void)gc_channel_send_request(&gc_run, GC_REQUEST_END_REMOVAL, 0, &(struct err){""});
     if (r == 0)
         r = save_removal_log(&gc_run);
     gc_removal_log_close(&gc_run.removal_log);

@@ -8,7 +8,7 @@
 #include <time.h>
 
 #include "supervisord/distribution/registry_storage.h"
-#include "supervisord/tools/gc/graph.h"
+#include "supervisord/tools/gc/removal/journal.h"
 #include "supervisord/tools/gc/removal_log.h"
 
 struct gc_run {
@@ -19,24 +19,18 @@ struct gc_run {
     struct gc_report *report;
     struct err *err;
     struct gc_mark_state mark;
+    struct gc_journal_listing listing;
     struct gc_removal_log removal_log;
     int64_t start_ns; /* Start of the gc run on the storage's clock; all ages are relative to it. */
-    struct monotime next_report_at, next_lock_renewal_at;
+    struct monotime next_report_at, next_renewal_at;
     struct monotime next_blob_read_at; /* For gc.verify_rate. */
     timer_t self_kill_timer;
-    uint64_t deletion_count; /* Grows with each deletion, to detect pauses without progress. */
-    /*
-     * Number of manifests or tags, whichever is larger, that were deleted during the last registry
-     * pause.
-     */
-    uint64_t deletions_in_last_pause;
-    uint64_t pause_id; /* ID of the current registry pause; 0 while the registries are running. */
-    struct monotime pause_start_at;
-    struct monotime pause_end_at; /* No deletion starts after this time. */
-    bool has_gc_lock; /* Also set while the storage has no space for the lock; see run.h. */
-    bool can_recover_under_quota; /* All nodes have confirmed it. */
-    /* The nodes have confirmed the pause, and nothing has been deleted since. */
-    bool is_pause_confirmed;
+    bool has_gc_lock;       /* Also set while the storage has no space for the lock; see lease.h. */
+    bool has_begun_removal; /* The nodes have received GC_REQUEST_BEGIN_REMOVAL. */
+    bool is_storage_settled; /* The storage is known to have no unfinished removal. */
+    bool is_sweeping;        /* An abort could leave a push incomplete; see `stop_cause`. */
+    bool is_deleting;
+    struct err stop_cause; /* Why the run must end as soon as it has repaired; usually empty. */
 };
 
 #endif

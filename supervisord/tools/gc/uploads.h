@@ -15,7 +15,7 @@
 bool gc_uploads_is_abandoned(const struct gc_run *gc_run, int64_t written_ns);
 
 /*
- * Counts the abandoned uploads, and removes them unless this is a dry run. Needs no pause. If the
+ * Counts the abandoned uploads, and removes them unless this is a dry run. If the
  * store does not list or abort multipart uploads, that is sent as a problem and is no error.
  */
 int gc_uploads_remove_abandoned(struct gc_run *gc_run);

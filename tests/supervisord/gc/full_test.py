@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """gc on real stores that refuse its writes, because of a quota or a full disk. Usage: BIN [TEST]. Needs root."""
-import base64
 import contextlib
 import errno
 import json
@@ -14,8 +13,6 @@ import unittest
 
 import real
 from pretended import Reghad, Rule, data
-
-INTENT, UNTIL_RECOVERED = "regha/gc-intent", "keep until recovered"
 
 
 class WithImages(unittest.TestCase):
@@ -39,7 +36,7 @@ class WithImages(unittest.TestCase):
         return Reghad([PROGRAM, "serve", self.config])
 
     def collect(self, reghad=None, **job):
-        return (reghad or self.start()).run(**{"consistent": True, "grace": 1e-9, "readonly": True, **job})
+        return (reghad or self.start()).run(**{"consistent": True, "grace": 1e-9, **job})
 
     def images(self):
         keys = self.store.keys()
@@ -48,7 +45,7 @@ class WithImages(unittest.TestCase):
     def frees_space(self, refill=lambda: None):
         """Each kind of run starts on a full store."""
         expected = set(self.layers)
-        for job, removed in (({"readonly": False}, None), ({"delete": "old"}, ("old", "t")),
+        for job, removed in (({}, None), ({"delete": "old"}, ("old", "t")),
                              ({"rules": [Rule("ci", 1)]}, ("ci", "expired"))):
             refill()
             expected.discard(removed)
@@ -65,8 +62,6 @@ class WithImages(unittest.TestCase):
 
 
 class OnGarage(WithImages):
-    """The jobs do not set single_copy, so gc behaves as on a replicated Garage."""
-
     @classmethod
     def setUpClass(cls):
         cls.server = cls.enterClassContext(real.Garage(real.garage.find()))
@@ -79,29 +74,6 @@ class OnGarage(WithImages):
         listing = self.server.run("json-api", "ListBuckets").stdout
         identity = next(bucket["id"] for bucket in json.loads(listing) if f'"{self.store.name}"' in json.dumps(bucket))
         self.server.run("bucket", "set-quotas", identity, option, str(value)).check_returncode()
-
-    def interrupt(self):
-        """Kills the collector after its first deletions. Returns the ID of the pause."""
-        reghad = self.start()
-
-        def kill_after_deletions():
-            if not self.garbage <= self.store.keys():
-                reghad.process.kill()
-        with contextlib.suppress(ConnectionError):
-            self.collect(reghad, peers=True, readonly=False, on={UNTIL_RECOVERED: kill_after_deletions})
-        self.assertEqual(reghad.process.wait(), -9)
-        return reghad.pause_id
-
-    def recover(self, pause_id):
-        return self.collect(task="recover", interrupted=pause_id).reason
-
-    def repeats_recorded_deletions(self, pause_id, record):
-        """An object that is put back stands for one whose deletion has reached a single copy."""
-        keys = {line.split()[1] for line in record.decode().splitlines()[1:]}
-        self.assertTrue(keys and keys <= self.garbage, keys)
-        for key in keys:
-            self.store.put(key, "")
-        self.assertEqual((self.recover(pause_id), keys & self.store.keys()), ("", set()))
 
     def test_frees_space_under_a_size_quota(self):
         self.set_quota("--max-size", 1)
@@ -120,35 +92,23 @@ class OnGarage(WithImages):
             self.set_quota("--max-objects", len(self.store.keys()) + room)
             self.assertEqual((self.collect().reason, self.garbage & self.store.keys()), ("", set()), room)
 
-    def test_a_run_under_a_size_quota_is_recovered_under_that_quota(self):
+    def test_a_run_that_dies_without_a_record_is_repeated(self):
         self.set_quota("--max-size", 1)
-        pause_id = self.interrupt()
-        header = self.store.request("HEAD", self.store.prefix + INTENT).headers["x-amz-meta-regha-content"]
-        self.repeats_recorded_deletions(pause_id, base64.b64decode(header))
+        reghad = self.start()
 
-    def test_an_existing_record_is_used_under_an_object_quota_but_recovery_needs_the_lock(self):
-        self.store.put(INTENT, "")
-        self.set_quota("--max-objects", 1)
-        pause_id = self.interrupt()
-        self.assertIn("quota is reached", self.recover(pause_id))
-        self.set_quota("--max-objects", "none")
-        self.repeats_recorded_deletions(pause_id, self.store.get(INTENT))
+        def kill_after_deletions():
+            if not self.garbage <= self.store.keys():
+                reghad.process.kill()
+        with contextlib.suppress(ConnectionError):
+            self.collect(reghad, on={"lease": kill_after_deletions, "end": kill_after_deletions})
+        self.assertEqual(reghad.process.wait(), -9)
+        self.frees_space()
 
-    def test_no_node_recovers_from_unrecorded_deletions(self):
-        self.set_quota("--max-objects", 1)
-        pause_id = self.interrupt()
-        self.set_quota("--max-objects", "none")
-        for _ in ("this node", "the next node"):
-            self.assertIn("no room to record", self.recover(pause_id))
-
-    def test_nothing_is_deleted_if_a_node_could_not_recover(self):
+    def test_an_undo_period_needs_space_for_the_record(self):
+        self.set_quota("--max-size", 1)
         before = self.store.keys()
-        for option in ("--max-size", "--max-objects"):
-            self.set_quota(option, 1)
-            reghad = self.start()
-            report = self.collect(reghad, on={"ask about quota": lambda: "n2: cannot decode the gc request"})
-            self.assertIn("upgrade regha", report.reason)
-            self.assertEqual((self.store.keys(), reghad.orders[-1]), (before, "open"))
+        self.assertIn("--keep-deleted 0", self.collect(keep_deleted=3600).reason)
+        self.assertEqual(self.store.keys(), before)
 
     def test_the_claim_of_another_collector_counts_under_an_object_quota(self):
         self.store.put("regha/gc-locks/a.46.0123456789abcdef", "")

@@ -6,7 +6,6 @@ import concurrent.futures
 import contextlib
 import pathlib
 import re
-import socket
 import sys
 import tempfile
 import threading
@@ -59,7 +58,7 @@ class OnGarage(WithGarbage):
         self.assertEqual((self.collect().deleted, self.claims()), (1, []))
 
     def test_of_two_collectors_one_holds_the_lock_at_a_time(self):
-        """A collector pauses only while it holds the lock, so exactly one may find the garbage and pause."""
+        """A collector removes only while it holds the lock, so exactly one may find the garbage."""
         outcomes = collections.Counter()
         for number in range(ROUNDS):
             holders, overlaps, barrier = set(), [], threading.Barrier(2)
@@ -70,8 +69,8 @@ class OnGarage(WithGarbage):
                     time.sleep(0.15)  # long enough for the other collector to arrive, if the lock let it
                     overlaps.append(len(holders) > 1)
                 reghad = self.start()
-                return self.collect(reghad, cluster=cluster, on={"close": enter, "open": lambda: holders.discard(cluster),
-                                                                  "ask": lambda: None if reghad.orders[1:] else barrier.wait() and None})
+                return self.collect(reghad, cluster=cluster, on={"begin": enter, "end": lambda: holders.discard(cluster),
+                                                                  "lease": lambda: None if reghad.orders[1:] else barrier.wait() and None})
             self.store.layer(f"garbage {number}")
             real.Minio.wait_for_next_second()
             with concurrent.futures.ThreadPoolExecutor() as pool:
@@ -85,13 +84,13 @@ class OnGarage(WithGarbage):
     def test_only_its_own_node_takes_over_from_a_dead_collector(self):
         dead = self.start()
         with contextlib.suppress(ConnectionError):
-            self.collect(dead, cluster="a", on={"keep": dead.process.kill})
+            self.collect(dead, cluster="a", on={"begin": dead.process.kill})
         dead.process.wait()
         self.refuses("n1_in_cluster_a has the lock", cluster="b")
         self.assertEqual((self.collect(cluster="a").deleted, self.claims()), (1, []))
 
     def test_a_collector_whose_claim_was_deleted_stops(self):
-        self.refuses("has taken the lock", on={"close": lambda: [self.store.remove(key) for key in self.claims()] and None})
+        self.refuses("has taken the lock", on={"begin": lambda: [self.store.remove(key) for key in self.claims()] and None})
 
 
 @unittest.skipUnless(real.is_installed("ceph"), "Ceph is not available")
@@ -137,7 +136,7 @@ class WithClock(WithGarbage):
         self.addCleanup(self.store.shutdown)
 
     def test_a_collector_whose_renewal_is_late_stops(self):
-        self.refuses("renewed too late", on={"close": lambda: setattr(self.store, "ahead", 60)})
+        self.refuses("renewed too late", on={"begin": lambda: setattr(self.store, "ahead", 60)})
 
     def test_a_claim_expires_only_after_its_last_renewal(self):
         claim = f"{LOCKS}a.46.0123456789abcdef"
@@ -146,11 +145,11 @@ class WithClock(WithGarbage):
         self.store.objects[f"{claim}.renewed"] = "", time.time() - 80
         self.assertEqual((self.collect().deleted, [key for key in self.store.objects if LOCKS in key]), (1, []))
 
-    def test_a_deletion_without_a_quorum_keeps_the_nodes_paused(self):
+    def test_a_deletion_without_a_quorum_leaves_the_removal_unfinished(self):
         self.store.fault = lambda verb, key: verb == "DELETE" and key.endswith("/link") and error(503, "ServiceUnavailable")
         reghad = self.start()
         self.assertIn("cannot be deleted", self.collect(reghad).reason)
-        self.assertNotIn("open", reghad.orders)
+        self.assertNotIn("end", reghad.orders)
 
     def test_an_unknown_object_among_the_claims_stops_gc(self):
         self.store.put(f"{LOCKS}notes", "")
@@ -158,7 +157,7 @@ class WithClock(WithGarbage):
 
 
 class Recovery(WithGarbage):
-    """A DELETE that fails with status 503 stands for one that has reached a single copy."""
+    """The record is that of an older collector, whose DELETE of a link has reached a single copy."""
 
     def setUp(self):
         self.prepare(FakeGarage())
@@ -166,56 +165,25 @@ class Recovery(WithGarbage):
         self.addCleanup(self.store.shutdown)
         self.link = next(key for key in self.store.keys() if self.garbage in key and key.endswith("/link"))
 
-    def collect(self, reghad=None, **job):
-        return super().collect(reghad, **{"single_copy": False, **job})
-
     def fail_requests(self, failing_verb, failing_key):
         self.store.fault = lambda verb, key: (verb, key) == (failing_verb, failing_key) and error(503, "ServiceUnavailable")
 
-    def interrupt(self, verb, key, **job):
+    def interrupt(self):
         """Returns the ID of the pause."""
-        self.fail_requests(verb, key)
-        reghad = self.start()
-        self.assertIn("status 503", self.collect(reghad, **job).reason)
-        self.assertEqual({"keep", "open", "keep until recovered"} & set(reghad.orders), {"keep until recovered"})
-        self.fail_requests(None, None)
-        return reghad.pause_id
+        self.store.put(INTENT, f"{7:016x}\n{len(self.link)} {self.link}\n")
+        return 7
 
     def recover(self, pause_id, **job):
         return self.collect(task="recover", readonly=True, interrupted=pause_id, **job).reason
 
-    def test_the_record_is_empty_before_the_nodes_resume(self):
-        records = []
-        report = self.collect(on={"open": lambda: records.append(self.store.objects[INTENT][0])})
-        self.assertEqual((report.deleted, records), (1, [""]))
-
     def test_an_unanswered_deletion_is_repeated_only_until_a_node_resumes(self):
-        pause_id, before = self.interrupt("DELETE", self.link), self.store.keys()
+        pause_id, before = self.interrupt(), self.store.keys()
         self.assertEqual((self.recover(pause_id), before - self.store.keys()), ("", {self.link}))
         self.store.layer("garbage")
         self.assertEqual((self.recover(pause_id, cluster="the next node"), self.store.keys()), ("", before))
 
-    def test_a_repair_is_recovered_too(self):
-        key = data(self.store.layer("corrupt"))
-        self.store.image(self.store.layer("corrupt"), tag="u")
-        self.store.put(key, "CORRUPT")
-        pause_id = self.interrupt("DELETE", key, task="verify", deep=True, repair=True, confirm=True)
-        self.assertEqual((self.recover(pause_id), key in self.store.keys()), ("", False))
-
-    def test_nothing_is_deleted_without_its_record(self):
-        before = self.store.keys()
-        self.assertEqual((self.recover(self.interrupt("PUT", INTENT)), self.store.keys()), ("", before))
-
-    def test_only_a_rejected_record_is_sent_again(self):
-        self.store.fault = lambda *asked: asked == ("PUT", INTENT) and self.store.asked.count(asked) < 3 and (429, "")
-        self.assertEqual(self.collect().deleted, 1)
-        self.store.layer("garbage")
-        self.store.asked.clear()
-        self.store.fault = lambda *asked: asked == ("PUT", INTENT) and error(503, "SlowDown")
-        self.assertEqual((self.collect().deleted, self.store.asked.count(("PUT", INTENT))), (0, 1))
-
     def test_a_failed_recovery_keeps_the_record_and_the_lock(self):
-        pause_id = self.interrupt("DELETE", self.link)
+        pause_id = self.interrupt()
         self.fail_requests("DELETE", self.link)
         self.assertIn("cannot be deleted", self.recover(pause_id))
         self.fail_requests(None, None)
@@ -227,28 +195,12 @@ class Recovery(WithGarbage):
         self.assertIn("cannot be written", self.recover(1))
 
     def test_a_record_of_another_pause_or_a_damaged_one_deletes_nothing(self):
-        pause_id, before = self.interrupt("DELETE", self.link), self.store.keys()
+        pause_id, before = self.interrupt(), self.store.keys()
         record = self.store.objects[INTENT][0]
         self.store.put(INTENT, record + "5 other\n")
         self.assertIn("is damaged", self.recover(pause_id))
         self.store.put(INTENT, record)
         self.assertEqual((self.recover(pause_id ^ 2), self.store.keys()), ("", before))
-
-    def test_redis_is_refused(self):
-        with socket.create_server(("127.0.0.1", 0)) as redis:
-            def answer():
-                with redis.accept()[0] as connection:
-                    while connection.recv(4096):
-                        connection.sendall(b"+OK\r\n")
-            threading.Thread(target=answer, daemon=True).start()
-            self.config.write_text(f"{self.config.read_text()}  cache:\n    blobdescriptor: redis\n"
-                                   f"redis:\n  addr: 127.0.0.1:{redis.getsockname()[1]}\n  addrs: ['127.0.0.1:{redis.getsockname()[1]}']\n")
-            self.refuses("while Redis is the registry's cache")
-
-    def test_a_single_copy_needs_no_record(self):
-        reghad = self.start()
-        self.assertEqual(self.collect(reghad, single_copy=True).deleted, 1)
-        self.assertEqual((INTENT in self.store.objects, "keep until recovered" in reghad.orders), (False, False))
 
 
 if not real.is_installed("garage"):

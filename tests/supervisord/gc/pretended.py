@@ -94,7 +94,7 @@ class Folder(Store):
         (self.tree / key).unlink()
 
     def keys(self):
-        return {str(path.relative_to(self.tree)) for path in self.tree.rglob("*") if path.is_file() and path.parent.name != "regha"}
+        return {str(path.relative_to(self.tree)) for path in self.tree.rglob("*") if path.is_file() and not path.is_relative_to(self.tree / "regha")}
 
 
 class Handler(http.server.BaseHTTPRequestHandler):

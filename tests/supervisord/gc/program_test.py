@@ -55,14 +55,13 @@ class Either:
         report = self.collect(**job)
         self.assertEqual((self.gone, report.has_deleted), (set(), False))
         self.assertIn(words, report.reason)
-        self.assertEqual(self.reghad.orders.count("close"), self.reghad.orders.count("open"))
 
-    def at_close(self, action, age=0):
-        """Done at the last moment before the nodes are closed."""
-        def close():
+    def at_begin(self, action, age=0):
+        """Done at the last moment before the collector deletes."""
+        def begin():
             self.store.age = age
             action()
-        return {"close": close}
+        return {"begin": begin}
 
     def see_untagged(self):
         """A collection notes them, and the store's clock goes on."""
@@ -71,13 +70,14 @@ class Either:
             time.sleep(0.02)
         return report
 
-    def test_garbage_goes_only_between_keep_and_open(self):
+    def test_garbage_goes_only_between_begin_and_end(self):
         self.store.put("repositories/a/b/_uploads/1/data", "under way")
         there = []
         look = lambda: there.append(data(self.garbage) in self.store.keys())
-        self.assertEqual(self.deletes(self.garbage, on={"keep": look, "open": look}).deleted_bytes, len("garbage"))
+        self.assertEqual(self.deletes(self.garbage, on={"begin": look, "end": look}).deleted_bytes, len("garbage"))
         self.assertEqual(there, [True, False])
-        self.assertEqual(self.deletes().closes, 0)
+        self.deletes()
+        self.assertNotIn("begin", self.reghad.orders)
 
     def test_dry_run(self):
         report = self.deletes(dry_run=True)
@@ -97,9 +97,10 @@ class Either:
         self.store.put(f"repositories/c/_layers/sha256/{self.garbage}/link", "")
         self.assertEqual(self.deletes().spared, 2)
 
-    def test_a_mount_after_marking_does_not_spare_garbage(self):
+    def test_a_mount_after_marking_keeps_the_data(self):
         mount = f"repositories/c/_layers/sha256/{self.garbage}/link"
-        self.deletes(self.garbage, on=self.at_close(lambda: self.store.put(mount, "")))
+        self.assertEqual(self.collect(on=self.at_begin(lambda: self.store.put(mount, f"sha256:{self.garbage}"))).deleted, 0)
+        self.assertLessEqual({mount, data(self.garbage)}, self.store.keys())
 
     def test_a_layer_of_many_repositories(self):
         for number in range(70):
@@ -107,15 +108,15 @@ class Either:
         self.deletes(self.garbage)
 
     def test_a_manifest_after_marking_keeps_its_blobs(self):
-        other = self.store.layer("other")
-        self.deletes(on=self.at_close(lambda: (self.store.image(self.garbage), self.store.image(other, repository="a/b/new"))))
+        other = self.store.layer("other", "a/b/new")
+        self.deletes(on=self.at_begin(lambda: (self.store.image(self.garbage), self.store.image(other, repository="a/b/new"))))
 
     def test_a_push_after_marking_is_not_counted_as_untagged(self):
-        self.assertEqual(self.deletes(on=self.at_close(lambda: self.store.image(self.garbage, tag="new"))).untagged, 0)
+        self.assertEqual(self.deletes(on=self.at_begin(lambda: self.store.image(self.garbage, tag="new"))).untagged, 0)
 
     def test_a_manifest_that_was_missing_is_read_later(self):
         self.store.remove(data(self.store.image(self.garbage)))
-        self.deletes(on=self.at_close(lambda: self.store.image(self.garbage)))
+        self.deletes(on=self.at_begin(lambda: self.store.image(self.garbage)))
 
     def test_a_tag_leads_to_a_manifest_without_data(self):
         child = self.store.image(self.garbage)
@@ -148,7 +149,7 @@ class Either:
         self.deletes(untagged=3600)
         store.age = DAY / 2
         store.put(revision(again), f"sha256:{again}")
-        self.deletes(*old, untagged=1e-9, on=self.at_close(lambda: store.tag(late, "latest")))
+        self.deletes(*old, untagged=1e-9, on=self.at_begin(lambda: store.tag(late, "latest")))
 
     def test_all_offenders_are_reported_in_one_run(self):
         store = self.store
@@ -183,7 +184,8 @@ class Either:
         store = self.store
         for tag in ("pushed", "moved"):
             store.remove(data(store.image(self.garbage, tag=tag, name=tag)))
-        self.deletes(remove_dangling=True, on=self.at_close(lambda: (store.image(self.garbage, name="pushed"), store.tag(self.image, "moved"))))
+        self.collect(remove_dangling=True, on=self.at_begin(lambda: (store.image(self.garbage, name="pushed"), store.tag(self.image, "moved"))))
+        self.assertEqual((self.reghad.report.reason, [key for key in self.gone if "/index/" not in key]), ("", []))
 
     def test_unusual_json_keeps_its_blobs(self):
         forms = ('{"schemaVersion":2,"layers":[{"digest":"@"}],"layers":[]}', '{"SCHEMAVERſION":2,"mediaType":"","config":{"digeſt":"@"}}',
@@ -213,8 +215,9 @@ class Either:
         self.assertEqual(self.gone, {unused, data(self.garbage), f"repositories/a/b/_layers/sha256/{self.garbage}/link"})
 
     def test_a_new_alias_keeps_an_old_blob(self):
-        self.deletes(on=self.at_close(lambda: self.store.manifest(
+        self.collect(on=self.at_begin(lambda: self.store.manifest(
             {"schemaVersion": 2, "config": {"digest": self.alias("garbage", repository="new")[0]}}, "v1", "new")))
+        self.assertEqual((self.reghad.report.reason, self.gone), ("", {f"repositories/a/b/_layers/sha256/{self.garbage}/link"}))
 
     def test_children_are_followed_without_revision_links(self):
         store = self.store
@@ -227,7 +230,7 @@ class Either:
 
     def test_a_child_that_is_uploaded_late_keeps_its_blobs(self):
         child = json.dumps({"schemaVersion": 2, "config": named(self.garbage)})
-        self.deletes(on=self.at_close(lambda: self.store.index(self.store.layer(child), tag="late")))
+        self.deletes(on=self.at_begin(lambda: self.store.index(self.store.layer(child), tag="late")))
 
     def signed(self, name, tag=None, suffix=".sig"):
         """Returns an image, its signature and their layers."""
@@ -268,13 +271,15 @@ class Either:
         self.assertEqual(self.collect().deleted, 2)
         self.assertIn(tag_key(f"sha256-{index}"), self.store.keys())
 
-    def test_a_signature_tag_that_is_written_meanwhile_keeps_everything(self):
+    def test_a_signature_tag_that_is_written_meanwhile_keeps_its_image(self):
         store = self.store
         moved, again, unsigned = self.signed("moved"), self.signed("again"), store.image(self.image, unsigned=1)
         self.see_untagged()
-        self.deletes(untagged=1e-9, on=self.at_close(lambda: (
+        self.collect(untagged=1e-9, on=self.at_begin(lambda: (
             store.image(self.image, tag=f"sha256-{moved[0]}.sig", new=1), store.tag(again[1], f"sha256-{again[0]}.sig"),
             store.image(self.image, tag=f"sha256-{unsigned}.att", new=2))))
+        replaced = moved[1], moved[3], "/index/"
+        self.assertEqual((self.reghad.report.reason, [key for key in self.gone if not any(each in key for each in replaced)]), ("", []))
 
     def test_a_damaged_manifest(self):
         self.store.put(data(self.image), '{"schemaVersion":2,"manifests":[]}')
@@ -297,26 +302,12 @@ class Either:
         self.refuses("no repository")
 
     def test_a_node_refuses(self):
-        for kind in ("ask", "close", "keep"):
-            self.refuses("n2 says no", on={kind: lambda: "n2 says no"}, readonly=True)
-        self.refuses("n2 says no", on={"close": lambda: "n2 says no"}, closed=0.01)
-        self.assertEqual(self.reghad.report.closes, 3)
+        for kind in ("lease", "begin"):
+            self.refuses("n2 says no", on={kind: lambda: "n2 says no"})
 
-    def test_the_nodes_have_opened_while_the_machine_was_paused(self):
-        """A store on the same machine tells nothing of that."""
-        for number in range(40):
-            self.store.layer(str(number))
-        report = self.collect(peers=True, on={"keep": lambda: self.reghad.report.has_deleted and "n2 has opened"})
-        self.assertEqual((report.reason, report.deleted, len(self.gone)), ("n2 has opened", 16, 32))
-
-    def test_a_close_is_over_too_soon(self):
-        self.refuses("within a pause", closed=1e-6)
-
-    def test_a_link_later_than_the_close(self):
-        self.refuses("outside this cluster writes", on=self.at_close(lambda: self.store.image(self.image), age=-600))
-
-    def test_a_writer_that_was_not_seen_in_time_is_told(self):
-        self.assertIn("references a deleted blob", self.collect(on={"open": lambda: self.store.image(self.garbage) and None}).reason)
+    def test_the_lease_is_lost_before_the_first_deletion(self):
+        self.refuses("n2 says no", on={"lease": lambda: "begin" in self.reghad.orders and "n2 says no"})
+        self.assertEqual(self.reghad.orders[-1], "end")
 
     def test_configurations_that_leave_doubt(self):
         self.refuses("neither s3 nor filesystem", environment={"REGISTRY_STORAGE": "inmemory"})
@@ -349,7 +340,7 @@ class InFolder(Either, unittest.TestCase):
         with open(self.store.tree / LOCK, "w") as file:
             fcntl.lockf(file, fcntl.LOCK_EX)
             self.refuses("has the lock")
-        self.refuses("cannot renew", on=self.at_close(lambda: self.store.remove(LOCK)))
+        self.refuses("cannot renew", on=self.at_begin(lambda: self.store.remove(LOCK)))
 
     @unittest.skipUnless(shutil.which("redis-server"), "needs redis-server")
     def test_redis(self):
@@ -368,11 +359,11 @@ class InFolder(Either, unittest.TestCase):
         self.refuses("NOAUTH")
         self.store.yaml += f"  password: {SECRET}\n"
         self.refuses("its own Redis", peers=True)
-        self.refuses("without --readonly", readonly=True)
         self.assertEqual(self.collect().deleted, 1)
         self.assertEqual(redis("keys", "*"), "other\n")
         self.store.layer("more")
-        self.refuses("cannot connect to Redis", on=self.at_close(lambda: (server.kill(), server.wait())))
+        self.assertIn("cannot connect to Redis", self.collect(on=self.at_begin(lambda: (server.kill(), server.wait()))).reason)
+        self.assertEqual([key for key in self.gone if key.startswith("blobs/")], [])
 
 
 class InBucket(Either, unittest.TestCase):
@@ -393,8 +384,8 @@ class InBucket(Either, unittest.TestCase):
             self.fail_at(verb, part, answer)
             self.refuses(words)
 
-    def test_a_list_fails_while_closed(self):
-        self.refuses("cannot be listed", on=self.at_close(lambda: self.fail_at("LIST", "revisions", error(503, "SlowDownRead"))))
+    def test_a_rescan_fails(self):
+        self.refuses("cannot be listed", on=self.at_begin(lambda: self.fail_at("LIST", "revisions", error(503, "SlowDownRead"))))
 
     def test_a_list_is_not_whole(self):
         for pattern, other in (("</ListBucketResult>", ""), ("<Contents>.*?</Contents>", ""), ("<Next.*Token>", ""),
@@ -403,34 +394,15 @@ class InBucket(Either, unittest.TestCase):
             self.refuses("is incomplete")
 
     def test_a_list_is_short_and_does_not_say_so(self):
-        self.refuses("listing that omits", on=self.at_close(lambda: self.fail_at("LIST", "revisions", (200, self.store.list("none", {})))))
+        self.refuses("listing that omits", on=self.at_begin(lambda: self.fail_at("LIST", "revisions", (200, self.store.list("none", {})))))
 
-    def one_close(self, action=lambda: None):
-        """Of a collection with retention. Returns what the store was asked before the first delete."""
-        asked = []
-        self.collect(untagged=1e-9, on={"close": lambda: (action(), self.store.asked.clear())[1],
-                                        "keep": lambda: asked.extend(self.store.asked), "ask": lambda: asked and "enough"})
-        return asked
-
-    def test_a_close_takes_a_part_of_many_untagged_manifests(self):
-        self.store.page = 1000
-        for number in range(200):
-            self.store.image(self.image, number=number)
-        self.see_untagged()
-        lists = [key for verb, key in self.one_close() if verb == "LIST"]
-        self.assertEqual(self.reghad.report.deleted_manifests, 32)
-        self.assertLess(len(lists), 80)
-        self.assertNotIn("repositories/a/b/_manifests/", lists)
-        self.assertEqual(self.collect(untagged=1e-9, readonly=True).deleted_manifests, 168)
-
-    def test_a_late_tag_keeps_the_relatives_of_a_part(self):
+    def test_a_late_tag_keeps_the_referrers(self):
         store, self.store.page = self.store, 1000
         subjects = [store.image(self.image, number=number) for number in range(50)]
         for subject in subjects:
             store.image(self.image, subject=named(subject))
         self.see_untagged()
-        self.assertTrue(self.one_close(lambda: [store.tag(each, each) for each in subjects]))
-        self.assertEqual(self.gone, set())
+        self.deletes(untagged=1e-9, on=self.at_begin(lambda: [store.tag(each, each) for each in subjects] and None))
 
     def test_an_unknown_store_needs_a_declaration(self):
         self.store.product = "SeaweedFS 30GB 4.18"
@@ -446,25 +418,9 @@ class InBucket(Either, unittest.TestCase):
         self.store.product = "AmazonS3"
         self.deletes(self.garbage)
 
-    def test_a_sweep_that_ends_anywhere_leaves_no_dangling_tag(self):
-        store = self.store
-        image, signature, *_ = self.signed("old")
-        self.see_untagged()
-        start, tag = dict(store.objects), tag_key(f"sha256-{image}.sig")
-        history = tag.replace("current", f"index/sha256/{signature}")
-        for key in (revision(image), history, tag, data(image), revision(signature)):
-            store.objects = dict(start)
-            self.fail_at("DELETE", key, error(403, "AccessDenied"))
-            self.assertIn("cannot be deleted", self.collect(untagged=1e-9).reason)
-            there = [each in store.objects for each in (revision(image), history, tag, revision(signature), data(signature))]
-            self.assertEqual(there, sorted(there), key)
-            store.fault = lambda verb, key: None
-            self.assertEqual(self.collect(untagged=1e-9).reason, "")
-            self.assertNotIn(tag, store.objects)
-
     def test_a_client_deletes_after_marking(self):
-        self.deletes(self.garbage, on={"close": lambda: self.store.remove(revision(self.image)),
-                                       "open": lambda: self.store.put(revision(self.image), "")})
+        self.deletes(self.garbage, on={"begin": lambda: self.store.remove(revision(self.image)),
+                                       "end": lambda: self.store.put(revision(self.image), "")})
 
     def test_a_failure_that_passes(self):
         self.store.fault = lambda *asked: error(503, "SlowDown") if self.store.asked.count(asked) == 1 else None
@@ -502,11 +458,11 @@ class InBucket(Either, unittest.TestCase):
                 self.refuses("is throttling", **job)
                 self.assertEqual(len(times), 1)
 
-    def test_no_retry_outlasts_the_pause(self):
+    def test_no_retry_outlasts_the_lock(self):
         self.store.retry_after = "60"
         times = self.throttle("DELETE", self.garbage, error(503, "SlowDown"), 1)
-        self.assertIn("is throttling", self.collect(closed=30).reason)
-        self.assertEqual((len(times), self.reghad.orders[-1]), (1, "open"))
+        self.assertIn("is throttling", self.collect().reason)
+        self.assertEqual(len(times), 1)
 
     def test_a_lock_that_only_reads_find(self):
         def lose(*asked):
@@ -532,15 +488,15 @@ class InBucket(Either, unittest.TestCase):
         def take():
             self.store.age = 0
             self.store.put(LOCK, "600 0123456789abcdef n2\n")
-        self.refuses("n2 has the lock", on={"close": lambda: take() or self.fail_at("PUT", "", error(403, "QuotaExceeded"))})
+        self.refuses("n2 has the lock", on={"begin": lambda: take() or self.fail_at("PUT", "", error(403, "QuotaExceeded"))})
         self.refuses("n2 has the lock")
         self.store.remove(LOCK)
-        self.refuses("n2 has the lock", on={"close": take})
+        self.refuses("n2 has the lock", on={"begin": take})
 
     def test_the_lock_is_taken_once_there_is_room(self):
         self.fail_at("PUT", "", error(403, "QuotaExceeded"))
         locks = []
-        self.deletes(self.garbage, on={"close": lambda: self.fail_at(None, "", None), "keep": lambda: locks.append(self.store.objects[LOCK][0])})
+        self.deletes(self.garbage, on={"begin": lambda: self.fail_at(None, "", None), "end": lambda: locks.append(self.store.objects[LOCK][0])})
         self.assertRegex(locks[0], "^[1-9].* n1 ")
 
     def test_a_full_store_keeps_the_untagged_times_unless_one_is_outdated(self):
@@ -577,45 +533,23 @@ class InBucket(Either, unittest.TestCase):
 
     def test_the_lock_is_taken_lost_or_over(self):
         take = lambda: self.store.put(LOCK, "600 0123456789abcdef n2\n")
-        self.refuses("has taken the lock", on=self.at_close(take))
+        self.refuses("has taken the lock", on=self.at_begin(take))
         self.refuses("the garbage collector of n2 has the lock")
         self.store.age = 700
         take()
         self.deletes(self.garbage)
         self.assertTrue(self.store.objects[LOCK][0].startswith("0 "))
 
-    def test_a_writer_goes_on_while_closed(self):
-        def write(verb, key):
-            if key == "repositories/":
-                self.store.image(self.image, number=len(self.store.asked))
-        self.store.fault = write
-        self.refuses("outside this cluster writes")
-
-    def test_nodes_open_early_only_if_every_delete_was_answered(self):
-        for number in range(10):
-            self.store.layer(str(number))
-        for answer, last in ((error(403, "AccessDenied"), "open"), ((504, "of a gateway"), "keep")):
-            self.fail_at("DELETE", "", answer)
+    def test_the_lock_is_released_only_if_every_delete_was_answered(self):
+        for answer, is_released in ((error(403, "AccessDenied"), True), ((504, "of a gateway"), False)):
+            self.fail_at("DELETE", "repositories/", answer)
             self.assertIn("cannot be deleted", self.collect().reason)
-            self.assertEqual(self.reghad.orders[-1], last)
-
-    def test_a_manifest_that_cannot_be_deleted_stays_whole(self):
-        self.fail_at("DELETE", self.store.index(self.store.image(self.store.layer("old"))), error(403, "AccessDenied"))
-        self.see_untagged()
-        self.assertIn("cannot be deleted", self.collect(untagged=1e-9).reason)
-        self.assertEqual(self.gone, set())
-
-    def test_the_machine_is_paused_before_it_deletes(self):
-        def pause():
-            self.store.ahead += 600
-        for readonly in (False, True):
-            self.store.ahead = 0
-            self.refuses("was suspended", on={"keep": lambda: None if readonly and self.reghad.orders.count("keep") == 1 else pause()},
-                         readonly=readonly)
+            self.assertEqual(self.store.objects[LOCK][0].startswith("0 "), is_released)
+            self.assertNotIn("end", self.reghad.orders)
 
     def test_the_machine_is_paused_while_it_deletes(self):
         def pause(verb, key):
-            self.store.ahead += 600 * (verb == "DELETE")
+            self.store.ahead += 600 * (verb == "DELETE" and "regha/" not in key)
         for number in range(40):
             self.store.layer(str(number))
         self.store.fault = pause
@@ -624,7 +558,7 @@ class InBucket(Either, unittest.TestCase):
 
     def test_a_collector_that_stands_still_is_killed(self):
         self.store.fault = lambda verb, key: self.reghad.process.send_signal(signal.SIGSTOP) if verb == "DELETE" and "link" in key else None
-        self.collect(closed=3, status=-signal.SIGKILL)
+        self.collect(status=-signal.SIGKILL)
         self.assertIn(data(self.garbage), self.store.keys())
 
 

@@ -123,12 +123,6 @@ static int send_request_in_slot(struct request_slot *slot)
         .expires_at_storage_deadline = operation == GC_STORE_DELETE,
     };
 
-    if (operation == GC_STORE_DELETE && store->intent_pause_id != 0 && !slot->request->is_in_intent)
-        return err_set(
-            store->err, EINVAL,
-            "refusing to delete %.160s, because the deletion was not recorded in the gc-intent "
-            "log first",
-            request.key);
     int r = gc_store_begin_request(store);
     if (r == 0)
         r = gc_http_prepare(&slot->http, &request);
@@ -362,8 +356,7 @@ static int poll_transfers(struct bucket *bucket)
 
 /*
  * After an error, waits for the responses to running DELETE requests. An unanswered DELETE might
- * still be executed, so the registries would have to stay paused for the time in the setting
- * gc.settle.
+ * still be executed, so the lock could not be released.
  */
 static void wait_for_pending_deletes(struct bucket *bucket)
 {
@@ -725,27 +718,6 @@ static int write_object(struct gc_store *store, const char *key, const char *con
     return r < 0 ? r : purge_old_versions(bucket, key);
 }
 
-static int write_object_once(struct gc_store *store, const char *key, const char *content,
-                             bool as_metadata)
-{
-    struct gc_http_client *http = &((struct bucket *)store)->blocking_http;
-    struct gc_http_request request = {"PUT", key, .body = content, .must_stay_in_order = true};
-    char header[2 * GC_STORE_METADATA_BYTES_MAX] = GC_HTTP_CONTENT_HEADER;
-
-    if (as_metadata) {
-        sodium_bin2base64(header + strlen(header), sizeof(header) - strlen(header),
-                          (const uint8_t *)content, strlen(content),
-                          sodium_base64_VARIANT_ORIGINAL);
-        request.extra_header = header;
-        request.body = "";
-    }
-    const int r = gc_http_perform(http, &request);
-    if (http->response.status == 200)
-        return 0;
-    store->unanswered_delete_count += http->response.status / 100 != 4;
-    return r < 0 ? r : gc_http_set_error(http, key, "written");
-}
-
 static int read_storage_server_time(struct gc_store *store, int64_t *ret_ns)
 {
     struct gc_http_client *http = &((struct bucket *)store)->blocking_http;
@@ -773,8 +745,9 @@ static int acquire_lock(struct gc_store *store, const char *lock_owner, int64_t 
     int r = request_bucket_setting(bucket, "replication");
 
     if (r == 0 && response->status == 200 && strstr(response->body, "<Rule>"))
-        return err_set(store->err, ENOTSUP,
-                       "the bucket is replicated, and gc cannot pause writers on the other bucket");
+        return err_set(
+            store->err, ENOTSUP,
+            "the bucket is replicated, and gc cannot see pushes to the other bucket in time");
     /*
      * Delete old versions first, because the lock object cannot be written if it has reached the
      * storage's version limit.
@@ -832,7 +805,6 @@ int gc_bucket_open(const struct s3_config *config, struct gc_store **ret_store, 
     static const struct gc_store_driver driver = {detect_bucket_properties,
                                                   run_requests,
                                                   write_object,
-                                                  write_object_once,
                                                   acquire_lock,
                                                   renew_lock,
                                                   check_listing_consistency,

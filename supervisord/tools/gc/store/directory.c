@@ -457,9 +457,17 @@ static void close_directory(struct gc_store *store)
 
 int gc_directory_open(const char *root, struct gc_store **ret_store, struct err *err)
 {
-    static const struct gc_store_driver driver = {
-        skip_s3_only_step, run_requests,       write_file,      NULL,  acquire_lock, renew_lock,
-        skip_s3_only_step, read_storage_clock, close_directory, prune, copy_file,    NULL};
+    static const struct gc_store_driver driver = {skip_s3_only_step,
+                                                  run_requests,
+                                                  write_file,
+                                                  acquire_lock,
+                                                  renew_lock,
+                                                  skip_s3_only_step,
+                                                  read_storage_clock,
+                                                  close_directory,
+                                                  prune,
+                                                  copy_file,
+                                                  NULL};
 
     if (chdir(root) < 0 || chdir("docker/registry/v2") < 0)
         return err_set_from_errno(err, "cannot open the directory %.160s/docker/registry/v2", root);

@@ -106,26 +106,11 @@ static size_t receive_body(const char *bytes, size_t size, size_t count, void *o
     return size * count;
 }
 
-static bool receive_content_header(struct gc_http_response *response, const char *base64,
-                                   size_t length)
-{
-    uint8_t content[GC_STORE_METADATA_BYTES_MAX];
-    size_t content_bytes;
-
-    return sodium_base642bin(content, sizeof(content), base64, length, " \r\n", &content_bytes,
-                             NULL, sodium_base64_VARIANT_ORIGINAL) == 0 &&
-           receive_body((const char *)content, 1, content_bytes, response) == content_bytes;
-}
-
 static size_t receive_header(const char *bytes, size_t size, size_t count, void *owner)
 {
     struct gc_http_response *response = owner;
     char line[GC_STORE_HEADER_VALUE_BYTES] = "", *value = line;
-    const size_t skip = strlen(GC_HTTP_CONTENT_HEADER);
 
-    if (size * count > skip && strncasecmp(bytes, GC_HTTP_CONTENT_HEADER, skip) == 0)
-        return receive_content_header(response, bytes + skip, size * count - skip) ? size * count
-                                                                                   : 0;
     if (size * count < sizeof(line))
         memcpy(line, bytes, size * count);
     line[strcspn(line, "\r\n")] = '\0';
@@ -273,8 +258,6 @@ int gc_http_perform(struct gc_http_client *http, const struct gc_http_request *r
         gc_http_finish(http, curl_easy_perform(http->curl));
         if (http->response.progress_error < 0)
             return http->response.progress_error;
-        if (request->must_stay_in_order && http->response.status / 100 != 4)
-            break;
         send_at = gc_http_get_retry_time(http, count, give_up_at);
     }
     if (http->response.status != 0 && !is_transient_error(http))

@@ -12,9 +12,6 @@
 #include "base/net/s3_response.h"
 #include "supervisord/tools/gc/store/page.h"
 
-/* Holds an object's content in base64, which a response then has as its body. */
-#define GC_HTTP_CONTENT_HEADER "x-amz-meta-regha-content: "
-
 /* An S3 response. Members for absent headers are "" or 0. */
 struct gc_http_response {
     CURLcode curl_result;
@@ -68,8 +65,6 @@ struct gc_http_request {
     /* The storage must reject this request if it arrives after `store->storage_deadline_ns`. */
     bool expires_at_storage_deadline;
     bool is_unsigned;
-    /* No retry unless the storage has rejected the request, because it could overtake the retry. */
-    bool must_stay_in_order;
 };
 
 /*

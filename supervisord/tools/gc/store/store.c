@@ -92,9 +92,8 @@ int gc_store_handle_read_error(struct gc_store *store, const struct gc_store_han
     store->has_read_error = true;
     if (failure->kind != GC_STORE_FAILURE_DATA)
         store->outage_score += is_timeout ? TIMEOUT_OUTAGE_SCORE : 1;
-    /* Throttling concerns all objects, and a timeout in a pause shows only that the pause is over. */
-    if (!handlers->on_read_error || error == -EAGAIN || store->outage_score > OUTAGE_SCORE_MAX ||
-        (is_timeout && store->deadline.ns != MONOTIME_NEVER.ns))
+    /* Throttling concerns all objects. */
+    if (!handlers->on_read_error || error == -EAGAIN || store->outage_score > OUTAGE_SCORE_MAX)
         return error;
     return handlers->on_read_error(handlers->owner, request, failure);
 }
@@ -154,7 +153,7 @@ int gc_store_check_storage_deadline(const struct gc_store *store)
     if (store->storage_deadline_ns == 0 || store->storage_time_ns <= store->storage_deadline_ns)
         return 0;
     return err_set(store->err, ESTALE,
-                   "the storage's clock shows that the gc pause has already ended: this machine "
+                   "the storage's clock shows that the gc lock may have expired: this machine "
                    "was suspended, or that clock jumped; see CAVEATS in regha-gc(8)");
 }
 

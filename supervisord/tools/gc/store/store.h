@@ -19,8 +19,6 @@
 #define GC_STORE_OBJECT_BYTES_MAX   ((size_t)64 * 1024 * 1024)
 #define GC_STORE_PARTIAL_READ_BYTES 64
 #define GC_STORE_CHUNK_BYTES        ((size_t)1024 * 1024)
-/* Fits into one header after encoding, and Garage stores it without a data block. */
-#define GC_STORE_METADATA_BYTES_MAX 3000
 #define GC_STORE_HEADER_VALUE_BYTES 128 /* Buffer size for an ETag or an S3 version ID. */
 
 enum gc_store_operation {
@@ -49,7 +47,6 @@ struct gc_store_request {
     void *context; /* User data for the handlers. */
     uint64_t offset;
     const char *content; /* Of GC_STORE_WRITE. */
-    bool is_in_intent;   /* The intent record lists this deletion. */
     char key[];
 };
 
@@ -113,13 +110,6 @@ struct gc_store_driver {
     int (*run_requests)(struct gc_store *store, const struct gc_store_handlers *handlers);
     int (*write_object)(struct gc_store *store, const char *key, const char *content);
     /*
-     * Like write_object(), but without a retry, which the first attempt could overtake. A write with
-     * an unknown outcome counts as an unanswered deletion. With `as_metadata`, the object has a size
-     * of 0, and a read returns the content nevertheless. NULL for a directory.
-     */
-    int (*write_object_once)(struct gc_store *store, const char *key, const char *content,
-                             bool as_metadata);
-    /*
      * Acquires the gc lock for `lifetime_ns`, and verifies that the lock would exclude another
      * regha-gc.
      */
@@ -162,13 +152,8 @@ struct gc_store {
     unsigned outage_score; /* Grows with failed reads, and returns to 0 after a successful one. */
     /* Delete requests without a final response, which the storage may still execute. */
     unsigned unanswered_delete_count;
-    /* Unless 0, a deletion fails unless the intent record of this pause lists it; see intent.h. */
-    uint64_t intent_pause_id;
-    bool has_intent; /* This process has written an intent record, and has not yet cleared it. */
     /* The storage had no space for an empty object, so listings are untested and bypass caches. */
     bool refuses_new_objects;
-    /* Called before a quota changes how deletions are recorded; an error prevents the deletions. */
-    int (*on_intent_refused)(void *owner);
     /* Called often during long operations; an error aborts the operation. */
     int (*on_progress)(void *owner);
     void *owner;
@@ -216,7 +201,8 @@ int gc_store_purge_versions(struct gc_store *store, const char *prefix);
 
 /*
  * Executes all queued requests. The queue is empty afterwards, even on failure. `handlers` may be
- * NULL if there are only deletions. During a pause, use gc_intent_run_deletions() for those.
+ * NULL if there are only deletions.
+ * Delete the registry's keys with gc_lease_run_deletions().
  */
 int gc_store_run_requests(struct gc_store *store, const struct gc_store_handlers *handlers);
 

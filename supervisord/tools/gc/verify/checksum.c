@@ -31,7 +31,7 @@ void gc_checksum_limit_rate(struct gc_run *gc_run, size_t length)
 {
     const int64_t bytes_per_s = (int64_t)gc_run->job->settings.verify_mib_per_s * BYTES_PER_MIB;
 
-    if (bytes_per_s == 0 || gc_run->pause_id != 0)
+    if (bytes_per_s == 0)
         return;
     gc_store_sleep_until(gc_run->next_blob_read_at);
     gc_run->next_blob_read_at =

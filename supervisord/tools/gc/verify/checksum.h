@@ -11,7 +11,7 @@
 
 /*
  * Reads each blob in the state GC_CHECKSUM_REQUESTED, and sets its `checksum_state`. A blob is wrong
- * only if all its listed bytes were read. Outside a pause, gc.verify_rate applies.
+ * only if all its listed bytes were read. gc.verify_rate applies.
  */
 int gc_checksum_read_blobs(struct gc_run *gc_run);
 

@@ -6,13 +6,12 @@
 #include "supervisord/tools/gc/mark.h"
 #include "supervisord/tools/gc/problem.h"
 #include "supervisord/tools/gc/redis.h"
-#include "supervisord/tools/gc/store/intent.h"
-#include "supervisord/tools/gc/sweep.h"
+#include "supervisord/tools/gc/removal/condemn.h"
+#include "supervisord/tools/gc/removal/removal.h"
 #include "supervisord/tools/gc/verify/checksum.h"
 #include "supervisord/tools/gc/verify/unreadable.h"
 
-#define BATCH_MAX                   8
-#define PAUSES_WITHOUT_PROGRESS_MAX 3
+#define BATCH_MAX 8
 /* Garage keeps smaller objects in its metadata, where they survive the loss of its data disk. */
 #define LARGE_BLOB_BYTES_MIN 4096
 
@@ -31,9 +30,16 @@ static bool must_delete_data(const struct gc_blob *blob)
     return is_corrupt(blob) || gc_unreadable_is_lost_blob(blob);
 }
 
-static bool must_delete_link(const struct gc_link_file *link)
+static bool is_bad_link(const struct gc_link_file *link)
 {
     return link->is_damaged || gc_unreadable_is_lost_link(link);
+}
+
+/* A link is rewritten if its path shows its content. A deletion could hit a push that has healed it. */
+static bool can_rewrite(const struct gc_link_file *link)
+{
+    return strcmp(gc_key_parse(link->key).digest, link->blob->digest) == 0 &&
+           gc_key_is_sha256(link->blob->digest);
 }
 
 /* Fills the batch with blobs that need repair, and advances `*cursor` past them. */
@@ -107,9 +113,11 @@ static int announce_blob(struct gc_run *gc_run, const struct gc_blob *blob)
     int r = 0;
 
     for (const struct gc_link_file *link = blob->links; link && r == 0; link = link->next)
-        r = must_delete_link(link)
-                ? gc_channel_send_removal(gc_run, link->key, blob,
-                                          "only the damaged link file is removed, not the blob")
+        r = is_bad_link(link)
+                ? gc_channel_send_removal(
+                      gc_run, link->key, blob,
+                      can_rewrite(link) ? "the damaged link file is written again"
+                                        : "only the damaged link file is removed, not the blob")
                 : 0;
     if (r < 0 || !must_delete_data(blob))
         return r;
@@ -121,33 +129,34 @@ static int announce_blob(struct gc_run *gc_run, const struct gc_blob *blob)
 }
 
 /* The intact links of a corrupt blob stay, so that one push heals all repositories that use it. */
-static int queue_deletions(struct gc_run *gc_run, const struct gc_blob *blob)
+static int queue_repair(struct gc_run *gc_run, const struct gc_blob *blob)
 {
     int r = announce_blob(gc_run, blob);
 
     for (const struct gc_link_file *link = blob->links; link && r == 0; link = link->next)
-        r = must_delete_link(link)
-                ? gc_store_enqueue(gc_run->store, GC_STORE_DELETE, NULL, "%s", link->key)
-                : 0;
+        if (is_bad_link(link))
+            r = can_rewrite(link)
+                    ? gc_store_enqueue_write(gc_run->store, NULL, link->key, blob->digest)
+                    : gc_store_enqueue(gc_run->store, GC_STORE_DELETE, NULL, "%s", link->key);
     return r < 0 || !must_delete_data(blob)
                ? r
                : gc_store_enqueue_blob_request(gc_run->store, GC_STORE_DELETE, NULL, blob->digest);
 }
 
-static void record_repair(struct gc_run *gc_run, struct gc_blob *blob)
+static void record_repair(struct gc_blob *blob)
 {
     for (struct gc_link_file *link = blob->links; link; link = link->next) {
-        if (must_delete_link(link))
-            link->fingerprint = 0;
-        link->is_damaged = false;
+        if (!is_bad_link(link))
+            continue;
+        link->fingerprint = can_rewrite(link) ? GC_LINK_FINGERPRINT_UNLISTED : 0;
+        link->is_damaged = link->has_unexpected_size = false;
+        link->read_failure = NULL;
     }
     if (must_delete_data(blob)) {
         blob->has_stored_data = false;
         blob->checksum_state = GC_CHECKSUM_UNKNOWN;
         blob->content_state = GC_CONTENT_MISSING;
     }
-    blob->needs_repair = false;
-    gc_run->deletion_count++;
 }
 
 static bool has_lost_object(const struct blob_batch *batch)
@@ -172,19 +181,13 @@ static int repair_blobs(struct gc_run *gc_run, const struct blob_batch *batch)
         r = read_damaged_links_again(gc_run, batch);
     if (r == 0 && has_lost_object(batch))
         r = gc_unreadable_recheck(gc_run, batch->blobs, batch->count);
-    if (r < 0 || gc_lease_is_over(gc_run))
-        return r;
-    r = gc_redis_evict_blobs(&gc_run->config->redis, gc_run->job, batch->blobs, batch->count,
-                             gc_run->err);
-    if (r == 0)
-        r = gc_lease_confirm(gc_run);
     for (size_t i = 0; i < batch->count && r == 0; i++)
-        r = queue_deletions(gc_run, batch->blobs[i]);
+        r = queue_repair(gc_run, batch->blobs[i]);
     if (r == 0)
-        r = gc_intent_run_deletions(gc_run->store);
+        r = gc_lease_run_deletions(gc_run);
     for (size_t i = 0; i < batch->count && r == 0; i++)
-        record_repair(gc_run, batch->blobs[i]);
-    return r;
+        record_repair(batch->blobs[i]);
+    return r < 0 ? r : gc_redis_evict_blobs(gc_run, batch->blobs, batch->count);
 }
 
 static bool is_dangling(const struct gc_tag *tag)
@@ -217,71 +220,55 @@ static int handle_manifest_lookup(void *owner, const struct gc_store_request *re
     return 0;
 }
 
-/* Lists the tags of a list linked by `next_in_batch` again, and looks for their manifests. */
-static int recheck_tags(struct gc_run *gc_run, const struct gc_tag *tags)
+/* Looks for the manifests of the dangling tags once more, in case they were restored meanwhile. */
+static int look_up_lost_manifests(struct gc_run *gc_run)
 {
+    const struct gc_store_handlers handlers = {.on_read = handle_manifest_lookup};
     int r = 0;
 
-    for (const struct gc_tag *tag = tags; tag && r == 0; tag = tag->next_in_batch) {
+    for (const struct gc_tag *tag = gc_run->mark.graph.tags; tag && r == 0; tag = tag->next) {
+        if (!is_dangling(tag))
+            continue;
         struct gc_blob *manifest = gc_plan_resolve_digest_alias(tag->target);
-
         r = gc_store_enqueue_blob_request(gc_run->store, GC_STORE_READ_FIRST_BYTES, manifest,
                                           manifest->digest);
     }
-    if (r == 0)
-        r = gc_store_run_requests(gc_run->store,
-                                  &(struct gc_store_handlers){.on_read = handle_manifest_lookup});
-    for (const struct gc_tag *tag = tags; tag && r == 0; tag = tag->next_in_batch)
-        r = gc_mark_queue_tag_listing(&gc_run->mark, tag);
-    return r < 0 ? r : gc_mark_run_listings(&gc_run->mark);
+    return r < 0 ? r : gc_store_run_requests(gc_run->store, &handlers);
 }
 
-/* Removes one batch of dangling tags, and advances `*cursor` past them. */
-static int remove_dangling_tags(struct gc_run *gc_run, struct gc_tag **cursor)
+static int remove_lost_tags(struct gc_run *gc_run)
 {
-    struct gc_tag *tags = NULL;
+    struct gc_journal *journal = gc_removal_new_journal(gc_run);
+    int r = journal ? 0 : -ENOMEM;
 
-    for (size_t count = 0; *cursor && count < BATCH_MAX; *cursor = (*cursor)->next) {
-        if (!is_dangling(*cursor))
-            continue;
-        (*cursor)->next_in_batch = tags;
-        tags = *cursor;
-        count++;
-    }
-    const int r = recheck_tags(gc_run, tags);
-    for (struct gc_tag **slot = &tags; *slot;) {
-        if (is_dangling(*slot))
-            slot = &(*slot)->next_in_batch;
-        else
-            *slot = (*slot)->next_in_batch;
-    }
-    return r < 0 || !tags ? r : gc_sweep_remove_tags(gc_run, tags);
+    if (r == 0 && !gc_run->job->dry_run)
+        r = look_up_lost_manifests(gc_run);
+    for (struct gc_tag *tag = gc_run->mark.graph.tags; tag && r == 0; tag = tag->next)
+        r = is_lost(tag) ? gc_condemn_tag(gc_run, journal, tag) : 0;
+    return r < 0 ? r : gc_removal_run(gc_run, journal);
 }
 
-static int repair_during_pause(struct gc_run *gc_run)
+/* A request that began before a deletion can cache the blob again, hence the second eviction. */
+static int repair_all_blobs(struct gc_run *gc_run)
 {
-    struct gc_blob *blobs = gc_run->mark.graph.blobs;
-    struct gc_tag *tags = gc_run->mark.graph.tags;
+    struct gc_blob *cursor = gc_run->mark.graph.blobs;
     struct blob_batch batch;
+    bool must_wait = false;
     int r = 0;
 
     gc_run->mark.scan_number++;
-    while (r == 0 && !gc_lease_is_over(gc_run) && fill_batch(&blobs, &batch))
+    while (r == 0 && fill_batch(&cursor, &batch)) {
+        must_wait = gc_run->config->redis.address[0] != '\0';
         r = repair_blobs(gc_run, &batch);
-    while (r == 0 && !gc_lease_is_over(gc_run) && tags)
-        r = remove_dangling_tags(gc_run, &tags);
+    }
+    if (r == 0 && must_wait)
+        r = gc_lease_sleep(gc_run, gc_run->job->settings.unanswered_request_wait_ns);
+    for (cursor = gc_run->mark.graph.blobs; r == 0 && fill_batch(&cursor, &batch);) {
+        r = gc_redis_evict_blobs(gc_run, batch.blobs, batch.count);
+        for (size_t i = 0; i < batch.count; i++)
+            batch.blobs[i]->needs_repair = false;
+    }
     return r;
-}
-
-static bool has_work_left(const struct gc_run *gc_run)
-{
-    for (const struct gc_blob *blob = gc_run->mark.graph.blobs; blob; blob = blob->next)
-        if (blob->needs_repair)
-            return true;
-    for (const struct gc_tag *tag = gc_run->mark.graph.tags; tag; tag = tag->next)
-        if (is_dangling(tag))
-            return true;
-    return false;
 }
 
 /* Damage to most of the storage suggests an unfinished restore or a fault on the read path. */
@@ -328,7 +315,7 @@ static int plan_repair(struct gc_run *gc_run)
     for (struct gc_blob *blob = gc_run->mark.graph.blobs; blob; blob = blob->next) {
         blob->needs_repair |= must_delete_data(blob);
         for (const struct gc_link_file *link = blob->links; link; link = link->next)
-            blob->needs_repair |= must_delete_link(link);
+            blob->needs_repair |= is_bad_link(link);
     }
     if (r == 0)
         r = check_extent_of_damage(gc_run);
@@ -353,38 +340,22 @@ static int announce_repair(struct gc_run *gc_run)
 
     for (const struct gc_blob *blob = gc_run->mark.graph.blobs; blob && r == 0; blob = blob->next)
         r = announce_blob(gc_run, blob);
-    for (const struct gc_tag *tag = gc_run->mark.graph.tags; tag && r == 0; tag = tag->next)
-        r = is_lost(tag) ? gc_sweep_announce_tag(gc_run, tag) : 0;
-    return r;
+    return r < 0 ? r : remove_lost_tags(gc_run);
 }
 
 int gc_repair_run(struct gc_run *gc_run)
 {
-    int pauses_without_progress = 0, r = plan_repair(gc_run);
+    int r = plan_repair(gc_run);
 
     if (r == 0 && gc_run->job->dry_run)
         return announce_repair(gc_run);
     if (r == 0)
         r = gc_unreadable_expose_damaged_blocks(gc_run);
-    while (r == 0 && has_work_left(gc_run)) {
-        const uint64_t deletions_before = gc_run->deletion_count;
-
+    if (r == 0) {
         gc_run->report->phase = GC_PHASE_SWEEPING;
-        r = gc_lease_begin(gc_run);
-        if (r == 0)
-            r = gc_run->store->driver->check_listing_consistency(gc_run->store);
-        if (r == 0)
-            r = gc_lease_extend(gc_run, gc_run->pause_end_at);
-        if (r == 0 && repair_during_pause(gc_run) < 0)
-            r = -EIO;
-        r = gc_lease_end(gc_run, r);
-        if (r == 0 && gc_run->deletion_count == deletions_before && has_work_left(gc_run))
-            r = gc_lease_fail_timeout(gc_run);
-        pauses_without_progress = r == -EAGAIN ? pauses_without_progress + 1 : 0;
-        if (r == -EAGAIN && pauses_without_progress < PAUSES_WITHOUT_PROGRESS_MAX)
-            r = 0;
-        if (r == 0 && has_work_left(gc_run))
-            r = gc_lease_wait_for_next(gc_run);
+        r = repair_all_blobs(gc_run);
     }
+    if (r == 0)
+        r = remove_lost_tags(gc_run);
     return r < 0 ? r : read_restored_manifests(gc_run);
 }

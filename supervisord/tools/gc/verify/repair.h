@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * repair - removes what keeps a new push from healing an image: corrupt blobs, damaged links, dangling
- * tags, and the registries' cache entries for blobs that are gone.
+ * repair - removes what keeps a new push from healing an image: corrupt blobs, dangling tags, and the
+ * Redis entries of blobs that are gone. It also rewrites damaged links.
  *
- * A blob is deleted only if two complete reads gave the same wrong checksum, and a listing during the
- * pause shows it unchanged. Links, tags and small blobs are read once more during the pause.
+ * A blob is deleted only if two complete reads gave the same wrong checksum, and a last listing shows
+ * it unchanged. The registry never replaces existing data, so this deletion cannot hit a push.
  * Objects that cannot be read are deleted only on request, under the conditions in unreadable.h.
  */
 #ifndef SUPERVISORD_GC_VERIFY_REPAIR_H

@@ -117,23 +117,15 @@ static int check_repeated_read(void *owner, const struct gc_store_request *reque
     return bytes && length >= expected_bytes ? fail_changed_result(owner, request, "success") : 0;
 }
 
-/* A pause is too short to wait for a read that hangs. */
-static bool should_repeat(const struct gc_run *gc_run, const struct gc_store_read_failure *failure)
-{
-    if (gc_run->pause_id == 0)
-        return suggests_damage(failure);
-    return failure && failure->is_permanent && failure->kind != GC_STORE_FAILURE_TIMEOUT;
-}
-
 static int queue_failed_reads(const struct gc_run *gc_run, struct gc_blob *blob)
 {
     int r = 0;
 
-    if (should_repeat(gc_run, get_blob_failure(blob)))
+    if (suggests_damage(get_blob_failure(blob)))
         r = gc_store_enqueue_chunk_read(gc_run->store, blob, blob->digest,
                                         blob->read_failure->offset);
     for (const struct gc_link_file *link = blob->links; link && r == 0; link = link->next)
-        if (should_repeat(gc_run, get_link_failure(link)))
+        if (suggests_damage(get_link_failure(link)))
             r = gc_store_enqueue(gc_run->store, GC_STORE_READ, NULL, "%s", link->key);
     return r;
 }

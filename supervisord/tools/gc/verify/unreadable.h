@@ -26,7 +26,7 @@ int gc_unreadable_confirm(struct gc_run *gc_run);
  */
 int gc_unreadable_expose_damaged_blocks(struct gc_run *gc_run);
 
-/* For the pause: fails if a lost object of these blobs can be read now, or a storage node is down. */
+/* Just before a deletion: fails if a lost object of these blobs can be read now, or a storage node is down. */
 int gc_unreadable_recheck(struct gc_run *gc_run, struct gc_blob *const *blobs, size_t count);
 
 bool gc_unreadable_is_lost_blob(const struct gc_blob *blob);

@@ -1,0 +1,180 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/gc/removal/condemn.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/macro.h"
+#include "supervisord/tools/gc/cleanup.h"
+#include "supervisord/tools/gc/retention.h"
+
+#define WITNESS_ROUND 0
+#define LINK_ROUND    1
+/* Indexes that are nested more deeply share a round. Clients create at most two levels. */
+#define INDEX_DEPTH_MAX 3
+
+static int condemn_link(struct gc_run *gc_run, struct gc_journal *journal,
+                        struct gc_link_file *link, unsigned round, const char *reason)
+{
+    struct gc_blob *blob = link->blob ? link->blob : ((struct gc_tag *)link)->target;
+
+    if (link->fingerprint == 0 || link->entry || !blob)
+        return 0;
+    const int r = gc_journal_append(&gc_run->mark, journal,
+                                    &(struct gc_entry){.key = link->key,
+                                                       .digest = blob->digest,
+                                                       .text = reason,
+                                                       .stamp = link->fingerprint,
+                                                       .round = (uint8_t)round,
+                                                       .repository = link->repository,
+                                                       .link = link,
+                                                       .blob = blob});
+    link->entry = r == 0 ? journal->last_entry : NULL;
+    return r;
+}
+
+static const char *explain_tag(const struct gc_run *gc_run, const struct gc_tag *tag)
+{
+    char reason[sizeof(((struct gc_removal *)0)->reason)];
+
+    if (tag->current_link.repository->is_being_deleted)
+        return "the tag's repository is deleted";
+    if (gc_plan_is_dangling_tag(tag) || gc_run->job->task == GC_TASK_VERIFY)
+        return "the tag's manifest is lost";
+    if (tag->is_signature)
+        return "the tag is a signature, and the signed image is deleted";
+    if (gc_run->job->repository_to_delete[0] != '\0')
+        return "deleted on request";
+    gc_retention_explain(&gc_run->job->settings, tag, reason, sizeof(reason));
+    return arena_strdup(gc_run->mark.arena, reason);
+}
+
+int gc_condemn_tag(struct gc_run *gc_run, struct gc_journal *journal, struct gc_tag *tag)
+{
+    const char *reason = explain_tag(gc_run, tag);
+    int r = reason ? condemn_link(gc_run, journal, &tag->current_link, LINK_ROUND, reason)
+                   : gc_graph_fail_no_memory(&gc_run->mark);
+
+    tag->target->has_condemned_tag = true;
+    if (tag->current_link.entry)
+        tag->current_link.entry->was_dangling = gc_plan_is_dangling_tag(tag);
+    for (const struct gc_tag_history_entry *each = tag->history; each && r == 0; each = each->next)
+        r = condemn_link(gc_run, journal, each->link, WITNESS_ROUND, "");
+    return r;
+}
+
+static unsigned get_index_depth(struct gc_blob *manifest, unsigned depth_max)
+{
+    unsigned depth = 0;
+
+    for (const struct gc_reference *ref = gc_plan_resolve_digest_alias(manifest)->references;
+         ref && depth < depth_max; ref = ref->next) {
+        if (ref->kind != GC_REFERENCE_CHILD_MANIFEST)
+            continue;
+        const unsigned child_depth = get_index_depth(ref->blob, depth_max - 1);
+        depth = MAX(depth, child_depth + 1);
+    }
+    return depth;
+}
+
+static unsigned get_round(const struct gc_link_file *link)
+{
+    if (link->kind == GC_KEY_TAG_HISTORY_LINK)
+        return WITNESS_ROUND;
+    if (link->kind == GC_KEY_LAYER_LINK)
+        return link->repository->is_being_deleted ? WITNESS_ROUND : LINK_ROUND;
+    return link->blob->is_garbage ? LINK_ROUND
+                                  : LINK_ROUND + get_index_depth(link->blob, INDEX_DEPTH_MAX);
+}
+
+/* An image without a tag is reported by its digest, and its children are not. */
+static int condemn_blob_link(struct gc_run *gc_run, struct gc_journal *journal,
+                             struct gc_link_file *link)
+{
+    const bool is_reported = link->kind == GC_KEY_REVISION_LINK && link->blob->has_stored_data &&
+                             !link->blob->has_condemned_tag && !link->blob->is_child_manifest;
+
+    return condemn_link(gc_run, journal, link, get_round(link),
+                        is_reported ? "the manifest has no tag" : "");
+}
+
+/* Other data than a manifest's stays for now. Its entry starts the undo period. */
+static int condemn_blob(struct gc_run *gc_run, struct gc_journal *journal, struct gc_blob *blob)
+{
+    int r = 0;
+
+    if (blob->is_manifest || !blob->is_recorded || gc_plan_has_link(blob))
+        r = gc_journal_append_data(&gc_run->mark, journal, blob,
+                                   blob->is_manifest ? WITNESS_ROUND : GC_ENTRY_NO_ROUND);
+    for (struct gc_link_file *link = blob->links; link && r == 0; link = link->next)
+        r = condemn_blob_link(gc_run, journal, link);
+    return r;
+}
+
+static int condemn_repository(struct gc_run *gc_run, struct gc_journal *journal,
+                              struct gc_repository *repository)
+{
+    char key[GC_KEY_BYTES + sizeof(GC_KEY_LAYERS_DIR)];
+    int r = 0;
+
+    for (struct gc_link_file *link = repository->links; link && r == 0;
+         link = link->next_in_repository)
+        if (link->kind != GC_KEY_TAG_CURRENT_LINK)
+            r = condemn_blob_link(gc_run, journal, link);
+    snprintf(key, sizeof(key), "%s" GC_KEY_LAYERS_DIR, repository->prefix);
+    const struct gc_entry entry = {.key = arena_strdup(gc_run->mark.arena, key),
+                                   .digest = "",
+                                   .text = repository->is_being_deleted ? "deleted on request"
+                                                                        : "the repository is empty",
+                                   .round = GC_ENTRY_NO_ROUND,
+                                   .repository = repository};
+    return r < 0 ? r : gc_journal_append(&gc_run->mark, journal, &entry);
+}
+
+static int store_manifest(void *owner, const struct gc_store_request *request, const char *bytes,
+                          size_t length)
+{
+    const struct gc_mark_state *mark = owner;
+    struct gc_entry *entry = request->context;
+    char hex[DIGEST_TEXT_BYTES] = "";
+
+    if (bytes && length <= GC_JOURNAL_TEXT_BYTES_MAX && !memchr(bytes, '\0', length))
+        digest_compute(bytes, length, hex);
+    /* A manifest that could not be restored stays. */
+    entry->is_revived = strcmp(hex, entry->digest + strlen(GC_KEY_SHA256_PREFIX)) != 0;
+    if (entry->is_revived || !bytes)
+        return 0;
+    char *text = gc_graph_allocate(mark, length + 1);
+    if (!text)
+        return gc_graph_fail_no_memory(mark);
+    entry->text = memcpy(text, bytes, length);
+    return 0;
+}
+
+static int read_manifests(struct gc_mark_state *mark, const struct gc_journal *journal)
+{
+    const struct gc_store_handlers handlers = {.owner = mark, .on_read = store_manifest};
+    int r = 0;
+
+    for (struct gc_entry *entry = journal->entries; entry && r == 0; entry = entry->next)
+        if (entry->kind == GC_KEY_BLOB_DATA && entry->round != GC_ENTRY_NO_ROUND)
+            r = gc_store_enqueue(mark->store, GC_STORE_READ, entry, "%s", entry->key);
+    return r < 0 ? r : gc_store_run_requests(mark->store, &handlers);
+}
+
+int gc_condemn_garbage(struct gc_run *gc_run, struct gc_journal *journal)
+{
+    const struct gc_blob_graph *graph = &gc_run->mark.graph;
+    int r = 0;
+
+    for (struct gc_tag *tag = graph->tags; tag && r == 0; tag = tag->next)
+        if (gc_plan_is_removable_tag(tag) || (tag->is_signature && tag->signed_blob->is_garbage))
+            r = gc_condemn_tag(gc_run, journal, tag);
+    for (struct gc_blob *blob = graph->blobs; blob && r == 0; blob = blob->next)
+        if (blob->is_garbage)
+            r = condemn_blob(gc_run, journal, blob);
+    for (struct gc_repository *each = graph->repositories; each && r == 0; each = each->next)
+        if (gc_cleanup_is_removable(gc_run, each))
+            r = condemn_repository(gc_run, journal, each);
+    return r < 0 || gc_run->job->dry_run ? r : read_manifests(&gc_run->mark, journal);
+}

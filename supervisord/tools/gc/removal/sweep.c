@@ -1,0 +1,245 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/gc/removal/sweep.h"
+
+#include <errno.h>
+
+#include "base/macro.h"
+#include "supervisord/tools/gc/lease.h"
+#include "supervisord/tools/gc/problem.h"
+#include "supervisord/tools/gc/redis.h"
+#include "supervisord/tools/gc/removal/restore.h"
+
+#define KEYS_PER_SLICE_MAX 256
+/* Time between two rescans. With their duration, it bounds how long a racing push is incomplete. */
+#define RESCAN_INTERVAL_NS (2 * NS_PER_S)
+
+struct sweep {
+    struct gc_run *gc_run;
+    struct gc_journal *journal;
+    bool must_wait; /* A key was deleted after the last wait began. */
+    struct monotime next_rescan_at;
+};
+
+static void revive_all(const struct sweep *sweep)
+{
+    for (struct gc_entry *entry = sweep->journal->entries; entry; entry = entry->next)
+        entry->is_revived = true;
+}
+
+static int repair(struct sweep *sweep, enum gc_rescan_depth depth)
+{
+    struct gc_run *gc_run = sweep->gc_run;
+    int r = gc_mark_rescan(&gc_run->mark, depth);
+
+    if (r == 0)
+        r = gc_restore_revived_keys(gc_run, sweep->journal->entries);
+    sweep->next_rescan_at = monotime_add(monotime_now(), RESCAN_INTERVAL_NS);
+    /* A repair runs on a damaged storage, and removes only tags that lead nowhere. */
+    if (r < 0 || gc_run->job->task == GC_TASK_VERIFY ||
+        gc_problem_report_all(&gc_run->mark, true, NULL, NULL) == 0)
+        return r;
+    /* A manifest that cannot be listed or read may need any of the keys. */
+    r = gc_lease_is_stopping(gc_run)
+            ? 0
+            : gc_problem_report_all(&gc_run->mark, true, gc_channel_send_problem, gc_run);
+    if (r == -EPROTO)
+        gc_run->stop_cause = *gc_run->err;
+    else if (r < 0)
+        return r;
+    revive_all(sweep);
+    return gc_restore_revived_keys(gc_run, sweep->journal->entries);
+}
+
+static int repair_thoroughly(struct sweep *sweep)
+{
+    return repair(sweep, sweep->journal->deletes_layer_data ? GC_RESCAN_LAYERS : GC_RESCAN_TAGS);
+}
+
+/* Waits until every request that the storage or a registry has begun is over. */
+static int wait_and_repair(struct sweep *sweep)
+{
+    struct gc_run *gc_run = sweep->gc_run;
+    const int64_t settle_ns = gc_run->job->settings.unanswered_request_wait_ns;
+    const struct monotime end = monotime_add(monotime_now(), settle_ns);
+    int r = 0;
+
+    while (r == 0 && !monotime_is_deadline_reached(end, monotime_now())) {
+        const struct monotime until = monotime_min(end, sweep->next_rescan_at);
+
+        r = gc_lease_sleep(gc_run, monotime_since(monotime_now(), until));
+        if (r == 0 && !monotime_is_deadline_reached(end, monotime_now()))
+            r = repair(sweep, GC_RESCAN_MANIFESTS);
+    }
+    gc_run->report->waiting_ns += settle_ns;
+    return r < 0 ? r : repair_thoroughly(sweep);
+}
+
+/* A request that began before a deletion can cache the key again, hence the second eviction. */
+static int settle(struct sweep *sweep)
+{
+    struct gc_run *gc_run = sweep->gc_run;
+    const int pass_count = gc_run->config->redis.address[0] != '\0' ? 2 : 1;
+    int r = 0;
+
+    for (int pass = 0; pass < pass_count && sweep->must_wait && r == 0; pass++) {
+        r = gc_redis_evict_entries(gc_run, sweep->journal->entries);
+        if (r == 0)
+            r = wait_and_repair(sweep);
+    }
+    sweep->must_wait = false;
+    return r;
+}
+
+static bool must_delete(const struct sweep *sweep, const struct gc_entry *entry)
+{
+    return entry->round == sweep->journal->round && !entry->is_revived &&
+           (entry->state == GC_ENTRY_IN_DOUBT || gc_revival_is_present(entry));
+}
+
+static int queue_witness_listing(struct gc_mark_state *mark, const struct gc_entry *entry)
+{
+    if (entry->kind == GC_KEY_TAG_CURRENT_LINK)
+        return gc_mark_queue_tag_listing(mark, (const struct gc_tag *)entry->link);
+    /* Every rescan lists the witnesses in a repository that is being removed. */
+    return entry->kind == GC_KEY_REVISION_LINK && entry->blob->data_entry
+               ? gc_mark_queue_blob_listing(mark, entry->blob)
+               : 0;
+}
+
+/* Deletes the next keys of the round, and advances `*cursor` past them. */
+static int delete_slice(struct sweep *sweep, struct gc_entry **cursor)
+{
+    struct gc_run *gc_run = sweep->gc_run;
+    const uint32_t rate = gc_run->job->settings.max_requests_per_s;
+    const size_t count_max = rate > 0 ? MIN(rate, KEYS_PER_SLICE_MAX) : KEYS_PER_SLICE_MAX;
+    struct gc_entry *slice[KEYS_PER_SLICE_MAX];
+    size_t count = 0;
+    int r = 0;
+
+    for (; *cursor && count < count_max; *cursor = (*cursor)->next)
+        if (must_delete(sweep, *cursor))
+            slice[count++] = *cursor;
+    for (size_t i = 0; i < count && r == 0; i++)
+        r = gc_store_enqueue(gc_run->store, GC_STORE_DELETE, NULL, "%s", slice[i]->key);
+    if (r == 0)
+        r = gc_lease_run_deletions(gc_run);
+    if (r != 0)
+        return MIN(r, 0);
+    sweep->must_wait |= count > 0;
+    for (size_t i = 0; i < count && r == 0; i++) {
+        slice[i]->state = GC_ENTRY_DELETED;
+        if (slice[i]->link)
+            slice[i]->link->fingerprint = 0;
+        else
+            slice[i]->blob->has_stored_data = false;
+        r = queue_witness_listing(&gc_run->mark, slice[i]);
+    }
+    return r < 0 ? r : gc_mark_run_listings(&gc_run->mark);
+}
+
+/* Returns the first round from `round` on that has keys, or GC_ENTRY_NO_ROUND. */
+static unsigned find_round(const struct gc_journal *journal, unsigned round)
+{
+    unsigned first = GC_ENTRY_NO_ROUND;
+
+    for (const struct gc_entry *entry = journal->entries; entry; entry = entry->next)
+        if (!entry->is_revived && entry->round >= round)
+            first = MIN(first, entry->round);
+    return first;
+}
+
+/* Half-removed images come back. Data that is gone stays deleted, because nothing uses it. */
+static int roll_back(struct sweep *sweep)
+{
+    for (struct gc_entry *entry = sweep->journal->entries; entry; entry = entry->next)
+        entry->is_revived |=
+            !sweep->journal->deletes_layer_data || entry->state != GC_ENTRY_DELETED;
+    sweep->must_wait &= sweep->journal->deletes_layer_data;
+    const int r = repair_thoroughly(sweep);
+    return r < 0 ? r : settle(sweep);
+}
+
+static int run_round(struct sweep *sweep)
+{
+    struct gc_run *gc_run = sweep->gc_run;
+    struct gc_entry *cursor = sweep->journal->entries;
+    int r = gc_journal_save_state(gc_run->store, sweep->journal);
+
+    /* Freeing space matters more than the chance that another collector must take over. */
+    if (gc_store_is_out_of_space(r))
+        r = 0;
+    while (r == 0 && cursor && !gc_lease_is_stopping(gc_run)) {
+        r = delete_slice(sweep, &cursor);
+        if (r == 0 && monotime_is_deadline_reached(sweep->next_rescan_at, monotime_now()))
+            r = repair(sweep, GC_RESCAN_MANIFESTS);
+        else if (r == 0)
+            r = gc_restore_revived_keys(gc_run, sweep->journal->entries);
+    }
+    if (r < 0)
+        return r;
+    /* Most races are over at once, so the first rescan does not wait. */
+    sweep->next_rescan_at = monotime_now();
+    return gc_lease_is_stopping(gc_run) ? roll_back(sweep) : settle(sweep);
+}
+
+static int run_rounds(struct sweep *sweep)
+{
+    struct gc_journal *journal = sweep->journal;
+    int r = 0;
+
+    for (journal->round = find_round(journal, journal->round);
+         journal->round != GC_ENTRY_NO_ROUND && r == 0;
+         journal->round = find_round(journal, journal->round + 1))
+        r = run_round(sweep);
+    return r;
+}
+
+/* Lets the old collector's requests end, and then treats its round's keys as deleted but visible. */
+static int take_over(struct sweep *sweep)
+{
+    const struct gc_journal *journal = sweep->journal;
+    struct gc_entry *entry;
+
+    for (entry = journal->entries; entry; entry = entry->next) {
+        if (entry->is_revived || entry->round == GC_ENTRY_NO_ROUND)
+            continue;
+        if (entry->round < journal->round || !gc_revival_is_present(entry))
+            entry->state = GC_ENTRY_DELETED;
+        entry->was_in_interrupted_round = entry->round == journal->round;
+    }
+    int r = gc_restore_revived_keys(sweep->gc_run, journal->entries);
+    if (r == 0)
+        r = wait_and_repair(sweep);
+    for (entry = journal->entries; entry; entry = entry->next)
+        if (entry->was_in_interrupted_round)
+            entry->state = GC_ENTRY_IN_DOUBT;
+    return r < 0 ? r : gc_restore_revived_keys(sweep->gc_run, journal->entries);
+}
+
+static int sweep_journal(struct gc_run *gc_run, struct gc_journal *journal, bool is_interrupted)
+{
+    struct sweep sweep = {.gc_run = gc_run, .journal = journal, .next_rescan_at = monotime_now()};
+    int r = 0;
+
+    gc_run->is_sweeping = true;
+    gc_revival_attach(journal->entries);
+    if (is_interrupted)
+        r = take_over(&sweep);
+    else
+        r = repair(&sweep, journal->deletes_layer_data ? GC_RESCAN_LAYERS : GC_RESCAN_MANIFESTS);
+    if (r == 0)
+        r = run_rounds(&sweep);
+    gc_revival_detach(journal->entries);
+    gc_run->is_sweeping = false;
+    return r;
+}
+
+int gc_sweep_run(struct gc_run *gc_run, struct gc_journal *journal)
+{
+    return sweep_journal(gc_run, journal, false);
+}
+
+int gc_sweep_resume(struct gc_run *gc_run, struct gc_journal *journal)
+{
+    return sweep_journal(gc_run, journal, true);
+}
