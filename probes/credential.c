@@ -79,7 +79,7 @@ static int read_credential_file(const char *path, struct probe_credential *ret_c
     int result = file_read(path, CREDENTIAL_FILE_BYTES_MAX, &file, &read_err);
 
     if (result < 0)
-        return err_set(err, -result, "%s %.120s", path, read_err.text);
+        return err_set(err, -result, "%s %s", path, read_err.text);
     if (file.stat.st_mode & FORBIDDEN_FILE_MODE_BITS)
         result = err_set(err, EPERM, "%s has mode 0%o, must be 0600 or 0640", path,
                          (unsigned)(file.stat.st_mode & 07777));

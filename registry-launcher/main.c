@@ -24,6 +24,7 @@
 #include "base/os/privileges.h"
 #include "base/os/process.h"
 #include "base/os/systemd_notify.h"
+#include "base/strbuf.h"
 #include "registry-launcher/ipc_server.h"
 #include "registry-launcher/spawn/allowlist.h"
 #include "registry-launcher/supervisor.h"
@@ -269,7 +270,7 @@ static int exec_registry(const char *instance)
     if (registry_state_file_read(STATE_DIR, name, &state, &desired_state, &err) < 0 ||
         registry_allowlist_lookup(REGISTRY_ALLOWLIST_PATH, name, NULL, &allowlist_entry, &err) <
             0) {
-        snprintf(failure.detail, sizeof(failure.detail), "%.180s", err.text);
+        strbuf_format_message(failure.detail, sizeof(failure.detail), "%s", err.text);
     } else if (!state.has_desired_state) {
         snprintf(failure.detail, sizeof(failure.detail),
                  "the start parameters were saved by another version of %s; restart that service",

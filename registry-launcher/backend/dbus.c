@@ -12,6 +12,8 @@
 #include <systemd/sd-daemon.h>
 #include <systemd/sd-login.h>
 
+#include "base/strbuf.h"
+
 #define SYSTEMD_BUS_NAME      "org.freedesktop.systemd1"
 #define MANAGER_PATH          "/org/freedesktop/systemd1"
 #define MANAGER_INTERFACE     SYSTEMD_BUS_NAME ".Manager"
@@ -421,8 +423,9 @@ static int handle_job_queued(sd_bus_message *message, void *owner, sd_bus_error 
     if (reply_error != NULL && is_access_denied(reply_error))
         copy_text(reason, sizeof(reason), PERMISSION_DENIED_MESSAGE);
     else if (reply_error != NULL)
-        snprintf(reason, sizeof(reason), "systemd refused to start %.60s: %.80s", watch->unit_name,
-                 reply_error->message != NULL ? reply_error->message : reply_error->name);
+        strbuf_format_message(
+            reason, sizeof(reason), "systemd refused to start %s: %s", watch->unit_name,
+            reply_error->message != NULL ? reply_error->message : reply_error->name);
     watch->on_job_queued(watch->owner, reply_error != NULL ? reason : NULL, monotime_now());
     return 0;
 }

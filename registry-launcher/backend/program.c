@@ -15,6 +15,7 @@
 
 #include "base/cleanup.h"
 #include "base/registry_environment_file.h"
+#include "base/strbuf.h"
 #include "registry-launcher/bundle/dir.h"
 #include "registry-launcher/bundle/paths.h"
 #include "registry-launcher/spawn/child.h"
@@ -28,7 +29,7 @@ set_failure(struct registry_program_exec_failure *failure, enum registry_exit_ca
 
     failure->cause = cause;
     va_start(args, format);
-    vsnprintf(failure->detail, sizeof(failure->detail), format, args);
+    strbuf_vformat_message(failure->detail, sizeof(failure->detail), format, args);
     va_end(args);
 }
 
@@ -188,7 +189,7 @@ void registry_program_exec_with_registry_env(
     (void)registry_environment_add(&program.environment, variable);
     program.argv[0] = path;
     const int r = registry_child_execute(program.argv, program.environment.variables);
-    (void)err_set(err, -r, "cannot execute %.100s: %s", path, strerror(-r));
+    (void)err_set(err, -r, "cannot execute %s: %s", path, strerror(-r));
 }
 
 void registry_program_exec(const struct registry_backend_start_params *start_params,

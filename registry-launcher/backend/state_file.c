@@ -13,6 +13,7 @@
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/monotime.h"
+#include "base/strbuf.h"
 #include "registry-launcher/spawn/process.h"
 #include "registry-launcher/validation.h"
 
@@ -111,9 +112,7 @@ static int read_message(const struct state_file_buffer *file, size_t *offset,
 
 static int build_path(char path[PATH_MAX], const char *dir, const char *name, const char *suffix)
 {
-    const int length = snprintf(path, PATH_MAX, "%s/%s%s", dir, name, suffix);
-
-    return length < 0 || length >= PATH_MAX ? -ENAMETOOLONG : 0;
+    return strbuf_format_exact(path, PATH_MAX, "%s/%s%s", dir, name, suffix);
 }
 
 static void convert_to_two_slots(struct registry_state_file *state)

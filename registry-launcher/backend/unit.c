@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
+#include "base/strbuf.h"
 #include "registry-launcher/validation.h"
 
 #define UNIT_POLL_INTERVAL_NS (500 * NS_PER_MS)
@@ -32,9 +33,7 @@ _Static_assert(ARRAY_SIZE(instance_suffixes) == REGISTRY_SLOT_COUNT, "a slot wit
 
 static int build_failure_report_path(char path[PATH_MAX], const char *dir, const char *name)
 {
-    const int length = snprintf(path, PATH_MAX, "%s/%s.failure", dir, name);
-
-    return length < 0 || length >= PATH_MAX ? -ENAMETOOLONG : 0;
+    return strbuf_format_exact(path, PATH_MAX, "%s/%s.failure", dir, name);
 }
 
 int registry_unit_open_exec_failure_file(const char *dir, const char *name)

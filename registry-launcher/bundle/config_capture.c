@@ -17,6 +17,7 @@
 #include "base/ipc/sealed_memfd.h"
 #include "base/net/certificate.h"
 #include "base/registry_environment_file.h"
+#include "base/strbuf.h"
 #include "registry-launcher/spawn/allowlist.h"
 #include "registry-launcher/validation.h"
 
@@ -33,7 +34,7 @@ static int read_file(const struct registry_config_capture *capture, const char *
 
     if (r == -EACCES)
         return err_set(err, EACCES, "%.100s cannot be read by %.32s", path, capture->user);
-    return r < 0 ? err_set(err, -r, "%.100s %s", path, read_err.text) : 0;
+    return r < 0 ? err_set(err, -r, "%s %s", path, read_err.text) : 0;
 }
 
 static int add_bundle_item(struct bundle *bundle, const struct bundle_item *item, struct err *err)
@@ -257,7 +258,7 @@ static void build_bundle_in_child(const void *argument, int socket)
     if (sealed_fd < 0) {
         result.bundle_bytes = 0;
         result.digest[0] = '\0';
-        snprintf(result.error, sizeof(result.error), "%.190s", err.text);
+        strbuf_format_message(result.error, sizeof(result.error), "%s", err.text);
     }
     registry_helper_process_send_reply(socket, &result, sizeof(result), sealed_fd);
 }
@@ -279,9 +280,9 @@ static void parse_helper_reply(struct registry_helper_process_reply *reply, cons
     if (!digest_is_valid(result->binary.digest))
         memset(&result->binary, 0, sizeof(result->binary));
     if (reply->error_message != NULL)
-        snprintf(result->error, sizeof(result->error),
-                 "cannot read the registry's configuration as user %.32s: %.100s", user,
-                 reply->error_message);
+        strbuf_format_message(result->error, sizeof(result->error),
+                              "cannot read the registry's configuration as user %s: %s", user,
+                              reply->error_message);
     else if (result->error[0] == '\0' &&
              (!digest_is_valid(result->digest) || result->bundle_bytes > BUNDLE_BYTES_MAX ||
               !sealed_memfd_is_valid(reply->fd, result->bundle_bytes)))
@@ -335,7 +336,7 @@ static void fail_config_read(struct registry_config_capture *capture, const char
 {
     struct registry_config_capture_result result = {.bundle_fd = -1};
 
-    snprintf(result.error, sizeof(result.error), "%.190s", error);
+    strbuf_format_message(result.error, sizeof(result.error), "%s", error);
     finish_config_read(capture, &result, true, now);
 }
 

@@ -15,6 +15,7 @@
 #include "base/digest.h"
 #include "base/file.h"
 #include "base/macro.h"
+#include "base/strbuf.h"
 #include "registry-launcher/bundle/paths.h"
 #include "registry-launcher/bundle/users.h"
 #include "registry-launcher/spawn/child.h"
@@ -66,11 +67,11 @@ static int read_stored_bundle(const char *path, const char *digest,
         r = file_read(bundle_path, BUNDLE_BYTES_MAX, file, &read_err);
     }
     if (r < 0)
-        return err_set(err, -r, "%.150s/" ENCODED_BUNDLE_FILE " %.80s", path, read_err.text);
+        return err_set(err, -r, "%s/" ENCODED_BUNDLE_FILE " %s", path, read_err.text);
     digest_compute(file->bytes, file->length_bytes, actual_digest);
     if (strcmp(actual_digest, digest) != 0 ||
         bundle_decode((const uint8_t *)file->bytes, file->length_bytes, &ret_stored->bundle) < 0)
-        return err_set(err, EPROTO, "the configuration bundle in %.150s does not match its digest",
+        return err_set(err, EPROTO, "the configuration bundle in %s does not match its digest",
                        path);
     return 0;
 }
@@ -96,7 +97,7 @@ static void create_parent_dir(const void *argument)
     struct err err;
     gid_t gid;
 
-    if (snprintf(path, sizeof(path), "%s/%s", job->base_dir, job->name) >= (int)sizeof(path) ||
+    if (strbuf_format_exact(path, sizeof(path), "%s/%s", job->base_dir, job->name) < 0 ||
         registry_child_lookup_primary_group(job->user, &gid, &err) < 0 ||
         setresgid((gid_t)-1, gid, (gid_t)-1) < 0)
         return; /* Writing the bundle will fail later and report the error. */
@@ -235,21 +236,21 @@ static int write_bundle_dir(const struct registry_bundle_dir_write_job *job, con
     CLEANUP(cleanup_close)
     int parent_fd = open(parent_path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     if (parent_fd < 0)
-        return err_set_from_errno(err, "cannot open %.100s", parent_path);
+        return err_set_from_errno(err, "cannot open %s", parent_path);
     remove_dir(parent_fd, TEMP_NAME);
     move_dir_aside(parent_fd, TEMP_NAME);
     remove_dir(parent_fd, job->digest);
     move_dir_aside(parent_fd, job->digest);
     if (mkdirat(parent_fd, TEMP_NAME, 0700) < 0)
-        return err_set_from_errno(err, "cannot create a directory in %.100s", parent_path);
+        return err_set_from_errno(err, "cannot create a directory in %s", parent_path);
     CLEANUP(cleanup_close)
     int dir_fd = openat(parent_fd, TEMP_NAME, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     const int r = dir_fd < 0 ? -errno : write_files(dir_fd, path, job, bundle);
     if (r < 0)
-        return err_set(err, -r, "cannot write the configuration bundle to %.100s: %s", parent_path,
+        return err_set(err, -r, "cannot write the configuration bundle to %s: %s", parent_path,
                        strerror(-r));
     if (renameat(parent_fd, TEMP_NAME, parent_fd, job->digest) < 0)
-        return err_set_from_errno(err, "cannot rename the bundle directory in %.100s", parent_path);
+        return err_set_from_errno(err, "cannot rename the bundle directory in %s", parent_path);
     remove_unused_dirs(job, parent_fd);
     return 0;
 }
@@ -342,8 +343,7 @@ static int spread_users(const struct registry_bundle_dir_write_job *job,
         return r;
     r = replace_users_file(path, bundle, job->users_item, &bundle->items[job->users_item]);
     if (r < 0)
-        return err_set(err, -r, "cannot replace the htpasswd file in %.100s: %s", path,
-                       strerror(-r));
+        return err_set(err, -r, "cannot replace the htpasswd file in %s: %s", path, strerror(-r));
     result->is_in_effect = pass_users_to_dir(job, bundle, job->digests_to_keep[0]);
     (void)pass_users_to_dir(job, bundle, job->digests_to_keep[1]);
     return 0;
@@ -357,7 +357,7 @@ static void install_bundle_in_child(const void *argument, int socket)
 
     if (install_bundle(job, &err) < 0 ||
         (job->users_item != 0 && spread_users(job, &install_result, &err) < 0))
-        snprintf(install_result.error, sizeof(install_result.error), "%.190s", err.text);
+        strbuf_format_message(install_result.error, sizeof(install_result.error), "%s", err.text);
     registry_helper_process_send_reply(socket, &install_result, sizeof(install_result), -1);
 }
 
@@ -381,8 +381,8 @@ bool registry_bundle_dir_parse_write_reply(const struct registry_helper_process_
         .error = "invalid reply from the process that writes the configuration bundle"};
 
     if (reply->error_message != NULL)
-        snprintf(install_result.error, sizeof(install_result.error),
-                 "cannot write the configuration bundle: %.100s", reply->error_message);
+        strbuf_format_message(install_result.error, sizeof(install_result.error),
+                              "cannot write the configuration bundle: %s", reply->error_message);
     else if (reply->length_bytes == sizeof(install_result))
         memcpy(&install_result, reply->bytes, sizeof(install_result));
     install_result.error[sizeof(install_result.error) - 1] = '\0';
@@ -474,8 +474,7 @@ int registry_bundle_dir_load_command_line(const char *path, const char *digest,
         registry_bundle_dir_free_command_line(ret_command_line);
         return err_set(
             err, EINVAL,
-            "the configuration bundle in %.150s has a command or variable that is not allowed",
-            path);
+            "the configuration bundle in %s has a command or variable that is not allowed", path);
     }
     return 0;
 }

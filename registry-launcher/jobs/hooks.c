@@ -13,6 +13,7 @@
 #include "base/cleanup.h"
 #include "base/log.h"
 #include "base/macro.h"
+#include "base/strbuf.h"
 #include "registry-launcher/jobs/hook_queue.h"
 #include "registry-launcher/spawn/allowlist.h"
 #include "registry-launcher/spawn/program_runner.h"
@@ -50,12 +51,10 @@ static void run_next_program(struct hook *hook, struct monotime now);
 
 static int build_marker_path(const struct hook *hook, char path[PATH_MAX])
 {
-    const int length =
-        snprintf(path, PATH_MAX, "%s/%s.%s.hook", hook->hooks->context->state_dir,
-                 hook->latest_desired_state.name,
-                 hook->latest_desired_state.is_registry_hook ? "registry" : "vrouter");
-
-    return length < 0 || length >= PATH_MAX ? -ENAMETOOLONG : 0;
+    return strbuf_format_exact(path, PATH_MAX, "%s/%s.%s.hook", hook->hooks->context->state_dir,
+                               hook->latest_desired_state.name,
+                               hook->latest_desired_state.is_registry_hook ? "registry"
+                                                                           : "vrouter");
 }
 
 /*
@@ -120,8 +119,8 @@ static void send_hook_status(struct hook *hook)
 static void record_hook_failure(struct hook *hook, const char *reason)
 {
     hook->status.failure_count++;
-    snprintf(hook->status.last_error, sizeof(hook->status.last_error), "%.60s: %.120s",
-             hook->program_path, reason);
+    strbuf_format_message(hook->status.last_error, sizeof(hook->status.last_error), "%s: %s",
+                          hook->program_path, reason);
     log_warning("a hook (notify script) failed" LOG_ID("a hook failed"),
                 "vrouter=%s state=%s program=%s reason=\"%s\"", hook->current_desired_state.name,
                 registry_message_hook_state_name(hook->queue.current_change.state),

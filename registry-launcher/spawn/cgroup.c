@@ -10,6 +10,7 @@
 
 #include "base/cleanup.h"
 #include "base/os/mount.h"
+#include "base/strbuf.h"
 
 #define LINE_BYTES 4096
 
@@ -34,7 +35,7 @@ static bool find_own_cgroup(char own_cgroup[REGISTRY_CGROUP_PATH_BYTES])
 /* Concatenates `dir` and `file`. Returns false if the result is too long. */
 static bool join_path(char *destination, size_t size_bytes, const char *dir, const char *file)
 {
-    return (size_t)snprintf(destination, size_bytes, "%s%s", dir, file) < size_bytes;
+    return strbuf_format_exact(destination, size_bytes, "%s%s", dir, file) == 0;
 }
 
 void registry_cgroup_find_parent_dir(struct registry_cgroups *cgroups)
@@ -69,8 +70,8 @@ void registry_cgroup_create(const struct registry_cgroups *cgroups, const char *
     ret_path[0] = '\0';
     if (cgroups->parent_dir[0] == '\0')
         return;
-    if ((size_t)snprintf(ret_path, REGISTRY_CGROUP_PATH_BYTES, "%s/regha-registry-%s%s",
-                         cgroups->parent_dir, name, name_suffix) >= REGISTRY_CGROUP_PATH_BYTES ||
+    if (strbuf_format_exact(ret_path, REGISTRY_CGROUP_PATH_BYTES, "%s/regha-registry-%s%s",
+                            cgroups->parent_dir, name, name_suffix) < 0 ||
         (mkdir(ret_path, 0755) < 0 && errno != EEXIST))
         ret_path[0] = '\0';
 }

@@ -195,7 +195,7 @@ int registry_program_runner_start(struct registry_program_runner *runner,
     if (r == 0)
         return 0;
     registry_program_runner_fini(runner);
-    return err_set(err, -r, "cannot run %.100s: %s", job->argv[0], strerror(-r));
+    return err_set(err, -r, "cannot run %s: %s", job->argv[0], strerror(-r));
 }
 
 void registry_program_runner_fini(struct registry_program_runner *runner)

@@ -3,15 +3,16 @@
 
 #include <errno.h>
 #include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
+
+#include "base/strbuf.h"
 
 int err_set(struct err *err, int code, const char *format, ...)
 {
     va_list args;
 
     va_start(args, format);
-    vsnprintf(err->text, sizeof(err->text), format, args);
+    strbuf_vformat_message(err->text, sizeof(err->text), format, args);
     va_end(args);
     return -code;
 }
@@ -22,10 +23,7 @@ int err_set_from_errno(struct err *err, const char *format, ...)
     va_list args;
 
     va_start(args, format);
-    vsnprintf(err->text, sizeof(err->text), format, args);
+    strbuf_vformat_message(err->text, sizeof(err->text), format, args);
     va_end(args);
-
-    size_t used_bytes = strlen(err->text);
-    snprintf(err->text + used_bytes, sizeof(err->text) - used_bytes, ": %s", strerror(code));
-    return -code;
+    return err_set(err, code, "%s: %s", err->text, strerror(code));
 }

@@ -17,7 +17,8 @@ struct err {
 
 /*
  * Formats the error message into `err`. `code` is a positive errno value; the function returns it
- * negated, so that a caller can write `return err_set(...)`.
+ * negated, so that a caller can write `return err_set(...)`. A long message loses its middle (see
+ * strbuf_format_message()), so a path needs no precision. An argument may be `err->text`.
  */
 __attribute__((format(printf, 3, 4))) int err_set(struct err *err, int code, const char *format,
                                                   ...);

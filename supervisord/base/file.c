@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "base/strbuf.h"
 
 static int report_not_regular_file(mode_t mode, struct err *err)
 {
@@ -139,7 +140,7 @@ int file_replace(int dir_fd, const struct file_replace_params *params, const voi
     char name[PATH_MAX];
     const char *const temporary_path = params->temporary_path ? params->temporary_path : name;
 
-    if ((size_t)snprintf(name, sizeof(name), "%s.new", params->path) >= sizeof(name))
+    if (strbuf_format_exact(name, sizeof(name), "%s.new", params->path) < 0)
         return -ENAMETOOLONG;
     if (unlinkat(dir_fd, temporary_path, 0) < 0 && errno != ENOENT)
         return -errno;
@@ -162,7 +163,7 @@ int file_make_parent_dirs(const char *path)
 {
     char dir[PATH_MAX];
 
-    if (snprintf(dir, sizeof(dir), "%s", path) >= PATH_MAX)
+    if (strbuf_format_exact(dir, sizeof(dir), "%s", path) < 0)
         return -ENAMETOOLONG;
     for (char *slash = strchr(dir + 1, '/'); slash; slash = strchr(slash + 1, '/')) {
         *slash = '\0';

@@ -19,14 +19,14 @@ static ssize_t read_environment_file(const char *path,
     CLEANUP(cleanup_close)
     int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC | O_NOCTTY);
     if (fd < 0 || fstat(fd, &stat) < 0)
-        return err_set_from_errno(err, "cannot read %.100s", path);
+        return err_set_from_errno(err, "cannot read %s", path);
     if (!S_ISREG(stat.st_mode) || (stat.st_mode & (S_IRWXG | S_IRWXO)) != 0)
-        return err_set(err, EACCES, "%.100s must be a regular file with mode 0600", path);
+        return err_set(err, EACCES, "%s must be a regular file with mode 0600", path);
     const ssize_t length = read(fd, bytes, REGISTRY_ENVIRONMENT_FILE_BYTES_MAX + 1);
     if (length < 0)
-        return err_set_from_errno(err, "cannot read %.100s", path);
+        return err_set_from_errno(err, "cannot read %s", path);
     if (length > REGISTRY_ENVIRONMENT_FILE_BYTES_MAX)
-        return err_set(err, EFBIG, "%.100s is larger than %d bytes", path,
+        return err_set(err, EFBIG, "%s is larger than %d bytes", path,
                        REGISTRY_ENVIRONMENT_FILE_BYTES_MAX);
     return length;
 }
@@ -58,11 +58,11 @@ static int add_variables_from_file(const char *path,
     if (length < 0)
         return (int)length;
     if (length >= 2 && (memcmp(bytes, "\xff\xfe", 2) == 0 || memcmp(bytes, "\xfe\xff", 2) == 0))
-        return err_set(err, EINVAL, "%.120s:1: is UTF-16; save the file as UTF-8", path);
+        return err_set(err, EINVAL, "%s:1: is UTF-16; save the file as UTF-8", path);
     const enum registry_environment_result result =
         registry_environment_add_file(environment, bytes, (size_t)length, &line);
     if (result != REGISTRY_ENVIRONMENT_OK)
-        return err_set(err, EINVAL, "%.120s:%zu: %s", path, line,
+        return err_set(err, EINVAL, "%s:%zu: %s", path, line,
                        registry_environment_file_strerror(result));
     return 0;
 }

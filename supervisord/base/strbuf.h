@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * strbuf - builds a string in the caller's buffer.
+ * strbuf - builds a string in the caller's buffer, and never truncates it unnoticed.
  *
  * Pure: no I/O, clock or global state. The string is always NUL-terminated. What does not fit is
- * dropped and `truncated` is set, so a caller checks once, at the end.
+ * dropped and `is_truncated` is set, so a caller checks once, at the end.
  */
 #ifndef BASE_STRBUF_H
 #define BASE_STRBUF_H
@@ -29,6 +29,10 @@ __attribute__((format(printf, 2, 3))) void strbuf_format(struct strbuf *buf, con
 __attribute__((format(printf, 2, 0))) void strbuf_vformat(struct strbuf *buf, const char *format,
                                                           va_list arguments);
 
+/* Formats one item of a list. `separator` precedes it, unless the string is still empty. */
+__attribute__((format(printf, 3, 4))) void
+strbuf_add_item(struct strbuf *buf, const char *separator, const char *format, ...);
+
 /* Adds each string up to the first NULL. */
 #define strbuf_add_strings(buf, ...) strbuf_add_array(buf, (const char *const[]){__VA_ARGS__})
 void strbuf_add_array(struct strbuf *buf, const char *const *strings);
@@ -39,6 +43,19 @@ void strbuf_add_array(struct strbuf *buf, const char *const *strings);
  */
 void strbuf_add_percent_encoded(struct strbuf *buf, const char *bytes, size_t length,
                                 const char *safe_chars);
+
+/* Formats a path, URL or name. Returns 0, or -ENAMETOOLONG and "" if it does not fit. */
+__attribute__((format(printf, 3, 4), warn_unused_result)) int
+strbuf_format_exact(char *string, size_t size, const char *format, ...);
+
+/*
+ * Formats a message for people; an argument may be `message` itself. If the text is too long, "..."
+ * replaces its middle, because the start names the subject and the end the cause.
+ */
+__attribute__((format(printf, 3, 4))) void strbuf_format_message(char *message, size_t size,
+                                                                 const char *format, ...);
+__attribute__((format(printf, 3, 0))) void
+strbuf_vformat_message(char *message, size_t size, const char *format, va_list arguments);
 
 static inline bool string_has_prefix(const char *string, const char *prefix)
 {

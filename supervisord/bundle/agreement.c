@@ -11,6 +11,7 @@
 #include <sodium.h>
 
 #include "base/macro.h"
+#include "base/strbuf.h"
 
 #define PROPOSAL_TIMEOUT_NS (10 * NS_PER_S)
 
@@ -23,7 +24,7 @@ void bundle_agreement_log(const struct agreement *agreement, enum log_level leve
     va_list args;
 
     va_start(args, format);
-    vsnprintf(message, sizeof(message), format, args);
+    strbuf_vformat_message(message, sizeof(message), format, args);
     va_end(args);
     journal_add(agreement->replication->world, now, &entry, "%s", message);
 }
@@ -124,8 +125,8 @@ static void handle_save_result(void *owner, int result, struct monotime now)
         apply_saved_state(agreement, &agreement->store.job.state);
         return;
     }
-    snprintf(agreement->save_error_message, sizeof(previous_message), "cannot write to %.60s: %s",
-             agreement->store.job.dir, strerror(-result));
+    strbuf_format_message(agreement->save_error_message, sizeof(previous_message),
+                          "cannot write to %s: %s", agreement->store.job.dir, strerror(-result));
     /* Log only once, because the save is retried. */
     if (strcmp(previous_message, agreement->save_error_message) != 0)
         bundle_agreement_log(agreement, LOG_LEVEL_ERR, now, "%s", agreement->save_error_message);

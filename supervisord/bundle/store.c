@@ -90,10 +90,10 @@ static int read_state_file(const char *dir, const char *name, struct bundle_stor
     snprintf(path, sizeof(path), "%s/%s", dir, name);
     const int r = file_read(path, STATE_FILE_BYTES_MAX, &file, &cause);
     if (r < 0)
-        return err_set(err, -r, "%.150s %.90s", path, cause.text);
+        return err_set(err, -r, "%s %s", path, cause.text);
     const bool is_valid = parse_state_file(&file, ret_state);
     file_free(&file);
-    return is_valid ? 0 : err_set(err, EPROTO, "the state file %.150s is corrupt", path);
+    return is_valid ? 0 : err_set(err, EPROTO, "the state file %s is corrupt", path);
 }
 
 int bundle_store_read_state(const char *dir, struct bundle_store_state *ret_state, struct err *err)
@@ -104,7 +104,7 @@ int bundle_store_read_state(const char *dir, struct bundle_store_state *ret_stat
     const int r = read_state_file(dir, STATE_FILE, ret_state, err);
     if (r < 0 && read_state_file(dir, STATE_BACKUP_FILE, ret_state, &ignored_err) == 0 &&
         r == -ENOENT)
-        return err_set(err, EPROTO, "%.150s/" STATE_FILE " is missing", dir);
+        return err_set(err, EPROTO, "%s/" STATE_FILE " is missing", dir);
     return r;
 }
 
@@ -123,7 +123,7 @@ struct bundle_buffer *bundle_store_read_bundle(const char *dir, const char *dige
     snprintf(path, sizeof(path), "%s/%s", dir, name);
     const int r = file_read(path, BUNDLE_BYTES_MAX, &file, &cause);
     if (r < 0) {
-        err_set(err, -r, "%.150s %.90s", path, cause.text);
+        err_set(err, -r, "%s %s", path, cause.text);
         return NULL;
     }
     struct bundle_buffer *bundle_data = bundle_buffer_new(file.bytes, file.length_bytes);
@@ -131,7 +131,7 @@ struct bundle_buffer *bundle_store_read_bundle(const char *dir, const char *dige
     file_free(&file);
     if (bundle_data && strcmp(bundle_data->digest, digest) == 0)
         return bundle_data;
-    err_set(err, EPROTO, "%.200s is corrupt: its digest does not match its name", path);
+    err_set(err, EPROTO, "%s is corrupt: its digest does not match its name", path);
     bundle_buffer_unref(bundle_data);
     return NULL;
 }

@@ -4,6 +4,7 @@
 #include <stdarg.h>
 
 #include "base/edit_distance.h"
+#include "base/strbuf.h"
 
 int command_call_set_pending(struct command_call *call, command_handler *poll_handler,
                              int64_t timeout_ns, const char *format, ...)
@@ -13,8 +14,8 @@ int command_call_set_pending(struct command_call *call, command_handler *poll_ha
     call->pending_state.poll_handler = poll_handler;
     call->pending_state.deadline = monotime_add(call->now, timeout_ns);
     va_start(args, format);
-    vsnprintf(call->pending_state.description, sizeof(call->pending_state.description), format,
-              args);
+    strbuf_vformat_message(call->pending_state.description, sizeof(call->pending_state.description),
+                           format, args);
     va_end(args);
     return COMMAND_RESULT_PENDING;
 }
@@ -24,8 +25,8 @@ int command_call_set_progress(struct command_call *call, const char *format, ...
     va_list args;
 
     va_start(args, format);
-    vsnprintf(call->pending_state.description, sizeof(call->pending_state.description), format,
-              args);
+    strbuf_vformat_message(call->pending_state.description, sizeof(call->pending_state.description),
+                           format, args);
     va_end(args);
     return COMMAND_RESULT_PENDING;
 }

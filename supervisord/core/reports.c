@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/macro.h"
+#include "base/strbuf.h"
 #include "supervisord/bundle/replication.h"
 #include "supervisord/console/format/display.h"
 #include "supervisord/core/breaker/breakers.h"
@@ -441,7 +442,8 @@ static void handle_registry_config_files(struct core *core,
     if (update_result < 0) {
         const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_ERR, config_files->name,
                                             "", ""};
-        snprintf(registry->config_error, sizeof(registry->config_error), "%.191s", err.text);
+        strbuf_format_message(registry->config_error, sizeof(registry->config_error), "%s",
+                              err.text);
         journal_add(world, now, &entry, "%s: %s", config_files->path, err.text);
     } else {
         registry->is_config_read = true;

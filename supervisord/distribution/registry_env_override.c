@@ -261,7 +261,7 @@ static int apply_variable(struct env_override *env_override, const struct yaml_t
                                                 registry_schema_get_top_level_keys(), 0);
     if (env_override->error == -EINVAL)
         return err_set(err, EINVAL,
-                       "%.100s: the registry parses the value as YAML, and that fails; put the "
+                       "%s: the registry parses the value as YAML, and that fails; put the "
                        "value in single quotes",
                        env_override->name);
     return env_override->error < 0 ? err_set(err, ENOMEM, "out of memory") : 0;

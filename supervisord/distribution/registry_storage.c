@@ -11,6 +11,7 @@
 
 #include "base/macro.h"
 #include "base/monotime.h"
+#include "base/strbuf.h"
 #include "supervisord/distribution/registry_option.h"
 #include "supervisord/distribution/registry_section.h"
 #include "supervisord/distribution/yaml_value.h"
@@ -32,8 +33,8 @@ set_inaccessible_reason(const struct extraction_context *context, const char *fo
 
     va_start(args, format);
     if (context->storage->inaccessible_reason[0] == '\0')
-        vsnprintf(context->storage->inaccessible_reason,
-                  sizeof(context->storage->inaccessible_reason), format, args);
+        strbuf_vformat_message(context->storage->inaccessible_reason,
+                               sizeof(context->storage->inaccessible_reason), format, args);
     va_end(args);
 }
 

@@ -149,7 +149,7 @@ static int parse_config_with_environment(const struct registry_params *params,
                              : source.major_version == 3 ? REGISTRY_3
                                                          : 0;
     if (r < 0 || (info && (info->rejecting_version_mask & version) != 0))
-        return err_set(err, EACCES, "cannot be validated without the environment_file (%.180s)",
+        return err_set(err, EACCES, "cannot be validated without the environment_file (%s)",
                        environment_err.text);
     *err = environment_err;
     return HOST_ENVIRONMENT_FILE_UNREADABLE;

@@ -9,6 +9,7 @@
 
 #include "base/bundle.h"
 #include "base/ipc/sealed_memfd.h"
+#include "base/strbuf.h"
 #include "registry-launcher/message.h"
 #include "supervisord/distribution/registry_binary.h"
 #include "supervisord/settings/host.h"
@@ -185,7 +186,7 @@ int registry_cache_update(struct registry_cache *cache, const char *path, int fd
     memset(&parsed_config, 0, sizeof(parsed_config));
     const int r = parse_memfd(fd, length_bytes, &parsed_config, err);
     if (r < 0) {
-        snprintf(entry->parse_error, sizeof(entry->parse_error), "%.191s", err->text);
+        strbuf_format_message(entry->parse_error, sizeof(entry->parse_error), "%s", err->text);
         return r;
     }
     entry->parse_error[0] = '\0';

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/strbuf.h"
 #include "base/wall_clock.h"
 
 /* Log format per event kind: the message, and the name of the field that holds the object. */
@@ -68,7 +69,7 @@ void journal_add(struct world *world, struct monotime occurred_at,
     snprintf(event.from_state, sizeof(event.from_state), "%s", entry->from_state);
     snprintf(event.to_state, sizeof(event.to_state), "%s", entry->to_state);
     va_start(args, format);
-    vsnprintf(event.text, sizeof(event.text), format, args);
+    strbuf_vformat_message(event.text, sizeof(event.text), format, args);
     va_end(args);
     write_event_to_log(world_event_add(world, &event), entry->level);
 }

@@ -124,7 +124,7 @@ static bool get_url_part(CURLU *url, CURLUPart part, unsigned flags, char *ret_v
 {
     char *value = NULL;
     const bool is_copied = curl_url_get(url, part, &value, flags) == CURLUE_OK &&
-                           (size_t)snprintf(ret_value, size, "%s", value) < size;
+                           strbuf_format_exact(ret_value, size, "%s", value) == 0;
 
     curl_free(value);
     return is_copied;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/net/url.h"
+#include "base/strbuf.h"
 #include "probes/message.h"
 #include "supervisord/settings/model/probe_retarget.h"
 #include "supervisord/world/spare_nodes.h"
@@ -20,7 +21,7 @@ static void set_query_result(struct maintenance_query *query, enum storage_maint
                              const char *server, const char *text)
 {
     query->result->kind = kind;
-    snprintf(query->result->text, sizeof(query->result->text), "%.60s: %.90s", server, text);
+    strbuf_format_message(query->result->text, sizeof(query->result->text), "%s: %s", server, text);
 }
 
 static enum storage_maintenance_result classify_reply(const struct maintenance_query *query,

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "base/strbuf.h"
 #include "supervisord/settings/derive/defaults.h"
 
 #include <errno.h>
@@ -417,9 +418,14 @@ static void apply_registry_info(struct defaults_context *defaults,
     add_files_from_config(defaults, registry, info);
     if (!info->has_http_secret)
         generate_http_secret(defaults, registry);
-    if (strlen(info->certificate_path) < sizeof(registry->params.certificate_path))
-        memcpy(registry->params.certificate_path, info->certificate_path,
-               sizeof(registry->params.certificate_path));
+    if (strbuf_format_exact(registry->params.certificate_path,
+                            sizeof(registry->params.certificate_path), "%s",
+                            info->certificate_path) < 0)
+        report_config_warning(
+            defaults, registry->params.config_path,
+            "the path in http.tls.certificate has more than %d bytes, so regha-launcher cannot "
+            "report when that file expires: use a shorter path",
+            REGISTRY_CERTIFICATE_PATH_BYTES - 1);
     settings_endpoints_check_reachability(defaults, registry, info);
     settings_files_check_readable(defaults, registry, info);
     settings_listen_check_address(defaults, registry, info);

@@ -91,7 +91,7 @@ static int scan_and_mask(char *mask, FILE *out, struct err *err)
         settings_scan_feed(&scanner, '\n', location, out) != SETTINGS_SCAN_ERROR &&
         settings_scan_end(&scanner) != SETTINGS_SCAN_ERROR)
         return 0;
-    return err_set(err, EINVAL, "line %u: %.200s", scanner.error_location.line, scanner.error);
+    return err_set(err, EINVAL, "line %u: %s", scanner.error_location.line, scanner.error);
 }
 
 static int read_document(const char *text, struct document *document, struct err *err)
@@ -412,7 +412,7 @@ static int edit_text(char **text, struct edit edit)
     char *result = NULL;
 
     if (has_syntax_in_a_name(edit.path))
-        return err_set(edit.err, EINVAL, "\"%.100s\" is not a valid key", edit.path);
+        return err_set(edit.err, EINVAL, "\"%s\" is not a valid key", edit.path);
     edit.text = *text;
     const int r = run_edit(&edit, &result);
     free_document(&edit.document);

@@ -211,7 +211,7 @@ static int load_ca(struct admin_pem_pair *pair, time_t now, struct admin_pem_obj
     struct err cause;
 
     if (admin_pem_decode_pair(pair, ca, &cause) < 0)
-        return err_set(err, EINVAL, ADMIN_CA_CERTIFICATE_PATH " or its key %.150s", cause.text);
+        return err_set(err, EINVAL, ADMIN_CA_CERTIFICATE_PATH " or its key %s", cause.text);
     if (!pair->certificate && !pair->key)
         ca->key = generate_key();
     else if (!ca->key || ca->certificate_count == 0 ||

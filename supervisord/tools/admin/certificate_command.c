@@ -101,7 +101,7 @@ static int show(struct admin_target *target, const void *unused, struct err *err
     (void)admin_pem_decode_pair(&files.server, &server, err);
     if (server.certificate_count == 0)
         return err_set(err, EINVAL,
-                       "%.150s is damaged, missing, or not part of the cluster's "
+                       "%s is damaged, missing, or not part of the cluster's "
                        "configuration",
                        target->info.certificate_path);
     const X509 *certificate = server.certificates[0];

@@ -192,13 +192,13 @@ static int check_cluster(const struct admin_change *change, struct err *err)
     if (change->catch_up_result == -EPERM)
         return err_set(
             err, EPERM,
-            "%.150s (each node must have joined or have run reghactl setup --shared-config once)",
+            "%s (each node must have joined or have run reghactl setup --shared-config once)",
             text);
     if (change->catch_up_result == -EBADMSG)
         return change->call->is_forced && change->has_local_edits
                    ? 0
                    : err_set(err, EPERM,
-                             "%.150s; run reghactl apply --force to replace that generation", text);
+                             "%s; run reghactl apply --force to replace that generation", text);
     return change->catch_up_result < 0 ? err_set(err, -change->catch_up_result, "%s", text) : 0;
 }
 

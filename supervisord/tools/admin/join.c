@@ -75,12 +75,12 @@ static int load_from_file(struct admin_join *join, const char *path, struct err 
                        "other users can read a token in a command line; pass it on standard input: "
                        "reghactl setup --join - <<<TOKEN");
     if (file_read(path, ADMIN_JOIN_FILE_BYTES_MAX, &file, &cause) < 0)
-        return err_set(err, EIO, "%.160s %.80s", path, cause.text);
+        return err_set(err, EIO, "%s %s", path, cause.text);
     const int r = admin_join_file_parse(file.bytes, file.length_bytes, join->arena, &join->files);
     explicit_bzero(file.bytes, file.length_bytes);
     if (r == -EPROTONOSUPPORT)
-        return err_set(err, -r, "%.160s is from a later release of regha; upgrade this node", path);
-    return r < 0 ? err_set(err, -r, "%.160s is not a join file, or is incomplete", path) : 0;
+        return err_set(err, -r, "%s is from a later release of regha; upgrade this node", path);
+    return r < 0 ? err_set(err, -r, "%s is not a join file, or is incomplete", path) : 0;
 }
 
 static bool is_named_by_registry(const struct admin_join *join, const char *path)
@@ -108,7 +108,7 @@ static int check_paths(const struct admin_join *join, struct err *err)
 
         if (path[0] == '/' && !admin_disk_is_writable_path(join->settings, path) &&
             !is_named_by_registry(join, path))
-            return err_set(err, EINVAL, "%.160s is not part of the cluster's configuration", path);
+            return err_set(err, EINVAL, "%s is not part of the cluster's configuration", path);
     }
     return 0;
 }
@@ -305,7 +305,7 @@ static int write_join_file(const char *path, const struct admin_snapshot *files,
     if (r == 0)
         r = file_replace(AT_FDCWD, &params, text, length);
     request_crypto_wipe_and_free(text, length);
-    return r < 0 ? err_set(err, -r, "cannot write %.160s: %s", path, strerror(-r)) : 0;
+    return r < 0 ? err_set(err, -r, "cannot write %s: %s", path, strerror(-r)) : 0;
 }
 
 int admin_join_write_file(const char *path, struct err *err)

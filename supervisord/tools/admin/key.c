@@ -41,7 +41,7 @@ static int read_keys(struct admin_change *change, struct key_set *keys, struct e
     const struct admin_file *admin_key = admin_change_get(change, ADMIN_GENERATION_KEYS_ENTRY);
 
     if (!cluster_key || !admin_key || admin_key->length < KEY_BYTES)
-        return err_set(err, EPERM, "%.150s is not part of the shared configuration", path);
+        return err_set(err, EPERM, "%s is not part of the shared configuration", path);
     snprintf(keys->cluster_key, KEY_TEXT_BYTES, "%s", cluster_key->data);
     memcpy(keys->admin_key, admin_key->data, KEY_BYTES);
     return 0;

@@ -53,7 +53,7 @@ static int write_differences(const struct settings *settings, const struct admin
     for (const struct admin_file *file = old->files; r == 0 && file < old->files + old->count;
          file++)
         if (!admin_snapshot_find(new, file->path) && unlink(file->path) < 0 && errno != ENOENT)
-            r = err_set_from_errno(err, "cannot remove %.200s", file->path);
+            r = err_set_from_errno(err, "cannot remove %s", file->path);
     return r;
 }
 

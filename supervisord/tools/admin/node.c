@@ -145,7 +145,7 @@ static int command_leaving_nodes(const struct node_change *change, const char *c
         fprintf(change->call->out, "%s %s\n", command, name);
         snprintf(line, sizeof(line), "%s %s%s", command, name, option);
         if (admin_daemon_command(change->settings, line, NULL, &cause) < 0)
-            result = err_set(err, EPERM, "cannot %s %s: %.180s", command, name, cause.text);
+            result = err_set(err, EPERM, "cannot %s %s: %s", command, name, cause.text);
     }
     return result;
 }
@@ -346,7 +346,7 @@ static int rotate_keys(const struct node_change *change, struct err *err)
         return 0;
     return err_set(err, -r,
                    "the removal is done, but the old keys stay valid until `reghactl key rotate` "
-                   "succeeds: %.160s",
+                   "succeeds: %s",
                    cause.text);
 }
 

@@ -316,19 +316,19 @@ static int validate_leaf(const struct admin_pem_objects *objects, const char *pa
     char text[ADMIN_PEM_TIME_BYTES];
 
     if (not_after <= now)
-        return err_set(err, EINVAL, "the certificate in %.100s expired at %s", path,
+        return err_set(err, EINVAL, "the certificate in %s expired at %s", path,
                        admin_pem_format_time(not_after, text));
     if (not_before > now)
-        return err_set(err, EINVAL, "the certificate in %.100s is not valid before %s", path,
+        return err_set(err, EINVAL, "the certificate in %s is not valid before %s", path,
                        admin_pem_format_time(not_before, text));
     if (X509_get_ext_by_NID(leaf, NID_subject_alt_name, -1) < 0)
         return err_set(err, EINVAL,
-                       "the certificate in %.100s has no subjectAltName, which docker, podman and "
+                       "the certificate in %s has no subjectAltName, which docker, podman and "
                        "containerd require",
                        path);
     if (!(X509_get_extended_key_usage(leaf) & (XKU_SSL_SERVER | XKU_ANYEKU)))
         return err_set(err, EINVAL,
-                       "the certificate in %.100s is not for servers: its extendedKeyUsage lacks "
+                       "the certificate in %s is not for servers: its extendedKeyUsage lacks "
                        "serverAuth",
                        path);
     if (!is_key_supported(leaf, objects->key))
@@ -350,7 +350,7 @@ static int decode_file(const char *path, struct admin_pem_objects *objects, stru
         r = admin_pem_decode(file.bytes, file.length_bytes, objects, &cause);
         explicit_bzero(file.bytes, file.length_bytes);
     }
-    return r < 0 ? err_set(err, -r, "%.100s %.150s", path, cause.text) : 0;
+    return r < 0 ? err_set(err, -r, "%s %s", path, cause.text) : 0;
 }
 
 int admin_pem_read_pair(const char *certificate_path, const char *key_path, time_t now,
@@ -366,10 +366,10 @@ int admin_pem_read_pair(const char *certificate_path, const char *key_path, time
     if (r < 0)
         return r;
     if (objects.certificate_count == 0)
-        return err_set(err, EINVAL, "%.100s contains no certificate in PEM or DER format",
+        return err_set(err, EINVAL, "%s contains no certificate in PEM or DER format",
                        certificate_path);
     if (!objects.key)
-        return err_set(err, EINVAL, "%.100s contains no private key", key_path);
+        return err_set(err, EINVAL, "%s contains no private key", key_path);
     if (!move_leaf_to_front(&objects))
         return err_set(err, EINVAL,
                        "the private key in %.90s does not match a certificate in %.90s", key_path,

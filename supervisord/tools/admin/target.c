@@ -40,7 +40,7 @@ static int parse_config(struct admin_target *target, struct err *err)
     struct err cause;
     const int r = admin_stage_parse_registry(&target->change->files, params, &target->info, &cause);
 
-    return r < 0 ? err_set(err, EINVAL, "%.80s: %.170s", params->config_path, cause.text) : 0;
+    return r < 0 ? err_set(err, EINVAL, "%s: %s", params->config_path, cause.text) : 0;
 }
 
 int admin_target_open(struct admin_change *change, const char *name, struct admin_target *target,
@@ -121,7 +121,7 @@ int admin_target_set_keys(struct admin_target *target, const struct admin_target
     int r = admin_target_copy_file(target, path, &yaml, err);
 
     if (r == 0 && !yaml)
-        return err_set(err, ENOENT, "%.200s cannot be read", path);
+        return err_set(err, ENOENT, "%s cannot be read", path);
     for (; r >= 0 && keys->path; keys++)
         r = keys->is_yaml ? yaml_edit_set(&yaml, keys->path, keys->value, err)
                           : yaml_edit_set_string(&yaml, keys->path, keys->value, err);

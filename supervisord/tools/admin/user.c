@@ -64,8 +64,7 @@ static int load_login(struct login *login, struct err *err)
         return -ENOMEM;
     const struct admin_file *file = login->htpasswd ? admin_change_get(target->change, path) : NULL;
     if (file && file->length != strlen(login->htpasswd))
-        return err_set(err, EINVAL, "%.150s contains NUL bytes: save it as UTF-8, not UTF-16",
-                       path);
+        return err_set(err, EINVAL, "%s contains NUL bytes: save it as UTF-8, not UTF-16", path);
     if (!login->htpasswd && is_login_on(login) && is_regular_file(path))
         return err_set(
             err, EPERM,

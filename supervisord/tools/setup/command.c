@@ -51,8 +51,8 @@ int setup_command_run(const char *command_line, struct err *err)
     if (status == 0)
         return 0;
     if (status < 0)
-        return err_set(err, -status, "cannot run \"%.160s\": %s", command_line, strerror(-status));
-    return err_set(err, EIO, "\"%.160s\" failed with exit status %d", command_line, status);
+        return err_set(err, -status, "cannot run \"%s\": %s", command_line, strerror(-status));
+    return err_set(err, EIO, "\"%s\" failed with exit status %d", command_line, status);
 }
 
 bool setup_command_query(const char *command_line, char *output, size_t size_bytes)

@@ -17,6 +17,7 @@
 #include "base/os/mount.h"
 #include "base/os/privileges.h"
 #include "base/os/process.h"
+#include "base/strbuf.h"
 
 #define REGISTRY_TREE   "docker/registry/v2"
 #define CHECK_TIMEOUT_S 120 /* Longer than the grace period of a restarted NFS server. */
@@ -73,9 +74,9 @@ static int run_as_user(child_function *function, struct setup_directory *directo
         return err_set(err, ENOMEM, "out of memory");
     call->function = function;
     call->directory = *directory;
-    call->result = err_set(&call->err, EIO,
-                           "the check of %.160s did not finish; does its file server respond?",
-                           directory->path);
+    call->result =
+        err_set(&call->err, EIO, "the check of %s did not finish; does its file server respond?",
+                directory->path);
     const int fd = process_start_child(run_child, call, NULL);
     if (fd >= 0)
         (void)process_reap_child(fd);
@@ -91,7 +92,7 @@ static int fail_no_access(const struct setup_directory *directory, const char *p
 {
     const int error = errno;
 
-    return err_set(err, error, "the user %s (UID %u) cannot write to %.100s: %s%s", directory->user,
+    return err_set(err, error, "the user %s (UID %u) cannot write to %s: %s%s", directory->user,
                    getuid(), path, strerror(error),
                    error == EACCES ? "; use chown, and give that user the same UID on all nodes"
                                    : "");
@@ -105,10 +106,10 @@ static int resolve_missing_path(struct setup_directory *directory, struct err *e
 
     snprintf(parent, sizeof(parent), "%.*s/", (int)(name - directory->path), directory->path);
     if (!realpath(parent, real_parent))
-        return err_set(err, ENOENT, "%.160s does not exist; is its file system mounted?", parent);
-    if (snprintf(directory->real_path, sizeof(directory->real_path), "%s%s",
-                 strcmp(real_parent, "/") == 0 ? "" : real_parent, name) >= PATH_MAX)
-        return err_set(err, ENAMETOOLONG, "the path %.160s is too long", directory->path);
+        return err_set(err, ENOENT, "%s does not exist; is its file system mounted?", parent);
+    if (strbuf_format_exact(directory->real_path, sizeof(directory->real_path), "%s%s",
+                            strcmp(real_parent, "/") == 0 ? "" : real_parent, name) < 0)
+        return err_set(err, ENAMETOOLONG, "the path %s is too long", directory->path);
     return 0;
 }
 
@@ -151,8 +152,7 @@ static int check_path_characters(const char *path, struct err *err)
 int setup_directory_inspect(struct setup_directory *directory, struct err *err)
 {
     if (directory->path[0] != '/')
-        return err_set(err, EINVAL, "the directory %.160s must be an absolute path",
-                       directory->path);
+        return err_set(err, EINVAL, "the directory %s must be an absolute path", directory->path);
     int r = run_as_user(inspect_as_user, directory, err);
     if (r == 0)
         r = check_path_characters(directory->real_path, err);
@@ -162,7 +162,7 @@ int setup_directory_inspect(struct setup_directory *directory, struct err *err)
         if (is_same_or_below(directory->real_path, volatile_directories[i]))
             return err_set(
                 err, EINVAL,
-                "%.160s is in %s, which is not persistent storage; use /srv/registry, for example",
+                "%s is in %s, which is not persistent storage; use /srv/registry, for example",
                 directory->path, volatile_directories[i]);
     return find_mount_point(directory, err);
 }

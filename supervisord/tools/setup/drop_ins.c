@@ -82,7 +82,7 @@ int setup_drop_ins_update(const char *registry, const struct setup_directory *di
         format_drop_in(unit, registry, directory, &drop_in);
         const int r = install_drop_in(&drop_in);
         if (r < 0)
-            return err_set(err, -r, "cannot update %.160s: %s", drop_in.path, strerror(-r));
+            return err_set(err, -r, "cannot update %s: %s", drop_in.path, strerror(-r));
     }
     const int r = setup_command_run("systemctl daemon-reload", err);
     return r < 0 ? r : setup_command_run_systemctl("try-restart", LAUNCHER_UNIT, err);

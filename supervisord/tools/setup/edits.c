@@ -328,13 +328,12 @@ static int stage_storage_ca(const struct setup_machine *machine, const char *pat
     struct err cause;
 
     if (configured_path[0] != '\0' && strcmp(configured_path, SETUP_CONFIG_STORAGE_CA_PATH) != 0)
-        return err_set(err, ENOTSUP, "the registry's environment already names the CA file %.160s",
+        return err_set(err, ENOTSUP, "the registry's environment already names the CA file %s",
                        configured_path);
     if (file_read(path, ADMIN_SNAPSHOT_FILE_BYTES_MAX, &file, &cause) < 0)
-        return err_set(err, EIO, "%.160s %.80s", path, cause.text);
+        return err_set(err, EIO, "%s %s", path, cause.text);
     if (!strstr(file.bytes, "BEGIN CERTIFICATE") || strstr(file.bytes, "PRIVATE KEY"))
-        return err_set(err, EINVAL, "%.160s must contain PEM certificates and no private key",
-                       path);
+        return err_set(err, EINVAL, "%s must contain PEM certificates and no private key", path);
     /* Go skips a certificate that follows a byte order mark. */
     const int r =
         put_if_different(change, SETUP_CONFIG_STORAGE_CA_PATH,

@@ -179,8 +179,7 @@ static int run_transfer(CURL *curl, const char *endpoint, struct reply *reply, s
             err, EKEYREJECTED,
             "cannot verify the certificate of %.60s: %.110s; for a private CA, use --storage-ca FILE",
             endpoint, reason);
-    return err_set(err, EHOSTUNREACH, "cannot connect to the storage at %s: %.120s", endpoint,
-                   reason);
+    return err_set(err, EHOSTUNREACH, "cannot connect to the storage at %s: %s", endpoint, reason);
 }
 
 static int send_request_once(const struct request *request, struct reply *ret_reply,
@@ -244,11 +243,11 @@ static int set_s3_error(const struct request *request, const struct reply *reply
     /* Garage returns AccessDenied for the next three, so only its message shows the cause. */
     if (has_s3_error_code(reply, "SignatureDoesNotMatch") ||
         strstr(reply->body, "Invalid signature"))
-        return err_set(err, EACCES, "the secret key is wrong for access key %.128s",
+        return err_set(err, EACCES, "the secret key is wrong for access key %s",
                        answers->access_key);
     if (has_s3_error_code(reply, "InvalidAccessKeyId") || strstr(reply->body, "No such key:"))
-        return err_set(err, EACCES, "the storage at %s has no access key %.128s",
-                       answers->minio_url, answers->access_key);
+        return err_set(err, EACCES, "the storage at %s has no access key %s", answers->minio_url,
+                       answers->access_key);
     if (strstr(reply->body, "not allowed to create buckets"))
         return err_set(
             err, EACCES,
@@ -257,7 +256,7 @@ static int set_s3_error(const struct request *request, const struct reply *reply
     if (has_s3_error_code(reply, "AccessDenied"))
         return err_set(
             err, EACCES,
-            "access key %.128s is denied %s %s; it needs read and write access to the bucket",
+            "access key %s is denied %s %s; it needs read and write access to the bucket",
             answers->access_key, request->method, request->path);
     if (has_s3_error_code(reply, "RequestTimeTooSkewed"))
         return err_set(err, EACCES,

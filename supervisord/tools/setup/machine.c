@@ -113,7 +113,7 @@ static int read_registry_config(struct setup_machine *machine, const struct admi
         return 0;
     /* Replacing a file that has only a typing error could remove its login. */
     if (admin_stage_parse_storage(files, &params, info, &storage, &cause) < 0)
-        return err_set(err, EINVAL, "correct or remove %.80s first: %.150s", params.config_path,
+        return err_set(err, EINVAL, "correct or remove %s first: %s", params.config_path,
                        cause.text);
     machine->has_login = has_usable_login(info);
     machine->needs_new_registry_config = !is_configured && storage.driver != REGISTRY_STORAGE_S3 &&

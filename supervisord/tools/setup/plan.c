@@ -160,11 +160,10 @@ static int plan_directory(struct setup_plan *plan, struct err *err)
     plan->creates_directory = directory->path && !directory->has_registry_tree;
     if (plan->creates_directory && !plan->changes_directory &&
         (plan->machine->join || has_drop_ins))
-        return err_set(
-            err, ENOENT,
-            "%.120s does not contain the registry's docker/registry/v2 directory; is its "
-            "file system mounted?",
-            directory->path);
+        return err_set(err, ENOENT,
+                       "%s does not contain the registry's docker/registry/v2 directory; is its "
+                       "file system mounted?",
+                       directory->path);
     plan->updates_drop_ins =
         setup_command_has_systemd() &&
         !setup_drop_ins_are_current(registry->params.name, get_directory(plan));

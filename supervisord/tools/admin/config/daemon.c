@@ -57,7 +57,7 @@ static int run_program(const char *const *arguments, char **ret_output, struct e
         count++;
     const int status = fd < 0 ? -errno : run_with_output(arguments, count, fd);
     if (status < 0)
-        return err_set(err, EIO, "cannot run %.150s: %s", arguments[0], strerror(-status));
+        return err_set(err, EIO, "cannot run %s: %s", arguments[0], strerror(-status));
     snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
     if (file_read(path, OUTPUT_BYTES_MAX, &output, err) < 0)
         return -EIO;

@@ -16,6 +16,7 @@
 #include "base/file.h"
 #include "base/macro.h"
 #include "base/os/process.h"
+#include "base/strbuf.h"
 #include "base/string_list.h"
 #include "supervisord/tools/admin/config/stage.h"
 
@@ -42,7 +43,7 @@ int admin_disk_read_file(struct admin_snapshot *snapshot, struct arena *arena, c
     if (r == -ENOENT || r == -EISDIR)
         return 0;
     if (r < 0)
-        return err_set(err, -r, "%.120s %.120s", path, cause.text);
+        return err_set(err, -r, "%s %s", path, cause.text);
     const struct passwd *user = getpwuid(file.stat.st_uid);
     const struct group *group = getgrgid(file.stat.st_gid);
     /* A login user exists only on some nodes, so root gets the files of all users but regha. */
@@ -98,7 +99,7 @@ static int read_file_to_share(struct admin_snapshot *snapshot, struct arena *are
     struct err cause;
     const int r = admin_disk_read_file(snapshot, arena, path, &cause);
 
-    return r < 0 ? err_set(err, -r, "%.200s%s", cause.text,
+    return r < 0 ? err_set(err, -r, "%s%s", cause.text,
                            r == -E2BIG ? "" : "; move it to " ADMIN_LOCAL_DIR)
                  : 0;
 }
@@ -144,9 +145,9 @@ static int read_directory(struct admin_snapshot *snapshot, struct arena *arena, 
     int r = 0;
 
     if (!dir)
-        return errno == ENOENT ? 0 : err_set_from_errno(err, "cannot open %.200s", path);
+        return errno == ENOENT ? 0 : err_set_from_errno(err, "cannot open %s", path);
     for (const struct dirent *entry; r == 0 && (entry = readdir(dir));) {
-        if (snprintf(child, sizeof(child), "%s/%s", path, entry->d_name) >= PATH_MAX ||
+        if (strbuf_format_exact(child, sizeof(child), "%s/%s", path, entry->d_name) < 0 ||
             is_ignored(child) || lstat(child, &status) < 0)
             continue;
         r = S_ISDIR(status.st_mode) ? read_directory(snapshot, arena, child, read_file, err)
@@ -337,7 +338,7 @@ int admin_disk_write_file(const struct settings *settings, const struct admin_fi
     int r = file_make_parent_dirs(file->path);
     if (r == 0)
         r = file_replace(AT_FDCWD, &params, file->data, file->length);
-    return r < 0 ? err_set(err, -r, "cannot write %.180s: %s", file->path, strerror(-r)) : 0;
+    return r < 0 ? err_set(err, -r, "cannot write %s: %s", file->path, strerror(-r)) : 0;
 }
 
 int admin_disk_keep_copy(const char *path, FILE *out, struct err *err)
@@ -357,5 +358,5 @@ int admin_disk_keep_copy(const char *path, FILE *out, struct err *err)
         if (errno != EEXIST)
             break;
     }
-    return err_set_from_errno(err, "cannot keep a copy of %.160s", path);
+    return err_set_from_errno(err, "cannot keep a copy of %s", path);
 }

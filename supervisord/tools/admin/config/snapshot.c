@@ -42,10 +42,9 @@ int admin_snapshot_put(struct admin_snapshot *snapshot, struct arena *arena,
     char *data = arena_allocate(arena, 1, file->length + 1);
 
     if (i == ADMIN_SNAPSHOT_FILES_MAX)
-        return err_set(
-            err, E2BIG,
-            "%.120s exceeds the limit of %d files; move unrelated files to " ADMIN_LOCAL_DIR,
-            file->path, ADMIN_SNAPSHOT_FILES_MAX);
+        return err_set(err, E2BIG,
+                       "%s exceeds the limit of %d files; move unrelated files to " ADMIN_LOCAL_DIR,
+                       file->path, ADMIN_SNAPSHOT_FILES_MAX);
     if (!data || !copy_string(arena, &copy.path) || !copy_string(arena, &copy.user) ||
         !copy_string(arena, &copy.group) || !copy_string(arena, &copy.changed_by) ||
         !copy_string(arena, &copy.former_text))

@@ -125,10 +125,10 @@ static int check_credential_file(void *owner, const char *name, struct err *err)
     snprintf(path, sizeof(path), ADMIN_CREDENTIALS_DIR "/%s", name);
     const struct admin_file *file = admin_snapshot_find(stage->snapshot, path);
     if (!file)
-        return err_set(err, ENOENT, "%.200s does not exist", path);
+        return err_set(err, ENOENT, "%s does not exist", path);
     if (file->mode & (S_IWGRP | S_IRWXO))
-        return err_set(err, EPERM, "%.200s must have mode 0600 or 0640", path);
-    return file->length > 0 ? 0 : err_set(err, EINVAL, "%.200s is empty", path);
+        return err_set(err, EPERM, "%s must have mode 0600 or 0640", path);
+    return file->length > 0 ? 0 : err_set(err, EINVAL, "%s is empty", path);
 }
 
 static int check_file_readable(void *owner, const char *path, struct err *err)
@@ -360,7 +360,7 @@ int admin_stage_add_bundle(struct admin_snapshot *snapshot, struct arena *arena,
     struct bundle bundle = {.count = 0};
 
     if (!config)
-        return err_set(err, ENOENT, "%.200s does not exist", params->config_path);
+        return err_set(err, ENOENT, "%s does not exist", params->config_path);
     (void)bundle_add(
         &bundle, &(struct bundle_item){BUNDLE_ITEM_CONFIG_FILE, "", config->data, config->length});
     add_files(snapshot, params, &bundle);

@@ -252,14 +252,14 @@ static int settle(const struct admin_commit *commit, bool was_on_trial, struct e
                               was_on_trial ? SETTLE_TIMEOUT_NS : MAJORITY_TIMEOUT_NS, err) < 0)
         return err_set(
             err, ETIMEDOUT,
-            "%.120s; the outcome is unknown; repeat the command when a majority is reachable",
+            "%s; the outcome is unknown; repeat the command when a majority is reachable",
             failure.text);
     if (!admin_snapshot_differs(&final->files, commit->files, ""))
         return 0;
     if (!was_on_trial)
         return err_set(err, state->saved_edit_count > 0 ? EPERM : EAGAIN, "%s", failure.text);
     restore_registries(commit);
-    return err_set(err, EIO, "the change was rolled back: %.220s",
+    return err_set(err, EIO, "the change was rolled back: %s",
                    final->failure[0] != '\0' ? final->failure : failure.text);
 }
 

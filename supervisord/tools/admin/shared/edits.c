@@ -79,7 +79,7 @@ static int copy_in(struct admin_snapshot *files, struct arena *arena,
     if (count <= 0)
         return err_set(
             err, EPERM,
-            "%.120s cannot be shared: move it next to the registry's configuration, or list it "
+            "%s cannot be shared: move it next to the registry's configuration, or list it "
             "in local_files",
             file.path);
     admin_snapshot_remove(files, file.path);
@@ -152,8 +152,7 @@ int admin_edits_check_vanished(const struct admin_snapshot *files,
 {
     for (const struct admin_file *file = base->files; file < base->files + base->count; file++)
         if (!admin_snapshot_find(files, file->path) && is_named(settings, file->path))
-            return err_set(err, EPERM,
-                           "%.150s is missing on this node, but the configuration names it",
+            return err_set(err, EPERM, "%s is missing on this node, but the configuration names it",
                            file->path);
     return 0;
 }

@@ -42,8 +42,7 @@ static int check_directories(const char *path, struct err *err)
         if (status.st_uid == user->pw_uid ||
             (!is_protected && (get_non_owner_access(&status, user) & S_IWOTH)))
             return err_set(err, EPERM,
-                           "user " PROCESS_REGHAD_USER
-                           " can write %.100s; check its files and make it "
+                           "user " PROCESS_REGHAD_USER " can write %s; check its files and make it "
                            "writable only for root, or move it to " ADMIN_LOCAL_DIR,
                            dir);
     }
@@ -63,7 +62,7 @@ static int check_hook_access(const struct admin_file *file, const char *hook_use
     if ((needed_access & ~get_non_owner_access(&status, user)) == 0)
         return 0;
     return err_set(err, EPERM,
-                   "root will own %.100s, so hooks of user %s could not use it; give that user's "
+                   "root will own %s, so hooks of user %s could not use it; give that user's "
                    "group access, or move it to " ADMIN_LOCAL_DIR,
                    file->path, hook_user);
 }

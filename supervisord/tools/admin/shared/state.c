@@ -50,7 +50,7 @@ int admin_state_load(FILE *out, struct admin_state **ret_state, struct err *err)
     if (r < 0)
         return err_set(err, -r,
                        STATE_PATH
-                       ": %.120s; remove that file's directory and run reghactl setup --join again",
+                       ": %s; remove that file's directory and run reghactl setup --join again",
                        cause.text);
     (void)admin_stage_parse(admin_generation_get_active(&state->generation), out, &state->settings,
                             &cause);
@@ -153,7 +153,7 @@ static int save_aside(struct admin_state *state, const char *path, const struct 
             r = 0;
     }
     if (r < 0)
-        return err_set(err, -r, "cannot save the local edit of %.150s: %s", path, strerror(-r));
+        return err_set(err, -r, "cannot save the local edit of %s: %s", path, strerror(-r));
     fprintf(state->out, "The cluster's version replaces %s; this node's version is saved as %s\n",
             path, copy);
     state->saved_edit_count++;
@@ -171,7 +171,7 @@ static int keep_local_edit(struct admin_state *state, const char *path, struct e
     if (r == -EFBIG)
         return save_aside(state, path, &on_disk, err);
     if (r < 0)
-        return r == -ENOENT ? 0 : err_set(err, -r, "%.120s %.120s", path, cause.text);
+        return r == -ENOENT ? 0 : err_set(err, -r, "%s %s", path, cause.text);
     if (has_data(&on_disk, admin_snapshot_find(admin_generation_get_active(generation), path)) ||
         has_data(&on_disk, admin_snapshot_find(&generation->replaced, path)))
         return 0;
@@ -257,7 +257,7 @@ static int write_files(struct admin_state *state, struct err *err)
             continue;
         r = keep_local_edit(state, path, err);
         if (r == 0 && unlink(path) < 0 && errno != ENOENT)
-            r = err_set_from_errno(err, "cannot remove %.200s", path);
+            r = err_set_from_errno(err, "cannot remove %s", path);
     }
     return r;
 }
@@ -272,7 +272,7 @@ static int reload_daemon(const struct admin_state *state, bool have_secrets_chan
         return 0;
     const int r = admin_daemon_reload(state->settings, have_secrets_changed, &cause);
     if (r < 0 && (r != -ECONNREFUSED || (generation->flags & ADMIN_GENERATION_TRIAL)))
-        return err_set(err, -r, "reghad did not reload: %.220s", cause.text);
+        return err_set(err, -r, "reghad did not reload: %s", cause.text);
     return 0;
 }
 
@@ -327,7 +327,7 @@ static int validate(const struct admin_state *state, const struct admin_snapshot
     for (size_t i = 0; r == 0 && i < files->count; i++)
         if (files->files[i].path[0] == '/' &&
             !admin_disk_is_writable_path(*ret_settings, files->files[i].path))
-            return err_set(err, EPERM, "%.150s is outside the directories that regha may write",
+            return err_set(err, EPERM, "%s is outside the directories that regha may write",
                            files->files[i].path);
     return r;
 }
