@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/strbuf.h"
 #include "registry-launcher/validation.h"
 
 #define PERIODIC_CHECK_INTERVAL_NS (1 * NS_PER_S)
@@ -225,14 +226,14 @@ void registry_supervisor_format_summary(const struct registry_supervisor *superv
                                         size_t size_bytes)
 {
     unsigned counts_by_state[REGISTRY_STATE_COUNT] = {0};
-    size_t used_bytes = 0;
+    struct strbuf summary = strbuf_from_buffer(text, size_bytes);
 
-    snprintf(text, size_bytes, "no registries");
     for (size_t i = 0; i < supervisor->count; i++)
         counts_by_state[supervisor->instances[i]->fsm.state]++;
-    for (unsigned state = 0; state < REGISTRY_STATE_COUNT && used_bytes < size_bytes; state++)
+    for (unsigned state = 0; state < REGISTRY_STATE_COUNT; state++)
         if (counts_by_state[state] > 0)
-            used_bytes += (size_t)snprintf(text + used_bytes, size_bytes - used_bytes, "%s%u %s",
-                                           used_bytes > 0 ? ", " : "", counts_by_state[state],
-                                           registry_message_state_name(state));
+            strbuf_add_item(&summary, ", ", "%u %s", counts_by_state[state],
+                            registry_message_state_name(state));
+    if (supervisor->count == 0)
+        strbuf_add(&summary, "no registries");
 }

@@ -11,6 +11,7 @@
 #include "base/bundle.h"
 #include "base/cleanup.h"
 #include "base/ipc/sealed_memfd.h"
+#include "base/strbuf.h"
 #include "base/string_list.h"
 #include "supervisord/bundle/agreement.h"
 #include "supervisord/bundle/message.h"
@@ -795,13 +796,12 @@ static void compute_node_list_digest(const struct settings_node *const *nodes, s
 {
     char text[SETTINGS_NODES_MAX * (SETTINGS_NAME_BYTES + ADDRESS_TEXT_BYTES + 2)];
     char address[ADDRESS_TEXT_BYTES];
-    size_t used_bytes = 0;
+    struct strbuf list = strbuf_from_buffer(text, sizeof(text));
 
     for (size_t i = 0; i < count; i++)
-        used_bytes +=
-            (size_t)snprintf(text + used_bytes, sizeof(text) - used_bytes, "%s %s\n",
-                             nodes[i]->name, address_format_host(&nodes[i]->address, address));
-    digest_compute(text, used_bytes, ret_digest);
+        strbuf_format(&list, "%s %s\n", nodes[i]->name,
+                      address_format_host(&nodes[i]->address, address));
+    digest_compute(text, list.length, ret_digest);
 }
 
 /* Recomputes the node list digests. Returns whether the nodes or their order have changed. */

@@ -8,6 +8,7 @@
 
 #include "base/edit_distance.h"
 #include "base/macro.h"
+#include "base/strbuf.h"
 #include "supervisord/commands/remote.h"
 #include "supervisord/commands/table.h"
 
@@ -66,13 +67,10 @@ find_command_by_full_name(const struct parsed_command *command)
 static const char *join_words(const struct parsed_command *command, size_t max_words,
                               char text[COMMAND_LINE_TEXT_BYTES])
 {
-    size_t used_bytes = 0;
+    struct strbuf words = strbuf_from_buffer(text, COMMAND_LINE_TEXT_BYTES);
 
-    text[0] = '\0';
-    for (size_t i = 0; i < command->count && i < max_words && used_bytes < COMMAND_LINE_TEXT_BYTES;
-         i++)
-        used_bytes += (size_t)snprintf(text + used_bytes, COMMAND_LINE_TEXT_BYTES - used_bytes,
-                                       "%s%.40s", i ? " " : "", command->args[i]);
+    for (size_t i = 0; i < command->count && i < max_words; i++)
+        strbuf_add_item(&words, " ", "%.40s", command->args[i]);
     return text;
 }
 
@@ -141,15 +139,14 @@ static const struct command_definition *find_command_by_abbreviation(struct comm
 {
     const struct command_definition *matching_command = NULL;
     char names[512];
-    size_t used_bytes = 0, count = 0;
+    struct strbuf list = strbuf_from_buffer(names, sizeof(names));
+    size_t count = 0;
 
     for (size_t i = 0; i < command_table_entry_count; i++) {
         if (match_command_name(command_table_entries[i].name, &call->parsed_command, false) == 0)
             continue;
         matching_command = &command_table_entries[i];
-        if (used_bytes < sizeof(names))
-            used_bytes += (size_t)snprintf(names + used_bytes, sizeof(names) - used_bytes, "%s %s",
-                                           count > 0 ? "," : "", matching_command->name);
+        strbuf_add_item(&list, ",", " %s", matching_command->name);
         count++;
     }
     if (count == 1 && !matching_command->is_mutating)

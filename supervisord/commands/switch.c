@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/edit_distance.h"
+#include "base/strbuf.h"
 #include "supervisord/commands/remote.h"
 #include "supervisord/commands/table.h"
 #include "supervisord/core/handover/handover.h"
@@ -184,14 +185,12 @@ static bool would_preempt_after_handover(const struct world *world,
 static void log_forced_failover(const struct command_call *call,
                                 const struct switchover_options *options, int target)
 {
-    char reason[256] = "", quoted_reason[512];
-    size_t used_bytes = 0;
+    char reason[256], quoted_reason[512];
+    struct strbuf words = strbuf_from_buffer(reason, sizeof(reason));
 
     for (char **argument = options->force_reason_args;
          argument < call->arguments + call->argument_count; argument++)
-        if (used_bytes < sizeof(reason))
-            used_bytes += (size_t)snprintf(reason + used_bytes, sizeof(reason) - used_bytes, "%s%s",
-                                           used_bytes > 0 ? " " : "", *argument);
+        strbuf_add_item(&words, " ", "%s", *argument);
     log_warning("an operator forced a failover" LOG_ID("a failover is forced"),
                 "vrouter=%s to=%s uid=%u reason=\"%s\"", options->router_name,
                 call->context->core->world.nodes[target]->settings.name, (unsigned)call->uid,

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "base/strbuf.h"
 #include "supervisord/world/journal.h"
 
 #define VRID_LIST_BYTES 160
@@ -10,19 +11,17 @@
 /* Formats the configured VRIDs that the other VRRP daemon also uses, for example "51 52". */
 static const char *format_conflicting_vrids(const struct world *world, char text[VRID_LIST_BYTES])
 {
-    size_t used_bytes = 0;
+    struct strbuf list = strbuf_from_buffer(text, VRID_LIST_BYTES);
     uint8_t previous_vrid = 0;
 
-    text[0] = '\0';
-    for (size_t i = 0; i < world->router_count && used_bytes + 8 < VRID_LIST_BYTES; i++) {
+    for (size_t i = 0; i < world->router_count && list.length + 8 < VRID_LIST_BYTES; i++) {
         const struct vrrp_params *const params = &world->routers[i]->settings.params;
         if (params->vrid == previous_vrid ||
             !keepalived_other_daemon_uses_vrid(&world->other_vrrp_daemon, params))
             continue;
         /* The IPv4 and IPv6 routers of a dual-stack pair have the same VRID; list it once. */
         previous_vrid = params->vrid;
-        used_bytes += (size_t)snprintf(text + used_bytes, VRID_LIST_BYTES - used_bytes, "%s%u",
-                                       used_bytes > 0 ? " " : "", params->vrid);
+        strbuf_add_item(&list, " ", "%u", params->vrid);
     }
     return text;
 }

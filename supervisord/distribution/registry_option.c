@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/macro.h"
+#include "base/strbuf.h"
 #include "supervisord/distribution/yaml_value.h"
 
 #define MIB INT64_C(1048576)
@@ -274,14 +275,12 @@ static void validate_option(struct registry_validator *validator,
 static void report_unknown_plugin(struct registry_validator *validator,
                                   const struct registry_plugin *plugin, unsigned versions)
 {
-    char known_plugin_names[REGISTRY_VALIDATOR_MESSAGE_BYTES] = "";
-    size_t length = 0;
+    char known_plugin_names[REGISTRY_VALIDATOR_MESSAGE_BYTES];
+    struct strbuf list = strbuf_from_buffer(known_plugin_names, sizeof(known_plugin_names));
 
     for (size_t i = 0; i < KNOWN_PLUGIN_COUNT; i++)
         if (known_plugins[i].kind == plugin->kind && (known_plugins[i].versions & versions))
-            length +=
-                (size_t)snprintf(known_plugin_names + length, sizeof(known_plugin_names) - length,
-                                 "%s%s", length > 0 ? ", " : "", known_plugins[i].name);
+            strbuf_add_item(&list, ", ", "%s", known_plugins[i].name);
     if (versions == REGISTRY_ANY)
         registry_validator_add_unknown_plugin(validator, plugin->node,
                                               "%s: is unknown, must be one of %s", plugin->path,

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/strbuf.h"
 #include "supervisord/keepalived/token.h"
 
 struct statement {
@@ -230,12 +231,9 @@ const char *keepalived_tree_get_token(const struct keepalived_statement *node, s
 const char *keepalived_tree_join_tokens(const struct keepalived_statement *node, size_t i,
                                         char *text, size_t size_bytes)
 {
-    size_t used_bytes = 0;
+    struct strbuf list = strbuf_from_buffer(text, size_bytes);
 
-    text[0] = '\0';
-    for (; i < node->token_count && used_bytes < size_bytes;
-         i++) /* snprintf() truncates the text if the buffer is full. */
-        used_bytes += (size_t)snprintf(text + used_bytes, size_bytes - used_bytes, "%s%s",
-                                       used_bytes > 0 ? " " : "", node->tokens[i]);
+    for (; i < node->token_count; i++)
+        strbuf_add_item(&list, " ", "%s", node->tokens[i]);
     return text;
 }

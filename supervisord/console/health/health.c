@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/strbuf.h"
 #include "supervisord/console/health/peer_issues.h"
 #include "supervisord/console/health/registry.h"
 #include "supervisord/console/health/router.h"
@@ -117,13 +118,14 @@ static void check_for_outdated_shared_config(struct health_report *report)
 static void check_for_missing_node_address(struct health_report *report)
 {
     const struct settings *settings = report->world->settings;
-    char list[HEALTH_TEXT_BYTES / 2] = "", address[ADDRESS_TEXT_BYTES];
+    char list[HEALTH_TEXT_BYTES / 2], address[ADDRESS_TEXT_BYTES];
+    struct strbuf buf = strbuf_from_buffer(list, sizeof(list));
 
     if (!report->world->is_waiting_for_node_address)
         return;
     for (size_t i = 0; i < settings->node_count; i++)
-        snprintf(list + strlen(list), sizeof(list) - strlen(list), "%s%s", i > 0 ? ", " : "",
-                 address_format_host(&settings->nodes[i].address, address));
+        strbuf_add_item(&buf, ", ", "%s",
+                        address_format_host(&settings->nodes[i].address, address));
     health_report_add_issue(
         report, HEALTH_DOWN, HEALTH_CODE_NODE_ADDRESS_MISSING,
         "this host has none of the node addresses in regha.conf (%s), so reghad cannot "

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "base/strbuf.h"
+
 #define NODE_NAMES_BYTES 128
 
 static bool is_reporting_peer(const struct world_node *node, struct monotime now)
@@ -40,17 +42,16 @@ static size_t list_reporting_nodes(const struct health_peer_issues *issues, uint
                                    char names[NODE_NAMES_BYTES])
 {
     const struct world_node *previous_node = NULL;
+    struct strbuf list = strbuf_from_buffer(names, NODE_NAMES_BYTES);
     size_t count = 0;
 
-    names[0] = '\0';
     for (size_t i = 0; i < issues->count; i++) {
         const struct health_peer_issue *entry = &issues->entries[i];
-        const size_t used_bytes = strlen(names);
 
         if (!has_id(entry, id) || entry->node == previous_node)
             continue;
-        snprintf(names + used_bytes, NODE_NAMES_BYTES - used_bytes, "%s%s", count++ ? ", " : "",
-                 entry->node->settings.name);
+        strbuf_add_item(&list, ", ", "%s", entry->node->settings.name);
+        count++;
         previous_node = entry->node;
     }
     return count;

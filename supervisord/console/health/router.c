@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/macro.h"
+#include "base/strbuf.h"
 
 /* An address conflict is reported for this long after it was last seen. */
 #define ADDRESS_CONFLICT_REPORT_DURATION_NS (90 * NS_PER_S)
@@ -13,19 +14,12 @@
 static void format_mismatched_addresses(const struct net_status *status, char *text,
                                         size_t size_bytes)
 {
-    size_t used_bytes = 0;
+    struct strbuf list = strbuf_from_buffer(text, size_bytes);
+    char address[ADDRESS_TEXT_BYTES];
 
-    text[0] = '\0';
-    for (int i = 0; i < status->address_count && i < NET_ADDRESSES_MAX; i++) {
-        char address[ADDRESS_TEXT_BYTES];
-
-        if (status->is_address_present[i] == status->should_own_addresses ||
-            used_bytes >= size_bytes)
-            continue;
-        used_bytes += (size_t)snprintf(text + used_bytes, size_bytes - used_bytes, "%s%s",
-                                       used_bytes ? ", " : "",
-                                       address_format(&status->addresses[i], address));
-    }
+    for (int i = 0; i < status->address_count && i < NET_ADDRESSES_MAX; i++)
+        if (status->is_address_present[i] != status->should_own_addresses)
+            strbuf_add_item(&list, ", ", "%s", address_format(&status->addresses[i], address));
 }
 
 static void check_kernel_addresses(struct health_report *report, const struct world_router *router)

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/strbuf.h"
 #include "supervisord/console/format/display.h"
 #include "supervisord/policy/storage_policy.h"
 #include "supervisord/settings/model/router_family.h"
@@ -532,27 +533,9 @@ const char *policy_inputs_get_decision_cause_name(
     return collected_failover_inputs->registries[cause_index]->settings.params.name;
 }
 
-/* A fixed-size buffer for the text that describes the policy inputs. */
+/* Describing the policy inputs as text. */
 
-struct text_buffer {
-    char *text;
-    size_t used_bytes, size_bytes;
-};
-
-__attribute__((format(printf, 2, 3))) static void append_text(struct text_buffer *buffer,
-                                                              const char *format, ...)
-{
-    const size_t free_bytes = buffer->size_bytes - buffer->used_bytes;
-    va_list args;
-
-    va_start(args, format);
-    const int length = vsnprintf(buffer->text + buffer->used_bytes, free_bytes, format, args);
-    va_end(args);
-    if (length > 0)
-        buffer->used_bytes += (size_t)length < free_bytes ? (size_t)length : free_bytes - 1;
-}
-
-static void append_probe_health(struct text_buffer *buffer, const char *name,
+static void append_probe_health(struct strbuf *buffer, const char *name,
                                 const struct cluster_wide_probe_state *probe, struct monotime now)
 {
     const struct monotime since = storage_policy_get_state_start_time(probe);
@@ -560,22 +543,23 @@ static void append_probe_health(struct text_buffer *buffer, const char *name,
 
     if (probe->health == PROBE_HEALTH_UP || probe->health == PROBE_HEALTH_NOT_APPLICABLE)
         return;
-    append_text(buffer, " %s=%s", name, probe_health_name(probe->health));
+    strbuf_format(buffer, " %s=%s", name, probe_health_name(probe->health));
     if (since.ns != 0)
-        append_text(buffer, "(%s)", display_format_duration(monotime_since(since, now), duration));
+        strbuf_format(buffer, "(%s)",
+                      display_format_duration(monotime_since(since, now), duration));
     if (probe->is_up_on_other_node && probe->health == PROBE_HEALTH_DOWN)
-        append_text(buffer, "(elsewhere up)");
+        strbuf_format(buffer, "(elsewhere up)");
 }
 
 static void
-append_registry_states(struct text_buffer *buffer,
+append_registry_states(struct strbuf *buffer,
                        const struct collected_failover_inputs *collected_failover_inputs)
 {
     for (size_t i = 0; i < collected_failover_inputs->inputs.registry_count; i++) {
         const struct failover_registry_status *registry =
             &collected_failover_inputs->inputs.registries[i];
 
-        append_text(
+        strbuf_format(
             buffer, " %s=%s", collected_failover_inputs->registries[i]->settings.params.name,
             registry->is_state_known ? registry_message_state_name(registry->state) : "unknown");
     }
@@ -585,10 +569,9 @@ void policy_inputs_describe(const struct collected_failover_inputs *collected_fa
                             struct monotime now, char *text, size_t size_bytes)
 {
     const struct failover_inputs *inputs = &collected_failover_inputs->inputs;
-    struct text_buffer buffer = {text, 0, size_bytes};
+    struct strbuf buffer = strbuf_from_buffer(text, size_bytes);
 
-    text[0] = '\0';
-    append_text(&buffer, "%s", vrrp_message_state_name(inputs->state));
+    strbuf_format(&buffer, "%s", vrrp_message_state_name(inputs->state));
     for (size_t i = 0; i < inputs->required_probe_count; i++)
         append_probe_health(&buffer, collected_failover_inputs->required_probe_names[i],
                             &inputs->required_probes[i].cluster_wide_state, now);
@@ -596,12 +579,12 @@ void policy_inputs_describe(const struct collected_failover_inputs *collected_fa
         append_probe_health(&buffer, collected_failover_inputs->storage_probe_names[i],
                             &inputs->storage_probes[i].cluster_wide_state, now);
     append_registry_states(&buffer, collected_failover_inputs);
-    append_text(&buffer, " nodes=%zu/%zu", collected_failover_inputs->reachable_node_count,
-                collected_failover_inputs->other_node_count);
+    strbuf_format(&buffer, " nodes=%zu/%zu", collected_failover_inputs->reachable_node_count,
+                  collected_failover_inputs->other_node_count);
     if (inputs->is_storage_unstable)
-        append_text(&buffer, " store=unsettled");
+        strbuf_format(&buffer, " store=unsettled");
     if (inputs->are_all_peers_lost)
-        append_text(&buffer, " gateway=%s", probe_health_name(inputs->gateway_health));
+        strbuf_format(&buffer, " gateway=%s", probe_health_name(inputs->gateway_health));
     if (inputs->mode != FAILOVER_NODE_READY)
-        append_text(&buffer, " mode=%s", operator_mode_name((enum operator_mode)inputs->mode));
+        strbuf_format(&buffer, " mode=%s", operator_mode_name((enum operator_mode)inputs->mode));
 }

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/file.h"
+#include "base/strbuf.h"
 
 #define WRITE_RETRY_INTERVAL_NS (5 * NS_PER_S)
 
@@ -174,28 +175,26 @@ int override_file_read(const char *path, struct operator_overrides *ret_override
 static size_t format_overrides(const struct operator_overrides *overrides, char *text,
                                size_t size_bytes)
 {
-    size_t used_bytes = (size_t)snprintf(
-        text, size_bytes, FILE_HEADER "\nmode %s %lld %lu%s\npaused %lld %lld %lu\n",
-        operator_mode_name(overrides->mode), (long long)overrides->mode_set_at_wall_ns,
-        (unsigned long)overrides->mode_set_by_uid, overrides->mode_is_transient ? " once" : "",
-        (long long)overrides->paused_until_wall_ns, (long long)overrides->paused_at_wall_ns,
-        (unsigned long)overrides->paused_by_uid);
+    struct strbuf buf = strbuf_from_buffer(text, size_bytes);
 
+    strbuf_format(&buf, FILE_HEADER "\nmode %s %lld %lu%s\npaused %lld %lld %lu\n",
+                  operator_mode_name(overrides->mode), (long long)overrides->mode_set_at_wall_ns,
+                  (unsigned long)overrides->mode_set_by_uid,
+                  overrides->mode_is_transient ? " once" : "",
+                  (long long)overrides->paused_until_wall_ns,
+                  (long long)overrides->paused_at_wall_ns, (unsigned long)overrides->paused_by_uid);
     for (size_t i = 0; i < overrides->registry_override_count; i++) {
         const struct operator_registry_override *registry = &overrides->registry_overrides[i];
-        used_bytes += (size_t)snprintf(
-            text + used_bytes, size_bytes - used_bytes, "registry %s %d %d %lld %lu\n",
-            registry->name, (int)registry->run_override, (int)registry->write_override,
-            (long long)registry->set_at_wall_ns, (unsigned long)registry->set_by_uid);
+        strbuf_format(&buf, "registry %s %d %d %lld %lu\n", registry->name,
+                      (int)registry->run_override, (int)registry->write_override,
+                      (long long)registry->set_at_wall_ns, (unsigned long)registry->set_by_uid);
     }
     for (size_t i = 0; i < overrides->disabled_probe_count; i++)
-        used_bytes +=
-            (size_t)snprintf(text + used_bytes, size_bytes - used_bytes, "probe %s %lld %lu\n",
-                             overrides->disabled_probes[i].name,
-                             (long long)overrides->disabled_probes[i].disabled_at_wall_ns,
-                             (unsigned long)overrides->disabled_probes[i].disabled_by_uid);
-    return used_bytes +
-           (size_t)snprintf(text + used_bytes, size_bytes - used_bytes, FILE_TRAILER "\n");
+        strbuf_format(&buf, "probe %s %lld %lu\n", overrides->disabled_probes[i].name,
+                      (long long)overrides->disabled_probes[i].disabled_at_wall_ns,
+                      (unsigned long)overrides->disabled_probes[i].disabled_by_uid);
+    strbuf_add(&buf, FILE_TRAILER "\n");
+    return buf.length;
 }
 
 int override_file_write(const char *path, const struct operator_overrides *overrides,

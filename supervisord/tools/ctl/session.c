@@ -10,13 +10,14 @@
 
 #include "base/macro.h"
 #include "base/monotime.h"
+#include "base/strbuf.h"
 #include "supervisord/tools/ctl/client.h"
 #include "supervisord/tools/ctl/colour.h"
 #include "supervisord/tools/ctl/response.h"
 #include "supervisord/tools/ctl/table_fit.h"
 
 #define REQUEST_BYTES_MAX 4096 /* The longest line that reghad accepts. */
-#define REQUEST_PREFIX    "set exit-status on; "
+#define REQUEST_PREFIX    "set exit-status on;"
 
 static int errno_to_exit_status(int result)
 {
@@ -145,18 +146,16 @@ static int send_request_and_print_response(const struct ctl_session *session, co
 static bool build_request_line(const struct ctl_session *session, char *const *args, int arg_count,
                                char line[REQUEST_BYTES_MAX])
 {
-    int used_bytes = snprintf(line, REQUEST_BYTES_MAX, REQUEST_PREFIX);
+    struct strbuf request = strbuf_from_buffer(line, REQUEST_BYTES_MAX);
 
-    for (int i = 0; i < arg_count && used_bytes < REQUEST_BYTES_MAX; i++) {
+    strbuf_add(&request, REQUEST_PREFIX);
+    for (int i = 0; i < arg_count; i++) {
         if (strpbrk(args[i], "\r\n"))
             return false;
-        used_bytes += snprintf(line + used_bytes, (size_t)(REQUEST_BYTES_MAX - used_bytes), "%s%s",
-                               i ? " " : "", args[i]);
+        strbuf_format(&request, " %s", args[i]);
     }
-    if (used_bytes < REQUEST_BYTES_MAX)
-        used_bytes += snprintf(line + used_bytes, (size_t)(REQUEST_BYTES_MAX - used_bytes), "%s\n",
-                               session->use_json ? " -j" : "");
-    return used_bytes < REQUEST_BYTES_MAX;
+    strbuf_add(&request, session->use_json ? " -j\n" : "\n");
+    return !request.is_truncated;
 }
 
 /* Returns true for commands that only affect the control connection itself. */

@@ -16,6 +16,7 @@
 #include "base/cleanup.h"
 #include "base/log.h"
 #include "base/os/process.h"
+#include "base/strbuf.h"
 
 #define KILL_TIMEOUT_MS 5000
 #define PID_LIST_BYTES  1024
@@ -71,14 +72,13 @@ int init_pidfile_lock_and_kill_leftovers(const char *path, struct err *err)
 void init_pidfile_write(int fd, const char *path, const pid_t *pids, size_t count)
 {
     char list[PID_LIST_BYTES];
-    size_t used_bytes = 0;
+    struct strbuf buf = strbuf_from_buffer(list, sizeof(list));
 
-    for (size_t i = 0; i < count && used_bytes + 64 < sizeof(list); i++)
+    for (size_t i = 0; i < count && buf.length + 64 < sizeof(list); i++)
         if (pids[i] != 0)
-            used_bytes +=
-                (size_t)snprintf(list + used_bytes, sizeof(list) - used_bytes, "%d %" PRId64 "\n",
-                                 (int)pids[i], process_read_start_time_ticks(pids[i]));
-    if (ftruncate(fd, 0) < 0 || pwrite(fd, list, used_bytes, 0) < 0)
+            strbuf_format(&buf, "%d %" PRId64 "\n", (int)pids[i],
+                          process_read_start_time_ticks(pids[i]));
+    if (ftruncate(fd, 0) < 0 || pwrite(fd, list, buf.length, 0) < 0)
         log_warning("cannot write the list of running programs" LOG_ID("cannot note what runs"),
                     "path=%s reason=\"%s\"", path, strerror(errno));
 }

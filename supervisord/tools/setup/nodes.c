@@ -7,6 +7,7 @@
 
 #include "base/macro.h"
 #include "base/net/address.h"
+#include "base/strbuf.h"
 
 #define NODE_LIST_SEPARATORS ", "
 
@@ -56,12 +57,10 @@ int setup_nodes_parse(const char *text, struct setup_answers *answers, struct er
 
 void setup_nodes_format(const struct setup_answers *answers, char *text, size_t size_bytes)
 {
-    size_t used_bytes = 0;
+    struct strbuf list = strbuf_from_buffer(text, size_bytes);
 
-    text[0] = '\0';
-    for (size_t i = 0; i < answers->node_count && used_bytes < size_bytes; i++)
-        used_bytes += (size_t)snprintf(text + used_bytes, size_bytes - used_bytes, "%s%s",
-                                       i ? " " : "", answers->nodes[i].address);
+    for (size_t i = 0; i < answers->node_count; i++)
+        strbuf_add_item(&list, " ", "%s", answers->nodes[i].address);
 }
 
 static const char *find_configured_name(const struct setup_answers *configured_values,
