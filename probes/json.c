@@ -7,6 +7,7 @@
 #include <json-c/json.h>
 
 #include "base/cleanup.h"
+#include "base/string_list.h"
 
 #define JSON_DEPTH_MAX           16
 #define HARBOR_COMPONENTS_MAX    64
@@ -93,9 +94,8 @@ static const char *get_string_member(json_object *json, const char *name)
 
 static bool is_selected_component(const struct probe_params *params, const char *name)
 {
-    for (size_t i = 0; i < params->harbor_components_bytes;
-         i += strlen(params->harbor_components + i) + 1)
-        if (strcmp(params->harbor_components + i, name) == 0)
+    STRING_LIST_FOR_EACH (component, params->harbor_components, params->harbor_components_bytes)
+        if (strcmp(component, name) == 0)
             return true;
     return params->harbor_components_bytes == 0;
 }
@@ -117,10 +117,9 @@ static bool has_component(json_object *components, const char *name)
 static const char *find_missing_component(json_object *components,
                                           const struct probe_params *params)
 {
-    for (size_t i = 0; i < params->harbor_components_bytes;
-         i += strlen(params->harbor_components + i) + 1)
-        if (!has_component(components, params->harbor_components + i))
-            return params->harbor_components + i;
+    STRING_LIST_FOR_EACH (component, params->harbor_components, params->harbor_components_bytes)
+        if (!has_component(components, component))
+            return component;
     return NULL;
 }
 

@@ -6,6 +6,7 @@
 #include "base/macro.h"
 #include "base/monotime.h"
 #include "base/registry_environment.h"
+#include "base/string_list.h"
 
 /*
  * Upper limit for the drain timeout. A larger value was most likely given in the wrong time unit.
@@ -62,8 +63,8 @@ static bool is_valid_environment(const char *list, size_t list_bytes)
 {
     if (!registry_validation_is_string_list(list, list_bytes, REGISTRY_STRING_LIST_ITEMS_MAX))
         return false;
-    for (size_t i = 0; i < list_bytes; i += strlen(list + i) + 1)
-        if (!registry_environment_is_valid_variable(list + i))
+    STRING_LIST_FOR_EACH (item, list, list_bytes)
+        if (!registry_environment_is_valid_variable(item))
             return false;
     return true;
 }
@@ -83,8 +84,8 @@ bool registry_validation_is_path_list(const char *list, size_t list_bytes, size_
 {
     if (!registry_validation_is_string_list(list, list_bytes, max_count))
         return false;
-    for (size_t i = 0; i < list_bytes; i += strlen(list + i) + 1)
-        if (list[i] != '/')
+    STRING_LIST_FOR_EACH (item, list, list_bytes)
+        if (item[0] != '/')
             return false;
     return true;
 }

@@ -18,8 +18,8 @@
 #include "base/net/certificate.h"
 #include "base/registry_environment_file.h"
 #include "base/strbuf.h"
+#include "base/string_list.h"
 #include "registry-launcher/spawn/allowlist.h"
-#include "registry-launcher/validation.h"
 
 #define HELPER_TIMEOUT_NS         (2 * NS_PER_S)
 #define CONFIG_REREAD_INTERVAL_NS (10 * NS_PER_S)
@@ -87,19 +87,15 @@ static int add_file_to_bundle(const struct registry_config_capture *capture, str
 static int add_files_to_bundle(const struct registry_config_capture *capture, struct bundle *bundle,
                                struct registry_config_capture_result *result, struct err *err)
 {
-    const char *paths[REGISTRY_STRING_LIST_ITEMS_MAX + 1];
-    const size_t count = registry_validation_split_string_list(capture->params->files,
-                                                               capture->params->files_bytes, paths);
-
-    for (size_t i = 0; i < count; i++) {
-        const bool is_named = strstr(bundle_get_config_file(bundle)->data, paths[i]);
-        int r = add_file_to_bundle(capture, bundle, paths[i], err);
+    STRING_LIST_FOR_EACH (path, capture->params->files, capture->params->files_bytes) {
+        const bool is_named = strstr(bundle_get_config_file(bundle)->data, path);
+        int r = add_file_to_bundle(capture, bundle, path, err);
 
         if (r < 0 && (is_named || capture->last_result.has_named_unreadable_file))
             result->has_named_unreadable_file = true;
         if (r < 0 && !is_named && result->has_named_unreadable_file)
-            r = add_bundle_item(
-                bundle, &(struct bundle_item){BUNDLE_ITEM_MISSING_FILE, paths[i], "", 0}, err);
+            r = add_bundle_item(bundle,
+                                &(struct bundle_item){BUNDLE_ITEM_MISSING_FILE, path, "", 0}, err);
         if (r < 0)
             return r;
     }
@@ -109,16 +105,14 @@ static int add_files_to_bundle(const struct registry_config_capture *capture, st
 static int add_arguments_to_bundle(const struct registry_config_capture *capture,
                                    struct bundle *bundle, struct err *err)
 {
-    const char *args[REGISTRY_STRING_LIST_ITEMS_MAX + 1];
-    const size_t count = registry_validation_split_string_list(capture->params->argv,
-                                                               capture->params->argv_bytes, args);
-    int r = 0;
+    STRING_LIST_FOR_EACH (argument, capture->params->argv, capture->params->argv_bytes) {
+        const struct bundle_item item = {BUNDLE_ITEM_ARGUMENT, "", argument, strlen(argument)};
+        const int r = add_bundle_item(bundle, &item, err);
 
-    for (size_t i = 0; i < count && r == 0; i++) {
-        const struct bundle_item item = {BUNDLE_ITEM_ARGUMENT, "", args[i], strlen(args[i])};
-        r = add_bundle_item(bundle, &item, err);
+        if (r < 0)
+            return r;
     }
-    return r;
+    return 0;
 }
 
 /*

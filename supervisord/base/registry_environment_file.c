@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
+#include "base/string_list.h"
 
 /* Rejects a file that other users can access, because it contains secrets. */
 static ssize_t read_environment_file(const char *path,
@@ -74,9 +75,9 @@ int registry_environment_file_load_and_merge(struct registry_environment_source 
 {
     ret_environment->count = 0;
     ret_environment->variables[0] = NULL;
-    for (size_t i = 0; i < source.variables_bytes; i += strlen(source.variables + i) + 1) {
+    STRING_LIST_FOR_EACH (variable, source.variables, source.variables_bytes) {
         const enum registry_environment_result result =
-            registry_environment_add(ret_environment, source.variables + i);
+            registry_environment_add(ret_environment, variable);
         if (result != REGISTRY_ENVIRONMENT_OK)
             return err_set(err, EINVAL, "the registry's environment %s",
                            registry_environment_file_strerror(result));

@@ -9,10 +9,14 @@
 #include <stdint.h>
 #include <string.h>
 
+/* Declares `item` and points it at each string in turn. */
+#define STRING_LIST_FOR_EACH(item, list, list_bytes)                                               \
+    for (const char *item = (list); item < (list) + (list_bytes); item += strlen(item) + 1)
+
 static inline bool string_list_contains(const char *list, size_t list_bytes, const char *text)
 {
-    for (size_t i = 0; i < list_bytes; i += strlen(list + i) + 1)
-        if (strcmp(list + i, text) == 0)
+    STRING_LIST_FOR_EACH (item, list, list_bytes)
+        if (strcmp(item, text) == 0)
             return true;
     return false;
 }

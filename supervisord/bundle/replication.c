@@ -387,11 +387,10 @@ static bool lacks_referenced_file(const struct agreement *agreement)
     if (!entry || !local_bundle ||
         bundle_decode(local_bundle->bytes, local_bundle->length_bytes, &bundle) < 0)
         return false;
-    for (size_t i = 0; i < entry->local_file_info.referenced_files_bytes;
-         i += strlen(entry->local_file_info.referenced_files + i) + 1)
-        if (!bundle_has_file(&bundle, entry->local_file_info.referenced_files + i) &&
-            !string_list_contains(settings->local_files, settings->local_files_bytes,
-                                  entry->local_file_info.referenced_files + i))
+    STRING_LIST_FOR_EACH (path, entry->local_file_info.referenced_files,
+                          entry->local_file_info.referenced_files_bytes)
+        if (!bundle_has_file(&bundle, path) &&
+            !string_list_contains(settings->local_files, settings->local_files_bytes, path))
             return true;
     return false;
 }
@@ -419,8 +418,8 @@ static bool lacks_derived_variable(const struct agreement *agreement)
     if (!registry->is_config_read || !local_bundle ||
         bundle_decode(local_bundle->bytes, local_bundle->length_bytes, &bundle) < 0)
         return false;
-    for (size_t i = 0; i < params->environment_bytes; i += strlen(params->environment + i) + 1)
-        if (!bundle_has_variable(&bundle, params->environment + i))
+    STRING_LIST_FOR_EACH (variable, params->environment, params->environment_bytes)
+        if (!bundle_has_variable(&bundle, variable))
             return true;
     return !registry->settings.is_config_parsed;
 }

@@ -7,6 +7,7 @@
 
 #include "base/os/process.h"
 #include "base/strbuf.h"
+#include "base/string_list.h"
 #include "supervisord/settings/server_process.h"
 
 #define SAVED_PATH   PROCESS_RUNTIME_DIR "/minio"
@@ -54,8 +55,8 @@ static void add_drive(struct minio_server *server, char *path)
     const size_t size_bytes = strlen(path) - strlen(DRIVE_MARKER) + 1;
 
     path[size_bytes - 1] = '\0';
-    for (size_t i = 0; i < server->drives_bytes; i += strlen(server->drives + i) + 1)
-        if (strcmp(server->drives + i, path) == 0)
+    STRING_LIST_FOR_EACH (drive, server->drives, server->drives_bytes)
+        if (strcmp(drive, path) == 0)
             return;
     /* MinIO fills its drives evenly, so those that fit stand for the others. */
     if (size_bytes > sizeof(server->drives) - server->drives_bytes)

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/mman.h>
 
+#include "base/string_list.h"
 #include "probes/message.h"
 #include "supervisord/distribution/registry_endpoint.h"
 #include "supervisord/settings/derive/defaults.h"
@@ -185,8 +186,8 @@ static void write_program_allowlist_entry(struct allowlist_writer *writer, const
 static void write_hook_allowlist_entries(struct allowlist_writer *writer, const char *paths,
                                          size_t paths_bytes)
 {
-    for (size_t i = 0; i < paths_bytes; i += strlen(paths + i) + 1)
-        write_program_allowlist_entry(writer, "hook", paths + i);
+    STRING_LIST_FOR_EACH (path, paths, paths_bytes)
+        write_program_allowlist_entry(writer, "hook", path);
 }
 
 static void write_allowlist_entries(const struct settings *settings,

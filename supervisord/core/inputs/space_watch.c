@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/strbuf.h"
+#include "base/string_list.h"
 #include "supervisord/settings/minio_server.h"
 #include "supervisord/world/journal.h"
 
@@ -78,8 +79,8 @@ static void add_disk(struct world_space *space, const char *path)
 
 static void add_disks(struct world_space *space, const char *paths, size_t size_bytes)
 {
-    for (size_t i = 0; i < size_bytes; i += strlen(paths + i) + 1)
-        add_disk(space, paths + i);
+    STRING_LIST_FOR_EACH (path, paths, size_bytes)
+        add_disk(space, path);
 }
 
 static void list_disks(struct core *core, struct world_registry *registry, struct monotime now)

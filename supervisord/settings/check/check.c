@@ -5,6 +5,7 @@
 
 #include "base/fnv.h"
 #include "base/macro.h"
+#include "base/string_list.h"
 #include "probes/message.h"
 #include "supervisord/settings/check/probe.h"
 #include "supervisord/settings/check/retention.h"
@@ -673,10 +674,9 @@ static void check_registry_router(struct settings_checker *checker,
 static void check_no_bundle_placeholder(struct settings_checker *checker,
                                         const char *packed_strings, size_t packed_bytes)
 {
-    for (size_t i = 0; i < packed_bytes; i += strlen(packed_strings + i) + 1)
-        if (strstr(packed_strings + i, "{bundle}"))
-            settings_check_add_finding(checker, SETTINGS_FAULT_BUNDLE_PLACEHOLDER,
-                                       packed_strings + i, NULL);
+    STRING_LIST_FOR_EACH (string, packed_strings, packed_bytes)
+        if (strstr(string, "{bundle}"))
+            settings_check_add_finding(checker, SETTINGS_FAULT_BUNDLE_PLACEHOLDER, string, NULL);
 }
 
 /*
@@ -704,9 +704,9 @@ static void check_environment(struct settings_checker *checker,
 
 static void check_hooks(struct settings_checker *checker, const char *paths, size_t paths_bytes)
 {
-    for (size_t i = 0; i < paths_bytes; i += strlen(paths + i) + 1)
-        if (!is_valid_allowlist_path(paths + i))
-            settings_check_add_finding(checker, SETTINGS_FAULT_COMMAND_PATH, paths + i, NULL);
+    STRING_LIST_FOR_EACH (path, paths, paths_bytes)
+        if (!is_valid_allowlist_path(path))
+            settings_check_add_finding(checker, SETTINGS_FAULT_COMMAND_PATH, path, NULL);
 }
 
 static void check_registry(struct settings_checker *checker, size_t i)

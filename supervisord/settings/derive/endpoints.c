@@ -140,8 +140,8 @@ static bool has_redirect_override(const struct settings_registry *registry)
 {
     static const char name[] = "REGISTRY_STORAGE_REDIRECT";
 
-    for (size_t i = 0; i < registry->environment_bytes; i += strlen(registry->environment + i) + 1)
-        if (strncmp(registry->environment + i, name, sizeof(name) - 1) == 0)
+    STRING_LIST_FOR_EACH (variable, registry->environment, registry->environment_bytes)
+        if (strncmp(variable, name, sizeof(name) - 1) == 0)
             return true;
     return false;
 }
@@ -276,8 +276,8 @@ void settings_endpoints_check_reachability(struct defaults_context *defaults,
 
     check_version_accepts_config(&context);
     check_storage_driver(&context);
-    for (size_t i = 0; i < info->warnings_bytes; i += strlen(info->warnings + i) + 1)
-        report_config_warning(defaults, config_path, "%s, %s", config_path, info->warnings + i);
+    STRING_LIST_FOR_EACH (warning, info->warnings, info->warnings_bytes)
+        report_config_warning(defaults, config_path, "%s, %s", config_path, warning);
     for (size_t i = 0; i < info->endpoint_count; i++)
         check_endpoint(&context, &info->endpoints[i]);
     check_redirects(&context);

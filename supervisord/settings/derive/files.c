@@ -67,7 +67,6 @@ void settings_files_check_readable(struct defaults_context *defaults,
     if (!defaults->host->check_file_as_user || settings->self_index == SETTINGS_NO_NODE ||
         settings->nodes[settings->self_index].is_witness)
         return;
-    for (size_t i = 0; i < info->referenced_files_bytes;
-         i += strlen(info->referenced_files + i) + 1)
-        check_registry_file(defaults, registry, info->referenced_files + i);
+    STRING_LIST_FOR_EACH (path, info->referenced_files, info->referenced_files_bytes)
+        check_registry_file(defaults, registry, path);
 }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "base/string_list.h"
 #include "supervisord/settings/derive/defaults.h"
 
 #include <errno.h>
@@ -45,8 +46,8 @@ static void check_program(struct defaults_context *defaults, const char *path, c
 
 static void check_hooks(struct defaults_context *defaults, const char *paths, size_t paths_bytes)
 {
-    for (size_t i = 0; i < paths_bytes; i += strlen(paths + i) + 1)
-        check_program(defaults, paths + i, paths + i);
+    STRING_LIST_FOR_EACH (path, paths, paths_bytes)
+        check_program(defaults, path, path);
 }
 
 void settings_host_resources_check_exist(struct defaults_context *defaults)

@@ -143,11 +143,11 @@ static void check_command_uses_bundle(struct defaults_context *defaults,
 
     if (!defaults_is_field_set(defaults, params->argv) || params->config_path[0] == '\0')
         return;
-    for (size_t i = 0; i < params->argv_bytes; i += strlen(params->argv + i) + 1) {
-        if (strstr(params->argv + i, params->config_path) == NULL)
+    STRING_LIST_FOR_EACH (argument, params->argv, params->argv_bytes) {
+        if (strstr(argument, params->config_path) == NULL)
             continue;
         report_config_error(
-            defaults, params->argv + i,
+            defaults, argument,
             "refers to %s directly, must use the replicated copy " REGISTRY_BUNDLE_CONFIG_PATH,
             params->config_path);
         return;
@@ -161,9 +161,7 @@ static void add_files_from_config(struct defaults_context *defaults,
     struct registry_params *params = &registry->params;
     const bool is_default = !defaults_is_field_set(defaults, params->files);
 
-    for (size_t i = 0; i < info->referenced_files_bytes;
-         i += strlen(info->referenced_files + i) + 1) {
-        const char *path = info->referenced_files + i;
+    STRING_LIST_FOR_EACH (path, info->referenced_files, info->referenced_files_bytes) {
         if (string_list_contains(registry->local_files, registry->local_files_bytes, path) ||
             string_list_add(params->files, &params->files_bytes, sizeof(params->files), path))
             continue;

@@ -10,6 +10,7 @@
 
 #include "base/cleanup.h"
 #include "base/file.h"
+#include "base/string_list.h"
 #include "supervisord/tools/admin/change.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/stage.h"
@@ -88,9 +89,8 @@ static bool has_usable_login(const struct registry_config_info *info)
 {
     struct stat status;
 
-    for (size_t i = 0; i < info->referenced_files_bytes;
-         i += strlen(info->referenced_files + i) + 1)
-        if (stat(info->referenced_files + i, &status) == 0 && S_ISDIR(status.st_mode))
+    STRING_LIST_FOR_EACH (path, info->referenced_files, info->referenced_files_bytes)
+        if (stat(path, &status) == 0 && S_ISDIR(status.st_mode))
             return false;
     return info->auth_backend[0] != '\0';
 }

@@ -229,8 +229,8 @@ static int read_registry(struct admin_snapshot *snapshot, struct arena *arena,
         if (!string_list_contains(registry->local_files, registry->local_files_bytes,
                                   info.referenced_files + i))
             r = read_registry_file(snapshot, arena, info.referenced_files + i, err);
-    for (size_t i = 0; i < registry->local_files_bytes; i += strlen(registry->local_files + i) + 1)
-        admin_snapshot_remove(snapshot, registry->local_files + i);
+    STRING_LIST_FOR_EACH (path, registry->local_files, registry->local_files_bytes)
+        admin_snapshot_remove(snapshot, path);
     return r;
 }
 

@@ -14,6 +14,7 @@
 #include "base/file.h"
 #include "base/net/certificate.h"
 #include "base/registry_environment_file.h"
+#include "base/string_list.h"
 #include "supervisord/settings/host.h"
 
 /* The state behind the host callbacks, which read the snapshot instead of the disk. */
@@ -307,8 +308,7 @@ int admin_stage_validate(const struct admin_snapshot *snapshot, FILE *out,
 static void add_files(const struct admin_snapshot *snapshot, const struct registry_params *params,
                       struct bundle *bundle)
 {
-    for (size_t i = 0; i < params->files_bytes; i += strlen(params->files + i) + 1) {
-        const char *path = params->files + i;
+    STRING_LIST_FOR_EACH (path, params->files, params->files_bytes) {
         const struct admin_file *file = admin_snapshot_find(snapshot, path);
         struct bundle_item item = {BUNDLE_ITEM_MISSING_FILE, path, "", 0};
         struct stat status;
@@ -337,9 +337,9 @@ static int add_command_line(const struct admin_snapshot *snapshot, struct arena 
         REGISTRY_PARAMS_ENVIRONMENT_SOURCE(&staged), lines, &environment, err);
     if (r < 0)
         return r;
-    for (size_t i = 0; i < params->argv_bytes; i += strlen(params->argv + i) + 1)
-        (void)bundle_add(bundle, &(struct bundle_item){BUNDLE_ITEM_ARGUMENT, "", params->argv + i,
-                                                       strlen(params->argv + i)});
+    STRING_LIST_FOR_EACH (argument, params->argv, params->argv_bytes)
+        (void)bundle_add(
+            bundle, &(struct bundle_item){BUNDLE_ITEM_ARGUMENT, "", argument, strlen(argument)});
     for (size_t i = 0; i < environment.count; i++) {
         char *value = arena_strdup(arena, environment.variables[i]);
         const char *name = strsep(&value, "=");
