@@ -123,16 +123,13 @@ static void handle_election_timer(struct loop_timer *timer, struct monotime now)
 
 static void log_missing_adverts(struct vrrp_router *router, struct monotime now)
 {
-    uint64_t suppressed_count;
-
-    if (log_limit_allows(&router->log_limits.missing_adverts, VRRP_ROUTER_LOG_INTERVAL_NS, now,
-                         &suppressed_count))
-        log_warning(
-            "no VRRP advertisements for this virtual router, although another in its group has an Active node; its network may be partitioned" LOG_ID(
-                "nobody is heard for this virtual router, while another one of its group "
-                "has an active router: a segment is cut, or it holds a part only"),
-            "vrouter=%s vrid=%u interface=%s suppressed=%llu", router->params.name,
-            router->params.vrid, router->params.interface, (unsigned long long)suppressed_count);
+    log_limited(
+        LOG_LEVEL_WARNING, &router->log_limits.missing_adverts, VRRP_ROUTER_LOG_INTERVAL_NS, now,
+        "no VRRP advertisements for this virtual router, although another in its group has an Active node; its network may be partitioned" LOG_ID(
+            "nobody is heard for this virtual router, while another one of its group "
+            "has an active router: a segment is cut, or it holds a part only"),
+        "vrouter=%s vrid=%u interface=%s", router->params.name, router->params.vrid,
+        router->params.interface);
 }
 
 /*
@@ -161,15 +158,13 @@ static void log_other_active_router(struct vrrp_router *router, const struct vrr
                                     struct monotime now)
 {
     char text[ADDRESS_TEXT_BYTES];
-    uint64_t suppressed_count;
 
-    if (log_limit_allows(&router->log_limits.other_active_router, VRRP_ROUTER_LOG_INTERVAL_NS, now,
-                         &suppressed_count))
-        log_warning("possible split brain: a lower-priority VRRP router is also Active" LOG_ID(
-                        "a lesser router advertises while we are active"),
-                    "vrouter=%s vrid=%u source=%s priority=%u suppressed=%llu", router->params.name,
-                    router->params.vrid, address_format_host(&advert->sender, text),
-                    advert->priority, (unsigned long long)suppressed_count);
+    log_limited(LOG_LEVEL_WARNING, &router->log_limits.other_active_router,
+                VRRP_ROUTER_LOG_INTERVAL_NS, now,
+                "possible split brain: a lower-priority VRRP router is also Active" LOG_ID(
+                    "a lesser router advertises while we are active"),
+                "vrouter=%s vrid=%u source=%s priority=%u", router->params.name,
+                router->params.vrid, address_format_host(&advert->sender, text), advert->priority);
 }
 
 void vrrp_group_handle_advert(struct vrrp_router *router, const struct vrrp_advert *advert,

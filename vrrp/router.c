@@ -74,16 +74,14 @@ static void handle_send_error(void *owner, int error)
 {
     struct vrrp_router *router = owner;
     const struct vrrp_params *params = &router->params;
-    uint64_t suppressed_count;
 
     router->counters.send_errors++;
     router->context->send_failed = true;
-    if (log_limit_allows(&router->log_limits.send_error, VRRP_ROUTER_LOG_INTERVAL_NS,
-                         monotime_now(), &suppressed_count))
-        log_warning("cannot send a VRRP advertisement" LOG_ID("an advert could not be sent"),
-                    "vrouter=%s vrid=%u interface=%s error=\"%s\" suppressed=%llu", params->name,
-                    params->vrid, params->interface, strerror(error),
-                    (unsigned long long)suppressed_count);
+    log_limited(LOG_LEVEL_WARNING, &router->log_limits.send_error, VRRP_ROUTER_LOG_INTERVAL_NS,
+                monotime_now(),
+                "cannot send a VRRP advertisement" LOG_ID("an advert could not be sent"),
+                "vrouter=%s vrid=%u interface=%s error=\"%s\"", params->name, params->vrid,
+                params->interface, strerror(error));
 }
 
 static void send_advert(struct vrrp_router *router, uint8_t priority, struct monotime now)
@@ -204,18 +202,14 @@ static void log_advert_differences(struct vrrp_router *router, const struct vrrp
              "another router uses the checksum without pseudo-header")},
     };
     char text[ADDRESS_TEXT_BYTES];
-    uint64_t suppressed_count;
 
     for (size_t i = 0; i < ARRAY_SIZE(differences); i++) {
         if (!differences[i].is_different)
             continue;
         ++*differences[i].counter;
-        if (log_limit_allows(differences[i].limit, VRRP_ROUTER_LOG_INTERVAL_NS, now,
-                             &suppressed_count))
-            log_warning(differences[i].message, "vrouter=%s vrid=%u source=%s suppressed=%llu",
-                        router->params.name, router->params.vrid,
-                        address_format_host(&advert->sender, text),
-                        (unsigned long long)suppressed_count);
+        log_limited(LOG_LEVEL_WARNING, differences[i].limit, VRRP_ROUTER_LOG_INTERVAL_NS, now,
+                    differences[i].message, "vrouter=%s vrid=%u source=%s", router->params.name,
+                    router->params.vrid, address_format_host(&advert->sender, text));
     }
 }
 

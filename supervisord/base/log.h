@@ -78,4 +78,16 @@ struct log_limit {
 bool log_limit_allows(struct log_limit *limit, int64_t interval_ns, struct monotime now,
                       uint64_t *ret_suppressed);
 
+/*
+ * Like log_write(), but limited to one line per `interval_ns`, and with the field "suppressed".
+ * `fields` must be a string literal with at least one conversion.
+ */
+#define log_limited(level, limit, interval_ns, now, message, fields, ...)                          \
+    do {                                                                                           \
+        uint64_t suppressed_lines;                                                                 \
+        if (log_limit_allows(limit, interval_ns, now, &suppressed_lines))                          \
+            log_write(level, message, fields " suppressed=%llu", __VA_ARGS__,                      \
+                      (unsigned long long)suppressed_lines);                                       \
+    } while (0)
+
 #endif

@@ -190,15 +190,13 @@ static void record_rejected_connection(struct request_server *server,
                                        const struct address *source)
 {
     char address_text[ADDRESS_TEXT_BYTES];
-    uint64_t suppressed_count;
 
     server->context->counters.rejected_connection_counts[drop_reason]++;
-    if (log_limit_allows(&server->rejection_log_limits[drop_reason], REJECTION_LOG_INTERVAL_NS,
-                         monotime_now(), &suppressed_count))
-        log_warning(
-            "rejected a request on the cluster port" LOG_ID("a request was rejected"),
-            "reason=%s source=%s suppressed=%llu", request_frame_drop_reason_name(drop_reason),
-            address_format_host(source, address_text), (unsigned long long)suppressed_count);
+    log_limited(LOG_LEVEL_WARNING, &server->rejection_log_limits[drop_reason],
+                REJECTION_LOG_INTERVAL_NS, monotime_now(),
+                "rejected a request on the cluster port" LOG_ID("a request was rejected"),
+                "reason=%s source=%s", request_frame_drop_reason_name(drop_reason),
+                address_format_host(source, address_text));
 }
 
 /*

@@ -248,16 +248,14 @@ static int validate_and_dispatch_command(struct command_call *call)
 /* Logs denied commands and commands that change something. */
 static void log_command(struct command_call *call, int result)
 {
-    uint64_t suppressed_count = 0;
     char quoted_line[2 * COMMAND_LINE_TEXT_BYTES];
 
     log_quote(call->line_text, quoted_line, sizeof(quoted_line));
-    if (result == WORLD_COMMAND_DENIED && log_limit_allows(&call->context->denied_command_log_limit,
-                                                           NS_PER_S, call->now, &suppressed_count))
-        log_warning(
+    if (result == WORLD_COMMAND_DENIED)
+        log_limited(
+            LOG_LEVEL_WARNING, &call->context->denied_command_log_limit, NS_PER_S, call->now,
             "control command denied: the user lacks permission" LOG_ID("a command was denied"),
-            "uid=%u command=\"%s\" suppressed=%llu", (unsigned)call->uid, quoted_line,
-            (unsigned long long)suppressed_count);
+            "uid=%u command=\"%s\"", (unsigned)call->uid, quoted_line);
     if (result != WORLD_COMMAND_DENIED && call->definition->is_mutating)
         log_info("control command executed" LOG_ID("a command was given"),
                  "uid=%u command=\"%s\" result=%s", (unsigned)call->uid, quoted_line,

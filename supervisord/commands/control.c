@@ -260,15 +260,13 @@ static void remove_session(void *owner, struct session *session)
 static void refuse_client(struct control_server *control, int fd, struct monotime now)
 {
     static const char message[] = "too many connections, try again\n# rc=1\n\n";
-    uint64_t suppressed_count = 0;
 
     (void)send(fd, message, sizeof(message) - 1, MSG_NOSIGNAL | MSG_DONTWAIT);
     close(fd);
-    if (log_limit_allows(&control->refusal_log_limit, NS_PER_S, now, &suppressed_count))
-        log_warning("connection refused: the control socket has too many connections" LOG_ID(
-                        "the control socket has too many connections"),
-                    "most=%d suppressed=%llu", CONTROL_CLIENTS_MAX,
-                    (unsigned long long)suppressed_count);
+    log_limited(LOG_LEVEL_WARNING, &control->refusal_log_limit, NS_PER_S, now,
+                "connection refused: the control socket has too many connections" LOG_ID(
+                    "the control socket has too many connections"),
+                "most=%d", CONTROL_CLIENTS_MAX);
 }
 
 /*

@@ -4,7 +4,7 @@ import re
 
 TEXT = r'"(?:\\.|[^"\\\n])*"'
 SENTENCE = re.compile(rf'({TEXT}(?:\s*{TEXT})*)(?:\s*LOG_ID\(\s*({TEXT}(?:\s*{TEXT})*)\s*\))?')
-CALL = re.compile(r"\blog_(err|warning|info|debug|write)\s*\(")
+CALL = re.compile(r"\blog_(err|warning|info|debug|write|limited)\s*\(")
 ROW = re.compile(rf'\{{\s*{SENTENCE.pattern},\s*"([a-z_]+)"\}}')  # of a table: a sentence, and the field of its object
 OFFSET, PRIME = 0x6C62272E07BB014262B821756295C58D, (1 << 88) + 0x13B
 
@@ -63,6 +63,8 @@ class Events:
                 self._take(call.group(1), arguments(text, call.end()), text)
 
     def _take(self, kind, words, text):
+        if kind == "limited":
+            kind, words = "write", [words[0], words[4], words[5] + ' " suppressed="']
         sentence, fields = words[1:3] if kind == "write" else words[:2]
         found = sentences(sentence)
         if not found:

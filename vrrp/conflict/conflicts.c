@@ -315,7 +315,6 @@ static bool update_watched_advert_source(struct vrrp_router *router)
 static void update_filter(struct vrrp_conflict_monitor *monitor, struct monotime now)
 {
     size_t capacity = 1, count = 0;
-    uint64_t suppressed_count;
 
     for (const struct vrrp_router *router = monitor->routers->first_router; router;
          router = router->next)
@@ -329,12 +328,11 @@ static void update_filter(struct vrrp_conflict_monitor *monitor, struct monotime
         !addresses || vrrp_arp_socket_set_filter(&monitor->socket, addresses, count) < 0;
     monitor->has_watched_addresses = count > 0;
     free(addresses);
-    if (monitor->is_filter_outdated &&
-        log_limit_allows(&monitor->failure_log_limit, FAILURE_LOG_INTERVAL_NS, now,
-                         &suppressed_count))
-        log_warning("cannot monitor the VIPs for address conflicts, retrying" LOG_ID(
+    if (monitor->is_filter_outdated)
+        log_limited(LOG_LEVEL_WARNING, &monitor->failure_log_limit, FAILURE_LOG_INTERVAL_NS, now,
+                    "cannot monitor the VIPs for address conflicts, retrying" LOG_ID(
                         "whether other hosts have an address of ours is not watched, trying again"),
-                    "addresses=%zu suppressed=%llu", count, (unsigned long long)suppressed_count);
+                    "addresses=%zu", count);
 }
 
 void vrrp_conflicts_check(struct vrrp_conflict_monitor *monitor, struct monotime now)

@@ -70,7 +70,6 @@ static void terminate_orphan_connection(struct vrrp_forwarding_ring *ring,
 {
     char client_text[ADDRESS_TEXT_BYTES];
     struct segment reply;
-    uint64_t suppressed_count;
     const enum vrrp_orphan_reply_action action =
         vrrp_orphan_build_reply(&ring->orphan_connections, segment, &reply);
 
@@ -80,13 +79,11 @@ static void terminate_orphan_connection(struct vrrp_forwarding_ring *ring,
     if (action != VRRP_ORPHAN_SEND_FIRST_REPLY)
         return;
     port->state.reset_connection_count++;
-    if (log_limit_allows(&ring->orphan_log_limit, NS_PER_S, now, &suppressed_count))
-        log_info("closing a load-balanced connection that no node owns" LOG_ID(
-                     "a connection that no node has is ended"),
-                 "client=%s port=%u by=%s suppressed=%llu",
-                 address_format_host(&segment->from, client_text), segment->to_port,
-                 reply.flags & TCP_SEGMENT_FIN ? "FIN" : "RST",
-                 (unsigned long long)suppressed_count);
+    log_limited(LOG_LEVEL_INFO, &ring->orphan_log_limit, NS_PER_S, now,
+                "closing a load-balanced connection that no node owns" LOG_ID(
+                    "a connection that no node has is ended"),
+                "client=%s port=%u by=%s", address_format_host(&segment->from, client_text),
+                segment->to_port, reply.flags & TCP_SEGMENT_FIN ? "FIN" : "RST");
 }
 
 /*

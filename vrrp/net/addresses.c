@@ -197,43 +197,32 @@ static void log_address_change(struct net_status_reporter *reporter,
                                struct monotime now)
 {
     char text[ADDRESS_TEXT_BYTES];
-    uint64_t suppressed_count;
 
     (void)address_format(&change->address, text);
-    if (outcome == NET_ADDRESS_CHANGE_FAILED &&
-        log_limit_allows(&reporter->failure_log_limit, CHANGE_LOG_INTERVAL_NS, now,
-                         &suppressed_count))
-        log_err("the kernel rejected a change to a VIP" LOG_ID(
-                    "the kernel refused to change an address"),
-                "address=%s index=%u change=%s error=\"%s\" suppressed=%llu", text, change->ifindex,
-                change->kind == NET_CHANGE_REMOVE_ADDRESS ? "remove" : "add", strerror(error),
-                (unsigned long long)suppressed_count);
-    if (outcome == NET_ADDRESS_READDED_AFTER_LOSS &&
-        log_limit_allows(&reporter->readded_log_limit, CHANGE_LOG_INTERVAL_NS, now,
-                         &suppressed_count))
-        log_warning("another program removed a VIP, restoring it" LOG_ID(
+    if (outcome == NET_ADDRESS_CHANGE_FAILED)
+        log_limited(LOG_LEVEL_ERR, &reporter->failure_log_limit, CHANGE_LOG_INTERVAL_NS, now,
+                    "the kernel rejected a change to a VIP" LOG_ID(
+                        "the kernel refused to change an address"),
+                    "address=%s index=%u change=%s error=\"%s\"", text, change->ifindex,
+                    change->kind == NET_CHANGE_REMOVE_ADDRESS ? "remove" : "add", strerror(error));
+    if (outcome == NET_ADDRESS_READDED_AFTER_LOSS)
+        log_limited(LOG_LEVEL_WARNING, &reporter->readded_log_limit, CHANGE_LOG_INTERVAL_NS, now,
+                    "another program removed a VIP, restoring it" LOG_ID(
                         "somebody removed an address that is held here, it was put back"),
-                    "address=%s index=%u suppressed=%llu", text, change->ifindex,
-                    (unsigned long long)suppressed_count);
-    if (outcome == NET_ADDRESS_LEFTOVER_REMOVED &&
-        log_limit_allows(&reporter->leftover_log_limit, CHANGE_LOG_INTERVAL_NS, now,
-                         &suppressed_count))
-        log_info("removed a stale VIP" LOG_ID("a leftover address was removed"),
-                 "address=%s index=%u suppressed=%llu", text, change->ifindex,
-                 (unsigned long long)suppressed_count);
+                    "address=%s index=%u", text, change->ifindex);
+    if (outcome == NET_ADDRESS_LEFTOVER_REMOVED)
+        log_limited(LOG_LEVEL_INFO, &reporter->leftover_log_limit, CHANGE_LOG_INTERVAL_NS, now,
+                    "removed a stale VIP" LOG_ID("a leftover address was removed"),
+                    "address=%s index=%u", text, change->ifindex);
 }
 
 /* Logs that a netlink request could not be sent. */
 static void log_send_error(struct net_status_reporter *reporter, int error, struct monotime now)
 {
-    uint64_t suppressed_count;
-
-    if (log_limit_allows(&reporter->send_error_log_limit, CHANGE_LOG_INTERVAL_NS, now,
-                         &suppressed_count))
-        log_err("cannot send a netlink request, retrying" LOG_ID(
+    log_limited(LOG_LEVEL_ERR, &reporter->send_error_log_limit, CHANGE_LOG_INTERVAL_NS, now,
+                "cannot send a netlink request, retrying" LOG_ID(
                     "the kernel cannot be asked, trying again"),
-                "error=\"%s\" suppressed=%llu", strerror(error),
-                (unsigned long long)suppressed_count);
+                "error=\"%s\"", strerror(error));
 }
 
 /*

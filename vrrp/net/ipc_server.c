@@ -121,14 +121,12 @@ static void log_rejected_desired_states(struct net_ipc_server *server,
                                         struct monotime now)
 {
     char quoted_reason[ERR_TEXT_BYTES];
-    uint64_t suppressed_count;
 
-    if (log_limit_allows(&server->rejection_log_limit, NS_PER_S, now, &suppressed_count))
-        log_err("rejected new network settings, keeping the previous ones" LOG_ID(
+    log_limited(LOG_LEVEL_ERR, &server->rejection_log_limit, NS_PER_S, now,
+                "rejected new network settings, keeping the previous ones" LOG_ID(
                     "goals were refused, the former ones stay"),
-                "user=%u reason=\"%s\" suppressed=%llu", (unsigned)channel_peer_get_uid(peer),
-                log_quote(reason, quoted_reason, sizeof(quoted_reason)),
-                (unsigned long long)suppressed_count);
+                "user=%u reason=\"%s\"", (unsigned)channel_peer_get_uid(peer),
+                log_quote(reason, quoted_reason, sizeof(quoted_reason)));
 }
 
 /*

@@ -362,14 +362,11 @@ static void reject_heartbeat(struct vrrp_peers *peers, size_t node_index,
 {
     struct vrrp_peers_node *node = &peers->nodes[node_index];
     char text[ADDRESS_TEXT_BYTES];
-    uint64_t suppressed_count;
 
     node->peer.rejected_counts[drop_reason]++;
-    if (log_limit_allows(&node->reject_log_limit, LOG_INTERVAL_NS, now, &suppressed_count))
-        log_warning("heartbeat rejected" LOG_ID("peer frame rejected"),
-                    "reason=%s source=%s suppressed=%llu",
-                    vrrp_message_heartbeat_drop_name(drop_reason),
-                    address_format_host(source, text), (unsigned long long)suppressed_count);
+    log_limited(LOG_LEVEL_WARNING, &node->reject_log_limit, LOG_INTERVAL_NS, now,
+                "heartbeat rejected" LOG_ID("peer frame rejected"), "reason=%s source=%s",
+                vrrp_message_heartbeat_drop_name(drop_reason), address_format_host(source, text));
 }
 
 static bool has_heartbeat_changed(const struct vrrp_heartbeat *heartbeat,

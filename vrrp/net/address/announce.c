@@ -109,7 +109,6 @@ static void send_batch(struct batch *batch)
 {
     size_t done_count = 0;
     int error = 0;
-    uint64_t suppressed_count;
 
     while (done_count < batch->count) {
         const int sent_count = sendmmsg(batch->announcer->fd, batch->messages + done_count,
@@ -124,12 +123,12 @@ static void send_batch(struct batch *batch)
             ++*batch->packets[done_count++].sent_counter;
     }
     batch->count = 0;
-    if (error != 0 && log_limit_allows(&batch->announcer->failure_log_limit, LOG_INTERVAL_NS,
-                                       batch->now, &suppressed_count))
-        log_warning("cannot send a gratuitous ARP or unsolicited Neighbor Advertisement" LOG_ID(
+    if (error != 0)
+        log_limited(LOG_LEVEL_WARNING, &batch->announcer->failure_log_limit, LOG_INTERVAL_NS,
+                    batch->now,
+                    "cannot send a gratuitous ARP or unsolicited Neighbor Advertisement" LOG_ID(
                         "an announcement could not be sent"),
-                    "error=\"%s\" suppressed=%llu", strerror(error),
-                    (unsigned long long)suppressed_count);
+                    "error=\"%s\"", strerror(error));
 }
 
 static void queue_announcement(struct batch *batch, uint32_t address_index,

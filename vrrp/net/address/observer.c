@@ -298,12 +298,10 @@ void net_observer_resync(struct net_observer *observer, struct monotime now)
     if (r == 0)
         return;
 
-    uint64_t suppressed_count;
-    if (log_limit_allows(&observer->failure_log_limit, NS_PER_S, now, &suppressed_count))
-        log_warning("cannot list the IP addresses of this host, retrying" LOG_ID(
-                        "the kernel's addresses could not be listed, trying again"),
-                    "error=\"%s\" suppressed=%llu", strerror(-r),
-                    (unsigned long long)suppressed_count);
+    log_limited(LOG_LEVEL_WARNING, &observer->failure_log_limit, NS_PER_S, now,
+                "cannot list the IP addresses of this host, retrying" LOG_ID(
+                    "the kernel's addresses could not be listed, trying again"),
+                "error=\"%s\"", strerror(-r));
     /* If the timer cannot be set (-ENOMEM), the next netlink event triggers another attempt. */
     (void)loop_timer_set(observer->loop, &observer->retry_timer,
                          monotime_add(now, DUMP_RETRY_DELAY_NS));

@@ -380,14 +380,10 @@ static int restore_interface_sysctls(struct net_macvlan_manager *manager,
 
 static void log_sysctl_failure(struct net_macvlan_manager *manager, const char *path)
 {
-    uint64_t suppressed_count;
-
-    if (log_limit_allows(&manager->sysctl_failure_log_limit, NS_PER_S, manager->now,
-                         &suppressed_count))
-        log_warning("cannot set a sysctl of the macvlan device for a virtual MAC address" LOG_ID(
-                        "a sysctl of the virtual MAC address's device cannot be set"),
-                    "sysctl=%s error=\"%s\" suppressed=%llu", path, strerror(errno),
-                    (unsigned long long)suppressed_count);
+    log_limited(LOG_LEVEL_WARNING, &manager->sysctl_failure_log_limit, NS_PER_S, manager->now,
+                "cannot set a sysctl of the macvlan device for a virtual MAC address" LOG_ID(
+                    "a sysctl of the virtual MAC address's device cannot be set"),
+                "sysctl=%s error=\"%s\"", path, strerror(errno));
 }
 
 static bool write_sysctl(struct net_macvlan_manager *manager, const char *device, const char *name,
@@ -614,12 +610,10 @@ void net_macvlan_request_reconcile(struct net_macvlan_manager *manager)
 
 static void log_failure(struct net_macvlan_manager *manager, const struct err *err)
 {
-    uint64_t suppressed_count;
-
-    if (log_limit_allows(&manager->failure_log_limit, NS_PER_S, manager->now, &suppressed_count))
-        log_err("cannot configure a virtual MAC address, retrying" LOG_ID(
+    log_limited(LOG_LEVEL_ERR, &manager->failure_log_limit, NS_PER_S, manager->now,
+                "cannot configure a virtual MAC address, retrying" LOG_ID(
                     "a virtual MAC address is not as wanted, trying again"),
-                "reason=\"%s\" suppressed=%llu", err->text, (unsigned long long)suppressed_count);
+                "reason=\"%s\"", err->text);
 }
 
 static struct monotime log_and_get_retry_time(struct net_macvlan_manager *manager,
