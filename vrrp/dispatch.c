@@ -136,9 +136,7 @@ static void close_socket(struct vrrp_advert_receiver *rx)
     if (rx->io.fd < 0)
         return;
     loop_timer_cancel(rx->dispatch->context->loop, &rx->poll_timer);
-    loop_io_stop(rx->dispatch->context->loop, &rx->io);
-    close(rx->io.fd);
-    rx->io.fd = -1;
+    loop_io_close(rx->dispatch->context->loop, &rx->io);
     rx->ifindex = 0;
     rx->accepted_vrids = (struct vrrp_filter_vrid_set){{0}};
 }

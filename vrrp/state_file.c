@@ -7,8 +7,8 @@
 #include <sys/mman.h>
 
 #include "base/cleanup.h"
+#include "base/file.h"
 
-#define BOOT_ID_PATH     "/proc/sys/kernel/random/boot_id"
 #define BOOT_ID_BYTES    40
 #define VRID_COUNT       256
 #define STATE_FILE_MAGIC UINT64_C(0x32616867652d7276) /* Identifies the file and its layout. */
@@ -51,16 +51,6 @@ static bool are_all_vrids_unused(const struct vrrp_state_file_content *mapping)
     return true;
 }
 
-static int read_boot_id(char boot_id[BOOT_ID_BYTES], struct err *err)
-{
-    CLEANUP(cleanup_close) int fd = open(BOOT_ID_PATH, O_RDONLY | O_CLOEXEC);
-
-    memset(boot_id, 0, BOOT_ID_BYTES);
-    if (fd < 0 || read(fd, boot_id, BOOT_ID_BYTES - 1) <= 0)
-        return err_set_from_errno(err, "cannot read %s", BOOT_ID_PATH);
-    return 0;
-}
-
 int vrrp_state_file_open(struct vrrp_state_file *file, const char *dir,
                          const struct vrrp_params *params, struct err *err)
 {
@@ -70,7 +60,7 @@ int vrrp_state_file_open(struct vrrp_state_file *file, const char *dir,
     file->vrid = params->vrid;
     snprintf(file->path, sizeof(file->path), "%s/%s-ipv%d", dir, params->interface,
              params->family == AF_INET6 ? 6 : 4);
-    const int r = read_boot_id(boot_id, err);
+    const int r = file_read_boot_id(boot_id, sizeof(boot_id), err);
     if (r < 0)
         return r;
     CLEANUP(cleanup_close)

@@ -195,9 +195,7 @@ static void disconnect_helper(struct file_prober *file_prober)
 {
     if (file_prober->io.fd < 0)
         return;
-    loop_io_stop(file_prober->prober.loop, &file_prober->io);
-    close(file_prober->io.fd);
-    file_prober->io.fd = -1;
+    loop_io_close(file_prober->prober.loop, &file_prober->io);
     file_prober->helper_busy = false;
 }
 

@@ -53,15 +53,6 @@ struct ping_prober {
     char detail[128];
 };
 
-static void close_socket(struct ping_prober *ping_prober)
-{
-    if (ping_prober->io.fd < 0)
-        return;
-    loop_io_stop(ping_prober->prober.loop, &ping_prober->io);
-    close(ping_prober->io.fd);
-    ping_prober->io.fd = -1;
-}
-
 /* Late replies to previous requests are read and discarded. */
 static void handle_socket(struct loop_io *io, unsigned events, struct monotime now)
 {
@@ -79,13 +70,13 @@ static void handle_socket(struct loop_io *io, unsigned events, struct monotime n
             const enum probe_transfer_result transfer = probe_transfer_from_errno(errno);
 
             snprintf(ping_prober->detail, sizeof(ping_prober->detail), "%s", strerror(errno));
-            close_socket(ping_prober);
+            loop_io_close(ping_prober->prober.loop, &ping_prober->io);
             ping_prober->prober.on_step_done(ping_prober->prober.owner, transfer, now);
             return;
         }
         if (probe_echo_is_reply(&ping_prober->echo, datagram, (size_t)bytes)) {
             ping_prober->last_reply_at = now;
-            close_socket(ping_prober);
+            loop_io_close(ping_prober->prober.loop, &ping_prober->io);
             ping_prober->prober.on_step_done(ping_prober->prober.owner, PROBE_TRANSFER_DONE, now);
             return;
         }
@@ -212,7 +203,7 @@ static bool has_arp_entry(struct in_addr address)
 {
     char text[INET_ADDRSTRLEN], line[256];
     bool has_entry = false;
-    FILE *const arp_table = fopen(ARP_TABLE_PATH, "re");
+    CLEANUP(cleanup_fclose) FILE *arp_table = fopen(ARP_TABLE_PATH, "re");
 
     while (arp_table != NULL && !has_entry && fgets(line, sizeof(line), arp_table) != NULL) {
         struct in_addr entry_address;
@@ -222,8 +213,6 @@ static bool has_arp_entry(struct in_addr address)
                     inet_pton(AF_INET, text, &entry_address) == 1 &&
                     entry_address.s_addr == address.s_addr && flags == ATF_COM;
     }
-    if (arp_table != NULL)
-        (void)fclose(arp_table); /* Read-only stream: a close error loses nothing. */
     return has_entry;
 }
 
@@ -253,7 +242,7 @@ static void ping_get_observation(const struct probe_prober *prober,
 static void ping_stop(struct probe_prober *prober, struct monotime now)
 {
     (void)now;
-    close_socket((struct ping_prober *)prober);
+    loop_io_close(prober->loop, &((struct ping_prober *)prober)->io);
 }
 
 static int ping_open(struct probe_prober *prober)

@@ -43,14 +43,6 @@ static int child_main(void *argument)
     return 1;
 }
 
-static void close_exec_result_socket(struct registry_exec_backend *exec)
-{
-    loop_io_stop(exec->loop, &exec->exec_result_io);
-    if (exec->exec_result_io.fd >= 0)
-        close(exec->exec_result_io.fd);
-    exec->exec_result_io.fd = -1;
-}
-
 /*
  * Kills the processes that the registry left behind. Call this before reaping, while the PID cannot
  * be reused.
@@ -92,7 +84,7 @@ static void report_exit(struct registry_exec_backend *exec,
 
     loop_io_stop(exec->loop, &exec->pidfd_io);
     loop_timer_cancel(exec->loop, &exec->reap_timer);
-    close_exec_result_socket(exec);
+    loop_io_close(exec->loop, &exec->exec_result_io);
     registry_process_detach(&exec->process);
     registry_cgroup_remove(exec->cgroup);
     exec->callbacks->on_exited(exec->owner, &result, now);
@@ -126,7 +118,7 @@ static void handle_exec_result(struct loop_io *io, unsigned callbacks, struct mo
     const ssize_t length = recv(io->fd, &exec_failure, sizeof(exec_failure), MSG_DONTWAIT);
     if (length < 0 && (errno == EAGAIN || errno == EINTR))
         return;
-    close_exec_result_socket(exec);
+    loop_io_close(exec->loop, &exec->exec_result_io);
     if (length == (ssize_t)sizeof(exec_failure) && exec_failure.cause < REGISTRY_EXIT_CAUSE_COUNT) {
         exec_failure.detail[sizeof(exec_failure.detail) - 1] = '\0';
         /* The failure is reported once the process has exited. */
@@ -263,6 +255,6 @@ void registry_exec_backend_detach(struct registry_exec_backend *exec)
 {
     loop_io_stop(exec->loop, &exec->pidfd_io);
     loop_timer_cancel(exec->loop, &exec->reap_timer);
-    close_exec_result_socket(exec);
+    loop_io_close(exec->loop, &exec->exec_result_io);
     registry_process_detach(&exec->process);
 }

@@ -69,20 +69,6 @@ struct state_file_buffer {
     size_t length_bytes;
 };
 
-#define BOOT_ID_BYTES sizeof(((struct registry_state_file *)0)->boot_id)
-
-static int read_boot_id(char boot_id[BOOT_ID_BYTES])
-{
-    CLEANUP(cleanup_close)
-    int fd = open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC);
-    const ssize_t length = fd < 0 ? -1 : read(fd, boot_id, BOOT_ID_BYTES - 1);
-
-    if (length <= 0)
-        return -EIO;
-    boot_id[length] = '\0';
-    return 0;
-}
-
 static int append_message(struct state_file_buffer *file, const struct wire_layout *layout,
                           const void *value)
 {
@@ -144,7 +130,7 @@ int registry_state_file_write(const char *dir, struct registry_state_file *state
     char path[PATH_MAX] = "", temp_path[PATH_MAX] = "";
     const struct file_replace_params target = {
         .path = path, .temporary_path = temp_path, .mode = 0600};
-    int r = read_boot_id(state->boot_id);
+    int r = file_read_boot_id(state->boot_id, sizeof(state->boot_id), err);
 
     convert_to_two_slots(state);
     if (r == 0)
@@ -184,12 +170,13 @@ static int parse_file(const struct state_file_buffer *file, const char *name,
                       struct registry_state_file *state,
                       struct registry_desired_state *desired_state)
 {
-    char boot_id[BOOT_ID_BYTES];
+    char boot_id[sizeof(state->boot_id)];
+    struct err ignored_err;
     size_t offset = 0;
     int r = read_message(file, &offset, &state_file_layout, state);
 
     if (r == 0)
-        r = read_boot_id(boot_id);
+        r = file_read_boot_id(boot_id, sizeof(boot_id), &ignored_err);
     if (r < 0)
         return r;
     if (state->slot_count == 0)

@@ -293,8 +293,7 @@ static void store_bundle(struct registry_config_capture *capture,
 {
     const struct registry_params *params = capture->params;
 
-    if (capture->bundle_fd >= 0)
-        close(capture->bundle_fd);
+    cleanup_close(&capture->bundle_fd);
     capture->bundle_fd = cleanup_take_fd(&result->bundle_fd);
     capture->bundle_changed = true;
     memcpy(capture->captured_bundle.name, params->name, sizeof(capture->captured_bundle.name));
@@ -314,9 +313,7 @@ static void finish_config_read(struct registry_config_capture *capture,
     capture->bundle_changed = false;
     if (result->bundle_fd >= 0 && (!is_same_digest || capture->bundle_fd < 0))
         store_bundle(capture, result);
-    if (result->bundle_fd >= 0)
-        close(result->bundle_fd);
-    result->bundle_fd = -1;
+    cleanup_close_and_reset(&result->bundle_fd);
     if (result->binary.digest[0] == '\0')
         result->binary = capture->last_result.binary;
     capture->last_result = *result;
@@ -437,7 +434,5 @@ void registry_config_capture_fini(struct registry_config_capture *capture)
 {
     registry_config_capture_stop(capture);
     registry_helper_process_fini(&capture->helper);
-    if (capture->bundle_fd >= 0)
-        close(capture->bundle_fd);
-    capture->bundle_fd = -1;
+    cleanup_close_and_reset(&capture->bundle_fd);
 }

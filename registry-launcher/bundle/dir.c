@@ -171,8 +171,7 @@ static void remove_dir(int parent_fd, const char *name)
     const struct dirent *entry;
 
     if (entries == NULL) {
-        if (fd >= 0)
-            close(fd);
+        cleanup_close(&fd);
         return;
     }
     while ((entry = readdir(entries)) != NULL)

@@ -99,8 +99,7 @@ void registry_bundle_selector_receive(struct registry_bundle_selector *selector,
                 "registry=%s", selector->desired_state->params.name);
         return;
     }
-    if (selector->received_bundle_fd >= 0)
-        close(selector->received_bundle_fd);
+    cleanup_close(&selector->received_bundle_fd);
     selector->received_bundle_fd = cleanup_take_fd(&owned_fd);
     selector->received_bundle = *bundle;
     registry_bundle_selector_clear_write_failure(selector);
@@ -240,7 +239,5 @@ registry_bundle_selector_select(struct registry_bundle_selector *selector, struc
 void registry_bundle_selector_fini(struct registry_bundle_selector *selector)
 {
     registry_helper_process_fini(&selector->helper);
-    if (selector->received_bundle_fd >= 0)
-        close(selector->received_bundle_fd);
-    selector->received_bundle_fd = -1;
+    cleanup_close_and_reset(&selector->received_bundle_fd);
 }

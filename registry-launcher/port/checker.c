@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
+#include "base/file.h"
 #include "base/macro.h"
 #include "base/net/address.h"
 #include "registry-launcher/port/listen.h"
@@ -121,12 +122,9 @@ static void find_pid_by_cgroup(struct port_owner *owner)
     if (owner->cgroup_dir[0] == '\0')
         return;
     snprintf(path, sizeof(path), "%s/cgroup.procs", owner->cgroup_dir);
-    FILE *file = fopen(path, "re");
-    if (file == NULL)
-        return;
-    if (fscanf(file, "%d", &pid) == 1 && pid > 0)
+    CLEANUP(cleanup_fclose) FILE *file = fopen(path, "re");
+    if (file != NULL && fscanf(file, "%d", &pid) == 1 && pid > 0)
         owner->pid = pid;
-    fclose(file);
 }
 
 static bool process_has_socket(pid_t pid, uint32_t inode)
@@ -158,11 +156,8 @@ static void read_process_name(struct port_owner *owner)
     char path[64], text[PROCESS_NAME_BYTES] = "";
 
     snprintf(path, sizeof(path), "/proc/%d/comm", owner->pid);
-    CLEANUP(cleanup_close)
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0 || read(fd, text, sizeof(text) - 1) <= 0)
-        return;
-    copy_printable(owner->process_name, sizeof(owner->process_name), text);
+    if (file_read_start(path, text, sizeof(text)) > 0)
+        copy_printable(owner->process_name, sizeof(owner->process_name), text);
 }
 
 static void describe_port_owner(const struct port_owner *owner, uint16_t port, char *description,

@@ -14,17 +14,11 @@
 
 #define LINE_BYTES 4096
 
-static void close_file(FILE **file)
-{
-    if (*file != NULL)
-        fclose(*file);
-}
-
 static bool find_own_cgroup(char own_cgroup[REGISTRY_CGROUP_PATH_BYTES])
 {
     char line[LINE_BYTES];
 
-    CLEANUP(close_file)
+    CLEANUP(cleanup_fclose)
     FILE *file = fopen("/proc/self/cgroup", "re");
     while (file != NULL && fgets(line, sizeof(line), file) != NULL)
         if (sscanf(line, "0::%511s", own_cgroup) == 1)
@@ -110,7 +104,7 @@ uint64_t registry_cgroup_read_host_oom_kills(void)
     char line[LINE_BYTES];
     unsigned long long count = 0;
 
-    CLEANUP(close_file)
+    CLEANUP(cleanup_fclose)
     FILE *file = fopen("/proc/vmstat", "re");
     while (file != NULL && fgets(line, sizeof(line), file) != NULL)
         if (sscanf(line, "oom_kill %llu", &count) == 1)

@@ -82,14 +82,11 @@ static int child_main(void *argument)
 static void reply(struct registry_helper_process *helper,
                   struct registry_helper_process_reply *result, struct monotime now)
 {
-    loop_io_stop(helper->loop, &helper->reply_io);
+    loop_io_close(helper->loop, &helper->reply_io);
     loop_timer_cancel(helper->loop, &helper->timeout_timer);
-    close(helper->reply_io.fd);
-    helper->reply_io.fd = -1;
     helper->is_result_delivered = true;
     helper->on_done(helper->owner, result, now);
-    if (result->fd >= 0)
-        close(result->fd);
+    cleanup_close(&result->fd);
 }
 
 static void deliver_failure(struct registry_helper_process *helper, const char *error_message,
@@ -233,10 +230,7 @@ void registry_helper_process_cancel(struct registry_helper_process *helper)
         return;
     (void)registry_process_signal(&helper->process, SIGKILL);
     loop_timer_cancel(helper->loop, &helper->timeout_timer);
-    loop_io_stop(helper->loop, &helper->reply_io);
-    if (helper->reply_io.fd >= 0)
-        close(helper->reply_io.fd);
-    helper->reply_io.fd = -1;
+    loop_io_close(helper->loop, &helper->reply_io);
     helper->is_result_delivered = true;
     /* Keep watching the pidfd, because the killed child must still be reaped. */
 }

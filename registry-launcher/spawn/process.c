@@ -202,7 +202,6 @@ void registry_process_kill_child(struct registry_process *process)
 
 void registry_process_detach(struct registry_process *process)
 {
-    if (process->pidfd >= 0)
-        close(process->pidfd);
+    cleanup_close(&process->pidfd);
     *process = REGISTRY_PROCESS_NONE;
 }

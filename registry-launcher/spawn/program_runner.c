@@ -67,14 +67,6 @@ static void append_output(struct registry_program_runner *runner, const char *by
     runner->output[runner->output_bytes] = '\0';
 }
 
-static void close_output_pipe(struct registry_program_runner *runner)
-{
-    loop_io_stop(runner->loop, &runner->output_io);
-    if (runner->output_io.fd >= 0)
-        close(runner->output_io.fd);
-    runner->output_io.fd = -1;
-}
-
 /*
  * Reads one chunk per call, so that a program with endless output cannot stall the loop. Returns
  * false at EOF; the program may still be running.
@@ -96,7 +88,7 @@ static void handle_output(struct loop_io *io, unsigned events, struct monotime n
     (void)events;
     (void)now;
     if (!read_output(runner))
-        close_output_pipe(runner);
+        loop_io_close(runner->loop, &runner->output_io);
 }
 
 static void handle_program_exit(struct loop_io *io, unsigned events, struct monotime now)
@@ -111,7 +103,7 @@ static void handle_program_exit(struct loop_io *io, unsigned events, struct mono
     io->fd = -1;
     if (runner->output_io.fd >= 0)
         (void)read_output(runner); /* Read the final output. */
-    close_output_pipe(runner);
+    loop_io_close(runner->loop, &runner->output_io);
     loop_timer_cancel(runner->loop, &runner->timeout_timer);
     const struct registry_program_result result = {
         .is_status_known = exit_info.is_status_known,
@@ -201,7 +193,7 @@ int registry_program_runner_start(struct registry_program_runner *runner,
 void registry_program_runner_fini(struct registry_program_runner *runner)
 {
     loop_timer_cancel(runner->loop, &runner->timeout_timer);
-    close_output_pipe(runner);
+    loop_io_close(runner->loop, &runner->output_io);
     loop_io_stop(runner->loop, &runner->exit_io);
     runner->exit_io.fd = -1;
     /*

@@ -3,6 +3,7 @@
 #ifndef BASE_CLEANUP_H
 #define BASE_CLEANUP_H
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -12,6 +13,19 @@ static inline void cleanup_close(const int *fd)
 {
     if (*fd >= 0)
         close(*fd);
+}
+
+static inline void cleanup_close_and_reset(int *fd)
+{
+    cleanup_close(fd);
+    *fd = -1;
+}
+
+/* Only for a stream that is read, because an error of fclose() is ignored. */
+static inline void cleanup_fclose(FILE *const *file)
+{
+    if (*file)
+        fclose(*file);
 }
 
 static inline void cleanup_free_string(char *const *string)

@@ -13,6 +13,8 @@
 #include "base/cleanup.h"
 #include "base/strbuf.h"
 
+#define BOOT_ID_PATH "/proc/sys/kernel/random/boot_id"
+
 static int report_not_regular_file(mode_t mode, struct err *err)
 {
     if (S_ISDIR(mode))
@@ -90,6 +92,24 @@ void file_free(struct file *file)
 {
     free(file->bytes);
     *file = (struct file){.bytes = NULL};
+}
+
+ssize_t file_read_start(const char *path, char *text, size_t size_bytes)
+{
+    CLEANUP(cleanup_close) int fd = open(path, O_RDONLY | O_CLOEXEC);
+    const ssize_t length = fd < 0 ? -1 : read(fd, text, size_bytes - 1);
+
+    text[length > 0 ? length : 0] = '\0';
+    return length < 0 ? -errno : length;
+}
+
+int file_read_boot_id(char *boot_id, size_t size_bytes, struct err *err)
+{
+    memset(boot_id, 0, size_bytes);
+    const ssize_t length = file_read_start(BOOT_ID_PATH, boot_id, size_bytes);
+    const int code = length < 0 ? (int)-length : EIO;
+
+    return length > 0 ? 0 : err_set(err, code, "cannot read " BOOT_ID_PATH ": %s", strerror(code));
 }
 
 static int write_all(int fd, const char *bytes, size_t length)

@@ -10,6 +10,7 @@
 
 #include <stddef.h>
 #include <sys/stat.h>
+#include <sys/types.h>
 
 #include "base/err.h"
 
@@ -62,5 +63,14 @@ int file_replace(int dir_fd, const struct file_replace_params *params, const voi
 
 /* Creates the missing directories above the absolute `path`. Returns 0 or a negative errno. */
 int file_make_parent_dirs(const char *path);
+
+/*
+ * Reads the start of a file whose size is unknown, such as one in /proc, and terminates the text.
+ * Returns the length, or a negative errno and "".
+ */
+ssize_t file_read_start(const char *path, char *text, size_t size_bytes);
+
+/* Reads the kernel's ID of this boot, including its newline, and zeroes the rest of the buffer. */
+int file_read_boot_id(char *boot_id, size_t size_bytes, struct err *err);
 
 #endif

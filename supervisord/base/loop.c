@@ -19,6 +19,7 @@
 
 #include <ev.h>
 
+#include "base/cleanup.h"
 #include "base/heap.h"
 
 struct loop_io_watcher {
@@ -237,10 +238,7 @@ void loop_free(struct loop *loop)
     if (!loop)
         return;
     loop_io_stop(loop, &loop->timer_io);
-    if (loop->signal_io.fd >= 0) {
-        loop_io_stop(loop, &loop->signal_io);
-        close(loop->signal_io.fd);
-    }
+    loop_io_close(loop, &loop->signal_io);
     ev_prepare_stop(loop->libev_loop, &loop->prepare_watcher);
     ev_loop_destroy(loop->libev_loop);
     close(loop->timer_fd);
@@ -291,6 +289,12 @@ void loop_io_stop(struct loop *loop, struct loop_io *io)
     ev_io_stop(loop->libev_loop, &io->watch->watcher);
     free(io->watch);
     io->watch = NULL;
+}
+
+void loop_io_close(struct loop *loop, struct loop_io *io)
+{
+    loop_io_stop(loop, io);
+    cleanup_close_and_reset(&io->fd);
 }
 
 void loop_timer_init(struct loop_timer *timer, const char *name,

@@ -83,6 +83,8 @@ void loop_stop(struct loop *loop, int status);
  */
 int loop_io_start(struct loop *loop, struct loop_io *io, unsigned events);
 void loop_io_stop(struct loop *loop, struct loop_io *io);
+/* Stops watching the descriptor, closes it if it is open, and sets it to -1. */
+void loop_io_close(struct loop *loop, struct loop_io *io);
 
 void loop_timer_init(struct loop_timer *timer, const char *name,
                      void (*handler)(struct loop_timer *timer, struct monotime now), void *owner);

@@ -43,10 +43,8 @@ static void close_connection(struct join_connection *connection)
     if (connection->io.fd < 0)
         return;
     loop_timer_cancel(connection->server->loop, &connection->timer);
-    loop_io_stop(connection->server->loop, &connection->io);
-    close(connection->io.fd);
-    cleanup_close(&connection->ticket_fd);
-    connection->io.fd = connection->ticket_fd = -1;
+    loop_io_close(connection->server->loop, &connection->io);
+    cleanup_close_and_reset(&connection->ticket_fd);
 }
 
 static void abort_connection(struct join_connection *connection)

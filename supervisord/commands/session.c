@@ -62,8 +62,7 @@ static void free_output_buffer(struct session *session)
 void session_free(struct session *session)
 {
     loop_timer_cancel(session->loop, &session->timer);
-    loop_io_stop(session->loop, &session->io);
-    close(session->io.fd);
+    loop_io_close(session->loop, &session->io);
     command_cleanup(&session->call);
     free_output_buffer(session);
     free(session);

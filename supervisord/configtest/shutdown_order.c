@@ -106,12 +106,8 @@ static bool read_proc_line(const char *pid, const char *name,
     char path[NAME_MAX + 16];
 
     snprintf(path, sizeof(path), "/proc/%s/%s", pid, name);
-    FILE *const file = fopen(path, "re");
-    if (!file)
-        return false;
-    const bool has_line = fgets(line, SHUTDOWN_ORDER_UNIT_NAME_BYTES, file) != NULL;
-    fclose(file);
-    return has_line;
+    CLEANUP(cleanup_fclose) FILE *file = fopen(path, "re");
+    return file && fgets(line, SHUTDOWN_ORDER_UNIT_NAME_BYTES, file);
 }
 
 /* Returns the store whose server has the process ID `pid`, or NULL. */

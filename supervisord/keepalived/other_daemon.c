@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/cleanup.h"
 #include "base/macro.h"
 #include "base/monotime.h"
 #include "base/os/process.h"
@@ -42,13 +43,11 @@ static bool has_other_vrrp_socket(unsigned uid)
     bool found = false;
 
     for (size_t i = 0; i < ARRAY_SIZE(raw_socket_tables) && !found; i++) {
-        FILE *const table_file = fopen(raw_socket_tables[i], "re");
+        CLEANUP(cleanup_fclose) FILE *table_file = fopen(raw_socket_tables[i], "re");
         for (unsigned row = 0; table_file && row < SOCKET_TABLE_ROWS_MAX && !found &&
                                fgets(line, sizeof(line), table_file);
              row++)
             found = keepalived_other_daemon_is_other_user_socket(line, PROTOCOL_VRRP, uid);
-        if (table_file)
-            fclose(table_file);
     }
     return found;
 }

@@ -365,13 +365,10 @@ static int read_sysctl(void *owner, const char *name)
 
     (void)owner;
     snprintf(path, sizeof(path), "/proc/sys/%s", name);
-    FILE *in = fopen(path, "re");
+    CLEANUP(cleanup_fclose) FILE *in = fopen(path, "re");
     if (!in)
         return -errno;
-    if (fscanf(in, "%d", &value) != 1)
-        value = -EINVAL;
-    (void)fclose(in); /* Read-only stream: a close error loses nothing. */
-    return value;
+    return fscanf(in, "%d", &value) == 1 ? value : -EINVAL;
 }
 
 static int check_credential_file(void *owner, const char *name, struct err *err)

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/cleanup.h"
 #include "base/macro.h"
 
 #define SCAN_INTERVAL_NS (10 * NS_PER_S)
@@ -30,13 +31,11 @@ bool boot_ruleset_has_regha_tables(const char *path)
 {
     char line[LINE_BYTES];
     bool has_regha_table = false;
-    FILE *const file = fopen(path, "re");
+    CLEANUP(cleanup_fclose) FILE *file = fopen(path, "re");
 
     for (int count = 0;
          file && count < LINES_MAX && !has_regha_table && fgets(line, sizeof(line), file); count++)
         has_regha_table = is_regha_table_line(line);
-    if (file)
-        fclose(file);
     return has_regha_table;
 }
 

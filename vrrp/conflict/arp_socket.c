@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/cleanup.h"
 #include "vrrp/filter.h"
 
 #define PACKET_BYTES      256
@@ -85,10 +86,8 @@ int vrrp_arp_socket_open(struct vrrp_arp_socket *sockets, struct err *err)
 
 void vrrp_arp_socket_close(struct vrrp_arp_socket *sockets)
 {
-    if (sockets->arp_fd >= 0)
-        close(sockets->arp_fd);
-    if (sockets->icmpv6_fd >= 0)
-        close(sockets->icmpv6_fd);
+    cleanup_close(&sockets->arp_fd);
+    cleanup_close(&sockets->icmpv6_fd);
     *sockets = (struct vrrp_arp_socket){-1, -1};
 }
 

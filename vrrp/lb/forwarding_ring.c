@@ -176,9 +176,7 @@ static void close_sockets(struct vrrp_forwarding_ring *ring)
 {
     if (ring->io.fd < 0)
         return;
-    loop_io_stop(ring->loop, &ring->io);
-    close(ring->io.fd);
-    ring->io.fd = -1;
+    loop_io_close(ring->loop, &ring->io);
     raw_sockets_close(&ring->raw_sockets);
 }
 

@@ -552,15 +552,6 @@ static void handle_readable(struct loop_io *io, unsigned events, struct monotime
 
 /* Opening and closing the heartbeat socket. */
 
-static void close_socket(struct vrrp_peers *peers)
-{
-    if (peers->io.fd < 0)
-        return;
-    loop_io_stop(peers->routers->context.loop, &peers->io);
-    close(peers->io.fd);
-    peers->io.fd = -1;
-}
-
 static int bind_socket(const struct vrrp_cluster_desired_state *desired_state)
 {
     struct sockaddr_storage local_address;
@@ -638,7 +629,7 @@ int vrrp_peers_init(struct vrrp_peers *peers, struct vrrp_routers *routers, stru
 
 void vrrp_peers_fini(struct vrrp_peers *peers)
 {
-    close_socket(peers);
+    loop_io_close(peers->routers->context.loop, &peers->io);
     loop_timer_cancel(peers->routers->context.loop, &peers->heartbeat_timer);
     loop_timer_cancel(peers->routers->context.loop, &peers->liveness_timer);
     vrrp_crypto_wipe_secret(&peers->desired_state, sizeof(peers->desired_state));
@@ -686,7 +677,7 @@ void vrrp_peers_set_desired_state(struct vrrp_peers *peers,
                desired_state->status_blob_bytes);
 
     if (!is_socket_unchanged)
-        close_socket(peers);
+        loop_io_close(peers->routers->context.loop, &peers->io);
     if (current_config->node_count != desired_state->node_count ||
         memcmp(current_config->nodes, desired_state->nodes, sizeof(desired_state->nodes)) != 0)
         reindex_nodes(peers, desired_state);

@@ -129,8 +129,7 @@ static ssize_t send_without_queueing(int socket, const uint8_t *bytes, size_t le
 
 static void free_queued_message(struct queued_message *message)
 {
-    if (message->fd >= 0)
-        close(message->fd);
+    cleanup_close(&message->fd);
     free(message);
 }
 
@@ -142,10 +141,8 @@ static void connection_close(struct connection *connection)
 {
     if (connection->io.fd < 0)
         return;
-    loop_io_stop(connection->loop, &connection->io);
+    loop_io_close(connection->loop, &connection->io);
     loop_timer_cancel(connection->loop, &connection->disconnect_timer);
-    close(connection->io.fd);
-    connection->io.fd = -1;
     while (connection->queue_head) {
         struct queued_message *message = connection->queue_head;
         connection->queue_head = message->next;
@@ -271,16 +268,14 @@ static bool receive_message(struct connection *connection, struct monotime now)
         return false;
     int fd = length > 0 ? extract_passed_fd(&message) : -1;
     if (length <= 0 || message.msg_flags & (MSG_TRUNC | MSG_CTRUNC)) {
-        if (fd >= 0)
-            close(fd);
+        cleanup_close(&fd);
         connection_mark_broken(connection);
         return false;
     }
     /* cppcheck-suppress autoVariables ; reset below, or the connection is gone with it */
     connection->was_closed_in_callback = &was_closed;
     connection->on_message(connection->owner, bytes, (size_t)length, &fd, now);
-    if (fd >= 0)
-        close(fd);
+    cleanup_close(&fd);
     if (was_closed)
         return false;
     connection->was_closed_in_callback = NULL;
@@ -430,8 +425,7 @@ static void free_pending_desired_states(struct channel_peer *peer)
          */
         memcpy(&value, &peer->desired_states[i].value, sizeof(value));
         free(value);
-        if (peer->desired_states[i].fd >= 0)
-            close(peer->desired_states[i].fd);
+        cleanup_close(&peer->desired_states[i].fd);
     }
     peer->desired_state_count = 0;
 }
@@ -658,8 +652,7 @@ void channel_server_close(struct channel_server *server)
     if (!server)
         return;
     loop_timer_cancel(server->loop, &server->accept_pause_timer);
-    loop_io_stop(server->loop, &server->listen_io);
-    close(server->listen_io.fd);
+    loop_io_close(server->loop, &server->listen_io);
     (void)unlink(server->address.sun_path); /* A leftover socket is harmless. */
     while (server->peers)
         peer_free(server->peers, monotime_now());
@@ -750,8 +743,7 @@ static void handle_client_message(void *owner, const uint8_t *bytes, size_t leng
     }
     message.fd = cleanup_take_fd(fd);
     client->params.on_actual_state_received(client->params.owner, &message, now);
-    if (message.fd >= 0)
-        close(message.fd);
+    cleanup_close(&message.fd);
 }
 
 static int try_connect(struct channel_client *client)

@@ -4,6 +4,8 @@
 #include <errno.h>
 #include <unistd.h>
 
+#include "base/cleanup.h"
+
 /* With IPPROTO_RAW the caller supplies the IP header in both families, and nothing is received. */
 static int open_raw_socket(int family)
 {
@@ -19,10 +21,8 @@ void raw_sockets_open(struct raw_sockets *raw_sockets)
 
 void raw_sockets_close(struct raw_sockets *raw_sockets)
 {
-    if (raw_sockets->ipv4_fd >= 0)
-        close(raw_sockets->ipv4_fd);
-    if (raw_sockets->ipv6_fd >= 0)
-        close(raw_sockets->ipv6_fd);
+    cleanup_close(&raw_sockets->ipv4_fd);
+    cleanup_close(&raw_sockets->ipv6_fd);
     *raw_sockets = (struct raw_sockets){-EBADF, -EBADF};
 }
 

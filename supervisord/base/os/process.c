@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
+#include "base/file.h"
 #include "base/macro.h"
 #include "base/os/system.h"
 
@@ -53,17 +54,6 @@ const struct wire_layout process_stats_layout = {
 #define OPEN_FILES_MAX        65536
 #define EXIT_POLL_INTERVAL_MS 20
 
-/* Returns whether anything was read. `text` is always NUL-terminated. */
-static bool read_proc_file(const char *path, char text[PROC_FILE_BYTES])
-{
-    CLEANUP(cleanup_close)
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    const ssize_t read_bytes = fd >= 0 ? read(fd, text, PROC_FILE_BYTES - 1) : 0;
-
-    text[read_bytes > 0 ? read_bytes : 0] = '\0';
-    return read_bytes > 0;
-}
-
 static int64_t read_clock_ns(clockid_t clock)
 {
     struct timespec now;
@@ -84,7 +74,7 @@ static int64_t read_proc_stat(pid_t pid, char *ret_state)
 
     if (pid != 0)
         snprintf(path, sizeof(path), "/proc/%d/stat", (int)pid);
-    if (!read_proc_file(path, text))
+    if (file_read_start(path, text, sizeof(text)) <= 0)
         return -1;
     /* The name in parentheses may contain anything, including parentheses. */
     const char *fields = strrchr(text, ')');
@@ -122,7 +112,8 @@ static uint64_t read_resident_memory_bytes(void)
     char text[PROC_FILE_BYTES];
     unsigned long long resident_pages;
 
-    if (!read_proc_file("/proc/self/statm", text) || sscanf(text, "%*u %llu", &resident_pages) != 1)
+    if (file_read_start("/proc/self/statm", text, sizeof(text)) <= 0 ||
+        sscanf(text, "%*u %llu", &resident_pages) != 1)
         return 0;
     return resident_pages * (uint64_t)sysconf(_SC_PAGESIZE);
 }
@@ -241,8 +232,7 @@ bool process_is_pidfd_supported(void)
 {
     const int pidfd = pidfd_open(getpid(), 0);
 
-    if (pidfd >= 0)
-        close(pidfd);
+    cleanup_close(&pidfd);
     return pidfd >= 0;
 }
 

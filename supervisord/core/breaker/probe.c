@@ -15,9 +15,7 @@ static void close_attempt(struct breaker_probe_attempt *attempt)
 {
     if (attempt->io.fd < 0)
         return;
-    loop_io_stop(attempt->probe->loop, &attempt->io);
-    close(attempt->io.fd);
-    attempt->io.fd = -1;
+    loop_io_close(attempt->probe->loop, &attempt->io);
     attempt->is_connected = false;
 }
 

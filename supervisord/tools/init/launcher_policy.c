@@ -82,13 +82,6 @@ static void finish_generation_if_done(struct init_launcher_policy_generator *gen
     generator->on_done(generator->owner, status, now);
 }
 
-static void close_output_pipe(struct init_launcher_policy_generator *generator)
-{
-    loop_io_stop(generator->loop, &generator->stdout_io);
-    close(generator->stdout_io.fd);
-    generator->stdout_io.fd = -1;
-}
-
 static void handle_generator_output(struct loop_io *io, unsigned events, struct monotime now)
 {
     struct init_launcher_policy_generator *generator = io->owner;
@@ -102,7 +95,7 @@ static void handle_generator_output(struct loop_io *io, unsigned events, struct 
         generator->used_bytes += (size_t)read_bytes;
     if (read_bytes > 0 && generator->used_bytes < INIT_LAUNCHER_POLICY_BYTES_MAX)
         return;
-    close_output_pipe(generator);
+    loop_io_close(generator->loop, &generator->stdout_io);
     finish_generation_if_done(generator, now);
 }
 
@@ -117,7 +110,7 @@ static void handle_timeout(struct loop_timer *timer, struct monotime now)
     if (generator->pid != 0)
         (void)kill(generator->pid, SIGKILL);
     if (generator->stdout_io.watch != NULL)
-        close_output_pipe(generator);
+        loop_io_close(generator->loop, &generator->stdout_io);
     finish_generation_if_done(generator, now);
 }
 

@@ -14,7 +14,7 @@
 /* Returns INADDR_ANY if there is no default route. The kernel lists the best route first. */
 static struct in_addr read_default_gateway(const char *interface)
 {
-    FILE *routes = fopen("/proc/net/route", "re");
+    CLEANUP(cleanup_fclose) FILE *routes = fopen("/proc/net/route", "re");
     char line[256], name[IFNAMSIZ];
     unsigned gateway, mask;
     struct in_addr result = {INADDR_ANY};
@@ -23,8 +23,6 @@ static struct in_addr read_default_gateway(const char *interface)
         if (sscanf(line, "%15s %*x %x %*x %*d %*d %*d %x", name, &gateway, &mask) == 3 &&
             mask == 0 && strcmp(name, interface) == 0)
             result.s_addr = gateway;
-    if (routes)
-        fclose(routes);
     return result;
 }
 

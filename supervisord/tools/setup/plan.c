@@ -73,10 +73,9 @@ static int preview_files(struct setup_plan *plan, struct err *err)
 
 static unsigned long read_port_limit(void)
 {
-    CLEANUP(cleanup_close) const int fd = open(PORT_LIMIT_PATH, O_RDONLY | O_CLOEXEC);
-    char text[16] = "";
+    char text[16];
 
-    return fd >= 0 && read(fd, text, sizeof(text) - 1) > 0 ? strtoul(text, NULL, 10) : 0;
+    return file_read_start(PORT_LIMIT_PATH, text, sizeof(text)) > 0 ? strtoul(text, NULL, 10) : 0;
 }
 
 static void plan_units(struct setup_plan *plan)

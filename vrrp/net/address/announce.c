@@ -9,6 +9,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "base/cleanup.h"
 #include "vrrp/net/address/announce_frame.h"
 
 #define FRAMES_PER_BATCH_MAX 64 /* Ethernet frames per sendmmsg() call. */
@@ -50,9 +51,7 @@ int net_announce_open(struct net_announcer *announcer, struct err *err)
 
 void net_announce_close(struct net_announcer *announcer)
 {
-    if (announcer->fd >= 0)
-        close(announcer->fd);
-    announcer->fd = -1;
+    cleanup_close_and_reset(&announcer->fd);
 }
 
 void net_announce_restart_for_router(struct net_state *state,

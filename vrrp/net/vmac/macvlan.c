@@ -219,7 +219,6 @@ static int add_link_local_route(struct link_request_socket *requester, uint32_t 
 
 #define RETRY_DELAY_NS       NS_PER_S
 #define RECONCILE_ROUNDS_MAX 8 /* Limit on reconciliation rounds per call. */
-#define BOOT_ID_PATH         "/proc/sys/kernel/random/boot_id"
 #define BOOT_ID_BYTES        64
 
 struct net_macvlan_manager {
@@ -275,17 +274,6 @@ static void load_sysctls(struct net_macvlan_manager *manager)
     file_free(&file);
 }
 
-static int read_boot_id(char boot_id[BOOT_ID_BYTES], struct err *err)
-{
-    CLEANUP(cleanup_close) int fd = open(BOOT_ID_PATH, O_RDONLY | O_CLOEXEC);
-
-    memset(boot_id, 0, BOOT_ID_BYTES);
-    if (fd < 0 || read(fd, boot_id, BOOT_ID_BYTES - 1) <= 0)
-        return err_set_from_errno(err, "cannot read %s", BOOT_ID_PATH);
-    boot_id[strcspn(boot_id, "\n")] = '\0';
-    return 0;
-}
-
 int net_macvlan_open(const struct net_macvlan_params *params,
                      struct net_macvlan_manager **ret_manager, struct err *err)
 {
@@ -295,13 +283,14 @@ int net_macvlan_open(const struct net_macvlan_params *params,
         return err_set(err, ENOMEM, "out of memory for virtual MAC addresses");
     manager->params = *params;
     manager->retry_at = MONOTIME_NEVER;
-    int r = read_boot_id(manager->boot_id, err);
+    int r = file_read_boot_id(manager->boot_id, sizeof(manager->boot_id), err);
     if (r == 0)
         r = open_request_socket(&manager->requester, err);
     if (r < 0) {
         net_macvlan_close(manager);
         return r;
     }
+    manager->boot_id[strcspn(manager->boot_id, "\n")] = '\0';
     load_sysctls(manager);
     *ret_manager = manager;
     return 0;
