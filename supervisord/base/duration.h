@@ -23,4 +23,10 @@ int duration_parse(const char *text, int64_t *ret_ns);
  */
 struct duration duration_from_ns(int64_t duration_ns);
 
+/* Exponential backoff: `first_ns` after a delay of 0, then twice the delay, up to `max_ns`. */
+int64_t duration_next_backoff_ns(int64_t delay_ns, int64_t first_ns, int64_t max_ns);
+
+/* Returns `first_ns`, doubled `count` times, but at most `max_ns`. */
+int64_t duration_nth_backoff_ns(unsigned count, int64_t first_ns, int64_t max_ns);
+
 #endif

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/duration.h"
 #include "base/macro.h"
 
 /*
@@ -450,12 +451,8 @@ static void open_breaker(struct breaker_peer_state *peer_state, enum breaker_rea
 /* Exponential backoff: 1, 2, 4 ... 60 s. */
 static int64_t get_backoff_ns(unsigned consecutive_open_count)
 {
-    int64_t duration_ns = BACKOFF_INITIAL_NS;
-
-    for (unsigned count = 1; count < consecutive_open_count && duration_ns < BACKOFF_MAX_NS;
-         count++)
-        duration_ns *= 2;
-    return MIN(duration_ns, BACKOFF_MAX_NS);
+    return duration_nth_backoff_ns(MAX(consecutive_open_count, 1) - 1, BACKOFF_INITIAL_NS,
+                                   BACKOFF_MAX_NS);
 }
 
 /* Stops cutting off the peer. A failure that began before now cannot reopen the breaker. */

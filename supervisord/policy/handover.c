@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/duration.h"
 #include "base/macro.h"
 
 #define VRRP_PRIORITY_RANGE 256
@@ -407,10 +408,9 @@ struct monotime handover_next_check_time(const struct handover *handover, struct
 
 struct monotime handover_retry_time(const struct handover *handover)
 {
-    int64_t wait_ns = HANDOVER_RETRY_DELAY_NS;
+    const int64_t wait_ns = duration_nth_backoff_ns(handover->revert_count, HANDOVER_RETRY_DELAY_NS,
+                                                    HANDOVER_RETRY_DELAY_MAX_NS);
 
-    for (unsigned i = 0; i < handover->revert_count && wait_ns < HANDOVER_RETRY_DELAY_MAX_NS; i++)
-        wait_ns *= 2;
     return monotime_add(handover->phase_started_at, wait_ns);
 }
 

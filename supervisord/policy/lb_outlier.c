@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/duration.h"
 #include "base/macro.h"
 
 /* With four nodes and no failures elsewhere, ten failed connections reach this p-value. */
@@ -236,8 +237,8 @@ void lb_outlier_set_verdict(struct lb_outlier_node *node, struct lb_outlier_verd
         monotime_since(node->verdict_changed_at, now) >= BACKOFF_RESET_NS)
         node->backoff_ns = 0;
     if (lb_outlier_is_ejected(verdict))
-        node->backoff_ns =
-            MIN(MAX(2 * node->backoff_ns, LB_OUTLIER_BACKOFF_MIN_NS), LB_OUTLIER_BACKOFF_MAX_NS);
+        node->backoff_ns = duration_next_backoff_ns(node->backoff_ns, LB_OUTLIER_BACKOFF_MIN_NS,
+                                                    LB_OUTLIER_BACKOFF_MAX_NS);
     node->verdict = verdict;
     node->verdict_changed_at = now;
     node->suspected_sample_count = 0;

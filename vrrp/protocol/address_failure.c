@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "vrrp/protocol/address_failure.h"
 
+#include "base/duration.h"
 #include "base/macro.h"
 #include "vrrp/params.h"
 
@@ -32,9 +33,8 @@ static void record_failure(struct vrrp_address_failure_state *state, bool is_reg
     state->has_failed_to_add_addresses = true;
     state->failed_at = now;
     if (is_regha_net_ready)
-        state->retry_delay_ns = state->retry_delay_ns > 0
-                                    ? MIN(2 * state->retry_delay_ns, RETRY_DELAY_MAX_NS)
-                                    : RETRY_DELAY_MIN_NS;
+        state->retry_delay_ns =
+            duration_next_backoff_ns(state->retry_delay_ns, RETRY_DELAY_MIN_NS, RETRY_DELAY_MAX_NS);
 }
 
 /*

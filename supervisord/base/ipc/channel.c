@@ -18,6 +18,7 @@
 #include "base/cleanup.h"
 #include "base/ipc/wire.h"
 #include "base/loop.h"
+#include "base/macro.h"
 
 /*
  * One SOCK_SEQPACKET socket of a channel, with a queue for messages that do not fit in the kernel's
@@ -328,9 +329,8 @@ static int connection_open(struct connection *connection, struct loop *loop, int
  */
 #define DESIRED_STATE_MESSAGES_MAX 1024
 #define RECONNECT_INITIAL_DELAY_NS (20 * NS_PER_MS)
-/* The reconnect delay stops growing once it has reached or passed this value. */
-#define RECONNECT_MAX_DELAY_NS (1 * NS_PER_S)
-#define ACCEPT_PAUSE_NS        (100 * NS_PER_MS)
+#define RECONNECT_MAX_DELAY_NS     (1 * NS_PER_S)
+#define ACCEPT_PAUSE_NS            (100 * NS_PER_MS)
 /* Size limit for a decoded message. */
 #define DECODED_MESSAGE_BYTES_MAX 8192
 
@@ -700,8 +700,7 @@ static void schedule_reconnect(struct channel_client *client, struct monotime no
      * Increase the delay by only 1/8 per attempt, because a server that has exited is usually
      * restarted quickly.
      */
-    if (client->reconnect_delay_ns < RECONNECT_MAX_DELAY_NS)
-        client->reconnect_delay_ns += client->reconnect_delay_ns / 8;
+    client->reconnect_delay_ns = MIN(client->reconnect_delay_ns * 9 / 8, RECONNECT_MAX_DELAY_NS);
 }
 
 static void handle_client_connection_failure(void *owner, struct monotime now)

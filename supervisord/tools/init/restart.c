@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/tools/init/restart.h"
 
-#include "base/macro.h"
+#include "base/duration.h"
 
-/* Limits how often the delay is doubled, so that the bit shift cannot overflow. */
+/* Limits how often the delay is doubled, so that the count cannot overflow. */
 #define DELAY_DOUBLINGS_MAX 16
 
 int64_t init_restart_next_delay_ns(struct init_restart_backoff *backoff, struct monotime started_at,
@@ -15,6 +15,6 @@ int64_t init_restart_next_delay_ns(struct init_restart_backoff *backoff, struct 
         backoff->early_exit_count++;
     if (backoff->early_exit_count == 1)
         return 0;
-    const int64_t wait_ns = INIT_RESTART_INITIAL_DELAY_NS << (backoff->early_exit_count - 2);
-    return MIN(wait_ns, INIT_RESTART_MAX_DELAY_NS);
+    return duration_nth_backoff_ns(backoff->early_exit_count - 2, INIT_RESTART_INITIAL_DELAY_NS,
+                                   INIT_RESTART_MAX_DELAY_NS);
 }

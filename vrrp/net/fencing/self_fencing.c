@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/duration.h"
 #include "base/log.h"
 #include "vrrp/net/fencing/fencing_rules.h"
 #include "vrrp/net/netlink/netlink.h"
@@ -289,8 +290,8 @@ static void handle_table_rejected(struct net_self_fencing *fencing, bool was_tab
     /* net_nft_run() logs a failure. */
     (void)net_nft_run(fencing->nft, net_fencing_rules_removal_commands(), now);
     schedule_rule_renewal(fencing, fencing->retry_delay_ns, now);
-    if (fencing->retry_delay_ns < RETRY_DELAY_MAX_NS)
-        fencing->retry_delay_ns *= 2;
+    fencing->retry_delay_ns =
+        duration_next_backoff_ns(fencing->retry_delay_ns, RETRY_DELAY_NS, RETRY_DELAY_MAX_NS);
 }
 
 /*

@@ -5,6 +5,7 @@
 #include <linux/netfilter.h>
 #include <stdlib.h>
 
+#include "base/duration.h"
 #include "base/log.h"
 #include "vrrp/net/lb/membership.h"
 #include "vrrp/net/netlink/nft_elements.h"
@@ -126,9 +127,8 @@ static void install_table(struct net_lb_table *table, struct monotime now)
     if (table->rules.kind == NET_LB_TABLE_INGRESS && table_exists(table))
         (void)replace_table(table, "", now);
     table->retry_at = monotime_add(now, table->retry_delay_ns);
-    if (table->retry_delay_ns < RETRY_DELAY_MAX_NS)
-        table->retry_delay_ns =
-            table->retry_delay_ns == 0 ? RETRY_DELAY_MIN_NS : 2 * table->retry_delay_ns;
+    table->retry_delay_ns =
+        duration_next_backoff_ns(table->retry_delay_ns, RETRY_DELAY_MIN_NS, RETRY_DELAY_MAX_NS);
 }
 
 static void check_for_table_loss(struct net_lb_table *table)
