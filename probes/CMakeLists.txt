@@ -11,5 +11,5 @@ add_library(probe_json STATIC json.c)
 target_link_libraries(probe_json PUBLIC base strict PRIVATE PkgConfig::JSON)
 add_library(probes STATIC bucket.c http/curl_loop.c prober/exec.c prober/file.c http/http.c
   http/result.c http/tls.c prober/ping.c prober/redis.c set.c prober/web.c)
-target_link_libraries(probes PUBLIC probes_pure probe_credential probe_json base strict PRIVATE s3
+target_link_libraries(probes PUBLIC probes_pure probe_credential probe_json base strict PRIVATE certificate s3
   PkgConfig::SODIUM)

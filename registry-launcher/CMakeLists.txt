@@ -14,7 +14,7 @@ add_library(registry_launcher STATIC bundle/selector.c bundle/dir.c backend/dbus
   supervisor.c backend/unit.c drain/meter.c port/sockets.c)
 target_link_libraries(registry_launcher
   PUBLIC registry_launcher_pure registry_message base PkgConfig::SODIUM
-  PRIVATE PkgConfig::SYSTEMD)
+  PRIVATE certificate PkgConfig::SYSTEMD)
 
 regha_program(regha-launcher main.c)
 target_link_libraries(regha-launcher PRIVATE registry_launcher)

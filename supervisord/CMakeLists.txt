@@ -24,7 +24,7 @@ function(regha_layer directory)
 endfunction()
 
 regha_layer(distribution PkgConfig::YAML PkgConfig::SODIUM)
-regha_layer(settings distribution probe_credential PkgConfig::LIBCONFIG PkgConfig::SODIUM)
+regha_layer(settings certificate distribution probe_credential PkgConfig::LIBCONFIG PkgConfig::SODIUM)
 regha_layer(cluster settings PkgConfig::SODIUM)
 regha_layer(keepalived)
 regha_layer(world keepalived settings cluster probes_pure vrrp_pure vrrp_message kernel_message registry_message)

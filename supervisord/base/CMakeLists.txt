@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-regha_pure(supervisord/base bundle net/certificate net/checksum duration edit_distance event_id
+regha_pure(supervisord/base bundle net/checksum duration edit_distance event_id
   journald_field heap histogram registry_environment net/s3_response net/tcp_segment store_kind strbuf net/url ipc/wire
   nfs os/mountinfo)
 add_library(base STATIC net/address.c arena.c ipc/channel.c os/privileges.c digest.c err.c file.c
@@ -12,3 +12,6 @@ target_link_libraries(base PUBLIC supervisord_base_pure strict
 # Separate, so that only the programs that send S3 requests link libcurl.
 add_library(s3 STATIC net/s3.c)
 target_link_libraries(s3 PUBLIC base PkgConfig::CURL PRIVATE PkgConfig::MD PkgConfig::SODIUM)
+# Separate, so that only the programs that read certificates link libcrypto.
+add_library(certificate STATIC net/certificate.c)
+target_link_libraries(certificate PUBLIC base PRIVATE PkgConfig::CRYPTO)

@@ -2,9 +2,8 @@
 /*
  * net/certificate - reads a certificate's expiry time and the hosts that it is valid for.
  *
- * Pure: no I/O, clock or global state. It parses only the validity, names and public key of the first
- * certificate in a PEM file, which is the server's own. Source: RFC 7468, RFC 5280 sections 4.1.2.5
- * and 4.2.1.6.
+ * It uses libcrypto and reads only the first certificate in a PEM file, which is the server's own.
+ * Source: RFC 7468, RFC 5280 sections 4.1.2.5 and 4.2.1.6.
  */
 #ifndef SUPERVISORD_BASE_NET_CERTIFICATE_H
 #define SUPERVISORD_BASE_NET_CERTIFICATE_H
@@ -38,8 +37,7 @@ bool certificate_lacks_host(const char *bytes, size_t length_bytes,
 
 /*
  * Checks the contents of a server's certificate file and key file as Go's tls.X509KeyPair() reads
- * them. Returns why a registry cannot start with them, or NULL. A wrong key is detected if the key
- * file includes the public key, as RSA keys and nearly all ECDSA keys do.
+ * them. Returns why a registry cannot start with them, or NULL.
  */
 const char *certificate_find_pair_problem(const char *certificate_text, const char *key_text);
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-regha_test(supervisord/base/certificate base)
+regha_test(supervisord/base/certificate certificate PkgConfig::CRYPTO)
 regha_test(supervisord/base/channel base)
 regha_test(supervisord/base/privileges base PkgConfig::CAPNG)
 regha_level(root supervisord/base/privileges)

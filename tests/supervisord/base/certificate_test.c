@@ -30,18 +30,19 @@ static const char cert_until_2027[] =
     "MubUIq1uEG4HpBVNSA3ImU+iB8qGtOfxbrjDzL1VsY8=\n"
     "-----END CERTIFICATE-----\n";
 
-/* A private key, followed by the beginning of a certificate that expires after 2049. */
+/* A private key, followed by a certificate that expires after 2049. */
 static const char cert_until_2081[] =
     "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n"
     "-----BEGIN CERTIFICATE-----\n"
-    "MIIDgTCCAmmgAwIBAgIUcoVZurwJ2lQAJ+QEPh4R94qNYhowDQYJKoZIhvcNAQEL\n"
-    "BQAwSDELMAkGA1UEBhMCREUxGjAYBgNVBAoMEVNvbWUgT3JnYW5pemF0aW9uMR0w\n"
-    "GwYDVQQDDBRyZWdpc3RyeS5leGFtcGxlLm9yZzAgFw0yNjEyMjEyMzE1MjRaGA8y\n"
-    "MDgxMDkyMzIzMTUyNFowSDELMAkGA1UEBhMCREUxGjAYBgNVBAoMEVNvbWUgT3Jn\n"
-    "YW5pemF0aW9uMR0wGwYDVQQDDBRyZWdpc3RyeS5leGFtcGxlLm9yZzCCASIwDQYJ\n"
-    "KoZIhvcNAQEBBQADggEPADCCAQoCggEBAIm1Ra4Ki+MRlYkLd1WTFoLvftas3y/Y\n"
-    "VCI8B+RnzjcSdcEWUhhK8BJMmsqgsoggP7eELqD+YxaBWbwjmGZrTdBrx2IOJTNU\n"
-    "0jhD5huGeBqP5N9ymSqMc2XnJRjUe3H3dTz52Epog1G6OeChikt2JgvWeW84Vmsg\n";
+    "MIIBbjCCARWgAwIBAgIUWkry2Qn/bqE9vf3BcQ3woq09vm8wCgYIKoZIzj0EAwIw\n"
+    "DDEKMAgGA1UEAwwBYTAgFw0yNjEyMjcwNTMzNTBaGA8yMDgxMDkyOTA1MzM1MFow\n"
+    "DDEKMAgGA1UEAwwBYTBZMBMGByqGSM49AgEGCCqGSM49AwEHA0IABIV+zV3lFst9\n"
+    "2wBaSoADbvIccyG6+JhQmCMcmmk4jeZYmaIDKsUBaqxIvb89RwOSHrHDDO23M7YA\n"
+    "hD1QtakGr4yjUzBRMB0GA1UdDgQWBBSeAcDdLIUSzakskb0wsuTygoJPvjAfBgNV\n"
+    "HSMEGDAWgBSeAcDdLIUSzakskb0wsuTygoJPvjAPBgNVHRMBAf8EBTADAQH/MAoG\n"
+    "CCqGSM49BAMCA0cAMEQCIDCWv3rdV850BMQBl4lM/BhHNXyc2seglbWNnGBlQIkU\n"
+    "AiBvIMFA16oTN8jL2CZrUUQg3VglOpIHlOK1H5MHyXrT2w==\n"
+    "-----END CERTIFICATE-----\n";
 
 static void test_parses_expiry_time(void **state)
 {
@@ -50,7 +51,7 @@ static void test_parses_expiry_time(void **state)
         int64_t expiry_s;
     } rows[] = {
         {"a certificate", cert_until_2027, 1800486923},
-        {"of another century, behind a key", cert_until_2081, 3525894924},
+        {"of another century, behind a key", cert_until_2081, 3526349630},
         {"nothing", "", 0},
         {"no certificate", "-----BEGIN PRIVATE KEY-----\nAAAA\n", 0},
         {"an empty one", BEGIN END, 0},
@@ -122,9 +123,8 @@ static void test_matches_subject_alt_names(void **state)
         {cert_with_dns_names, {NULL, listed_ip, 4}, false},
         {cert_with_ip, {NULL, listed_ip, 4}, false},
         {cert_with_ip, {NULL, unlisted_ip, 4}, true},
-        {cert_until_2027, {.name = "a"}, true}, /* The common name does not count. */
-        /* A truncated certificate is not reported as a mismatch. */
-        {cert_until_2081, {.name = "a"}, false},
+        {cert_until_2027, {.name = "a"}, true},     /* The common name does not count. */
+        {BEGIN "MII=\n" END, {.name = "a"}, false}, /* A damaged one is no mismatch. */
     };
 
     (void)state;
