@@ -141,7 +141,6 @@ static void request_cache_store_reply(struct request_cache_entry *entry, int32_t
 }
 
 #define LISTEN_BACKLOG            64
-#define MAX_ACCEPTS_PER_WAKEUP    16
 #define LISTEN_RETRY_DELAY_NS     (1 * NS_PER_S)
 #define REJECTION_LOG_INTERVAL_NS (60 * NS_PER_S)
 /*
@@ -511,9 +510,10 @@ static struct request_connection *connection_new(struct request_server *server, 
     return connection;
 }
 
-static void accept_connection(struct request_server *server, int fd,
-                              const struct sockaddr_storage *peer_address, struct monotime now)
+static void accept_connection(void *owner, int fd, const struct sockaddr_storage *peer_address,
+                              struct monotime now)
 {
+    struct request_server *server = owner;
     const struct address source = address_from_sockaddr(peer_address);
     const size_t node = request_context_find_node(server->context, &source);
     struct request_connection *connection = NULL;
@@ -533,84 +533,25 @@ static void accept_connection(struct request_server *server, int fd,
     process_connection_io(connection, now);
 }
 
-static void stop_listening(struct request_server *server)
-{
-    if (server->listener_io.fd < 0)
-        return;
-    loop_io_stop(get_event_loop(server), &server->listener_io);
-    close(server->listener_io.fd);
-    server->listener_io.fd = -1;
-}
-
-static void accept_pending_connections(struct loop_io *io, unsigned events, struct monotime now)
-{
-    struct request_server *server = io->owner;
-
-    (void)events;
-    for (int count = 0; count < MAX_ACCEPTS_PER_WAKEUP; count++) {
-        struct sockaddr_storage peer_address;
-        socklen_t bytes = sizeof(peer_address);
-        const int fd =
-            accept4(io->fd, (struct sockaddr *)&peer_address, &bytes, SOCK_NONBLOCK | SOCK_CLOEXEC);
-        if (fd >= 0) {
-            accept_connection(server, fd, &peer_address, now);
-            continue;
-        }
-        if (errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == ENOBUFS) {
-            loop_io_stop(get_event_loop(server), io);
-            (void)loop_timer_set(get_event_loop(server), &server->listen_retry_timer,
-                                 monotime_add(now, LISTEN_RETRY_DELAY_NS));
-        }
-        return;
-    }
-}
-
-static int open_listener(const struct request_context *context, struct err *err)
-{
-    static const int option_enabled = 1;
-    struct sockaddr_storage local_address;
-    const socklen_t bytes = address_to_sockaddr(&context->node_addresses[context->self_index],
-                                                context->port, 0, &local_address);
-
-    CLEANUP(cleanup_close)
-    int fd = socket(local_address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (fd < 0)
-        return err_set_from_errno(err, "cannot open a socket for the cluster port");
-    /*
-     * SO_REUSEADDR allows binding while connections of a previous reghad linger. IP_FREEBIND allows
-     * binding before the address is configured; see ip(7).
-     */
-    if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &option_enabled, sizeof(option_enabled)) < 0 ||
-        setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &option_enabled, sizeof(option_enabled)) < 0)
-        return err_set_from_errno(err, "cannot configure the socket for the cluster port");
-    if (bind(fd, (const struct sockaddr *)&local_address, bytes) < 0 ||
-        listen(fd, LISTEN_BACKLOG) < 0)
-        return err_set_from_errno(err, "cannot listen on cluster port %u", context->port);
-    return cleanup_take_fd(&fd);
-}
-
 void request_server_reopen_listener(struct request_server *server, struct monotime now)
 {
-    struct err err = {{0}};
+    const struct request_context *context = server->context;
 
-    stop_listening(server);
-    loop_timer_cancel(get_event_loop(server), &server->listen_retry_timer);
-    if (server->context->keys.count == 0)
+    listener_stop(&server->listener);
+    loop_timer_cancel(context->loop, &server->listen_retry_timer);
+    if (context->keys.count == 0)
         return;
-    server->listener_io.fd = open_listener(server->context, &err);
-    if (server->listener_io.fd >= 0 &&
-        loop_io_start(get_event_loop(server), &server->listener_io, LOOP_READ) == 0) {
-        server->listen_error_logged = false;
-        return;
-    }
-    if (!server->listen_error_logged)
+    const int fd = listener_open_tcp(&context->node_addresses[context->self_index], context->port,
+                                     LISTEN_BACKLOG);
+    const int r = fd < 0 ? fd : listener_start(&server->listener, fd);
+    if (r < 0 && !server->listen_error_logged)
         log_err("cannot accept requests from other nodes" LOG_ID(
                     "requests of other nodes are not taken"),
-                "reason=\"%s\"", err.text);
-    server->listen_error_logged = true;
-    stop_listening(server);
-    (void)loop_timer_set(get_event_loop(server), &server->listen_retry_timer,
-                         monotime_add(now, LISTEN_RETRY_DELAY_NS));
+                "reason=\"cannot listen on cluster port %u: %s\"", context->port, strerror(-r));
+    server->listen_error_logged = r < 0;
+    if (r < 0)
+        (void)loop_timer_set(context->loop, &server->listen_retry_timer,
+                             monotime_add(now, LISTEN_RETRY_DELAY_NS));
 }
 
 static void handle_listen_retry_timer(struct loop_timer *timer, struct monotime now)
@@ -630,8 +571,8 @@ void request_server_init(struct request_server *server, struct request_context *
                                       .handler = handler,
                                       .owner = owner,
                                       .handshake_timeout_ns = REQUEST_SERVER_HANDSHAKE_TIMEOUT_NS};
-    server->listener_io = (struct loop_io){
-        .name = "requests", .fd = -1, .handler = accept_pending_connections, .owner = server};
+    server->listener =
+        (struct listener){context->loop, "requests", accept_connection, .owner = server};
     loop_timer_init(&server->listen_retry_timer, "requests", handle_listen_retry_timer, server);
     join_server_init(&server->join_server, context->loop, record_unknown_sender, server);
 }
@@ -641,7 +582,7 @@ void request_server_fini(struct request_server *server)
     for (size_t i = 0; i < REQUEST_SERVER_CONNECTIONS_MAX; i++)
         if (server->connections[i])
             connection_free(server->connections[i]);
-    stop_listening(server);
+    listener_stop(&server->listener);
     loop_timer_cancel(get_event_loop(server), &server->listen_retry_timer);
     request_cache_fini(&server->cache);
     join_server_fini(&server->join_server);

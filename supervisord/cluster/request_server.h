@@ -14,6 +14,7 @@
 #include "base/log.h"
 #include "base/monotime.h"
 #include "base/net/address.h"
+#include "base/net/listener.h"
 #include "supervisord/cluster/join_server.h"
 #include "supervisord/cluster/request_context.h"
 #include "supervisord/cluster/request_frame.h"
@@ -60,8 +61,8 @@ struct request_server {
     struct request_context *context;
     request_handler_fn *handler;
     void *owner;
-    struct loop_io listener_io; /* The listening socket; its fd is -1 while closed. */
-    /* Retry timer for when listening or accepting has failed. */
+    struct listener listener;
+    /* Retry timer for when listening has failed. */
     struct loop_timer listen_retry_timer;
     struct request_connection *connections[REQUEST_SERVER_CONNECTIONS_MAX];
     struct request_cache cache;

@@ -72,7 +72,7 @@ void request_transport_apply_settings(struct request_transport *transport,
 
     fill_context_from_settings(settings, keys, key_count, &new_context);
     const bool keep_listener = has_same_listen_settings(&transport->context, &new_context) &&
-                               transport->server.listener_io.fd >= 0;
+                               listener_is_started(&transport->server.listener);
     request_client_reconfigure(&transport->client, &new_context);
     transport->context = new_context;
     request_crypto_wipe(&new_context.keys, sizeof(new_context.keys));

@@ -11,6 +11,7 @@
 
 #include "base/cleanup.h"
 #include "base/log.h"
+#include "base/net/listener.h"
 #include "supervisord/commands/session.h"
 
 /*
@@ -164,7 +165,7 @@ static int control_socket_open(const char *path, gid_t group, struct control_soc
     return 0;
 }
 
-static void control_socket_close(struct control_socket *socket)
+static void control_socket_unlink(const struct control_socket *socket)
 {
     struct stat file_status;
 
@@ -174,8 +175,6 @@ static void control_socket_close(struct control_socket *socket)
     if (lstat(socket->path, &file_status) == 0 && file_status.st_dev == socket->device &&
         file_status.st_ino == socket->inode)
         (void)unlink(socket->path);
-    close(socket->fd);
-    socket->fd = -1;
 }
 
 enum command_permission_level
@@ -224,17 +223,12 @@ get_client_permission_level(int fd, const struct control_socket_groups *groups, 
 
 /* Accepting client connections and limiting their number. */
 
-/* Retry delay while accept() fails because no file descriptor is free. */
-#define ACCEPT_RETRY_DELAY_NS  (100 * NS_PER_MS)
-#define MAX_ACCEPTS_PER_WAKEUP 8
-
 struct control_server {
     struct loop *loop;
     struct command_context *context;
     struct control_socket_groups groups;
     struct control_socket socket;
-    struct loop_io listener;
-    struct loop_timer accept_retry_timer;
+    struct listener listener; /* Owns the descriptor of `socket`. */
     const struct session_timeouts *timeouts;
     struct log_limit refusal_log_limit;
     struct session_rate_limiter rate_limiter;
@@ -284,12 +278,15 @@ static size_t get_client_limit_for_permission(enum command_permission_level leve
     return CONTROL_CLIENTS_MAX - reserved_slots[level];
 }
 
-static void accept_client(struct control_server *control, int fd, struct monotime now)
+static void accept_client(void *owner, int fd, const struct sockaddr_storage *peer,
+                          struct monotime now)
 {
+    struct control_server *control = owner;
     uid_t uid = (uid_t)-1;
     const enum command_permission_level level =
         get_client_permission_level(fd, &control->groups, &uid);
 
+    (void)peer;
     if (control->rate_limiter.session_count >= get_client_limit_for_permission(level)) {
         refuse_client(control, fd, now);
         return;
@@ -312,49 +309,6 @@ static void accept_client(struct control_server *control, int fd, struct monotim
         close(fd);
 }
 
-static void handle_incoming_connections(struct loop_io *io, unsigned events, struct monotime now)
-{
-    struct control_server *control = io->owner;
-
-    (void)events;
-    /*
-     * Accept only a few connections at a time, so that finished clients can free their slots during
-     * a burst.
-     */
-    for (int i = 0; i < MAX_ACCEPTS_PER_WAKEUP; i++) {
-        const int fd = accept4(io->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
-
-        if (fd < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOMEM)) {
-            loop_io_stop(control->loop, io);
-            (void)loop_timer_set(control->loop, &control->accept_retry_timer,
-                                 monotime_add(now, ACCEPT_RETRY_DELAY_NS));
-            return;
-        }
-        if (fd < 0)
-            return;
-        accept_client(control, fd, now);
-    }
-}
-
-static int start_accepting(struct control_server *control)
-{
-    control->listener = (struct loop_io){
-        .name = "control socket",
-        .fd = control->socket.fd,
-        .handler = handle_incoming_connections,
-        .owner = control,
-    };
-    return loop_io_start(control->loop, &control->listener, LOOP_READ);
-}
-
-static void handle_accept_retry_timer(struct loop_timer *timer, struct monotime now)
-{
-    struct control_server *control = timer->owner;
-
-    if (start_accepting(control) < 0)
-        (void)loop_timer_set(control->loop, timer, monotime_add(now, ACCEPT_RETRY_DELAY_NS));
-}
-
 int control_server_open(struct loop *loop, const struct control_params *params,
                         struct control_server **ret_control, struct err *err)
 {
@@ -368,12 +322,11 @@ int control_server_open(struct loop *loop, const struct control_params *params,
     command_register_names_for_metrics(&params->context->core->world);
     control->timeouts = params->timeouts ? params->timeouts : &session_default_timeouts;
     control->socket.fd = -1;
-    loop_timer_init(&control->accept_retry_timer, "control pause", handle_accept_retry_timer,
-                    control);
+    control->listener = (struct listener){loop, "control socket", accept_client, .owner = control};
     control->groups = control_socket_groups();
     result = control_socket_open(params->path, control->groups.user_gid, &control->socket, err);
     if (result == 0) {
-        result = start_accepting(control);
+        result = listener_start(&control->listener, control->socket.fd);
         if (result < 0)
             err_set(err, -result, "cannot add the control socket to the event loop");
     }
@@ -391,9 +344,8 @@ void control_server_close(struct control_server *control)
         return;
     while (control->rate_limiter.session_count > 0)
         session_free(control->clients[--control->rate_limiter.session_count]);
-    loop_timer_cancel(control->loop, &control->accept_retry_timer);
-    loop_io_stop(control->loop, &control->listener);
-    control_socket_close(&control->socket);
+    control_socket_unlink(&control->socket);
+    listener_stop(&control->listener);
     free(control);
 }
 
@@ -408,16 +360,10 @@ int control_apply_socket_path(struct control_server *control, const char *path, 
     result = control_socket_open(path, control->groups.user_gid, &new_socket, err);
     if (result < 0)
         return result;
-    loop_timer_cancel(control->loop, &control->accept_retry_timer);
-    loop_io_stop(control->loop, &control->listener);
-    control_socket_close(&control->socket);
+    control_socket_unlink(&control->socket);
+    listener_stop(&control->listener);
     control->socket = new_socket;
-    result = start_accepting(control);
+    result = listener_start(&control->listener, control->socket.fd);
     return result < 0 ? err_set(err, -result, "cannot add the control socket to the event loop")
                       : 0;
-}
-
-size_t control_get_client_count(const struct control_server *control)
-{
-    return control->rate_limiter.session_count;
 }

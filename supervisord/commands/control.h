@@ -76,6 +76,4 @@ void control_server_close(struct control_server *control);
  */
 int control_apply_socket_path(struct control_server *control, const char *path, struct err *err);
 
-size_t control_get_client_count(const struct control_server *control);
-
 #endif

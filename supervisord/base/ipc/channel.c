@@ -19,6 +19,7 @@
 #include "base/ipc/wire.h"
 #include "base/loop.h"
 #include "base/macro.h"
+#include "base/net/listener.h"
 
 /*
  * One SOCK_SEQPACKET socket of a channel, with a queue for messages that do not fit in the kernel's
@@ -330,7 +331,6 @@ static int connection_open(struct connection *connection, struct loop *loop, int
 #define DESIRED_STATE_MESSAGES_MAX 1024
 #define RECONNECT_INITIAL_DELAY_NS (20 * NS_PER_MS)
 #define RECONNECT_MAX_DELAY_NS     (1 * NS_PER_S)
-#define ACCEPT_PAUSE_NS            (100 * NS_PER_MS)
 /* Size limit for a decoded message. */
 #define DECODED_MESSAGE_BYTES_MAX 8192
 
@@ -367,9 +367,7 @@ struct channel_peer {
 struct channel_server {
     struct channel_server_params params;
     struct loop *loop;
-    struct loop_io listen_io;
-    /* Suspends accept() while descriptors or memory are exhausted. */
-    struct loop_timer accept_pause_timer;
+    struct listener listener;
     struct channel_peer *peers;
     struct sockaddr_un address;
 };
@@ -529,11 +527,14 @@ static void close_previous_connections(struct channel_server *server, uid_t user
     }
 }
 
-static void accept_peer(struct channel_server *server, int fd, struct monotime now)
+static void accept_peer(void *owner, int fd, const struct sockaddr_storage *address,
+                        struct monotime now)
 {
+    struct channel_server *server = owner;
     struct channel_peer *peer;
     uid_t user = (uid_t)-1;
 
+    (void)address;
     if (get_peer_uid(fd, &user) < 0 || !is_user_allowed_to_connect(server, user) ||
         !(peer = calloc(1, sizeof(*peer)))) {
         close(fd);
@@ -554,33 +555,6 @@ static void accept_peer(struct channel_server *server, int fd, struct monotime n
     if (server->params.on_connected)
         server->params.on_connected(server->params.owner, peer);
     (void)channel_send(peer, &snapshot_end_layout, &(struct batch_end_message){0}, -1);
-}
-
-static void accept_connections(struct loop_io *io, unsigned events, struct monotime now)
-{
-    struct channel_server *server = io->owner;
-    int fd;
-
-    (void)events;
-    while ((fd = accept4(io->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK)) >= 0)
-        accept_peer(server, fd, now);
-    if (errno != EMFILE && errno != ENFILE && errno != ENOMEM && errno != ENOBUFS)
-        return;
-    /*
-     * Out of descriptors or memory: stop accepting for a while, because the pending connection
-     * would otherwise cause a busy loop.
-     */
-    (void)loop_io_start(server->loop, io, 0);
-    (void)loop_timer_set(server->loop, &server->accept_pause_timer,
-                         monotime_add(now, ACCEPT_PAUSE_NS));
-}
-
-static void resume_accepting(struct loop_timer *timer, struct monotime now)
-{
-    struct channel_server *server = timer->owner;
-
-    (void)now;
-    (void)loop_io_start(server->loop, &server->listen_io, LOOP_READ);
 }
 
 /* Removes the socket of a server that has exited. Fails if a server is still running. */
@@ -615,13 +589,10 @@ static int start_listening(struct channel_server *server, struct err *err)
         return err_set_from_errno(err, "cannot set the group and mode of %s", path);
     if (listen(fd, LISTEN_BACKLOG) < 0)
         return err_set_from_errno(err, "cannot listen on %s", path);
-    server->listen_io = (struct loop_io){
-        .name = "channel listen", .fd = fd, .handler = accept_connections, .owner = server};
-    r = loop_io_start(server->loop, &server->listen_io, LOOP_READ);
-    if (r < 0)
-        return err_set(err, -r, "cannot listen on %s: out of memory", path);
-    (void)cleanup_take_fd(&fd);
-    return 0;
+    server->listener =
+        (struct listener){server->loop, "channel listen", accept_peer, .owner = server};
+    r = listener_start(&server->listener, cleanup_take_fd(&fd));
+    return r < 0 ? err_set(err, -r, "cannot listen on %s: out of memory", path) : 0;
 }
 
 int channel_server_open(struct loop *loop, const struct channel_server_params *params,
@@ -633,7 +604,6 @@ int channel_server_open(struct loop *loop, const struct channel_server_params *p
         return err_set(err, ENOMEM, "cannot connect to %s: out of memory", params->path);
     server->params = *params;
     server->loop = loop;
-    loop_timer_init(&server->accept_pause_timer, "channel pause", resume_accepting, server);
     int r = make_socket_address(&server->address, params->path);
     if (r < 0)
         r = err_set(err, -r, "the path %s is too long for a socket", params->path);
@@ -651,8 +621,7 @@ void channel_server_close(struct channel_server *server)
 {
     if (!server)
         return;
-    loop_timer_cancel(server->loop, &server->accept_pause_timer);
-    loop_io_close(server->loop, &server->listen_io);
+    listener_stop(&server->listener);
     (void)unlink(server->address.sun_path); /* A leftover socket is harmless. */
     while (server->peers)
         peer_free(server->peers, monotime_now());

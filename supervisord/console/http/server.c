@@ -13,6 +13,7 @@
 
 #include "base/cleanup.h"
 #include "base/log.h"
+#include "base/net/listener.h"
 #include "supervisord/console/http/page.h"
 
 /* Length of the accept queue of the HTTP server's listening socket. */
@@ -21,29 +22,13 @@
 
 int http_server_listen(const struct address *address, uint16_t port, struct err *err)
 {
-    static const int option_enabled = 1;
-    struct sockaddr_storage storage;
-    const socklen_t bytes = address_to_sockaddr(address, port, 0, &storage);
+    const int fd = listener_open_tcp(address, port, LISTEN_BACKLOG);
     char text[ADDRESS_TEXT_BYTES];
 
-    CLEANUP(cleanup_close)
-    int fd = socket(address->family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0)
-        return err_set_from_errno(err, "cannot open a socket for metrics");
-    /*
-     * SO_REUSEADDR allows binding while connections of a previous reghad linger. IP_FREEBIND allows
-     * binding before the address is configured; see ip(7).
-     */
-    if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &option_enabled, sizeof(option_enabled)) < 0 ||
-        setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &option_enabled, sizeof(option_enabled)) < 0)
-        return err_set_from_errno(err, "cannot set the options of the metrics socket");
-    if (bind(fd, (const struct sockaddr *)&storage, bytes) < 0)
-        return err_set_from_errno(err, "cannot bind the metrics listener to %s port %u",
-                                  address_format_host(address, text), port);
-    if (listen(fd, LISTEN_BACKLOG) < 0)
-        return err_set_from_errno(err, "cannot listen for metrics on %s port %u",
-                                  address_format_host(address, text), port);
-    return cleanup_take_fd(&fd);
+        return err_set(err, -fd, "cannot bind the metrics listener to %s port %u: %s",
+                       address_format_host(address, text), port, strerror(-fd));
+    return fd;
 }
 
 /* Handling of connections and requests with libmicrohttpd. */
@@ -59,7 +44,7 @@ struct client {
     struct monotime deadline;
 };
 
-struct listener {
+struct http_listener {
     struct http_server *server;
     struct address address;
     uint16_t port;
@@ -75,7 +60,7 @@ struct http_server {
     int64_t request_timeout_ns;
     /* Current time, saved before libmicrohttpd runs so that its callbacks can use it. */
     struct monotime now;
-    struct listener *listeners[LISTENER_COUNT];
+    struct http_listener *listeners[LISTENER_COUNT];
 };
 
 static void add_header(struct MHD_Response *response, const char *name, const char *value)
@@ -123,7 +108,7 @@ static enum MHD_Result handle_request(void *owner, struct MHD_Connection *connec
                                       const char *url, const char *method, const char *http_version,
                                       const char *upload_data, size_t *upload_bytes, void **state)
 {
-    struct listener *listener = owner;
+    struct http_listener *listener = owner;
     const struct http_page_request request = {
         .method = method,
         .path = url,
@@ -175,7 +160,7 @@ static int get_connection_fd(struct MHD_Connection *connection)
 static void handle_connection_event(void *owner, struct MHD_Connection *connection, void **context,
                                     enum MHD_ConnectionNotificationCode event)
 {
-    struct listener *listener = owner;
+    struct http_listener *listener = owner;
     struct client *client = *context;
 
     if (event == MHD_CONNECTION_NOTIFY_CLOSED) {
@@ -199,7 +184,7 @@ static void handle_connection_event(void *owner, struct MHD_Connection *connecti
 static void handle_request_completed(void *owner, struct MHD_Connection *connection, void **state,
                                      enum MHD_RequestTerminationCode termination_code)
 {
-    struct listener *listener = owner;
+    struct http_listener *listener = owner;
     const union MHD_ConnectionInfo *info =
         MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT);
     struct client *client = info ? info->socket_context : NULL;
@@ -223,7 +208,8 @@ log_microhttpd_message(void *owner, const char *format, va_list args)
 }
 
 /* Shuts down the connections that have timed out. Returns the next deadline. */
-static struct monotime shut_down_expired_connections(struct listener *listener, struct monotime now)
+static struct monotime shut_down_expired_connections(struct http_listener *listener,
+                                                     struct monotime now)
 {
     struct monotime next_deadline = MONOTIME_NEVER;
 
@@ -246,7 +232,7 @@ static struct monotime shut_down_expired_connections(struct listener *listener, 
 }
 
 /* Lets libmicrohttpd process its pending work, and schedules the next timeout. */
-static void run_microhttpd(struct listener *listener, struct monotime now)
+static void run_microhttpd(struct http_listener *listener, struct monotime now)
 {
     struct monotime next_deadline;
     MHD_UNSIGNED_LONG_LONG timeout_ms;
@@ -277,7 +263,7 @@ static void handle_microhttpd_timer(struct loop_timer *timer, struct monotime no
     run_microhttpd(timer->owner, now);
 }
 
-static void listener_free(struct listener *listener)
+static void listener_free(struct http_listener *listener)
 {
     if (!listener)
         return;
@@ -288,7 +274,7 @@ static void listener_free(struct listener *listener)
     free(listener);
 }
 
-static struct MHD_Daemon *start_microhttpd(struct listener *listener, int fd)
+static struct MHD_Daemon *start_microhttpd(struct http_listener *listener, int fd)
 {
     const unsigned flags = MHD_USE_EPOLL | MHD_USE_ERROR_LOG |
                            (listener->address.family == AF_INET6 ? (unsigned)MHD_USE_IPv6 : 0);
@@ -306,7 +292,7 @@ static struct MHD_Daemon *start_microhttpd(struct listener *listener, int fd)
     /* clang-format on */
 }
 
-static int watch_microhttpd_epoll_fd(struct listener *listener, struct err *err)
+static int watch_microhttpd_epoll_fd(struct http_listener *listener, struct err *err)
 {
     const union MHD_DaemonInfo *info =
         MHD_get_daemon_info(listener->daemon, MHD_DAEMON_INFO_EPOLL_FD);
@@ -326,9 +312,9 @@ static int watch_microhttpd_epoll_fd(struct listener *listener, struct err *err)
 }
 
 static int listener_new(struct http_server *server, const struct address *address, uint16_t port,
-                        struct listener **ret_listener, struct err *err)
+                        struct http_listener **ret_listener, struct err *err)
 {
-    struct listener *listener = calloc(1, sizeof(*listener));
+    struct http_listener *listener = calloc(1, sizeof(*listener));
     int fd, result;
 
     if (!listener)
@@ -376,11 +362,11 @@ static size_t get_listen_addresses(const struct settings *settings,
 /*
  * Removes an existing listener with this address and port from the server and returns it, or NULL.
  */
-static struct listener *detach_matching_listener(struct http_server *server,
-                                                 const struct address *address, uint16_t port)
+static struct http_listener *detach_matching_listener(struct http_server *server,
+                                                      const struct address *address, uint16_t port)
 {
     for (size_t i = 0; i < LISTENER_COUNT; i++) {
-        struct listener *listener = server->listeners[i];
+        struct http_listener *listener = server->listeners[i];
 
         if (!listener || listener->port != port || !address_is_same(&listener->address, address))
             continue;
@@ -392,8 +378,8 @@ static struct listener *detach_matching_listener(struct http_server *server,
 
 /* Rolls back a failed update: restores the reused listeners and closes the new ones. */
 static void roll_back_listeners(struct http_server *server,
-                                struct listener *reused_listeners[LISTENER_COUNT],
-                                struct listener *new_listeners[LISTENER_COUNT])
+                                struct http_listener *reused_listeners[LISTENER_COUNT],
+                                struct http_listener *new_listeners[LISTENER_COUNT])
 {
     for (size_t i = 0; i < LISTENER_COUNT; i++) {
         size_t slot = 0;
@@ -411,8 +397,8 @@ int http_server_apply_settings(struct http_server *server, const struct settings
                                struct err *err)
 {
     const uint16_t port = (uint16_t)settings->metrics.port;
-    struct listener *new_listeners[LISTENER_COUNT] = {NULL},
-                    *reused_listeners[LISTENER_COUNT] = {NULL};
+    struct http_listener *new_listeners[LISTENER_COUNT] = {NULL},
+                         *reused_listeners[LISTENER_COUNT] = {NULL};
     struct address desired_addresses[LISTENER_COUNT];
     const size_t count = get_listen_addresses(settings, desired_addresses);
 
