@@ -4,7 +4,6 @@
  * no capabilities.
  */
 #include <errno.h>
-#include <getopt.h>
 #include <malloc.h>
 #include <signal.h>
 #include <stdio.h>
@@ -13,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/os/options.h"
 #include "base/os/privileges.h"
 #include "base/os/process.h"
 #include "supervisord/commands/control.h"
@@ -24,12 +24,10 @@
 #include "supervisord/settings/host.h"
 
 #define DEFAULT_CONFIG_PATH "/etc/regha/regha.conf"
-#define EXIT_USAGE          2
 /* EX_CONFIG from sysexits.h: the configuration is invalid, so a restart would not help. */
 #define EXIT_INVALID_CONFIG            78
 #define LOOP_STALL_THRESHOLD_NS        (20 * NS_PER_MS)
 #define MALLOC_RELEASE_THRESHOLD_BYTES (128 * 1024)
-#define VERSION_STRING                 "reghad " REGHA_VERSION
 
 static const char usage[] =
     "usage: reghad [-c FILE] [--log-level LEVEL]\n"
@@ -56,103 +54,44 @@ enum mode {
 
 struct options {
     const char *config_path;
-    enum mode mode;
+    int mode; /* An enum mode. */
     bool dump_config;
     enum log_level log_level;
     size_t import_count;
-    char *import_paths[SETTINGS_NODES_MAX];
+    const char *import_paths[SETTINGS_NODES_MAX];
 };
-
-enum long_option {
-    OPTION_DUMP_CONFIG = 256,
-    OPTION_PRINT_ALLOWLIST,
-    OPTION_DESCRIBE_CONFIG_KEYS,
-    OPTION_LOG_LEVEL,
-    OPTION_IMPORT_KEEPALIVED,
-};
-
-static int report_usage_error(const char *message, const char *value)
-{
-    fprintf(stderr, "reghad: %s%s; see reghad --help\n", message, value);
-    return EXIT_USAGE;
-}
-
-static int add_import_path(struct options *options, char *file)
-{
-    if (options->import_count == SETTINGS_NODES_MAX)
-        return report_usage_error("too many files to import: ", file);
-    options->import_paths[options->import_count++] = file;
-    return 0;
-}
-
-/* Returns 0 to continue, 1 to exit successfully (--help, --version), or EXIT_USAGE. */
-static int handle_option(int option, struct options *options)
-{
-    switch (option) {
-    case 'c':
-        options->config_path = optarg;
-        return 0;
-    case 't':
-        options->mode = MODE_TEST_CONFIG;
-        return 0;
-    case OPTION_DUMP_CONFIG:
-        options->dump_config = true;
-        return 0;
-    case OPTION_PRINT_ALLOWLIST:
-        options->mode = MODE_PRINT_ALLOWLIST;
-        return 0;
-    case OPTION_DESCRIBE_CONFIG_KEYS:
-        options->mode = MODE_DESCRIBE_CONFIG_KEYS;
-        return 0;
-    case OPTION_IMPORT_KEEPALIVED:
-        options->mode = MODE_IMPORT_KEEPALIVED;
-        return add_import_path(options, optarg);
-    case OPTION_LOG_LEVEL:
-        if (log_level_parse(optarg, &options->log_level) < 0)
-            return report_usage_error("unknown log level: ", optarg);
-        return 0;
-    case 'h':
-        fputs(usage, stdout);
-        return 1;
-    case 'V':
-        puts(VERSION_STRING);
-        return 1;
-    default:
-        return report_usage_error("unknown option", "");
-    }
-}
 
 static int parse_options(int argc, char **argv, struct options *options)
 {
-    static const struct option long_options[] = {
-        {"config", required_argument, NULL, 'c'},
-        {"test", no_argument, NULL, 't'},
-        {"dump", no_argument, NULL, OPTION_DUMP_CONFIG},
-        {"policy", no_argument, NULL, OPTION_PRINT_ALLOWLIST},
-        {"describe", no_argument, NULL, OPTION_DESCRIBE_CONFIG_KEYS},
-        {"import", required_argument, NULL, OPTION_IMPORT_KEEPALIVED},
-        {"log-level", required_argument, NULL, OPTION_LOG_LEVEL},
-        {"help", no_argument, NULL, 'h'},
-        {"version", no_argument, NULL, 'V'},
-        {NULL, 0, NULL, 0},
+    const char *level = NULL;
+    const struct options_entry entries[] = {
+        {"config", 'c', .value = &options->config_path},
+        {"test", 't', .mode = &options->mode, MODE_TEST_CONFIG},
+        {"dump", .flag = &options->dump_config},
+        {"policy", .mode = &options->mode, MODE_PRINT_ALLOWLIST},
+        {"describe", .mode = &options->mode, MODE_DESCRIBE_CONFIG_KEYS},
+        {"import", .list = options->import_paths, &options->import_count, SETTINGS_NODES_MAX},
+        {"log-level", .value = &level},
+        {NULL},
     };
-    int option;
+    const int r = options_read(
+        argc, argv,
+        &(struct options_table){"reghad", usage, .operands = OPTIONS_OPERANDS, entries});
 
-    while ((option = getopt_long(argc, argv, "c:thV", long_options, NULL)) != -1) {
-        const int option_result = handle_option(option, options);
-        if (option_result != 0)
-            return option_result;
-    }
+    if (r != 0)
+        return r;
+    if (options->import_count > 0)
+        options->mode = MODE_IMPORT_KEEPALIVED;
     for (; optind < argc; optind++) {
-        const int argument_result = options->mode == MODE_IMPORT_KEEPALIVED
-                                        ? add_import_path(options, argv[optind])
-                                        : report_usage_error("unexpected argument: ", argv[optind]);
-        if (argument_result != 0)
-            return argument_result;
+        if (options->import_count == 0)
+            return options_report_error("reghad", "unexpected argument: %s", argv[optind]);
+        if (options->import_count == SETTINGS_NODES_MAX)
+            return options_report_error("reghad", "too many files to import: %s", argv[optind]);
+        options->import_paths[options->import_count++] = argv[optind];
     }
     if (options->dump_config && options->mode != MODE_TEST_CONFIG)
-        return report_usage_error("--dump requires -t", "");
-    return 0;
+        return options_report_error("reghad", "--dump requires -t");
+    return options_parse_log_level("reghad", level, &options->log_level);
 }
 
 /*
@@ -339,13 +278,13 @@ static int import_keepalived_files(struct options *options)
 
 int main(int argc, char **argv)
 {
-    struct options options = {.config_path = DEFAULT_CONFIG_PATH, .log_level = LOG_LEVEL_INFO};
+    struct options options = {.config_path = DEFAULT_CONFIG_PATH};
     const int parse_result = parse_options(argc, argv, &options);
 
     if (parse_result != 0)
-        return parse_result == 1 ? EXIT_SUCCESS : parse_result;
+        return parse_result == OPTIONS_EXIT_SUCCESSFULLY ? EXIT_SUCCESS : parse_result;
     log_open("reghad", options.log_level);
-    switch (options.mode) {
+    switch ((enum mode)options.mode) {
     case MODE_TEST_CONFIG:
         return configtest_run(options.config_path, options.dump_config, stdout, stderr);
     case MODE_PRINT_ALLOWLIST:

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* reghactl - the operator's command-line tool; see reghactl(1). */
 #include <errno.h>
-#include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +9,7 @@
 #include "base/duration.h"
 #include "base/macro.h"
 #include "base/monotime.h"
+#include "base/os/options.h"
 #include "base/os/process.h"
 #include "supervisord/tools/ctl/key.h"
 #include "supervisord/tools/ctl/response.h"
@@ -49,12 +49,6 @@ struct options {
     int64_t watch_interval_ns; /* Interval of --watch; 0 runs the command once. */
 };
 
-static int print_usage_error(const char *problem, const char *value)
-{
-    fprintf(stderr, "reghactl: %s \"%s\"; see reghactl --help\n", problem, value);
-    return CTL_RESPONSE_USAGE_ERROR;
-}
-
 /* Parses "2s", "500ms" or a bare number of seconds. Returns 0 or -EINVAL. */
 static int parse_duration_argument(const char *text, int64_t *ret_ns)
 {
@@ -76,59 +70,28 @@ static int parse_duration_argument(const char *text, int64_t *ret_ns)
     return 0;
 }
 
-/*
- * Handles one command-line option. Returns -1 to continue, or the exit status if the program should
- * exit.
- */
-static int handle_option(int option, struct options *options)
-{
-    switch (option) {
-    case 'j':
-        options->session.use_json = true;
-        return -1;
-    case 's':
-        options->session.socket_path = optarg;
-        return -1;
-    case 't':
-        return parse_duration_argument(optarg, &options->session.idle_timeout_ns) < 0
-                   ? print_usage_error("invalid duration", optarg)
-                   : -1;
-    case 'w':
-        return parse_duration_argument(optarg, &options->watch_interval_ns) < 0
-                   ? print_usage_error("invalid duration", optarg)
-                   : -1;
-    case 'h':
-        fputs(usage, stdout);
-        return CTL_RESPONSE_SUCCESS;
-    case 'V':
-        puts("reghactl " REGHA_VERSION);
-        return CTL_RESPONSE_SUCCESS;
-    default:
-        fprintf(stderr, "see reghactl --help\n");
-        return CTL_RESPONSE_USAGE_ERROR;
-    }
-}
-
+/* Returns -1 to continue, or the exit status. */
 static int parse_options(int argc, char **argv, struct options *options)
 {
-    static const struct option long_options[] = {
-        {"json", no_argument, NULL, 'j'},
-        {"socket", required_argument, NULL, 's'},
-        {"timeout", required_argument, NULL, 't'},
-        {"watch", required_argument, NULL, 'w'},
-        {"help", no_argument, NULL, 'h'},
-        {"version", no_argument, NULL, 'V'},
-        {NULL, 0, NULL, 0},
+    const char *timeout = NULL, *interval = NULL;
+    const struct options_entry entries[] = {
+        {"json", 'j', .flag = &options->session.use_json},
+        {"socket", 's', .value = &options->session.socket_path},
+        {"timeout", 't', .value = &timeout},
+        {"watch", 'w', .value = &interval},
+        {NULL},
     };
-    int option, result = -1;
+    const struct options_table table = {"reghactl", usage, .operands = OPTIONS_OPERANDS_END_OPTIONS,
+                                        entries};
+    const int r = options_read(argc, argv, &table);
 
-    /*
-     * "+" stops option parsing at the first argument, because commands may have dashed arguments of
-     * their own.
-     */
-    while (result < 0 && (option = getopt_long(argc, argv, "+js:t:w:hV", long_options, NULL)) >= 0)
-        result = handle_option(option, options);
-    return result;
+    if (r != 0)
+        return r == OPTIONS_EXIT_SUCCESSFULLY ? CTL_RESPONSE_SUCCESS : r;
+    if (timeout && parse_duration_argument(timeout, &options->session.idle_timeout_ns) < 0)
+        return options_report_error("reghactl", "invalid duration \"%s\"", timeout);
+    if (interval && parse_duration_argument(interval, &options->watch_interval_ns) < 0)
+        return options_report_error("reghactl", "invalid duration \"%s\"", interval);
+    return -1;
 }
 
 static int run_key_command(int arg_count, char **args)

@@ -6,10 +6,9 @@
 #include <getopt.h>
 #include <stdlib.h>
 
+#include "base/os/options.h"
 #include "supervisord/settings/host.h"
 #include "supervisord/tools/import/import.h"
-
-#define EXIT_USAGE 2
 
 static const char usage[] =
     "usage: regha-import [--] [NAME[@ADDRESS]=]FILE ...\n"
@@ -39,19 +38,17 @@ static void validate_config(void *owner, const char *text, FILE *out)
 
 int main(int argc, char **argv)
 {
-    static const struct option long_options[] = {
-        {"help", no_argument, NULL, 'h'}, {"version", no_argument, NULL, 'V'}, {NULL, 0, NULL, 0}};
-    const int option = getopt_long(argc, argv, "+hV", long_options, NULL);
+    const struct options_table table = {"regha-import", usage,
+                                        .operands = OPTIONS_OPERANDS_END_OPTIONS,
+                                        (struct options_entry[]){{NULL}}};
+    const int r = options_read(argc, argv, &table);
     struct keepalived_host_ops host = keepalived_host_get_local_ops();
     const char *file_args[IMPORT_INPUT_FILES_MAX];
     FILE *streams[2] = {stdout, stderr};
     size_t count = 0;
 
-    if (option != -1) {
-        fputs(option == 'V' ? "regha-import " REGHA_VERSION "\n" : usage,
-              option == '?' ? stderr : stdout);
-        return option == '?' ? EXIT_USAGE : EXIT_SUCCESS;
-    }
+    if (r != 0)
+        return r == OPTIONS_EXIT_SUCCESSFULLY ? EXIT_SUCCESS : r;
     for (; optind < argc; optind++, count++)
         if (count < IMPORT_INPUT_FILES_MAX)
             file_args[count] = argv[optind];

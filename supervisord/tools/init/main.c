@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* regha-init - starts and supervises regha's programs on hosts without systemd. */
 #include <errno.h>
-#include <getopt.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdio.h>
@@ -14,6 +13,8 @@
 
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/macro.h"
+#include "base/os/options.h"
 #include "base/os/process.h"
 #include "supervisord/tools/init/credential.h"
 #include "supervisord/tools/init/dirs.h"
@@ -21,17 +22,15 @@
 #include "supervisord/tools/init/pidfile.h"
 #include "supervisord/tools/init/supervisor.h"
 
-#define EXIT_USAGE              2
 #define LOOP_STALL_THRESHOLD_NS (20 * NS_PER_MS)
 
 struct options {
     /* Directory that contains regha's executables; "" means the directory of regha-init itself. */
     char libexec_dir[PATH_MAX];
     char config_path[PATH_MAX];
-    char *log_level_name;
+    char log_level_name[sizeof("warning")]; /* "" if not given. */
     enum log_level log_level;
     bool is_program_selected[INIT_PROGRAM_COUNT];
-    bool is_program_list_given;
     bool write_policy_only;
 };
 
@@ -52,17 +51,8 @@ static const char usage[] =
     "SIGTERM or SIGINT stops the programs, and a second signal kills them.\n"
     "SIGHUP reloads the configuration.\n";
 
-static int print_usage_hint(void)
-{
-    fputs("Try \"regha-init --help\".\n", stderr);
-    return EXIT_USAGE;
-}
-
 static int select_program(struct options *options, const char *name)
 {
-    if (!options->is_program_list_given)
-        memset(options->is_program_selected, 0, sizeof(options->is_program_selected));
-    options->is_program_list_given = true;
     for (size_t i = 0; init_supervisor_program_name(i) != NULL; i++)
         if (strcmp(name, init_supervisor_program_name(i)) == 0) {
             options->is_program_selected[i] = true;
@@ -86,55 +76,33 @@ static int resolve_absolute_path(const char *text, char path[PATH_MAX])
     return -EINVAL;
 }
 
-/* Returns 0 to continue, otherwise the exit status. */
-static int handle_option(int option, struct options *options)
-{
-    switch (option) {
-    case 'c':
-        return resolve_absolute_path(optarg, options->config_path) < 0 ? EXIT_FAILURE : 0;
-    case 'l':
-        return resolve_absolute_path(optarg, options->libexec_dir) < 0 ? EXIT_FAILURE : 0;
-    case 'o':
-        return select_program(options, optarg) < 0 ? EXIT_USAGE : 0;
-    case 'w':
-        options->write_policy_only = true;
-        return 0;
-    case 'L':
-        options->log_level_name = optarg;
-        if (log_level_parse(optarg, &options->log_level) == 0)
-            return 0;
-        fprintf(stderr, "regha-init: --log-level is \"%s\", must be err, warning, info or debug\n",
-                optarg);
-        return EXIT_USAGE;
-    default:
-        return print_usage_hint();
-    }
-}
-
 /* Returns 0 to continue, -1 to exit successfully, or the exit status. */
 static int parse_options(int argc, char **argv, struct options *options)
 {
-    static const struct option long_options[] = {
-        {"config", required_argument, NULL, 'c'}, {"libexec", required_argument, NULL, 'l'},
-        {"only", required_argument, NULL, 'o'},   {"log-level", required_argument, NULL, 'L'},
-        {"write-policy", no_argument, NULL, 'w'}, {"help", no_argument, NULL, 'h'},
-        {"version", no_argument, NULL, 'V'},      {NULL, 0, NULL, 0},
+    const char *config = NULL, *libexec = NULL, *level = NULL, *programs[4 * INIT_PROGRAM_COUNT];
+    size_t program_count = 0;
+    const struct options_entry entries[] = {
+        {"config", 'c', .value = &config},
+        {"libexec", .value = &libexec},
+        {"only", .list = programs, &program_count, ARRAY_SIZE(programs)},
+        {"log-level", .value = &level},
+        {"write-policy", .flag = &options->write_policy_only},
+        {NULL},
     };
-    int option;
+    const int r =
+        options_read(argc, argv, &(struct options_table){"regha-init", usage, .entries = entries});
 
-    while ((option = getopt_long(argc, argv, "c:h", long_options, NULL)) != -1) {
-        if (option == 'h' || option == 'V') {
-            fputs(option == 'h' ? usage : "regha-init " REGHA_VERSION "\n", stdout);
-            return -1;
-        }
-        const int status = handle_option(option, options);
-        if (status != 0)
-            return status;
-    }
-    if (optind == argc)
-        return 0;
-    fprintf(stderr, "regha-init: unexpected argument \"%s\"\n", argv[optind]);
-    return print_usage_hint();
+    if (r != 0)
+        return r == OPTIONS_EXIT_SUCCESSFULLY ? -1 : r;
+    if ((config && resolve_absolute_path(config, options->config_path) < 0) ||
+        (libexec && resolve_absolute_path(libexec, options->libexec_dir) < 0))
+        return EXIT_FAILURE;
+    memset(options->is_program_selected, program_count == 0, sizeof(options->is_program_selected));
+    for (size_t i = 0; i < program_count; i++)
+        if (select_program(options, programs[i]) < 0)
+            return OPTIONS_USAGE_ERROR;
+    snprintf(options->log_level_name, sizeof(options->log_level_name), "%s", level ? level : "");
+    return options_parse_log_level("regha-init", level, &options->log_level);
 }
 
 static int prepare_runtime_environment(const char *pidfile_path, int *ret_pidfile_fd,
@@ -171,9 +139,10 @@ static bool selects_only_launcher(const struct options *options)
 static int run_supervisor(struct options *options)
 {
     struct init_supervisor *supervisor = calloc(1, sizeof(*supervisor));
-    struct init_supervisor_params params = {.libexec_dir = options->libexec_dir,
-                                            .config_path = options->config_path,
-                                            .log_level = options->log_level_name};
+    struct init_supervisor_params params = {
+        .libexec_dir = options->libexec_dir,
+        .config_path = options->config_path,
+        .log_level = options->log_level_name[0] ? options->log_level_name : NULL};
     struct loop *loop = NULL;
     struct err err = {"out of memory"};
     int status = EXIT_FAILURE;
@@ -272,10 +241,9 @@ static int write_launcher_policy(struct options *options)
 
 int main(int argc, char **argv)
 {
-    struct options options = {.config_path = "/etc/regha/regha.conf", .log_level = LOG_LEVEL_INFO};
-
-    memset(options.is_program_selected, true, sizeof(options.is_program_selected));
+    struct options options = {.config_path = "/etc/regha/regha.conf"};
     const int status = parse_options(argc, argv, &options);
+
     if (status != 0)
         return status < 0 ? EXIT_SUCCESS : status;
     log_open("regha-init", options.log_level);

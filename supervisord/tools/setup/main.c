@@ -2,7 +2,6 @@
 /* regha-setup - the program behind `reghactl setup`; see reghactl(1). */
 #include <errno.h>
 #include <fcntl.h>
-#include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,11 +13,12 @@
 
 #include "base/cleanup.h"
 #include "base/file.h"
+#include "base/os/options.h"
+#include "base/strbuf.h"
 #include "supervisord/distribution/text_splice.h"
 #include "supervisord/tools/setup/nodes.h"
 #include "supervisord/tools/setup/setup.h"
 
-#define EXIT_USAGE            2
 #define SECRET_KEY_ENV_VAR    "REGHA_SECRET_KEY"
 #define SECRET_FILE_BYTES_MAX 4096
 
@@ -62,37 +62,10 @@ static const char usage[] =
     "An interactive first setup offers --shared-config, --tls and --login; --yes implies none.\n"
     "The secret key may also be in $" SECRET_KEY_ENV_VAR ", which is less safe.\n";
 
-enum long_option {
-    OPTION_REGION = 256,
-    OPTION_VRID,
-    OPTION_DRY_RUN,
-    OPTION_CERTIFICATE,
-    OPTION_PRIVATE_KEY,
-    OPTION_JOIN,
-    OPTION_KEEP_JOIN_FILE,
-    OPTION_SHARED_CONFIG,
-    OPTION_TLS,
-    OPTION_DNS_NAME,
-    OPTION_LOGIN,
-    OPTION_STORAGE_CA,
-    OPTION_OPEN_FIREWALL,
-    OPTION_GARAGE_CONFIG,
-    OPTION_DIRECTORY,
-};
-
 static int report_usage_error(const char *text)
 {
     fprintf(stderr, "reghactl setup: %s\n", text);
-    return EXIT_USAGE;
-}
-
-static int copy_argument(const char *value, char *destination, size_t size_bytes)
-{
-    if (strlen(value) >= size_bytes || value[0] == '\0')
-        return report_usage_error(value[0] ? "a value is too long; see --help"
-                                           : "a value is empty; see --help");
-    memcpy(destination, value, strlen(value) + 1);
-    return 0;
+    return OPTIONS_USAGE_ERROR;
 }
 
 static int store_secret_key(const char *text, struct setup_answers *answers)
@@ -128,148 +101,58 @@ static int read_secret_key(const char *path, struct setup_answers *answers)
     return status;
 }
 
-static int parse_nodes(const char *value, struct setup_answers *answers)
-{
-    struct err err;
-
-    return setup_nodes_parse(value, answers, &err) < 0 ? report_usage_error(err.text) : 0;
-}
-
-static int handle_flag(int option, struct setup_options *options)
-{
-    switch (option) {
-    case OPTION_DRY_RUN:
-        options->dry_run = true;
-        return 0;
-    case 'y':
-        options->assume_yes = true;
-        return 0;
-    case 'j':
-        options->prints_json = true;
-        return 0;
-    case OPTION_TLS:
-        options->enables_tls = true;
-        return 0;
-    case OPTION_SHARED_CONFIG:
-        options->enables_shared_config = true;
-        return 0;
-    case OPTION_OPEN_FIREWALL:
-        options->opens_firewall = true;
-        return 0;
-    case OPTION_KEEP_JOIN_FILE:
-        options->keeps_join_file = true;
-        return 0;
-    case 'h':
-    case 'V':
-        fputs(option == 'h' ? usage : "regha-setup " REGHA_VERSION "\n", stdout);
-        return -1;
-    default:
-        return report_usage_error("see --help");
-    }
-}
-
-static int handle_security_option(int option, struct setup_options *options)
-{
-    switch (option) {
-    case 'f':
-        return read_secret_key(optarg, &options->answers);
-    case OPTION_CERTIFICATE:
-        options->certificate_path = optarg;
-        return handle_flag(OPTION_TLS, options);
-    case OPTION_PRIVATE_KEY:
-        options->private_key_path = optarg;
-        return 0;
-    case OPTION_DNS_NAME:
-        if (options->dns_name_count == SETUP_OPTIONS_DNS_NAMES_MAX)
-            return report_usage_error("too many DNS names");
-        options->dns_names[options->dns_name_count++] = optarg;
-        return handle_flag(OPTION_TLS, options);
-    case OPTION_LOGIN:
-        return copy_argument(optarg, options->login_user, sizeof(options->login_user));
-    case OPTION_STORAGE_CA:
-        options->storage_ca_path = optarg;
-        return copy_argument(optarg, options->answers.storage_ca_path,
-                             sizeof(options->answers.storage_ca_path));
-    case OPTION_JOIN:
-        options->join_source = optarg;
-        return 0;
-    default:
-        return handle_flag(option, options);
-    }
-}
-
 /* Returns 0 to continue, -1 to exit successfully (--help, --version), or an exit status. */
-static int handle_option(int option, struct setup_options *options)
-{
-    struct setup_answers *answers = &options->answers;
-
-    switch (option) {
-    case 'a':
-        return copy_argument(optarg, answers->virtual_address, sizeof(answers->virtual_address));
-    case 'n':
-        return parse_nodes(optarg, answers);
-    case 'k':
-        return copy_argument(optarg, answers->access_key, sizeof(answers->access_key));
-    case 'm':
-        return copy_argument(optarg, answers->minio_url, sizeof(answers->minio_url));
-    case 'b':
-        return copy_argument(optarg, answers->bucket, sizeof(answers->bucket));
-    case 'p':
-        return copy_argument(optarg, answers->port, sizeof(answers->port));
-    case OPTION_DIRECTORY:
-        return copy_argument(optarg, answers->directory, sizeof(answers->directory));
-    case OPTION_REGION:
-        return copy_argument(optarg, answers->region, sizeof(answers->region));
-    case OPTION_GARAGE_CONFIG:
-        options->garage_config_path = optarg;
-        return 0;
-    case OPTION_VRID:
-        return copy_argument(optarg, answers->vrid, sizeof(answers->vrid));
-    default:
-        return handle_security_option(option, options);
-    }
-}
-
 static int parse_options(int argc, char **argv, struct setup_options *options)
 {
-    static const struct option long_options[] = {
-        {"address", required_argument, NULL, 'a'},
-        {"nodes", required_argument, NULL, 'n'},
-        {"access-key", required_argument, NULL, 'k'},
-        {"secret-file", required_argument, NULL, 'f'},
-        {"s3", required_argument, NULL, 'm'},
-        {"folder", required_argument, NULL, OPTION_DIRECTORY},
-        {"garage-config", required_argument, NULL, OPTION_GARAGE_CONFIG},
-        {"minio", required_argument, NULL, 'm'},
-        {"bucket", required_argument, NULL, 'b'},
-        {"region", required_argument, NULL, OPTION_REGION},
-        {"port", required_argument, NULL, 'p'},
-        {"vrid", required_argument, NULL, OPTION_VRID},
-        {"certificate", required_argument, NULL, OPTION_CERTIFICATE},
-        {"certificate-key", required_argument, NULL, OPTION_PRIVATE_KEY},
-        {"join", required_argument, NULL, OPTION_JOIN},
-        {"keep-join-file", no_argument, NULL, OPTION_KEEP_JOIN_FILE},
-        {"shared-config", no_argument, NULL, OPTION_SHARED_CONFIG},
-        {"tls", no_argument, NULL, OPTION_TLS},
-        {"dns-name", required_argument, NULL, OPTION_DNS_NAME},
-        {"login", required_argument, NULL, OPTION_LOGIN},
-        {"storage-ca", required_argument, NULL, OPTION_STORAGE_CA},
-        {"open-firewall", no_argument, NULL, OPTION_OPEN_FIREWALL},
-        {"json", no_argument, NULL, 'j'},
-        {"yes", no_argument, NULL, 'y'},
-        {"dry-run", no_argument, NULL, OPTION_DRY_RUN},
-        {"help", no_argument, NULL, 'h'},
-        {"version", no_argument, NULL, 'V'},
-        {NULL, 0, NULL, 0},
+    struct setup_answers *answers = &options->answers;
+    const char *nodes = NULL, *secret_path = NULL;
+    const struct options_entry entries[] = {
+        {"address", 'a', OPTIONS_BUFFER(answers->virtual_address)},
+        {"nodes", 'n', .value = &nodes},
+        {"access-key", 'k', OPTIONS_BUFFER(answers->access_key)},
+        {"secret-file", 'f', .value = &secret_path},
+        {"s3", 'm', OPTIONS_BUFFER(answers->minio_url)},
+        {"minio", OPTIONS_BUFFER(answers->minio_url)},
+        {"folder", OPTIONS_BUFFER(answers->directory)},
+        {"garage-config", .value = &options->garage_config_path},
+        {"bucket", 'b', OPTIONS_BUFFER(answers->bucket)},
+        {"region", OPTIONS_BUFFER(answers->region)},
+        {"port", 'p', OPTIONS_BUFFER(answers->port)},
+        {"vrid", OPTIONS_BUFFER(answers->vrid)},
+        {"certificate", .value = &options->certificate_path},
+        {"certificate-key", .value = &options->private_key_path},
+        {"join", .value = &options->join_source},
+        {"keep-join-file", .flag = &options->keeps_join_file},
+        {"shared-config", .flag = &options->enables_shared_config},
+        {"tls", .flag = &options->enables_tls},
+        {"dns-name", .list = options->dns_names, &options->dns_name_count,
+         SETUP_OPTIONS_DNS_NAMES_MAX},
+        {"login", OPTIONS_BUFFER(options->login_user)},
+        {"storage-ca", .value = &options->storage_ca_path},
+        {"open-firewall", .flag = &options->opens_firewall},
+        {"json", 'j', .flag = &options->prints_json},
+        {"yes", 'y', .flag = &options->assume_yes},
+        {"dry-run", .flag = &options->dry_run},
+        {NULL},
     };
-    int option, status = 0;
+    const struct options_table table = {"regha-setup", usage, "reghactl setup", OPTIONS_OPERANDS,
+                                        entries};
+    const int r = options_read(argc, argv, &table);
+    struct err err;
 
-    while (status == 0 &&
-           (option = getopt_long(argc, argv, "a:n:k:f:m:b:p:yjhV", long_options, NULL)) >= 0)
-        status = handle_option(option, options);
-    if (status == 0 && optind < argc)
-        status = report_usage_error("unexpected argument; see --help");
-    return status;
+    if (r != 0)
+        return r == OPTIONS_EXIT_SUCCESSFULLY ? -1 : r;
+    if (optind < argc)
+        return report_usage_error("unexpected argument; see --help"); /* It may be a secret. */
+    if (nodes && setup_nodes_parse(nodes, answers, &err) < 0)
+        return report_usage_error(err.text);
+    if (options->storage_ca_path &&
+        (options->storage_ca_path[0] == '\0' ||
+         strbuf_format_exact(answers->storage_ca_path, sizeof(answers->storage_ca_path), "%s",
+                             options->storage_ca_path) < 0))
+        return report_usage_error("the value of --storage-ca is empty or too long");
+    options->enables_tls |= options->certificate_path || options->dns_name_count > 0;
+    return secret_path ? read_secret_key(secret_path, answers) : 0;
 }
 
 /* With -j, standard output gets only the result, and all other text goes to standard error. */
