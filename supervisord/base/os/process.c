@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -365,4 +366,28 @@ int process_reap_child(int fd)
     if (r < 0)
         return r;
     return info.si_code == CLD_EXITED ? info.si_status : -EINTR;
+}
+
+int process_run(const char *const *arguments, int stdout_fd, int stderr_fd)
+{
+    posix_spawn_file_actions_t actions;
+    char *const *argv;
+    pid_t pid;
+    int status, r = posix_spawn_file_actions_init(&actions);
+
+    if (r != 0)
+        return -r;
+    memcpy(&argv, &arguments, sizeof(argv)); /* Casts away const; the strings are only read. */
+    r = posix_spawn_file_actions_adddup2(&actions, stdout_fd, STDOUT_FILENO);
+    if (r == 0)
+        r = posix_spawn_file_actions_adddup2(&actions, stderr_fd, STDERR_FILENO);
+    if (r == 0)
+        r = posix_spawnp(&pid, argv[0], &actions, NULL, argv, environ);
+    posix_spawn_file_actions_destroy(&actions);
+    if (r != 0)
+        return -r;
+    while (waitpid(pid, &status, 0) < 0)
+        if (errno != EINTR)
+            return -errno;
+    return WIFEXITED(status) ? WEXITSTATUS(status) : -EINTR;
 }

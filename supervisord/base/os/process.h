@@ -117,6 +117,12 @@ int process_start_child(int (*run)(void *argument), void *argument, pid_t *ret_p
 int process_reap_child(int fd);
 
 /*
+ * Runs the program `arguments[0]` from PATH and waits for it. `arguments` ends with NULL. Returns the
+ * exit status, or a negative errno.
+ */
+int process_run(const char *const *arguments, int stdout_fd, int stderr_fd);
+
+/*
  * Finds the executable `name` in `dir` ("" means the running program's directory), or in the
  * lib/regha, sbin or bin directory of the same installation. Returns 0, or -ENOENT and `err`.
  */

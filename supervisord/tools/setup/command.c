@@ -4,43 +4,29 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/cleanup.h"
+#include "base/os/process.h"
+#include "base/strbuf.h"
 
 #define ARGS_MAX 16
 
 /* Returns the exit status, or a negative errno. */
 static int run_command(const char *command_line, int stdout_fd, int stderr_fd)
 {
-    char text[PATH_MAX + 128], *args[ARGS_MAX + 1] = {NULL}, *remaining_text = text;
-    posix_spawn_file_actions_t file_actions;
-    pid_t child_pid;
-    int status;
+    char text[PATH_MAX + 128], *remaining_text = text;
+    const char *args[ARGS_MAX + 1] = {NULL};
 
-    snprintf(text, sizeof(text), "%s", command_line);
+    if (strbuf_format_exact(text, sizeof(text), "%s", command_line) < 0)
+        return -E2BIG;
     for (size_t i = 0; remaining_text && i < ARGS_MAX; i++)
         args[i] = strsep(&remaining_text, " ");
     fflush(stdout);
-    int r = posix_spawn_file_actions_init(&file_actions);
-    if (r == 0)
-        r = posix_spawn_file_actions_adddup2(&file_actions, stdout_fd, STDOUT_FILENO);
-    if (r == 0)
-        r = posix_spawn_file_actions_adddup2(&file_actions, stderr_fd, STDERR_FILENO);
-    if (r == 0)
-        r = posix_spawnp(&child_pid, args[0], &file_actions, NULL, args, environ);
-    posix_spawn_file_actions_destroy(&file_actions);
-    if (r != 0)
-        return -r;
-    while (waitpid(child_pid, &status, 0) < 0)
-        if (errno != EINTR)
-            return -errno;
-    return WIFEXITED(status) ? WEXITSTATUS(status) : -EINTR;
+    return process_run(args, stdout_fd, stderr_fd);
 }
 
 int setup_command_run(const char *command_line, struct err *err)

@@ -4,11 +4,9 @@
 #include <ctype.h>
 #include <errno.h>
 #include <poll.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/wait.h>
 
 #include "base/cleanup.h"
 #include "base/file.h"
@@ -20,42 +18,14 @@
 #define EXIT_NO_DAEMON    3
 #define EXIT_PRECONDITION 6
 
-/* Runs a program with its output going to `fd`. Returns the exit status or a negative errno. */
-static int run_with_output(const char *const *arguments, size_t count, int fd)
-{
-    char *argv[ARGUMENTS_MAX + 1] = {NULL};
-    posix_spawn_file_actions_t actions;
-    pid_t pid;
-    int status;
-
-    memcpy(argv, arguments, count * sizeof(*argv));
-    int r = posix_spawn_file_actions_init(&actions);
-    if (r != 0)
-        return -r;
-    r = posix_spawn_file_actions_adddup2(&actions, fd, STDOUT_FILENO);
-    if (r == 0)
-        r = posix_spawn_file_actions_adddup2(&actions, fd, STDERR_FILENO);
-    if (r == 0)
-        r = posix_spawnp(&pid, argv[0], &actions, NULL, argv, environ);
-    posix_spawn_file_actions_destroy(&actions);
-    if (r != 0)
-        return -r;
-    if (waitpid(pid, &status, 0) < 0)
-        return -errno;
-    return WIFEXITED(status) ? WEXITSTATUS(status) : -EINTR;
-}
-
 /* `arguments` ends with NULL. If the program fails, `err` holds its output as one line. */
 static int run_program(const char *const *arguments, char **ret_output, struct err *err)
 {
     CLEANUP(cleanup_close) int fd = memfd_create("output", MFD_CLOEXEC);
     CLEANUP(file_free) struct file output = {.bytes = NULL};
     char path[32];
-    size_t count = 0;
+    const int status = fd < 0 ? -errno : process_run(arguments, fd, fd);
 
-    while (arguments[count])
-        count++;
-    const int status = fd < 0 ? -errno : run_with_output(arguments, count, fd);
     if (status < 0)
         return err_set(err, EIO, "cannot run %s: %s", arguments[0], strerror(-status));
     snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
