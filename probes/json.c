@@ -94,10 +94,8 @@ static const char *get_string_member(json_object *json, const char *name)
 
 static bool is_selected_component(const struct probe_params *params, const char *name)
 {
-    STRING_LIST_FOR_EACH (component, params->harbor_components, params->harbor_components_bytes)
-        if (strcmp(component, name) == 0)
-            return true;
-    return params->harbor_components_bytes == 0;
+    return params->harbor_components_bytes == 0 ||
+           string_list_contains(params->harbor_components, params->harbor_components_bytes, name);
 }
 
 static bool has_component(json_object *components, const char *name)

@@ -105,3 +105,9 @@ const char *probe_params_scope_name(enum probe_failure_scope scope)
     }
     return "unknown";
 }
+
+bool probe_params_is_minio_cluster_check(const struct probe_params *params)
+{
+    return params->type == PROBE_TYPE_MINIO && params->minio_check != PROBE_MINIO_CHECK_LIVE &&
+           params->minio_check != PROBE_MINIO_CHECK_READY;
+}

@@ -181,6 +181,8 @@ int64_t probe_schedule_max_time_for_attempts_ns(const struct probe_params *param
 const char *probe_params_type_name(enum probe_type type);
 /* True if the probe checks a registry's storage. */
 bool probe_params_is_storage_probe(const struct probe_params *params);
+/* True for MinIO's checks that respond only after all its nodes have replied, or after 10 s. */
+bool probe_params_is_minio_cluster_check(const struct probe_params *params);
 const char *probe_params_scope_name(enum probe_failure_scope scope);
 
 #endif

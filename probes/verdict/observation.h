@@ -82,7 +82,6 @@ struct probe_http_observation {
     struct probe_auth_challenge auth_challenge;
     enum probe_http_token_state token_state;
     bool token_requested; /* A token was requested in this attempt. */
-    bool token_missing;   /* The token server's response contained no token. */
     /* Result of the read step of an s3 probe. */
     int s3_read_status;
     int64_t read_duration_ns;

@@ -13,12 +13,6 @@
  */
 #define MAX_TIMER_LATENESS_DIVISOR 4
 
-static bool is_minio_cluster_check(const struct probe_params *params)
-{
-    return params->type == PROBE_TYPE_MINIO && params->minio_check != PROBE_MINIO_CHECK_LIVE &&
-           params->minio_check != PROBE_MINIO_CHECK_READY;
-}
-
 static bool evaluate_timeout(const struct probe_observation *observation,
                              struct probe_verdict *verdict)
 {
@@ -49,7 +43,7 @@ static bool evaluate_timeout(const struct probe_observation *observation,
         return probe_outcome_set_unknown(
             verdict, PROBE_REASON_TIMEOUT, "; inconclusive: reghad stalled for %s",
             probe_outcome_format_duration(observation->timeout_lateness_ns).text);
-    if (is_minio_cluster_check(params))
+    if (probe_params_is_minio_cluster_check(params))
         return probe_outcome_set_unknown(verdict, PROBE_REASON_TIMEOUT,
                                          "; an unreachable MinIO server can delay this check");
     return probe_outcome_set_failure(verdict,

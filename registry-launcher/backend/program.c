@@ -14,6 +14,7 @@
 #include <systemd/sd-journal.h>
 
 #include "base/cleanup.h"
+#include "base/log.h"
 #include "base/registry_environment_file.h"
 #include "base/strbuf.h"
 #include "registry-launcher/bundle/dir.h"
@@ -46,25 +47,11 @@ bool registry_program_is_allowed(const struct registry_backend_start_params *sta
     return false;
 }
 
-/*
- * Returns true if stderr is still the stream that $JOURNAL_STREAM names; it may have been
- * redirected.
- */
-static bool stderr_is_journal(void)
-{
-    const char *stream = getenv("JOURNAL_STREAM");
-    unsigned long long device, inode;
-    struct stat stat;
-
-    return stream != NULL && sscanf(stream, "%llu:%llu", &device, &inode) == 2 &&
-           fstat(STDERR_FILENO, &stat) == 0 && device == stat.st_dev && inode == stat.st_ino;
-}
-
 static int open_journal_stream(const char *name)
 {
     char syslog_identifier[sizeof("regha-registry-") + REGISTRY_NAME_BYTES];
 
-    if (!stderr_is_journal())
+    if (!log_is_stderr_journal())
         return -1;
     snprintf(syslog_identifier, sizeof(syslog_identifier), "regha-registry-%s", name);
     return sd_journal_stream_fd(syslog_identifier, LOG_INFO, 0);

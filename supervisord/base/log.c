@@ -62,15 +62,14 @@ struct line {
  * Whether stderr is connected to the journal. $JOURNAL_STREAM holds the device and inode of the
  * stream that systemd set up; they are compared because stderr may have been redirected since.
  */
-static bool is_journal_stream(const struct stat *stderr_stat)
+bool log_is_stderr_journal(void)
 {
-    const char *journal_stream_env = getenv("JOURNAL_STREAM");
-    unsigned long long device;
-    unsigned long long inode;
+    const char *stream = getenv("JOURNAL_STREAM");
+    unsigned long long device, inode;
+    struct stat status;
 
-    return journal_stream_env != NULL &&
-           sscanf(journal_stream_env, "%llu:%llu", &device, &inode) == 2 &&
-           device == stderr_stat->st_dev && inode == stderr_stat->st_ino;
+    return stream != NULL && sscanf(stream, "%llu:%llu", &device, &inode) == 2 &&
+           fstat(STDERR_FILENO, &status) == 0 && device == status.st_dev && inode == status.st_ino;
 }
 
 static int open_journal_socket(void)
@@ -101,7 +100,7 @@ static void choose_sink(void)
     set_sink(SINK_STDERR_INHERITED, STDERR_FILENO);
     if (fstat(STDERR_FILENO, &stat) < 0)
         return;
-    if (is_journal_stream(&stat) && (fd = open_journal_socket()) >= 0)
+    if (log_is_stderr_journal() && (fd = open_journal_socket()) >= 0)
         set_sink(SINK_JOURNAL, fd);
     else if (S_ISSOCK(stat.st_mode))
         set_sink(SINK_STDERR_SOCKET, STDERR_FILENO);

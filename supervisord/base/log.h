@@ -30,6 +30,7 @@ enum log_level {
  */
 void log_open(const char *program, enum log_level max_level);
 void log_set_level(enum log_level max_level);
+bool log_is_stderr_journal(void);
 
 /*
  * log_set_node() adds the field REGHA_NODE to each journal entry. The name is truncated to

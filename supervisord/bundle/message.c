@@ -60,11 +60,6 @@ static const struct wire_field version_message_fields[] = {
 static const struct wire_layout version_message_layout = {
     51, 2, sizeof(struct bundle_version_message), version_message_fields, "version of a bundle"};
 
-static bool is_valid_version(const struct bundle_consensus_version *version)
-{
-    return version->generation == 0 ? version->digest[0] == '\0' : digest_is_valid(version->digest);
-}
-
 /*
  * Validates a peer's report on whether its registry works with a new bundle. Control characters in
  * its `reason` are rejected, because that text is shown to operators.
@@ -74,7 +69,7 @@ static bool is_valid_config_trial(const struct bundle_config_trial *config_trial
     for (const char *cursor = config_trial->failure_reason; *cursor != '\0'; cursor++)
         if ((unsigned char)*cursor < ' ' || *cursor == '\x7f')
             return false;
-    return is_valid_version(&config_trial->other_version);
+    return bundle_message_is_valid_version(&config_trial->other_version);
 }
 
 /* Returns the size of the first message, including its header; 0 if it is truncated. */
@@ -131,8 +126,9 @@ int bundle_message_decode_state(const uint8_t *bytes, size_t length_bytes,
     for (size_t i = 0; r == 0 && i < ret_state->count; i++) {
         const struct bundle_consensus_node_report *report = &ret_state->registries[i].report;
 
-        if (report->vote_record_id == 0 || !is_valid_version(&report->last_voted_version) ||
-            !is_valid_version(&report->current_version) ||
+        if (report->vote_record_id == 0 ||
+            !bundle_message_is_valid_version(&report->last_voted_version) ||
+            !bundle_message_is_valid_version(&report->current_version) ||
             (report->config_files_digest[0] != '\0' &&
              !digest_is_valid(report->config_files_digest)) ||
             (report->registry_binary_digest[0] != '\0' &&
@@ -156,8 +152,14 @@ int bundle_message_decode_version(const uint8_t *bytes, size_t length_bytes,
                               sizeof(*ret_version));
     if (r < 0)
         return r;
-    if (ret_version->version.generation == 0 || !is_valid_version(&ret_version->version) ||
+    if (ret_version->version.generation == 0 ||
+        !bundle_message_is_valid_version(&ret_version->version) ||
         ret_version->vote_record_id == 0 || !digest_is_valid(ret_version->node_list_digest))
         return -EPROTO;
     return (int)message_bytes;
+}
+
+bool bundle_message_is_valid_version(const struct bundle_consensus_version *version)
+{
+    return version->generation == 0 ? version->digest[0] == '\0' : digest_is_valid(version->digest);
 }

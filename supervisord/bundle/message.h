@@ -79,4 +79,6 @@ int bundle_message_encode_version(const struct bundle_version_message *version,
 int bundle_message_decode_version(const uint8_t *bytes, size_t length_bytes,
                                   struct bundle_version_message *ret_version);
 
+bool bundle_message_is_valid_version(const struct bundle_consensus_version *version);
+
 #endif

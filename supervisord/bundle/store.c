@@ -12,6 +12,7 @@
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/ipc/wire.h"
+#include "supervisord/bundle/message.h"
 
 #define STATE_FILE           "state"
 #define STATE_BACKUP_FILE    "state.old"
@@ -53,11 +54,6 @@ static const struct wire_field state_file_fields[] = {
 static const struct wire_layout state_file_layout = {49, 2, sizeof(struct bundle_store_state),
                                                      state_file_fields, "state of a bundle"};
 
-static bool is_valid_version(const struct bundle_consensus_version *version)
-{
-    return version->generation == 0 ? version->digest[0] == '\0' : digest_is_valid(version->digest);
-}
-
 /* Verifies and decodes a state file, which ends with the digest of the preceding bytes. */
 static bool parse_state_file(const struct file *file, struct bundle_store_state *ret_state)
 {
@@ -72,9 +68,9 @@ static bool parse_state_file(const struct file *file, struct bundle_store_state 
         wire_decode(&state_file_layout, (const uint8_t *)file->bytes, length_bytes, &state,
                     sizeof(state)) < 0 ||
         state.own_report.vote_record_id == 0 ||
-        !is_valid_version(&state.own_report.last_voted_version) ||
-        !is_valid_version(&state.own_report.current_version) ||
-        !is_valid_version(&state.own_report.config_trial.other_version))
+        !bundle_message_is_valid_version(&state.own_report.last_voted_version) ||
+        !bundle_message_is_valid_version(&state.own_report.current_version) ||
+        !bundle_message_is_valid_version(&state.own_report.config_trial.other_version))
         return false;
     *ret_state = state;
     return true;

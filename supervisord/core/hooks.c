@@ -48,12 +48,6 @@ static void append_virtual_addresses(const struct vrrp_params *params, char *tex
     }
 }
 
-static const char *get_local_node_name(const struct settings *settings)
-{
-    return settings->self_index == SETTINGS_NO_NODE ? ""
-                                                    : settings->nodes[settings->self_index].name;
-}
-
 /*
  * Fills in the virtual router's data for a hook program. For a registry's hook, `router` is the
  * virtual router that the registry is bound to.
@@ -77,7 +71,7 @@ static void copy_router_to_hook_message(const struct world *world,
     message->vrid = params->vrid;
     message->priority = params->priority;
     snprintf(message->node_name, sizeof(message->node_name), "%s",
-             get_local_node_name(world->settings));
+             settings_get_local_node_name(world->settings));
     message->timeout_ns = world->settings->hooks.timeout_ns;
 }
 

@@ -60,13 +60,6 @@ static const struct yaml_tree_node *new_null_node(struct env_override *env_overr
     return new_node(env_override, YAML_TREE_SCALAR, "");
 }
 
-static bool is_null(const struct yaml_tree_node *node)
-{
-    return !node ||
-           (node->kind == YAML_TREE_SCALAR &&
-            yaml_value_parse_scalar(node->text, node->is_unquoted).kind == YAML_VALUE_NULL);
-}
-
 /*
  * Returns a new YAML mapping with all entries of `map` (which may be NULL), followed by `key` set
  * to `value`. `map` is not modified, because YAML aliases may refer to it.
@@ -164,7 +157,7 @@ apply_variable_to_map(struct env_override *env_override, const struct yaml_tree_
                                      parse_variable_value(env_override));
     if (map)
         yaml_tree_for_each(map, find_key_for_name_segment, &key_search);
-    if (!key_search.found_item || is_null(key_search.found_item->value))
+    if (!key_search.found_item || yaml_tree_is_null(key_search.found_item->value))
         return copy_map_with_key_set(env_override, map, to_lower(env_override->name_segments[i]),
                                      apply_variable_to_map(env_override, NULL, i + 1));
     const struct yaml_tree_node *child = key_search.found_item->value;
@@ -186,7 +179,7 @@ static const struct yaml_tree_node *apply_variable_to_storage(struct env_overrid
     if (env_override->segment_count == 1)
         return copy_map_with_key_set(env_override, root, "storage",
                                      parse_variable_value(env_override));
-    if (is_null(storage))
+    if (yaml_tree_is_null(storage))
         storage = NULL;
     else if (storage->kind == YAML_TREE_SCALAR)
         storage =

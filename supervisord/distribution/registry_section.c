@@ -27,13 +27,6 @@
     "TLS_ECDHE_ECDSA_WITH_RC4_128_SHA TLS_ECDHE_RSA_WITH_RC4_128_SHA "                             \
     "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256 TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256"
 
-static bool is_null(const struct yaml_tree_node *node)
-{
-    return !node ||
-           (node->kind == YAML_TREE_SCALAR &&
-            yaml_value_parse_scalar(node->text, node->is_unquoted).kind == YAML_VALUE_NULL);
-}
-
 static bool parse_bool(const struct yaml_tree_node *node, bool *ret_value)
 {
     const struct yaml_value value =
@@ -132,7 +125,7 @@ static void validate_section_entry(void *owner, const struct yaml_tree_item *ite
     char path[REGISTRY_VALIDATOR_PATH_BYTES];
 
     snprintf(path, sizeof(path), "%s.%s", section->name, item->key->text);
-    if (item->value->kind != YAML_TREE_MAP && !is_null(item->value))
+    if (item->value->kind != YAML_TREE_MAP && !yaml_tree_is_null(item->value))
         registry_validator_reject(section->validator, REGISTRY_ANY, item->value,
                                   "%s: must be a mapping", path);
 }

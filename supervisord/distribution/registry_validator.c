@@ -325,19 +325,13 @@ static void validate_value(struct registry_validator *validator,
                               : "a single value");
 }
 
-static bool is_null(const struct yaml_tree_node *node)
-{
-    return node->kind == YAML_TREE_SCALAR &&
-           yaml_value_parse_scalar(node->text, node->is_unquoted).kind == YAML_VALUE_NULL;
-}
-
 void registry_validator_run(struct registry_validator *validator, const struct yaml_tree_node *root)
 {
     const struct registry_schema_key *keys = registry_schema_get_top_level_keys();
     const struct yaml_tree_node *version = yaml_tree_find(root, keys->name);
     struct map_validation_context context = {validator, keys, NULL};
 
-    if (!root || (root->kind == YAML_TREE_MAP && (!version || is_null(version)))) {
+    if (!root || (root->kind == YAML_TREE_MAP && (!version || yaml_tree_is_null(version)))) {
         registry_validator_reject(
             validator, REGISTRY_ANY, NULL,
             "version: is missing, so this file is not a registry configuration");

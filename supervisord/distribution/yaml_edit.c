@@ -33,13 +33,6 @@ static int refuse(const struct edit *edit, const char *reason)
     return err_set(edit->err, ENOTSUP, "cannot edit %s: %s", edit->path, reason);
 }
 
-static bool is_null(const struct yaml_tree_node *node)
-{
-    return !node ||
-           (node->kind == YAML_TREE_SCALAR &&
-            yaml_value_parse_scalar(node->text, node->is_unquoted).kind == YAML_VALUE_NULL);
-}
-
 static bool are_equal(const struct yaml_tree_node *a, const struct yaml_tree_node *b);
 
 static const struct yaml_tree_item *skip_key(const struct yaml_tree_item *item, const char *key)
@@ -131,7 +124,7 @@ static int locate(struct edit *edit)
 {
     const struct yaml_tree_node *node = edit->root;
 
-    for (size_t i = 0; i < edit->key_count && !is_null(node); i++) {
+    for (size_t i = 0; i < edit->key_count && !yaml_tree_is_null(node); i++) {
         if (node->kind != YAML_TREE_MAP)
             return refuse(edit, "a parent section is not a mapping");
         if (i > 0 && !node->is_flow)

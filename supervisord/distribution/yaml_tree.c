@@ -9,6 +9,7 @@
 #include <yaml.h>
 
 #include "base/macro.h"
+#include "supervisord/distribution/yaml_value.h"
 
 #define PARSER_ERROR_BYTES_MAX 64
 
@@ -387,4 +388,11 @@ const struct yaml_tree_node *yaml_tree_find(const struct yaml_tree_node *map, co
     if (map && map->kind == YAML_TREE_MAP)
         yaml_tree_for_each(map, match_key, &key_search);
     return key_search.found_value;
+}
+
+bool yaml_tree_is_null(const struct yaml_tree_node *node)
+{
+    return !node ||
+           (node->kind == YAML_TREE_SCALAR &&
+            yaml_value_parse_scalar(node->text, node->is_unquoted).kind == YAML_VALUE_NULL);
 }

@@ -78,4 +78,7 @@ void yaml_tree_for_each(const struct yaml_tree_node *map,
 /* Returns the value for the key `name`, or NULL if `map` is not a map or lacks the key. */
 const struct yaml_tree_node *yaml_tree_find(const struct yaml_tree_node *map, const char *name);
 
+/* Returns true for NULL and for a scalar that YAML reads as null. */
+bool yaml_tree_is_null(const struct yaml_tree_node *node);
+
 #endif

@@ -15,6 +15,7 @@
 #include "base/file.h"
 #include "base/macro.h"
 #include "base/registry_environment_file.h"
+#include "base/strbuf.h"
 #include "base/string_list.h"
 #include "probes/message.h"
 #include "supervisord/distribution/registry_binary.h"
@@ -270,13 +271,11 @@ int host_read_cluster_key(const char *path, uint8_t key[HOST_CLUSTER_KEY_BYTES])
     const char *name = strrchr(path, '/');
     char credential_path[PATH_MAX];
 
-    if (credentials_dir && name) {
-        const int length =
-            snprintf(credential_path, sizeof(credential_path), "%s%s", credentials_dir, name);
-        if (length > 0 && (size_t)length < sizeof(credential_path) &&
-            access(credential_path, F_OK) == 0)
-            return read_key_file(credential_path, SYSTEMD_CREDENTIAL_FORBIDDEN_MODE, key);
-    }
+    if (credentials_dir && name &&
+        strbuf_format_exact(credential_path, sizeof(credential_path), "%s%s", credentials_dir,
+                            name) == 0 &&
+        access(credential_path, F_OK) == 0)
+        return read_key_file(credential_path, SYSTEMD_CREDENTIAL_FORBIDDEN_MODE, key);
     return read_key_file(path, SECRET_FILE_FORBIDDEN_MODE, key);
 }
 

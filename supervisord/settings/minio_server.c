@@ -52,17 +52,9 @@ static unsigned find_drives_of_pools(char *words, glob_t *drives)
 
 static void add_drive(struct minio_server *server, char *path)
 {
-    const size_t size_bytes = strlen(path) - strlen(DRIVE_MARKER) + 1;
-
-    path[size_bytes - 1] = '\0';
-    STRING_LIST_FOR_EACH (drive, server->drives, server->drives_bytes)
-        if (strcmp(drive, path) == 0)
-            return;
+    path[strlen(path) - strlen(DRIVE_MARKER)] = '\0';
     /* MinIO fills its drives evenly, so those that fit stand for the others. */
-    if (size_bytes > sizeof(server->drives) - server->drives_bytes)
-        return;
-    memcpy(server->drives + server->drives_bytes, path, size_bytes);
-    server->drives_bytes += (uint16_t)size_bytes;
+    (void)string_list_add(server->drives, &server->drives_bytes, sizeof(server->drives), path);
 }
 
 void minio_server_inspect(struct minio_server *ret_server)

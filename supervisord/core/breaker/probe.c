@@ -134,23 +134,6 @@ static void handle_socket_event(struct loop_io *io, unsigned events, struct mono
         handle_socket_error(attempt, errno, now);
 }
 
-static socklen_t build_socket_address(const struct breaker_probe *probe, uint16_t port,
-                                      struct sockaddr_storage *ret_address)
-{
-    struct sockaddr_in ipv4 = {.sin_family = AF_INET, .sin_port = htons(port)};
-    struct sockaddr_in6 ipv6 = {.sin6_family = AF_INET6, .sin6_port = htons(port)};
-
-    memset(ret_address, 0, sizeof(*ret_address));
-    if (probe->address.family == AF_INET6) {
-        memcpy(&ipv6.sin6_addr, probe->address.bytes, sizeof(ipv6.sin6_addr));
-        memcpy(ret_address, &ipv6, sizeof(ipv6));
-        return sizeof(ipv6);
-    }
-    ipv4.sin_addr = address_to_in_addr(&probe->address);
-    memcpy(ret_address, &ipv4, sizeof(ipv4));
-    return sizeof(ipv4);
-}
-
 /*
  * Returns a free slot, evicting the oldest attempt if needed. The first unanswered attempt is kept,
  * so that it gets the full reply timeout.
@@ -193,7 +176,8 @@ static void count_unanswered_attempt(struct breaker_probe *probe, struct monotim
 static int connect_attempt(struct breaker_probe_attempt *attempt, uint16_t port)
 {
     struct sockaddr_storage address;
-    const socklen_t address_bytes = build_socket_address(attempt->probe, port, &address);
+    const socklen_t address_bytes =
+        address_to_sockaddr(&attempt->probe->address, port, 0, &address);
     const int fd = socket(address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
     if (fd < 0)

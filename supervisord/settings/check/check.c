@@ -45,14 +45,6 @@ static void check_vrid(struct settings_checker *checker, size_t router_index)
         }
 }
 
-static bool is_node_name(const struct settings *settings, const char *name)
-{
-    for (size_t i = 0; i < settings->node_count; i++)
-        if (strcmp(settings->nodes[i].name, name) == 0)
-            return true;
-    return false;
-}
-
 static const struct settings_priority_override *
 find_earlier_priority_entry(const struct settings_router *router, size_t end)
 {
@@ -74,7 +66,8 @@ static void check_priorities(struct settings_checker *checker, const struct sett
         if (earlier_entry)
             settings_check_add_finding(checker, SETTINGS_FAULT_DUPLICATE, entry->node,
                                        earlier_entry->node);
-        else if (entry->node[0] && !is_node_name(checker->settings, entry->node))
+        else if (entry->node[0] &&
+                 settings_find_node(checker->settings, entry->node) == SETTINGS_NO_NODE)
             settings_check_add_finding(checker, SETTINGS_FAULT_UNKNOWN_NODE, entry->node, NULL);
         if (entry->priority == VRRP_PRIORITY_ADDRESS_OWNER)
             settings_check_add_finding(checker, SETTINGS_FAULT_OWNER_PRIORITY, &entry->priority,
@@ -116,7 +109,7 @@ static void warn_equal_priorities(struct settings_checker *checker,
 
         if (equal_priority && entry->priority > VRRP_PRIORITY_HEALTHY_MIN &&
             !find_earlier_priority_entry(router, i) &&
-            is_node_name(checker->settings, entry->node)) {
+            settings_find_node(checker->settings, entry->node) != SETTINGS_NO_NODE) {
             settings_check_add_finding(checker, SETTINGS_FAULT_DUPLICATE_PRIORITY, &entry->priority,
                                        equal_priority);
             return;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "base/registry_environment.h"
 #include "supervisord/settings/check/check.h"
 
 #include <string.h>
@@ -22,20 +23,10 @@ static const char *const discouraged_variable_prefixes[] = {
     "REGISTRY_MIDDLEWARE",
 };
 
-static bool is_letter_or_underscore(char byte)
-{
-    return (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') || byte == '_';
-}
-
 /* Returns the length of the name in NAME=value, or 0 if the variable is malformed or forbidden. */
 static size_t variable_name_length(const char *text)
 {
-    size_t length = 0;
-
-    while (is_letter_or_underscore(text[length]) ||
-           (length > 0 && text[length] >= '0' && text[length] <= '9'))
-        length++;
-    return text[length] != '=' || (length >= 3 && memcmp(text, "LD_", 3) == 0) ? 0 : length;
+    return registry_environment_is_valid_variable(text) ? strcspn(text, "=") : 0;
 }
 
 /* Returns true if the variable's name, the first `length` bytes of `text`, contains `needle`. */

@@ -17,16 +17,6 @@
 #define DEFAULT_HTTP_STATUS_MIN         200
 #define DEFAULT_HTTP_STATUS_MAX         399
 
-/*
- * Returns true for MinIO's cluster health checks, which respond only after all MinIO nodes have
- * replied, or after 10 s.
- */
-static bool is_minio_cluster_check(const struct probe_params *probe)
-{
-    return probe->type == PROBE_TYPE_MINIO && probe->minio_check != PROBE_MINIO_CHECK_LIVE &&
-           probe->minio_check != PROBE_MINIO_CHECK_READY;
-}
-
 static void set_default_http_status(struct defaults_context *defaults, struct probe_params *probe)
 {
     if (defaults_is_field_set(defaults, probe->status_ranges))
@@ -47,7 +37,7 @@ static void set_default_region(struct defaults_context *defaults, struct probe_p
 
 static int64_t default_interval_ns(const struct probe_params *probe)
 {
-    if (is_minio_cluster_check(probe))
+    if (probe_params_is_minio_cluster_check(probe))
         return MINIO_CLUSTER_PROBE_INTERVAL_NS;
     if (probe->type == PROBE_TYPE_S3)
         return S3_PROBE_INTERVAL_NS;
@@ -58,7 +48,7 @@ static int64_t default_interval_ns(const struct probe_params *probe)
 
 static int64_t default_timeout_ns(const struct probe_params *probe)
 {
-    if (is_minio_cluster_check(probe))
+    if (probe_params_is_minio_cluster_check(probe))
         return MINIO_CLUSTER_PROBE_TIMEOUT_NS;
     if (probe->type == PROBE_TYPE_S3)
         return S3_PROBE_TIMEOUT_NS;
@@ -146,9 +136,10 @@ void settings_probe_keys_fill_defaults(struct defaults_context *defaults,
     check_credentials(defaults, probe);
     check_tls_files(defaults, probe);
     if (!defaults_is_field_set(defaults, &probe->failure_scope)) {
-        probe->failure_scope = is_minio_cluster_check(probe) || probe->type == PROBE_TYPE_S3
-                                   ? PROBE_FAILURE_SCOPE_SHARED
-                                   : PROBE_FAILURE_SCOPE_LOCAL;
+        probe->failure_scope =
+            probe_params_is_minio_cluster_check(probe) || probe->type == PROBE_TYPE_S3
+                ? PROBE_FAILURE_SCOPE_SHARED
+                : PROBE_FAILURE_SCOPE_LOCAL;
         defaults_record_origin(defaults, probe, "scope", NULL);
     }
     set_default_interval_and_timeout(defaults, probe);

@@ -371,4 +371,21 @@ struct settings_host_ops {
     int (*read_sysctl)(void *owner, const char *name);
 };
 
+/* Returns the index of the node `name`, or SETTINGS_NO_NODE. */
+static inline int settings_find_node(const struct settings *settings, const char *name)
+{
+    for (size_t i = 0; i < settings->node_count; i++)
+        if (strcmp(settings->nodes[i].name, name) == 0)
+            return (int)i;
+    return SETTINGS_NO_NODE;
+}
+
+/* Returns the name of this node, or "" if it is not listed or `settings` is NULL. */
+static inline const char *settings_get_local_node_name(const struct settings *settings)
+{
+    return settings && settings->self_index != SETTINGS_NO_NODE
+               ? settings->nodes[settings->self_index].name
+               : "";
+}
+
 #endif

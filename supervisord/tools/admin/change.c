@@ -174,7 +174,7 @@ static int check_paths(const struct admin_change *change, const struct settings 
 static int prepare_shared_files(struct admin_change *change, const struct settings *settings,
                                 struct err *err)
 {
-    const char *node = admin_state_get_node_name(settings);
+    const char *node = settings_get_local_node_name(settings);
     int r = admin_edits_check_vanished(&change->files, &change->base, settings, err);
 
     if (r == 0 && change->has_local_edits && !change->call->is_forced)

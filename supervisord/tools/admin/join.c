@@ -166,13 +166,6 @@ void admin_join_free(struct admin_join *join)
     free(join);
 }
 
-const char *admin_join_find_file(const struct admin_join *join, const char *path)
-{
-    const struct admin_file *file = admin_snapshot_find(&join->files, path);
-
-    return file ? file->data : NULL;
-}
-
 /* Installing it. */
 
 enum file_action {

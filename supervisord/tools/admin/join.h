@@ -29,9 +29,6 @@ struct admin_join {
 int admin_join_open(const char *source, struct admin_join **ret_join, struct err *err);
 void admin_join_free(struct admin_join *join); /* Accepts NULL. */
 
-/* Returns the text of one of the cluster's files, or NULL. */
-const char *admin_join_find_file(const struct admin_join *join, const char *path);
-
 /* Prints one line for each change that admin_join_install() would make, and returns their number. */
 size_t admin_join_print_plan(const struct admin_join *join, FILE *out);
 

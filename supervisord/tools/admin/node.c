@@ -33,14 +33,6 @@ struct node_change {
     bool is_in_service[SETTINGS_NODES_MAX]; /* Reachable, and neither drained nor in maintenance. */
 };
 
-static int find_node(const struct settings *settings, const char *name)
-{
-    for (size_t i = 0; i < settings->node_count; i++)
-        if (strcmp(settings->nodes[i].name, name) == 0)
-            return (int)i;
-    return SETTINGS_NO_NODE;
-}
-
 /* The state of the nodes. */
 
 static const char *get_string(struct json_object *row, const char *key)
@@ -62,7 +54,7 @@ static int query_node_states(struct node_change *change, struct err *err)
         json_object_is_type(rows, json_type_array) ? json_object_array_length(rows) : 0;
     for (size_t i = 0; i < count; i++) {
         struct json_object *row = json_object_array_get_idx(rows, i);
-        const int node = find_node(change->settings, get_string(row, "name"));
+        const int node = settings_find_node(change->settings, get_string(row, "name"));
 
         if (node == SETTINGS_NO_NODE || strcmp(get_string(row, "reachable"), "true") != 0)
             continue;
@@ -156,7 +148,7 @@ static int put_node(char **text, const struct node_change *change, struct err *e
 {
     char line[LINE_BYTES];
 
-    if (find_node(change->settings, change->name) == SETTINGS_NO_NODE) {
+    if (settings_find_node(change->settings, change->name) == SETTINGS_NO_NODE) {
         snprintf(line, sizeof(line), "{ name = \"%s\"; address = \"%s\"; }", change->name,
                  change->address);
         return settings_edit_append(text, "nodes", line, err);
@@ -279,7 +271,7 @@ static int add_node(struct node_change *change, const char *address, struct err 
         return err_set(err, EINVAL, "a node's name has 1 to %d letters, digits, '.', '_' and '-'",
                        SETTINGS_NAME_BYTES - 1);
     int r = take_address(change, address, err);
-    if (r > 0 && find_node(change->settings, name) != SETTINGS_NO_NODE)
+    if (r > 0 && settings_find_node(change->settings, name) != SETTINGS_NO_NODE)
         return err_set(err, EEXIST, "node %s has another address; use `reghactl node replace`",
                        name);
     if (r == 0)
@@ -292,7 +284,7 @@ static int add_node(struct node_change *change, const char *address, struct err 
 /* `address` is NULL if the new machine takes over the address of the old one. */
 static int replace_node(struct node_change *change, const char *address, struct err *err)
 {
-    const int node = find_node(change->settings, change->name);
+    const int node = settings_find_node(change->settings, change->name);
 
     if (node == SETTINGS_NO_NODE)
         return err_set(err, ENOENT, "there is no node %.60s; use `reghactl node add`",
@@ -355,7 +347,7 @@ static int remove_nodes(struct node_change *change, int count, char **names, str
     bool is_any_member = false;
 
     for (int i = 0; i < count; i++) {
-        const int node = find_node(change->settings, names[i]);
+        const int node = settings_find_node(change->settings, names[i]);
 
         if (node == SETTINGS_NO_NODE)
             fprintf(change->call->out, "%s is not in the node list\n", names[i]);

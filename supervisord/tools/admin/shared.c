@@ -71,7 +71,7 @@ int admin_shared_create(struct admin_call *call, struct err *err)
         r = admin_local_check_current(settings, err);
     if (r < 0)
         return r;
-    generation.origin = admin_state_get_node_name(settings);
+    generation.origin = settings_get_local_node_name(settings);
     r = check_size(&generation, err);
     if (r < 0)
         return r;

@@ -128,11 +128,6 @@ void net_link_remove_missing(struct net_links *links, uint32_t dump_generation)
             remove_link_at_index(links, i--);
 }
 
-static bool is_link_local(const struct address *address)
-{
-    return address->bytes[0] == 0xfe && (address->bytes[1] & 0xc0) == 0x80;
-}
-
 /*
  * Whether `entry` is a better source address for adverts than `best_entry`. IPv4 prefers the oldest
  * address with the widest scope; IPv6 needs a link-local address.
@@ -142,7 +137,7 @@ static bool is_better_advert_source(const struct net_observed_address *entry,
 {
     if (!entry->is_usable_as_source || entry->scope >= RT_SCOPE_HOST)
         return false;
-    if (entry->address.family == AF_INET6 && !is_link_local(&entry->address))
+    if (entry->address.family == AF_INET6 && !address_is_link_local(&entry->address))
         return false;
     if (best_entry == NULL || entry->scope != best_entry->scope)
         return best_entry == NULL || entry->scope < best_entry->scope;

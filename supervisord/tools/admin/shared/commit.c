@@ -142,7 +142,7 @@ static int check_installed(const struct admin_commit *commit, const struct trial
     if (strcmp(cluster->digest, trial->digest) != 0)
         return err_set(err, ECANCELED, "another node has rolled the change back");
     /* Repeated, because reghad forgets it in a restart. */
-    if (!admin_cluster_has_installed(cluster, admin_state_get_node_name(commit->settings)))
+    if (!admin_cluster_has_installed(cluster, settings_get_local_node_name(commit->settings)))
         (void)admin_cluster_report_installed(commit->state, cluster, err);
     for (size_t i = 0; i < commit->settings->node_count; i++) {
         const char *name = commit->settings->nodes[i].name;
@@ -298,7 +298,7 @@ int admin_commit_run(const struct admin_commit *commit, struct err *err)
     struct admin_generation generation = {
         .serial = serial,
         .flags = is_disruptive(commit) ? ADMIN_GENERATION_DISRUPTIVE : 0,
-        .origin = admin_state_get_node_name(commit->settings),
+        .origin = settings_get_local_node_name(commit->settings),
         .failure = "",
         .files = *commit->files};
 
@@ -335,7 +335,7 @@ int admin_commit_force(const struct admin_commit *commit, struct err *err)
     const struct admin_generation generation = {
         .serial = (state->generation.serial / FORCED_SERIAL_STEP + 2) * FORCED_SERIAL_STEP +
                   (uint64_t)commit->settings->self_index,
-        .origin = admin_state_get_node_name(commit->settings),
+        .origin = settings_get_local_node_name(commit->settings),
         .failure = "",
         .files = *commit->files};
     r = admin_state_install(state, &generation, err);

@@ -67,13 +67,6 @@ void admin_state_free(struct admin_state **state)
     *state = NULL;
 }
 
-const char *admin_state_get_node_name(const struct settings *settings)
-{
-    return settings && settings->self_index != SETTINGS_NO_NODE
-               ? settings->nodes[settings->self_index].name
-               : "";
-}
-
 /* The directory marks the opt-in, so it must never exist without the state. */
 static int create_state_dir(const struct file *file)
 {
@@ -217,7 +210,7 @@ static int keep_rejected_edits(struct admin_state *state, const struct admin_sna
     const struct admin_generation *trial = &state->generation;
 
     if (!(trial->flags & ADMIN_GENERATION_EDITED) ||
-        strcmp(trial->origin, admin_state_get_node_name(state->settings)) != 0 ||
+        strcmp(trial->origin, settings_get_local_node_name(state->settings)) != 0 ||
         admin_snapshot_differs(&trial->fallback, next, "/"))
         return 0;
     return keep_files_that_differ(state, &trial->files, next, err);
@@ -335,12 +328,10 @@ static int validate(const struct admin_state *state, const struct admin_snapshot
 /* Whether `settings` no longer list this node. A wrong address does not count as a removal. */
 static bool is_removed(const struct admin_state *state, const struct settings *settings)
 {
-    const char *name = admin_state_get_node_name(state->settings);
+    const char *name = settings_get_local_node_name(state->settings);
 
-    for (size_t i = 0; i < settings->node_count; i++)
-        if (strcmp(settings->nodes[i].name, name) == 0)
-            return false;
-    return name[0] != '\0' && settings->self_index == SETTINGS_NO_NODE;
+    return name[0] != '\0' && settings_find_node(settings, name) == SETTINGS_NO_NODE &&
+           settings->self_index == SETTINGS_NO_NODE;
 }
 
 int admin_state_install(struct admin_state *state, const struct admin_generation *generation,

@@ -23,9 +23,6 @@ struct admin_state {
 int admin_state_load(FILE *out, struct admin_state **ret_state, struct err *err);
 void admin_state_free(struct admin_state **state); /* For CLEANUP(). */
 
-/* Returns the name of this node in `settings`, or "". */
-const char *admin_state_get_node_name(const struct settings *settings);
-
 /*
  * Validates the active files of `generation`, saves local edits aside, writes the files and reloads
  * reghad. The state is unchanged if the files are invalid.

@@ -51,7 +51,7 @@ static int install_newer(struct admin_writer *writer, struct admin_state *state,
     if (r == 0 || !(generation->flags & ADMIN_GENERATION_TRIAL))
         return r;
     (void)err_set(&writer->failure, EINVAL, "%.32s: %.200s",
-                  admin_state_get_node_name(state->settings), err->text);
+                  settings_get_local_node_name(state->settings), err->text);
     writer->trial_serial = generation->serial;
     writer->majority_seen_at = monotime_now();
     generation->flags |= ADMIN_GENERATION_REVERTED;
@@ -110,7 +110,7 @@ static const char *find_failure(const struct admin_writer *writer, const struct 
     if (has_flag(state, ADMIN_GENERATION_REVERTED))
         return "the nodes lost contact with each other";
     /* The command holds the lock until the trial has ended. */
-    if (strcmp(state->generation.origin, admin_state_get_node_name(state->settings)) == 0)
+    if (strcmp(state->generation.origin, settings_get_local_node_name(state->settings)) == 0)
         return "the command was interrupted";
     if (monotime_since(writer->trial_seen_at, monotime_now()) > timeout_ns)
         return "the change was not confirmed in time";
@@ -123,7 +123,7 @@ static int commit_fallback(struct admin_writer *writer, const struct admin_state
     const struct admin_generation generation = {
         .serial = state->generation.serial + 1,
         .flags = state->generation.flags & ADMIN_GENERATION_DISRUPTIVE,
-        .origin = admin_state_get_node_name(state->settings),
+        .origin = settings_get_local_node_name(state->settings),
         .failure = failure,
         .files = state->generation.fallback};
 
