@@ -178,6 +178,9 @@ const char *probe_target_url_get_program(const struct probe_params *params);
 int64_t probe_schedule_max_time_for_attempts_ns(const struct probe_params *params,
                                                 unsigned attempts);
 
+/* Allowed in repository names, tags and digests; none of it needs escaping in a URL. */
+#define PROBE_IMAGE_REFERENCE_PUNCTUATION "._-/:@"
+
 const char *probe_params_type_name(enum probe_type type);
 /* True if the probe checks a registry's storage. */
 bool probe_params_is_storage_probe(const struct probe_params *params);

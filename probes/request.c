@@ -6,6 +6,7 @@
 #include "base/net/url.h"
 #include "base/store_kind.h"
 #include "base/strbuf.h"
+#include "base/text/ascii.h"
 #include "probes/message.h"
 #include "probes/target_url.h"
 
@@ -71,16 +72,6 @@ const char *probe_request_validate_url(const struct probe_params *params)
 }
 
 /*
- * Accepts the characters of repository names, tags and digests, none of which needs escaping in a
- * URL.
- */
-static bool is_image_reference_char(char c)
-{
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' ||
-           c == '_' || c == '-' || c == '/' || c == ':' || c == '@';
-}
-
-/*
  * Returns the separator in "repository:tag" or "repository@digest", or the end of the string if
  * there is none.
  */
@@ -101,7 +92,8 @@ static const char *validate_image_reference(const char *reference)
     const char *const separator = find_tag_or_digest_separator(reference);
 
     for (const char *p = reference; *p != '\0'; p++)
-        if (!is_image_reference_char(*p) || (p[0] == '.' && p[1] == '.'))
+        if (!ascii_is_alnum_or(*p, PROBE_IMAGE_REFERENCE_PUNCTUATION) ||
+            (p[0] == '.' && p[1] == '.'))
             return "the probe's read setting must have the form \"repository:tag\"";
     if (*reference == '/' || (*reference != '\0' && separator == reference))
         return "the probe's read setting has no repository name";
@@ -117,7 +109,8 @@ static const char *validate_image_reference(const char *reference)
 static bool is_safe_object_name(const char *text)
 {
     for (const char *p = text; *p != '\0'; p++)
-        if (!is_image_reference_char(*p) || *p == ':' || *p == '@' || (p[0] == '/' && p[1] == '/'))
+        if (!ascii_is_alnum_or(*p, PROBE_IMAGE_REFERENCE_PUNCTUATION) || *p == ':' || *p == '@' ||
+            (p[0] == '/' && p[1] == '/'))
             return false;
     return text[0] != '/' && text[0] != '\0';
 }

@@ -7,6 +7,7 @@
 #include "base/monotime.h"
 #include "base/registry_environment.h"
 #include "base/string_list.h"
+#include "base/text/ascii.h"
 
 /*
  * Upper limit for the drain timeout. A larger value was most likely given in the wrong time unit.
@@ -14,18 +15,12 @@
 #define DRAIN_TIMEOUT_MAX_NS   (REGISTRY_DRAIN_TIMEOUT_MAX_H * NS_PER_HOUR)
 #define COMMAND_TIMEOUT_MAX_NS (3600 * NS_PER_S)
 
-static bool is_letter_or_digit(char byte)
-{
-    return (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') ||
-           (byte >= '0' && byte <= '9');
-}
-
 bool registry_validation_is_valid_name(const char *name)
 {
-    if (!is_letter_or_digit(name[0]))
+    if (!ascii_is_alnum_or(name[0], ""))
         return false;
     for (const char *cursor = name; *cursor != '\0'; cursor++)
-        if (!is_letter_or_digit(*cursor) && *cursor != '.' && *cursor != '_' && *cursor != '-')
+        if (!ascii_is_alnum_or(*cursor, "") && *cursor != '.' && *cursor != '_' && *cursor != '-')
             return false;
     return true;
 }

@@ -6,6 +6,7 @@
 
 #include "base/net/url.h"
 #include "base/strbuf.h"
+#include "base/text/ascii.h"
 
 /*
  * One element of a WWW-Authenticate header: a `name = value` parameter, or a bare token such as the
@@ -31,8 +32,7 @@ static bool is_blank(char c)
  */
 static bool is_token_char(char c)
 {
-    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-           (c != '\0' && strchr("!#$%&'*+-.^_`|~/", c) != NULL);
+    return ascii_is_alnum_or(c, "!#$%&'*+-.^_`|~/");
 }
 
 static const char *skip_blanks(const char *text)

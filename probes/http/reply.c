@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "base/macro.h"
+#include "base/text/ascii.h"
 
 /* A substring of the response; not NUL-terminated. */
 struct slice {
@@ -20,11 +21,6 @@ void probe_reply_clear(struct probe_reply *reply)
 static bool is_space(char c)
 {
     return c == ' ' || c == '\t' || c == '\r' || c == '\n';
-}
-
-static bool is_digit(char c)
-{
-    return c >= '0' && c <= '9';
 }
 
 /* The comparison is case-insensitive. */
@@ -72,7 +68,7 @@ static int parse_number(struct slice slice)
     if (slice.bytes == 0 || slice.bytes > 6)
         return 0;
     for (size_t i = 0; i < slice.bytes; i++) {
-        if (!is_digit(slice.data[i]))
+        if (!ascii_is_digit(slice.data[i]))
             return 0;
         value = value * 10 + (slice.data[i] - '0');
     }
@@ -93,7 +89,7 @@ static void parse_status_line(struct probe_reply *reply, struct slice line)
     while (line.bytes > 0 && !is_space(*line.data))
         line = skip_bytes(line, 1);
     status = skip_spaces(line);
-    for (line = status; line.bytes > 0 && is_digit(*line.data);)
+    for (line = status; line.bytes > 0 && ascii_is_digit(*line.data);)
         line = skip_bytes(line, 1);
     reply->status = parse_number((struct slice){status.data, status.bytes - line.bytes});
 }

@@ -5,17 +5,12 @@
 #include <string.h>
 
 #include "base/strbuf.h"
-
-static bool is_letter_or_digit(char byte)
-{
-    return (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') ||
-           (byte >= '0' && byte <= '9');
-}
+#include "base/text/ascii.h"
 
 /* Returns true for characters that are safe in a path and need no quoting in YAML. */
 static bool is_safe_file_name_char(char byte)
 {
-    return is_letter_or_digit(byte) || byte == '.' || byte == '_' || byte == '-';
+    return ascii_is_alnum_or(byte, "") || byte == '.' || byte == '_' || byte == '-';
 }
 
 static bool is_path_char(char byte)

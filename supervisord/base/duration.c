@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/macro.h"
+#include "base/text/ascii.h"
 
 /*
  * Duration units, largest first. The last one is 1 ns, so every duration is a whole number of some
@@ -33,17 +34,12 @@ static const struct unit *find_unit(const char *name)
     return NULL;
 }
 
-static bool is_digit(char byte)
-{
-    return byte >= '0' && byte <= '9';
-}
-
 int duration_parse(const char *text, int64_t *ret_ns)
 {
     const char *cursor = text;
     int64_t duration_ns = 0;
 
-    for (; is_digit(*cursor); cursor++)
+    for (; ascii_is_digit(*cursor); cursor++)
         if (__builtin_mul_overflow(duration_ns, 10, &duration_ns) ||
             __builtin_add_overflow(duration_ns, *cursor - '0', &duration_ns))
             return -ERANGE;

@@ -4,16 +4,12 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "base/text/ascii.h"
+
 #define FIELD_PREFIX       "REGHA_"
 #define FIELD_PREFIX_BYTES (sizeof(FIELD_PREFIX) - 1)
 /* Journald drops fields whose name is longer than 64 bytes. */
 #define FIELD_NAME_BYTES_MAX (64 - FIELD_PREFIX_BYTES)
-
-static bool is_field_name_char(char byte)
-{
-    return (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') ||
-           (byte >= '0' && byte <= '9') || byte == '_';
-}
 
 static char ascii_to_upper(char byte)
 {
@@ -24,7 +20,7 @@ static size_t get_name_length(const char *name)
 {
     size_t length = 0;
 
-    while (is_field_name_char(name[length]))
+    while (ascii_is_alnum_or(name[length], "_"))
         length++;
     return length;
 }

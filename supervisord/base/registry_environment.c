@@ -3,17 +3,13 @@
 
 #include <string.h>
 
-static bool is_letter_or_underscore(char byte)
-{
-    return (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') || byte == '_';
-}
+#include "base/text/ascii.h"
 
 static size_t get_name_length(const char *text)
 {
     size_t length = 0;
 
-    while (is_letter_or_underscore(text[length]) ||
-           (length > 0 && text[length] >= '0' && text[length] <= '9'))
+    while (!ascii_is_digit(text[0]) && ascii_is_alnum_or(text[length], "_"))
         length++;
     return length;
 }

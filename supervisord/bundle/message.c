@@ -4,6 +4,8 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/text/ascii.h"
+
 static const struct wire_field registry_entry_fields[] = {
     WIRE_TEXT_FIELD(bundle_state_message_entry, name),
     WIRE_BOOL_FIELD(bundle_state_message_entry, report.lacks_vote_record),
@@ -66,10 +68,8 @@ static const struct wire_layout version_message_layout = {
  */
 static bool is_valid_config_trial(const struct bundle_config_trial *config_trial)
 {
-    for (const char *cursor = config_trial->failure_reason; *cursor != '\0'; cursor++)
-        if ((unsigned char)*cursor < ' ' || *cursor == '\x7f')
-            return false;
-    return bundle_message_is_valid_version(&config_trial->other_version);
+    return !ascii_has_control(config_trial->failure_reason) &&
+           bundle_message_is_valid_version(&config_trial->other_version);
 }
 
 /* Returns the size of the first message, including its header; 0 if it is truncated. */

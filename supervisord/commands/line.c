@@ -4,6 +4,8 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "base/text/ascii.h"
+
 struct line_parser {
     char *line;
     size_t length_bytes;
@@ -14,13 +16,6 @@ struct line_parser {
 static bool is_space_character(char character)
 {
     return character == ' ';
-}
-
-static bool is_control_character(char character)
-{
-    const unsigned char byte = (unsigned char)character;
-
-    return byte < 0x20 || byte == 0x7f;
 }
 
 /* Unquotes one argument in place. Returns false if a quote is left open. */
@@ -88,7 +83,7 @@ enum line_parse_error line_parse_next_command(char *line, size_t length_bytes, s
         /* Replace tabs even inside quotes, so that no tab can be echoed in a reply. */
         if (line[i] == '\t')
             line[i] = ' ';
-        if (is_control_character(line[i])) {
+        if (ascii_is_control(line[i])) {
             *ret_offset = length_bytes;
             return LINE_ERROR_CONTROL_CHARACTER;
         }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/macro.h"
+#include "base/text/ascii.h"
 
 #define DIGITS "0123456789"
 
@@ -15,18 +16,6 @@ static bool is_one_of(const char *text, const char *const *names)
     while (*names && strcmp(text, *names) != 0)
         names++;
     return *names;
-}
-
-/* Returns the digit's value from 0 to 35, or 99 if it is not a digit in any base. */
-static unsigned get_digit_value(char byte)
-{
-    if (byte >= '0' && byte <= '9')
-        return (unsigned)(byte - '0');
-    if (byte >= 'a' && byte <= 'z')
-        return (unsigned)(byte - 'a') + 10;
-    if (byte >= 'A' && byte <= 'Z')
-        return (unsigned)(byte - 'A') + 10;
-    return 99;
 }
 
 /* Consumes a "0x", "0o" or "0b" prefix and returns the base. A bare leading 0 means octal. */
@@ -53,7 +42,7 @@ static bool parse_integer(const char *text, int64_t *ret_integer)
     if (*text == '\0')
         return false;
     for (; *text; text++) {
-        const unsigned digit = get_digit_value(*text);
+        const unsigned digit = ascii_get_digit_value(*text);
         if (digit >= base || __builtin_mul_overflow(integer, (int64_t)base, &integer) ||
             __builtin_add_overflow(integer, (int64_t)digit, &integer))
             return false;

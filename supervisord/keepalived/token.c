@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "base/text/ascii.h"
+
 #define US_PER_S                1000000
 #define PARSED_NUMBER_MAX       1000000000 /* Largest accepted number; as seconds, about thirty years. */
 #define OCTAL_ESCAPE_DIGITS_MAX 3
@@ -10,11 +12,6 @@
 static bool is_blank(char byte)
 {
     return byte == ' ' || (byte >= '\t' && byte <= '\r');
-}
-
-static bool is_digit(char byte)
-{
-    return byte >= '0' && byte <= '9';
 }
 
 const char *keepalived_token_skip_whitespace(const char *text)
@@ -82,24 +79,14 @@ const char *keepalived_token_find_brace(const char *text)
     return text;
 }
 
-static unsigned hex_digit_value(char byte)
-{
-    if (is_digit(byte))
-        return (unsigned)(byte - '0');
-    if (byte >= 'a' && byte <= 'f')
-        return (unsigned)(byte - 'a') + 10;
-    if (byte >= 'A' && byte <= 'F')
-        return (unsigned)(byte - 'A') + 10;
-    return 16;
-}
-
 /* Parses the digits of a numeric escape and advances `*rest` past them. */
 static char parse_numeric_escape(const char **rest, unsigned base, size_t max_digits)
 {
     unsigned value = 0;
 
-    for (size_t count = 0; count < max_digits && hex_digit_value(**rest) < base; count++, (*rest)++)
-        value = (value * base + hex_digit_value(**rest)) & 0xff;
+    for (size_t count = 0; count < max_digits && ascii_get_digit_value(**rest) < base;
+         count++, (*rest)++)
+        value = (value * base + ascii_get_digit_value(**rest)) & 0xff;
     return (char)value;
 }
 
@@ -113,7 +100,7 @@ static char parse_escape(const char **rest)
     if (byte >= '0' && byte <= '7')
         return parse_numeric_escape(rest, 8, OCTAL_ESCAPE_DIGITS_MAX);
     (*rest)++;
-    if (byte == 'x' && hex_digit_value(**rest) < 16)
+    if (byte == 'x' && ascii_get_digit_value(**rest) < 16)
         return parse_numeric_escape(rest, 16, SIZE_MAX);
     if (byte == 'c' && **rest != '\0')
         return (char)(*(*rest)++ & 0x1f);
@@ -202,9 +189,9 @@ static const char *read_digits(const char *text, int64_t *ret_number)
 {
     int64_t number = 0;
 
-    if (!is_digit(*text))
+    if (!ascii_is_digit(*text))
         return NULL;
-    for (; is_digit(*text); text++) {
+    for (; ascii_is_digit(*text); text++) {
         number = number * 10 + (*text - '0');
         if (number > PARSED_NUMBER_MAX)
             return NULL;
@@ -228,12 +215,13 @@ bool keepalived_token_parse_number(const char *text, int64_t *ret_number)
 bool keepalived_token_parse_seconds(const char *text, int64_t *ret_us)
 {
     int64_t whole_seconds = 0, fraction_us = 0, unit_us = US_PER_S / 10;
-    const char *end = *text == '.' && is_digit(text[1]) ? text : read_digits(text, &whole_seconds);
+    const char *end =
+        *text == '.' && ascii_is_digit(text[1]) ? text : read_digits(text, &whole_seconds);
 
     if (end == NULL)
         return false;
     if (*end == '.')
-        for (end++; is_digit(*end); end++, unit_us /= 10)
+        for (end++; ascii_is_digit(*end); end++, unit_us /= 10)
             fraction_us += (*end - '0') * unit_us;
     if (*end != '\0')
         return false;

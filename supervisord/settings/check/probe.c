@@ -5,6 +5,7 @@
 
 #include "base/macro.h"
 #include "base/net/url.h"
+#include "base/text/ascii.h"
 #include "probes/message.h"
 
 #define PROBE_TYPE_BIT(type) (1u << PROBE_TYPE_##type)
@@ -81,13 +82,6 @@ static void check_keys_match_probe_type(struct settings_checker *checker,
                                        NULL);
 }
 
-static bool is_image_reference_char(char byte)
-{
-    return (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') ||
-           (byte >= '0' && byte <= '9') || byte == '.' || byte == '_' || byte == '-' ||
-           byte == '/' || byte == ':' || byte == '@';
-}
-
 /*
  * Accepts "repository:tag" or "repository@digest" with both parts present and no character that is
  * special in a URL.
@@ -97,7 +91,8 @@ static bool is_image_reference(const char *text)
     size_t separator = 0;
 
     for (size_t i = 0; text[i]; i++) {
-        if (!is_image_reference_char(text[i]) || (text[i] == '.' && text[i + 1] == '.'))
+        if (!ascii_is_alnum_or(text[i], PROBE_IMAGE_REFERENCE_PUNCTUATION) ||
+            (text[i] == '.' && text[i + 1] == '.'))
             return false;
         if (text[i] == ':' || text[i] == '@')
             separator = i;
@@ -112,7 +107,8 @@ static bool is_image_reference(const char *text)
 static bool is_valid_s3_name(const char *text, bool may_have_slash)
 {
     for (size_t i = 0; text[i]; i++) {
-        if (!is_image_reference_char(text[i]) || text[i] == ':' || text[i] == '@')
+        if (!ascii_is_alnum_or(text[i], PROBE_IMAGE_REFERENCE_PUNCTUATION) || text[i] == ':' ||
+            text[i] == '@')
             return false;
         if (text[i] == '/' && (!may_have_slash || text[i + 1] == '/'))
             return false;
@@ -164,8 +160,8 @@ static bool is_valid_header_pattern(const char *text)
 {
     size_t name_bytes = 0;
 
-    while (is_image_reference_char(text[name_bytes]) && text[name_bytes] != ':' &&
-           text[name_bytes] != '/' && text[name_bytes] != '@')
+    while (ascii_is_alnum_or(text[name_bytes], PROBE_IMAGE_REFERENCE_PUNCTUATION) &&
+           text[name_bytes] != ':' && text[name_bytes] != '/' && text[name_bytes] != '@')
         name_bytes++;
     if (name_bytes == 0 || (text[name_bytes] != '\0' && text[name_bytes] != ':'))
         return false;

@@ -9,6 +9,7 @@
 #include "base/duration.h"
 #include "base/edit_distance.h"
 #include "base/integer.h"
+#include "base/text/ascii.h"
 
 /*
  * Accepts an extended regular expression, but rejects back-references (\1 to \9), because they can
@@ -133,19 +134,11 @@ static bool is_valid_name(const char *text)
     return text[0] != '-' && text[0] != '.' && text[strspn(text, allowed_chars)] == '\0';
 }
 
-static bool is_printable(const char *text)
-{
-    for (; *text; text++)
-        if ((unsigned char)*text < ' ' || *text == '\x7f')
-            return false;
-    return true;
-}
-
 static bool is_text_allowed(const struct config_key *key, const char *text)
 {
     const int64_t length_bytes = (int64_t)strlen(text);
 
-    if (length_bytes < key->min || length_bytes > key->max || !is_printable(text))
+    if (length_bytes < key->min || length_bytes > key->max || ascii_has_control(text))
         return false;
     if (length_bytes == 0)
         return true;

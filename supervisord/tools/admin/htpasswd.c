@@ -10,6 +10,7 @@
 #include <sodium.h>
 
 #include "base/strbuf.h"
+#include "base/text/ascii.h"
 
 /*
  * The registry computes the hash for every request, and each step of the cost doubles that time: 1
@@ -23,11 +24,6 @@
 #define WHITE_SPACE     " \t\r\v\f"
 #define NAME_LENGTH_MAX 255
 #define HASH_LENGTH     60
-
-static bool is_control_character(char c)
-{
-    return (unsigned char)c < ' ' || c == '\x7f';
-}
 
 bool admin_htpasswd_next(const char **cursor, struct admin_htpasswd_entry *ret_entry)
 {
@@ -87,7 +83,7 @@ int admin_htpasswd_validate_name(const char *name, struct err *err)
         return err_set(err, EINVAL, "a user name must have 1 to %d bytes and not start with #",
                        NAME_LENGTH_MAX);
     for (const char *p = name; *p; p++)
-        if (*p == ':' || *p == ' ' || is_control_character(*p))
+        if (*p == ':' || *p == ' ' || ascii_is_control(*p))
             return err_set(err, EINVAL,
                            "a user name cannot contain a colon, a space or a control character");
     if (strcmp(name, ADMIN_HTPASSWD_PROBE_USER) == 0)
@@ -113,7 +109,7 @@ int admin_htpasswd_parse_password(const char *bytes, size_t length,
         return err_set(err, EINVAL, "the password is longer than the %zu bytes that bcrypt checks",
                        sizeof(ret_password->text) - 1);
     for (size_t i = 0; i < length; i++)
-        if (is_control_character(bytes[i]))
+        if (ascii_is_control(bytes[i]))
             return err_set(err, EINVAL, "the password must be one line without control characters");
     *ret_password = (struct admin_htpasswd_password){.is_generated = false};
     memcpy(ret_password->text, bytes, length);

@@ -9,6 +9,7 @@
 
 #include "base/duration.h"
 #include "base/monotime.h"
+#include "base/text/ascii.h"
 
 #define NAME_LENGTH_MAX    31
 #define NANOSECONDS_PER_US 1000
@@ -64,19 +65,13 @@ const char *import_model_format_duration(struct arena *arena, int64_t duration_u
     return import_model_format_string(arena, "\"%" PRId64 "%s\"", duration.count, duration.unit);
 }
 
-static bool is_valid_name_char(char byte)
-{
-    return (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') ||
-           (byte >= '0' && byte <= '9') || byte == '.' || byte == '_' || byte == '-';
-}
-
 const char *import_model_sanitize_name(struct arena *arena, const char *text)
 {
     char name[NAME_LENGTH_MAX + 1];
     size_t length = 0;
 
     for (; *text != '\0' && length < NAME_LENGTH_MAX; text++) {
-        const char byte = is_valid_name_char(*text) ? *text : '-';
+        const char byte = ascii_is_alnum_or(*text, "._-") ? *text : '-';
         if (length > 0 || (byte != '-' && byte != '.'))
             name[length++] = byte;
     }
@@ -87,7 +82,7 @@ const char *import_model_sanitize_name(struct arena *arena, const char *text)
 bool import_model_is_usable_name(const char *text)
 {
     while (text != NULL && *text != '\0' &&
-           (!is_valid_name_char(*text) || *text == '-' || *text == '.'))
+           (!ascii_is_alnum_or(*text, "._-") || *text == '-' || *text == '.'))
         text++;
     return text != NULL && *text != '\0';
 }

@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "base/macro.h"
+#include "base/text/ascii.h"
 #include "supervisord/keepalived/token.h"
 #include "supervisord/tools/import/rule.h"
 
@@ -36,14 +37,6 @@ static size_t find_state_by_keyword(const char *keyword)
     return i;
 }
 
-static bool is_printable(const char *text)
-{
-    for (; *text != '\0'; text++)
-        if ((unsigned char)*text < ' ' || *text == 0x7f)
-            return false;
-    return true;
-}
-
 /*
  * Detects "notify_master /x.sh MASTER", where keepalived reads the state as a user name that does
  * not exist.
@@ -66,7 +59,7 @@ void import_notify_handle_statement(struct import_source_file *source,
     const char *const command = keepalived_tree_get_token(statement, 1);
 
     if (command == NULL || command[0] == '\0' || state == IMPORT_NOTIFY_STATE_COUNT ||
-        !is_printable(command)) {
+        ascii_has_control(command)) {
         import_rule_add_diag(source, KEEPALIVED_DIAG_INVALID_INPUT, statement,
                              "the script path is missing");
         return;

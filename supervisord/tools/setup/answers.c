@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "base/text/ascii.h"
+
 #define LOWERCASE_LETTERS "abcdefghijklmnopqrstuvwxyz"
 #define UPPERCASE_LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define DIGITS            "0123456789"
@@ -109,8 +111,5 @@ const char *setup_answers_validate_secret_key(const char *key)
 {
     if (key[0] == '\0')
         return "is empty";
-    for (; *key; key++)
-        if ((unsigned char)*key < ' ' || *key == '\x7f')
-            return "contains a control character";
-    return NULL;
+    return ascii_has_control(key) ? "contains a control character" : NULL;
 }

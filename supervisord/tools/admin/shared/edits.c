@@ -11,6 +11,7 @@
 #include "base/cleanup.h"
 #include "base/os/process.h"
 #include "base/string_list.h"
+#include "base/text/ascii.h"
 #include "supervisord/bundle/diff.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/stage.h"
@@ -18,16 +19,12 @@
 
 #define FORMER_TEXT_BYTES_MAX 32768 /* The comparison of lines is quadratic. */
 
-static bool is_path_char(char c)
-{
-    return isalnum((unsigned char)c) || (c != '\0' && strchr("/._-", c));
-}
-
 /* Finds `path` in `text`, but not as a part of a longer path. */
 static const char *find_path(const char *text, const char *path)
 {
     for (const char *match = text; (match = strstr(match, path)); match++)
-        if ((match == text || !is_path_char(match[-1])) && !is_path_char(match[strlen(path)]))
+        if ((match == text || !ascii_is_alnum_or(match[-1], "/._-")) &&
+            !ascii_is_alnum_or(match[strlen(path)], "/._-"))
             return match;
     return NULL;
 }
