@@ -49,9 +49,11 @@
 #define REGISTRY_FSM_PORT_FAST_POLL_WINDOW_NS (200 * NS_PER_MS)
 /* Retry interval for a start that failed for a reason outside the registry. */
 #define REGISTRY_FSM_START_RETRY_NS (1 * NS_PER_S)
-#define REGISTRY_FSM_SLOW_START_RETRY_NS                                                           \
-    (5 *                                                                                           \
-     NS_PER_S) /* Retry interval for a start that fails until an operator fixes the allowlist or installs the binary. */
+/*
+ * Retry interval for a start that fails until an operator fixes the allowlist or installs the
+ * binary.
+ */
+#define REGISTRY_FSM_SLOW_START_RETRY_NS (5 * NS_PER_S)
 
 enum registry_fsm_event_kind {
     REGISTRY_FSM_EVENT_DESIRED_STATE,

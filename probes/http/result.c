@@ -6,8 +6,8 @@
 #include "base/net/curl_options.h"
 #include "probes/transfer.h"
 
-#define CURL_CODE_TOO_LARGE                                                                        \
-    100 /* CURLE_TOO_LARGE of libcurl 8.6, which older headers do not define. */
+/* CURLE_TOO_LARGE of libcurl 8.6, which older headers do not define. */
+#define CURL_CODE_TOO_LARGE 100
 
 /*
  * TLS 1.3 rejects a client certificate with an alert only after the handshake (RFC 8446 section

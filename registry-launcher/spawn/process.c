@@ -27,8 +27,8 @@ struct pidfd_exit_info {
 _Static_assert(sizeof(struct pidfd_exit_info) == 64,
                "the first published size of the kernel's struct");
 
-#define KILL_TIMEOUT_MS                                                                            \
-    1000 /* Maximum wait for a killed process, which may be stuck in the kernel. */
+/* Maximum wait for a killed process, which may be stuck in the kernel. */
+#define KILL_TIMEOUT_MS 1000
 
 /* Returns 0, which is never a valid start time, if the process is gone. */
 static uint64_t read_start_time_ticks(pid_t pid)

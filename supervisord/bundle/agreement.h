@@ -120,8 +120,8 @@ struct agreement {
     size_t last_fetch_node_index;
 };
 
-#define BUNDLE_AGREEMENT_AUTO_PUBLISH_UID                                                          \
-    ((uid_t)-1) /* User ID for a bundle that is published automatically instead of by an operator's command. */
+/* User ID for a bundle that is published automatically instead of by an operator's command. */
+#define BUNDLE_AGREEMENT_AUTO_PUBLISH_UID ((uid_t)-1)
 
 /* Returns NULL if out of memory. */
 struct agreement *bundle_agreement_new(struct world_registry *registry);

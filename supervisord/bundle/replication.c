@@ -30,9 +30,11 @@
 
 #define REPLY_TIMEOUT_NS (2 * NS_PER_S)
 #define FETCH_TIMEOUT_NS (10 * NS_PER_S)
-#define PEER_UNREACHABLE_AFTER_NS                                                                  \
-    (6 *                                                                                           \
-     NS_PER_S) /* A peer counts as unreachable after this time without a reply. This covers two polls at the slowest polling interval. */
+/*
+ * A peer counts as unreachable after this time without a reply. This covers two polls at the
+ * slowest polling interval.
+ */
+#define PEER_UNREACHABLE_AFTER_NS (6 * NS_PER_S)
 
 /* Polling the peers for their votes and current configuration bundles. */
 

@@ -48,9 +48,8 @@ struct request_cache {
 #define REQUEST_SERVER_MAX_CONNECTIONS_PER_NODE 8
 /* Maximum total size of all request bodies that are being received. */
 #define REQUEST_SERVER_MAX_TOTAL_BODY_BYTES (4 * REQUEST_BODY_BYTES_MAX)
-#define REQUEST_SERVER_HANDSHAKE_TIMEOUT_NS                                                        \
-    (2 *                                                                                           \
-     NS_PER_S) /* Time that a new connection has to send its hello message and an authenticated request header. */
+/* Time that a new connection has to send its hello message and an authenticated request header. */
+#define REQUEST_SERVER_HANDSHAKE_TIMEOUT_NS (2 * NS_PER_S)
 /* Timeout for receiving a request body or sending a reply. */
 #define REQUEST_SERVER_BODY_TIMEOUT_NS        (30 * NS_PER_S)
 #define REQUEST_SERVER_MAX_REQUEST_TIMEOUT_MS 300000

@@ -10,8 +10,8 @@
 #include <stdio.h>
 
 #define CONFIGTEST_EXIT_VALID 0
-#define CONFIGTEST_EXIT_INVALID                                                                    \
-    78 /* EX_CONFIG from sysexits.h; systemd does not restart reghad after this status. */
+/* EX_CONFIG from sysexits.h; systemd does not restart reghad after this status. */
+#define CONFIGTEST_EXIT_INVALID 78
 
 /*
  * Validates the configuration file at `path` and returns the exit status. Errors and warnings go to

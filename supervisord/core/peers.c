@@ -24,9 +24,11 @@
 #define HEARTBEAT_KDF_CONTEXT     "frames.."
 #define SHORT_DIGEST_LENGTH       12
 #define STATUS_RESEND_INTERVAL_NS NS_PER_S
-#define CONFIG_DRIFT_GRACE_NS                                                                      \
-    (3 *                                                                                           \
-     NS_PER_S) /* Configuration drift is reported only after this time, because a starting node needs a moment to obtain the configuration digests. */
+/*
+ * Configuration drift is reported only after this time, because a starting node needs a moment to
+ * obtain the configuration digests.
+ */
+#define CONFIG_DRIFT_GRACE_NS (3 * NS_PER_S)
 
 _Static_assert(PEER_STATUS_REGISTRIES_MAX == SETTINGS_REGISTRIES_MAX,
                "a heartbeat can carry every registry");

@@ -18,8 +18,8 @@
 
 #define HOSTNAME_CHARS     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._"
 #define HOST_OR_IPV6_CHARS HOSTNAME_CHARS ":%"
-#define LISTEN_HOST_LENGTH_MAX                                                                     \
-    54 /* Leaves space for brackets and a port within REGISTRY_LISTEN_ADDRESS_BYTES. */
+/* Leaves space for brackets and a port within REGISTRY_LISTEN_ADDRESS_BYTES. */
+#define LISTEN_HOST_LENGTH_MAX 54
 
 _Static_assert(REGISTRY_VALIDATOR_WARNINGS_BYTES <= REGISTRY_STRING_LIST_BYTES,
                "there is room for all remarks");

@@ -170,11 +170,11 @@ const struct config_key settings_keys_for_probe[] = {
 
 /* Limits for the configuration keys of a registry. */
 
-#define READ_PROBE_NAME_SUFFIX_LENGTH                                                              \
-    5 /* Length of "-read". A registry's default probe is named after the registry plus this suffix. */
-#define COMMAND_ARGUMENTS_MAX     32
-#define REGISTRY_FILE_ENTRIES_MAX 32
-#define ENVIRONMENT_ENTRIES_MAX   32
+/* Length of "-read". A registry's default probe is named after the registry plus this suffix. */
+#define READ_PROBE_NAME_SUFFIX_LENGTH 5
+#define COMMAND_ARGUMENTS_MAX         32
+#define REGISTRY_FILE_ENTRIES_MAX     32
+#define ENVIRONMENT_ENTRIES_MAX       32
 
 static const char *const publish_mode_names[] = {"when-all-agree", "manual"};
 

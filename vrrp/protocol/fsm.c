@@ -139,8 +139,11 @@ static bool check_and_clear_final_announcement(struct vrrp_reply_rate_limits *re
  * addresses.
  */
 #define HANDOVER_TIMEOUT_ADVERT_INTERVAL_DIVISOR 4
-#define ADVERT_TIME_TOLERANCE_DIVISOR                                                              \
-    4 /* When a peer reports the time of our last advert, that time may be off by a quarter of an interval. */
+/*
+ * When a peer reports the time of our last advert, that time may be off by a quarter of an
+ * interval.
+ */
+#define ADVERT_TIME_TOLERANCE_DIVISOR 4
 
 static const struct address NO_ADDRESS;
 

@@ -21,8 +21,11 @@
 #define V2_INTERVAL_OFFSET          5 /* The version 2 interval field is in whole seconds. */
 #define V2_AUTH_NONE                0
 #define V2_AUTH_PASSWORD            1 /* RFC 2338 section 5.3.6 */
-#define CARP_PACKET_BYTES                                                                          \
-    36 /* CARP packets have this fixed size. Their byte at the offset of VRRP's address count is always CARP_AUTH_LENGTH_WORDS. */
+/*
+ * CARP packets have this fixed size. Their byte at the offset of VRRP's address count is always
+ * CARP_AUTH_LENGTH_WORDS.
+ */
+#define CARP_PACKET_BYTES                 36
 #define CARP_AUTH_LENGTH_WORDS            7
 #define CONSECUTIVE_RFC9568_CHECKSUMS_MIN 3
 

@@ -12,9 +12,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define CERTIFICATE_EXPIRY_WARNING_S                                                               \
-    (21 * 24 *                                                                                     \
-     3600) /* Expiry within this time deserves a warning, because automatic renewal should have happened already. */
+/*
+ * Expiry within this time deserves a warning, because automatic renewal should have happened
+ * already.
+ */
+#define CERTIFICATE_EXPIRY_WARNING_S        (21 * 24 * 3600)
 #define CERTIFICATE_EXPIRY_URGENT_WARNING_S (7 * 24 * 3600)
 
 /*

@@ -16,8 +16,11 @@
  * Size of the IPv6 and TCP headers that tcp_segment_encode() builds; with IPv4 they take 40 bytes.
  */
 #define TCP_SEGMENT_ENCODED_BYTES_MAX 60
-#define TCP_SEGMENT_PARSED_BYTES_MAX                                                               \
-    80 /* Bytes of a packet that tcp_segment_parse() needs: the longest IPv4 header plus a TCP header without options. */
+/*
+ * Bytes of a packet that tcp_segment_parse() needs: the longest IPv4 header plus a TCP header
+ * without options.
+ */
+#define TCP_SEGMENT_PARSED_BYTES_MAX 80
 
 enum tcp_segment_flag {
     TCP_SEGMENT_FIN = 0x01,

@@ -18,9 +18,11 @@
  * Clock skew that degrades the node's health. S3 rejects requests once the skew reaches 15 minutes.
  */
 #define CLOCK_SKEW_DEGRADED_THRESHOLD_NS (10 * 60 * NS_PER_S)
-#define REJECTED_HEARTBEAT_REPORT_DURATION_NS                                                      \
-    (30 *                                                                                          \
-     NS_PER_S) /* How long a rejected heartbeat frame stays reported as a health issue; heartbeats may be 10 s apart. */
+/*
+ * How long a rejected heartbeat frame stays reported as a health issue; heartbeats may be 10 s
+ * apart.
+ */
+#define REJECTED_HEARTBEAT_REPORT_DURATION_NS (30 * NS_PER_S)
 
 /* Reports operator overrides, because they persist until revoked and are easily forgotten. */
 static void check_operator_overrides(struct health_report *report)

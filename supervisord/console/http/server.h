@@ -25,8 +25,8 @@
  * overhead.
  */
 #define HTTP_SERVER_CONNECTION_MEMORY_BYTES 16384
-#define HTTP_SERVER_REQUEST_TIMEOUT_NS                                                             \
-    (10 * NS_PER_S) /* Timeout of each request, from its first byte. */
+/* Timeout of each request, from its first byte. */
+#define HTTP_SERVER_REQUEST_TIMEOUT_NS (10 * NS_PER_S)
 
 struct http_server;
 

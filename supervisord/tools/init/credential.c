@@ -18,10 +18,13 @@
 #include "supervisord/tools/init/dirs.h"
 
 #define CLUSTER_KEY_FILE_NAME "cluster.key"
-#define PROBE_SECRET_PREFIX                                                                        \
-    "probe_" /* Prefix of the copied probe secrets. systemd's LoadCredential= names the files of a directory in the same way. */
-#define SECRET_BYTES 4096 /* Buffer size; larger than any secret. */
-#define SECRETS_MAX  64
+/*
+ * Prefix of the copied probe secrets. systemd's LoadCredential= names the files of a directory in
+ * the same way.
+ */
+#define PROBE_SECRET_PREFIX "probe_"
+#define SECRET_BYTES        4096 /* Buffer size; larger than any secret. */
+#define SECRETS_MAX         64
 
 /* The destination directory and the owner of the copies. */
 struct destination {

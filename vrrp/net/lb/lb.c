@@ -32,8 +32,8 @@
 
 /* Clients beyond this limit notice a dead node only at their TCP keepalive. */
 #define RECORDED_CONNECTIONS_MAX 4096
-#define NFT_KEY_PORT_FIELD_BYTES                                                                   \
-    4 /* Size of a port number in an nftables set key, including padding. */
+/* Size of a port number in an nftables set key, including padding. */
+#define NFT_KEY_PORT_FIELD_BYTES 4
 
 struct connection_list {
     const struct net_lb_desired_state *desired_state;

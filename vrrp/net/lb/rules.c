@@ -126,8 +126,8 @@ template_printf(FILE *file, const struct net_lb_port_binding *binding, const cha
  * processing state in its TTL, using the values below.
  */
 
-#define TTL_MARKER_DELIVER_LOCALLY                                                                 \
-    140 /* This TTL marks a packet that is to be delivered on this node. */
+/* This TTL marks a packet that is to be delivered on this node. */
+#define TTL_MARKER_DELIVER_LOCALLY 140
 /*
  * A packet of an unknown connection is passed from node to node. This TTL marks it on the last node
  * to try; the TTL is one higher for each node that remains.

@@ -7,10 +7,10 @@
 /* Values from the kernel's Documentation/networking/ip-sysctl. */
 #define ARP_IGNORE_REPLY_FOR_ANY_ADDRESS   0 /* Reply for any address of this host. */
 #define ARP_IGNORE_REPLY_FOR_OWN_INTERFACE 1 /* Reply only for addresses of the interface. */
-#define ARP_IGNORE_REPLY_UNLESS_HOST_SCOPE                                                         \
-    3 /* Reply for any address that does not have host scope. */
-#define ARP_ANNOUNCE_USE_INTERFACE_ADDRESS                                                         \
-    2 /* Send requests only from an address of the interface. */
+/* Reply for any address that does not have host scope. */
+#define ARP_IGNORE_REPLY_UNLESS_HOST_SCOPE 3
+/* Send requests only from an address of the interface. */
+#define ARP_ANNOUNCE_USE_INTERFACE_ADDRESS 2
 
 struct net_link_sysctls
 net_saved_sysctls_required_values(const struct net_link_sysctls *current_values)
