@@ -13,7 +13,6 @@
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/macro.h"
-#include "probes/message.h"
 
 #define CREDENTIAL_FILE_BYTES_MAX 1024
 /*

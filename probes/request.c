@@ -7,7 +7,6 @@
 #include "base/store_kind.h"
 #include "base/strbuf.h"
 #include "base/text/ascii.h"
-#include "probes/message.h"
 #include "probes/target_url.h"
 
 /*

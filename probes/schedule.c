@@ -2,7 +2,6 @@
 #include "probes/schedule.h"
 
 #include "base/macro.h"
-#include "probes/message.h"
 
 #define FIXED_POINT_ONE           1024
 #define JITTER_FIXED_POINT        102 /* Jitter of 10 %, in units of 1/FIXED_POINT_ONE. */

@@ -8,7 +8,6 @@
 #include "base/log.h"
 #include "registry-launcher/report.h"
 #include "registry-launcher/spawn/allowlist.h"
-#include "registry-launcher/validation.h"
 
 static const struct registry_backend_exit_info unknown_exit_info = {REGISTRY_EXIT_CAUSE_UNKNOWN, 0,
                                                                     "", false};

@@ -28,7 +28,6 @@
 #include "registry-launcher/ipc_server.h"
 #include "registry-launcher/spawn/allowlist.h"
 #include "registry-launcher/supervisor.h"
-#include "registry-launcher/validation.h"
 
 #define PROGRAM_NAME            "regha-launcher"
 #define STATE_DIR               PROCESS_RUNTIME_DIR "/launcher"

@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "base/macro.h"
 #include "base/monotime.h"
 #include "base/registry_environment.h"
 #include "base/string_list.h"

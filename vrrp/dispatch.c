@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "vrrp/dispatch.h"
 
-#include <errno.h>
 #include <net/if.h>
 #include <stddef.h>
 #include <stdlib.h>

@@ -18,7 +18,6 @@
 #include "base/registry_environment_file.h"
 #include "base/strbuf.h"
 #include "registry-launcher/bundle/dir.h"
-#include "registry-launcher/bundle/paths.h"
 #include "registry-launcher/spawn/child.h"
 #include "registry-launcher/validation.h"
 

@@ -23,7 +23,6 @@
 #include "registry-launcher/port/listen.h"
 #include "registry-launcher/port/sockets.h"
 #include "registry-launcher/spawn/allowlist.h"
-#include "registry-launcher/validation.h"
 
 /*
  * Finds the socket, user, unit and process that listen on a port.

@@ -2,7 +2,6 @@
 #include "supervisord/bundle/message.h"
 
 #include <errno.h>
-#include <string.h>
 
 #include "base/text/ascii.h"
 

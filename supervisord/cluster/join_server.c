@@ -8,7 +8,6 @@
 #include <sodium.h>
 
 #include "base/cleanup.h"
-#include "base/macro.h"
 #include "base/wall_clock.h"
 
 #define REQUEST_TIMEOUT_NS (2 * NS_PER_S)

@@ -2,7 +2,6 @@
 #include "supervisord/commands/line.h"
 
 #include <stdbool.h>
-#include <string.h>
 
 #include "base/text/ascii.h"
 

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <stdlib.h>
-#include <string.h>
 
 #include "supervisord/commands/table.h"
 #include "supervisord/console/metrics.h"

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/core/other_vrrp_daemon.h"
 
-#include <stdio.h>
-
 #include "base/strbuf.h"
 #include "supervisord/world/journal.h"
 

@@ -26,7 +26,6 @@
 #include "supervisord/world/journal.h"
 #include "supervisord/world/readiness.h"
 #include "supervisord/world/storage_mount.h"
-#include "supervisord/world/sync_group.h"
 
 #define PEER_STATUS_WAIT_HEARTBEATS 5
 

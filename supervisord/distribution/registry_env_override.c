@@ -9,7 +9,6 @@
 #include "base/macro.h"
 #include "registry-launcher/params.h"
 #include "supervisord/distribution/registry_schema.h"
-#include "supervisord/distribution/yaml_value.h"
 
 #define ENV_VARIABLE_PREFIX        "REGISTRY_"
 #define VARIABLE_NAME_SEGMENTS_MAX 16

@@ -3,8 +3,8 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 
-#include "base/cleanup.h"
 #include "base/strbuf.h"
 
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"

@@ -8,9 +8,10 @@
  * The node that runs the registry detects whether a rollback is needed. The other nodes learn both
  * from these nodes' status reports, and guess until the reports arrive.
  *
- *     NEW -> ACCEPTED                  the new bundle works
- *     NEW => ROLLBACK -> ROLLED_BACK   it fails; the previous one is republished and works
- *            ROLLBACK => BOTH_FAILED   that fails too; the new one is republished and kept
+ *     IN_PROGRESS -> ACCEPTED              the new bundle works
+ *     IN_PROGRESS => ROLLING_BACK          it fails; the previous one is republished
+ *     ROLLING_BACK -> ROLLED_BACK          the previous one works
+ *     ROLLING_BACK => NEW_AND_OLD_FAILED   that fails too; the new one is republished and kept
  *
  * The arrow => publishes a bundle with the next generation number. No final state does that, so
  * bundles cannot alternate forever. A bundle that an operator publishes again or rolls back to is

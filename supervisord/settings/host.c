@@ -17,7 +17,6 @@
 #include "base/registry_environment_file.h"
 #include "base/strbuf.h"
 #include "base/string_list.h"
-#include "probes/message.h"
 #include "supervisord/distribution/registry_binary.h"
 #include "supervisord/settings/host_file.h"
 #include "supervisord/settings/networks.h"

@@ -2,8 +2,6 @@
 #include "supervisord/settings/minio_server.h"
 
 #include <glob.h>
-#include <stdio.h>
-#include <stdlib.h>
 
 #include "base/os/process.h"
 #include "base/strbuf.h"

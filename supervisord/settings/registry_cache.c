@@ -10,7 +10,6 @@
 #include "base/bundle.h"
 #include "base/ipc/sealed_memfd.h"
 #include "base/strbuf.h"
-#include "registry-launcher/message.h"
 #include "supervisord/distribution/registry_binary.h"
 #include "supervisord/settings/host.h"
 

@@ -7,7 +7,6 @@
 #include <sys/mman.h>
 
 #include "base/string_list.h"
-#include "probes/message.h"
 #include "supervisord/distribution/registry_endpoint.h"
 #include "supervisord/settings/derive/defaults.h"
 #include "supervisord/settings/dump.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "vrrp/conflict/conflicts.h"
 
-#include <errno.h>
 #include <stdlib.h>
 
 /*

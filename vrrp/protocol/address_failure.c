@@ -2,7 +2,6 @@
 #include "vrrp/protocol/address_failure.h"
 
 #include "base/duration.h"
-#include "base/macro.h"
 #include "vrrp/params.h"
 
 /*

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/console/fields/router.h"
 
-#include <string.h>
-
 void fields_router_visit_all_routers(struct field_iterator *iterator)
 {
     for (size_t i = 0; i < iterator->ctx.world->router_count; i++)

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/console/health/peer_issues.h"
 
-#include <string.h>
-
 #include "base/strbuf.h"
 
 #define NODE_NAMES_BYTES 128

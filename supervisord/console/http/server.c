@@ -11,7 +11,6 @@
 
 #include <microhttpd.h>
 
-#include "base/cleanup.h"
 #include "base/log.h"
 #include "base/net/listener.h"
 #include "supervisord/console/http/page.h"

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "base/macro.h"
-#include "supervisord/console/format/display.h"
 #include "supervisord/core/breaker/probe.h"
 #include "supervisord/core/inputs/storage_watch.h"
 #include "supervisord/policy/breaker.h"

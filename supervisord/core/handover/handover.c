@@ -2,7 +2,6 @@
 #include "supervisord/core/handover/handover.h"
 
 #include <errno.h>
-#include <string.h>
 
 #include "supervisord/console/format/display.h"
 #include "supervisord/core/handover/syn_hold.h"

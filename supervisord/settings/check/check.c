@@ -4,9 +4,7 @@
 #include <string.h>
 
 #include "base/fnv.h"
-#include "base/macro.h"
 #include "base/string_list.h"
-#include "probes/message.h"
 #include "supervisord/settings/check/probe.h"
 #include "supervisord/settings/check/retention.h"
 #include "supervisord/settings/model/router_family.h"

@@ -6,7 +6,6 @@
 #include "base/macro.h"
 #include "base/net/url.h"
 #include "base/text/ascii.h"
-#include "probes/message.h"
 
 #define PROBE_TYPE_BIT(type) (1u << PROBE_TYPE_##type)
 #define FIELD_OFFSET(field)  offsetof(struct probe_params, field)

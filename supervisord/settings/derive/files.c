@@ -2,7 +2,6 @@
 #include "supervisord/settings/derive/defaults.h"
 
 #include <errno.h>
-#include <string.h>
 
 #include "base/net/certificate.h"
 #include "base/string_list.h"

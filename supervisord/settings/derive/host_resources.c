@@ -3,9 +3,6 @@
 #include "supervisord/settings/derive/defaults.h"
 
 #include <errno.h>
-#include <string.h>
-
-#include "probes/message.h"
 
 static void check_interface(struct defaults_context *defaults, const char *interface)
 {

@@ -3,8 +3,6 @@
 
 #include <string.h>
 
-#include "supervisord/settings/model/router_family.h"
-
 static struct settings_node_address_info *append_address_entry(struct settings_node *node,
                                                                const struct address *address)
 {

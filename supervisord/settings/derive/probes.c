@@ -6,7 +6,6 @@
 
 #include "base/macro.h"
 #include "base/net/url.h"
-#include "supervisord/settings/keys.h"
 
 #define STORE_HEALTH_PROBE_NAME       "store"
 #define MINIO_LIVENESS_PROBE_NAME     "minio"

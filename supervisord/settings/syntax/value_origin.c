@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/settings/syntax/value_origin.h"
 
-#include <string.h>
-
 #define INITIAL_HASH_SLOT_COUNT 256
 
 /* A hash table with open addressing. Its size is a power of two, and it is at most half full. */

@@ -10,7 +10,6 @@
 #include <json.h>
 
 #include "base/cleanup.h"
-#include "base/strbuf.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/target.h"
 

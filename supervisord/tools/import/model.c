@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "base/duration.h"
-#include "base/monotime.h"
 #include "base/text/ascii.h"
 
 #define NAME_LENGTH_MAX    31

@@ -2,7 +2,6 @@
 #include "supervisord/tools/admin/shared/commit.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/string_list.h"
