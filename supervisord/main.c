@@ -76,7 +76,7 @@ static int parse_options(int argc, char **argv, struct options *options)
     };
     const int r = options_read(
         argc, argv,
-        &(struct options_table){"reghad", usage, .operands = OPTIONS_OPERANDS, entries});
+        &(struct options_table){"reghad", usage, .operands = OPTIONS_OPERANDS, .entries = entries});
 
     if (r != 0)
         return r;

@@ -170,6 +170,8 @@ int command_bundle_retry(struct command_call *call)
 
 int command_bundle_rollback(struct command_call *call)
 {
+    if (call->argument_count == 1 && !command_call_imply_registry(call, 0))
+        return WORLD_COMMAND_USAGE_ERROR;
     struct world_registry *registry = find_registry_from_argument(call);
     char *end;
     const unsigned long long generation = strtoull(call->arguments[1], &end, 10);

@@ -2,6 +2,7 @@
 #include "supervisord/commands/call.h"
 
 #include <stdarg.h>
+#include <string.h>
 
 #include "base/edit_distance.h"
 #include "base/strbuf.h"
@@ -87,4 +88,47 @@ struct world_registry *command_call_find_registry(struct command_call *call, con
                 nearest_name ? "; the closest match is " : "; see reghactl show registries",
                 nearest_name ? nearest_name : "");
     return NULL;
+}
+
+int command_call_report_usage(struct command_call *call)
+{
+    fputs("usage: ", call->out);
+    command_help_write_synopsis(command_help_find(call->definition->name), call->out);
+    fputc('\n', call->out);
+    return WORLD_COMMAND_USAGE_ERROR;
+}
+
+static bool insert_argument(struct command_call *call, size_t index, const char *name)
+{
+    if (call->parsed_command.count == CONTROL_LINE_MAX_ARGS) {
+        fprintf(call->out, "%s\n", line_error_text(LINE_ERROR_TOO_MANY_ARGS));
+        return false;
+    }
+    memmove(&call->arguments[index + 1], &call->arguments[index],
+            (call->argument_count - index) * sizeof(call->arguments[0]));
+    snprintf(call->implied_name, sizeof(call->implied_name), "%s", name);
+    call->arguments[index] = call->implied_name;
+    call->argument_count++;
+    return true;
+}
+
+bool command_call_imply_registry(struct command_call *call, size_t index)
+{
+    const struct world_registry *registry = command_call_find_registry(call, NULL);
+
+    return registry && insert_argument(call, index, registry->settings.params.name);
+}
+
+bool command_call_imply_router(struct command_call *call, size_t index)
+{
+    const struct world *world = &call->context->core->world;
+    const char *name = world->router_count > 0 ? world->routers[0]->settings.params.name : NULL;
+
+    /* A dual-stack virtual router is listed twice. */
+    for (size_t i = 1; name && i < world->router_count; i++)
+        if (strcmp(world->routers[i]->settings.params.name, name) != 0)
+            name = NULL;
+    if (!name)
+        fputs("specify the name of a virtual router; see reghactl show routers\n", call->out);
+    return name && insert_argument(call, index, name);
 }

@@ -16,6 +16,8 @@
 #define SUPERVISORD_COMMANDS_CALL_H
 
 #include "base/log.h"
+#include "base/macro.h"
+#include "base/text/command_help.h"
 #include "supervisord/commands/line.h"
 #include "supervisord/console/format/display.h"
 #include "supervisord/console/show.h"
@@ -62,14 +64,9 @@ enum command_target_node {
     COMMAND_RUNS_ON_ACTIVE_NODE,
 };
 
-/*
- * Definition of one command. The command table is also the source for `help`, shell completion and
- * reghactl(1).
- */
+/* How reghad runs a command. Each has an entry of the same name in base/text/command_help.c. */
 struct command_definition {
-    const char *name; /* For example "show info". */
-    const char
-        *argument_synopsis;    /* Synopsis of the arguments, for example "[NAME]"; may be empty. */
+    const char *name;          /* For example "show info". */
     size_t min_args, max_args; /* Allowed number of arguments. */
     enum command_permission_level required_permission;
     /* The command changes state. Such commands are logged and may not be abbreviated. */
@@ -81,7 +78,6 @@ struct command_definition {
      */
     command_handler *handler;
     enum show_topic show_topic;
-    const char *help;
 };
 
 struct command_pending_state {
@@ -109,6 +105,7 @@ struct command_call {
     struct parsed_command parsed_command;
     size_t argument_count; /* Number of arguments after the command's name. */
     char **arguments;
+    char implied_name[MAX(REGISTRY_NAME_BYTES, VRRP_PARAMS_NAME_BYTES)]; /* An omitted argument. */
     bool wants_json;
     struct monotime started_at, now;
     struct command_pending_state pending_state;
@@ -167,5 +164,16 @@ const char *command_call_format_elapsed(const struct command_call *call,
  * an error message and returns NULL.
  */
 struct world_registry *command_call_find_registry(struct command_call *call, const char *name);
+
+/* Writes the command's synopsis, and returns WORLD_COMMAND_USAGE_ERROR. */
+int command_call_report_usage(struct command_call *call);
+
+/*
+ * These insert the name of the only registry or virtual router as the argument `index`, so that the
+ * command continues as if it had been typed. If there is no single one, they write an error message
+ * and return false.
+ */
+bool command_call_imply_registry(struct command_call *call, size_t index);
+bool command_call_imply_router(struct command_call *call, size_t index);
 
 #endif

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/edit_distance.h"
 #include "base/macro.h"
 #include "base/strbuf.h"
 #include "supervisord/commands/remote.h"
@@ -62,17 +61,6 @@ find_command_by_full_name(const struct parsed_command *command)
     return matching_command;
 }
 
-/* Joins the first `max_words` words of the command, for comparison and display. */
-static const char *join_words(const struct parsed_command *command, size_t max_words,
-                              char text[COMMAND_LINE_TEXT_BYTES])
-{
-    struct strbuf words = strbuf_from_buffer(text, COMMAND_LINE_TEXT_BYTES);
-
-    for (size_t i = 0; i < command->count && i < max_words; i++)
-        strbuf_add_item(&words, " ", "%.40s", command->args[i]);
-    return text;
-}
-
 static size_t count_words(const char *words)
 {
     size_t count = 1;
@@ -80,31 +68,6 @@ static size_t count_words(const char *words)
     for (; *words != '\0'; words++)
         count += *words == ' ';
     return count;
-}
-
-static int report_unknown_command(struct command_call *call)
-{
-    const char *best_match = NULL;
-    char input_words[COMMAND_LINE_TEXT_BYTES];
-    size_t best_distance = SIZE_MAX;
-
-    for (size_t i = 0; i < command_table_entry_count; i++) {
-        const char *words = command_table_entries[i].name;
-        const size_t name_distance = edit_distance_compute(
-            join_words(&call->parsed_command, count_words(words), input_words), words);
-
-        /*
-         * Suggest a command only if the edit distance is at most a third of the length of its name.
-         */
-        if (name_distance < best_distance && name_distance * 3 <= strlen(words)) {
-            best_distance = name_distance;
-            best_match = words;
-        }
-    }
-    return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR, "unknown command \"%s\"%s%s",
-                               call->line_text,
-                               best_match ? "; the closest match is: " : "; see reghactl help",
-                               best_match ? best_match : "");
 }
 
 /*
@@ -155,7 +118,7 @@ static const struct command_definition *find_command_by_abbreviation(struct comm
     else if (count > 1)
         fprintf(call->out, "ambiguous command; it matches:%s\n", names);
     else if (!list_subcommands(call))
-        (void)report_unknown_command(call);
+        command_help_write_unknown(call->line_text, call->out);
     return NULL;
 }
 
@@ -214,11 +177,21 @@ static int extract_node_argument(struct command_call *call)
     return -1;
 }
 
+static bool wants_help(const struct command_call *call)
+{
+    for (size_t i = 0; i < call->argument_count; i++)
+        if (strcmp(call->arguments[i], "--help") == 0)
+            return true;
+    return false;
+}
+
 static int validate_and_dispatch_command(struct command_call *call)
 {
     const struct command_definition *definition = call->definition;
     const struct world *world = &call->context->core->world;
 
+    if (wants_help(call) && command_help_write_topic(definition->name, call->out))
+        return WORLD_COMMAND_DONE;
     if (call->is_from_other_node && definition->target_node == COMMAND_RUNS_LOCALLY)
         return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
                                    "this command cannot be run from another node");
@@ -234,9 +207,7 @@ static int validate_and_dispatch_command(struct command_call *call)
                                    "there is no node \"%.40s\"; see reghactl show nodes",
                                    call->arguments[0]);
     if (call->argument_count < definition->min_args || call->argument_count > definition->max_args)
-        return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR, "usage: %s%s%s",
-                                   definition->name, definition->argument_synopsis[0] ? " " : "",
-                                   definition->argument_synopsis);
+        return command_call_report_usage(call);
     if (call->wants_json && definition->handler && definition->handler != command_gc_run &&
         definition->handler != command_gc_usage && definition->handler != command_gc_verify)
         return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
@@ -255,7 +226,7 @@ static void log_command(struct command_call *call, int result)
             LOG_LEVEL_WARNING, &call->context->denied_command_log_limit, NS_PER_S, call->now,
             "control command denied: the user lacks permission" LOG_ID("a command was denied"),
             "uid=%u command=\"%s\"", (unsigned)call->uid, quoted_line);
-    if (result != WORLD_COMMAND_DENIED && call->definition->is_mutating)
+    if (result != WORLD_COMMAND_DENIED && call->definition->is_mutating && !wants_help(call))
         log_info("control command executed" LOG_ID("a command was given"),
                  "uid=%u command=\"%s\" result=%s", (unsigned)call->uid, quoted_line,
                  world_command_result_name((enum world_command_result)result));
@@ -294,6 +265,8 @@ static int finish_command_unless_pending(struct command_call *call, int result)
  */
 static void copy_arguments(struct command_call *call, const struct parsed_command *command)
 {
+    struct strbuf line = strbuf_from_buffer(call->line_text, sizeof(call->line_text));
+
     call->parsed_command.count = 0;
     call->wants_json = false;
     for (size_t i = 0; i < command->count; i++) {
@@ -303,7 +276,8 @@ static void copy_arguments(struct command_call *call, const struct parsed_comman
             call->parsed_command.args[call->parsed_command.count++] =
                 display_sanitize_text(command->args[i]);
     }
-    join_words(&call->parsed_command, CONTROL_LINE_MAX_ARGS, call->line_text);
+    for (size_t i = 0; i < call->parsed_command.count; i++)
+        strbuf_add_item(&line, " ", "%.40s", call->parsed_command.args[i]);
 }
 
 int command_run(struct command_call *call, const struct parsed_command *command,

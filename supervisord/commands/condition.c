@@ -172,6 +172,16 @@ static int poll_redundancy(struct command_call *call)
                                command_call_format_elapsed(call, duration));
 }
 
+/* Returns false after an error message. */
+static bool imply_name(struct command_call *call)
+{
+    const char *keyword = call->arguments[1];
+
+    if (strcmp(keyword, "active") == 0 || strcmp(keyword, "backup") == 0)
+        return command_call_imply_router(call, 2);
+    return strcmp(keyword, "ready") != 0 || command_call_imply_registry(call, 2);
+}
+
 int command_condition_wait(struct command_call *call)
 {
     const char *const timeout_text = call->arguments[0];
@@ -179,9 +189,10 @@ int command_condition_wait(struct command_call *call)
     command_handler *const poll = is_redundancy ? poll_redundancy : poll_wait_condition;
     int64_t timeout_ns = 0;
 
+    if (call->argument_count == 2 && !imply_name(call))
+        return WORLD_COMMAND_USAGE_ERROR;
     if (call->argument_count != (is_redundancy ? 2 : 3))
-        return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR, "usage: %s %s",
-                                   call->definition->name, call->definition->argument_synopsis);
+        return command_call_report_usage(call);
     if (duration_parse(timeout_text, &timeout_ns) < 0 || timeout_ns < 0 ||
         timeout_ns > WAIT_COMMAND_MAX_TIMEOUT_NS)
         return command_call_finish(

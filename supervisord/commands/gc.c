@@ -234,7 +234,7 @@ static int run_task(struct command_call *call, enum gc_task task)
     if (!parse_options(call, &options))
         return command_call_finish(
             call, WORLD_COMMAND_USAGE_ERROR, "usage: %s %s%s", call->definition->name,
-            call->definition->argument_synopsis,
+            command_help_find(call->definition->name)->synopsis,
             task == GC_TASK_COLLECT ? "; AGE is a duration such as 720h, at least 1s" : "");
     if (task == GC_TASK_COLLECT && job->report_pattern[0] != '\0' && !job->dry_run)
         return command_call_finish(

@@ -107,8 +107,8 @@ static bool parse_drain_flags(struct command_call *call, unsigned *ret_flags)
                     call->arguments[i]);
             return false;
         } else {
-            fprintf(call->out, "unknown option \"%.40s\"; usage: %s %s\n", call->arguments[i],
-                    call->definition->name, call->definition->argument_synopsis);
+            fprintf(call->out, "unknown option \"%.40s\"; ", call->arguments[i]);
+            (void)command_call_report_usage(call);
             return false;
         }
     }

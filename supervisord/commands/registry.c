@@ -96,11 +96,15 @@ static int poll_registry_state_change(struct command_call *call)
 int command_registry_run_action(struct command_call *call)
 {
     struct core *core = call->context->core;
-    const char *name = call->arguments[0], *action = call->arguments[1];
-    const struct world_registry *registry = command_call_find_registry(call, name);
     struct err err;
     int r;
 
+    if (call->argument_count == 1 && world_find_registry(&core->world, call->arguments[0]))
+        return command_call_report_usage(call);
+    if (call->argument_count == 1 && !command_call_imply_registry(call, 0))
+        return WORLD_COMMAND_USAGE_ERROR;
+    const char *name = call->arguments[0], *action = call->arguments[1];
+    const struct world_registry *registry = command_call_find_registry(call, name);
     if (!registry)
         return WORLD_COMMAND_USAGE_ERROR;
     if (strcmp(action, "restart") == 0)

@@ -22,16 +22,30 @@ struct switchover_options {
     char **force_reason_args; /* The reason given for --force: all remaining arguments. */
 };
 
-static int report_usage_error(struct command_call *call)
+static bool omits_router(const struct command_call *call)
 {
-    return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR, "usage: %s %s",
-                               call->definition->name, call->definition->argument_synopsis);
+    if (call->argument_count == 0)
+        return true;
+    const char *first = call->arguments[0];
+    return (first[0] == '-' || strcmp(first, "to") == 0) &&
+           !world_find_router(&call->context->core->world, first, AF_UNSPEC);
+}
+
+/* A misplaced --dry-run must not become part of the reason for a real failover. */
+static bool has_option_from(const struct command_call *call, size_t index)
+{
+    while (index < call->argument_count &&
+           !(string_has_prefix(call->arguments[index], "--") && call->arguments[index][2] != '\0'))
+        index++;
+    return index < call->argument_count;
 }
 
 static int parse_switchover_options(struct command_call *call, struct switchover_options *options)
 {
     const struct world *world = &call->context->core->world;
 
+    if (omits_router(call) && !command_call_imply_router(call, 0))
+        return WORLD_COMMAND_USAGE_ERROR;
     *options = (struct switchover_options){.router_name = call->arguments[0],
                                            .target_node = HANDOVER_ANY_NODE};
     for (size_t i = 1; i < call->argument_count; i++) {
@@ -40,7 +54,8 @@ static int parse_switchover_options(struct command_call *call, struct switchover
 
         if (strcmp(argument, "--dry-run") == 0) {
             options->is_dry_run = true;
-        } else if (strcmp(argument, "--force") == 0 && has_next_argument) {
+        } else if (strcmp(argument, "--force") == 0 && has_next_argument &&
+                   !has_option_from(call, i + 1)) {
             options->is_forced = true;
             options->force_reason_args = call->arguments + i + 1;
             return WORLD_COMMAND_DONE; /* All remaining arguments are the reason. */
@@ -51,7 +66,7 @@ static int parse_switchover_options(struct command_call *call, struct switchover
                                            "there is no node \"%.40s\"; see reghactl show nodes",
                                            call->arguments[i]);
         } else {
-            return report_usage_error(call);
+            return command_call_report_usage(call);
         }
     }
     return WORLD_COMMAND_DONE;
@@ -276,7 +291,7 @@ int command_switch_run_switchover(struct command_call *call)
     const int result = parse_switchover_options(call, &options);
 
     if (result == WORLD_COMMAND_DONE && options.is_forced)
-        return report_usage_error(call);
+        return command_call_report_usage(call);
     return result == WORLD_COMMAND_DONE ? run_or_forward_switchover(call, &options) : result;
 }
 
@@ -287,7 +302,7 @@ int command_switch_force_failover(struct command_call *call)
 
     if (result == WORLD_COMMAND_DONE &&
         (!options.is_forced || options.force_reason_args[0][0] == '\0' || options.is_dry_run))
-        return report_usage_error(call);
+        return command_call_report_usage(call);
     return result == WORLD_COMMAND_DONE ? run_or_forward_switchover(call, &options) : result;
 }
 

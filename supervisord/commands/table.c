@@ -8,8 +8,6 @@
 #include "supervisord/console/fields/error_counters.h"
 #include "supervisord/console/health/health.h"
 
-#define HELP_SYNOPSIS_COLUMNS 24
-
 int command_table_run_show_command(struct command_call *call)
 {
     const struct show_request show = {
@@ -31,42 +29,21 @@ int command_table_run_show_command(struct command_call *call)
     return WORLD_COMMAND_DONE;
 }
 
-/*
- * Whether the command's name starts with the arguments of `help`. Without arguments, every command
- * matches.
- */
-static bool matches_help_topic(const struct command_definition *command,
-                               const struct command_call *call)
-{
-    const char *cursor = command->name;
-
-    for (size_t word_index = 0; word_index < call->argument_count; word_index++) {
-        const size_t input_length = strlen(call->arguments[word_index]),
-                     length = strcspn(cursor, " ");
-
-        if (input_length != length ||
-            strncmp(cursor, call->arguments[word_index], input_length) != 0)
-            return false;
-        cursor += length + (cursor[length] == ' ');
-    }
-    return true;
-}
-
+/* Unlike `reghactl help`, this is one plain list for programs, of what the caller may run here. */
 static int run_help(struct command_call *call)
 {
+    const char *after_name = call->line_text + strcspn(call->line_text, " ");
+    const char *topic = after_name + (*after_name == ' ');
     size_t count = 0;
 
     for (size_t i = 0; i < command_table_entry_count; i++) {
         const struct command_definition *command = &command_table_entries[i];
 
         if (command->required_permission > call->permission_level ||
-            !matches_help_topic(command, call))
+            !command_help_starts_with(command->name, topic))
             continue;
         count++;
-        const int width =
-            fprintf(call->out, "%s%s%s", command->name, command->argument_synopsis[0] ? " " : "",
-                    command->argument_synopsis);
-        fprintf(call->out, "%*s  %s\n", MAX(HELP_SYNOPSIS_COLUMNS - width, 0), "", command->help);
+        command_help_write_line(command_help_find(command->name), call->out);
     }
     if (count == 0)
         return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
@@ -95,8 +72,7 @@ static int run_set_exit_status_option(struct command_call *call)
     const bool is_enabled = strcmp(call->arguments[0], "on") == 0;
 
     if (!is_enabled && strcmp(call->arguments[0], "off") != 0)
-        return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
-                                   "usage: set exit-status on|off");
+        return command_call_report_usage(call);
     call->prints_exit_status = is_enabled;
     return COMMAND_RESULT_NO_REPLY;
 }
@@ -179,153 +155,84 @@ static int run_support_dump(struct command_call *call)
 }
 
 /*
- * Each macro fills in the members of a struct command_definition between its name and its help
- * text, for one kind of command.
+ * Each macro fills in the members of a struct command_definition after its name, for one kind
+ * of command. The synopsis and the help text are in base/text/command_help.c.
  */
 #define SHOW_COMMAND_ENTRY(topic)                                                                  \
-    "", 0, 0, COMMAND_PERMISSION_USER, false, COMMAND_RUNS_LOCALLY, NULL, topic
-#define SHOW_COMMAND_ENTRY_WITH_ARG(topic, arguments)                                              \
-    arguments, 0, 1, COMMAND_PERMISSION_USER, false, COMMAND_RUNS_LOCALLY, NULL, topic
-#define READ_ONLY_COMMAND(arguments, min_args, max_args, level, run)                               \
-    arguments, min_args, max_args, level, false, COMMAND_RUNS_LOCALLY, run, SHOW_TOPIC_NODE_INFO
-#define MUTATING_COMMAND(arguments, min_args, max_args, level, run)                                \
-    arguments, min_args, max_args, level, true, COMMAND_RUNS_LOCALLY, run, SHOW_TOPIC_NODE_INFO
-#define COMMAND_ON_NAMED_NODE(arguments, max_args, run)                                            \
-    arguments, 0, max_args, COMMAND_PERMISSION_OPERATOR, true, COMMAND_RUNS_ON_NAMED_NODE, run,    \
+    0, 0, COMMAND_PERMISSION_USER, false, COMMAND_RUNS_LOCALLY, NULL, topic
+#define SHOW_COMMAND_ENTRY_WITH_ARG(topic)                                                         \
+    0, 1, COMMAND_PERMISSION_USER, false, COMMAND_RUNS_LOCALLY, NULL, topic
+#define READ_ONLY_COMMAND(min_args, max_args, level, run)                                          \
+    min_args, max_args, level, false, COMMAND_RUNS_LOCALLY, run, SHOW_TOPIC_NODE_INFO
+#define MUTATING_COMMAND(min_args, max_args, level, run)                                           \
+    min_args, max_args, level, true, COMMAND_RUNS_LOCALLY, run, SHOW_TOPIC_NODE_INFO
+#define COMMAND_ON_NAMED_NODE(max_args, run)                                                       \
+    0, max_args, COMMAND_PERMISSION_OPERATOR, true, COMMAND_RUNS_ON_NAMED_NODE, run,               \
         SHOW_TOPIC_NODE_INFO
-#define COMMAND_ON_ACTIVE_NODE(arguments, min_args, max_args, run)                                 \
-    arguments, min_args, max_args, COMMAND_PERMISSION_OPERATOR, true, COMMAND_RUNS_ON_ACTIVE_NODE, \
-        run, SHOW_TOPIC_NODE_INFO
+#define COMMAND_ON_ACTIVE_NODE(min_args, max_args, run)                                            \
+    min_args, max_args, COMMAND_PERMISSION_OPERATOR, true, COMMAND_RUNS_ON_ACTIVE_NODE, run,       \
+        SHOW_TOPIC_NODE_INFO
 
 const struct command_definition command_table_entries[] = {
-    {"show info", SHOW_COMMAND_ENTRY(SHOW_TOPIC_NODE_INFO), "show a summary of this node"},
-    {"show health", SHOW_COMMAND_ENTRY(SHOW_TOPIC_HEALTH),
-     "list the current problems, worst first"},
-    {"show cluster", SHOW_COMMAND_ENTRY(SHOW_TOPIC_CLUSTER),
-     "show each node's role, health, registry and storage"},
-    {"show nodes", SHOW_COMMAND_ENTRY(SHOW_TOPIC_NODES),
-     "list the nodes and their last heartbeats"},
-    {"show routers", SHOW_COMMAND_ENTRY(SHOW_TOPIC_ROUTERS),
-     "list the virtual routers and their VRRP states"},
-    {"show vips", SHOW_COMMAND_ENTRY(SHOW_TOPIC_VIPS),
-     "show which VIPs are configured on this node"},
-    {"show shares", SHOW_COMMAND_ENTRY(SHOW_TOPIC_LB_PORTS),
-     "list the load-balanced ports and each node's share"},
-    {"show guard", SHOW_COMMAND_ENTRY(SHOW_TOPIC_SELF_FENCING),
-     "show the self-fencing state of each virtual router"},
-    {"show timers", SHOW_COMMAND_ENTRY(SHOW_TOPIC_TIMERS),
-     "show the worst-case times of failovers, starts and probes"},
-    {"show probes", SHOW_COMMAND_ENTRY_WITH_ARG(SHOW_TOPIC_PROBES, "[NAME]"),
-     "list the health probes, or show one in detail"},
-    {"show breakers", SHOW_COMMAND_ENTRY(SHOW_TOPIC_CIRCUIT_BREAKERS),
-     "show the circuit breaker of each storage server"},
-    {"show bundle", SHOW_COMMAND_ENTRY(SHOW_TOPIC_CONFIG_BUNDLE),
-     "show the state of the replicated registry configuration"},
-    {"bundle show", SHOW_COMMAND_ENTRY(SHOW_TOPIC_CONFIG_BUNDLE),
-     "an alias of the command `show bundle`"},
-    {"bundle history", SHOW_COMMAND_ENTRY(SHOW_TOPIC_BUNDLE_HISTORY),
-     "list the configuration generations available for rollback"},
-    {"bundle diff",
-     READ_ONLY_COMMAND("[NAME]", 0, 1, COMMAND_PERMISSION_OPERATOR, command_bundle_diff),
-     "compare this node's registry files with the published ones"},
-    {"bundle publish",
-     MUTATING_COMMAND("[NAME]", 0, 1, COMMAND_PERMISSION_ADMIN, command_bundle_publish),
-     "publish this node's registry configuration to all nodes"},
-    {"bundle retry",
-     MUTATING_COMMAND("[NAME]", 0, 1, COMMAND_PERMISSION_ADMIN, command_bundle_retry),
-     "publish this node's registry configuration, always with automatic rollback"},
-    {"bundle rollback",
-     MUTATING_COMMAND("NAME GENERATION", 2, 2, COMMAND_PERMISSION_ADMIN, command_bundle_rollback),
-     "return all nodes to an earlier registry configuration"},
+    {"show info", SHOW_COMMAND_ENTRY(SHOW_TOPIC_NODE_INFO)},
+    {"show health", SHOW_COMMAND_ENTRY(SHOW_TOPIC_HEALTH)},
+    {"show cluster", SHOW_COMMAND_ENTRY(SHOW_TOPIC_CLUSTER)},
+    {"show nodes", SHOW_COMMAND_ENTRY(SHOW_TOPIC_NODES)},
+    {"show routers", SHOW_COMMAND_ENTRY(SHOW_TOPIC_ROUTERS)},
+    {"show vips", SHOW_COMMAND_ENTRY(SHOW_TOPIC_VIPS)},
+    {"show shares", SHOW_COMMAND_ENTRY(SHOW_TOPIC_LB_PORTS)},
+    {"show guard", SHOW_COMMAND_ENTRY(SHOW_TOPIC_SELF_FENCING)},
+    {"show timers", SHOW_COMMAND_ENTRY(SHOW_TOPIC_TIMERS)},
+    {"show probes", SHOW_COMMAND_ENTRY_WITH_ARG(SHOW_TOPIC_PROBES)},
+    {"show breakers", SHOW_COMMAND_ENTRY(SHOW_TOPIC_CIRCUIT_BREAKERS)},
+    {"show bundle", SHOW_COMMAND_ENTRY(SHOW_TOPIC_CONFIG_BUNDLE)},
+    {"bundle show", SHOW_COMMAND_ENTRY(SHOW_TOPIC_CONFIG_BUNDLE)},
+    {"bundle history", SHOW_COMMAND_ENTRY(SHOW_TOPIC_BUNDLE_HISTORY)},
+    {"bundle diff", READ_ONLY_COMMAND(0, 1, COMMAND_PERMISSION_OPERATOR, command_bundle_diff)},
+    {"bundle publish", MUTATING_COMMAND(0, 1, COMMAND_PERMISSION_ADMIN, command_bundle_publish)},
+    {"bundle retry", MUTATING_COMMAND(0, 1, COMMAND_PERMISSION_ADMIN, command_bundle_retry)},
+    {"bundle rollback", MUTATING_COMMAND(1, 2, COMMAND_PERMISSION_ADMIN, command_bundle_rollback)},
     {"bundle forget",
-     MUTATING_COMMAND("[NAME]", 0, 1, COMMAND_PERMISSION_ADMIN, command_bundle_resume_voting),
-     "let a new or wiped node vote on bundles while another node is unreachable"},
-    {"bundle admin",
-     READ_ONLY_COMMAND("ACTION", 1, 2, COMMAND_PERMISSION_ADMIN, command_shared_run),
-     "internal; used by reghactl apply and similar commands"},
-    {"show registries", SHOW_COMMAND_ENTRY(SHOW_TOPIC_REGISTRIES),
-     "show the state of this node's registries and the reason for it"},
-    {"show gc", SHOW_COMMAND_ENTRY(SHOW_TOPIC_GC),
-     "show the latest garbage collection on this node"},
-    {"show processes", SHOW_COMMAND_ENTRY(SHOW_TOPIC_PROCESSES),
-     "list regha's processes on this node"},
-    {"show history", SHOW_COMMAND_ENTRY_WITH_ARG(SHOW_TOPIC_STATE_CHANGES, "[N]"),
-     "list the last N state changes and their causes"},
-    {"show events", SHOW_COMMAND_ENTRY_WITH_ARG(SHOW_TOPIC_EVENTS, "[N]"),
-     "list the last N events of all kinds"},
-    {"show errors", SHOW_COMMAND_ENTRY(SHOW_TOPIC_ERROR_COUNTERS), "show the error counters"},
-    {"show config", SHOW_COMMAND_ENTRY(SHOW_TOPIC_CONFIG), "print the active configuration"},
-    {"show env", "", 0, 0, COMMAND_PERMISSION_OPERATOR, false, COMMAND_RUNS_LOCALLY, NULL,
-     SHOW_TOPIC_ENVIRONMENT, "print reghad's environment, without secrets"},
-    {"show version", SHOW_COMMAND_ENTRY(SHOW_TOPIC_VERSION),
-     "print the versions of regha's programs"},
-    {"reload", MUTATING_COMMAND("", 0, 0, COMMAND_PERMISSION_ADMIN, run_reload),
-     "reload regha.conf"},
-    {"dump support", READ_ONLY_COMMAND("", 0, 0, COMMAND_PERMISSION_OPERATOR, run_support_dump),
-     "print this node's full state for a bug report, without secrets"},
-    {"configcheck", READ_ONLY_COMMAND("", 0, 0, COMMAND_PERMISSION_OPERATOR, run_config_check),
-     "validate regha.conf without applying it"},
-    {"registry",
-     MUTATING_COMMAND("NAME start|stop|restart|readonly|readwrite", 2, 2,
-                      COMMAND_PERMISSION_OPERATOR, command_registry_run_action),
-     "start, stop or restart a registry on this node, or make it read-only"},
-    {"gc",
-     MUTATING_COMMAND(
-         "[NAME] [--dry-run] [--preview] [--untagged AGE] [--readonly] [--remove-dangling-tags] [--delete-repository REPOSITORY] [--delete-tag REPOSITORY:TAG] [--grace AGE] [--keep-deleted AGE] [--confirm] [--details] [--repository PATTERN] [--stop]",
-         0, 15, COMMAND_PERMISSION_ADMIN, command_gc_run),
-     "run garbage collection: delete data that no image uses"},
-    {"usage",
-     READ_ONLY_COMMAND("[NAME] [--repository PATTERN]", 0, 3, COMMAND_PERMISSION_OPERATOR,
-                       command_gc_usage),
-     "show the space that each repository uses"},
-    {"verify",
-     MUTATING_COMMAND(
-         "[NAME] [--deep] [--repair [--remove-unreadable] [--dry-run] [--readonly] [--confirm]]", 0,
-         7, COMMAND_PERMISSION_OPERATOR, command_gc_verify),
-     "list the images that have missing or corrupt data"},
-    {"switchover",
-     COMMAND_ON_ACTIVE_NODE("VROUTER [to NODE] [--dry-run]", 1, 4, command_switch_run_switchover),
-     "move a virtual router's VIPs gracefully to a healthy node"},
-    {"failover",
-     COMMAND_ON_ACTIVE_NODE("VROUTER [to NODE] --force REASON", 3, CONTROL_LINE_MAX_ARGS,
-                            command_switch_force_failover),
-     "move the VIPs at once, without checking the target's health"},
-    {"drain", COMMAND_ON_NAMED_NODE("[NODE] [--force] [--once]", 2, command_node_drain),
-     "move all VIPs off a node and take it out of service"},
-    {"maint", COMMAND_ON_NAMED_NODE("[NODE] [--force]", 1, command_node_enter_maintenance),
-     "drain a node if the storage keeps its quorum without it"},
-    {"ready", COMMAND_ON_NAMED_NODE("[NODE]", 0, command_node_return_to_service),
-     "return a node to service after a drain or maintenance"},
-    {"pause", COMMAND_ON_NAMED_NODE("[NODE] [FOR]", 1, command_node_pause),
-     "suspend automatic reactions to probes"},
-    {"resume", COMMAND_ON_NAMED_NODE("[NODE]", 0, command_node_resume),
-     "resume automatic reactions to probes after a pause"},
+     MUTATING_COMMAND(0, 1, COMMAND_PERMISSION_ADMIN, command_bundle_resume_voting)},
+    {"bundle admin", READ_ONLY_COMMAND(1, 2, COMMAND_PERMISSION_ADMIN, command_shared_run)},
+    {"show registries", SHOW_COMMAND_ENTRY(SHOW_TOPIC_REGISTRIES)},
+    {"show gc", SHOW_COMMAND_ENTRY(SHOW_TOPIC_GC)},
+    {"show processes", SHOW_COMMAND_ENTRY(SHOW_TOPIC_PROCESSES)},
+    {"show history", SHOW_COMMAND_ENTRY_WITH_ARG(SHOW_TOPIC_STATE_CHANGES)},
+    {"show events", SHOW_COMMAND_ENTRY_WITH_ARG(SHOW_TOPIC_EVENTS)},
+    {"show errors", SHOW_COMMAND_ENTRY(SHOW_TOPIC_ERROR_COUNTERS)},
+    {"show config", SHOW_COMMAND_ENTRY(SHOW_TOPIC_CONFIG)},
+    {"show env", 0, 0, COMMAND_PERMISSION_OPERATOR, false, COMMAND_RUNS_LOCALLY, NULL,
+     SHOW_TOPIC_ENVIRONMENT},
+    {"show version", SHOW_COMMAND_ENTRY(SHOW_TOPIC_VERSION)},
+    {"reload", MUTATING_COMMAND(0, 0, COMMAND_PERMISSION_ADMIN, run_reload)},
+    {"dump support", READ_ONLY_COMMAND(0, 0, COMMAND_PERMISSION_OPERATOR, run_support_dump)},
+    {"configcheck", READ_ONLY_COMMAND(0, 0, COMMAND_PERMISSION_OPERATOR, run_config_check)},
+    {"registry", MUTATING_COMMAND(1, 2, COMMAND_PERMISSION_OPERATOR, command_registry_run_action)},
+    {"gc", MUTATING_COMMAND(0, 15, COMMAND_PERMISSION_ADMIN, command_gc_run)},
+    {"usage", READ_ONLY_COMMAND(0, 3, COMMAND_PERMISSION_OPERATOR, command_gc_usage)},
+    {"verify", MUTATING_COMMAND(0, 7, COMMAND_PERMISSION_OPERATOR, command_gc_verify)},
+    {"switchover", COMMAND_ON_ACTIVE_NODE(0, 4, command_switch_run_switchover)},
+    {"failover", COMMAND_ON_ACTIVE_NODE(2, CONTROL_LINE_MAX_ARGS, command_switch_force_failover)},
+    {"drain", COMMAND_ON_NAMED_NODE(2, command_node_drain)},
+    {"maint", COMMAND_ON_NAMED_NODE(1, command_node_enter_maintenance)},
+    {"ready", COMMAND_ON_NAMED_NODE(0, command_node_return_to_service)},
+    {"pause", COMMAND_ON_NAMED_NODE(1, command_node_pause)},
+    {"resume", COMMAND_ON_NAMED_NODE(0, command_node_resume)},
     {"disable probe",
-     MUTATING_COMMAND("NAME", 1, 1, COMMAND_PERMISSION_OPERATOR, command_node_disable_probe),
-     "stop running a probe on this node and ignore its state"},
+     MUTATING_COMMAND(1, 1, COMMAND_PERMISSION_OPERATOR, command_node_disable_probe)},
     {"enable probe",
-     MUTATING_COMMAND("NAME", 1, 1, COMMAND_PERMISSION_OPERATOR, command_node_enable_probe),
-     "run a disabled probe again"},
-    {"clear counters", MUTATING_COMMAND("", 0, 0, COMMAND_PERMISSION_OPERATOR, run_clear_counters),
-     "reset the error counters that `show errors` prints"},
+     MUTATING_COMMAND(1, 1, COMMAND_PERMISSION_OPERATOR, command_node_enable_probe)},
+    {"clear counters", MUTATING_COMMAND(0, 0, COMMAND_PERMISSION_OPERATOR, run_clear_counters)},
     {"clear failures",
-     MUTATING_COMMAND("[NAME]", 0, 1, COMMAND_PERMISSION_OPERATOR, command_registry_clear_failures),
-     "clear this node's registry failures so that it can start again"},
-    {"wait",
-     READ_ONLY_COMMAND("DELAY active|backup|ready|up|heard NAME | DELAY redundant", 2, 3,
-                       COMMAND_PERMISSION_USER, command_condition_wait),
-     "wait until a condition is met, or until DELAY has passed"},
-    {"nagios", READ_ONLY_COMMAND("", 0, 0, COMMAND_PERMISSION_USER, run_nagios_check),
-     "report the health as a Nagios plugin"},
-    {"help", READ_ONLY_COMMAND("[COMMAND]", 0, 3, COMMAND_PERMISSION_NONE, run_help),
-     "list the commands that you are allowed to run"},
-    {"prompt", READ_ONLY_COMMAND("", 0, 0, COMMAND_PERMISSION_NONE, enable_interactive_mode),
-     "keep the socket connection open for more commands"},
-    {"quit", READ_ONLY_COMMAND("", 0, 0, COMMAND_PERMISSION_NONE, run_quit),
-     "close the socket connection"},
+     MUTATING_COMMAND(0, 1, COMMAND_PERMISSION_OPERATOR, command_registry_clear_failures)},
+    {"wait", READ_ONLY_COMMAND(2, 3, COMMAND_PERMISSION_USER, command_condition_wait)},
+    {"nagios", READ_ONLY_COMMAND(0, 0, COMMAND_PERMISSION_USER, run_nagios_check)},
+    {"help", READ_ONLY_COMMAND(0, 3, COMMAND_PERMISSION_NONE, run_help)},
+    {"prompt", READ_ONLY_COMMAND(0, 0, COMMAND_PERMISSION_NONE, enable_interactive_mode)},
+    {"quit", READ_ONLY_COMMAND(0, 0, COMMAND_PERMISSION_NONE, run_quit)},
     {"set exit-status",
-     READ_ONLY_COMMAND("on|off", 1, 1, COMMAND_PERMISSION_NONE, run_set_exit_status_option),
-     "end each response with its exit status, as # rc=N"},
+     READ_ONLY_COMMAND(1, 1, COMMAND_PERMISSION_NONE, run_set_exit_status_option)},
 };
 
 const size_t command_table_entry_count = ARRAY_SIZE(command_table_entries);

@@ -9,7 +9,7 @@ import os, pathlib, subprocess, sys, tempfile
 # What reghactl help and show print, from the golden files.
 STAND_IN = """#!/bin/sh
 case "$*" in
-*help) cat "$GOLDEN/help.txt" ;;
+*help) cat "$GOLDEN/help_overview.txt" ;;
 *probes) cat "$GOLDEN/show_probes.txt" ;;
 *registries) cat "$GOLDEN/show_registries.txt" ;;
 *routers) cat "$GOLDEN/show_routers.txt" ;;
@@ -21,9 +21,9 @@ ROWS = (
     ("reghactl show re", {"registries"}),
     ("reghactl -j -s /x show ro", {"routers"}),
     ("reghactl show probes min", {"minio-here", "minio-write", "minio-read"}),
-    ("reghactl registry ", {"registry"}),
+    ("reghactl registry re", {"registry", "restart", "readonly", "readwrite"}),
     ("reghactl registry registry ", {"start", "stop", "restart", "readonly", "readwrite"}),
-    ("reghactl switchover ", {"registry", "storage"}),
+    ("reghactl switchover ", {"registry", "storage", "to"}),
     ("reghactl switchover registry ", {"to"}),
     ("reghactl switchover registry to n", {"n1", "n2", "n3", "n4"}),
     ("reghactl drain ", {"n1", "n2", "n3", "n4"}),

@@ -59,7 +59,7 @@ def metrics(node):
 
 def commands(node):
     """["drain [NODE] [--force] [--once]", ...]"""
-    for line in node.ctl("help").stdout.splitlines()[:-1]:
+    for line in node.ctl("; help").stdout.splitlines()[:-1]:  # reghad's own list
         yield re.match(r"(.*?)  ", line).group(1)
 
 

@@ -20,9 +20,9 @@ def lines(nodes, name):
 
 def commands(nodes):
     """A command of another syntax may have more words, never fewer."""
-    there = [set(re.split(r"[ |]", line)) for line in answers.commands(nodes.nodes[0])]
+    there = [set(re.split(r"[][ |]", line)) for line in answers.commands(nodes.nodes[0])]
     for line in lines(nodes, "help"):
-        if not any(set(re.split(r"[ |]", line)) <= words for words in there):
+        if not any(set(re.split(r"[][ |]", line)) <= words for words in there):
             yield f"{line}: is no command any more"
 
 

@@ -4,8 +4,8 @@
 
 commands.py ROOT BIN prints path:line: message, one per finding; exit status 1 if any. BIN has the built programs.
 
-Each command and its options must exist in tests/golden/help.txt, which is the output of reghad's command table, or in
-the usage text of the program that reghactl runs for it. In reghactl(1), the output of "show TOPIC" must be an excerpt of
+Each command and its options must exist in `reghactl help --all`, or in the usage text of the program that reghactl runs
+for it. In reghactl(1), the output of "show TOPIC" must be an excerpt of
 tests/golden/show_TOPIC.txt: some of its lines or, for a table, some of its rows and columns.
 """
 import pathlib
@@ -15,7 +15,7 @@ import sys
 
 OPTION = re.compile(r"(?<![\w-])--?[a-zA-Z][\w-]*")
 OPTIONS_WITH_VALUE = ("-s", "--socket", "-t", "--timeout", "-w", "--watch")
-BUILT_IN = ("status", "start", "stop", "restart", "key create", "key check")
+ADMIN_COMMANDS = ("apply", "node", "user", "certificate", "key")
 HOST_DEPENDENT_TOPICS = ("version", "env")  # these have no golden file
 # A command line in a code block or code span, up to a shell operator or a comment.
 COMMAND_LINE = re.compile(r"(?:^\s*(?:[#$] )?|`|sudo |[|&] )reghactl ([^`|&<>#]*)")
@@ -31,19 +31,16 @@ def name_of(synopsis):
     return tuple(re.match(r"(?:[a-z][a-z-]*(?: |$))*", synopsis)[0].split())
 
 
-def load_commands(root, programs):
+def load_commands(programs):
     """Returns {words of a command: its options}."""
-    commands = {tuple(name.split()): set() for name in BUILT_IN}
-    commands["setup",] = set(OPTION.findall(usage_of(programs / "regha-setup")))
-    for line in (root / "tests/golden/help.txt").read_text().splitlines()[:-1]:
+    commands = {}
+    admin_options = {"--registry", *OPTION.findall(usage_of(programs / "regha-admin").partition("\n\n")[2])}
+    listing = subprocess.run([programs / "reghactl", "help", "--all"], capture_output=True, text=True, check=True)
+    for line in listing.stdout.splitlines():
         synopsis = line.split("  ")[0]
-        commands[name_of(synopsis)] = {"-j", *OPTION.findall(synopsis)}
-    synopses, _, common_options = usage_of(programs / "regha-admin").partition("\n\n")
-    for synopsis in re.findall(r"usage: reghactl (.*)", synopses):
-        verb, _, variants = synopsis.partition(" ")
-        for variant in re.split(r" \| (?!-)", variants):
-            options = commands.setdefault((verb, *name_of(variant)), {"--help", "--registry"})
-            options.update(OPTION.findall(variant + common_options))
+        name = name_of(synopsis)
+        commands[name] = {"-j", "--help", *OPTION.findall(synopsis), *(admin_options if name[0] in ADMIN_COMMANDS else ())}
+    commands["setup",] = set(OPTION.findall(usage_of(programs / "regha-setup")))
     return commands
 
 
@@ -105,7 +102,7 @@ def check_samples(page, golden_directory):
 
 
 def main(root, programs):
-    commands = load_commands(root, programs)
+    commands = load_commands(programs)
     global_options = set(OPTION.findall(usage_of(programs / "reghactl").split("\n\n")[1]))
     findings = [f"{page}:{number}: {error}"
                 for page in (root / "README.md", *sorted((root / "man").glob("*.md")))

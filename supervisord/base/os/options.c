@@ -68,6 +68,8 @@ int options_read(int argc, char **argv, const struct options_table *table)
             return options_report_error(command, "unknown option or missing value");
         if (code == 'h')
             fputs(table->help, stdout);
+        if (code == 'h' && table->write_more_help)
+            table->write_more_help(stdout);
         if (code == 'V')
             printf("%s " REGHA_VERSION "\n", table->program);
         if (code == 'h' || code == 'V')

@@ -5,6 +5,8 @@
 #ifndef SUPERVISORD_BASE_OS_OPTIONS_H
 #define SUPERVISORD_BASE_OS_OPTIONS_H
 
+#include <stdio.h>
+
 #include "base/log.h"
 
 #define OPTIONS_EXIT_SUCCESSFULLY 1 /* --help or --version was handled; exit successfully. */
@@ -40,6 +42,7 @@ struct options_table {
     const char *command;            /* What users type, if that is not `program`; otherwise NULL. */
     enum options_operands operands; /* They start at argv[optind]. */
     const struct options_entry *entries; /* Ends with a NULL name. */
+    void (*write_more_help)(FILE *out);  /* Optional. */
 };
 
 /* Returns 0 to continue, OPTIONS_EXIT_SUCCESSFULLY, or OPTIONS_USAGE_ERROR after printing the error. */

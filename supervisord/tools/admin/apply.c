@@ -4,7 +4,9 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/cleanup.h"
 #include "supervisord/tools/admin/certificate.h"
+#include "supervisord/tools/admin/target.h"
 
 /* Configuration management may run the command on all nodes at once. One of them wins. */
 #define ATTEMPTS_MAX 5
@@ -38,13 +40,17 @@ static int discard_edits(struct admin_call *call, struct err *err)
     return r;
 }
 
-static int apply_edits(struct admin_call *call, struct err *err)
+/* `registry` is the name given to `bundle publish`, which must exist, or NULL. */
+static int apply_edits(struct admin_call *call, const char *registry, struct err *err)
 {
+    CLEANUP(admin_target_close) struct admin_target target = {.change = NULL};
     struct admin_change *change = NULL;
     int r = admin_change_begin(call, &change, err);
 
     if (r == 0)
         r = admin_change_take_local_edits(change, err);
+    if (r == 0 && registry)
+        r = admin_target_open(change, registry, &target, err);
     /* An edit may have changed the VIPs, which the own CA's certificate must list. */
     if (r == 0 && change->is_shared)
         r = admin_certificate_renew_due(change, false, err);
@@ -58,11 +64,12 @@ static int apply_edits(struct admin_call *call, struct err *err)
 
 int admin_apply_run(struct admin_call *call, int argc, char **argv, struct err *err)
 {
+    const char *registry = admin_target_take_option(&argc, argv);
     int r = argc > 0 ? ADMIN_CALL_USAGE_ERROR : -EAGAIN;
 
-    if (argc == 1 && strcmp(argv[0], "--discard") == 0)
+    if (argc == 1 && !registry && strcmp(argv[0], "--discard") == 0)
         return discard_edits(call, err);
     for (int attempt = 0; r == -EAGAIN && attempt < ATTEMPTS_MAX; attempt++)
-        r = apply_edits(call, err);
+        r = apply_edits(call, registry, err);
     return r;
 }

@@ -10,6 +10,7 @@
 #include <sodium.h>
 
 #include "base/macro.h"
+#include "base/text/command_help.h"
 #include "supervisord/settings/garage_server.h"
 #include "supervisord/settings/minio_server.h"
 #include "supervisord/tools/admin/apply.h"
@@ -48,32 +49,30 @@ static int run_store(struct admin_call *call, int argc, char **argv, struct err 
     return r < 0 ? err_set(err, -r, "cannot save the server's settings: %s", strerror(-r)) : 0;
 }
 
+/* reghactl does not offer the last three: setup, systemd and regha-init run them. */
 static const struct command {
     const char *name;
-    const char *synopsis;
     admin_call_handler *run;
 } commands[] = {
-    {"apply", "apply [--force | --discard]", admin_apply_run},
-    {"certificate",
-     "certificate show | ca | renew [--if-due [--if-active]] | install CERT KEY | install --own-ca",
-     admin_certificate_command_run},
-    {"user", "user add NAME [--password-stdin | --force] | remove NAME | list", admin_user_run},
-    {"node", "node add NAME ADDRESS | replace NAME [ADDRESS] | remove NAME... [--force]",
-     admin_node_run},
-    {"key", "key rotate", admin_key_run},
-    {"init", "init                 (internal: the first step of setup --shared-config)", run_init},
-    {"sync", "sync [--offline]     (internal: run by systemd or regha-init)", admin_writer_run},
-    {"store", "store                (internal: run by systemd or regha-init)", run_store},
+    {"apply", admin_apply_run}, {"certificate", admin_certificate_command_run},
+    {"user", admin_user_run},   {"node", admin_node_run},
+    {"key", admin_key_run},     {"init", run_init},
+    {"sync", admin_writer_run}, {"store", run_store},
 };
 
 static void print_usage(const struct command *only, FILE *out)
 {
-    for (size_t i = 0; i < ARRAY_SIZE(commands); i++)
-        if (!only || only == &commands[i])
-            fprintf(out, "usage: reghactl %s\n", commands[i].synopsis);
-    fputs("\n      --dry-run  validate and show the change, but do not make it\n"
-          "  -j, --json     print the result as JSON\n",
-          out);
+    for (const struct command_help *entry = command_help_entries; entry->summary; entry++) {
+        if (!only || !entry->name || !command_help_starts_with(entry->name, only->name))
+            continue;
+        fputs("usage: reghactl ", out);
+        command_help_write_synopsis(entry, out);
+        fputc('\n', out);
+    }
+    if (!only || only->run == run_init || only->run == admin_writer_run || only->run == run_store)
+        fputs("usage: regha-admin init | sync [--offline] | store (internal; see reghactl help)\n",
+              out);
+    fputs(COMMAND_HELP_ADMIN_OPTIONS, out);
 }
 
 static bool is_option(const char *argument, const char *short_name, const char *long_name)

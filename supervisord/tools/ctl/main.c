@@ -7,10 +7,11 @@
 #include <unistd.h>
 
 #include "base/duration.h"
-#include "base/macro.h"
 #include "base/monotime.h"
 #include "base/os/options.h"
 #include "base/os/process.h"
+#include "base/strbuf.h"
+#include "base/text/command_help.h"
 #include "supervisord/tools/ctl/key.h"
 #include "supervisord/tools/ctl/response.h"
 #include "supervisord/tools/ctl/session.h"
@@ -29,20 +30,12 @@ static const char usage[] =
     "  -h, --help          print this help\n"
     "  -V, --version       print the version\n"
     "\n"
-    "  reghactl help                               list the commands of the running reghad\n"
-    "  reghactl show health                        list the current problems\n"
-    "  reghactl status|start|stop|restart          run systemctl on reghad.service\n"
-    "  reghactl setup                              set up or join a cluster; see setup --help\n"
-    "  reghactl apply                              validate and activate this node's edited files\n"
-    "  reghactl node add|replace|remove            change the nodes of the cluster\n"
-    "  reghactl user add|remove|list               manage the registry's users\n"
-    "  reghactl certificate show|ca|renew|install  manage the registry's TLS certificate\n"
-    "  reghactl key create FILE | key check FILE   create or validate a cluster key\n"
-    "  reghactl key rotate                         replace the keys on all nodes\n"
-    "\n"
     "Without a command, reghactl reads commands from standard input.\n"
     "Exit status: 0 success, 1 failure, 2 usage error, 3 reghad is not running,\n"
-    "4 permission denied, 5 timeout, 6 precondition not met.\n";
+    "4 permission denied, 5 timeout, 6 precondition not met.\n\n";
+
+static const char *const systemctl_verbs[] = {"status", "start", "stop", "restart", NULL};
+static const char *const admin_commands[] = {"apply", "node", "user", "certificate", NULL};
 
 struct options {
     struct ctl_session session;
@@ -82,7 +75,7 @@ static int parse_options(int argc, char **argv, struct options *options)
         {NULL},
     };
     const struct options_table table = {"reghactl", usage, .operands = OPTIONS_OPERANDS_END_OPTIONS,
-                                        entries};
+                                        entries, command_help_write_overview};
     const int r = options_read(argc, argv, &table);
 
     if (r != 0)
@@ -96,12 +89,13 @@ static int parse_options(int argc, char **argv, struct options *options)
 
 static int run_key_command(int arg_count, char **args)
 {
+    const bool has_file = arg_count == 3 && args[2][0] != '-';
     struct err err;
     int result;
 
-    if (arg_count == 3 && strcmp(args[1], "create") == 0)
+    if (has_file && strcmp(args[1], "create") == 0)
         result = ctl_key_create(args[2], stdout, &err);
-    else if (arg_count == 3 && strcmp(args[1], "check") == 0)
+    else if (has_file && strcmp(args[1], "check") == 0)
         result = ctl_key_check(args[2], stdout, &err);
     else {
         fprintf(stderr, "usage: reghactl key create FILE | key check FILE | key rotate\n");
@@ -113,14 +107,11 @@ static int run_key_command(int arg_count, char **args)
     return result == -EACCES ? CTL_RESPONSE_DENIED : CTL_RESPONSE_FAILED;
 }
 
-static bool is_systemctl_command(int arg_count, char **args)
+static bool is_one_of(const char *word, const char *const *words)
 {
-    static const char *const verbs[] = {"status", "start", "stop", "restart"};
-
-    for (size_t i = 0; arg_count == 1 && i < ARRAY_SIZE(verbs); i++) {
-        if (strcmp(args[0], verbs[i]) == 0)
+    for (; *words; words++)
+        if (strcmp(word, *words) == 0)
             return true;
-    }
     return false;
 }
 
@@ -161,14 +152,67 @@ static int exec_root_program(const char *program, char **args, int arg_count, bo
     return CTL_RESPONSE_FAILED;
 }
 
-static bool is_admin_command(int arg_count, char **args)
+/* Handles `help` and --help. Returns the exit status, or -1 for any other command line. */
+static int run_help(int arg_count, char **args)
 {
-    static const char *const names[] = {"apply", "node", "user", "certificate"};
+    const bool is_help_command = strcmp(args[0], "help") == 0;
+    bool wants_help = is_help_command;
+    char topic[LINE_MAX];
+    struct strbuf words = strbuf_from_buffer(topic, sizeof(topic));
 
-    for (size_t i = 0; i < ARRAY_SIZE(names); i++)
-        if (strcmp(args[0], names[i]) == 0)
-            return true;
-    return arg_count > 1 && strcmp(args[0], "key") == 0 && strcmp(args[1], "rotate") == 0;
+    for (int i = is_help_command; i < arg_count; i++) {
+        if (strcmp(args[i], "--help") == 0 || strcmp(args[i], "-h") == 0)
+            wants_help = true;
+        else
+            strbuf_add_item(&words, " ", "%s", args[i]);
+    }
+    if (!wants_help || (is_help_command && strchr(topic, ';')))
+        return -1;
+    if (command_help_starts_with(topic, "setup"))
+        return exec_root_program("regha-setup", (char *[]){(char[]){"--help"}}, 1, false);
+    if (arg_count == 1 && is_help_command) {
+        command_help_write_overview(stdout);
+        return CTL_RESPONSE_SUCCESS;
+    }
+    if (topic[0] == '\0')
+        strbuf_add(&words, "help");
+    if (!command_help_write_topic(strcmp(topic, "--all") == 0 ? "" : topic, stdout)) {
+        command_help_write_unknown(topic, stderr);
+        return CTL_RESPONSE_USAGE_ERROR;
+    }
+    if (is_one_of(args[is_help_command], admin_commands))
+        fputs(COMMAND_HELP_ADMIN_OPTIONS, stdout);
+    return CTL_RESPONSE_SUCCESS;
+}
+
+/*
+ * Reports a mistyped command that reghad need not see, because it may not be running. reghad
+ * resolves abbreviations and splits a line that is given as one argument.
+ */
+static bool report_mistyped_command(int arg_count, char **args)
+{
+    const bool has_verb = arg_count > 1 && args[1][0] != '-';
+    const bool is_root_command = is_one_of(args[0], admin_commands) || strcmp(args[0], "key") == 0;
+    char line[LINE_MAX];
+
+    strbuf_format_message(line, sizeof(line), "%s%s%s", args[0], has_verb ? " " : "",
+                          has_verb ? args[1] : "");
+    if (strpbrk(args[0], " \t\r\n;\"\\") || args[0][0] == '-' || command_help_find(line))
+        return false;
+    for (const struct command_help *entry = command_help_entries; entry->summary; entry++)
+        if (entry->name && string_has_prefix(entry->name, args[0]) &&
+            !(is_root_command && has_verb))
+            return false;
+    command_help_write_unknown(line, stderr);
+    return true;
+}
+
+/* With a shared configuration, only root can publish, because it must sign the files. */
+static bool is_shared_publication(int arg_count, char **args)
+{
+    return (arg_count == 2 || (arg_count == 3 && args[2][0] != '-')) &&
+           strcmp(args[0], "bundle") == 0 && strcmp(args[1], "publish") == 0 &&
+           access(PROCESS_SHARED_CONFIG_DIR, F_OK) == 0;
 }
 
 int main(int argc, char **argv)
@@ -177,24 +221,30 @@ int main(int argc, char **argv)
                                           .idle_timeout_ns = DEFAULT_IDLE_TIMEOUT_NS}};
     const int early_exit_status = parse_options(argc, argv, &options);
     const int arg_count = argc - optind;
-    char **args = argv + optind, apply[] = "apply";
+    char **args = argv + optind, apply[] = "apply", registry_option[] = "--registry";
 
     if (early_exit_status >= 0)
         return early_exit_status;
     if (arg_count == 0)
         return ctl_session_run_stdin(&options.session);
-    /* With a shared configuration, only root can publish, because it must sign the files. */
-    if (arg_count >= 2 && arg_count <= 3 && strcmp(args[0], "bundle") == 0 &&
-        strcmp(args[1], "publish") == 0 && access(PROCESS_SHARED_CONFIG_DIR, F_OK) == 0)
-        return exec_root_program("regha-admin", (char *[]){apply}, 1, options.session.use_json);
-    if (is_admin_command(arg_count, args))
+    const int help_status = run_help(arg_count, args);
+    if (help_status >= 0)
+        return help_status;
+    if (report_mistyped_command(arg_count, args))
+        return CTL_RESPONSE_USAGE_ERROR;
+    if (is_shared_publication(arg_count, args))
+        return exec_root_program("regha-admin", (char *[]){apply, registry_option, args[2]},
+                                 arg_count == 3 ? 3 : 1, options.session.use_json);
+    if (is_one_of(args[0], admin_commands) ||
+        (arg_count > 1 && strcmp(args[0], "key") == 0 && strcmp(args[1], "rotate") == 0))
         return exec_root_program("regha-admin", args, arg_count, options.session.use_json);
     if (strcmp(args[0], "key") == 0)
         return run_key_command(arg_count, args);
     if (strcmp(args[0], "setup") == 0)
         return exec_root_program("regha-setup", args + 1, arg_count - 1, options.session.use_json);
-    if (is_systemctl_command(arg_count, args))
-        return exec_systemctl(args[0]);
+    if (is_one_of(args[0], systemctl_verbs))
+        return arg_count == 1 ? exec_systemctl(args[0])
+                              : options_report_error("reghactl", "%s takes no arguments", args[0]);
     if (options.watch_interval_ns > 0)
         return ctl_session_repeat_command(&options.session, args, arg_count,
                                           options.watch_interval_ns);

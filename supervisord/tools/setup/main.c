@@ -60,7 +60,9 @@ static const char usage[] =
     "  -V, --version           print the version\n"
     "\n"
     "An interactive first setup offers --shared-config, --tls and --login; --yes implies none.\n"
-    "The secret key may also be in $" SECRET_KEY_ENV_VAR ", which is less safe.\n";
+    "The secret key may also be in $" SECRET_KEY_ENV_VAR ", which is less safe.\n"
+    "\n"
+    "Example: reghactl setup --address 10.0.0.100 --nodes \"10.0.0.11 10.0.0.12 10.0.0.13\"\n";
 
 static int report_usage_error(const char *text)
 {
@@ -136,7 +138,7 @@ static int parse_options(int argc, char **argv, struct setup_options *options)
         {NULL},
     };
     const struct options_table table = {"regha-setup", usage, "reghactl setup", OPTIONS_OPERANDS,
-                                        entries};
+                                        .entries = entries};
     const int r = options_read(argc, argv, &table);
     struct err err;
 

@@ -6,10 +6,11 @@ Usage: files_test.py BIN (as root).
 import contextlib
 import os
 import pathlib
+import re
 import sys
 import tempfile
 
-from tls_test import CONFIG, DIRECTORY, REGHA_CONF, YAML, Stage, expect, wait_for
+from tls_test import CONFIG, DIRECTORY, REGHA_CONF, ROOT, YAML, Stage, expect, wait_for
 
 CONF, KEY = "/etc/regha/regha.conf", "/etc/regha/cluster.key"
 TWO_NODES = REGHA_CONF.replace('"192.0.2.11"; }', '"192.0.2.11"; }, { name = "n2"; address = "192.0.2.12"; }')
@@ -195,6 +196,36 @@ def keeps_the_files_of_a_former_cluster(stage):
     expect(all(stage.path(f"{path}.unpublished").read_bytes() == data for path, data in former.items()), "lost")
 
 
+def wrong_arguments_and_help_change_nothing(stage):
+    """Each command that reghad does not run; command_test.c covers the others."""
+    def names(listing):
+        return {re.match(r"[a-z][a-z-]*(?: [a-z][a-z-]*)?", line)[0] for line in listing.splitlines() if line[0].islower()}
+
+    def state():
+        return stage.files(), stage.sh("ls -A . /run").stdout
+
+    reset(stage, TWO_NODES)
+    stage.sh("reghactl setup --yes --shared-config --login alice --tls")
+    stage.path(YAML).write_text(stage.path(YAML).read_text() + "# An edit that apply would commit.\n")
+    before = state()
+    commands = names(stage.sh("reghactl help --all").stdout) - names((ROOT / "tests/golden/help.txt").read_text())
+    expect({"apply", "stop", "setup", "key rotate"} <= commands, f"the commands: {commands}")
+    for name in sorted(commands):
+        example = re.search(r"^Example: reghactl ([^>\n]*)", stage.sh(f"reghactl {name} --help").stdout, re.M)[1]
+        example = example.replace(" --dry-run", "")
+        stage.sh(f"reghactl {example} --help; reghactl {name} -h")
+        for line in (f"{name} --no-such-option", f"{example} --no-such-option", f"{example} surplus surplus"):
+            if not line.startswith("node remove n3 surplus"):  # It takes any number of names.
+                stage.sh(f"reghactl {line}", 2)
+        expect(state() == before, f"{name} changed something")
+    for line, status in (("--help", 0), ("--dry-run", 3), ("surplus", 1)):
+        stage.sh(f"reghactl bundle publish {line}", status)
+    expect("regha.conf has no registry" in stage.sh("reghactl bundle publish surplus", 1).stderr, "the name")
+    for typo, name in (("setpu", "setup"), ("user lsit", "user list"), ("health", "show health")):
+        stage.refuses(typo, f"the closest match is: {name}", 2)
+    expect(state() == before, "bundle publish changed something")
+
+
 def main():
     if os.geteuid() != 0:
         print("skipped: needs root")
@@ -211,7 +242,7 @@ def main():
                          publishes_only_edits_of_root, refuses_files_too_large_to_change,
                          ignores_unrelated_files_until_the_opt_in, refuses_directories_that_regha_can_write,
                          keeps_hooks_executable, sets_aside_only_the_votes_of_a_different_cluster,
-                         puts_only_used_files_into_the_join_file):
+                         puts_only_used_files_into_the_join_file, wrong_arguments_and_help_change_nothing):
                 case(stage)
                 print(f"ok {case.__name__}", flush=True)
         finally:

@@ -59,14 +59,13 @@ static void rejects_invalid_arguments(void **unused)
 {
     (void)unused;
     reset_fixture();
-    expect("switchover", WORLD_COMMAND_USAGE_ERROR,
-           "usage: switchover VROUTER [to NODE] [--dry-run]");
+    expect("switchover", WORLD_COMMAND_USAGE_ERROR, "specify the name of a virtual router");
     expect("switchover registry n1", WORLD_COMMAND_USAGE_ERROR, "usage: switchover");
     expect("switchover registry --force x", WORLD_COMMAND_USAGE_ERROR, "usage: switchover");
     expect("switchover registri", WORLD_COMMAND_USAGE_ERROR, "the closest match is registry");
     expect("switchover registry to n9", WORLD_COMMAND_USAGE_ERROR, "there is no node \"n9\"");
     expect("failover registry", WORLD_COMMAND_USAGE_ERROR,
-           "usage: failover VROUTER [to NODE] --force REASON");
+           "usage: failover [VROUTER] [to NODE] --force REASON");
     expect("failover registry --force \"\"", WORLD_COMMAND_USAGE_ERROR, "usage: failover");
     assert_int_equal(core_fixture.handovers + core_fixture.requests_sent, 0);
 }

@@ -116,7 +116,7 @@ static void test_resolves_abbreviations_and_typos(void **state)
            "unknown command \"show quorum\"; see reghactl help\n");
     expect("show info more", WORLD_COMMAND_USAGE_ERROR, "usage: show info\n");
     expect("registry registry", WORLD_COMMAND_USAGE_ERROR,
-           "usage: registry NAME start|stop|restart|readonly|readwrite\n");
+           "usage: registry [NAME] start|stop|restart|readonly|readwrite\n");
     expect("-j reload", WORLD_COMMAND_USAGE_ERROR,
            "-j works only with the commands show, gc, usage and verify\n");
     assert_int_equal(core_fixture.reloads, 0);
@@ -129,7 +129,7 @@ static void test_help_for_single_command(void **state)
 {
     (void)state;
     expect("help switchover", WORLD_COMMAND_DONE,
-           "switchover VROUTER [to NODE] [--dry-run]  move a virtual router's VIPs "
+           "switchover [VROUTER] [to NODE] [--dry-run]  move a virtual router's VIPs "
            "gracefully to a healthy node\n");
     expect("help clear", WORLD_COMMAND_DONE,
            "clear counters            reset the error counters that `show errors` prints\nclear "
@@ -225,6 +225,104 @@ static void test_help_lists_only_permitted_commands(void **state)
     call.permission_level = COMMAND_PERMISSION_USER;
     assert_int_equal(run_command("help"), WORLD_COMMAND_DONE);
     assert_null(strstr(call.output_text, "reload"));
+}
+
+static void test_overview_is_grouped_and_hides_internal_commands(void **state)
+{
+    char *text = NULL;
+    size_t bytes;
+    FILE *out = open_memstream(&text, &bytes);
+
+    (void)state;
+    command_help_write_overview(out);
+    fclose(out);
+    golden_check("help_overview.txt", text);
+    assert_null(strstr(text, "bundle admin"));
+    free(text);
+    for (const struct command_help *entry = command_help_entries; entry->summary; entry++)
+        if (entry->example && !strstr(entry->example, entry->name))
+            fail_msg("the example of %s shows another command", entry->name);
+}
+
+static void test_suggests_commands_of_all_programs(void **state)
+{
+    (void)state;
+    expect("drian n2", WORLD_COMMAND_USAGE_ERROR,
+           "unknown command \"drian n2\"; the closest match is: drain\n");
+    expect("health", WORLD_COMMAND_USAGE_ERROR,
+           "unknown command \"health\"; the closest match is: show health\n");
+    expect("aply", WORLD_COMMAND_USAGE_ERROR,
+           "unknown command \"aply\"; the closest match is: apply\n");
+    expect("user list", WORLD_COMMAND_USAGE_ERROR,
+           "unknown command \"user list\"; run it from a shell: reghactl user list\n");
+}
+
+/* Runs `start` followed by `end`, and fails if that changes anything but the command counters. */
+static void expect_no_change(const char *start, const char *end, int result)
+{
+    static struct core_fixture before;
+    char line[CONTROL_LINE_MAX_BYTES];
+
+    set_up(NULL);
+    core_fixture_make_peers_eligible();
+    memcpy(&before, &core_fixture, sizeof(before));
+    snprintf(line, sizeof(line), "%s %s", start, end);
+    const int code = run_command(line);
+    memset(world->command_counts, 0, sizeof(world->command_counts));
+    memset(world->command_result_counts, 0, sizeof(world->command_result_counts));
+    if (code != result || memcmp(&before, &core_fixture, sizeof(before)) != 0 ||
+        desk.error_counts_at_last_clear || call.is_interactive || call.should_quit ||
+        call.prints_exit_status)
+        fail_msg("\"%s\" returned %d or changed something", line, code);
+}
+
+/* tests/supervisord/admin/files_test.py covers the commands that reghad does not run. */
+static void test_wrong_arguments_and_help_change_nothing(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < command_table_entry_count; i++) {
+        const char *name = command_table_entries[i].name;
+        const struct command_help *help = command_help_find(name);
+
+        assert_non_null(help);
+        const char *starts[] = {name, help->example ? strstr(help->example, name) : name};
+        for (size_t j = 0; j < ARRAY_SIZE(starts); j++) {
+            expect_no_change(starts[j], "--help", WORLD_COMMAND_DONE);
+            assert_non_null(strstr(call.output_text, "\nExample: reghactl "));
+            /* The arguments of `bundle admin` are data, and a failover's reason has any length. */
+            if (strcmp(name, "bundle admin") == 0)
+                continue;
+            expect_no_change(starts[j], "--no-such-option", WORLD_COMMAND_USAGE_ERROR);
+            if (!strstr(starts[j], "--force"))
+                expect_no_change(starts[j], "surplus", WORLD_COMMAND_USAGE_ERROR);
+        }
+    }
+    expect_no_change("failover registry", "--force wrong probe --dry-run",
+                     WORLD_COMMAND_USAGE_ERROR);
+}
+
+static void test_only_registry_or_router_needs_no_name(void **state)
+{
+    (void)state;
+    core_fixture_make_peers_eligible();
+    expect("switchover", WORLD_COMMAND_USAGE_ERROR,
+           "specify the name of a virtual router; see reghactl show routers\n");
+    world->router_count = 1;
+    expect_same_output("switchover --dry-run", "switchover registry --dry-run");
+    expect_same_output("switchover to n1 --dry-run", "switchover registry to n1 --dry-run");
+    expect_same_output("wait 0s active", "wait 0s active registry");
+    expect("failover --force a b c d e f g h i j k l m n", WORLD_COMMAND_USAGE_ERROR,
+           "the command has too many arguments\n");
+    expect("failover to n1 --force why", COMMAND_RESULT_PENDING, "");
+    assert_int_equal(core_fixture.handovers, 1);
+    expect("bundle rollback 5", COMMAND_RESULT_PENDING, "");
+    expect("registry restart", COMMAND_RESULT_PENDING, "");
+    assert_int_equal(fixture->registries[0].restart_serial, 1);
+    world->registry_count = 0;
+    expect("registry stop", WORLD_COMMAND_USAGE_ERROR,
+           "specify the name of a registry; see reghactl show registries\n");
+    expect("wait 0s ready", WORLD_COMMAND_USAGE_ERROR,
+           "specify the name of a registry; see reghactl show registries\n");
 }
 
 static void test_reload_reports_success_or_errors(void **state)
@@ -740,8 +838,9 @@ static void test_wait_rejects_invalid_arguments(void **state)
     expect("wait 30s ready registri", WORLD_COMMAND_USAGE_ERROR,
            "there is no registry \"registri\"; see reghactl show registries\n");
     assert_null(call.pending_state.poll_handler);
-    expect("wait 30s ready", WORLD_COMMAND_USAGE_ERROR,
-           "usage: wait DELAY active|backup|ready|up|heard NAME | DELAY redundant\n");
+    expect(
+        "wait 30s up", WORLD_COMMAND_USAGE_ERROR,
+        "usage: wait DELAY active|backup|ready [NAME] | DELAY up|heard NAME | DELAY redundant\n");
     assert_int_equal(run_command("wait 30s redundant n1"), WORLD_COMMAND_USAGE_ERROR);
 }
 
@@ -770,11 +869,12 @@ static void check_manual_entry(const char *manual, const struct command_definiti
 {
     static const char *const level_names[] = {"any", "user", "operator", "admin"};
     const char *const level_name = level_names[command->required_permission];
+    const struct command_help *help = command_help_find(command->name);
     char beginning[512];
 
     snprintf(beginning, sizeof(beginning), "\n#### `%s%s%s`\n\n%c%s.", command->name,
-             command->argument_synopsis[0] ? " " : "", command->argument_synopsis,
-             command->help[0] - 'a' + 'A', command->help + 1);
+             help->synopsis[0] ? " " : "", help->synopsis, help->summary[0] - 'a' + 'A',
+             help->summary + 1);
     const char *entry = strstr(manual, beginning);
     if (!entry) {
         fail_msg("not in the manual: %s", beginning);
@@ -894,6 +994,10 @@ int main(void)
         TEST(test_every_command_enforces_its_level),
         TEST(test_session_commands_set_flags),
         TEST(test_help_lists_only_permitted_commands),
+        TEST(test_overview_is_grouped_and_hides_internal_commands),
+        TEST(test_suggests_commands_of_all_programs),
+        TEST(test_wrong_arguments_and_help_change_nothing),
+        TEST(test_only_registry_or_router_needs_no_name),
         TEST(test_reload_reports_success_or_errors),
         TEST(test_configcheck_reports_success_or_errors),
         TEST(test_registry_command_checks_preconditions),

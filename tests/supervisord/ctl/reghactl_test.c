@@ -179,7 +179,7 @@ static void test_reports_errors_and_usage(void **state)
     assert_result(2, "", "line break");
     CTL("prompt");
     assert_result(2, "", "works only on a direct socket connection");
-    CTL("key", "make", "x");
+    CTL("key", "create");
     assert_result(2, "", "usage: reghactl key create FILE");
     CTL("registry", "registry", "restart");
     assert_result(5, "", "timed out after 1.5 s: registry \"registry\" is running, not ready");
