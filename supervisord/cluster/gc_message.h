@@ -85,7 +85,8 @@ enum gc_request_kind {
     GC_REQUEST_CHECK_STORAGE_NODES,
     /*
      * Check that this collector is the only one of the cluster that writes, and that no registry has
-     * an in-memory cache. The reply may take `duration_ns`.
+     * an in-memory cache. The reply may take `duration_ns`. Between nodes, `pause_id` identifies the
+     * job, a `duration_ns` of 0 releases the lease, and the result is an enum gc_lease_vote.
      */
     GC_REQUEST_HOLD_LEASE,
     /* Start GC_TASK_RESUME if the lease ends before GC_REQUEST_END_REMOVAL. */

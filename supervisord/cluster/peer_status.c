@@ -180,6 +180,7 @@ enum tag {
     TLV_UNRECOVERED_GC_PAUSE = 14,
     /* An enum free_space_level (1 byte) for each TLV_REGISTRY_STATUS that comes earlier. */
     TLV_SPACE_LEVELS = 15,
+    TLV_GC_REMOVAL = 16, /* Hash of the name of the registry in which gc is deleting (4 bytes). */
     /*
      * Outlier detection for a port whose TLV_LB_PORT_STATUS comes earlier: port ID (4 bytes), all,
      * slow, retransmitting and refused transfers (4 each), MTU (2), handover block (2), test loss (1),
@@ -408,14 +409,14 @@ static void encode_advert_sources(struct writer *writer, const struct peer_statu
         append_tlv(writer, TLV_ADVERT_SOURCES, &tlv);
 }
 
-static void encode_wall_clock(struct writer *writer, const struct peer_status *status)
+static void encode_nonzero_u32(struct writer *writer, enum tag tag, uint32_t value)
 {
     uint8_t bytes[4];
     struct tlv tlv = {.write_buffer = bytes, .size_bytes = sizeof(bytes)};
 
-    tlv_put_number(&tlv, status->wall_clock_s, 4);
-    if (status->wall_clock_s != 0)
-        append_tlv(writer, TLV_WALL_CLOCK, &tlv);
+    tlv_put_number(&tlv, value, 4);
+    if (value != 0)
+        append_tlv(writer, tag, &tlv);
 }
 
 static void encode_lb_port(struct writer *writer, const struct peer_status_lb_port *lb_port)
@@ -525,7 +526,8 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
         encode_storage_mount(&writer, &status->registries[i]);
     encode_settings_hash(&writer, status);
     encode_advert_sources(&writer, status);
-    encode_wall_clock(&writer, status);
+    encode_nonzero_u32(&writer, TLV_WALL_CLOCK, status->wall_clock_s);
+    encode_nonzero_u32(&writer, TLV_GC_REMOVAL, status->gc_removal_name_hash);
     for (size_t i = 0; i < status->probe_count; i++)
         encode_image_pull_error(&writer, &status->probes[i]);
     for (size_t i = 0; i < status->lb_port_count; i++)
@@ -748,6 +750,8 @@ static void parse_tlv(uint8_t tag, struct tlv *tlv, struct peer_status *status)
         parse_space_levels(tlv, status);
     else if (tag == TLV_UNRECOVERED_GC_PAUSE)
         parse_gc_pause(tlv, &status->unrecovered_pause);
+    else if (tag == TLV_GC_REMOVAL)
+        status->gc_removal_name_hash = tlv_get_number(tlv, 4);
     else if (tag == TLV_PROBE_RESULT)
         parse_probe_result(tlv, status);
     else if (tag == TLV_SETTINGS_HASH)

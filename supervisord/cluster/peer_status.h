@@ -42,6 +42,8 @@ enum peer_status_flag {
     PEER_STATUS_REGISTRY_STOPPED = 1 << 2, /* An operator has stopped the registry. */
     PEER_STATUS_REGISTRY_HAS_PROBE_IMAGE = 1
                                            << 3, /* The last read of the probe's image found it. */
+    /* No process of the registry has an in-memory cache, and none will start with one. */
+    PEER_STATUS_REGISTRY_HAS_NO_CACHE = 1 << 4,
     /* The node is eligible to become Active for this virtual router. */
     PEER_STATUS_MAY_BECOME_ACTIVE = 1 << 0,
     /*
@@ -216,6 +218,7 @@ struct peer_status {
      */
     struct peer_status_router routers[PEER_STATUS_VRID_COUNT];
     struct peer_status_gc_pause unrecovered_pause;
+    uint32_t gc_removal_name_hash; /* The registry in which gc has begun to delete; 0 if none. */
     struct peer_status_health health;
 };
 

@@ -121,6 +121,8 @@ static void add_registries_to_status(const struct core *core, struct peer_status
             registry->flags |= PEER_STATUS_REGISTRY_READY;
         if (probe_image_is_found(world, world->registries[i]))
             registry->flags |= PEER_STATUS_REGISTRY_HAS_PROBE_IMAGE;
+        if (world->registries[i]->is_cache_use_known && !world->registries[i]->may_use_cache)
+            registry->flags |= PEER_STATUS_REGISTRY_HAS_NO_CACHE;
         if (local_status->readonly)
             registry->flags |= PEER_STATUS_REGISTRY_READONLY;
         if (operator_has_stopped_registry(&world->overrides,
@@ -220,6 +222,7 @@ static void build_local_status(const struct core *core, struct peer_status *stat
     add_routers_to_status(&core->world, status);
     add_lb_ports_to_status(core, status);
     status->unrecovered_pause = core->world.gc_pause.unrecovered;
+    status->gc_removal_name_hash = core->world.gc_removal_name_hash;
     status->health = core->health_summary;
 }
 

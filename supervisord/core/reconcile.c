@@ -644,6 +644,7 @@ static void evaluate_router(struct core *core, struct world_router *router, stru
     for (size_t registry_index = 0; registry_index < failover_inputs.inputs.registry_count;
          registry_index++) {
         update_registry_should_run(core, failover_inputs.registries[registry_index], now);
+        start_options_track_cache_use(failover_inputs.registries[registry_index]);
         if (!router->is_initial_state_known)
             continue;
         update_upload_purging(core, failover_inputs.registries[registry_index], now);

@@ -4,6 +4,34 @@
 #include "supervisord/core/lb/ports.h"
 #include "supervisord/world/journal.h"
 
+/* Without load balancing the cache is harmless until gc runs, so an upgrade restarts nothing. */
+static bool is_cache_option_outdated(const struct world_registry *registry)
+{
+    const struct settings_registry *settings = &registry->settings;
+
+    return registry->status.disable_descriptor_cache != settings->is_cache_disabled &&
+           (settings->is_load_balanced || !settings->is_cache_disabled);
+}
+
+void start_options_track_cache_use(struct world_registry *registry)
+{
+    const struct registry_status *status = &registry->status;
+
+    if (!registry->has_launcher_status || !registry->settings.is_config_parsed)
+        return;
+    if (status->pid != 0 && registry->settings.is_cache_disabled &&
+        !status->disable_descriptor_cache)
+        registry->cache_user_pid = status->pid;
+    /* The launcher does not report the options of a draining process. */
+    const bool may_drain_with_cache = registry->is_cache_use_known
+                                          ? registry->may_use_cache
+                                          : registry->settings.is_cache_disabled;
+    registry->may_use_cache = (status->pid != 0 && status->pid == registry->cache_user_pid) ||
+                              (status->draining_pid != 0 && may_drain_with_cache);
+    registry->must_stop_using_cache &= registry->may_use_cache;
+    registry->is_cache_use_known = true;
+}
+
 /* Returns the purpose of a restart for the log, or NULL if the registry needs none now. */
 static const char *find_restart_purpose(const struct world *world,
                                         const struct world_registry *registry, struct monotime now)
@@ -14,8 +42,9 @@ static const char *find_restart_purpose(const struct world *world,
 
     if (is_drain_status_current && drain->lacks_debug_server)
         return "to turn the debug server on again";
-    if (registry->status.disable_descriptor_cache != settings->is_cache_disabled &&
-        !lb_ports_have_recent_traffic(world, registry, now))
+    if (registry->must_stop_using_cache && registry->status.pid == registry->cache_user_pid)
+        return "to turn the blob descriptor cache off";
+    if (is_cache_option_outdated(registry) && !lb_ports_have_recent_traffic(world, registry, now))
         return settings->is_cache_disabled ? "to turn the blob descriptor cache off"
                                            : "to turn the blob descriptor cache on";
     /* This process would still cut its transfers after 30 s, so it must have none. */
@@ -28,7 +57,7 @@ static const char *find_restart_purpose(const struct world *world,
 
 static bool may_need_restart(const struct world_registry *registry)
 {
-    return registry->status.disable_descriptor_cache != registry->settings.is_cache_disabled ||
+    return is_cache_option_outdated(registry) || registry->must_stop_using_cache ||
            registry->drain_status.lacks_debug_server ||
            (registry->settings.params.overrides_drain_timeout &&
             !registry->drain_status.overrides_drain_timeout);
@@ -53,7 +82,7 @@ void start_options_restart_if_outdated(struct core *core, struct world_registry 
         return;
     }
     registry->outdated_options_pid = registry->status.pid;
-    if (registry->status.disable_descriptor_cache != registry->settings.is_cache_disabled)
+    if (is_cache_option_outdated(registry) && !registry->must_stop_using_cache)
         registry->restart_serial++;
     else
         registry->restart_hold =

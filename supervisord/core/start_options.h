@@ -13,4 +13,7 @@
 void start_options_restart_if_outdated(struct core *core, struct world_registry *registry,
                                        struct monotime now);
 
+/* Updates `may_use_cache` from the launcher's status. */
+void start_options_track_cache_use(struct world_registry *registry);
+
 #endif

@@ -407,6 +407,7 @@ static void extract_storage(struct extractor *extractor)
         add_referenced_file(extractor, yaml_tree_find(options, "keyfile"), "storage.gcs.keyfile");
     info->is_storage_accessible = extractor->storage.inaccessible_reason[0] == '\0';
     info->has_inmemory_cache = extractor->storage.cache == REGISTRY_STORAGE_CACHE_INMEMORY;
+    info->has_redis_cache = extractor->storage.cache == REGISTRY_STORAGE_CACHE_REDIS;
     memcpy(info->root_directory, extractor->storage.directory, sizeof(info->root_directory));
     if (extractor->storage.driver == REGISTRY_STORAGE_S3)
         extract_s3(extractor, &extractor->storage.s3);

@@ -79,6 +79,7 @@ struct registry_config_info {
     /* regha has the credentials and settings needed to access the storage. */
     bool is_storage_accessible;
     bool has_inmemory_cache; /* The registry caches blob descriptors in memory. */
+    bool has_redis_cache;
     uint16_t referenced_files_bytes;
     /* Paths that the configuration refers to: htpasswd, certificates, token keys. */
     char referenced_files[REGISTRY_STRING_LIST_BYTES];

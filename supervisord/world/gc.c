@@ -89,7 +89,8 @@ static void write_summary(FILE *out, const struct world_gc *gc)
     const struct gc_report *report = &gc->report;
 
     if (report->phase == GC_PHASE_STARTING) {
-        fputs("the collector is starting", out);
+        fprintf(out, "the collector is starting%s%s", report->reason[0] ? "; waiting for " : "",
+                report->reason);
     } else if (report->phase == GC_PHASE_MARKING) {
         write_count_with_noun(out, "marking: found ", report->stored.blobs, "blob");
         write_count_with_noun(out, ", read ", report->stored.manifests, "manifest");

@@ -27,6 +27,9 @@ struct world_gc {
     uint64_t removed_tag_count; /* Tags removed by all garbage collections together. */
     /* The last successful collection skipped retention, because it needs confirmation. */
     bool is_retention_skipped;
+    /* Since when an interrupted removal has waited for GC_TASK_RESUME on any node; 0 if none does. */
+    struct monotime interrupted_at;
+    char resume_error[ERR_TEXT_BYTES]; /* Why this node's last attempt failed; empty if none has. */
     /* From the last collection or `usage`, largest first. */
     struct gc_repository_usage largest_repositories[WORLD_GC_REPOSITORIES_MAX];
     size_t largest_repository_count;

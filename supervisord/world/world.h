@@ -163,6 +163,10 @@ struct world_registry {
     struct world_bundle bundle;
     struct world_space space;
     struct world_gc gc;
+    /* The current process or a draining one may have an in-memory blob descriptor cache. */
+    bool may_use_cache, is_cache_use_known;
+    int64_t cache_user_pid;     /* The latest process that was seen with that cache. */
+    bool must_stop_using_cache; /* A garbage collector waits for that. */
     struct world_image_comparison image_comparison;
     bool is_sole_server; /* See struct nfs_policy_report. */
     bool has_clients;    /* This node was the only one with clients at the last evaluation. */
@@ -255,6 +259,7 @@ struct world {
     struct probe_set *probes;
     struct breaker_view breakers;
     struct world_gc_pause gc_pause;
+    uint32_t gc_removal_name_hash; /* See struct peer_status. */
     uint64_t probe_health_change_count;
     size_t unmatched_interface_count;
     struct vrrp_unmatched_counters unmatched_counters[8];

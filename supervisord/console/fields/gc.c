@@ -19,13 +19,18 @@ FIELD_DEFINE_NUMBER_GETTER(get_remaining_gc_pause_ns, world_registry,
                                : FIELD_NO_VALUE)
 FIELD_DEFINE_NUMBER_GETTER(is_gc_postponed, world_registry,
                            object->gc.postponement_reason[0] != '\0')
+FIELD_DEFINE_NUMBER_GETTER(is_removal_unfinished, world_registry, object->gc.interrupted_at.ns != 0)
 
 static void write_gc_summary(const struct field_context *ctx, FILE *out)
 {
     const struct world_registry *registry = ctx->object;
     char summary[WORLD_GC_SUMMARY_BYTES];
 
-    fputs(world_gc_format_summary(&registry->gc, summary), out);
+    if (registry->gc.interrupted_at.ns != 0 && !registry->gc.is_running)
+        fprintf(out, "an interrupted run is not finished yet%s%s",
+                registry->gc.resume_error[0] != '\0' ? ": " : "", registry->gc.resume_error);
+    else
+        fputs(world_gc_format_summary(&registry->gc, summary), out);
 }
 
 static void write_repository_samples(const struct metric *metric, struct metric_labels *labels,
@@ -71,6 +76,11 @@ static const struct field gc_fields[] = {
      FIELD_GAUGE_METRIC("regha_gc_closed"),
      .help = "Whether this node's registry is paused (stopped or read-only) for a garbage "
              "collection on any node."},
+    {"unfinished", NULL, FIELD_FROM_GETTER(FLAG, is_removal_unfinished),
+     FIELD_GAUGE_METRIC("regha_gc_unfinished"),
+     .help = "Whether an interrupted garbage collection on any node has yet to be finished."},
+    {"resume_error", NULL, GC_FIELD(OPTIONAL_STRING, resume_error),
+     .help = "Why this node's last attempt to finish an interrupted collection failed."},
     {"opens_in_seconds", "RESUMES IN", FIELD_FROM_GETTER(DURATION, get_remaining_gc_pause_ns),
      .help = "Time until the garbage collection pause on this node expires."},
     {"stored_blobs", NULL, LAST_GC_RUN_FIELD(NUMBER, stored.blobs),

@@ -242,6 +242,7 @@
     CODE(GC_INTERRUPTED, "gc-interrupted",                                                         \
          "reghactl show cluster, then restore Garage's quorum and wait; see \"Replicated "         \
          "Garage\" in regha-gc(8)")                                                                \
+    CODE(GC_UNFINISHED, "gc-unfinished", "reghactl show gc; wait, or fix the cause that it names") \
     CODE(GC_UNCONFIRMED, "gc-unconfirmed",                                                         \
          "reghactl gc {name} --dry-run, then run reghactl gc {name} --confirm")                    \
     CODE(GC_FAILED, "gc-failed", "reghactl show gc, then fix the cause and run reghactl gc {name}")

@@ -273,6 +273,11 @@ static void check_garbage_collection(struct health_report *report,
             report, HEALTH_DEGRADED, HEALTH_CODE_GC_INTERRUPTED,
             "registry \"%s\" refuses pushes until an interrupted gc is recovered%s%s", name,
             gc_pause->recovery_error[0] != '\0' ? ": " : "", gc_pause->recovery_error);
+    if (registry->gc.interrupted_at.ns != 0)
+        health_report_add_issue(
+            report, HEALTH_DEGRADED, HEALTH_CODE_GC_UNFINISHED,
+            "an interrupted garbage collection of registry \"%s\" is not finished yet%s%s", name,
+            registry->gc.resume_error[0] != '\0' ? ": " : "", registry->gc.resume_error);
     if (registry->gc.is_retention_skipped)
         health_report_add_issue(
             report, HEALTH_NOTICE, HEALTH_CODE_GC_UNCONFIRMED,

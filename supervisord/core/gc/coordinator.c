@@ -9,6 +9,7 @@
 #include "base/cleanup.h"
 #include "supervisord/console/format/display.h"
 #include "supervisord/core/gc/broadcast.h"
+#include "supervisord/core/gc/holder.h"
 #include "supervisord/core/gc/precondition.h"
 #include "supervisord/core/state/launcher.h"
 #include "supervisord/world/journal.h"
@@ -19,6 +20,9 @@
  */
 #define GC_PROCESS_SILENCE_TIMEOUT_NS (5 * NS_PER_MINUTE)
 #define RECOVERY_RETRY_DELAY_NS       (2 * NS_PER_S)
+/* A removal that cannot be finished for longer leaves usage and verify running, for the diagnosis. */
+#define RESUME_PREEMPTION_PERIOD_NS (10 * NS_PER_MINUTE)
+#define STOPPED_FOR_INTERRUPTED_RUN "stopped, because an interrupted gc must be finished first"
 
 struct gc_coordinator {
     struct core *core;
@@ -30,16 +34,13 @@ struct gc_coordinator {
      */
     struct gc_request request_template;
     struct gc_broadcast_handle broadcast_handle;
+    struct gc_voter voter;
+    struct gc_holder holder;
     struct monotime last_message_at, next_recovery_at;
-    bool is_stop_requested;
+    struct monotime lease_seen_at; /* When a job last had this node's vote, or failed to start. */
+    const char *stop_reason;       /* NULL unless the job must stop. */
     struct gc_coordinator_run run;
 };
-
-/* Returns true for `usage` and `verify` without --repair, which need nothing from other nodes. */
-static bool is_inspection(const struct gc_job *job)
-{
-    return job->task != GC_TASK_COLLECT && job->dry_run;
-}
 
 static void log_gc_progress(struct world *world, const struct world_registry *registry,
                             struct monotime now)
@@ -59,6 +60,7 @@ static void log_gc_progress(struct world *world, const struct world_registry *re
 static void disconnect_collector(struct gc_coordinator *coordinator)
 {
     gc_broadcast_stop_waiting(&coordinator->broadcast_handle);
+    gc_holder_end_job(&coordinator->holder, monotime_now());
     loop_io_stop(coordinator->core->loop, &coordinator->io);
     cleanup_close(&coordinator->io.fd);
     coordinator->io.fd = -1;
@@ -101,6 +103,37 @@ static void record_recovery_error(struct gc_coordinator *coordinator, const char
     coordinator->next_recovery_at = monotime_add(now, RECOVERY_RETRY_DELAY_NS);
 }
 
+/* Logs only the first failure, because the job is repeated until it succeeds. */
+static void record_resume_error(struct gc_coordinator *coordinator, struct world_registry *registry,
+                                const char *reason, struct monotime now)
+{
+    const struct journal_entry entry = {WORLD_EVENT_GC, LOG_LEVEL_WARNING,
+                                        registry->settings.params.name, "", "postponed"};
+
+    if (registry->gc.resume_error[0] == '\0')
+        journal_add(&coordinator->core->world, now, &entry,
+                    "cannot finish an interrupted gc yet, and will retry: %s", reason);
+    snprintf(registry->gc.resume_error, sizeof(registry->gc.resume_error), "%s", reason);
+    coordinator->lease_seen_at = now;
+}
+
+static void record_resume(struct gc_coordinator *coordinator, struct world_registry *registry,
+                          struct monotime now)
+{
+    const struct gc_report *report = &coordinator->run.result.report;
+    const struct journal_entry entry = {WORLD_EVENT_GC, LOG_LEVEL_INFO,
+                                        registry->settings.params.name, "unfinished", "done"};
+    char summary[WORLD_GC_SUMMARY_BYTES];
+
+    registry->gc.freed_bytes += report->deleted.bytes;
+    registry->gc.removed_tag_count += report->removed_tag_count;
+    if (report->phase == GC_PHASE_DONE)
+        journal_add(&coordinator->core->world, now, &entry, "finished an interrupted gc: %s",
+                    world_gc_format_summary(&(struct world_gc){.report = *report}, summary));
+    else
+        record_resume_error(coordinator, registry, report->reason, now);
+}
+
 /* Ends the job. If the collector has not reported a result, the job fails with `reason`. */
 static void finish_garbage_collection(struct gc_coordinator *coordinator, const char *reason,
                                       struct monotime now)
@@ -124,6 +157,8 @@ static void finish_garbage_collection(struct gc_coordinator *coordinator, const 
         record_recovery_error(coordinator, report->reason, now);
     if (!registry)
         return;
+    if (job->task == GC_TASK_RESUME)
+        record_resume(coordinator, registry, now);
     const bool has_collected = job->task == GC_TASK_COLLECT && !job->dry_run;
     if (report->phase == GC_PHASE_DONE && (has_collected || job->task == GC_TASK_USAGE))
         record_usage(&registry->gc, &coordinator->run.result);
@@ -185,6 +220,16 @@ static void reply_to_collector(void *owner, const char *error_text)
     (void)gc_message_send(coordinator->io.fd, &gc_message_reply_layout, &reply);
 }
 
+/* A job that must stop keeps its lease, because it still has to roll back. */
+static void reply_on_lease(void *owner, const char *refusal)
+{
+    struct gc_coordinator *coordinator = owner;
+    const bool must_stop = coordinator->stop_reason &&
+                           coordinator->holder.collector_request.kind != GC_REQUEST_END_REMOVAL;
+
+    reply_to_collector(coordinator, must_stop ? coordinator->stop_reason : refusal);
+}
+
 static void reply_whether_storage_nodes_are_up(struct gc_coordinator *coordinator,
                                                struct monotime now)
 {
@@ -208,11 +253,11 @@ static void handle_collector_request(struct gc_coordinator *coordinator,
     request.kind = received_request->kind;
     request.pause_id = received_request->pause_id;
     request.duration_ns = received_request->duration_ns;
-    if (coordinator->is_stop_requested && request.kind != GC_REQUEST_RESUME_REGISTRY)
-        reply_to_collector(coordinator,
-                           coordinator->core->world.gc_pause.interrupted_pause_id != 0
-                               ? "gc was stopped while an interrupted run still needed recovery"
-                               : "stopped by reghactl gc --stop");
+    if (request.kind >= GC_REQUEST_HOLD_LEASE && !coordinator->run.job.dry_run &&
+        coordinator->run.job.task != GC_TASK_RECOVER)
+        gc_holder_handle_request(&coordinator->holder, received_request, now);
+    else if (coordinator->stop_reason && request.kind != GC_REQUEST_RESUME_REGISTRY)
+        reply_to_collector(coordinator, coordinator->stop_reason);
     else if (coordinator->run.job.task == GC_TASK_RECOVER)
         reply_to_collector(coordinator,
                            coordinator->run.job.interrupted_pause_id ==
@@ -221,7 +266,7 @@ static void handle_collector_request(struct gc_coordinator *coordinator,
                                : "the gc pause has ended");
     else if (request.kind == GC_REQUEST_CHECK_STORAGE_NODES)
         reply_whether_storage_nodes_are_up(coordinator, now);
-    else if (is_inspection(&coordinator->run.job))
+    else if (coordinator->run.job.dry_run)
         reply_to_collector(coordinator, request.kind == GC_REQUEST_CHECK_GC_ALLOWED
                                             ? ""
                                             : "this gc job is not allowed to pause the registry");
@@ -253,6 +298,7 @@ static void handle_collector_message(struct loop_io *io, unsigned events, struct
         handle_collector_report(coordinator, &report, now);
 
     else if (!coordinator->broadcast_handle.broadcast &&
+             !coordinator->holder.is_collector_waiting &&
              wire_decode(&gc_message_request_layout, bytes, (size_t)length, &request,
                          sizeof(request)) == 0)
         handle_collector_request(coordinator, &request, now);
@@ -294,32 +340,30 @@ int gc_coordinator_start_collection(struct core *core, struct world_registry *re
 {
     struct gc_coordinator *coordinator = core->gc_coordinator;
     const struct settings *settings = core->world.settings;
-    /* Neither a read-only collection nor a dry run needs to stop the registry. */
-    struct gc_request request = {.kind = GC_REQUEST_CHECK_GC_ALLOWED,
-                                 .readonly = job.readonly || job.dry_run};
+    struct gc_request request = {.kind = GC_REQUEST_HOLD_LEASE, .readonly = job.readonly};
+    const bool needs_lease = !job.dry_run && job.task != GC_TASK_RECOVER;
 
     gc_precondition_fill_request(&core->world, registry, &request);
     if (job.task != GC_TASK_COLLECT || job.dry_run)
         request.retention_hash = 0;
-    int r = is_inspection(&job) || job.task == GC_TASK_RECOVER
-                ? 0
-                : gc_precondition_check(core, &request, err);
-    if (r == 0 && !job.dry_run && job.task != GC_TASK_RECOVER)
-        r = gc_precondition_check_mounts(&core->world, registry, err);
+    int r = needs_lease ? gc_precondition_check(core, &request, err) : 0;
+    if (r == 0 && needs_lease)
+        r = gc_precondition_check_start(&core->world, err);
     if (r < 0)
         return r;
     if (coordinator->io.fd >= 0)
         return err_set(
             err, EBUSY,
-            coordinator->run.job.task == GC_TASK_COLLECT ||
-                    coordinator->run.job.task == GC_TASK_RECOVER
+            coordinator->run.job.task != GC_TASK_USAGE &&
+                    coordinator->run.job.task != GC_TASK_VERIFY
                 ? "garbage collection for \"%s\" is already running on this node; see reghactl "
                   "show gc"
                 : "reghactl usage or verify is running for \"%s\" on this node; stop it with "
                   "reghactl gc --stop",
             coordinator->request_template.registry);
     coordinator->request_template = request;
-    coordinator->is_stop_requested = false;
+    gc_holder_begin_job(&coordinator->holder, &request, job.task == GC_TASK_RESUME);
+    coordinator->stop_reason = NULL;
     coordinator->last_message_at = now;
     job.has_other_nodes = settings->node_count > 1;
     job.has_single_copy = registry->settings.store.has_single_copy;
@@ -353,9 +397,15 @@ const struct gc_coordinator_run *gc_coordinator_get_run(const struct core *core)
     return &core->gc_coordinator->run;
 }
 
+static void stop_job(struct gc_coordinator *coordinator, const char *reason)
+{
+    coordinator->stop_reason = reason;
+    gc_holder_stop_waiting_for_lease(&coordinator->holder);
+}
+
 void gc_coordinator_abort_collection(struct core *core)
 {
-    core->gc_coordinator->is_stop_requested = true;
+    stop_job(core->gc_coordinator, "stopped by reghactl gc --stop");
 }
 
 /*
@@ -387,8 +437,13 @@ static void start_scheduled_gc_if_due(struct core *core, struct world_registry *
                         registry->tracked_router &&
                         registry->tracked_router->group_leader->status.state == VRRP_ACTIVE;
     struct err err = {"this node is paused"};
+    const struct gc_voter *voter = &core->gc_coordinator->voter;
+    const bool is_lease_taken = gc_lease_is_granted(&voter->grant, now);
 
-    if (!is_due || (!operator_is_paused(&world->overrides, world->wall_ns) &&
+    if (is_lease_taken)
+        (void)err_set(&err, EBUSY, "garbage collection is already running on node %s",
+                      voter->holder_name);
+    if (!is_due || (!is_lease_taken && !operator_is_paused(&world->overrides, world->wall_ns) &&
                     gc_coordinator_start_collection(core, registry, job, now, &err) == 0)) {
         gc->next_run_wall_ns = compute_next_gc_time_ns(&job.settings, world->wall_ns);
         gc->postponement_reason[0] = '\0';
@@ -414,7 +469,8 @@ static void start_recovery_if_due(struct gc_coordinator *coordinator, struct mon
         !monotime_is_deadline_reached(coordinator->next_recovery_at, now))
         return;
     if (coordinator->run.is_running) {
-        coordinator->is_stop_requested |= coordinator->run.job.task != GC_TASK_RECOVER;
+        if (coordinator->run.job.task != GC_TASK_RECOVER)
+            stop_job(coordinator, STOPPED_FOR_INTERRUPTED_RUN);
         return;
     }
     const struct gc_job job = {.settings = registry->settings.gc,
@@ -423,6 +479,83 @@ static void start_recovery_if_due(struct gc_coordinator *coordinator, struct mon
                                .interrupted_pause_id = pause->interrupted_pause_id};
     if (gc_coordinator_start_collection(core, registry, job, now, &err) < 0)
         record_recovery_error(coordinator, err.text, now);
+}
+
+static void resume_removal_if_due(struct gc_coordinator *coordinator,
+                                  struct world_registry *registry, struct monotime now)
+{
+    struct core *core = coordinator->core;
+    struct world_gc *gc = &registry->gc;
+    const struct gc_job job = {.settings = registry->settings.gc, .task = GC_TASK_RESUME};
+    struct err err;
+
+    if (!gc_voter_is_removal_interrupted(&coordinator->voter, registry->settings.params.name,
+                                         now)) {
+        gc->interrupted_at = (struct monotime){0};
+        gc->resume_error[0] = '\0';
+        return;
+    }
+    if (gc->interrupted_at.ns == 0)
+        gc->interrupted_at = coordinator->lease_seen_at = now;
+    if (gc_lease_is_granted(&coordinator->voter.grant, now))
+        coordinator->lease_seen_at = now;
+    const int64_t interrupted_for_ns = monotime_since(gc->interrupted_at, now);
+    if (monotime_since(coordinator->lease_seen_at, now) <
+        gc_lease_get_resume_delay_ns((size_t)MAX(core->world.settings->self_index, 0),
+                                     interrupted_for_ns))
+        return;
+    if (!coordinator->run.is_running) {
+        if (gc_coordinator_start_collection(core, registry, job, now, &err) < 0)
+            record_resume_error(coordinator, registry, err.text, now);
+    } else if (coordinator->run.job.dry_run && interrupted_for_ns < RESUME_PREEMPTION_PERIOD_NS) {
+        stop_job(coordinator, STOPPED_FOR_INTERRUPTED_RUN);
+    }
+}
+
+static void reply_to_node(void *owner, uint64_t call_id, const char *error_text)
+{
+    const struct core *core = owner;
+
+    request_transport_send_reply(core->requests, call_id,
+                                 error_text[0] ? WORLD_COMMAND_FAILED : WORLD_COMMAND_DONE,
+                                 (const uint8_t *)error_text, strlen(error_text));
+}
+
+static void handle_request_of_node(void *owner, const struct incoming_request *incoming,
+                                   struct monotime now)
+{
+    struct gc_coordinator *coordinator = owner;
+    struct core *core = coordinator->core;
+    struct gc_request request;
+    struct err err = {""};
+
+    if (wire_decode(&gc_message_request_layout, incoming->body, incoming->body_bytes, &request,
+                    sizeof(request)) < 0) {
+        reply_to_node(core, incoming->call_id, "cannot decode the gc request");
+    } else if (request.kind < GC_REQUEST_HOLD_LEASE) {
+        gc_pause_fsm_handle_request(
+            coordinator->pause_fsm, &request,
+            (struct gc_pause_fsm_requester){reply_to_node, core, incoming->call_id}, now);
+    } else {
+        const enum gc_lease_vote vote =
+            gc_voter_vote(&coordinator->voter, &request,
+                          core->world.nodes[incoming->node]->settings.name, now, &err);
+
+        request_transport_send_reply(core->requests, incoming->call_id, (int32_t)vote,
+                                     (const uint8_t *)err.text, strlen(err.text));
+    }
+}
+
+/* Shows why the collector does not get its lease, which can take minutes. */
+static void report_wait_for_lease(struct gc_coordinator *coordinator, struct monotime now)
+{
+    struct gc_report report = coordinator->run.result.report;
+
+    if (report.phase != GC_PHASE_STARTING ||
+        coordinator->holder.tenure.last_result != GC_LEASE_VOTE_CACHE_IN_USE)
+        return;
+    memcpy(report.reason, coordinator->holder.objection.text, sizeof(report.reason));
+    handle_collector_report(coordinator, &report, now);
 }
 
 void gc_coordinator_adopt_peer_pause(struct core *core, struct monotime now)
@@ -434,14 +567,18 @@ void gc_coordinator_run_periodic_checks(struct core *core, struct monotime now)
 {
     struct gc_coordinator *coordinator = core->gc_coordinator;
 
-    if (coordinator->io.fd >= 0 && !coordinator->broadcast_handle.broadcast &&
-        monotime_since(coordinator->last_message_at, now) > GC_PROCESS_SILENCE_TIMEOUT_NS)
+    if (coordinator->holder.is_collector_waiting)
+        report_wait_for_lease(coordinator, now);
+    else if (coordinator->io.fd >= 0 && !coordinator->broadcast_handle.broadcast &&
+             monotime_since(coordinator->last_message_at, now) > GC_PROCESS_SILENCE_TIMEOUT_NS)
         finish_garbage_collection(
             coordinator, "the garbage collector is not responding, possibly because a mount hangs",
             now);
     start_recovery_if_due(coordinator, now);
-    for (size_t i = 0; i < core->world.registry_count; i++)
+    for (size_t i = 0; i < core->world.registry_count; i++) {
+        resume_removal_if_due(coordinator, core->world.registries[i], now);
         start_scheduled_gc_if_due(core, core->world.registries[i], now);
+    }
 }
 
 int gc_coordinator_new(struct core *core, struct err *err)
@@ -459,6 +596,12 @@ int gc_coordinator_new(struct core *core, struct err *err)
             .broadcast_handle = {.on_done = reply_to_collector, .owner = coordinator},
         };
     core->gc_coordinator = coordinator;
+    if (coordinator) {
+        gc_voter_init(&coordinator->voter, core, PROCESS_STATE_DIR);
+        gc_holder_init(&coordinator->holder, &coordinator->voter, reply_on_lease, coordinator);
+        core->request_handlers[REQUEST_TYPE_GARBAGE_COLLECTION] =
+            (struct core_request_handler){handle_request_of_node, coordinator};
+    }
     return coordinator && coordinator->pause_fsm
                ? 0
                : err_set(err, ENOMEM, "cannot set up garbage collection: out of memory");
@@ -471,6 +614,8 @@ void gc_coordinator_free(struct core *core)
     disconnect_collector(core->gc_coordinator);
     gc_result_clear(&core->gc_coordinator->run.result);
     gc_pause_fsm_free(core->gc_coordinator->pause_fsm);
+    gc_voter_fini(&core->gc_coordinator->voter);
+    core->request_handlers[REQUEST_TYPE_GARBAGE_COLLECTION].handle = NULL;
     free(core->gc_coordinator);
     core->gc_coordinator = NULL;
 }

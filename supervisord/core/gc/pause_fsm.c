@@ -363,30 +363,6 @@ void gc_pause_fsm_handle_request(struct gc_pause_fsm *fsm, const struct gc_reque
     gc_pause_fsm_step(fsm, now);
 }
 
-static void reply_to_node(void *owner, uint64_t call_id, const char *error_text)
-{
-    const struct core *core = owner;
-
-    request_transport_send_reply(core->requests, call_id,
-                                 error_text[0] ? WORLD_COMMAND_FAILED : WORLD_COMMAND_DONE,
-                                 (const uint8_t *)error_text, strlen(error_text));
-}
-
-static void handle_remote_request(void *owner, const struct incoming_request *incoming,
-                                  struct monotime now)
-{
-    struct gc_pause_fsm *fsm = owner;
-    struct gc_request request;
-
-    if (wire_decode(&gc_message_request_layout, incoming->body, incoming->body_bytes, &request,
-                    sizeof(request)) < 0)
-        reply_to_node(fsm->core, incoming->call_id, "cannot decode the gc request");
-    else
-        gc_pause_fsm_handle_request(
-            fsm, &request,
-            (struct gc_pause_fsm_requester){reply_to_node, fsm->core, incoming->call_id}, now);
-}
-
 /* The start of the pause is unknown, so it lasts for its whole duration again. */
 static void restore_pause(struct gc_pause_fsm *fsm, const struct gc_request *request,
                           struct monotime now)
@@ -451,10 +427,8 @@ struct gc_pause_fsm *gc_pause_fsm_new(struct core *core, const char *dir, struct
     if (!fsm)
         return NULL;
     fsm->core = core;
-    core->request_handlers[REQUEST_TYPE_GARBAGE_COLLECTION] =
-        (struct core_request_handler){handle_remote_request, fsm};
     loop_timer_init(&fsm->timer, "close for gc", handle_timer, fsm);
-    gc_pause_marker_init(&fsm->marker_file, core->loop, dir);
+    gc_pause_marker_init(&fsm->marker_file, core->loop, dir, "gc-closed");
     if (fsm->marker_file.request_on_disk.pause_id != 0)
         restore_pause(fsm, &fsm->marker_file.request_on_disk, now);
     return fsm;
@@ -465,7 +439,6 @@ void gc_pause_fsm_free(struct gc_pause_fsm *fsm)
     if (!fsm)
         return;
     reply_to_requester(fsm, "reghad is shutting down");
-    fsm->core->request_handlers[REQUEST_TYPE_GARBAGE_COLLECTION].handle = NULL;
     loop_timer_cancel(fsm->core->loop, &fsm->timer);
     gc_pause_marker_fini(&fsm->marker_file);
     free(fsm);

@@ -10,16 +10,14 @@
 #include "base/file.h"
 #include "base/log.h"
 
-#define PAUSE_MARKER_FILE_NAME "gc-closed"
-
 /* Writes or removes the marker file. Runs in a child process. Returns 0 or a positive errno. */
 static int write_or_remove_marker_file(void *argument)
 {
-    static const struct file_replace_params replace_params = {
-        .path = PAUSE_MARKER_FILE_NAME,
-        .mode = 0600,
-        .flags = FILE_REPLACE_FSYNC_FILE | FILE_REPLACE_FSYNC_DIRECTORY};
     const struct gc_pause_marker *marker = argument;
+    const struct file_replace_params replace_params = {.path = marker->name,
+                                                       .mode = 0600,
+                                                       .flags = FILE_REPLACE_FSYNC_FILE |
+                                                                FILE_REPLACE_FSYNC_DIRECTORY};
     uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
     const int length = wire_encode(&gc_message_request_layout, &marker->request_being_written,
                                    bytes, sizeof(bytes));
@@ -29,7 +27,7 @@ static int write_or_remove_marker_file(void *argument)
     if (dir_fd < 0 || length < 0)
         return dir_fd < 0 ? errno : -length;
     if (marker->request_being_written.pause_id == 0)
-        return unlinkat(dir_fd, PAUSE_MARKER_FILE_NAME, 0) < 0 && errno != ENOENT ? errno : 0;
+        return unlinkat(dir_fd, marker->name, 0) < 0 && errno != ENOENT ? errno : 0;
     return -file_replace(dir_fd, &replace_params, bytes, (size_t)length);
 }
 
@@ -67,18 +65,19 @@ void gc_pause_marker_update(struct gc_pause_marker *marker, const struct gc_requ
     write_marker_file_if_outdated(marker, now);
 }
 
-void gc_pause_marker_init(struct gc_pause_marker *marker, struct loop *loop, const char *dir)
+void gc_pause_marker_init(struct gc_pause_marker *marker, struct loop *loop, const char *dir,
+                          const char *name)
 {
     char path[PATH_MAX];
     struct file file;
     struct err ignored_error;
 
-    *marker = (struct gc_pause_marker){.dir = dir};
+    *marker = (struct gc_pause_marker){.dir = dir, .name = name};
     child_job_init(&marker->writer_process, loop, "gc's file");
     marker->writer_process.run = write_or_remove_marker_file;
     marker->writer_process.on_done = handle_write_result;
     marker->writer_process.argument = marker;
-    snprintf(path, sizeof(path), "%s/" PAUSE_MARKER_FILE_NAME, dir);
+    snprintf(path, sizeof(path), "%s/%s", dir, name);
     int r = file_read(path, WIRE_MESSAGE_BYTES_MAX, &file, &ignored_error);
     if (r == 0) {
         r = wire_decode(&gc_message_request_layout, (const uint8_t *)file.bytes, file.length_bytes,

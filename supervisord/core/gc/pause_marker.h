@@ -13,7 +13,7 @@
 #include "supervisord/cluster/gc_message.h"
 
 struct gc_pause_marker {
-    const char *dir;
+    const char *dir, *name;
     struct child_job writer_process;
     /*
      * Contents of the marker file: desired, being written, and on disk. A `pause_id` of 0 means no
@@ -26,7 +26,8 @@ struct gc_pause_marker {
 /*
  * Reads an existing marker file in `dir` into `request_on_disk`. `dir` remains owned by the caller.
  */
-void gc_pause_marker_init(struct gc_pause_marker *marker, struct loop *loop, const char *dir);
+void gc_pause_marker_init(struct gc_pause_marker *marker, struct loop *loop, const char *dir,
+                          const char *name);
 void gc_pause_marker_fini(struct gc_pause_marker *marker);
 
 /* Starts writing `request` to the marker file, or removing the file if `request` is NULL. */

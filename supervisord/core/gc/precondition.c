@@ -92,7 +92,19 @@ static int check_cluster_is_stable(const struct world *world, struct err *err)
     return 0;
 }
 
-static int check_storage_is_healthy(const struct world *world, struct err *err)
+static int check_storage_is_not_healing(const struct world *world, struct err *err)
+{
+    for (size_t i = 0; i < probe_set_count(world->probes); i++) {
+        const struct probe_state *probe = probe_set_get_state(world->probes, i);
+
+        if (probe->healing_drive_count > 0)
+            return err_set(err, EAGAIN, "the storage is healing, according to probe %s",
+                           probe->params.name);
+    }
+    return 0;
+}
+
+static int check_storage_is_usable(const struct world *world, struct err *err)
 {
     for (size_t i = 0; i < probe_set_count(world->probes); i++) {
         const struct probe_state *probe = probe_set_get_state(world->probes, i);
@@ -104,14 +116,35 @@ static int check_storage_is_healthy(const struct world *world, struct err *err)
                                          (probe->params.type == PROBE_TYPE_S3 &&
                                           probe->read_access == PROBE_STORAGE_ACCESS_WORKS);
 
-        if (probe->healing_drive_count > 0)
-            return err_set(err, EAGAIN, "the storage is healing, according to probe %s",
-                           probe->params.name);
         if (probe_params_is_storage_probe(&probe->params) && probe->health == PROBE_HEALTH_DOWN &&
             !may_storage_be_full)
             return err_set(err, EAGAIN, "storage probe %s is down: %s", probe->params.name,
                            probe->text);
     }
+    return check_storage_is_not_healing(world, err);
+}
+
+int gc_precondition_check_start(const struct world *world, struct err *err)
+{
+    size_t reachable_count = 0;
+
+    if (world->lacks_cluster_key)
+        return err_set(err, ENOKEY, "cannot reach the other nodes without a cluster key");
+    for (size_t i = 0; i < world->node_count; i++)
+        reachable_count += world->nodes[i]->is_local || world->nodes[i]->is_reachable;
+    if (world->node_count > 1 && 2 * reachable_count <= world->node_count)
+        return err_set(err, EAGAIN,
+                       "gc needs a majority of the nodes, but can reach only %zu of %zu",
+                       reachable_count, world->node_count);
+    return check_storage_is_usable(world, err);
+}
+
+static int check_storage_is_healthy(const struct world *world, struct err *err)
+{
+    const int r = check_storage_is_usable(world, err);
+
+    if (r < 0)
+        return r;
     if (world->breakers.has_recent_peer_failure || world->breakers.open_breaker_count > 0)
         return err_set(err, EAGAIN, "a storage node does not answer; see reghactl show breakers");
     for (size_t i = 0; i < world->breakers.peer_count; i++)
@@ -213,7 +246,7 @@ static bool is_same_path(const char *a, const char *b)
 
 static int check_no_other_registry_uses_storage(const struct core *core,
                                                 const struct world_registry *registry,
-                                                struct err *err)
+                                                bool is_pause, struct err *err)
 {
     const struct registry_config_info *own_config = find_registry_info(core, registry);
 
@@ -226,12 +259,15 @@ static int check_no_other_registry_uses_storage(const struct core *core,
          * the same storage.
          */
         if (other_registry != registry &&
+            (is_pause || !other_config || other_config->has_inmemory_cache ||
+             other_config->has_redis_cache) &&
             (!own_config || !other_config ||
              (strcmp(own_config->bucket, other_config->bucket) == 0 &&
               is_same_path(own_config->root_directory, other_config->root_directory))))
-            return err_set(err, ENOTSUP,
-                           "registry \"%s\" might use the same storage and would not be paused",
-                           other_registry->settings.params.name);
+            return err_set(
+                err, ENOTSUP,
+                "registry \"%s\" might use the same storage, and its cache would offer deleted blobs",
+                other_registry->settings.params.name);
     }
     return 0;
 }
@@ -248,10 +284,13 @@ int gc_precondition_check_mounts(const struct world *world, const struct world_r
         return err_set(err, EAGAIN, "storage probe %s is down: %s", probe->params.name,
                        probe->text);
     for (size_t i = 0; i < world->node_count; i++) {
-        if (world->nodes[i]->settings.is_witness)
-            continue;
-        names[count] = world->nodes[i]->settings.name;
-        reports[count++] = world_storage_mount_get_report(world, registry, world->nodes[i]);
+        const struct world_node *node = world->nodes[i];
+
+        names[count] = node->settings.name;
+        reports[count] = world_storage_mount_get_report(world, registry, node);
+        /* An unreachable node is checked when it returns. */
+        count += !node->settings.is_witness &&
+                 (node->is_local || node->is_reachable || reports[count].is_checked);
     }
     const int i = nfs_policy_find_gc_blocker(reports, count);
     if (i < 0)
@@ -271,15 +310,17 @@ int gc_precondition_check(const struct core *core, const struct gc_request *requ
     const struct world *world = &core->world;
     const struct world_registry *registry = world_find_registry(world, request->registry);
     struct gc_request local_request;
-    int r = check_cluster_is_stable(world, err);
+    const bool is_pause = request->kind < GC_REQUEST_HOLD_LEASE;
+    int r = is_pause ? check_cluster_is_stable(world, err) : 0;
 
     if (r < 0)
         return r;
-    if (world->gc_pause.interrupted_pause_id != 0)
+    if (world->gc_pause.interrupted_pause_id != 0 ||
+        world->gc_pause.unrecovered.pause_id * !is_pause != 0)
         return err_set(err, EAGAIN, "the deletions of an interrupted gc are not yet complete");
     if (!registry || !registry->has_launcher_status || !core->may_send_desired_state ||
-        world->is_waiting_for_node_address)
-        return err_set(err, EAGAIN, "the state of the registry is not known");
+        world->is_waiting_for_node_address || (!is_pause && !registry->is_cache_use_known))
+        return err_set(err, ENODATA, "the state of the registry is not known");
     gc_precondition_fill_request(world, registry, &local_request);
     if (strcmp(local_request.node_list_digest, request->node_list_digest) != 0)
         return err_set(err, EAGAIN, "the node list differs from that of the node that runs gc");
@@ -293,6 +334,12 @@ int gc_precondition_check(const struct core *core, const struct gc_request *requ
             err, EAGAIN,
             "the configuration bundle differs from that of the node that runs gc; see reghactl "
             "show bundle");
+    if (!is_pause) {
+        r = check_no_other_registry_uses_storage(core, registry, false, err);
+        if (r == 0)
+            r = gc_precondition_check_mounts(world, registry, err);
+        return r < 0 ? r : check_storage_is_not_healing(world, err);
+    }
     if (registry->status.pid == 0 && registry->status.exit_cause == REGISTRY_EXIT_PORT_IN_USE)
         return err_set(err, EAGAIN, "another program might write to the storage: %s",
                        registry->status.detail);
@@ -305,7 +352,7 @@ int gc_precondition_check(const struct core *core, const struct gc_request *requ
         return err_set(err, ENOTSUP,
                        "the registry has no http.draintimeout, so a gc pause would interrupt "
                        "its requests; set one, or use --readonly");
-    r = check_no_other_registry_uses_storage(core, registry, err);
+    r = check_no_other_registry_uses_storage(core, registry, true, err);
     if (r == 0 && request->kind != GC_REQUEST_CHECK_GC_ALLOWED)
         r = gc_precondition_check_mounts(world, registry, err);
     return r < 0 ? r : check_storage_is_healthy(world, err);

@@ -15,9 +15,15 @@
 void gc_precondition_fill_request(const struct world *world, const struct world_registry *registry,
                                   struct gc_request *request);
 
-/* Returns 0 if all preconditions are met, or a negative errno with the reason in `err`. */
+/*
+ * Returns 0 if all preconditions are met, or a negative errno with the reason in `err`: -EAGAIN if
+ * the cause may be brief, and -ENODATA if this node lacks the data for the check.
+ */
 int gc_precondition_check(const struct core *core, const struct gc_request *request,
                           struct err *err);
+
+/* The additional preconditions on the collector's own node. Returns like gc_precondition_check(). */
+int gc_precondition_check_start(const struct world *world, struct err *err);
 
 /*
  * The additional precondition for deleting from a directory: all nodes that may serve must have

@@ -409,6 +409,9 @@ static void apply_registry_info(struct defaults_context *defaults,
     registry->is_open = info->auth_backend[0] == '\0' && !info->requires_client_certificate;
     registry->has_drain_timeout = info->drain_timeout_ns > 0;
     registry->is_pull_through_cache = info->is_pull_through_cache;
+    registry->is_cache_disabled = info->has_inmemory_cache && !info->is_pull_through_cache &&
+                                  (strcmp(info->storage_driver, "s3") == 0 ||
+                                   strcmp(info->storage_driver, "filesystem") == 0);
     snprintf(registry->params.listen_address, sizeof(registry->params.listen_address), "%s",
              info->listen_address);
     snprintf(registry->params.debug_address, sizeof(registry->params.debug_address), "%s",

@@ -230,8 +230,8 @@ struct settings_registry {
     /* No http.secret is configured, so regha passes one that it computed from the cluster key. */
     bool has_generated_secret;
     /*
-     * The registry's in-memory cache is disabled, because with load balancing it would miss
-     * deletions made through other nodes.
+     * The registry's in-memory cache is disabled, because it would miss the deletions of gc, and with
+     * load balancing those made through other nodes.
      */
     bool is_cache_disabled;
     /*

@@ -471,6 +471,9 @@ static bool inject_gc_fault(int code)
         SET_TEXT(world->gc_pause.registry_name, "registry");
         world->gc_pause.interrupted_pause_id = 1;
         return true;
+    case HEALTH_CODE_GC_UNFINISHED:
+        registry->gc.interrupted_at = fixture.now;
+        return true;
     case HEALTH_CODE_GC_UNCONFIRMED:
         registry->gc.is_retention_skipped = true;
         return true;

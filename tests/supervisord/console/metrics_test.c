@@ -184,6 +184,7 @@ DEFINE_CHANGE(usage, (REGISTRY.gc = (struct world_gc){
                           .postponement_reason = "a node is down",
                           .largest_repositories = {{"a/b", 3, 900, 500, 1000 * NS_PER_S}},
                           .largest_repository_count = 1}))
+DEFINE_CHANGE(unfinished, REGISTRY.gc.interrupted_at = fixture.now)
 DEFINE_CHANGE(closed,
               (fixture.world.gc_pause = (struct world_gc_pause){
                    .registry_name = "registry", .effect_mask = WORLD_GC_PAUSE_STOPS_REGISTRY}))
@@ -441,6 +442,8 @@ static const struct {
      "regha_gc_running{registry=\"registry\"} 1"},
     {"regha_gc_closed", change_closed, "regha_gc_closed{registry=\"registry\"} 0",
      "regha_gc_closed{registry=\"registry\"} 1"},
+    {"regha_gc_unfinished", change_unfinished, "regha_gc_unfinished{registry=\"registry\"} 0",
+     "regha_gc_unfinished{registry=\"registry\"} 1"},
     {"regha_gc_stored_bytes", change_gc, NULL, "regha_gc_stored_bytes{registry=\"registry\"} 900"},
     {"regha_gc_garbage_bytes", change_gc, NULL,
      "regha_gc_garbage_bytes{registry=\"registry\"} 300"},

@@ -134,6 +134,7 @@ static int set_up(void **state)
     *world = core_fixture.world.world;
     command_register_names_for_metrics(world);
     world->breakers = (struct breaker_view){.peer_count = 1};
+    registry->is_cache_use_known = true;
     core->may_send_desired_state = registry->settings.has_drain_timeout =
         registry->is_desired_state_sent = registry->last_desired_state.should_run = true;
     snprintf(registry->settings.params.listen_address, REGISTRY_LISTEN_ADDRESS_BYTES, ":5000");
@@ -524,8 +525,8 @@ static void due_gc_is_postponed_while_degraded_or_paused(void **state)
     (void)state;
     schedule_hourly();
     const int64_t due_ns = registry->gc.next_run_wall_ns;
-    EXPECT_WITH_VALUE(world->breakers.peers[0].is_refusing_connections, true, tick_at(due_ns),
-                      "degraded");
+    EXPECT_WITH_VALUE(core_fixture.world.probes.states[0].healing_drive_count, 1, tick_at(due_ns),
+                      "healing");
     EXPECT_WITH_VALUE(world->overrides.paused_until_wall_ns, INT64_MAX, tick_at(due_ns + NS_PER_S),
                       "paused");
     assert_int_equal(collectors, 0);
