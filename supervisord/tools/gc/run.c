@@ -251,7 +251,8 @@ static int run_task(struct gc_run *gc_run)
     const struct gc_job *job = gc_run->job;
     int r = gc_lease_request(gc_run);
 
-    if (r == 0 && (job->task == GC_TASK_COLLECT || !job->dry_run))
+    /* A resumed run must repair even while Redis is down. */
+    if (r == 0 && (job->task == GC_TASK_COLLECT || !job->dry_run) && job->task != GC_TASK_RESUME)
         r = gc_redis_evict_blobs(gc_run, NULL, 0);
     if (r == 0)
         r = gc_run->store->driver->detect_properties(gc_run->store);

@@ -363,7 +363,7 @@ class InFolder(Either, unittest.TestCase):
         self.assertEqual(redis("keys", "*"), "other\n")
         self.store.layer("more")
         self.assertIn("cannot connect to Redis", self.collect(on=self.at_begin(lambda: (server.kill(), server.wait()))).reason)
-        self.assertEqual([key for key in self.gone if key.startswith("blobs/")], [])
+        self.assertEqual((self.gone, self.reghad.orders[-1]), (set(), "end"))
 
 
 class InBucket(Either, unittest.TestCase):

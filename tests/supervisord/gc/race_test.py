@@ -203,11 +203,37 @@ class Races(unittest.TestCase):
         self.assertEqual(self.store.keys(), self.initial.keys())
         self.assertEqual((self.expire().reason, self.store.keys()), ("", self.kept_keys))
 
+    def test_a_blob_that_cannot_be_copied_does_not_keep_the_others(self):
+        self.store.fault = lambda verb, key: verb == "COPY" and self.layer in key and error(500, "InternalError")
+        self.assertEqual((self.expire().reason, self.store.keys()), ("", self.kept_keys | {data(self.layer)}))
+        self.assertIn("--remove-unreadable", self.reghad.offenders[0].remedy)
+
+    def test_a_push_to_a_repository_that_becomes_empty_revives_no_tag(self):
+        self.before_deletion_of(tag_key("old"), lambda: self.store.image(self.store.layer("new"), tag="new") and None)
+        self.assertEqual(self.collect(rules=[Rule("a/b", keep_tags=["new"])], confirm=True).reason, "")
+        self.assertEqual([key for key in self.store.objects if "/current/" in key], [tag_key("new")])
+
+    def test_a_referrer_that_is_pushed_after_a_crash_keeps_its_subject(self):
+        self.before_deletion_of(revision(self.image), self.kill)
+        self.expire()
+        self.store.image(self.store.layer("late"), subject=named(self.image))
+        self.assertEqual(self.collect(task="resume").reason, "")
+        self.assert_whole()
+
+    def test_a_repair_does_not_finish_a_removal_while_a_manifest_is_unreadable(self):
+        self.before_deletion_of(data(self.layer), self.kill)
+        self.expire()
+        self.store.put(revision(late := self.store.blob(self.content + " "), "c"), f"sha256:{late}")
+        self.store.fault = lambda *request: request == ("GET", data(late)) and error(403, "AccessDenied")
+        self.collect(task="verify", repair=True)
+        self.assertIn(data(self.layer), self.store.objects)
+
     def test_a_damaged_record_blocks_a_run_only_within_its_undo_period(self):
         self.expire(keep_deleted=DAY)
         (record,) = self.own_files()
         self.store.put(record, self.store.objects[record][0][:30])
         self.assertIn(f"{record} is damaged", self.collect(keep_deleted=DAY).reason)
+        self.assertEqual(self.collect(task="verify", keep_deleted=DAY).reason, "")
         self.assertEqual((self.collect().reason, self.store.keys(), self.own_files()), ("", self.kept_keys, []))
 
 

@@ -122,12 +122,13 @@ static int condemn_repository(struct gc_run *gc_run, struct gc_journal *journal,
         if (link->kind != GC_KEY_TAG_CURRENT_LINK)
             r = condemn_blob_link(gc_run, journal, link);
     snprintf(key, sizeof(key), "%s" GC_KEY_LAYERS_DIR, repository->prefix);
-    const struct gc_entry entry = {.key = arena_strdup(gc_run->mark.arena, key),
-                                   .digest = "",
-                                   .text = repository->is_being_deleted ? "deleted on request"
-                                                                        : "the repository is empty",
-                                   .round = GC_ENTRY_NO_ROUND,
-                                   .repository = repository};
+    const struct gc_entry entry = {
+        .key = arena_strdup(gc_run->mark.arena, key),
+        .digest = "",
+        .text = repository->is_being_deleted ? "deleted on request" : "the repository is empty",
+        .stamp = repository->is_being_deleted ? GC_ENTRY_STAMP_REQUESTED : 0,
+        .round = GC_ENTRY_NO_ROUND,
+        .repository = repository};
     return r < 0 ? r : gc_journal_append(&gc_run->mark, journal, &entry);
 }
 

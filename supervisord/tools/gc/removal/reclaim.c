@@ -2,6 +2,7 @@
 #include "supervisord/tools/gc/removal/reclaim.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/macro.h"
@@ -15,6 +16,7 @@
  * is more, but at least one blob.
  */
 #define TRASH_BYTES        (UINT64_C(1) << 30)
+#define FAILED_COPIES_MAX  8        /* More in a row indicate an outage. */
 #define RESCAN_INTERVAL_NS NS_PER_S /* While blobs are deleted without a copy. */
 
 struct record_reader {
@@ -26,6 +28,7 @@ struct reclamation {
     struct gc_run *gc_run;
     struct gc_blob **blobs; /* Sorted by size, so that the first copies fit into a full storage. */
     size_t count, done_count;
+    unsigned failed_copy_count; /* Since the last successful copy. */
     struct monotime next_rescan_at;
     bool has_deleted_without_copy;
 };
@@ -50,12 +53,14 @@ static bool is_expired(const struct gc_run *gc_run, const struct gc_journal *jou
 
 int gc_reclaim_read_records(struct gc_run *gc_run)
 {
+    const bool frees_data = gc_run->job->task == GC_TASK_COLLECT;
+
     for (const struct gc_journal *each = gc_run->listing.journals; each; each = each->next) {
         struct record_reader reader = {&gc_run->mark, is_expired(gc_run, each)};
         const int r = gc_journal_read(gc_run->store, each, flag_blob, &reader);
 
-        /* The data that a damaged record omits is found again as garbage. */
-        if (r < 0 && !(r == -EBADMSG && reader.is_expired))
+        /* Data that a damaged record omits is found again as garbage, and loses its undo period. */
+        if (r < 0 && !(r == -EBADMSG && (reader.is_expired || !frees_data)))
             return r;
     }
     return 0;
@@ -139,6 +144,18 @@ static int copy_to_trash(struct gc_run *gc_run, struct gc_journal *trash, struct
     return r < 0 ? r : gc_journal_append(&gc_run->mark, trash, single.entries);
 }
 
+/* One damaged blob must not keep all larger ones. */
+static int skip_blob(struct gc_run *gc_run, const struct gc_blob *blob)
+{
+    struct gc_storage_problem problem = {
+        .remedy = "if the error stays, run reghactl verify --repair --remove-unreadable"};
+
+    snprintf(problem.description, sizeof(problem.description),
+             "unused blob %.144s stays, because it cannot be copied: %s", blob->digest,
+             gc_run->err->text);
+    return gc_channel_send_problem(gc_run, &problem);
+}
+
 static int fill_trash(struct reclamation *reclamation, struct gc_journal *trash)
 {
     struct gc_run *gc_run = reclamation->gc_run;
@@ -156,10 +173,13 @@ static int fill_trash(struct reclamation *reclamation, struct gc_journal *trash)
             return 0;
         r = copy_to_trash(gc_run, trash, blob);
         bytes += r == 0 ? blob->size_bytes : 0;
+        reclamation->failed_copy_count = r == -EIO ? reclamation->failed_copy_count + 1 : 0;
         if (gc_store_is_out_of_space(r) && trash->entries)
             return 0;
         if (gc_store_is_out_of_space(r))
             r = delete_without_copy(reclamation, blob);
+        else if (r == -EIO && reclamation->failed_copy_count <= FAILED_COPIES_MAX)
+            r = skip_blob(gc_run, blob);
         else if (r == -ENOENT)
             r = 0;
     }

@@ -113,6 +113,16 @@ int gc_removal_run(struct gc_run *gc_run, struct gc_journal *journal)
     return r < 0 ? r : gc_lease_check_not_stopping(gc_run);
 }
 
+/* The first scan of this run cannot compare fingerprints with those that the old run saw. */
+static void flag_pushes_since(const struct gc_blob_graph *graph, int64_t start_ns)
+{
+    for (struct gc_blob *blob = graph->blobs; blob; blob = blob->next)
+        blob->is_written_during_gc |= blob->is_manifest && blob->written_ns >= start_ns &&
+                                      blob->content_state == GC_CONTENT_VALID_MANIFEST;
+    for (struct gc_tag *tag = graph->tags; tag; tag = tag->next)
+        tag->is_written_during_gc |= tag->signed_blob && tag->written_ns >= start_ns;
+}
+
 int gc_removal_resume(struct gc_run *gc_run)
 {
     int r = 0;
@@ -120,6 +130,7 @@ int gc_removal_resume(struct gc_run *gc_run)
     for (struct gc_journal *each = gc_run->listing.journals; each && r == 0; each = each->next) {
         if (!each->has_state)
             continue;
+        flag_pushes_since(&gc_run->mark.graph, each->start_ns);
         r = gc_journal_load(&gc_run->mark, each);
         if (r == 0)
             r = gc_sweep_resume(gc_run, each);

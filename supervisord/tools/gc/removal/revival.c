@@ -179,7 +179,11 @@ static bool follows_revived_entry(const struct gc_entry *entry)
 {
     if (entry->kind == GC_KEY_BLOB_DATA)
         return entry->blob->is_manifest && has_revived_subject(entry->blob);
-    if (entry->repository->entry && entry->repository->entry->is_revived)
+    /* A repository that is deleted on request comes back whole, an empty one with its layers. */
+    const struct gc_entry *repository = entry->repository->entry;
+    if (repository && repository->is_revived &&
+        (repository->stamp == GC_ENTRY_STAMP_REQUESTED ||
+         (entry->kind == GC_KEY_LAYER_LINK && !entry->blob->data_entry)))
         return true;
     /* While a manifest has data, nothing would show a push whose revision link is then deleted. */
     if (entry->kind == GC_KEY_REVISION_LINK)

@@ -13,6 +13,8 @@
 
 /* The round of an entry that the removal does not delete: unused data, or a repository. */
 #define GC_ENTRY_NO_ROUND 255
+/* The stamp of a repository that is deleted on request, and not because it is empty. */
+#define GC_ENTRY_STAMP_REQUESTED 1
 
 enum gc_entry_state {
     GC_ENTRY_UNTOUCHED, /* No collector has deleted the key, or it was restored. */

@@ -16,38 +16,43 @@
 struct sweep {
     struct gc_run *gc_run;
     struct gc_journal *journal;
+    bool is_interrupted;
     bool must_wait; /* A key was deleted after the last wait began. */
     struct monotime next_rescan_at;
 };
 
-static void revive_all(const struct sweep *sweep)
+static int restore_all(const struct sweep *sweep)
 {
     for (struct gc_entry *entry = sweep->journal->entries; entry; entry = entry->next)
         entry->is_revived = true;
+    return gc_restore_revived_keys(sweep->gc_run, sweep->journal->entries);
+}
+
+/* Returns true if a manifest cannot be listed or read. It may need any of the keys. */
+static bool has_unknown_manifest(const struct gc_mark_state *mark)
+{
+    for (const struct gc_blob *blob = mark->graph.blobs; blob; blob = blob->next)
+        if (blob->content_state == GC_CONTENT_UNREADABLE)
+            return true;
+    return gc_problem_report_all(mark, true, NULL, NULL) < 0;
 }
 
 static int repair(struct sweep *sweep, enum gc_rescan_depth depth)
 {
     struct gc_run *gc_run = sweep->gc_run;
+    /* `verify --repair` goes on in a damaged storage. Its own journal has only dangling tags. */
+    const bool is_verifying = gc_run->job->task == GC_TASK_VERIFY;
     int r = gc_mark_rescan(&gc_run->mark, depth);
 
     if (r == 0)
         r = gc_restore_revived_keys(gc_run, sweep->journal->entries);
     sweep->next_rescan_at = monotime_add(monotime_now(), RESCAN_INTERVAL_NS);
-    /* A repair runs on a damaged storage, and removes only tags that lead nowhere. */
-    if (r < 0 || gc_run->job->task == GC_TASK_VERIFY ||
-        gc_problem_report_all(&gc_run->mark, true, NULL, NULL) == 0)
+    if (r < 0 || (is_verifying && !sweep->is_interrupted) || !has_unknown_manifest(&gc_run->mark))
         return r;
-    /* A manifest that cannot be listed or read may need any of the keys. */
-    r = gc_lease_is_stopping(gc_run)
-            ? 0
-            : gc_problem_report_all(&gc_run->mark, true, gc_channel_send_problem, gc_run);
-    if (r == -EPROTO)
+    if (!is_verifying && !gc_lease_is_stopping(gc_run) &&
+        gc_problem_report_all(&gc_run->mark, true, gc_channel_send_problem, gc_run) < 0)
         gc_run->stop_cause = *gc_run->err;
-    else if (r < 0)
-        return r;
-    revive_all(sweep);
-    return gc_restore_revived_keys(gc_run, sweep->journal->entries);
+    return restore_all(sweep);
 }
 
 static int repair_thoroughly(struct sweep *sweep)
@@ -82,9 +87,14 @@ static int settle(struct sweep *sweep)
     int r = 0;
 
     for (int pass = 0; pass < pass_count && sweep->must_wait && r == 0; pass++) {
-        r = gc_redis_evict_entries(gc_run, sweep->journal->entries);
-        if (r == 0)
+        if (gc_redis_evict_entries(gc_run, sweep->journal->entries) == 0) {
             r = wait_and_repair(sweep);
+            continue;
+        }
+        /* The cache is right again once all keys are back. */
+        gc_run->stop_cause = *gc_run->err;
+        sweep->must_wait = false;
+        r = restore_all(sweep);
     }
     sweep->must_wait = false;
     return r;
@@ -205,7 +215,10 @@ static int take_over(struct sweep *sweep)
             continue;
         if (entry->round < journal->round || !gc_revival_is_present(entry))
             entry->state = GC_ENTRY_DELETED;
-        entry->was_in_interrupted_round = entry->round == journal->round;
+        /* The old collector may also have ended between restoring a tag and checking it. */
+        entry->was_in_interrupted_round =
+            entry->round == journal->round ||
+            (entry->round < journal->round && entry->kind == GC_KEY_TAG_CURRENT_LINK);
     }
     int r = gc_restore_revived_keys(sweep->gc_run, journal->entries);
     if (r == 0)
@@ -218,7 +231,10 @@ static int take_over(struct sweep *sweep)
 
 static int sweep_journal(struct gc_run *gc_run, struct gc_journal *journal, bool is_interrupted)
 {
-    struct sweep sweep = {.gc_run = gc_run, .journal = journal, .next_rescan_at = monotime_now()};
+    struct sweep sweep = {.gc_run = gc_run,
+                          .journal = journal,
+                          .is_interrupted = is_interrupted,
+                          .next_rescan_at = monotime_now()};
     int r = 0;
 
     gc_run->is_sweeping = true;
