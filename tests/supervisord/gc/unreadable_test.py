@@ -248,16 +248,16 @@ class SlowGuards(FaultyStore):
         self.assertEqual(len(announced), 2)
 
     def test_a_storage_node_that_is_down_at_the_end(self):
-        for number in (6, 7):  # after the last round, and in the pause
+        for number in (6, 7):  # after the last round, and just before the removal
             self.assertIn("n3 is down", self.keeps_everything(**REMOVE, on=self.at_check(number, lambda: "n3 is down")))
 
-    def test_an_object_that_is_healed_or_replaced_before_the_pause(self):
+    def test_an_object_that_is_healed_or_replaced_after_the_last_round(self):
         link = f"repositories/a/b/_layers/sha256/{self.layer}/link"
         for key in (data(self.layer), link):
             self.answers, self.store.age = {key: FAILED}, 0
-            on = {"close": lambda key=key: self.store.put(key, self.store.objects[key][0])}
-            self.assertEqual(self.keeps_everything(**REMOVE, on=on), "")
-            self.assertIn("unsteady", self.keeps_everything(**REMOVE, on={"close": self.answers.clear}))
+            on = self.at_check(6, lambda key=key: self.store.put(key, self.store.objects[key][0]))
+            self.assertEqual((self.keeps_everything(**REMOVE, on=on), self.reghad.removals), ("", []))
+            self.assertIn("unsteady", self.keeps_everything(**REMOVE, on=self.at_check(6, self.answers.clear)))
 
     def test_a_flaky_store(self):
         for seed, share in enumerate((0.3, 0.5, 0.7, 0.8, 0.9, 0.95) * 2):

@@ -172,7 +172,7 @@ class FaultyStore(Case):
         for number in range(1000):
             self.add(str(number), 8)
         self.run_job(
-            expected_reason="stopped", rate=50, on={"ask": lambda: len(self.store.uploads) < 1000 and "stopped"}
+            expected_reason="stopped", rate=50, on={"lease": lambda: len(self.store.uploads) < 1000 and "stopped"}
         )
         self.assertTrue(self.store.uploads)
 

@@ -15,7 +15,7 @@ import time
 import unittest
 
 import real
-from pretended import IMAGE, INDEX, Bucket, Folder, Reghad, data, error
+from pretended import IMAGE, INDEX, Bucket, Folder, Reghad, data, error, revision
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
 ALLOW_URLS = "validation:\n  manifests:\n    urls:\n      allow: ['^https://']\n"
@@ -105,7 +105,7 @@ class WithRegistry:
             self.assertEqual({each[:2] for each in reghad.offenders}, {("missing-layer", "too"), *((name, "t") for name in names)})
             for each in reghad.offenders:
                 self.assertIn(DAMAGE[each.repository][2], each.problem, each)
-            self.assertEqual((self.store.objects(), "close" in reghad.orders), (damaged, False))
+            self.assertEqual((self.store.objects(), "lease" in reghad.orders), (damaged, False))
         repair = self.run_job(deep=True, repair=True)
         self.assertEqual(sorted(repair.removals), sorted(reghad.removals))
         self.assertEqual({each.repository for each in repair.removals if each.tag}, {"missing-manifest", "corrupt-manifest"})
@@ -224,31 +224,41 @@ class FaultyStore(unittest.TestCase):
         content = "x" * (MIB + 1)
         layer = self.store.layer(content)
         self.store.image(self.store.layer("config"), layer, tag="t")
+        path = self.store.tree / data(layer)
+        path.write_text(content.upper())
 
-        def write(text):
-            (self.store.tree / data(layer)).write_text(text)
-            os.utime(self.store.tree / data(layer), (1e9, 1e9))
-        write(content.upper())
-        self.assertEqual(self.keeps_everything(on={"close": lambda: write(content)}), "")
+        def restore():
+            """Both reads find the same wrong bytes, so only the file's change time shows a restore."""
+            os.utime(path, (1e9, 1e9))
+        self.keeps_everything(verify_rate=1, on={"lease": restore})  # the rate makes the reads outlast a lease
+        self.assertEqual((self.repair().reason, path.exists()), ("", False))
 
-    def test_an_object_restored_before_the_pause_stays(self):
-        for key, content in ((data(self.layer), "LAYER"), (data(self.image), None), (f"repositories/a/b/_layers/sha256/{self.layer}/link", "")):
+    def test_an_object_restored_before_its_removal_stays(self):
+        """The restore comes with the last request that can show it."""
+        link = f"repositories/a/b/_layers/sha256/{self.layer}/link"
+        for key, content, trigger in ((data(self.layer), "LAYER", ("LIST", data(self.layer).removesuffix("data"))),
+                                      (link, "", ("LIST", data(self.layer).removesuffix("data"))),
+                                      (data(self.image), None, ("DELETE", revision(self.image)))):
             original = self.store.objects[key]
             self.store.objects[key] = content, original[1]
             if content is None:
                 self.store.remove(key)
-            initial = self.store.keys() | {key}
-            self.repair(on={"close": lambda: self.store.objects.update({key: original})})
-            self.assertEqual((self.store.keys(), self.reghad.removals, self.reghad.offenders), (initial, [], []))
+            initial = {name for name in self.store.keys() if "/index/" not in name} | {key}
+            self.store.fault = lambda *request: request == trigger and self.store.objects.update({key: original})
+            self.repair()
+            self.assertEqual((initial - self.store.keys(), self.reghad.removals, self.reghad.offenders), (set(), [], []), key)
 
     def test_a_repair_needs_the_lock_the_nodes_and_confirmation_of_large_losses(self):
         self.store.put(data(self.layer), "LAYER")
-        self.assertIn("refused", self.keeps_everything(closed=1, readonly=True, on={"close": lambda: "refused"}))
+        self.assertIn("refused", self.keeps_everything(on={"lease": lambda: self.reghad.orders.count("lease") > 1 and "refused"}))
         self.store.objects["regha/gc-lock"] = "60 0123456789abcdef n2 in cluster c\n", time.time()
         self.assertIn("has the lock", self.keeps_everything())
         for key in [key for key in self.store.objects if key.startswith(("blobs/", "regha/"))]:
             self.store.remove(key)
         self.assertIn("2 of 2 tags", self.keeps_everything())
+        self.assertIn("2 of 2 tags", self.reghad.totals.warning)
+        self.assertEqual(self.repair(dry_run=True).reason, "")
+        self.assertIn("2 of 2 tags", self.reghad.totals.warning)
         self.assertEqual((self.repair(confirm=True).reason, len(self.reghad.removals)), ("", 2))
 
     def test_a_manifest_with_a_wrong_size_does_not_condemn_the_layer(self):
