@@ -601,15 +601,8 @@ static int queue_manifest_reads(struct gc_mark_state *mark)
 }
 
 /* Each iteration follows one more level of index children and aliases. */
-int gc_mark_read_manifests(struct gc_mark_state *mark)
+int gc_mark_read_new_manifests(struct gc_mark_state *mark)
 {
-    /*
-     * Retry absent manifests: pushing one again restores its data without adding a revision
-     * directory.
-     */
-    for (struct gc_blob *blob = mark->graph.blobs; blob; blob = blob->next)
-        if (blob->is_manifest && blob->content_state == GC_CONTENT_MISSING)
-            blob->content_state = GC_CONTENT_UNREAD;
     const struct gc_store_handlers handlers = {
         .owner = mark,
         .on_read = handle_manifest_content,
@@ -624,6 +617,15 @@ int gc_mark_read_manifests(struct gc_mark_state *mark)
             r = queue_manifest_reads(mark);
     } while (r > 0);
     return r;
+}
+
+/* Pushing a missing manifest again restores its data without adding a revision directory. */
+int gc_mark_read_manifests(struct gc_mark_state *mark)
+{
+    for (struct gc_blob *blob = mark->graph.blobs; blob; blob = blob->next)
+        if (blob->is_manifest && blob->content_state == GC_CONTENT_MISSING)
+            blob->content_state = GC_CONTENT_UNREAD;
+    return gc_mark_read_new_manifests(mark);
 }
 
 /*

@@ -46,7 +46,8 @@ int gc_mark_run_listings(struct gc_mark_state *mark);
 int gc_mark_record_link_failure(void *owner, const struct gc_store_request *request,
                                 const struct gc_store_read_failure *failure);
 
-/* Reads the manifests that are unread or were missing. */
+/* These read the unread manifests. The second also tries again those that were missing. */
+int gc_mark_read_new_manifests(struct gc_mark_state *mark);
 int gc_mark_read_manifests(struct gc_mark_state *mark);
 
 #endif

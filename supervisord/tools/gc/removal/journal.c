@@ -214,7 +214,7 @@ static int record_file(const struct lister *lister, const char *name, bool is_st
     return 0;
 }
 
-static int record_copy(const struct lister *lister, const char *name)
+static int record_copy(const struct lister *lister, const char *name, uint64_t size_bytes)
 {
     char text[GC_KEY_DIGEST_BYTES], digest[GC_KEY_DIGEST_BYTES];
 
@@ -222,8 +222,11 @@ static int record_copy(const struct lister *lister, const char *name)
     if (!gc_key_parse_digest(text, strlen(text), digest))
         return 0;
     struct gc_blob *blob = gc_graph_add_blob(lister->mark, digest);
-    return blob ? gc_journal_append_data(lister->mark, &lister->listing->trash, blob, 0)
-                : gc_graph_fail_no_memory(lister->mark);
+    if (!blob)
+        return gc_graph_fail_no_memory(lister->mark);
+    if (!blob->has_stored_data)
+        blob->size_bytes = size_bytes;
+    return gc_journal_append_data(lister->mark, &lister->listing->trash, blob, 0);
 }
 
 static int handle_listing_entry(void *owner, const struct gc_store_request *request,
@@ -232,7 +235,7 @@ static int handle_listing_entry(void *owner, const struct gc_store_request *requ
     const char *name = entry->key + strlen(request->key);
 
     if (strcmp(request->key, GC_JOURNAL_TRASH_DIR) == 0)
-        return record_copy(owner, name);
+        return record_copy(owner, name, entry->size_bytes);
     return record_file(owner, name, strcmp(request->key, STATE_DIR) == 0, entry->written_ns);
 }
 

@@ -70,7 +70,7 @@ int gc_restore_revived_keys(struct gc_run *gc_run, struct gc_entry *entries)
 
     do {
         count_before = gc_run->report->restored_key_count;
-        r = gc_mark_read_manifests(&gc_run->mark);
+        r = gc_mark_read_new_manifests(&gc_run->mark);
         if (r == 0)
             gc_revival_update(&gc_run->mark.graph, entries);
         for (size_t i = 0; i < ARRAY_SIZE(order) && r == 0; i++)
