@@ -148,7 +148,7 @@ struct gc_report {
     /* Verification: tags that cannot be pulled whole, and all findings. */
     uint64_t damaged_tag_count, finding_count;
     uint64_t checksummed_bytes, bytes_to_checksum;
-    /* Why retention needs confirmation. A scheduled run has then skipped it. */
+    /* Why retention or a repair needs confirmation. A scheduled run has then skipped retention. */
     char retention_warning[ERR_TEXT_BYTES];
     uint64_t tags_in_grace_period; /* Tags that no retention rule keeps, but gc.grace does. */
     /* Unused data that stays for gc.keep_deleted. `garbage` does not include it. */

@@ -324,6 +324,10 @@ int gc_output_write(struct command_call *call, int status, const char *summary,
     if (run->job.task == GC_TASK_USAGE && run->result.report.phase == GC_PHASE_DONE)
         write_usage_table(run, call->out);
     fprintf(call->out, "%s\n", summary);
+    if (run->job.task == GC_TASK_VERIFY && run->job.dry_run &&
+        run->result.report.retention_warning[0] != '\0')
+        fprintf(call->out, "a real repair needs --confirm: %s\n",
+                run->result.report.retention_warning);
     write_removals(run, call->out);
     write_problems(&run->result.problems, get_problem_limit(run), call->out);
     if (run->job.task == GC_TASK_VERIFY && !run->job.is_deep &&

@@ -368,6 +368,33 @@ void gc_plan_find_garbage(const struct gc_blob_graph *graph, const struct settin
     }
 }
 
+static void set_has_parent(const struct gc_link_file *parent, struct gc_blob *manifest)
+{
+    for (struct gc_link_file *link = gc_plan_resolve_digest_alias(manifest)->links; link;
+         link = link->next)
+        link->has_parent |= parent->fingerprint != 0 && link->repository == parent->repository;
+}
+
+static void set_parents_of_children(const struct gc_link_file *link)
+{
+    for (const struct gc_reference *ref = link->blob->references; ref; ref = ref->next)
+        if (link->kind == GC_KEY_REVISION_LINK && ref->kind == GC_REFERENCE_CHILD_MANIFEST)
+            set_has_parent(link, ref->blob);
+}
+
+void gc_plan_find_parents(const struct gc_blob_graph *graph)
+{
+    for (const struct gc_blob *blob = graph->blobs; blob; blob = blob->next)
+        for (struct gc_link_file *link = blob->links; link; link = link->next)
+            link->has_parent = false;
+    for (const struct gc_tag *tag = graph->tags; tag; tag = tag->next)
+        if (tag->target)
+            set_has_parent(&tag->current_link, tag->target);
+    for (const struct gc_blob *blob = graph->blobs; blob; blob = blob->next)
+        for (const struct gc_link_file *link = blob->links; link; link = link->next)
+            set_parents_of_children(link);
+}
+
 bool gc_plan_has_link(const struct gc_blob *blob)
 {
     for (const struct gc_link_file *link = blob->links; link; link = link->next)

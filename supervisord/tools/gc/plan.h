@@ -72,12 +72,12 @@ struct gc_link_file {
     uint8_t kind;         /* An enum gc_key_kind. */
     bool is_content_read; /* The link's content has been read since its fingerprint last changed. */
     bool has_unexpected_size;
-    bool is_released; /* A revision link whose repository no longer wants the manifest. */
-    bool is_pinned;   /* gc.keep_file lists this tag, or this manifest in this repository. */
-    bool is_unlisted; /* The last rescan omitted the link although it exists. */
-    bool is_damaged;  /* Verification found other content than the digest in the link's path. */
-    /* Used only inside verify.c. A parent is a tag or an index in the same repository. */
-    bool has_parent, is_rechecked;
+    bool is_released;  /* A revision link whose repository no longer wants the manifest. */
+    bool is_pinned;    /* gc.keep_file lists this tag, or this manifest in this repository. */
+    bool is_unlisted;  /* The last rescan omitted the link although it exists. */
+    bool is_damaged;   /* Verification found other content than the digest in the link's path. */
+    bool has_parent;   /* A tag or an index in the same repository leads to the link's manifest. */
+    bool is_rechecked; /* Used only inside verify.c. */
     struct gc_store_read_failure
         *read_failure; /* Why verification cannot read the link, or NULL. */
 };
@@ -205,7 +205,6 @@ struct gc_blob {
     bool is_pinned; /* gc.keep_file lists the digest. */
 
     bool is_condemned; /* The running sweep has an entry for the blob's data or one of its links. */
-    bool has_condemned_tag;
     /* The following flags are set from the records of removals; see journal.h. */
     bool is_named_by_record;
     bool is_recorded; /* A record lists the data as unused. */
@@ -276,6 +275,9 @@ bool gc_plan_is_removable_tag(const struct gc_tag *tag);
 
 /* Returns true if the storage has a link to the blob. */
 bool gc_plan_has_link(const struct gc_blob *blob);
+
+/* Sets `has_parent` of all links, so that a report can name each image once per repository. */
+void gc_plan_find_parents(const struct gc_blob_graph *graph);
 
 void gc_plan_record_blob_deleted(struct gc_blob *blob, struct gc_blob_totals *deleted);
 void gc_plan_record_tag_removed(struct gc_tag *tag);

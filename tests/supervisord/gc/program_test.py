@@ -183,9 +183,9 @@ class Either:
     def test_a_dangling_tag_that_is_repaired_in_time_stays(self):
         store = self.store
         for tag in ("pushed", "moved"):
-            store.remove(data(store.image(self.garbage, tag=tag, name=tag)))
+            store.remove(data(lost := store.image(self.garbage, tag=tag, name=tag)))
         self.collect(remove_dangling=True, on=self.at_begin(lambda: (store.image(self.garbage, name="pushed"), store.tag(self.image, "moved"))))
-        self.assertEqual((self.reghad.report.reason, [key for key in self.gone if "/index/" not in key]), ("", []))
+        self.assertEqual((self.reghad.report.reason, [key for key in self.gone if "/index/" not in key]), ("", [revision(lost)]))
 
     def test_unusual_json_keeps_its_blobs(self):
         forms = ('{"schemaVersion":2,"layers":[{"digest":"@"}],"layers":[]}', '{"SCHEMAVERſION":2,"mediaType":"","config":{"digeſt":"@"}}',

@@ -105,7 +105,7 @@ class Remedies(Case):
         elif step == "delete that file":
             self.store.remove(image.manifest)
         elif step.startswith(("delete this key", "delete the key", "remove it")):
-            self.store.remove(key[0])
+            (self.store.tree / key[0]).unlink(missing_ok=True)  # a repair may have removed it
         elif step == "delete the tag's directory from the storage":
             shutil.rmtree((self.store.tree / key[0]).parents[1])
         elif step == "replace a symbolic link with a copy of its target":
@@ -138,10 +138,10 @@ class Remedies(Case):
         self.check("verify", DAMAGE, "t", 0)
 
     def test_verify_of_untagged_images(self):
-        self.check("verify", DAMAGE.keys() - {"garbled-tag", "missing-manifest"}, None, 0)
+        self.check("verify", DAMAGE.keys() - {"garbled-tag"}, None, 0)
 
     def test_last_alternative_for_untagged_images(self):
-        self.check("verify", DAMAGE.keys() - {"garbled-tag", "missing-manifest"}, None, 1)
+        self.check("verify", DAMAGE.keys() - {"garbled-tag"}, None, 1)
 
     def test_gc(self):
         self.check("gc", BLOCKS_GC, "t", 0)
@@ -188,10 +188,55 @@ class InBucket(Case):
         reghad = self.run_job("verify")
         self.assertEqual((reghad.report.reason, reghad.offenders), ("", []))
 
-    def test_jobs_that_only_read_need_no_access_to_redis(self):
-        self.config.write_text(
-            self.store.yaml + "  cache:\n    blobdescriptor: redis\nredis:\n  addrs: [127.0.0.1:1, 127.0.0.1:2]\n"
+    def test_a_lost_untagged_manifest_is_reported_until_it_is_repaired(self):
+        self.store.image(self.layer, tag="t")
+        self.store.remove(data(self.image))
+        (found,) = self.run_job("verify").offenders
+        self.assertIn(f"manifest sha256:{self.image} is missing", found.problem)
+        repair = self.run_command(found.remedy)
+        self.assertEqual(repair.removals, [("a/b", "", f"sha256:{self.image}", "the manifest is lost")])
+        self.assertEqual((repair.offenders, self.run_job("verify").offenders), ([], []))
+
+    def test_the_loss_of_most_untagged_manifests_needs_confirmation(self):
+        self.store.remove(data(self.image))
+        self.assertIn("1 of 1 manifests", self.run_job("verify", repair=True).report.reason)
+        self.assertIn(revision(self.image), self.store.keys())
+
+    def test_each_repository_that_loses_an_image_is_named(self):
+        self.store.image(self.layer, tag="kept", repository="other")
+        self.store.tag(self.image, "t", "ci")
+        self.store.put(revision(self.image, "prod"), f"sha256:{self.image}")
+        self.store.tag(self.store.index(self.image), "old", "a/b")
+        expected = {("prod", "", f"sha256:{self.image}")}
+        for dry_run in (True, False):
+            removals = self.run_job("gc", delete="prod", dry_run=dry_run).removals
+            self.assertEqual({each[:3] for each in removals if each.digest}, expected)
+        self.assertIn(
+            f"\tprod\t\tsha256:{self.image}\tthe manifest has no tag\n", self.store.objects["regha/gc-removed"][0]
         )
+
+    def test_the_last_repository_can_go_before_a_young_blob(self):
+        self.store.age = 60
+        young = self.store.blob("a manifest that a client has deleted")
+        self.assertEqual(self.run_job("gc", delete="a/b").report.reason, "")
+        self.assertEqual((self.run_job("gc").report.reason, self.store.keys()), ("", {data(young)}))
+        self.assertEqual((self.run_job("gc", grace=1).report.reason, self.store.keys()), ("", set()))
+
+    def test_a_resumed_run_knows_the_size_of_a_deleted_blob(self):
+        self.store.put("regha/gc-trash/" + "1" * 64, "12345")
+        self.assertEqual(self.run_job("resume").report.deleted_bytes, 5)
+
+    def test_lost_manifests_are_read_once_per_rescan(self):
+        lost = self.store.image(self.layer, name="lost")
+        self.store.remove(data(lost))
+        self.store.layer("garbage")
+        self.store.page = 1000
+        self.assertEqual(self.run_job("gc", keep_deleted=3600).report.reason, "")
+        self.assertEqual(*(self.store.asked.count(each) for each in (("GET", data(lost)), ("LIST", "repositories/"))))
+
+    def test_jobs_that_only_read_need_no_access_to_redis(self):
+        redis = "  cache:\n    blobdescriptor: redis\nredis:\n  addrs: [127.0.0.1:1, 127.0.0.1:2]\n"
+        self.config.write_text(self.store.yaml + "    forcepathstyle: true\n" + redis)
         self.assertEqual([self.run_job(task).report.reason for task in ("usage", "verify")], ["", ""])
         self.assertIn("Redis", self.run_job("gc").report.reason)
 

@@ -55,7 +55,6 @@ int gc_condemn_tag(struct gc_run *gc_run, struct gc_journal *journal, struct gc_
     int r = reason ? condemn_link(gc_run, journal, &tag->current_link, LINK_ROUND, reason)
                    : gc_graph_fail_no_memory(&gc_run->mark);
 
-    tag->target->has_condemned_tag = true;
     if (tag->current_link.entry)
         tag->current_link.entry->was_dangling = gc_plan_is_dangling_tag(tag);
     for (const struct gc_tag_history_entry *each = tag->history; each && r == 0; each = each->next)
@@ -91,11 +90,25 @@ static unsigned get_round(const struct gc_link_file *link)
 static int condemn_blob_link(struct gc_run *gc_run, struct gc_journal *journal,
                              struct gc_link_file *link)
 {
-    const bool is_reported = link->kind == GC_KEY_REVISION_LINK && link->blob->has_stored_data &&
-                             !link->blob->has_condemned_tag && !link->blob->is_child_manifest;
+    const char *reason = "";
 
-    return condemn_link(gc_run, journal, link, get_round(link),
-                        is_reported ? "the manifest has no tag" : "");
+    if (link->kind == GC_KEY_REVISION_LINK && !link->has_parent)
+        reason = link->blob->content_state == GC_CONTENT_VALID_MANIFEST ? "the manifest has no tag"
+                                                                        : "the manifest is lost";
+    return condemn_link(gc_run, journal, link, get_round(link), reason);
+}
+
+/* The entry of the absent data makes it the witness of the links. */
+int gc_condemn_lost_manifest(struct gc_run *gc_run, struct gc_journal *journal,
+                             struct gc_blob *manifest)
+{
+    if (manifest->is_child_manifest || manifest->data_entry || !gc_key_is_sha256(manifest->digest))
+        return 0;
+    int r = gc_journal_append_data(&gc_run->mark, journal, manifest, GC_ENTRY_NO_ROUND);
+    manifest->data_entry = r == 0 ? journal->last_entry : NULL;
+    for (struct gc_link_file *link = manifest->links; link && r == 0; link = link->next)
+        r = link->kind == GC_KEY_REVISION_LINK ? condemn_blob_link(gc_run, journal, link) : 0;
+    return r;
 }
 
 /* Other data than a manifest's stays for now. Its entry starts the undo period. */
@@ -130,6 +143,18 @@ static int condemn_repository(struct gc_run *gc_run, struct gc_journal *journal,
         .round = GC_ENTRY_NO_ROUND,
         .repository = repository};
     return r < 0 ? r : gc_journal_append(&gc_run->mark, journal, &entry);
+}
+
+/* Once the last repository is gone, a blob that no record names suggests an incomplete listing. */
+static int record_young_unlinked_blobs(struct gc_run *gc_run, struct gc_journal *journal)
+{
+    int r = 0;
+
+    for (struct gc_blob *blob = gc_run->mark.graph.blobs; blob && r == 0; blob = blob->next)
+        if (blob->has_stored_data && !blob->must_keep && !blob->is_garbage &&
+            !gc_plan_has_link(blob))
+            r = gc_journal_append_data(&gc_run->mark, journal, blob, GC_ENTRY_NO_ROUND);
+    return r;
 }
 
 static int store_manifest(void *owner, const struct gc_store_request *request, const char *bytes,
@@ -168,14 +193,21 @@ int gc_condemn_garbage(struct gc_run *gc_run, struct gc_journal *journal)
     const struct gc_blob_graph *graph = &gc_run->mark.graph;
     int r = 0;
 
-    for (struct gc_tag *tag = graph->tags; tag && r == 0; tag = tag->next)
+    gc_plan_find_parents(graph);
+    for (struct gc_tag *tag = graph->tags; tag && r == 0; tag = tag->next) {
         if (gc_plan_is_removable_tag(tag) || (tag->is_signature && tag->signed_blob->is_garbage))
             r = gc_condemn_tag(gc_run, journal, tag);
+        if (r == 0 && gc_plan_is_dangling_tag(tag))
+            r = gc_condemn_lost_manifest(gc_run, journal,
+                                         gc_plan_resolve_digest_alias(tag->target));
+    }
     for (struct gc_blob *blob = graph->blobs; blob && r == 0; blob = blob->next)
         if (blob->is_garbage)
             r = condemn_blob(gc_run, journal, blob);
     for (struct gc_repository *each = graph->repositories; each && r == 0; each = each->next)
         if (gc_cleanup_is_removable(gc_run, each))
             r = condemn_repository(gc_run, journal, each);
+    if (r == 0 && journal->entries && journal->last_entry->kind == GC_KEY_OTHER)
+        r = record_young_unlinked_blobs(gc_run, journal);
     return r < 0 || gc_run->job->dry_run ? r : read_manifests(&gc_run->mark, journal);
 }

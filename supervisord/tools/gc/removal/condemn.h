@@ -13,6 +13,13 @@
 int gc_condemn_tag(struct gc_run *gc_run, struct gc_journal *journal, struct gc_tag *tag);
 
 /*
+ * Appends the revision links of a manifest that has no data, unless an index lists it. Needs
+ * gc_plan_find_parents().
+ */
+int gc_condemn_lost_manifest(struct gc_run *gc_run, struct gc_journal *journal,
+                             struct gc_blob *manifest);
+
+/*
  * Appends the removable tags, the garbage and the repositories that would then be empty. Needs a
  * preview by gc_plan_find_garbage().
  */

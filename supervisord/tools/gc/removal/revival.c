@@ -78,12 +78,22 @@ static bool has_live_link(const struct gc_repository *repository)
     return false;
 }
 
+/* A manifest's data is in no round only if it was lost. A backup can restore it with its old time. */
+static bool has_lost_manifest_returned(struct gc_blob *target)
+{
+    const struct gc_blob *blob = gc_plan_resolve_digest_alias(target);
+
+    return blob->is_manifest && blob->has_stored_data && blob->data_entry &&
+           blob->data_entry->round == GC_ENTRY_NO_ROUND;
+}
+
 static bool is_written_again(const struct gc_entry *entry)
 {
     if (entry->kind == GC_KEY_OTHER)
         return has_live_link(entry->repository);
-    if (entry->kind == GC_KEY_TAG_CURRENT_LINK &&
-        find_newest_history_link((struct gc_tag *)entry->link))
+    if (has_lost_manifest_returned(entry->blob) ||
+        (entry->kind == GC_KEY_TAG_CURRENT_LINK &&
+         find_newest_history_link((struct gc_tag *)entry->link)))
         return true;
     if (entry->was_dangling &&
         gc_plan_resolve_digest_alias(entry->blob)->content_state == GC_CONTENT_VALID_MANIFEST)

@@ -2,6 +2,7 @@
 #include "supervisord/tools/gc/verify/repair.h"
 
 #include <errno.h>
+#include <stdarg.h>
 
 #include "supervisord/tools/gc/mark.h"
 #include "supervisord/tools/gc/problem.h"
@@ -190,22 +191,23 @@ static int repair_blobs(struct gc_run *gc_run, const struct blob_batch *batch)
     return r < 0 ? r : gc_redis_evict_blobs(gc_run, batch->blobs, batch->count);
 }
 
-static bool is_dangling(const struct gc_tag *tag)
+/* Returns true if the manifest's data is missing, or will be deleted. */
+static bool is_lost_manifest(const struct gc_blob *blob)
 {
-    if (tag->current_link.fingerprint == 0 || !gc_plan_is_dangling_tag(tag))
-        return false;
+    if (must_delete_data(blob))
+        return blob->is_manifest;
     /* A link that cannot be read may be an alias, which leads to an intact manifest. */
-    for (const struct gc_link_file *link = tag->target->links; link; link = link->next)
+    for (const struct gc_link_file *link = blob->links; link; link = link->next)
         if (link->fingerprint != 0 && link->read_failure)
             return false;
-    return true;
+    return blob->is_manifest && blob->content_state == GC_CONTENT_MISSING &&
+           !blob->has_stored_data && !blob->is_written_during_gc;
 }
 
-/* Returns true if the tag is dangling, or will be once its manifest is deleted. */
 static bool is_lost(const struct gc_tag *tag)
 {
-    return tag->target &&
-           (is_dangling(tag) || must_delete_data(gc_plan_resolve_digest_alias(tag->target)));
+    return tag->target && tag->current_link.fingerprint != 0 && !tag->is_written_during_gc &&
+           is_lost_manifest(gc_plan_resolve_digest_alias(tag->target));
 }
 
 static int handle_manifest_lookup(void *owner, const struct gc_store_request *request,
@@ -220,23 +222,20 @@ static int handle_manifest_lookup(void *owner, const struct gc_store_request *re
     return 0;
 }
 
-/* Looks for the manifests of the dangling tags once more, in case they were restored meanwhile. */
+/* Looks for the lost manifests once more, in case they were restored meanwhile. */
 static int look_up_lost_manifests(struct gc_run *gc_run)
 {
     const struct gc_store_handlers handlers = {.on_read = handle_manifest_lookup};
     int r = 0;
 
-    for (const struct gc_tag *tag = gc_run->mark.graph.tags; tag && r == 0; tag = tag->next) {
-        if (!is_dangling(tag))
-            continue;
-        struct gc_blob *manifest = gc_plan_resolve_digest_alias(tag->target);
-        r = gc_store_enqueue_blob_request(gc_run->store, GC_STORE_READ_FIRST_BYTES, manifest,
-                                          manifest->digest);
-    }
+    for (struct gc_blob *blob = gc_run->mark.graph.blobs; blob && r == 0; blob = blob->next)
+        if (is_lost_manifest(blob))
+            r = gc_store_enqueue_blob_request(gc_run->store, GC_STORE_READ_FIRST_BYTES, blob,
+                                              blob->digest);
     return r < 0 ? r : gc_store_run_requests(gc_run->store, &handlers);
 }
 
-static int remove_lost_tags(struct gc_run *gc_run)
+static int remove_lost_images(struct gc_run *gc_run)
 {
     struct gc_journal *journal = gc_removal_new_journal(gc_run);
     int r = journal ? 0 : -ENOMEM;
@@ -245,6 +244,9 @@ static int remove_lost_tags(struct gc_run *gc_run)
         r = look_up_lost_manifests(gc_run);
     for (struct gc_tag *tag = gc_run->mark.graph.tags; tag && r == 0; tag = tag->next)
         r = is_lost(tag) ? gc_condemn_tag(gc_run, journal, tag) : 0;
+    gc_plan_find_parents(&gc_run->mark.graph);
+    for (struct gc_blob *blob = gc_run->mark.graph.blobs; blob && r == 0; blob = blob->next)
+        r = is_lost_manifest(blob) ? gc_condemn_lost_manifest(gc_run, journal, blob) : 0;
     return r < 0 ? r : gc_removal_run(gc_run, journal);
 }
 
@@ -271,11 +273,25 @@ static int repair_all_blobs(struct gc_run *gc_run)
     return r;
 }
 
+/* A dry run only reports the reason. */
+__attribute__((format(printf, 2, 3))) static int require_confirmation(struct gc_run *gc_run,
+                                                                      const char *format, ...)
+{
+    char *reason = gc_run->report->retention_warning;
+    va_list arguments;
+
+    va_start(arguments, format);
+    vsnprintf(reason, sizeof(gc_run->report->retention_warning), format, arguments);
+    va_end(arguments);
+    return gc_run->job->dry_run ? 0
+                                : err_set(gc_run->err, EPERM, "%.200s, then add --confirm", reason);
+}
+
 /* Damage to most of the storage suggests an unfinished restore or a fault on the read path. */
 static int check_extent_of_damage(struct gc_run *gc_run)
 {
     unsigned long long tag_count = 0, lost_tag_count = 0, blob_count = 0, damaged_count = 0;
-    size_t large_count = 0, lost_large_count = 0;
+    size_t large_count = 0, lost_large_count = 0, manifest_count = 0, lost_manifest_count = 0;
 
     for (const struct gc_tag *tag = gc_run->mark.graph.tags; tag; tag = tag->next) {
         tag_count += tag->target != NULL;
@@ -284,23 +300,29 @@ static int check_extent_of_damage(struct gc_run *gc_run)
     for (const struct gc_blob *blob = gc_run->mark.graph.blobs; blob; blob = blob->next) {
         blob_count += blob->has_stored_data;
         damaged_count += must_delete_data(blob);
+        manifest_count += blob->is_manifest;
+        lost_manifest_count += is_lost_manifest(blob);
         large_count += blob->has_stored_data && blob->size_bytes >= LARGE_BLOB_BYTES_MIN;
         lost_large_count +=
             gc_unreadable_is_lost_blob(blob) && blob->size_bytes >= LARGE_BLOB_BYTES_MIN;
     }
-    if (gc_run->job->is_confirmed || gc_run->job->dry_run)
+    if (gc_run->job->is_confirmed)
         return 0;
     if (2 * lost_large_count > large_count)
-        return err_set(
-            gc_run->err, EPERM,
-            "%zu of the %zu blobs of at least 4 KiB cannot be read; check that the storage has all its disks, then add --confirm",
+        return require_confirmation(
+            gc_run,
+            "%zu of the %zu blobs of at least 4 KiB cannot be read; check that the storage has all its disks",
             lost_large_count, large_count);
-    if (2 * lost_tag_count <= tag_count && 2 * damaged_count <= blob_count)
-        return 0;
-    return err_set(
-        gc_run->err, EPERM,
-        "the repair would remove %llu of %llu tags and %llu of %llu blobs; check that the storage is complete, then add --confirm",
-        lost_tag_count, tag_count, damaged_count, blob_count);
+    if (2 * lost_tag_count > tag_count || 2 * damaged_count > blob_count)
+        return require_confirmation(
+            gc_run,
+            "the repair would remove %llu of %llu tags and %llu of %llu blobs; check that the storage is complete",
+            lost_tag_count, tag_count, damaged_count, blob_count);
+    return 2 * lost_manifest_count > manifest_count
+               ? require_confirmation(
+                     gc_run, "%zu of %zu manifests are lost; check that the storage is complete",
+                     lost_manifest_count, manifest_count)
+               : 0;
 }
 
 static int plan_repair(struct gc_run *gc_run)
@@ -340,7 +362,7 @@ static int announce_repair(struct gc_run *gc_run)
 
     for (const struct gc_blob *blob = gc_run->mark.graph.blobs; blob && r == 0; blob = blob->next)
         r = announce_blob(gc_run, blob);
-    return r < 0 ? r : remove_lost_tags(gc_run);
+    return r < 0 ? r : remove_lost_images(gc_run);
 }
 
 int gc_repair_run(struct gc_run *gc_run)
@@ -356,6 +378,6 @@ int gc_repair_run(struct gc_run *gc_run)
         r = repair_all_blobs(gc_run);
     }
     if (r == 0)
-        r = remove_lost_tags(gc_run);
+        r = remove_lost_images(gc_run);
     return r < 0 ? r : read_restored_manifests(gc_run);
 }

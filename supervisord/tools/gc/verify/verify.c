@@ -224,31 +224,7 @@ static bool is_settled_revision(const struct gc_link_file *link)
 
 static bool is_untagged_image(const struct gc_link_file *link)
 {
-    return !link->has_parent && is_settled_revision(link) && link->blob->has_stored_data;
-}
-
-static void set_has_parent(const struct gc_repository *repository, struct gc_blob *manifest)
-{
-    for (struct gc_link_file *link = gc_plan_resolve_digest_alias(manifest)->links; link;
-         link = link->next)
-        link->has_parent |= link->repository == repository;
-}
-
-/* Sets `has_parent`, so that a defect is reported once for its image and not for each part. */
-static void find_untagged_images(const struct gc_blob_graph *graph)
-{
-    for (const struct gc_blob *blob = graph->blobs; blob; blob = blob->next)
-        for (struct gc_link_file *link = blob->links; link; link = link->next)
-            link->has_parent = false;
-    for (const struct gc_tag *tag = graph->tags; tag; tag = tag->next)
-        if (tag->target && tag->current_link.fingerprint != 0)
-            set_has_parent(tag->current_link.repository, tag->target);
-    for (const struct gc_blob *blob = graph->blobs; blob; blob = blob->next)
-        for (const struct gc_pull_dependency *entry = blob->dependencies; entry;
-             entry = entry->next)
-            for (const struct gc_link_file *link = blob->links;
-                 link && entry->kind != GC_DESCRIPTOR_BLOB; link = link->next)
-                set_has_parent(is_settled_revision(link) ? link->repository : NULL, entry->blob);
+    return !link->has_parent && is_settled_revision(link);
 }
 
 static int check_all_images(struct gc_run *gc_run, finding_callback *callback)
@@ -448,7 +424,7 @@ int gc_verify_find_damage(struct gc_run *gc_run)
 {
     struct gc_mark_state *mark = &gc_run->mark;
 
-    find_untagged_images(&mark->graph);
+    gc_plan_find_parents(&mark->graph);
     int r = read_blobs(gc_run);
     if (r == 0)
         r = read_links(gc_run, gc_run->job->is_deep);
@@ -472,7 +448,7 @@ int gc_verify_find_damage(struct gc_run *gc_run)
         r = recheck_damaged_revisions(gc_run);
     if (r == 0)
         r = recheck_damaged_tags(gc_run);
-    find_untagged_images(&mark->graph);
+    gc_plan_find_parents(&mark->graph);
     return r < 0 ? r : check_all_images(gc_run, flag_for_repair);
 }
 
@@ -565,7 +541,7 @@ int gc_verify_report(struct gc_run *gc_run)
         report->damaged_tag_count += report->finding_count > findings_before;
     }
     /* A repair may have removed tags. */
-    find_untagged_images(&gc_run->mark.graph);
+    gc_plan_find_parents(&gc_run->mark.graph);
     report->untagged_manifests = 0;
     for (const struct gc_blob *blob = gc_run->mark.graph.blobs; blob; blob = blob->next)
         for (const struct gc_link_file *link = blob->links; link && r >= 0; link = link->next)
