@@ -100,6 +100,8 @@ foreach(name race reports retention unreadable uploads verify lock replicas)
     ${CMAKE_CURRENT_SOURCE_DIR}/gc/${name}_test.py ${CMAKE_BINARY_DIR}/bin ${${name}_cases})
   set_tests_properties(supervisord/gc/${name} PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "slow;sanitized" COST 20)
 endforeach()
+add_test(NAME supervisord/gc/model COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/gc/model_test.py)
+set_tests_properties(supervisord/gc/model PROPERTIES TIMEOUT 900 LABELS "slow;plain;computes")
 add_test(NAME supervisord/gc/full COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/gc/full_test.py ${CMAKE_BINARY_DIR}/bin
   -k OnGarage.test_frees_space_under_an_object_quota -k without_a_record -k undo_period -k free_inode)
