@@ -99,6 +99,12 @@ class Case(unittest.TestCase):
         self.assertFalse(report.has_deleted)
         self.assertIn(words, report.reason)
 
+    def keeps_everything(self, words, **job):
+        """For a fault that begins during the run, which may then have to restore what it has deleted."""
+        keys = self.bucket.keys()
+        self.assertIn(words, self.collect(**job).reason)
+        self.assertEqual([key for key in keys if self.bucket.get(key) is None], [])
+
     def start_registry(self, version, more=""):
         if not real.find_registry(version):
             self.skipTest(f"Distribution {version} is not installed")
@@ -151,7 +157,7 @@ class Listings(Case):
                     self.refuses(f"v2/{directory} can hide", dry_run=True)
                     self.apply_remedies(directory)
                 minio.wait_for_next_second()
-                self.refuses("v2/repositories can hide", on={"close": lambda: self.hide("repositories", versioning)})
+                self.refuses("v2/repositories can hide", on={"begin": lambda: self.hide("repositories", versioning)})
                 self.apply_remedies("repositories")
                 self.assertEqual(self.collect(dry_run=True).reason, "")
 
@@ -166,10 +172,10 @@ class Listings(Case):
             for versioning in (None, "Enabled"):
                 self.fill(versioning, minio)
                 minio.wait_for_next_second()
-                self.refuses(f"{directory} can hide", on={"close": push_and_hide})
+                self.keeps_everything(f"{directory} can hide", on={"begin": push_and_hide})
                 self.apply_remedies(directory)
 
-    def test_a_new_image_is_hidden_just_before_the_pause(self):
+    def test_a_new_image_is_hidden_just_before_the_deletion(self):
         for versioning in (None, "Enabled"):
             self.fill(versioning)
             self.bucket.image(self.layer, repository="other")  # gc would remove an empty repository
@@ -181,18 +187,18 @@ class Listings(Case):
                     image = self.bucket.image(self.garbage, repository=name, level=level)
                     written.extend((directories_of(revision(image, name))[level], revision(image, name), data(image)))
                     self.hide(written[0], versioning)
-                report = self.collect(on={"close": push_and_hide})
-                self.assertFalse(report.has_deleted, written[0])
+                report = self.collect(on={"begin": push_and_hide})
+                self.assertIsNotNone(self.bucket.get(data(self.garbage)), written[0])
                 if report.reason:
                     self.apply_remedies(written[0])
-                else:  # the pause lists below `revisions`, so it has seen the image
+                else:  # a rescan lists below `revisions`, so it has seen the image
                     self.assertTrue(written[0].endswith("/revisions"))
                     self.collect(dry_run=True)
                     self.apply_remedies(written[0])
                 for key in written[1:]:
                     self.bucket.remove(key)
 
-    def test_a_new_alias_is_hidden_just_before_the_pause(self):
+    def test_a_new_alias_is_hidden_just_before_the_deletion(self):
         alias = real.digest_of(b"garbage", "sha512")
         directory = f"repositories/other/_layers/sha512/{alias[7:]}"
 
@@ -202,7 +208,7 @@ class Listings(Case):
             self.hide(directory, True)
         self.fill("Enabled")
         MINIO.wait_for_next_second()
-        self.refuses("_layers/sha512/", on={"close": push_and_hide})
+        self.refuses("_layers/sha512/", on={"begin": push_and_hide})
 
     def test_keys_that_hide_nothing_do_not_block(self):
         self.fill("Enabled")
@@ -229,19 +235,19 @@ class Listings(Case):
             def push_again():
                 proxy.start_lag()
                 registry.manifest("app", body, "v1")
-            for starts_in_the_pause in (True, False):
+            for starts_during_the_run in (True, False):
                 registry.request("DELETE", f"/v2/app/manifests/{digest}", expect=202)
                 MINIO.wait_for_next_second()
-                if not starts_in_the_pause:
+                if not starts_during_the_run:
                     push_again()
-                report = self.collect(yaml, consistent=consistent, on={"close": push_again} if starts_in_the_pause else {})
+                report = self.collect(yaml, consistent=consistent, on={"begin": push_again} if starts_during_the_run else {})
                 self.assertEqual(registry.missing("app", "v1"), [])
                 self.assertIn("lag behind its writes", report.reason)
                 proxy.end_lag()
             self.assertEqual("gc.consistent_listing" in self.collect(yaml).reason, consistent)
         self.assertEqual(self.bucket.versions("regha/gc-markers/"), [])
 
-    def test_deleted_manifests_do_not_slow_down_a_pause(self):
+    def test_deleted_manifests_do_not_slow_down_a_rescan(self):
         def requests():
             self.bucket.layer(os.urandom(8).hex())
             return self.succeeds().requests
@@ -254,7 +260,7 @@ class Listings(Case):
             self.hide(revision(self.image, f"emptied{number}"), True)
         self.assertLess(requests() - before, 80)
         late = self.bucket.layer("late")
-        self.assertEqual(self.succeeds(on={"close": lambda: self.bucket.image(late, repository="emptied0") and None}).deleted, 0)
+        self.assertEqual(self.succeeds(on={"begin": lambda: self.bucket.image(late, repository="emptied0") and None}).deleted, 0)
 
     def test_gc_leaves_no_old_versions_of_its_files(self):
         self.fill("Enabled")
@@ -263,7 +269,7 @@ class Listings(Case):
             self.bucket.put("regha/gc-untagged", "")
         self.bucket.put("regha/gc-markers/left", "")
         self.assertEqual(self.succeeds().deleted, 1)
-        self.assertEqual([key for key, _ in self.bucket.versions("regha/")], ["regha/gc-lock", "regha/gc-untagged"])
+        self.assertEqual([key for key, _ in self.bucket.versions("regha/")], ["regha/gc-lock", "regha/gc-tags", "regha/gc-untagged"])
         self.bucket.put("regha/gc-lock", "600 0123456789abcdef n2\n")
         self.refuses("the garbage collector of n2 has the lock")
         self.assertEqual(self.bucket.get("regha/gc-lock"), b"600 0123456789abcdef n2\n")

@@ -177,10 +177,14 @@ static bool revive_from_link(const struct gc_link_file *link)
 
 static bool has_revived_subject(const struct gc_blob *referrer)
 {
-    for (const struct gc_reference *ref = referrer->references; ref; ref = ref->next)
+    for (const struct gc_reference *ref = referrer->references; ref; ref = ref->next) {
+        const struct gc_blob *subject = gc_plan_resolve_digest_alias(ref->blob);
+
+        /* A subject that was absent has no entry. */
         if (ref->kind == GC_REFERENCE_OCI_SUBJECT &&
-            has_revived_data(gc_plan_resolve_digest_alias(ref->blob)))
+            (has_revived_data(subject) || subject->is_written_during_gc))
             return true;
+    }
     return false;
 }
 
