@@ -91,10 +91,13 @@ set(lock_cases OnGarage WithClock Recovery OnVersionedCeph.test_ceph_needs_no_se
 set(verify_cases Minio3 Garage2 FaultyStore)
 set(uploads_cases Minio3 Garage2 FaultyStore)
 set(unreadable_cases Minio Directory Guards)
-add_library(bad_sectors MODULE gc/bad_sectors.c)
-target_compile_options(bad_sectors PRIVATE -Wall -Wextra -Werror)  # `strict` is for executables
-target_compile_definitions(bad_sectors PRIVATE _GNU_SOURCE)
-set_target_properties(bad_sectors PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+foreach(name bad_sectors intercept)
+  add_library(${name} MODULE gc/${name}.c)
+  target_compile_options(${name} PRIVATE -Wall -Wextra -Werror)  # `strict` is for executables
+  target_compile_definitions(${name} PRIVATE _GNU_SOURCE)
+  set_target_properties(${name} PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+endforeach()
+target_link_libraries(intercept PRIVATE ${CMAKE_DL_LIBS})
 foreach(name race reports retention unreadable uploads verify lock replicas)
   add_test(NAME supervisord/gc/${name} COMMAND Python3::Interpreter
     ${CMAKE_CURRENT_SOURCE_DIR}/gc/${name}_test.py ${CMAKE_BINARY_DIR}/bin ${${name}_cases})
@@ -124,6 +127,14 @@ set_tests_properties(supervisord/gc/s3 PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 7
 add_test(NAME lab/gc_property COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/gc/property_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(lab/gc_property PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "slow;sanitized" COST 20)
+add_test(NAME lab/gc_hostile COMMAND Python3::Interpreter
+  ${CMAKE_CURRENT_SOURCE_DIR}/gc/property_test.py ${CMAKE_BINARY_DIR}/bin --hostile --count 2 --version 3)
+add_test(NAME lab/gc_hostile_redis COMMAND Python3::Interpreter
+  ${CMAKE_CURRENT_SOURCE_DIR}/gc/property_test.py ${CMAKE_BINARY_DIR}/bin --redis --store directory --count 3)
+set_tests_properties(lab/gc_hostile lab/gc_hostile_redis PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "slow;sanitized" COST 10)
+add_test(NAME supervisord/gc/mutants_apply COMMAND Python3::Interpreter
+  ${CMAKE_CURRENT_SOURCE_DIR}/gc/property_mutants.py ${CMAKE_BINARY_DIR} --check-only)
+set_tests_properties(supervisord/gc/mutants_apply PROPERTIES TIMEOUT 60 LABELS "slow;plain")
 add_test(NAME lab/gc_property_ceph COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/gc/property_test.py ${CMAKE_BINARY_DIR}/bin --store ceph --count 1 --version 3)
 set_tests_properties(lab/gc_property_ceph PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "slow;sanitized" COST 10)

@@ -7,6 +7,7 @@ import http.server
 import json
 import os
 import pathlib
+import signal
 import socket
 import struct
 import subprocess
@@ -266,7 +267,10 @@ def encode_rule(rule):
 
 
 class Reghad:
-    """Runs one collection. `on` has a function for a kind of order; a text that it returns is a refusal."""
+    """Runs one collection. `on` has a function for a kind of order; a text that it returns is a refusal.
+
+    With `suspends`, the collector is stopped while such a function runs, because it waits only seconds for a reply."""
+    suspends = False
 
     def __init__(self, argv, environment=None):
         self.socket, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
@@ -317,7 +321,12 @@ class Reghad:
                 self.orders.append(("ask", "close", "keep", "open", "keep until recovered", "ask about quota", "storage nodes",
                                     "lease", "begin", "end")[got[4]])
                 self.pause_id = int.from_bytes(got[6:14], "little") or self.pause_id
+                is_suspended = self.suspends and self.orders[-1] in (on or {})
+                if is_suspended:
+                    self.process.send_signal(signal.SIGSTOP)
                 refusal = (on or {}).get(self.orders[-1], lambda: None)()
                 self.socket.send(message(ANSWER, text(refusal or "")))
+                if is_suspended:
+                    self.process.send_signal(signal.SIGCONT)
         self.process.wait()
         return self.report

@@ -68,7 +68,7 @@ class Client:
         self.repositories = rng.sample(REPOSITORIES, rng.randint(1, 3))
         self.contents, self.manifests, self.tags = {}, {}, {}
         self.blobs, self.layer_links, self.revision_links = [], set(), set()
-        self.log, self.features = [], set()
+        self.log, self.features, self.tag_pushes = [], set(), collections.Counter()
 
     def note(self, feature, text=""):
         self.features.add(feature)
@@ -187,6 +187,7 @@ class Client:
         self.revision_links.add((repository, digest))
         if tag:
             self.tags[repository, tag] = digest
+            self.tag_pushes[repository, tag, digest] += 1
 
     def push_somewhere(self, digest, tagged=0.55):
         self.push(self.rng.choice(self.repositories), digest,

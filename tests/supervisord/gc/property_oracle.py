@@ -70,6 +70,8 @@ class State:
             pending = {target for digest in pending for target in edges[digest]
                        if target != manifests[digest].subject or target in manifests[digest].children}
             pending |= {digest for digest in edges if is_generous and manifests[digest].subject in found | set(roots)}
+            pending |= {digest for _, name, digest in self.client.tag_pushes if is_generous and digest in edges
+                        and (match := SIGNATURE.fullmatch(name)) and f"sha256:{match[1]}" in found}  # even a replaced signature
             pending -= found
         return found | set(roots)
 
@@ -85,6 +87,12 @@ class State:
         """The registry serves a sha512 link only while the repository also has the blob's sha256 link."""
         return {(repository, digest) for repository, digest in links
                 if (canonical := self.client.canonical(digest)) in self.data and (repository, canonical) in links}
+
+    def used_layers(self):
+        """The layer links that a manifest in the same repository names."""
+        manifests = self.client.manifests
+        return {(repository, spelling) for repository, digest in self.revisions if digest in manifests
+                for blob in manifests[digest].blobs for spelling in (blob, self.client.canonical(blob))}
 
     def subject_of(self, tag):
         """The stored manifest to which a signature tag belongs, or None for an ordinary tag."""
@@ -129,6 +137,7 @@ class Oracle:
 
     def possibly_released(self, state, expired_targets, rules):
         roots = expired_targets | {digest for digest, written in self.may_release.items() if state.written[digest] <= written}
+        roots |= {digest for *tag, digest in state.client.tag_pushes if SIGNATURE.fullmatch(tag[1]) and tuple(tag) not in state.tags}
         released = state.belonging_to(roots, True)
         self.may_release.update({digest: state.written[digest] for digest in released})
         return state.only_under(rules, released) if rules else set()

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Builds random registries on real MinIO, Garage, Ceph or a directory, collects each several times, and checks what stays and what is deleted.
 
-The seed and the registry version determine all content, operations and options. Exit status 77: skipped.
+The seed and the registry version determine all content, operations and options. With --hostile, the registries are those
+of property_hostile.py, in which pushes race with each deletion and the collector crashes. Exit status 77: skipped.
 """
 import argparse
 import collections
@@ -12,12 +13,14 @@ import datetime
 import os
 import pathlib
 import random
+import shutil
 import signal
 import sys
 import tempfile
 import time
 import traceback
 
+import property_hostile
 import real
 from pretended import DAY, Reghad, Rule
 from property_client import Client
@@ -106,14 +109,14 @@ class Case:
                 **({"remove_dangling": True} if self.rng.random() < 0.5 else {})}
 
     def collect(self, options, revivable, expired=()):
-        """Returns the finished Reghad, and the state after a push just before the first pause, if there was one.
+        """Returns the finished Reghad, and the state after a push just before the first deletion, if there was one.
 
         That push uses garbage from `revivable`, and pushes or moves a tag in `expired`. gc has already chosen both."""
         late = []
 
         def push_late():
             if revivable and not late:
-                self.client.note("push before the pause")
+                self.client.note("push before the deletion")
                 if expired and self.rng.random() < 0.7:
                     self.client.note("push of an expired tag")
                     repository, name = self.rng.choice(sorted(expired))
@@ -124,16 +127,16 @@ class Case:
         real.Minio.wait_for_next_second()
         self.client.note("collection", options)
         reghad = Reghad(self.argv)
+        reghad.suspends = True
         try:
-            # The late push counts towards the pause, which is therefore long enough for a busy machine.
-            assert reghad.run(on={"close": push_late}, closed=300, restart=300, **options), "regha-gc exited without a report"
+            assert reghad.run(on={"begin": push_late}, **options), "regha-gc exited without a report"
         finally:
             reghad.process.kill()
             reghad.process.wait()
         self.client.log.append(str(reghad.report))
         return reghad, late[0] if late else None
 
-    def check_survivors(self, before, state, after, kept, options, spared):
+    def check_survivors(self, before, state, after, kept, options, spared, unlinkable):
         lost = (kept & state.data) - after.data
         assert not lost, f"live content was deleted: {sorted(lost)}"
         assert state.other <= after.other, f"foreign keys were deleted: {state.other - after.other}"
@@ -144,7 +147,7 @@ class Case:
                 assert tag in after.tags or options["untagged"] == INSTANT, f"retention removed the signature tag {tag}"
                 self.client.note("signature without a rule", tag)
             elif subject and subject not in after.data:
-                # regha-gc(8) allows this for a new tag, pushed just before the pause, in another repository.
+                # regha-gc(8) allows this for a new tag, pushed just before the deletion, in another repository.
                 may_outlive = tag not in before.tags and (tag[0], subject) not in state.revisions
                 assert may_outlive or tag not in after.tags, f"the signature tag {tag} outlived its subject"
             elif target in state.data or not options.get("remove_dangling"):
@@ -159,6 +162,8 @@ class Case:
                 if not any(repository == name for name, _ in after.revisions) and not any(
                         repository == name and self.client.canonical(linked) in kept for name, linked in state.revisions):
                     continue  # an empty repository is removed with its layer links
+                if (repository, digest) in unlinkable - after.layers - after.revisions:
+                    continue
                 if self.client.canonical(digest) in kept and (kind == "blobs" or digest in self.client.manifests):
                     self.client.pull(repository, kind, digest, digest)
 
@@ -213,11 +218,17 @@ class Case:
         state, after = late or before, self.snapshot()
         pushed = {tag for tag in before.tags if state.tag_written[tag] != before.tag_written[tag]}
         expired -= pushed
+        # A tag that returns with the same digest may keep its first time of push, and then displaces no other tag.
+        reordered = {tag[0] for tag, target in before.tags.items() if self.client.tag_pushes[*tag, target] > 1}
+        expired -= {tag for tag in expired if tag[0] in reordered} - {removal[:2] for removal in reghad.removals}
 
         remaining = state.without_tags(expired)
+        # A late push keeps a garbage layer's data, but its link only in the repositories whose images use it.
+        was_live = self.oracle.must_stay(before.without_tags(expired | pushed), State(self.client, {}), young_after, expires, may_release)
+        unlinkable = {link for link in before.layers - after.used_layers() if self.client.canonical(link[1]) not in was_live}
         self.check_survivors(before, state.without_tags(expired - after.tags.keys()), after,
                              self.oracle.must_stay(remaining, after, young_after, expires, may_release), options,
-                             state.signatures_without_rule(rules, may_release))
+                             state.signatures_without_rule(rules, may_release), unlinkable if late else set())
         blockers = set() if options.get("remove_dangling") else dangling
         if reghad.report.reason:
             self.check_refusal(reghad, state, hider, blockers)
@@ -245,7 +256,7 @@ class Case:
         state, reghad = self.snapshot(), Reghad(self.argv, {"REGHA_REGISTRY_PROGRAM": real.find_registry(self.client.version)})
         broken = {tag for tag, target in state.tags.items() if not self.client.can_pull(tag[0], target, tag[1])}
         if "no repository" not in reghad.run(task="verify", deep=True).reason:
-            assert (reghad.report.reason, {each[:2] for each in reghad.offenders}) == ("", broken), (reghad.report, reghad.offenders, broken)
+            assert (reghad.report.reason, {each[:2] for each in reghad.offenders if each.tag}) == ("", broken), (reghad.report, reghad.offenders, broken)
         if broken:
             self.client.note("damaged tag")
 
@@ -269,17 +280,22 @@ def run_case(arguments, kind, make_store, version, seed):
     rng, case = random.Random(f"{version} {seed}"), None
     try:
         bucket = make_store(rng.choice(("", "/images", "/a/b/")))
-        with tempfile.TemporaryDirectory() as directory, \
-                real.Registry(version, bucket.yaml, directory, ACCEPT_ALL[version] + ALLOW_URLS) as registry:
-            case = Case(arguments.programs / "regha-gc", rng, bucket, registry, version, kind)
-            case.run()
+        with tempfile.TemporaryDirectory() as directory:
+            if arguments.hostile:
+                features = property_hostile.run(arguments.programs, rng, bucket, version, pathlib.Path(directory), arguments.redis)
+            else:
+                with real.Registry(version, bucket.yaml, directory, ACCEPT_ALL[version] + ALLOW_URLS) as registry:
+                    case = Case(arguments.programs / "regha-gc", rng, bucket, registry, version, kind)
+                    case.run()
+                features = case.client.features
         if kind == "minio":
             bucket.minio.request("DELETE", f"/{bucket.name}", headers={"X-Minio-Force-Delete": "true"})
-        return case.client.features
+        return features
     except Exception as error:
         history = "".join(f"    {line}\n" for line in case.client.log) if case else ""
         print(f"FAILED {kind} version {version} seed {seed}: {error}\n"
-              f"  repeat: {sys.argv[0]} {arguments.programs} --store {kind} --version {version} --seed {seed} --count 1 --verbose\n"
+              f"  repeat: {sys.argv[0]} {arguments.programs} --store {kind} --version {version} --seed {seed} --count 1 --verbose"
+              f"{' --hostile' * arguments.hostile}{' --redis' * arguments.redis}\n"
               f"{history + traceback.format_exc() if arguments.verbose else ''}", end="", flush=True)
         return None
 
@@ -297,7 +313,7 @@ def run_version(arguments, kind, make_store, version):
                 print(f"{kind}, version {version}: {done} of {arguments.count} registries, {failures} failed", flush=True)
     finally:
         pool.shutdown(cancel_futures=True)
-    print("  registries with:", ", ".join(f"{name} {count}" for name, count in sorted(features.items())) or "-", flush=True)
+    print("  in total:" if arguments.hostile else "  registries with:", ", ".join(f"{name} {count}" for name, count in sorted(features.items())) or "-", flush=True)
     return failures
 
 
@@ -310,7 +326,13 @@ def main():
     parser.add_argument("--count", type=int, default=12, help="registries for each version")
     parser.add_argument("--jobs", type=int, default=6, help="registries at a time")
     parser.add_argument("--verbose", action="store_true", help="print the operations of a failed registry")
+    parser.add_argument("--hostile", action="store_true", help="race with each deletion, and kill the collector")
+    parser.add_argument("--redis", action="store_true", help="like --hostile, and the registry caches in Redis")
     arguments = parser.parse_args()
+    arguments.hostile |= arguments.redis
+    if arguments.redis and not shutil.which("redis-server"):
+        print("skipped: needs redis-server")
+        return 77
     versions = [arguments.version] if arguments.version else [2, 3]
     if not real.is_installed(arguments.store) or not all(map(real.find_registry, versions)):
         print(f"skipped: needs {arguments.store} and Distribution", *versions)

@@ -1,11 +1,10 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Interrupts gc on three Garage nodes on loopback, so that a DELETE reaches only one copy. Usage: BIN [--without-recovery].
+"""Interrupts gc on three Garage nodes on loopback, so that two DELETEs reach only one copy. Usage: BIN [--without-resume].
 
-A client then reuses the garbage layer on the other two nodes. Its image must be whole when the first node returns.
-With --without-recovery the test must fail. Exit status 77: skipped."""
+Clients then push the two garbage layers on the other nodes, one before the run is resumed and one after. Their images must be
+whole when the first node returns. With --without-resume the test must fail. Exit status 77: skipped."""
 import contextlib
-import http.server
 import json
 import pathlib
 import sqlite3
@@ -15,11 +14,12 @@ import tempfile
 import threading
 
 import real
+from intercept import DROP, intercepted
 from pretended import Reghad
 
 garage = real.garage
 PROGRAM = pathlib.Path(sys.argv[1]).resolve() / "regha-gc"
-LAYER = b"garbage"
+LAYERS = b"pushed before the resume", b"pushed after it"
 
 
 class Node(real.Garage):
@@ -57,73 +57,51 @@ class Node(real.Garage):
         return False
 
 
-class Proxy(http.server.BaseHTTPRequestHandler):
-    """Forwards to the first node, but passes the DELETE of the layer's link to the server's `cut_off`."""
-
-    def log_message(self, *_):
-        pass
-
-    def handle(self):
-        with contextlib.suppress(ConnectionError):  # the collector resets its connections
-            super().handle()
-
-    def forward(self):
-        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-
-        def send():
-            return real.send(self.server.target_port, self.command, self.path, body, dict(self.headers))
-        if self.command == "DELETE" and "_layers" in self.path:
-            self.server.cut_off(send)
-            return
-        response = send()
-        self.send_response_only(response.status)
-        self.send_header("Date", response.headers["Date"])
-        self.end_headers()
-        self.wfile.write(response.body)
-
-    do_GET = do_HEAD = do_PUT = do_DELETE = forward
-
-
-def start_collector(directory, yaml):
-    (directory / "gc.yml").write_text("version: 0.1\n" + yaml)
-    return Reghad([PROGRAM, "serve", directory / "gc.yml"])
-
-
-def interrupt_collection(directory, nodes, link):
-    """Returns the ID of the pause. All nodes are down afterwards."""
+def interrupt_collection(nodes, links):
+    """The collector's DELETEs of these links reach the first node's copy. All nodes are down afterwards."""
     store = real.S3Bucket(nodes[0], garage.BUCKET, "")
 
-    def send_unanswered(send):
-        with contextlib.suppress(OSError):
-            send()
+    def remove_unanswered(link):
+        with contextlib.suppress(OSError, AssertionError):
+            store.remove(link)
 
-    def cut_off(send):
+    def deliver_deletions():
         """A write lock on their databases lets the other nodes answer the read before the deletion, but not store the deletion."""
         with contextlib.ExitStack() as stack:
             for node in nodes[1:]:
                 database = sqlite3.connect(node.config.with_name("meta") / "db.sqlite", timeout=60)
                 stack.enter_context(contextlib.closing(database)).execute("BEGIN IMMEDIATE")
-            threading.Thread(target=send_unanswered, args=(send,), daemon=True).start()
-            try:
-                garage.wait_for("the first copy to be deleted", lambda: nodes[0].has_delete_marker(store.prefix + link), 60, every=0.05)
-            finally:
-                for node in nodes:
-                    node.kill()
-    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Proxy) as proxy:
-        proxy.target_port, proxy.cut_off = nodes[0].port, cut_off
-        threading.Thread(target=proxy.serve_forever, args=(0.01,), daemon=True).start()
-        reghad = start_collector(directory, store.yaml_for(proxy.server_port))
-        report = reghad.run(consistent=True, grace=1e-9, closed=120)
-        proxy.shutdown()
-    assert "cannot be deleted" in report.reason and "open" not in reghad.orders, report.reason
-    return reghad.pause_id
+            for node in nodes:
+                stack.callback(node.kill)
+            for link in links:
+                threading.Thread(target=remove_unanswered, args=(link,), daemon=True).start()
+            garage.wait_for("the first copies to be deleted",
+                            lambda: all(nodes[0].has_delete_marker(store.prefix + link) for link in links), 60, every=0.05)
+
+    def hold_deletions(operation, key):
+        if operation == "DELETE" and key in links:
+            all_sent.wait(60)
+            return DROP
+    all_sent = threading.Barrier(len(links), lambda: reghad.process.kill())
+    with intercepted(PROGRAM.parent, store, hold_deletions) as start:
+        reghad = start()
+        with contextlib.suppress(ConnectionError):
+            reghad.run(consistent=True, grace=1e-9)
+    assert reghad.process.wait() == -9 and "begin" in reghad.orders and "end" not in reghad.orders, reghad.report
+    deliver_deletions()
 
 
-def push_on_garbage(registry):
+def resume(directory, store):
+    (directory / "gc.yml").write_text("version: 0.1\n" + store.yaml)
+    reghad = Reghad([PROGRAM, "serve", directory / "gc.yml"])
+    assert reghad.run(task="resume", consistent=True).reason == "" and "end" in reghad.orders, reghad.report
+
+
+def push_on_garbage(registry, content, tag):
     """Like a real client, uploads the layer only if the registry lacks it. Returns whether the layer was reused."""
-    is_reused = registry.has_blob("app", real.digest_of(LAYER))
-    layer = {"mediaType": real.LAYER, "digest": real.digest_of(LAYER), "size": len(LAYER)} if is_reused else registry.blob("app", LAYER)
-    registry.manifest("app", json.dumps({**registry.image_body("app"), "layers": [layer]}).encode(), "new")
+    is_reused = registry.has_blob("app", real.digest_of(content))
+    layer = {"mediaType": real.LAYER, "digest": real.digest_of(content), "size": len(content)} if is_reused else registry.blob("app", content)
+    registry.manifest("app", json.dumps({**registry.image_body("app"), "layers": [layer]}).encode(), tag)
     return is_reused
 
 
@@ -133,21 +111,21 @@ def run(directory, nodes, stack):
     for registry in registries:
         stack.callback(registry.stop)
     registries[0].image("app", "old")
-    registries[0].blob("app", LAYER)
+    links = [f"repositories/app/_layers/{registries[0].blob('app', layer)['digest'].replace(':', '/')}/link" for layer in LAYERS]
     real.Minio.wait_for_next_second()
-    pause_id = interrupt_collection(directory, nodes, f"repositories/app/_layers/{real.digest_of(LAYER).replace(':', '/')}/link")
+    interrupt_collection(nodes, links)
     for node in nodes[1:]:
         node.start()
     nodes[1].join(nodes[2:])
-    if "--without-recovery" not in sys.argv:
-        report = start_collector(directory, second.yaml).run(task="recover", readonly=True, consistent=True, interrupted=pause_id)
-        assert report.reason == "", report.reason
-    outcome = "reused" if push_on_garbage(registries[1]) else "uploaded again"
-    assert not registries[1].missing("app", "new")
+    assert push_on_garbage(registries[1], LAYERS[0], "before"), "the deletion has reached a second copy"
+    if "--without-resume" not in sys.argv:
+        resume(directory, second)
+    push_on_garbage(registries[1], LAYERS[1], "after")
+    assert not registries[1].missing("app", "before") + registries[1].missing("app", "after")
     nodes[0].start()
     nodes[0].join(nodes[1:])
-    missing = registries[0].missing("app", "new")
-    print(f"{'FAILED' if missing else 'ok'} gc/replicas: the layer was {outcome}; missing after the node returned: {missing}")
+    missing = registries[0].missing("app", "before") + registries[0].missing("app", "after")
+    print(f"{'FAILED' if missing else 'ok'} gc/replicas: missing after the node returned: {missing}")
     return bool(missing)
 
 
