@@ -1,0 +1,146 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""gc frees all garbage beside continuous pulls and pushes, restarts no registry and cuts no transfer."""
+
+import contextlib
+import json
+import os
+import statistics
+import time
+
+import pytest
+
+from default_cluster import DefaultCluster, DefaultGarageCluster
+from gc_clients import IMAGE
+from machine import wait_for
+from shared_config import REGHA_CONF, edit, run
+from slow_clients import LAYER_BYTES, LongTransfers, Repeating, digest_of, expect, push_layer, request
+
+TRANSFER_S = 60
+GARBAGE_IMAGES = 10
+RULE = 'retention = ( { repositories = "ci"; keep_last = 1; } );'
+
+
+def push_blob(cluster, repository, content):
+    location = expect(request(cluster, "POST", f"/v2/{repository}/blobs/uploads/"), 202).getheader("Location")
+    expect(request(cluster, "PUT", f"{location}&digest={digest_of(content)}", content), 201)
+    return digest_of(content)
+
+
+def manifest_request(cluster, connection, method, path, body=None):
+    connection.request(method, path, body, {**cluster.login, "Accept": IMAGE, "Content-Type": IMAGE})
+    response = connection.getresponse()
+    response.read()
+    return expect(response, 201 if body else 200)
+
+
+def push_manifest(cluster, repository, tag, digest, size):
+    config = {"mediaType": "application/vnd.oci.image.config.v1+json", "digest": digest, "size": size}
+    body = json.dumps({"schemaVersion": 2, "mediaType": IMAGE, "config": config, "layers": []}).encode()
+    with contextlib.closing(cluster.connect()) as connection:
+        manifest_request(cluster, connection, "PUT", f"/v2/{repository}/manifests/{tag}", body)
+    return body
+
+
+def prepare(cluster, settings):
+    """Returns the digest of the layer for the pulls, its manifest, and the digests of the layers that are garbage."""
+    edit(cluster.nodes[0], REGHA_CONF, "registries = ( {", f"registries = ( {{ gc = {{ {settings} {RULE} }};")
+    run(cluster.nodes[0], "apply")
+    cluster.wait_all_serve()
+    garbage = [push_blob(cluster, "ci", os.urandom(2000)) for _ in range(GARBAGE_IMAGES)]
+    for i, digest in enumerate(garbage):
+        push_manifest(cluster, "ci", f"build-{i}", digest, 2000)
+    garbage.append(push_blob(cluster, "ci", os.urandom(2000)))
+    layer = push_layer(cluster)
+    manifest = push_manifest(cluster, "app", "latest", layer, LAYER_BYTES)
+    push_manifest(cluster, "ci", "newest", push_blob(cluster, "ci", b"{}"), 2)
+    return layer, manifest, garbage
+
+
+@contextlib.contextmanager
+def manifest_latencies(cluster, manifest):
+    """Reads and writes a manifest in turn, on one connection, and collects the seconds that each request takes."""
+    latencies = []
+
+    def send():
+        method, body = ("PUT", manifest) if len(latencies) % 2 else ("GET", None)
+        started_at = time.monotonic()
+        manifest_request(cluster, connection, method, "/v2/app/manifests/latest", body)
+        latencies.append(time.monotonic() - started_at)
+
+    with contextlib.closing(cluster.connect()) as connection:
+        requests = Repeating(send, 0.03)
+        yield latencies
+        wait_for("a few requests", lambda: len(latencies) >= 10, 60)
+        requests.finish()
+
+
+def p99(latencies):
+    return f"{1000 * statistics.quantiles(latencies, n=100, method='inclusive')[98]:.0f} ms of {len(latencies)}"
+
+
+def registry_pids(cluster):
+    return [node.ctl_json("show", "registries")[0]["pid"] for node in cluster.nodes]
+
+
+def collect(cluster, garbage):
+    node = cluster.nodes[1]
+    wait_for(
+        "the grace period to end",
+        lambda: f"ci:build-{GARBAGE_IMAGES - 1}@" in run(node, "gc", "--dry-run"),
+        120,
+        every=0.5,
+    )
+    done = node.ctl("-t", "600s", "gc", "--confirm", check=False, seconds=600)
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert node.ctl_json("show", "gc")[0]["deleted_blobs"] >= len(garbage) + GARBAGE_IMAGES, done.stdout
+    for digest in garbage:
+        expect(request(cluster, "HEAD", f"/v2/ci/blobs/{digest}"), 404)
+    assert json.loads(request(cluster, "GET", "/v2/ci/tags/list").body)["tags"] == ["newest"]
+
+
+@pytest.mark.cluster(make=DefaultCluster, fresh=True)
+def test_transfers_outlast_a_collection(cluster):
+    layer, manifest, garbage = prepare(cluster, 'grace = "1s"; settle = "1s";')
+    pids, transfers = registry_pids(cluster), LongTransfers(cluster, layer)
+    with manifest_latencies(cluster, manifest) as latencies:
+        collect(cluster, garbage)
+    transfers.finish()
+    assert registry_pids(cluster) == pids
+    return f"6 transfers of {transfers.seconds:.0f} s, and {len(latencies)} manifest requests"
+
+
+def check_continuous_transfers(cluster):
+    """Six transfers begin every 30 s. The waits have their default length."""
+    layer, manifest, garbage = prepare(cluster, 'grace = "30s";')
+    pids, running, finished = registry_pids(cluster), [LongTransfers(cluster, layer)], []
+
+    def renew():
+        if running[-1].seconds >= TRANSFER_S / 2:
+            running.append(LongTransfers(cluster, layer))
+        if running[0].seconds >= TRANSFER_S:
+            running[0].finish()
+            finished.append(running.pop(0))
+
+    renewal = Repeating(renew, 0.5)
+    with manifest_latencies(cluster, manifest) as without_gc:
+        wait_for("the first transfers to end", lambda: finished, 3 * TRANSFER_S, every=0.5)
+    with manifest_latencies(cluster, manifest) as with_gc:
+        collect(cluster, garbage)
+    renewal.finish()
+    for transfers in running:
+        transfers.finish()
+    assert registry_pids(cluster) == pids
+    count = 6 * (len(finished) + len(running))
+    return f"{count} transfers; p99 of manifest requests with gc {p99(with_gc)}, without {p99(without_gc)}"
+
+
+@pytest.mark.long
+@pytest.mark.cluster(make=DefaultCluster, fresh=True)
+def test_continuous_transfers_on_a_directory(cluster):
+    return check_continuous_transfers(cluster)
+
+
+@pytest.mark.long
+@pytest.mark.cluster(make=DefaultGarageCluster, fresh=True)
+def test_continuous_transfers_on_garage(cluster):
+    return check_continuous_transfers(cluster)
