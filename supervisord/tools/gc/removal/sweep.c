@@ -58,14 +58,14 @@ static int repair(struct sweep *sweep, enum gc_rescan_depth depth)
 static int repair_thoroughly(struct sweep *sweep)
 {
     struct gc_run *gc_run = sweep->gc_run;
-    const int r = gc_run->store->driver->check_listing_consistency(gc_run->store);
+    int r = gc_run->store->driver->check_listing_consistency(gc_run->store);
 
     if (r == -ESTALE) { /* A listing that lags may omit any push. */
         gc_run->stop_cause = *gc_run->err;
-        revive_all(sweep);
-    } else if (r < 0) {
-        return r;
+        r = restore_all(sweep);
     }
+    if (r < 0)
+        return r;
     return repair(sweep, sweep->journal->deletes_layer_data ? GC_RESCAN_LAYERS : GC_RESCAN_TAGS);
 }
 
