@@ -69,9 +69,9 @@ def find_or_skip(name):
 
 
 def configuration(directory, address, copies, ports=(S3_PORT, RPC_PORT, ADMIN_PORT), mode="consistent", durable=False):
-    """With `durable`, Garage flushes as in regha-install(7), which is slow unless `directory` is in memory."""
+    """With `durable`, Garage has the settings of regha-install(7), which are slow unless `directory` is in memory."""
     listen = address if address == "127.0.0.1" else "0.0.0.0"
-    database = DURABLE if durable else 'db_engine = "sqlite"'
+    database = f'{DURABLE}\nblock_size = "10MiB"' if durable else 'db_engine = "sqlite"'
     return f"""\
 metadata_dir = "{directory}/meta"
 data_dir = "{directory}/data"

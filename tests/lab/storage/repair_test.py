@@ -56,7 +56,7 @@ def push_and_empty_blocks(cluster, name, nodes):
     (image,) = cluster.make_images({name: [3 * MIB]})
     cluster.push(image)
     for node in cluster.nodes:
-        wait_for(f"three blocks on {node.name}", lambda: len(blocks(node) - before) == 3, 60, every=0.2)
+        wait_for(f"the layer's block on {node.name}", lambda: len(blocks(node) - before) == 1, 60, every=0.2)
         for digest in image.blobs:
             assert node.http("HEAD", 5000, f"/v2/lab/{name}/blobs/sha256:{digest}", seconds=30).status == 200
     for node in nodes:
