@@ -15,6 +15,7 @@ HEAVY_S = {
     "lab/failover/kill": 130,
     "boot/units": 120,
     "boot/operate": 90,
+    "lab/transfers/operations": 90,
     "lab/config/membership": 90,
     "lab/failover/switchover": 90,
     "boot/launcher": 80,

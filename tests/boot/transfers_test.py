@@ -1,16 +1,16 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Under systemd, transfers of five minutes outlast a package upgrade, several restarts and a shutdown."""
+"""Under systemd, transfers of five minutes outlast a package upgrade, several restarts and a reboot."""
 import contextlib
 import http.client
 import os
+import re
 import signal
 import socket
 
 import pytest
 
-from booted_cluster import CLIENT_ADDRESS, VIP, BootedCluster
+from booted_cluster import CLIENT_ADDRESS, MINIO_SETTINGS, VIP, BootedCluster
 from machine import wait_for
-from operate import printed_password
 from slow_clients import LongTransfers, push_layer, short_requests
 from traffic import authorization, in_namespace
 
@@ -36,13 +36,15 @@ def set_up(cluster):
     cluster.open()
     output = cluster.set_up("--shared-config --tls --login alice")
     cluster.paste_join_line(output, "n2", "n3")
-    cluster.login = authorization(("alice", printed_password(output)))
+    cluster.login = authorization(("alice", re.search(r"shown only now:\s+(\S+)", output)[1]))
     cluster.client.trust(cluster.nodes["n1"].read("/etc/regha/ca.crt"))
     cluster.wait_healthy()
 
 
 @pytest.mark.long
-def test_upgrade_restarts_and_shutdown(package):
+def test_upgrade_restarts_and_reboot(package, monkeypatch):
+    # By default MinIO itself closes the connection of a pull that is this slow; see regha-install(7).
+    monkeypatch.setattr("booted_cluster.MINIO_SETTINGS", MINIO_SETTINGS + "MINIO_IDLE_TIMEOUT=10m\n")
     with contextlib.closing(Cluster(package)) as cluster:
         set_up(cluster)
         digest, first, running = push_layer(cluster), cluster.members[0], []
@@ -50,7 +52,7 @@ def test_upgrade_restarts_and_shutdown(package):
         for _ in range(2):
             running.append(LongTransfers(cluster, digest, cluster.members))
             first.shell("reghactl certificate renew")
-        assert first.show("regha-registry@registry:3.service", "ActiveState")["ActiveState"] == "active"
+        assert first.show("regha-registry@registry:3.service", "ActiveState") == "active"
         running.append(LongTransfers(cluster, digest, cluster.members))
         for node in cluster.members:
             node.install_package(package)
@@ -63,5 +65,7 @@ def test_upgrade_restarts_and_shutdown(package):
             assert active.nspawn.poll() is None
             transfers.finish()
         active.nspawn.wait(120)
+        active.boot()
+        cluster.wait_healthy()
         requests.finish()
         return f"20 transfers of {LONG_S} s or more, and {requests.count} short requests"

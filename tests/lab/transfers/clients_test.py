@@ -11,33 +11,37 @@ from real_clients import CLIENTS, RealClient
 from shared_config import edit, run
 
 LAYER_BYTES = 4_000_000
-SLOW_KBIT = 300  # the layer then takes 107 s
+SLOW_KBIT = 200  # the layer then takes 160 s
 FORMER_LIMIT_S = 35
+SURVIVE_POWER_FAILURE = {"docker pull", "docker push", "containerd pull", "buildkit pull", "buildkit push",
+                         "crane push"}
 
-pytestmark = [pytest.mark.long, pytest.mark.cluster(make=DefaultCluster)]
+# Each test has new clients, because a daemon would reuse its idle connections to another node.
+pytestmark = [pytest.mark.long, pytest.mark.cluster(make=DefaultCluster, fresh=True)]
 
 
-def transfer_across(cluster, operation):
-    """Runs operation(node) while that node serves a pull and a push of each client. Returns the failures."""
-    if not hasattr(cluster, "clients"):
-        cluster.clients = [RealClient(cluster, name) for name in CLIENTS]
+def transfer_across(cluster, operation, role="Active"):
+    """Runs operation(node) while a node in that role serves a pull and a push of each client. Returns the failures."""
+    clients = [RealClient(cluster, name) for name in CLIENTS]
     cluster.wait_all_serve()
-    node, transfers = cluster.wait_primary(30), {}
-    scripts = {client: client.prepare(LAYER_BYTES) for client in cluster.clients}
-    for client in cluster.clients:
+    active, transfers = cluster.wait_primary(30), {}
+    node = next(node for node in cluster.nodes if (node is active) == (role == "Active"))
+    scripts = {client: client.prepare(LAYER_BYTES) for client in clients}
+    for client in clients:
         client.aim_at(node)
-    for client in cluster.clients:
+    began = time.monotonic()
+    for client in clients:
         client.limit(SLOW_KBIT)
         transfers[client] = {kind: client.begin(kind, script) for kind, script in scripts[client].items()}
-
-    def are_all_transferring():
-        return all(client.is_transferring(node, transfers[client].values()) for client in cluster.clients)
-    wait_for("all transfers to begin", are_all_transferring, 90, every=0.5)
+    for client in clients:
+        wait_for(f"the transfers of {client.name} to begin",
+                 lambda: client.is_transferring(node, transfers[client].values()), 90, every=0.5)
     operation(node)
-    for client in cluster.clients:
+    assert time.monotonic() - began < LAYER_BYTES * 8 / (SLOW_KBIT * 1000), "the operation outlasted the transfers"
+    for client in clients:
         client.limit(None)
     return {f"{client.name} {kind}": process.log.read_text().strip()[-150:]
-            for client in cluster.clients for kind, process in transfers[client].items() if process.wait(180) != 0}
+            for client in clients for kind, process in transfers[client].items() if process.wait(180) != 0}
 
 
 def keep_slow(seconds):
@@ -78,7 +82,10 @@ def test_garbage_collection(cluster):
     assert transfer_across(cluster, collect) == {}
 
 
-def test_power_failure(cluster):
-    failures = transfer_across(cluster, lambda node: node.power_off())
-    assert not {"docker pull", "docker push", "containerd pull", "buildkit pull"} & failures.keys(), failures
+@pytest.mark.parametrize("run_number", [1, 2, 3])
+@pytest.mark.parametrize("role", ["Active", "Backup"])
+def test_power_failure(cluster, role, run_number):
+    """podman's push fails or not depending on which error it sees first."""
+    failures = transfer_across(cluster, lambda node: node.power_off(), role)
+    assert not SURVIVE_POWER_FAILURE & failures.keys(), failures
     return "failed: " + ", ".join(failures)
