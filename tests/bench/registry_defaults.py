@@ -4,9 +4,9 @@
 
 Each configuration has a registry process of its own, with the same certificate, and they take turns in each round.
 A turn pushes one large layer with PATCH, commits it with PUT, pulls it, and pulls 100 small images with a new client
-for each. The client is curl, which uses HTTP/2 if the registry offers it. CPU time is that of the registry processes.
-The output has medians. "Distribution's defaults" sets only the address, the certificate, the login and the store, and
-turns off redirects to the store, which clients cannot reach.
+for each. The client is curl, or crane for the pulls; both use HTTP/2 if the registry offers it. The output has medians,
+and CPU time is that of the registry processes. "Distribution's defaults" sets only the address, the certificate, the
+login and the store, and turns off redirects to the store, which clients cannot reach.
 
 Without --cluster the store is one server in $TMPDIR, and regha does not run. With --cluster, setup's side is three
 nodes with a login behind their VIP, and the other side is one more registry on the first node.
@@ -59,6 +59,18 @@ class Side:
     def __init__(self, address, pids, login=()):
         self.address, self.url, self.pids, self.login = address, f"https://{address}/v2/bench", pids, login
         self.samples = collections.defaultdict(list)
+        self.crane = None  # the command, if crane pulls
+
+    def use_crane(self, directory):
+        os.environ["DOCKER_CONFIG"] = str(directory)
+        self.crane = [client_programs.fetch("crane", "crane") / "crane", "--insecure"]
+        if self.login:
+            user, password = self.login[1].split(":", 1)
+            words = ["auth", "login", self.address, "--username", user, "--password-stdin"]
+            subprocess.run([*self.crane, *words], input=password.encode(), capture_output=True, check=True)
+
+    def run_crane(self, *words):
+        subprocess.run([*self.crane, *words], stdout=subprocess.DEVNULL, check=True)
 
     def curl(self, *words, body=None):
         return subprocess.run(
@@ -99,8 +111,10 @@ class Side:
             with self.measure("commit"):
                 self.curl("-X", "PUT", f"{location}&digest={digest}")
         with self.measure("pull", size):
-            received = self.curl("-o", os.devnull, "-w", "%{size_download}", f"{self.url}/blobs/{digest}")
-        assert int(received) == size, received
+            if self.crane:
+                self.run_crane("blob", f"{self.address}/bench@{digest}")
+            else:
+                assert int(self.curl("-o", os.devnull, "-w", "%{size_download}", f"{self.url}/blobs/{digest}")) == size
 
     def push_small_image(self):
         """Returns the paths that a pull requests."""
@@ -132,6 +146,10 @@ class Side:
     def pull_small_image(self, paths):
         """Requests the paths in parallel, which takes more connections with HTTP/1.1. Returns the seconds."""
         started = time.monotonic()
+        if self.crane:
+            with tempfile.TemporaryDirectory(dir="/dev/shm") as layout:
+                self.run_crane("pull", "--format", "oci", f"{self.address}/bench:small", layout)
+            return time.monotonic() - started
         self.curl(
             "--parallel",
             "--no-progress-meter",
@@ -316,6 +334,7 @@ def main():
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--cluster", action="store_true", help="only with garage or directory")
     parser.add_argument("--alone", action="store_true", help="leave out Distribution's defaults")
+    parser.add_argument("--crane", action="store_true", help="pull with crane instead of curl")
     parser.add_argument("--containerd", action="store_true", help="also push the large layer with containerd 2")
     parser.add_argument(
         "--also",
@@ -333,6 +352,9 @@ def main():
         directory = pathlib.Path(undo.enter_context(tempfile.TemporaryDirectory(prefix="regha-bench-")))
         directory.chmod(0o755)
         sides = (start_cluster if options.cluster else start_single_machine)(options, directory, undo)
+        if options.crane:
+            for side in sides.values():
+                side.use_crane(directory)
         compare(sides, options, directory)
         if options.containerd:
             seconds = push_with_containerd(sides[SETUP], options.megabytes * MB, directory, undo)
