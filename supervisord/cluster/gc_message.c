@@ -27,7 +27,7 @@ static const struct wire_field job_fields[] = {
     WIRE_BOOL_FIELD(gc_job, dry_run),
     WIRE_BOOL_FIELD(gc_job, readonly),
     WIRE_BOOL_FIELD(gc_job, has_other_nodes),
-    WIRE_BOUNDED_INT_FIELD(gc_job, restart_timeout_ns, GC_MESSAGE_DURATION_MAX_NS),
+    WIRE_BOUNDED_INT_FIELD(gc_job, lease_timeout_ns, GC_MESSAGE_DURATION_MAX_NS),
     WIRE_TEXT_FIELD(gc_job, node_name),
     WIRE_TEXT_FIELD(gc_job, node_list_digest),
     WIRE_BOOL_FIELD(gc_job, settings.has_consistent_listing),
@@ -52,7 +52,7 @@ static const struct wire_field job_fields[] = {
 static const struct wire_field request_fields[] = {
     WIRE_BOUNDED_INT_FIELD(gc_request, kind, GC_REQUEST_END_REMOVAL),
     WIRE_BOOL_FIELD(gc_request, readonly),
-    WIRE_INT_FIELD(gc_request, pause_id),
+    WIRE_INT_FIELD(gc_request, id),
     WIRE_BOUNDED_INT_FIELD(gc_request, duration_ns, GC_MESSAGE_DURATION_MAX_NS),
     WIRE_TEXT_FIELD(gc_request, registry),
     WIRE_TEXT_FIELD(gc_request, bundle_digest),

@@ -3,9 +3,9 @@
  * gc_message - the messages between regha-gc, reghad and the other nodes.
  *
  * reghad sends one gc_job to regha-gc, followed by one message for each retention rule. regha-gc may
- * send gc_report, gc_storage_problem, gc_removal and gc_repository_usage at any time. To pause and resume the registries it sends a gc_request, which reghad forwards to every
- * node and answers with one gc_reply. A pause is a period in which no registry can write to the
- * storage. Requests are sent between nodes, so their layout must stay compatible across versions.
+ * send gc_report, gc_storage_problem, gc_removal and gc_repository_usage at any time. reghad answers
+ * each gc_request with one gc_reply. Requests are also sent between nodes and stored in files, so
+ * their layout must stay compatible across versions.
  */
 #ifndef SUPERVISORD_CLUSTER_GC_MESSAGE_H
 #define SUPERVISORD_CLUSTER_GC_MESSAGE_H
@@ -21,10 +21,7 @@
 
 #define GC_MESSAGE_NODE_NAME_BYTES 32
 #define GC_MESSAGE_DURATION_MAX_NS (2 * NS_PER_HOUR)
-/*
- * How long reghad waits for the nodes' replies. GC_REQUEST_PAUSE_REGISTRY uses its own
- * `duration_ns` instead.
- */
+/* How long reghad waits for the nodes' replies. */
 #define GC_MESSAGE_REPLY_TIMEOUT_NS (3 * NS_PER_S)
 
 #define GC_MESSAGE_REPOSITORY_BYTES 256
@@ -40,9 +37,10 @@ enum gc_task {
 
 struct gc_job {
     struct settings_gc settings;
-    bool dry_run, readonly;
-    bool has_other_nodes;       /* Other nodes may run this registry too. */
-    int64_t restart_timeout_ns; /* Maximum duration of a registry restart. */
+    bool dry_run;
+    bool readonly, has_single_copy; /* No effect; an older reghad sends them. */
+    bool has_other_nodes;           /* Other nodes may run this registry too. */
+    int64_t lease_timeout_ns;       /* How long the first request for the lease may wait. */
     char node_name[GC_MESSAGE_NODE_NAME_BYTES];
     char node_list_digest[DIGEST_TEXT_BYTES];
     bool remove_dangling_tags;
@@ -59,34 +57,25 @@ struct gc_job {
      * older collector would ignore that and delete the whole repository.
      */
     char repository_to_delete[GC_MESSAGE_REPOSITORY_BYTES];
-    bool has_single_copy;          /* The value of store.single_copy. */
-    uint64_t interrupted_pause_id; /* For GC_TASK_RECOVER, which also sets `readonly`. */
+    uint64_t interrupted_pause_id; /* For GC_TASK_RECOVER. */
     bool applies_grace_to_uploads; /* The grace period replaces the registry's age for uploads. */
     bool should_remove_unreadable;
 };
 
 enum gc_request_kind {
-    GC_REQUEST_CHECK_GC_ALLOWED, /* Check that the node allows garbage collection to run. */
-    GC_REQUEST_PAUSE_REGISTRY, /* Pause the registry. The node replies once no registry process can write. */
-    /*
-     * Confirm that the registry has stayed paused, and keep it paused for `duration_ns`, even
-     * across a reboot.
-     */
+    GC_REQUEST_CHECK_GC_ALLOWED, /* Check that a job without a lease has not been stopped. */
+    /* Only older releases send the next five kinds; see core/gc/legacy_pause.h. */
+    GC_REQUEST_PAUSE_REGISTRY,
     GC_REQUEST_EXTEND_PAUSE,
     GC_REQUEST_RESUME_REGISTRY,
-    /*
-     * Like GC_REQUEST_EXTEND_PAUSE, but after `duration_ns` the registry stays read-only until the
-     * node has completed a recovery (tools/gc/recovery.h). This is not a flag, which older nodes would ignore.
-     */
     GC_REQUEST_EXTEND_PAUSE_UNTIL_RECOVERED,
-    /* Like GC_REQUEST_CHECK_GC_ALLOWED. Nodes that cannot recover under a quota do not decode it. */
     GC_REQUEST_CHECK_QUOTA_RECOVERY,
     /* Check that all storage nodes are up. reghad answers this request without the other nodes. */
     GC_REQUEST_CHECK_STORAGE_NODES,
     /*
      * Check that this collector is the only one of the cluster that writes, and that no registry has
-     * an in-memory cache. The reply may take `duration_ns`. Between nodes, `pause_id` identifies the
-     * job, a `duration_ns` of 0 releases the lease, and the result is an enum gc_lease_vote.
+     * an in-memory cache. The reply may take `duration_ns`. Between nodes, a
+     * `duration_ns` of 0 releases the lease, and the result is an enum gc_lease_vote.
      */
     GC_REQUEST_HOLD_LEASE,
     /* Start GC_TASK_RESUME if the lease ends before GC_REQUEST_END_REMOVAL. */
@@ -96,9 +85,8 @@ enum gc_request_kind {
 
 struct gc_request {
     uint8_t kind;
-    bool readonly;     /* Block only pushes; the registry keeps serving pulls. */
-    uint64_t pause_id; /* Random ID that is the same in all requests for one registry pause. */
-    /* A node resumes its registry by itself this long after it receives the request. */
+    bool readonly; /* Used only by older releases. */
+    uint64_t id;   /* Random, and the same in all requests of one job or pause. */
     int64_t duration_ns;
     /* reghad fills in the remaining members before it forwards the request. */
     char registry[REGISTRY_NAME_BYTES];

@@ -319,8 +319,7 @@ static void apply_readonly_mode(struct core *core, struct world_registry *regist
                                 const struct failover_decision *verdict, struct monotime now)
 {
     const char *name = registry->settings.params.name;
-    const bool is_readonly_for_gc =
-        world_gc_pause_has_effect(&core->world.gc_pause, name, WORLD_GC_PAUSE_MAKES_READONLY);
+    const bool is_readonly_for_gc = world_gc_is_paused(&core->world.gc_pause, name);
     const bool readonly =
         is_readonly_for_gc || should_registry_be_readonly(core, registry, verdict, now);
     const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_WARNING, name,
@@ -454,8 +453,6 @@ static struct run_policy_inputs collect_run_policy_inputs(const struct core *cor
             space_watch_is_pending(&core->world, registry, now),
         .is_bundle_unconfirmed = core->bundles && !registry->bundle.is_startup_bundle_known,
         .is_peer_status_pending = now.ns < get_peer_status_deadline(&core->world, registry).ns,
-        .is_stopped_for_gc = world_gc_pause_has_effect(
-            &core->world.gc_pause, registry->settings.params.name, WORLD_GC_PAUSE_STOPS_REGISTRY),
         .is_stopped_by_operator =
             operator_has_stopped_registry(&core->world.overrides, registry->settings.params.name),
         .must_stop_for_handover = router->handover.must_stop_registries,
@@ -512,9 +509,6 @@ static void describe_why_registry_runs_or_stops(const struct core *core,
     const size_t size_bytes = sizeof(registry->run_decision_reason);
 
     switch (reason) {
-    case RUN_REASON_STOPPED_FOR_GC:
-        snprintf(text, size_bytes, "paused for garbage collection");
-        return;
     case RUN_REASON_STOPPED_BY_OPERATOR:
         snprintf(text, size_bytes, "stopped by uid %u; undo with reghactl registry %s start",
                  (unsigned)operator_registry_override(&core->world.overrides, name)->set_by_uid,

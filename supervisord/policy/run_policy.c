@@ -37,8 +37,6 @@ static enum registry_run_reason find_deferral_reason(const struct run_policy_inp
 
 struct registry_run_decision run_policy_evaluate(const struct run_policy_inputs *inputs)
 {
-    if (inputs->is_stopped_for_gc)
-        return (struct registry_run_decision){false, RUN_REASON_STOPPED_FOR_GC};
     if (inputs->is_stopped_by_operator)
         return (struct registry_run_decision){false, RUN_REASON_STOPPED_BY_OPERATOR};
     if (inputs->must_stop_for_handover)

@@ -49,7 +49,6 @@ struct run_policy_inputs {
     /* A peer might still report that pushes must wait for the recovery of an interrupted gc. */
     bool is_peer_status_pending;
     /* Garbage collection currently requires all registries to be stopped. */
-    bool is_stopped_for_gc;
     bool is_stopped_by_operator; /* An operator stopped the registry on this node. */
     /* A handover requires the registry to finish its requests and stop before the VIPs move. */
     bool must_stop_for_handover;
@@ -60,7 +59,6 @@ struct run_policy_inputs {
 
 /* Why the registry runs or does not. The first reason that applies wins. */
 enum registry_run_reason {
-    RUN_REASON_STOPPED_FOR_GC,
     RUN_REASON_STOPPED_BY_OPERATOR,
     RUN_REASON_STOPPED_FOR_HANDOVER,
     /* reghad is still starting: a registry that is already running keeps running. */

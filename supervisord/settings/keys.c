@@ -278,16 +278,14 @@ static const struct config_key gc_config_keys[] = {
          "how long the data of a removed image stays, so that reghactl undelete can restore it")},
     {"rate", CONFIG_KEY_INT(settings_gc, max_requests_per_s), CONFIG_KEY_RANGE(0, 100000),
      CONFIG_KEY_DEFAULT("500"),
-     CONFIG_KEY_HELP(
-         "the limit on garbage collection's storage requests per second while clients are served")},
+     CONFIG_KEY_HELP("the limit on garbage collection's storage requests per second")},
     {"closed", CONFIG_KEY_DURATION(settings_gc, registry_pause_duration_ns),
      CONFIG_KEY_RANGE(NS_PER_S, NS_PER_MINUTE), CONFIG_KEY_DEFAULT("2s"),
-     CONFIG_KEY_HELP(
-         "how long garbage collection pauses the registry at a time in order to delete")},
+     CONFIG_KEY_HELP("no effect, because garbage collection pauses no registry")},
     {"settle", CONFIG_KEY_DURATION(settings_gc, unanswered_request_wait_ns),
      CONFIG_KEY_RANGE(NS_PER_S, 10 * NS_PER_MINUTE), CONFIG_KEY_DEFAULT("30s"),
      CONFIG_KEY_HELP(
-         "how long the storage might still execute a request that it has not answered")},
+         "the longest time that a manifest's push, or a request to the storage, can take")},
     {"consistent_listing", CONFIG_KEY_BOOL(settings_gc, has_consistent_listing),
      CONFIG_KEY_DEFAULT("false"),
      CONFIG_KEY_HELP(

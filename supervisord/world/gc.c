@@ -5,10 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
-bool world_gc_pause_has_effect(const struct world_gc_pause *gc_pause, const char *registry,
-                               unsigned effects)
+bool world_gc_is_paused(const struct world_gc_pause *gc_pause, const char *registry)
 {
-    return (gc_pause->effect_mask & effects) && strcmp(gc_pause->registry_name, registry) == 0;
+    return gc_pause->is_in_effect && strcmp(gc_pause->registry_name, registry) == 0;
 }
 
 static void write_count_with_noun(FILE *out, const char *prefix, uint64_t count, const char *noun)

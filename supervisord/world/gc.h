@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc - the registry garbage collections that this node has run, and whether its registry is paused
- * for one.
+ * gc - the registry garbage collections that this node has run.
  */
 #ifndef SUPERVISORD_WORLD_GC_H
 #define SUPERVISORD_WORLD_GC_H
@@ -35,20 +34,13 @@ struct world_gc {
     size_t largest_repository_count;
 };
 
-enum world_gc_pause_effect {
-    WORLD_GC_PAUSE_DELAYS_SYNS = 1 << 0, /* New connections are delayed by dropping their SYNs. */
-    WORLD_GC_PAUSE_STOPS_REGISTRY = 1 << 1,
-    WORLD_GC_PAUSE_MAKES_READONLY = 1 << 2,
-};
-
 /*
- * A restriction (delayed connections, read-only or stopped) that keeps pushes out of a registry
- * during garbage collection. The registry is identified by name, so that the pause survives a
- * reload that removes and re-adds it.
+ * A pause that a collector of an older release left behind, in which the registry is read-only. The
+ * registry is identified by name, so that the pause survives a reload that removes and re-adds it.
  */
 struct world_gc_pause {
+    bool is_in_effect;
     char registry_name[REGISTRY_NAME_BYTES];
-    unsigned effect_mask; /* Mask of enum world_gc_pause_effect; 0 if not paused. */
     struct monotime expires_at;
     /* The pause that has expired and awaits its recovery (gc/recovery.h); 0 if none. */
     uint64_t interrupted_pause_id;
@@ -56,8 +48,7 @@ struct world_gc_pause {
     char recovery_error[ERR_TEXT_BYTES];     /* Why the last recovery failed; empty if none has. */
 };
 
-bool world_gc_pause_has_effect(const struct world_gc_pause *gc_pause, const char *registry,
-                               unsigned effects);
+bool world_gc_is_paused(const struct world_gc_pause *gc_pause, const char *registry);
 
 /* Formats like "512 B" or "1.5 GiB". */
 const char *world_gc_format_size(uint64_t bytes, char text[WORLD_GC_SIZE_BYTES]);

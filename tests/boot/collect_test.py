@@ -9,6 +9,7 @@ from run import expect
 TREE, DIGEST = "/var/lib/docker-registry/docker/registry/v2", "a" * 64
 FILES = f"{TREE}/blobs/sha256/aa/{DIGEST}/data", f"{TREE}/repositories/r/_layers/sha256/{DIGEST}/link"
 CONFIG = f'nodes = ( {{ name = "n1"; address = "{Machine.ADDRESS}"; }} );\n' + run.CONFIG[run.CONFIG.index("virtual_routers"):]
+CONFIG = CONFIG.replace("config = ", 'gc = { settle = "1s"; }; config = ', 1)
 DROP_IN = "/etc/systemd/system/regha-launcher.service.d"
 
 
@@ -28,7 +29,7 @@ def garbage_is_collected(machine):
     wait_for("a collection", lambda: says("freed 0 B in 1 blob"), every=1)
     run.wait_serving(machine)
     expect(all(machine.status("test", "-e", path) != 0 for path in FILES), "the garbage is there")
-    expect(run.registry_pid(machine) != before, "the registry has run through the close")
+    expect(run.registry_pid(machine) == before, "the registry has restarted")
 
 
 @pytest.fixture(scope="module")

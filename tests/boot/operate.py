@@ -279,7 +279,7 @@ def keep_the_newest_tags(operator):
     operator.push("team/app", *builds)
     time.sleep(GC_GRACE_S)  # Retention spares younger tags.
     node = operator.next_node()
-    entry = blocks("Keep only the newest tags", "text")[0].replace("gc = {", f'gc = {{ grace = "{GC_GRACE_S}s";')
+    entry = blocks("Keep only the newest tags", "text")[0].replace("gc = {", f'gc = {{ grace = "{GC_GRACE_S}s"; settle = "1s";')
     text, count = re.subn(r"^registries = \(.*?\);\n", entry, node.read(REGHA_CONF), flags=re.M | re.S)
     expect(count == 1, "setup wrote no `registries`")
     node.write(REGHA_CONF, text)

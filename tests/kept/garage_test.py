@@ -53,17 +53,22 @@ def send_order(nodes, former, name):
     check(f"the order {name} is accepted", result == 0, refusal)
 
 
-def incoming_orders(nodes, former):
-    """The node records the pause in gc-closed and in its frames as the earlier release does."""
-    for name in ("close", "keep"):
-        send_order(nodes, former, name)
-    written, expected = (former.node.root / MARKER).read_bytes(), recorded(nodes, "order-keep")
-    check("gc-closed", written[:2] == expected[:2] and written[4:].startswith(expected[4:]), written)
+def pause_in_frames(nodes, former):
+    """A node that finds gc-closed reports the pause as the earlier release does, until the collector ends it."""
+    former.node.stop(60)
+    start_with_marker(nodes, former.node, recorded(nodes, "order-keep"))
     pause = speaker.news(recorded_frame(nodes, former, "frame-paused"))[1][UNRECOVERED_PAUSE][:PAUSE_IDENTITY_BYTES]
     wait_for("a frame with the pause",
              lambda: speaker.news(former.frames.heard)[1].get(UNRECOVERED_PAUSE, b"").startswith(pause), 30)
     send_order(nodes, former, "open")
+    wait_for("gc-closed to be removed", lambda: not (former.node.root / MARKER).exists(), 60)
     wait_ready(nodes, former.node)
+
+
+def start_with_marker(nodes, node, marker):
+    (node.root / MARKER).write_bytes(marker)
+    node.run("chown", "regha:", f"/{MARKER}")
+    nodes.start([node])
 
 
 def interrupt_collection(nodes, node):
@@ -88,9 +93,7 @@ def recovery_from_file(nodes, former):
     node, marker = former.node, bytearray(recorded(nodes, "gc-closed"))
     interrupt_collection(nodes, node)
     struct.pack_into("<q", marker, ORDER_DURATION_OFFSET, 10**8)
-    (node.root / MARKER).write_bytes(marker)
-    node.run("chown", "regha:", f"/{MARKER}")
-    nodes.start([node])
+    start_with_marker(nodes, node, marker)
     check_recovery(nodes, node)
 
 
@@ -146,15 +149,6 @@ def removal_log(nodes, former):
     check("gc-removed", log.startswith(kept) and re.fullmatch(line, log[len(kept):].decode()), log)
 
 
-def outgoing_orders(nodes, former):
-    """The orders of that collection differ from the recorded ones only in token, duration and appended fields."""
-    for name in ("close", "keep", "open"):
-        expected = recorded(nodes, f"order-{name}")
-        names = expected[ORDER_DURATION_OFFSET + 8:]
-        check(f"the order {name}", any(order[:2] == expected[:2] and order[4:6] == expected[4:6] and
-                                       order[ORDER_DURATION_OFFSET + 8:].startswith(names) for order in former.orders))
-
-
 def commands(nodes, former):
     script.verify(former.node, nodes.kept / "garage", **garage_stage.script_environment(images(nodes)))
     missing = node_test.settled(node_test.metrics, nodes)
@@ -167,8 +161,8 @@ def run(nodes):
     restore_bucket(nodes)
     nodes.start([former.node])
     wait_ready(nodes, former.node)
-    return stage.run_parts((incoming_orders, recovery_from_file, recovery_from_frame, lock_claims, retention_file,
-                            outgoing_orders, commands, removal_log), nodes, former)
+    return stage.run_parts((pause_in_frames, recovery_from_file, recovery_from_frame, lock_claims, retention_file,
+                            commands, removal_log), nodes, former)
 
 
 if __name__ == "__main__":

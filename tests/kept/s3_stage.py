@@ -24,7 +24,7 @@ class Stage(stage.Stage):
         self.write("/etc/docker/registry/config.yml", (files / "registry.yml").read_text())
         self.write("/etc/docker/registry/environment", (files / "environment").read_text(), 0o600,
                    owner="docker-registry")
-        self.write("/etc/regha/regha.conf", (files / "regha.conf").read_text())
+        self.write("/etc/regha/regha.conf", (files / "regha.conf").read_text().replace("gc = {", 'gc = { settle = "1s";'))
         self.write("/etc/regha/cluster.key", (self.kept / "cluster.key").read_text(), 0o600, owner="regha")
 
     def _set_up(self):
@@ -73,7 +73,7 @@ class Former(peers_test.Former):
         self.requests.observer = self._observe
 
     def _observe(self, kind, body):
-        if kind != speaker.GC or ORDERS[body[4]] in self.orders:
+        if kind != speaker.GC or body[4] >= len(ORDERS) or ORDERS[body[4]] in self.orders:
             return
         self.orders[ORDERS[body[4]]] = body
         if ORDERS[body[4]] == "keep":

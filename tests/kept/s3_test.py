@@ -19,7 +19,7 @@ from s3_stage import LOCK, UNTAGGED, gc, shown
 from stage import check
 
 DAY_MS = 86_400_000
-ORDER_NAMES_OFFSET = 22  # header, kind, readonly, token and duration precede the registry, bundle and cluster
+
 
 
 def now_ms():
@@ -93,27 +93,24 @@ def environment(nodes, former):
 
 
 def incoming_orders(nodes, former):
-    """The earlier release's collector closes and opens this node, which writes a gc-closed that both can read."""
-    node = former.node
+    """The earlier release's collector is refused with the reason."""
     for name in ("ask", "close", "keep"):
-        send_order(nodes, former, name)
-    check("the registry is stopped", shown(node)["closed"] and not node.registry_pid(), shown(node))
-    written = (node.root / "var/lib/regha/gc-closed").read_bytes()
-    expected = recorded(nodes, "order-keep")
-    check("gc-closed", written[:2] == expected[:2] and written[4:].startswith(expected[4:]), written)
-    send_order(nodes, former, "open")
-    nodes.wait_serving(60)
+        result, refusal = former.ask(speaker.GC, recorded(nodes, f"order-{name}"))
+        check(f"the order {name} is refused", result != 0 and b"upgrade all nodes" in refusal, refusal)
+    check("the registry runs", not shown(former.node)["closed"] and former.node.registry_pid(), shown(former.node))
 
 
 def closed_file(nodes, former):
-    """A node that finds gc-closed keeps its registry stopped until the order with the same token opens it."""
+    """A node that finds gc-closed keeps its registry read-only until the order with the same token opens it."""
     node, path = former.node, former.node.root / "var/lib/regha/gc-closed"
     node.stop(60)
     path.write_bytes(recorded(nodes, "gc-closed"))
     node.run("chown", "regha:", "/var/lib/regha/gc-closed")
     nodes.start([node])
     node.ctl("-t", "30s", "wait", "30s", "active", "edge", seconds=60)
-    check("the registry is stopped", shown(node)["closed"] and not node.registry_pid(), shown(node))
+    nodes.wait_serving(60)
+    check("the pause is shown", shown(node)["closed"], shown(node))
+    Client(nodes).ask("POST", "/v2/app/blobs/uploads/", (405,))
     send_order(nodes, former, "open")
     wait_for("gc-closed to be removed", lambda: not path.exists(), 30)
     s3_stage.wait_ready(nodes, node)
@@ -143,22 +140,12 @@ def untagged_file(nodes, former):
     Client(nodes).pull(image(nodes, "tagged"))
 
 
-def outgoing_orders(nodes, former):
-    """The orders of that collection differ from the recorded ones only in token, duration and appended fields."""
-    wait_for("an order of each kind", lambda: len(former.orders) == len(s3_stage.ORDERS), 30)
-    for name, body in former.orders.items():
-        expected = recorded(nodes, f"order-{name}")
-        check(f"the order {name}", body[:2] == expected[:2] and body[4:6] == expected[4:6] and
-              body[ORDER_NAMES_OFFSET:].startswith(expected[ORDER_NAMES_OFFSET:]), body)
-
-
 def run(nodes):
     restore_bucket(nodes)
     former = s3_stage.Former(nodes)
     former.frames.recorded = speaker.open_frame(former.frames.key, recorded(nodes, "frame"), former.machine.address,
                                                 former.node.address)
-    return stage.run_parts((join, environment, incoming_orders, closed_file, lock_file, untagged_file,
-                            outgoing_orders), nodes, former)
+    return stage.run_parts((join, environment, incoming_orders, closed_file, lock_file, untagged_file), nodes, former)
 
 
 if __name__ == "__main__":

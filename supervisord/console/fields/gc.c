@@ -8,10 +8,7 @@
 
 FIELD_DEFINE_ENUM_NAME_FN(get_gc_phase_name, gc_message_phase_name, gc_phase)
 FIELD_DEFINE_NUMBER_GETTER(is_registry_paused_for_gc, world_registry,
-                           world_gc_pause_has_effect(&ctx->world->gc_pause,
-                                                     object->settings.params.name,
-                                                     WORLD_GC_PAUSE_STOPS_REGISTRY |
-                                                         WORLD_GC_PAUSE_MAKES_READONLY))
+                           world_gc_is_paused(&ctx->world->gc_pause, object->settings.params.name))
 FIELD_DEFINE_NUMBER_GETTER(get_remaining_gc_pause_ns, world_registry,
                            is_registry_paused_for_gc(ctx) &&
                                    ctx->world->gc_pause.interrupted_pause_id == 0
@@ -74,8 +71,8 @@ static const struct field gc_fields[] = {
      .help = "Whether the latest collection is a dry run."},
     {"closed", "PAUSED", FIELD_FROM_GETTER(FLAG, is_registry_paused_for_gc),
      FIELD_GAUGE_METRIC("regha_gc_closed"),
-     .help = "Whether this node's registry is paused (stopped or read-only) for a garbage "
-             "collection on any node."},
+     .help =
+         "Whether this node's registry is read-only because a garbage collection of an older release was interrupted."},
     {"unfinished", NULL, FIELD_FROM_GETTER(FLAG, is_removal_unfinished),
      FIELD_GAUGE_METRIC("regha_gc_unfinished"),
      .help = "Whether an interrupted garbage collection on any node has yet to be finished."},
@@ -106,11 +103,10 @@ static const struct field gc_fields[] = {
     {"requests", NULL, LAST_GC_RUN_FIELD(NUMBER, request_count),
      .help = "Requests that the latest garbage collection sent to the storage."},
     {"closes", NULL, LAST_GC_RUN_FIELD(NUMBER, pause_count),
-     .help = "Times that the latest collection paused the registries."},
+     .help = "Always 0, because garbage collection pauses no registry."},
     {"longest_close_seconds", NULL, LAST_GC_RUN_FIELD(DURATION, longest_pause_ns),
      FIELD_GAUGE_METRIC("regha_gc_longest_close_seconds"),
-     .help = "Longest pause of the latest garbage collection, excluding the restart of "
-             "the registries."},
+     .help = "Always 0, because garbage collection pauses no registry."},
     {FIELD_FROM_COUNTER_ARRAY(COUNTER_ARRAY, world_registry, gc.outcome_counts, get_gc_phase_name,
                               GC_PHASE_DONE, GC_PHASE_COUNT),
      FIELD_COUNTER_METRIC("regha_gc_collections_total", "result"),

@@ -263,10 +263,11 @@ static void check_garbage_collection(struct health_report *report,
     const char *name = registry->settings.params.name;
     char duration[DISPLAY_DURATION_TEXT_BYTES];
 
-    if (world_gc_pause_has_effect(gc_pause, name, WORLD_GC_PAUSE_STOPS_REGISTRY))
+    if (world_gc_is_paused(gc_pause, name) && gc_pause->interrupted_pause_id == 0)
         health_report_add_issue(
             report, HEALTH_NOTICE, HEALTH_CODE_GC_PAUSE,
-            "registry \"%s\" is paused for garbage collection and resumes within %s", name,
+            "registry \"%s\" refuses pushes, because the gc pause of an older release lasts for another %s",
+            name,
             display_format_duration(monotime_since(report->now, gc_pause->expires_at), duration));
     if (gc_pause->interrupted_pause_id != 0 && strcmp(gc_pause->registry_name, name) == 0)
         health_report_add_issue(

@@ -8,8 +8,8 @@
 
 #include "base/cleanup.h"
 #include "supervisord/console/format/display.h"
-#include "supervisord/core/gc/broadcast.h"
 #include "supervisord/core/gc/holder.h"
+#include "supervisord/core/gc/legacy_pause.h"
 #include "supervisord/core/gc/precondition.h"
 #include "supervisord/core/state/launcher.h"
 #include "supervisord/world/journal.h"
@@ -19,21 +19,18 @@
  * per second, unless it is blocked on a mounted file system.
  */
 #define GC_PROCESS_SILENCE_TIMEOUT_NS (5 * NS_PER_MINUTE)
-#define RECOVERY_RETRY_DELAY_NS       (2 * NS_PER_S)
+/* How long a job waits for the transfers of a registry process that has an in-memory cache. */
+#define CACHE_WAIT_NS           (10 * NS_PER_MINUTE)
+#define RECOVERY_RETRY_DELAY_NS (2 * NS_PER_S)
 /* A removal that cannot be finished for longer leaves usage and verify running, for the diagnosis. */
 #define RESUME_PREEMPTION_PERIOD_NS (10 * NS_PER_MINUTE)
+#define DIFFERENT_RELEASES          "regha-gc and reghad are from different releases"
 #define STOPPED_FOR_INTERRUPTED_RUN "stopped, because an interrupted gc must be finished first"
 
 struct gc_coordinator {
     struct core *core;
-    struct gc_pause_fsm *pause_fsm;
+    struct gc_legacy_pause legacy_pause;
     struct loop_io io; /* Socket to the collector; its fd is -1 if none is running. */
-    /*
-     * Template for the pause and resume requests to the nodes, filled in when the collection
-     * starts.
-     */
-    struct gc_request request_template;
-    struct gc_broadcast_handle broadcast_handle;
     struct gc_voter voter;
     struct gc_holder holder;
     struct monotime last_message_at, next_recovery_at;
@@ -41,6 +38,11 @@ struct gc_coordinator {
     const char *stop_reason;       /* NULL unless the job must stop. */
     struct gc_coordinator_run run;
 };
+
+static bool needs_lease(const struct gc_job *job)
+{
+    return !job->dry_run && job->task != GC_TASK_RECOVER;
+}
 
 static void log_gc_progress(struct world *world, const struct world_registry *registry,
                             struct monotime now)
@@ -59,7 +61,6 @@ static void log_gc_progress(struct world *world, const struct world_registry *re
 
 static void disconnect_collector(struct gc_coordinator *coordinator)
 {
-    gc_broadcast_stop_waiting(&coordinator->broadcast_handle);
     gc_holder_end_job(&coordinator->holder, monotime_now());
     loop_io_stop(coordinator->core->loop, &coordinator->io);
     cleanup_close(&coordinator->io.fd);
@@ -139,8 +140,7 @@ static void finish_garbage_collection(struct gc_coordinator *coordinator, const 
                                       struct monotime now)
 {
     struct world *world = &coordinator->core->world;
-    struct world_registry *registry =
-        world_find_registry(world, coordinator->request_template.registry);
+    struct world_registry *registry = world_find_registry(world, coordinator->run.result.registry);
     const struct gc_job *job = &coordinator->run.job;
     struct gc_report *report = &coordinator->run.result.report;
 
@@ -152,7 +152,7 @@ static void finish_garbage_collection(struct gc_coordinator *coordinator, const 
         snprintf(report->reason, sizeof(report->reason), "%s", reason);
     }
     if (job->task == GC_TASK_RECOVER && report->phase == GC_PHASE_DONE)
-        gc_pause_fsm_finish_recovery(coordinator->pause_fsm, job->interrupted_pause_id, now);
+        gc_legacy_pause_end(&coordinator->legacy_pause, job->interrupted_pause_id, now);
     else if (job->task == GC_TASK_RECOVER)
         record_recovery_error(coordinator, report->reason, now);
     if (!registry)
@@ -174,8 +174,7 @@ static void handle_collector_report(struct gc_coordinator *coordinator, struct g
                                     struct monotime now)
 {
     struct world *world = &coordinator->core->world;
-    struct world_registry *registry =
-        world_find_registry(world, coordinator->request_template.registry);
+    struct world_registry *registry = world_find_registry(world, coordinator->run.result.registry);
 
     display_sanitize_text(report->reason);
     display_sanitize_text(report->retention_warning);
@@ -235,7 +234,7 @@ static void reply_whether_storage_nodes_are_up(struct gc_coordinator *coordinato
 {
     const struct world *world = &coordinator->core->world;
     const struct world_registry *registry =
-        world_find_registry(world, coordinator->request_template.registry);
+        world_find_registry(world, coordinator->run.result.registry);
     struct err err = {"the registry is no longer configured"};
     const struct gc_job *job = &coordinator->run.job;
     const bool are_nodes_up =
@@ -246,33 +245,23 @@ static void reply_whether_storage_nodes_are_up(struct gc_coordinator *coordinato
 }
 
 static void handle_collector_request(struct gc_coordinator *coordinator,
-                                     const struct gc_request *received_request, struct monotime now)
+                                     const struct gc_request *request, struct monotime now)
 {
-    struct gc_request request = coordinator->request_template;
+    const struct gc_job *job = &coordinator->run.job;
 
-    request.kind = received_request->kind;
-    request.pause_id = received_request->pause_id;
-    request.duration_ns = received_request->duration_ns;
-    if (request.kind >= GC_REQUEST_HOLD_LEASE && !coordinator->run.job.dry_run &&
-        coordinator->run.job.task != GC_TASK_RECOVER)
-        gc_holder_handle_request(&coordinator->holder, received_request, now);
-    else if (coordinator->stop_reason && request.kind != GC_REQUEST_RESUME_REGISTRY)
+    if (request->kind >= GC_REQUEST_HOLD_LEASE && needs_lease(job))
+        gc_holder_handle_request(&coordinator->holder, request, now);
+    else if (coordinator->stop_reason)
         reply_to_collector(coordinator, coordinator->stop_reason);
-    else if (coordinator->run.job.task == GC_TASK_RECOVER)
-        reply_to_collector(coordinator,
-                           coordinator->run.job.interrupted_pause_id ==
-                                   coordinator->core->world.gc_pause.interrupted_pause_id
-                               ? ""
-                               : "the gc pause has ended");
-    else if (request.kind == GC_REQUEST_CHECK_STORAGE_NODES)
+    else if (request->kind == GC_REQUEST_CHECK_STORAGE_NODES)
         reply_whether_storage_nodes_are_up(coordinator, now);
-    else if (coordinator->run.job.dry_run)
-        reply_to_collector(coordinator, request.kind == GC_REQUEST_CHECK_GC_ALLOWED
-                                            ? ""
-                                            : "this gc job is not allowed to pause the registry");
+    else if (request->kind != GC_REQUEST_CHECK_GC_ALLOWED || needs_lease(job))
+        reply_to_collector(coordinator, DIFFERENT_RELEASES);
+    else if (job->task == GC_TASK_RECOVER &&
+             job->interrupted_pause_id != coordinator->core->world.gc_pause.interrupted_pause_id)
+        reply_to_collector(coordinator, "the gc pause has ended");
     else
-        gc_broadcast_start(&coordinator->broadcast_handle, coordinator->core,
-                           coordinator->pause_fsm, &request, now);
+        reply_to_collector(coordinator, "");
 }
 
 static void handle_collector_message(struct loop_io *io, unsigned events, struct monotime now)
@@ -297,14 +286,12 @@ static void handle_collector_message(struct loop_io *io, unsigned events, struct
                          sizeof(report)) == 0)
         handle_collector_report(coordinator, &report, now);
 
-    else if (!coordinator->broadcast_handle.broadcast &&
-             !coordinator->holder.is_collector_waiting &&
+    else if (!coordinator->holder.is_collector_waiting &&
              wire_decode(&gc_message_request_layout, bytes, (size_t)length, &request,
                          sizeof(request)) == 0)
         handle_collector_request(coordinator, &request, now);
     else
-        finish_garbage_collection(coordinator, "regha-gc and reghad are from different releases",
-                                  now);
+        finish_garbage_collection(coordinator, DIFFERENT_RELEASES, now);
 }
 
 static int launch_collector(struct gc_coordinator *coordinator, const struct gc_job *job,
@@ -318,8 +305,7 @@ static int launch_collector(struct gc_coordinator *coordinator, const struct gc_
     CLEANUP(cleanup_close)
     int collector_fd = sockets[1];
     coordinator->io.fd = sockets[0];
-    memcpy(launch_request.name, coordinator->request_template.registry,
-           sizeof(launch_request.name));
+    memcpy(launch_request.name, coordinator->holder.request.registry, sizeof(launch_request.name));
     int r = gc_message_send(coordinator->io.fd, &gc_message_job_layout, job);
     for (size_t i = 0; i < job->settings.retention_rule_count && r == 0; i++)
         r = gc_message_send(coordinator->io.fd, &gc_message_retention_rule_layout,
@@ -340,15 +326,14 @@ int gc_coordinator_start_collection(struct core *core, struct world_registry *re
 {
     struct gc_coordinator *coordinator = core->gc_coordinator;
     const struct settings *settings = core->world.settings;
-    struct gc_request request = {.kind = GC_REQUEST_HOLD_LEASE, .readonly = job.readonly};
-    const bool needs_lease = !job.dry_run && job.task != GC_TASK_RECOVER;
+    struct gc_request request = {.kind = GC_REQUEST_HOLD_LEASE};
 
     gc_precondition_fill_request(&core->world, registry, &request);
     if (job.task != GC_TASK_COLLECT || job.dry_run)
         request.retention_hash = 0;
-    int r = needs_lease ? gc_precondition_check(core, &request, err) : 0;
-    if (r == 0 && needs_lease)
-        r = gc_precondition_check_start(&core->world, err);
+    int r = needs_lease(&job) ? gc_precondition_check(core, &request, err) : 0;
+    if (r == 0 && needs_lease(&job))
+        r = gc_precondition_check_start(&core->world, registry, err);
     if (r < 0)
         return r;
     if (coordinator->io.fd >= 0)
@@ -360,16 +345,12 @@ int gc_coordinator_start_collection(struct core *core, struct world_registry *re
                   "show gc"
                 : "reghactl usage or verify is running for \"%s\" on this node; stop it with "
                   "reghactl gc --stop",
-            coordinator->request_template.registry);
-    coordinator->request_template = request;
+            coordinator->run.result.registry);
     gc_holder_begin_job(&coordinator->holder, &request, job.task == GC_TASK_RESUME);
     coordinator->stop_reason = NULL;
     coordinator->last_message_at = now;
     job.has_other_nodes = settings->node_count > 1;
-    job.has_single_copy = registry->settings.store.has_single_copy;
-    job.restart_timeout_ns =
-        MIN(registry->settings.params.drain_timeout_ns, REGISTRY_BLOCKING_DRAIN_TIMEOUT_NS) +
-        registry->settings.start_timeout_ns;
+    job.lease_timeout_ns = CACHE_WAIT_NS;
     snprintf(job.node_name, sizeof(job.node_name), "%s",
              settings->self_index == SETTINGS_NO_NODE ? "a node"
                                                       : settings->nodes[settings->self_index].name);
@@ -475,7 +456,6 @@ static void start_recovery_if_due(struct gc_coordinator *coordinator, struct mon
     }
     const struct gc_job job = {.settings = registry->settings.gc,
                                .task = GC_TASK_RECOVER,
-                               .readonly = true,
                                .interrupted_pause_id = pause->interrupted_pause_id};
     if (gc_coordinator_start_collection(core, registry, job, now, &err) < 0)
         record_recovery_error(coordinator, err.text, now);
@@ -512,15 +492,6 @@ static void resume_removal_if_due(struct gc_coordinator *coordinator,
     }
 }
 
-static void reply_to_node(void *owner, uint64_t call_id, const char *error_text)
-{
-    const struct core *core = owner;
-
-    request_transport_send_reply(core->requests, call_id,
-                                 error_text[0] ? WORLD_COMMAND_FAILED : WORLD_COMMAND_DONE,
-                                 (const uint8_t *)error_text, strlen(error_text));
-}
-
 static void handle_request_of_node(void *owner, const struct incoming_request *incoming,
                                    struct monotime now)
 {
@@ -528,22 +499,25 @@ static void handle_request_of_node(void *owner, const struct incoming_request *i
     struct core *core = coordinator->core;
     struct gc_request request;
     struct err err = {""};
+    int32_t result = WORLD_COMMAND_FAILED;
 
     if (wire_decode(&gc_message_request_layout, incoming->body, incoming->body_bytes, &request,
                     sizeof(request)) < 0) {
-        reply_to_node(core, incoming->call_id, "cannot decode the gc request");
-    } else if (request.kind < GC_REQUEST_HOLD_LEASE) {
-        gc_pause_fsm_handle_request(
-            coordinator->pause_fsm, &request,
-            (struct gc_pause_fsm_requester){reply_to_node, core, incoming->call_id}, now);
+        (void)err_set(&err, EPROTO, "cannot decode the gc request");
+    } else if (request.kind >= GC_REQUEST_HOLD_LEASE) {
+        result =
+            (int32_t)gc_voter_vote(&coordinator->voter, &request,
+                                   core->world.nodes[incoming->node]->settings.name, now, &err);
+    } else if (request.kind == GC_REQUEST_RESUME_REGISTRY) {
+        gc_legacy_pause_end(&coordinator->legacy_pause, request.id, now);
+        result = WORLD_COMMAND_DONE;
     } else {
-        const enum gc_lease_vote vote =
-            gc_voter_vote(&coordinator->voter, &request,
-                          core->world.nodes[incoming->node]->settings.name, now, &err);
-
-        request_transport_send_reply(core->requests, incoming->call_id, (int32_t)vote,
-                                     (const uint8_t *)err.text, strlen(err.text));
+        (void)err_set(
+            &err, ENOTSUP,
+            "the node runs a newer release of regha; upgrade all nodes before you run gc");
     }
+    request_transport_send_reply(core->requests, incoming->call_id, result,
+                                 (const uint8_t *)err.text, strlen(err.text));
 }
 
 /* Shows why the collector does not get its lease, which can take minutes. */
@@ -560,7 +534,7 @@ static void report_wait_for_lease(struct gc_coordinator *coordinator, struct mon
 
 void gc_coordinator_adopt_peer_pause(struct core *core, struct monotime now)
 {
-    gc_pause_fsm_adopt_peer_pause(core->gc_coordinator->pause_fsm, now);
+    gc_legacy_pause_adopt(&core->gc_coordinator->legacy_pause, now);
 }
 
 void gc_coordinator_run_periodic_checks(struct core *core, struct monotime now)
@@ -569,11 +543,12 @@ void gc_coordinator_run_periodic_checks(struct core *core, struct monotime now)
 
     if (coordinator->holder.is_collector_waiting)
         report_wait_for_lease(coordinator, now);
-    else if (coordinator->io.fd >= 0 && !coordinator->broadcast_handle.broadcast &&
+    else if (coordinator->io.fd >= 0 &&
              monotime_since(coordinator->last_message_at, now) > GC_PROCESS_SILENCE_TIMEOUT_NS)
         finish_garbage_collection(
             coordinator, "the garbage collector is not responding, possibly because a mount hangs",
             now);
+    gc_legacy_pause_check_deadline(&coordinator->legacy_pause, now);
     start_recovery_if_due(coordinator, now);
     for (size_t i = 0; i < core->world.registry_count; i++) {
         resume_removal_if_due(coordinator, core->world.registries[i], now);
@@ -585,26 +560,22 @@ int gc_coordinator_new(struct core *core, struct err *err)
 {
     struct gc_coordinator *coordinator = malloc(sizeof(*coordinator));
 
-    if (coordinator)
-        *coordinator = (struct gc_coordinator){
-            .core = core,
-            .pause_fsm = gc_pause_fsm_new(core, PROCESS_STATE_DIR, monotime_now()),
-            .io = {.name = "collector",
-                   .fd = -1,
-                   .handler = handle_collector_message,
-                   .owner = coordinator},
-            .broadcast_handle = {.on_done = reply_to_collector, .owner = coordinator},
-        };
     core->gc_coordinator = coordinator;
-    if (coordinator) {
-        gc_voter_init(&coordinator->voter, core, PROCESS_STATE_DIR);
-        gc_holder_init(&coordinator->holder, &coordinator->voter, reply_on_lease, coordinator);
-        core->request_handlers[REQUEST_TYPE_GARBAGE_COLLECTION] =
-            (struct core_request_handler){handle_request_of_node, coordinator};
-    }
-    return coordinator && coordinator->pause_fsm
-               ? 0
-               : err_set(err, ENOMEM, "cannot set up garbage collection: out of memory");
+    if (!coordinator)
+        return err_set(err, ENOMEM, "cannot set up garbage collection: out of memory");
+    *coordinator = (struct gc_coordinator){
+        .core = core,
+        .io = {.name = "collector",
+               .fd = -1,
+               .handler = handle_collector_message,
+               .owner = coordinator},
+    };
+    gc_legacy_pause_init(&coordinator->legacy_pause, core, PROCESS_STATE_DIR, monotime_now());
+    gc_voter_init(&coordinator->voter, core, PROCESS_STATE_DIR);
+    gc_holder_init(&coordinator->holder, &coordinator->voter, reply_on_lease, coordinator);
+    core->request_handlers[REQUEST_TYPE_GARBAGE_COLLECTION] =
+        (struct core_request_handler){handle_request_of_node, coordinator};
+    return 0;
 }
 
 void gc_coordinator_free(struct core *core)
@@ -613,7 +584,7 @@ void gc_coordinator_free(struct core *core)
         return;
     disconnect_collector(core->gc_coordinator);
     gc_result_clear(&core->gc_coordinator->run.result);
-    gc_pause_fsm_free(core->gc_coordinator->pause_fsm);
+    gc_legacy_pause_fini(&core->gc_coordinator->legacy_pause);
     gc_voter_fini(&core->gc_coordinator->voter);
     core->request_handlers[REQUEST_TYPE_GARBAGE_COLLECTION].handle = NULL;
     free(core->gc_coordinator);

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc/coordinator - starts the garbage collector (regha-gc) on this node, by command or schedule,
- * and relays its messages.
+ * gc/coordinator - starts the garbage collector (regha-gc) on this node, by command, by
+ * schedule or to finish an interrupted run, and handles its messages.
  *
- * The collector makes all decisions. Its progress reports are stored in reghad's state. Its
- * requests to pause and resume the registry (struct gc_request) are forwarded to all nodes.
+ * The collector decides what to delete. Its progress reports are stored in reghad's state, and its
+ * requests for the lease go to gc/holder.
  *
  * Each request carries digests of the registry configuration and the node list from the start of
  * the collection. A change of either one therefore ends the collection.
@@ -23,10 +23,7 @@ struct gc_coordinator_run {
     struct gc_result result;
 };
 
-/*
- * Creates the coordinator and the state machine that pauses this node's registry for garbage
- * collection. Call before any desired state is sent to the other processes.
- */
+/* Call before any desired state is sent to the other processes. */
 int gc_coordinator_new(struct core *core, struct err *err);
 void gc_coordinator_free(struct core *core); /* Call before core->requests is freed. */
 
@@ -39,16 +36,13 @@ int gc_coordinator_start_collection(struct core *core, struct world_registry *re
 
 const struct gc_coordinator_run *gc_coordinator_get_run(const struct core *core);
 
-/*
- * Aborts the running garbage collection. The collector's further requests are refused, except the
- * request to resume the registries.
- */
+/* Refuses the collector's further requests, so that it rolls back its deletions and exits. */
 void gc_coordinator_abort_collection(struct core *core);
 
-/* Call after each heartbeat; see gc_pause_fsm_adopt_peer_pause(). */
+/* Call after each heartbeat; see gc_legacy_pause_adopt(). */
 void gc_coordinator_adopt_peer_pause(struct core *core, struct monotime now);
 
-/* Starts recoveries and scheduled collections, and detects a hung collector. Call every second. */
+/* Starts the jobs that are due, and detects a hung collector. Call every second. */
 void gc_coordinator_run_periodic_checks(struct core *core, struct monotime now);
 
 #endif

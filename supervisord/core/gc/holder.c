@@ -189,9 +189,9 @@ void gc_holder_handle_request(struct gc_holder *holder, const struct gc_request 
     struct gc_request *next = &holder->request;
     const bool is_renewal = request->kind == GC_REQUEST_HOLD_LEASE;
 
-    if (next->pause_id == 0) {
-        randombytes_buf(&next->pause_id, sizeof(next->pause_id));
-        next->pause_id |= 1;
+    if (next->id == 0) {
+        randombytes_buf(&next->id, sizeof(next->id));
+        next->id |= 1;
     }
     holder->collector_request = *request;
     holder->requested_at = now;
@@ -235,9 +235,9 @@ void gc_holder_end_job(struct gc_holder *holder, struct monotime now)
 {
     holder->is_collector_waiting = false;
     holder->request.duration_ns = 0;
-    if (holder->request.pause_id != 0)
+    if (holder->request.id != 0)
         start_ballot(holder, &holder->request, now);
-    holder->request.pause_id = 0;
+    holder->request.id = 0;
 }
 
 void gc_holder_init(struct gc_holder *holder, struct gc_voter *voter, gc_holder_reply_fn *on_reply,

@@ -19,7 +19,7 @@ struct gc_holder {
     gc_holder_reply_fn *on_reply;
     void *owner;
     struct loop_timer retry_timer;
-    struct gc_request request; /* For the next ballot. Its `pause_id` is 0 between two jobs. */
+    struct gc_request request; /* For the next ballot. Its `id` is 0 between two jobs. */
     struct gc_ballot *ballot;  /* NULL unless a ballot is in progress. */
     struct gc_lease_tenure tenure;
     struct err objection; /* Why the last ballot failed. */

@@ -16,16 +16,6 @@ static int compare_strings(const void *a, const void *b)
     return strcmp(a, b);
 }
 
-/* A container outlives an engine that is killed, until the next start replaces it. */
-static bool may_have_orphaned_container(const struct world_registry *registry)
-{
-    const struct registry_status *status = &registry->status;
-
-    return registry_params_is_container_engine(registry->settings.params.argv) &&
-           status->pid == 0 && status->exit_cause != REGISTRY_EXIT_CAUSE_NONE &&
-           status->exit_cause != REGISTRY_EXIT_STOP_REQUESTED;
-}
-
 /* Computes an order-independent digest of the addresses of all nodes that may run a registry. */
 static void compute_node_list_digest(const struct world *world, char ret_digest[DIGEST_TEXT_BYTES])
 {
@@ -67,31 +57,6 @@ void gc_precondition_fill_request(const struct world *world, const struct world_
     request->retention_hash = hash_retention_settings(&registry->settings.gc);
 }
 
-static int check_cluster_is_stable(const struct world *world, struct err *err)
-{
-    if (world->lacks_cluster_key)
-        return err_set(err, ENOKEY,
-                       "cannot pause the registries on other nodes without a cluster key");
-    for (int kind = 0; kind < WORLD_PROCESS_COUNT; kind++)
-        if (!world->processes[kind].is_connected)
-            return err_set(err, EAGAIN, "%s is not running",
-                           world_process_name((enum world_process_kind)kind));
-    for (size_t i = 0; i < world->node_count; i++) {
-        const struct world_node *node = world->nodes[i];
-
-        if (!node->is_local && !node->settings.is_witness && !node->is_reachable)
-            return err_set(
-                err, EAGAIN,
-                "node %s is unreachable, and its registry might still write to the storage",
-                node->settings.name);
-    }
-    for (size_t i = 0; i < world->router_count; i++)
-        if (handover_is_in_progress(&world->routers[i]->handover))
-            return err_set(err, EAGAIN, "virtual router %s is being handed over",
-                           world->routers[i]->settings.params.name);
-    return 0;
-}
-
 static int check_storage_is_not_healing(const struct world *world, struct err *err)
 {
     for (size_t i = 0; i < probe_set_count(world->probes); i++) {
@@ -124,10 +89,15 @@ static int check_storage_is_usable(const struct world *world, struct err *err)
     return check_storage_is_not_healing(world, err);
 }
 
-int gc_precondition_check_start(const struct world *world, struct err *err)
+int gc_precondition_check_start(const struct world *world, const struct world_registry *registry,
+                                struct err *err)
 {
+    const struct probe_state *probe = world_storage_mount_find_probe(world, registry);
     size_t reachable_count = 0;
 
+    if (probe && world_storage_mount_is_hung(probe))
+        return err_set(err, EAGAIN, "storage probe %s is down: %s", probe->params.name,
+                       probe->text);
     if (world->lacks_cluster_key)
         return err_set(err, ENOKEY, "cannot reach the other nodes without a cluster key");
     for (size_t i = 0; i < world->node_count; i++)
@@ -244,9 +214,8 @@ static bool is_same_path(const char *a, const char *b)
     }
 }
 
-static int check_no_other_registry_uses_storage(const struct core *core,
-                                                const struct world_registry *registry,
-                                                bool is_pause, struct err *err)
+static int check_no_other_cache_of_storage(const struct core *core,
+                                           const struct world_registry *registry, struct err *err)
 {
     const struct registry_config_info *own_config = find_registry_info(core, registry);
 
@@ -259,8 +228,7 @@ static int check_no_other_registry_uses_storage(const struct core *core,
          * the same storage.
          */
         if (other_registry != registry &&
-            (is_pause || !other_config || other_config->has_inmemory_cache ||
-             other_config->has_redis_cache) &&
+            (!other_config || other_config->has_inmemory_cache || other_config->has_redis_cache) &&
             (!own_config || !other_config ||
              (strcmp(own_config->bucket, other_config->bucket) == 0 &&
               is_same_path(own_config->root_directory, other_config->root_directory))))
@@ -272,17 +240,14 @@ static int check_no_other_registry_uses_storage(const struct core *core,
     return 0;
 }
 
-int gc_precondition_check_mounts(const struct world *world, const struct world_registry *registry,
-                                 struct err *err)
+/* All nodes that may serve must have mounted a directory safely. */
+static int check_mounts(const struct world *world, const struct world_registry *registry,
+                        struct err *err)
 {
-    const struct probe_state *probe = world_storage_mount_find_probe(world, registry);
     struct nfs_policy_report reports[SETTINGS_NODES_MAX];
     const char *names[SETTINGS_NODES_MAX];
     size_t count = 0;
 
-    if (probe && world_storage_mount_is_hung(probe))
-        return err_set(err, EAGAIN, "storage probe %s is down: %s", probe->params.name,
-                       probe->text);
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
 
@@ -310,16 +275,11 @@ int gc_precondition_check(const struct core *core, const struct gc_request *requ
     const struct world *world = &core->world;
     const struct world_registry *registry = world_find_registry(world, request->registry);
     struct gc_request local_request;
-    const bool is_pause = request->kind < GC_REQUEST_HOLD_LEASE;
-    int r = is_pause ? check_cluster_is_stable(world, err) : 0;
 
-    if (r < 0)
-        return r;
-    if (world->gc_pause.interrupted_pause_id != 0 ||
-        world->gc_pause.unrecovered.pause_id * !is_pause != 0)
+    if (world->gc_pause.is_in_effect)
         return err_set(err, EAGAIN, "the deletions of an interrupted gc are not yet complete");
     if (!registry || !registry->has_launcher_status || !core->may_send_desired_state ||
-        world->is_waiting_for_node_address || (!is_pause && !registry->is_cache_use_known))
+        world->is_waiting_for_node_address || !registry->is_cache_use_known)
         return err_set(err, ENODATA, "the state of the registry is not known");
     gc_precondition_fill_request(world, registry, &local_request);
     if (strcmp(local_request.node_list_digest, request->node_list_digest) != 0)
@@ -334,26 +294,8 @@ int gc_precondition_check(const struct core *core, const struct gc_request *requ
             err, EAGAIN,
             "the configuration bundle differs from that of the node that runs gc; see reghactl "
             "show bundle");
-    if (!is_pause) {
-        r = check_no_other_registry_uses_storage(core, registry, false, err);
-        if (r == 0)
-            r = gc_precondition_check_mounts(world, registry, err);
-        return r < 0 ? r : check_storage_is_not_healing(world, err);
-    }
-    if (registry->status.pid == 0 && registry->status.exit_cause == REGISTRY_EXIT_PORT_IN_USE)
-        return err_set(err, EAGAIN, "another program might write to the storage: %s",
-                       registry->status.detail);
-    if (may_have_orphaned_container(registry))
-        return err_set(
-            err, EAGAIN,
-            "the container engine did not exit cleanly, so its container might still write to "
-            "the storage; start the registry again");
-    if (!request->readonly && !registry->settings.has_drain_timeout)
-        return err_set(err, ENOTSUP,
-                       "the registry has no http.draintimeout, so a gc pause would interrupt "
-                       "its requests; set one, or use --readonly");
-    r = check_no_other_registry_uses_storage(core, registry, true, err);
-    if (r == 0 && request->kind != GC_REQUEST_CHECK_GC_ALLOWED)
-        r = gc_precondition_check_mounts(world, registry, err);
-    return r < 0 ? r : check_storage_is_healthy(world, err);
+    int r = check_no_other_cache_of_storage(core, registry, err);
+    if (r == 0)
+        r = check_mounts(world, registry, err);
+    return r < 0 ? r : check_storage_is_not_healing(world, err);
 }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc/precondition - checks whether this node can safely execute a garbage collector's request to
- * pause the registry.
+ * gc/precondition - checks whether, as far as this node knows, a collector may write to the storage.
  */
 #ifndef SUPERVISORD_CORE_GC_PRECONDITION_H
 #define SUPERVISORD_CORE_GC_PRECONDITION_H
@@ -23,14 +22,8 @@ int gc_precondition_check(const struct core *core, const struct gc_request *requ
                           struct err *err);
 
 /* The additional preconditions on the collector's own node. Returns like gc_precondition_check(). */
-int gc_precondition_check_start(const struct world *world, struct err *err);
-
-/*
- * The additional precondition for deleting from a directory: all nodes that may serve must have
- * mounted it safely. Returns like gc_precondition_check().
- */
-int gc_precondition_check_mounts(const struct world *world, const struct world_registry *registry,
-                                 struct err *err);
+int gc_precondition_check_start(const struct world *world, const struct world_registry *registry,
+                                struct err *err);
 
 /*
  * Fails if a storage node is down, or might be down unnoticed. `is_confirmed` vouches for the nodes

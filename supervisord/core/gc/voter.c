@@ -10,7 +10,7 @@ static bool has_marker_for(const struct gc_voter *voter, const char *registry)
 {
     const struct gc_request *removal = &voter->removal_marker.request_to_persist;
 
-    return removal->pause_id != 0 && strcmp(removal->registry, registry) == 0;
+    return removal->id != 0 && strcmp(removal->registry, registry) == 0;
 }
 
 static void publish_marker(const struct gc_voter *voter)
@@ -18,14 +18,14 @@ static void publish_marker(const struct gc_voter *voter)
     const struct gc_request *removal = &voter->removal_marker.request_to_persist;
 
     voter->core->world.gc_removal_name_hash =
-        removal->pause_id != 0 ? peer_status_hash_name(removal->registry) : 0;
+        removal->id != 0 ? peer_status_hash_name(removal->registry) : 0;
     voter->core->needs_reconcile = true;
 }
 
 static void set_marker(struct gc_voter *voter, const struct gc_request *request,
                        struct monotime now)
 {
-    gc_pause_marker_update(&voter->removal_marker, request, now);
+    gc_marker_update(&voter->removal_marker, request, now);
     publish_marker(voter);
 }
 
@@ -33,12 +33,12 @@ static void set_marker(struct gc_voter *voter, const struct gc_request *request,
 static int record_removal(struct gc_voter *voter, const struct gc_request *request,
                           struct monotime now, struct err *err)
 {
-    struct gc_pause_marker *marker = &voter->removal_marker;
+    struct gc_marker *marker = &voter->removal_marker;
 
     if (!has_marker_for(voter, request->registry))
         set_marker(voter, request, now);
     const int error = marker->error;
-    if (gc_pause_marker_is_written(marker) || error == ENOSPC || error == EDQUOT)
+    if (gc_marker_is_written(marker) || error == ENOSPC || error == EDQUOT)
         return 0;
     if (error != 0)
         set_marker(voter, &marker->request_to_persist, now);
@@ -54,7 +54,7 @@ static enum gc_lease_vote check_registry(struct gc_voter *voter, const struct gc
     const struct gc_request *removal = &voter->removal_marker.request_to_persist;
     int r = gc_precondition_check(core, request, err);
 
-    if (r == 0 && removal->pause_id != 0 && !has_marker_for(voter, request->registry) &&
+    if (r == 0 && removal->id != 0 && !has_marker_for(voter, request->registry) &&
         world_find_registry(&core->world, removal->registry))
         r = err_set(err, EBUSY, "the interrupted gc of registry \"%s\" must be finished first",
                     removal->registry);
@@ -81,21 +81,26 @@ static bool is_witness(const struct settings *settings)
 enum gc_lease_vote gc_voter_vote(struct gc_voter *voter, const struct gc_request *request,
                                  const char *sender, struct monotime now, struct err *err)
 {
+    const struct world *world = &voter->core->world;
+
     if (request->kind == GC_REQUEST_END_REMOVAL) {
-        if (request->pause_id == voter->grant.job_id && has_marker_for(voter, request->registry))
+        if (request->id == voter->grant.job_id && has_marker_for(voter, request->registry))
             set_marker(voter, NULL, now);
         return GC_LEASE_VOTE_GRANTED;
     }
     if (request->duration_ns == 0) {
-        gc_lease_release(&voter->grant, request->pause_id);
+        gc_lease_release(&voter->grant, request->id);
         return GC_LEASE_VOTE_GRANTED;
     }
-    const bool has_vote = gc_lease_grant(&voter->grant, request->pause_id, now);
+    const struct world_registry *registry = world_find_registry(world, request->registry);
+    /* The job's deletions must not rely on mount options that were read before it began. */
+    if (registry && request->id != voter->grant.job_id)
+        probe_set_run_probe_now(world->probes, registry->settings.directory_probe_name, now);
+    const bool has_vote = gc_lease_grant(&voter->grant, request->id, now);
     if (has_vote)
         snprintf(voter->holder_name, sizeof(voter->holder_name), "%s", sender);
-    const enum gc_lease_vote vote = is_witness(voter->core->world.settings)
-                                        ? GC_LEASE_VOTE_GRANTED
-                                        : check_registry(voter, request, err);
+    const enum gc_lease_vote vote =
+        is_witness(world->settings) ? GC_LEASE_VOTE_GRANTED : check_registry(voter, request, err);
     if (vote != GC_LEASE_VOTE_GRANTED)
         return vote;
     int r = has_vote ? 0
@@ -129,19 +134,18 @@ bool gc_voter_is_removal_interrupted(const struct gc_voter *voter, const char *r
     if (is_witness(world->settings))
         return false;
     if (has_marker_for(voter, registry))
-        return !is_granted ||
-               voter->grant.job_id != voter->removal_marker.request_to_persist.pause_id;
+        return !is_granted || voter->grant.job_id != voter->removal_marker.request_to_persist.id;
     return !is_granted && is_removal_reported_by_witness(world, registry, now);
 }
 
 void gc_voter_init(struct gc_voter *voter, struct core *core, const char *dir)
 {
     *voter = (struct gc_voter){.core = core};
-    gc_pause_marker_init(&voter->removal_marker, core->loop, dir, "gc-removal");
+    gc_marker_init(&voter->removal_marker, core->loop, dir, "gc-removal");
     publish_marker(voter);
 }
 
 void gc_voter_fini(struct gc_voter *voter)
 {
-    gc_pause_marker_fini(&voter->removal_marker);
+    gc_marker_fini(&voter->removal_marker);
 }

@@ -8,7 +8,7 @@
 #ifndef SUPERVISORD_CORE_GC_VOTER_H
 #define SUPERVISORD_CORE_GC_VOTER_H
 
-#include "supervisord/core/gc/pause_marker.h"
+#include "supervisord/core/gc/marker.h"
 #include "supervisord/core/state/state.h"
 #include "supervisord/policy/gc_lease.h"
 
@@ -16,7 +16,7 @@ struct gc_voter {
     struct core *core;
     struct gc_lease_grant grant;
     char holder_name[SETTINGS_NAME_BYTES]; /* The node whose job has or last had the vote. */
-    struct gc_pause_marker removal_marker;
+    struct gc_marker removal_marker;
 };
 
 /* `dir` is the directory of the marker file and remains owned by the caller. */

@@ -74,26 +74,6 @@ static void add_endpoints(struct net_syn_hold_desired_state *desired_state,
             (struct net_syn_hold_endpoint){params->addresses[i], port};
 }
 
-/*
- * Adds the endpoints of a registry that is paused for garbage collection. Clients may use both the
- * virtual addresses and the node's own address.
- */
-static void add_endpoints_of_paused_registry(const struct world *world,
-                                             struct net_syn_hold_desired_state *desired_state)
-{
-    const struct world_registry *registry =
-        world_find_registry(world, world->gc_pause.registry_name);
-    const uint16_t port = registry ? parse_listen_port(&registry->settings) : 0;
-
-    for (size_t i = 0; i < world->node_count && port != 0; i++)
-        if (world->nodes[i]->is_local)
-            desired_state->endpoints[desired_state->endpoint_count++] =
-                (struct net_syn_hold_endpoint){world->nodes[i]->settings.address, port};
-    for (size_t i = 0; i < world->router_count && port != 0; i++)
-        if (is_registry_bound_to_router(registry, world->routers[i]))
-            add_endpoints(desired_state, &world->routers[i]->settings.params, port);
-}
-
 static void add_endpoints_of_restarting_registry(const struct world *world,
                                                  const struct world_registry *registry,
                                                  struct net_syn_hold_desired_state *desired_state)
@@ -109,8 +89,6 @@ void syn_hold_collect_endpoints(const struct world *world,
                                 struct net_syn_hold_desired_state *ret_desired_state)
 {
     memset(ret_desired_state, 0, sizeof(*ret_desired_state));
-    if (world->gc_pause.effect_mask & WORLD_GC_PAUSE_DELAYS_SYNS)
-        add_endpoints_of_paused_registry(world, ret_desired_state);
     for (size_t i = 0; i < world->registry_count; i++)
         if (world->registries[i]->restart_hold.phase != WORLD_RESTART_HOLD_NONE)
             add_endpoints_of_restarting_registry(world, world->registries[i], ret_desired_state);
@@ -150,13 +128,7 @@ static struct monotime compute_next_send_time(const struct core *core)
         if (core->world.routers[i]->handover.phase == HANDOVER_FINISHING_REQUESTS &&
             core->world.routers[i]->handover.registries_stopped_at.ns >= syn_hold->sent_at.ns)
             return syn_hold->sent_at;
-    /*
-     * While the registry is stopped for garbage collection, regha-net's replies are not needed. The
-     * request is repeated only often enough to keep the kernel rule from expiring.
-     */
-    const bool should_poll_quickly =
-        is_request_answered && !(core->world.gc_pause.effect_mask & WORLD_GC_PAUSE_STOPS_REGISTRY);
-    return monotime_add(syn_hold->sent_at, should_poll_quickly ? SYN_DROP_REQUEST_INTERVAL_NS
+    return monotime_add(syn_hold->sent_at, is_request_answered ? SYN_DROP_REQUEST_INTERVAL_NS
                                                                : NET_SYN_HOLD_LIFETIME_NS / 4);
 }
 

@@ -4,8 +4,7 @@
  * while virtual routers are handed over.
  *
  * A SYN hold covers the addresses of a router in the handover phases QUIESCING and RELEASING, on
- * the ports of the router's registries. A registry that is paused for garbage collection gets a SYN
- * hold too.
+ * the ports of the router's registries. A registry that restarts gets a SYN hold too.
  *
  * The request to regha-net is repeated, because the kernel ends a SYN hold one second after the
  * last request. Each reply reports whether any client connection still has unsent data.

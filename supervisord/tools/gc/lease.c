@@ -43,7 +43,7 @@ static int send_request(struct gc_run *gc_run, int64_t wait_ns)
 /* The first request may wait for a restart of the registries that turns their cache off. */
 int gc_lease_request(struct gc_run *gc_run)
 {
-    return send_request(gc_run, gc_run->job->restart_timeout_ns);
+    return send_request(gc_run, gc_run->job->lease_timeout_ns);
 }
 
 /* A recovery has no lease, so only the lock excludes another recovery. */

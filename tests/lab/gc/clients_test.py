@@ -2,7 +2,7 @@
 """Collections beside clients.
 
 test_load: a collection every 20 s, --repeat times. test_fault, test_flaky: each fault --repeat times.
-test_former: beside a node of commit 536d5bb, test_mixed: of 1039469.
+test_former: beside a node of commit 536d5bb.
 REGHA_LAB_REGISTRY and REGHA_LAB_MODE choose the registry. REGHA_LAB_STORE=garage runs load and fault on three Garage nodes.
 """
 import collections
@@ -16,10 +16,10 @@ import pytest
 
 import upgrade
 from gc_clients import Client, Clients
-from gc_cluster import ON_GARAGE, SECONDS, Collected, collect, gc, is_offered, is_swept, make_garbage, patiently, shown, wait_open
+from gc_cluster import REMOVAL_MARKER, SECONDS, Collected, collect, gc, is_offered, make_garbage, patiently, shown, wait_open
 from lab import say
 from machine import FOLDER, PYTHON, LabError, wait_for
-from scenario import require, spread
+from scenario import require
 
 EVERY_S = 20
 
@@ -27,7 +27,7 @@ pytestmark = pytest.mark.long
 
 
 class Loaded(Collected):
-    gc = 'grace = "10s";'
+    gc = 'grace = "10s"; settle = "3s";'
 
 
 class Faulty(Collected):
@@ -62,8 +62,7 @@ def collect_beside(clients, cluster, repeat, every_s):
             rows += [shown(node)] if status in (0, 1) else []
     done = sum(row["phase"] == "done" for row in rows)
     deleted = sum(row["deleted_blobs"] for row in rows)
-    closes = [1000 * row["longest_close_seconds"] for row in rows if row["closes"]] or [0]
-    return done, deleted, (f"{done} of {repeat} collections done, {deleted} blobs, closed {spread(closes)}; "
+    return done, deleted, (f"{done} of {repeat} collections done, {deleted} blobs; "
                            f"{len(clients.failed)} requests failed, longest {clients.longest_s:.1f} s; {clients.verify()}")
 
 
@@ -101,7 +100,7 @@ def kill_reghad(cluster, _):
 
 @contextlib.contextmanager
 def power_off(cluster, _):
-    """It is back at once, which is worst for a close."""
+    """It is back at once."""
     node = random.choice(cluster.nodes)
     node.power_off()
     cluster.forget_link(node)
@@ -114,36 +113,27 @@ def power_off(cluster, _):
 
 @contextlib.contextmanager
 def lose_leader(cluster, leader):
-    """The collector's node stays off until the others accept pushes again."""
+    """The collector's node stays off until the others have finished its run."""
     leader.power_off()
     yield
-    survivors = [node for node in cluster.nodes if node is not leader]
-    if ON_GARAGE and all((node.disk / "state/regha/gc-closed").exists() for node in survivors):
-        wait_for("health to name the recovery", lambda: "interrupted gc" in survivors[0].ctl("show", "health", check=False).stdout, SECONDS, every=0.3)
-        patiently("a refused push", lambda: Client(cluster).ask("POST", "/v2/gc/r0/blobs/uploads/", (405,)))
-    wait_for("the others to resume", lambda: not any(shown(node)["closed"] for node in survivors), SECONDS, every=0.5)
+    wait_open(cluster)
     patiently("a push", Client(cluster).push)
     cluster.revive(leader)
 
 
 @contextlib.contextmanager
 def replace_leader(cluster, leader):
-    """The collector's node returns without its record of the pause, like a new machine."""
+    """The collector's node returns without its record of the run, like a new machine."""
     leader.power_off()
-    (leader.disk / "state/regha/gc-closed").unlink(missing_ok=True)
-    cluster.revive(leader, regha=False)
-    is_interrupted = all((node.disk / "state/regha/gc-closed").exists() for node in cluster.nodes if node is not leader)
-    cluster.start([leader])
+    (leader.disk / REMOVAL_MARKER).unlink(missing_ok=True)
+    cluster.revive(leader)
     yield
-    wait_for("the node to accept pushes", lambda: getattr(leader.http("POST", 5000, "/v2/gc/r0/blobs/uploads/"), "status", 0) == 202, SECONDS, every=0.02)
-    changes = [event["to"] for event in leader.ctl_json("show", "events", "200") if event["kind"] == "gc"]
-    require(not is_interrupted or "open" in changes, f"{leader.name} accepted a push before its recovery: {changes}")
 
 
 @contextlib.contextmanager
 def partition(cluster, _):
     cluster.partition(*random.sample(cluster.names, random.choice((1, 2))))
-    time.sleep(random.uniform(1, 4))
+    time.sleep(random.choice((random.uniform(1, 4), 20)))
     cluster.heal()
     yield
     cluster.wait_whole()
@@ -154,11 +144,11 @@ def strike(cluster, client, fault, is_aimed):
     enough = len(client.deleted) + 4
     wait_for("more garbage", lambda: len(client.deleted) >= enough, SECONDS)
     leader = random.choice(cluster.nodes)
-    is_deleting = (leader.disk / "state/regha/gc-closed").exists
+    is_deleting = (leader.disk / REMOVAL_MARKER).exists
     command = leader.spawn("/usr/local/sbin/reghactl", "-t", "60s", "gc", log=leader.log("gc"))
     moment = time.monotonic() + (SECONDS if is_aimed else random.uniform(0.1, 1))
     wait_for("the moment", lambda: is_deleting() or time.monotonic() > moment or command.poll() is not None, 2 * SECONDS, every=0.005)
-    time.sleep(random.uniform(0, 0.05))
+    time.sleep(random.choice((random.uniform(0, 0.1), random.uniform(0, 6))))
     when = "while deleting" if is_deleting() else "at other times"
     if command.poll() is not None or (is_aimed and when != "while deleting"):
         command.wait(2 * SECONDS)
@@ -172,14 +162,14 @@ def strike(cluster, client, fault, is_aimed):
 
 @pytest.mark.default_repeat(20)
 @pytest.mark.cluster(make=Faulty)
-@pytest.mark.parametrize("fault", [kill_collector, kill_reghad, power_off, lose_leader, partition] + [replace_leader] * ON_GARAGE)
+@pytest.mark.parametrize("fault", [kill_collector, kill_reghad, power_off, lose_leader, partition, replace_leader])
 def test_fault(cluster, repeat, fault):
     with Clients(cluster, 1) as clients:
         hits = collections.Counter(wait_for("a collection", lambda: strike(cluster, clients.each[0], fault, number % 3 < 2), 2 * SECONDS, every=1)
                                    for number in range(repeat))
     collect(cluster.nodes[0])
     wait_open(cluster)
-    return f"{', '.join(f'{count} {when}' for when, count in hits.items())}; all opened; {clients.verify()}"
+    return f"{', '.join(f'{count} {when}' for when, count in hits.items())}; all finished; {clients.verify()}"
 
 
 @pytest.mark.cluster(make=Faulty, fresh=True)
@@ -189,18 +179,6 @@ def test_former(cluster):
     path = cluster.nodes[3].etc / "regha/regha.conf"
     path.write_text(re.sub(r"gc = \{.*?\};", "", path.read_text()))  # a key that it does not know
     upgrade.replace(cluster, cluster.nodes[3], upgrade.FORMER)
-    wait_for("the refusal", lambda: "n4: its version" in gc(cluster.nodes[0])[1], SECONDS, every=1)
+    wait_for("the refusal", lambda: "n4: the node runs an older release" in gc(cluster.nodes[0])[1], SECONDS, every=1)
     require(is_offered(client, gone), "the layer is gone")
     return shown(cluster.nodes[0])["text"]
-
-
-@pytest.mark.cluster(make=Faulty, fresh=True)
-def test_mixed(cluster):
-    """A node of 1039469 pauses for a newer collector, as during a rolling upgrade."""
-    client, gone = make_garbage(cluster)
-    shutil.copytree(upgrade.build("1039469") / "bin", cluster.shared / "former")
-    upgrade.replace(cluster, cluster.nodes[3], upgrade.FORMER)
-    upgrade.is_one_cluster(cluster)
-    text = collect(cluster.nodes[0])
-    is_swept(cluster, client, gone)
-    return text

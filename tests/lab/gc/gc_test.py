@@ -19,7 +19,7 @@ def test_by_command(cluster, words):
     client, gone = make_garbage(cluster)
     node, before = cluster.nodes[2], {each.registry_pid() for each in cluster.nodes} - {None}
     text = collect(node, *words).partition("\n")[0]  # the rest lists the removed repositories
-    require(not before & {each.registry_pid() for each in cluster.nodes}, "a registry has run through the close")
+    require(before <= {each.registry_pid() for each in cluster.nodes}, "a registry has restarted")
     require(text in node.ctl("show", "history", "60").stdout, f"the history lacks: {text}")
     require(node.metric("regha_gc_freed_bytes_total") > 2000, "the metrics have not counted it")
     is_swept(cluster, client, gone)
@@ -46,7 +46,7 @@ def test_by_schedule(cluster):
 
 
 def test_retention(cluster):
-    """A tag moves from one image to another. A close relies on the registry to write the manifest's link with each tag."""
+    """A tag moves from one image to another. gc relies on the registry to write the manifest's link with each tag."""
     client, node = Client(cluster), cluster.nodes[0]
     gone, kept = (patiently("a push", lambda: client.push(repository="gc/moved")) for _ in range(2))
     link = f"/srv/d1/registry/docker/registry/v2/repositories/gc/moved/_manifests/revisions/{kept.digest.replace(':', '/')}/link/xl.meta"
@@ -153,9 +153,9 @@ def test_refused(cluster):
         require(gc(node, *words)[0] == 2, f"gc {words} is taken")
     cluster.reload("rate = 2;")
     stopped = patiently("a collection to be stopped", lambda: stop_one(node))
-    away = next(each for each in cluster.nodes if each is not node)
-    away.stop(60)
+    for away in [each for each in cluster.nodes if each is not node][:2]:
+        away.stop(60)
     status, text = gc(node)
-    require(status != 0 and text.startswith("nothing was deleted"), text)
+    require(status != 0 and text.startswith("nothing was deleted") and "majority" in text, text)
     patiently("the layer", lambda: require(is_offered(client, gone), "it is gone"))
     return f"{stopped} | {text}"

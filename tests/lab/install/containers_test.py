@@ -184,7 +184,7 @@ class Example:
         self.lab.client.run("curl", "-sSf", "-X", "DELETE", f"http://{REGISTRY}/v2/lab/garbage/manifests/sha256:{garbage.digest}")
         for each in self.hosts:
             path = each.etc / "regha/regha.conf"
-            path.write_text(path.read_text().replace('mode = "active-active";', 'mode = "active-active"; gc = { grace = "1s"; };'))
+            path.write_text(path.read_text().replace('mode = "active-active";', 'mode = "active-active"; gc = { grace = "1s"; settle = "1s"; };'))
             each.reghactl("reload")
         layer = f"http://{REGISTRY}/v2/lab/garbage/blobs/sha256:{next(iter(garbage.blobs))}"
 

@@ -121,7 +121,7 @@ def test_free_space(cluster):
     assert "ci/old" in node.shell(guide.blocks("Find what takes the space", page=OPERATE)[0])
     node.write("/etc/containers/registries.conf", f'[[registry]]\nlocation = "{VIP}:5000"\ninsecure = true\n')
     node.shell(guide.blocks("Delete an image", page=OPERATE)[0])
-    node.shell("""sed -i 's/mode = "active-active";/& gc = { grace = "1s"; };/' /etc/regha/regha.conf""")
+    node.shell("""sed -i 's/mode = "active-active";/& gc = { grace = "1s"; settle = "1s"; };/' /etc/regha/regha.conf""")
     node.shell("reghactl apply")
     node.shell(guide.blocks("Collect garbage", page=OPERATE)[0])
     node.shell(guide.blocks("Delete a repository", page=OPERATE)[0])

@@ -96,7 +96,7 @@ class Client:
         self.counts["deleted"] += 1
 
     def revive(self):
-        """Build on a layer that is garbage. A close in the middle must refuse the manifest: see CAVEATS of regha-gc(8).
+        """Build on a layer that is garbage. A deletion in the middle must refuse the manifest: see regha-gc(8).
 
         That alone is excused: only this layer is missing, no image has it, and the same push works at once."""
         base, repository = random.choice(self.deleted[-20:]), f"gc/r{random.randrange(3)}"

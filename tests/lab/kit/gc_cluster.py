@@ -13,13 +13,15 @@ from machine import LabError, wait_for
 from scenario import require
 
 SECONDS = 150
+CACHE = "  cache:\n    blobdescriptor: inmemory\n"
+REMOVAL_MARKER = "state/regha/gc-removal"
 ON_GARAGE = os.environ.get("REGHA_LAB_STORE") == "garage"
 
 
 class Collected(garage.GarageCluster if ON_GARAGE else Cluster):
     """The registries have a cache, which would go on to offer a deleted blob."""
     endpoint = "http://127.0.0.1:9000"
-    gc = 'grace = "1s"; closed = "8s"; settle = "1s";'  # a close that is long enough on a busy machine
+    gc = 'grace = "1s"; settle = "1s";'
 
     def __init__(self):
         super().__init__()
@@ -29,13 +31,24 @@ class Collected(garage.GarageCluster if ON_GARAGE else Cluster):
         super().configure(registry_extra=f'gc = {{ {self.gc} {more} }}; ')
         path = self.nodes[0].etc / registry.PATH.removeprefix("/etc/")
         text = path.read_text() if ON_GARAGE else registry.configuration(self.endpoint)
-        text = text.replace("  delete:", "  cache:\n    blobdescriptor: inmemory\n  delete:")
+        text = text.replace("  delete:", CACHE + "  delete:")
         self.write(registry.PATH, text, 0o640, "docker-registry")
 
     def reload(self, more=""):
         self.configure(more)
         for node in self.nodes:
             node.ctl("reload")
+
+
+class CachingGarage(garage.GarageCluster):
+    """Its runs wait long enough to be interrupted."""
+
+    registry_extra = ""
+
+    def configure(self):
+        super().configure(registry_extra=self.registry_extra + 'gc = { grace = "1s"; settle = "3s"; }; ')
+        text = (self.nodes[0].etc / registry.PATH.removeprefix("/etc/")).read_text()
+        self.write(registry.PATH, text.replace("  delete:", CACHE + "  delete:"), 0o640, "docker-registry")
 
 
 def shown(node):
@@ -71,8 +84,11 @@ def collect(node, *words):
 
 
 def wait_open(cluster):
-    patiently("all nodes to be open",
-              lambda: require(not any(shown(node)["closed"] for node in cluster.nodes), "one is closed"))
+    """Waits until every running node knows that no run is unfinished."""
+    def is_finished(node):
+        return not (node.disk / REMOVAL_MARKER).exists() and not shown(node)["unfinished"]
+    nodes = [node for node in cluster.nodes if node.is_running]
+    patiently("the end of the run", lambda: require(all(map(is_finished, nodes)), "it is unfinished"))
     patiently("uploads to be taken", lambda: Client(cluster).ask("POST", "/v2/gc/r0/blobs/uploads/", (202,)))
 
 

@@ -54,7 +54,8 @@ class SmallDisks:
     mode = "active-active"
 
     def configure(self, **_):
-        super().configure(registry_extra=self.registry_extra, extra='policy = { readonly_hold = "2s"; };\n')
+        super().configure(registry_extra=self.registry_extra + 'gc = { settle = "1s"; }; ',
+                          extra='policy = { readonly_hold = "2s"; };\n')
         for node in self.nodes:
             path = node.etc / "regha/regha.conf"
             path.write_text(path.read_text().replace("active-active", self.mode))

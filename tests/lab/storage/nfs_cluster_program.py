@@ -83,7 +83,7 @@ class NfsCluster:
         node = self.nodes[0]
         path = node.etc / "regha/regha.conf"
         text = re.sub(r"gc = \{[^}]*\};", "", path.read_text())
-        path.write_text(text.replace("config = ", f'gc = {{ grace = "{grace}"; }}; config = ', 1))
+        path.write_text(text.replace("config = ", f'gc = {{ grace = "{grace}"; settle = "2s"; }}; config = ', 1))
         node.ctl("apply", seconds=180)
         self.wait_ready()
 

@@ -18,7 +18,7 @@ VERIFY, REPAIR, REMOVE, CHECK = guide.blocks("Repair damaged images", page=guide
 
 
 class CachingCluster(garage.GarageCluster):
-    """The registries remember which blobs exist, so they would skip the upload of a removed one."""
+    """With their configured cache, the registries would skip the upload of a removed one."""
 
     def write(self, path, text, *more, **options):
         if path == registry.PATH:
@@ -26,7 +26,7 @@ class CachingCluster(garage.GarageCluster):
         super().write(path, text, *more, **options)
 
     def configure(self):
-        super().configure(registry_extra='share = false; gc = { closed = "20s"; };')
+        super().configure(registry_extra='share = false; gc = { settle = "1s"; };')
 
 
 pytestmark = pytest.mark.cluster(make=CachingCluster)
@@ -75,7 +75,6 @@ def test_a_push_heals_after_the_procedure(cluster):
     (intact,) = cluster.make_images({"intact": [100_000]})
     cluster.push(intact)
     image = push_and_empty_blocks(cluster, "lost", cluster.nodes)
-    assert "caching disabled" not in node.log_text()
     assert "\nnot checked: " in node.ctl("verify").stdout
     quick = node.ctl_json("verify")
     assert (quick["deep"], "--deep" in quick["not_checked"]) == (False, True)

@@ -149,9 +149,9 @@ def deletion_is_visible(cluster):
 
 def test_cache(cluster):
     require("disables the inmemory blobdescriptor cache" in cluster.nodes[0].log_text("regha"), "the log has no warning")
-    for share, expected in (("true", True), ("false", False), ("true", True)):
+    for share in ("false", "true"):
         cluster.reload(share=share)
-        wait_for(f"the cache setting for share = {share}", lambda: deletion_is_visible(cluster) is expected, SECONDS, every=3)
+        wait_for(f"a visible deletion with share = {share}", lambda: deletion_is_visible(cluster), SECONDS, every=3)
 
 
 def test_collect(cluster):

@@ -465,7 +465,7 @@ static bool inject_gc_fault(int code)
     switch (code) {
     case HEALTH_CODE_GC_PAUSE:
         SET_TEXT(world->gc_pause.registry_name, "registry");
-        world->gc_pause.effect_mask = WORLD_GC_PAUSE_STOPS_REGISTRY;
+        world->gc_pause.is_in_effect = true;
         return true;
     case HEALTH_CODE_GC_INTERRUPTED:
         SET_TEXT(world->gc_pause.registry_name, "registry");

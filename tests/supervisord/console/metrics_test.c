@@ -185,9 +185,8 @@ DEFINE_CHANGE(usage, (REGISTRY.gc = (struct world_gc){
                           .largest_repositories = {{"a/b", 3, 900, 500, 1000 * NS_PER_S}},
                           .largest_repository_count = 1}))
 DEFINE_CHANGE(unfinished, REGISTRY.gc.interrupted_at = fixture.now)
-DEFINE_CHANGE(closed,
-              (fixture.world.gc_pause = (struct world_gc_pause){
-                   .registry_name = "registry", .effect_mask = WORLD_GC_PAUSE_STOPS_REGISTRY}))
+DEFINE_CHANGE(closed, (fixture.world.gc_pause = (struct world_gc_pause){.registry_name = "registry",
+                                                                        .is_in_effect = true}))
 DEFINE_CHANGE(node_list_mismatches, REGISTRY.bundle.node_list_mismatch_count++)
 DEFINE_CHANGE(offers, REGISTRY.bundle.offer_result_counts[BUNDLE_CONSENSUS_VOTE_CONFLICT]++)
 DEFINE_CHANGE(damaged, REGISTRY.bundle.corrupt_bundle_counts[WORLD_BUNDLE_CORRUPT_IN_FETCH]++)

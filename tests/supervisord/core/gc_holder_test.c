@@ -20,6 +20,9 @@
 #include "supervisord/core/gc/precondition.h"
 #include "supervisord/core/start_options.h"
 #include "tests/supervisord/core_fixture.h"
+#include "tests/supervisord/replace.h"
+
+REPLACE(probe_set_run_probe_now);
 
 #define PENDING "(waits)"
 #define YES     GC_LEASE_VOTE_GRANTED
@@ -33,6 +36,13 @@ static struct gc_holder holder;
 static struct gc_request request;
 static char last_reply[ERR_TEXT_BYTES], dir[32], marker_path[48];
 static int answered_count;
+
+void __wrap_probe_set_run_probe_now(struct probe_set *set, const char *name, struct monotime at)
+{
+    (void)set;
+    (void)name;
+    (void)at;
+}
 
 static void record_reply(void *owner, const char *refusal)
 {
@@ -73,7 +83,7 @@ static enum gc_lease_vote vote_for(uint64_t job_id, enum gc_request_kind kind)
 {
     struct err err;
 
-    request.pause_id = job_id;
+    request.id = job_id;
     request.kind = (uint8_t)kind;
     return gc_voter_vote(&voter, &request, "n1", *now, &err);
 }
@@ -90,7 +100,7 @@ static void wait_for_marker(void)
     struct loop_timer timer;
 
     loop_timer_init(&timer, "test", stop_loop, NULL);
-    while (!gc_pause_marker_is_written(&voter.removal_marker)) {
+    while (!gc_marker_is_written(&voter.removal_marker)) {
         assert_int_equal(
             loop_timer_set(core->loop, &timer, monotime_add(monotime_now(), NS_PER_MS)), 0);
         loop_run(core->loop);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Tests the GC write pause: a node confirms it only while its registry cannot write, and a round
- * succeeds only if all nodes confirm.
+ * Tests the preconditions of garbage collection, the pause that an older release left behind, and
+ * the jobs that reghad starts by itself.
  */
 #include <errno.h>
 #include <setjmp.h>
@@ -19,10 +19,9 @@
 #include "base/log.h"
 #include "base/macro.h"
 #include "supervisord/commands/command.h"
-#include "supervisord/core/gc/broadcast.h"
 #include "supervisord/core/gc/coordinator.h"
+#include "supervisord/core/gc/legacy_pause.h"
 #include "supervisord/core/gc/precondition.h"
-#include "supervisord/core/handover/syn_hold.h"
 #include "supervisord/core/state/launcher.h"
 #include "tests/supervisord/core_fixture.h"
 #include "tests/supervisord/replace.h"
@@ -31,19 +30,18 @@ REPLACE(launcher_send_request_with_fd);
 REPLACE(log_write);
 REPLACE(probe_set_run_probe_now);
 
-#define FULLY_PAUSED (WORLD_GC_PAUSE_DELAYS_SYNS | WORLD_GC_PAUSE_STOPS_REGISTRY)
-#define PENDING      "(waits)"
-
 static struct core *const core = &core_fixture.core;
 static struct world *const world = &core_fixture.core.world;
 static struct world_registry *const registry = &core_fixture.world.registries[0];
-static struct gc_pause_fsm *gate;
+static struct gc_legacy_pause legacy_pause;
 static struct gc_request order;
 static struct monotime now;
-static char last_reply[ERR_TEXT_BYTES], dir[32], marker_path[48];
+static char dir[32], marker_path[48];
 static int collectors; /* Number of collectors requested from the launcher. */
 /* If set, the collector sends this report and exits, and the next log line stops the loop. */
 static const struct gc_report *final_report;
+static bool keeps_collector_fd;
+static int collector_fd;
 static int probe_request_count;
 static enum log_level last_log_level;
 static char last_log_fields[1024];
@@ -90,38 +88,22 @@ int __wrap_launcher_send_request_with_fd(struct core *caller, const struct wire_
     (void)layout;
     (void)desired_state;
     collectors++;
+    if (keeps_collector_fd)
+        collector_fd = dup(fd);
     if (final_report)
         answer_scheduled_job(fd);
     return 0;
 }
 
-static void record_result(void *owner, const char *refusal)
+/* Returns why a collector on this node may not write; "" if it may. */
+static const char *check_preconditions(void)
 {
-    (void)owner;
-    snprintf(last_reply, sizeof(last_reply), "%s", refusal);
-    loop_stop(core->loop, 0);
-}
+    static struct err err;
 
-static void record_reply(void *owner, uint64_t call, const char *refusal)
-{
-    (void)call;
-    record_result(owner, refusal);
-}
-
-static const char *send_order(enum gc_request_kind kind)
-{
-    order.kind = (uint8_t)kind;
-    record_result(NULL, PENDING);
-    gc_pause_fsm_handle_request(gate, &order,
-                                (struct gc_pause_fsm_requester){record_reply, NULL, 0}, now);
-    return last_reply;
-}
-
-static const char *advance_time(int64_t duration_ns)
-{
-    now = monotime_add(now, duration_ns);
-    gc_pause_fsm_step(gate, now);
-    return last_reply;
+    return gc_precondition_check(core, &order, &err) < 0 ||
+                   gc_precondition_check_start(world, registry, &err) < 0
+               ? err.text
+               : "";
 }
 
 static int set_up(void **state)
@@ -135,16 +117,14 @@ static int set_up(void **state)
     command_register_names_for_metrics(world);
     world->breakers = (struct breaker_view){.peer_count = 1};
     registry->is_cache_use_known = true;
-    core->may_send_desired_state = registry->settings.has_drain_timeout =
-        registry->is_desired_state_sent = registry->last_desired_state.should_run = true;
-    snprintf(registry->settings.params.listen_address, REGISTRY_LISTEN_ADDRESS_BYTES, ":5000");
+    core->may_send_desired_state = true;
     snprintf(dir, sizeof(dir), "/tmp/regha-gate-XXXXXX");
     assert_non_null(mkdtemp(dir));
     snprintf(marker_path, sizeof(marker_path), "%s/gc-closed", dir);
     assert_int_equal(loop_new(NS_PER_S, &core->loop, &err), 0);
     now = monotime_now();
-    gate = gc_pause_fsm_new(core, dir, now);
-    order = (struct gc_request){.pause_id = 7, .duration_ns = NS_PER_HOUR};
+    gc_legacy_pause_init(&legacy_pause, core, dir, now);
+    order = (struct gc_request){.id = 7, .duration_ns = NS_PER_HOUR};
     gc_precondition_fill_request(world, registry, &order);
     return 0;
 }
@@ -153,40 +133,11 @@ static int tear_down(void **state)
 {
     (void)state;
     gc_coordinator_free(core);
-    gc_pause_fsm_free(gate);
+    gc_legacy_pause_fini(&legacy_pause);
     loop_free(core->loop);
     unlink(marker_path);
     rmdir(dir);
     return 0;
-}
-
-/*
- * Requests a pause and simulates the registry's exit, up to the last step before the gate confirms.
- */
-static void pause_and_stop_registry(void)
-{
-    assert_string_equal(send_order(GC_REQUEST_PAUSE_REGISTRY), PENDING);
-    advance_time(NS_PER_MS);
-    assert_int_equal(world->gc_pause.effect_mask, WORLD_GC_PAUSE_DELAYS_SYNS);
-    core->syn_hold =
-        (struct syn_hold_state){.status.is_installed = true, .answered_request_sent_at = now};
-    advance_time(0);
-    advance_time(100 * NS_PER_MS);
-    assert_int_equal(world->gc_pause.effect_mask, FULLY_PAUSED);
-    registry->last_desired_state.should_run = false;
-    registry->status.state = REGISTRY_STOPPED;
-    registry->status.pid = registry->status.exit_code = 0;
-    registry->status.exit_cause = REGISTRY_EXIT_STOP_REQUESTED;
-    registry->status.exit_counts[REGISTRY_EXIT_STOP_REQUESTED]++;
-    assert_string_equal(advance_time(0), PENDING); /* That status may be stale. */
-    registry->status.config_read_request_id = UINT32_MAX;
-}
-
-static const char *send_keep_order(void)
-{
-    for (send_order(GC_REQUEST_EXTEND_PAUSE); strcmp(last_reply, PENDING) == 0;)
-        loop_run(core->loop);
-    return last_reply;
 }
 
 #define EXPECT_WITH_VALUE(lvalue, value, result, message)                                          \
@@ -196,41 +147,30 @@ static const char *send_keep_order(void)
         assert_non_null(strstr(result, message));                                                  \
         lvalue = saved;                                                                            \
     } while (0)
-#define EXPECT_PAUSE_REFUSED(lvalue, value, message)                                               \
-    EXPECT_WITH_VALUE(lvalue, value, send_order(GC_REQUEST_PAUSE_REGISTRY), message)
+#define EXPECT_REFUSED(lvalue, value, message)                                                     \
+    EXPECT_WITH_VALUE(lvalue, value, check_preconditions(), message)
 
-static void pause_is_refused_if_any_precondition_fails(void **state)
+static void gc_is_refused_if_any_precondition_fails(void **state)
 {
     struct probe_state *probe = &core_fixture.world.probes.states[0];
     struct world_registry other = *registry, *both[] = {registry, &other};
 
     (void)state;
-    assert_string_equal(send_order(GC_REQUEST_CHECK_GC_ALLOWED), "");
+    world->nodes[2]->is_reachable = false;
+    world->breakers.peers[0].is_refusing_connections = true;
+    world->routers[0]->handover.phase = HANDOVER_RELEASING_VIPS;
+    assert_string_equal(check_preconditions(), "");
     probe->params.type = PROBE_TYPE_MINIO;
-    EXPECT_PAUSE_REFUSED(probe->health, PROBE_HEALTH_DOWN, "is down");
-    EXPECT_PAUSE_REFUSED(probe->healing_drive_count, 1, "healing");
-    EXPECT_PAUSE_REFUSED(world->breakers.has_recent_peer_failure, true, "does not answer");
-    EXPECT_PAUSE_REFUSED(world->breakers.peers[0].is_refusing_connections, true, "degraded");
-    EXPECT_PAUSE_REFUSED(world->lacks_cluster_key, true, "without a cluster key");
-    EXPECT_PAUSE_REFUSED(world->nodes[2]->is_reachable, false, "n3 is unreachable");
-    EXPECT_PAUSE_REFUSED(world->nodes[2]->settings.is_witness, true, "node list");
-    EXPECT_PAUSE_REFUSED(world->processes[WORLD_PROCESS_LAUNCHER].is_connected, false,
-                         "is not running");
-    EXPECT_PAUSE_REFUSED(world->routers[0]->handover.phase, HANDOVER_RELEASING_VIPS, "handed over");
-    EXPECT_PAUSE_REFUSED(order.bundle_digest[0], 'x', "bundle");
-    EXPECT_PAUSE_REFUSED(order.registry[0], 'x', "not known");
-    EXPECT_PAUSE_REFUSED(registry->settings.has_drain_timeout, false, "draintimeout");
-    EXPECT_PAUSE_REFUSED(registry->status.draining_pid, 1, "previous registry process");
-    registry->status.pid = 0;
-    EXPECT_PAUSE_REFUSED(registry->status.exit_cause, REGISTRY_EXIT_PORT_IN_USE, "another program");
-    memcpy(registry->settings.params.argv, "podman", sizeof("podman"));
-    EXPECT_PAUSE_REFUSED(registry->status.exit_cause, REGISTRY_EXIT_SIGNALLED, "its container");
-    registry->settings.params.argv[0] = '\0';
+    EXPECT_REFUSED(probe->health, PROBE_HEALTH_DOWN, "is down");
+    EXPECT_REFUSED(probe->healing_drive_count, 1, "healing");
+    EXPECT_REFUSED(world->lacks_cluster_key, true, "without a cluster key");
+    EXPECT_REFUSED(world->nodes[0]->is_reachable, false, "can reach only 2 of 4");
+    EXPECT_REFUSED(world->nodes[2]->settings.is_witness, true, "node list");
+    EXPECT_REFUSED(order.bundle_digest[0], 'x', "bundle");
+    EXPECT_REFUSED(order.registry[0], 'x', "not known");
+    EXPECT_REFUSED(world->gc_pause.is_in_effect, true, "interrupted gc");
     world->registries = both;
-    EXPECT_PAUSE_REFUSED(world->registry_count, 2, "same storage");
-    send_order(GC_REQUEST_RESUME_REGISTRY);
-    assert_string_equal(send_order(GC_REQUEST_PAUSE_REGISTRY), "the gc pause has already ended");
-    assert_int_equal(world->gc_pause.effect_mask, 0);
+    EXPECT_REFUSED(world->registry_count, 2, "same storage");
 }
 
 static bool is_confirmed = true;
@@ -286,7 +226,8 @@ static void run_on_bucket(const char *config, const char *bucket, const char *ov
     uint8_t bytes[1024];
     const int length = snprintf(yaml, sizeof(yaml),
                                 "version: 0.1\nhttp: {addr: ':5000'}\n"
-                                "storage: {s3: {region: us-east-1, bucket: %s}}\n",
+                                "storage: {cache: {blobdescriptor: inmemory}, "
+                                "s3: {region: us-east-1, bucket: %s}}\n",
                                 bucket);
     const struct bundle bundle = {
         3,
@@ -313,176 +254,90 @@ static void second_writer_is_found_through_the_environment(void **state)
     world->registries = both;
     run_on_bucket(registry->settings.params.config_path, "images", "images");
     run_on_bucket("/other.yml", "placeholder", "images");
-    EXPECT_PAUSE_REFUSED(world->registry_count, 2, "same storage");
+    EXPECT_REFUSED(world->registry_count, 2, "same storage");
     run_on_bucket("/other.yml", "images", "elsewhere");
     world->registry_count = 2;
-    assert_string_equal(send_order(GC_REQUEST_CHECK_GC_ALLOWED), "");
+    assert_string_equal(check_preconditions(), "");
     world->registry_count = 1;
 }
 
-static void pause_lasts_from_registry_exit_until_deadline(void **state)
+static void advance_time(int64_t duration_ns)
 {
-    struct net_syn_hold_desired_state desired_state;
-
-    (void)state;
-    pause_and_stop_registry();
-    EXPECT_WITH_VALUE(registry->status.state, REGISTRY_STOPPING, advance_time(0), PENDING);
-    EXPECT_WITH_VALUE(registry->status.draining_pid, 1, advance_time(0), PENDING);
-    assert_string_equal(advance_time(0), "");
-    syn_hold_collect_endpoints(world, &desired_state);
-    assert_int_equal(desired_state.endpoint_count,
-                     1 + world->routers[0]->settings.params.address_count);
-    EXPECT_PAUSE_REFUSED(order.pause_id, 8, "earlier gc pause");
-    EXPECT_WITH_VALUE(order.pause_id, 8, send_order(GC_REQUEST_EXTEND_PAUSE),
-                      "did not stay paused");
-    EXPECT_WITH_VALUE(order.pause_id, 8, send_order(GC_REQUEST_RESUME_REGISTRY), "");
-    assert_int_equal(world->gc_pause.effect_mask, FULLY_PAUSED);
-    advance_time(order.duration_ns);
-    assert_string_equal(send_order(GC_REQUEST_EXTEND_PAUSE), "the registry did not stay paused");
-    advance_time(NS_PER_MINUTE);
-    assert_int_equal(world->gc_pause.effect_mask, 0);
+    now = monotime_add(now, duration_ns);
+    gc_legacy_pause_check_deadline(&legacy_pause, now);
 }
 
-static void readonly_pause_waits_for_readonly_registry(void **state)
+/* Starts with the marker file that an older reghad has written, or without one. */
+static void restart_with_marker(const struct gc_request *request)
 {
-    (void)state;
-    order.readonly = true;
-    registry->status.config_read_request_id = UINT32_MAX;
-    assert_string_equal(send_order(GC_REQUEST_PAUSE_REGISTRY), PENDING);
-    assert_int_equal(world->gc_pause.effect_mask, WORLD_GC_PAUSE_MAKES_READONLY);
-    /* The desired state has not been sent to the launcher yet. */
-    EXPECT_WITH_VALUE(registry->status.readonly, true, advance_time(0), PENDING);
-    registry->last_desired_state.readonly = true;
-    assert_string_equal(advance_time(0), PENDING); /* The writable process is still running. */
-    registry->status.readonly = true;
-    EXPECT_WITH_VALUE(registry->status.draining_pid, 1, advance_time(0), PENDING);
-    assert_string_equal(advance_time(0), "");
-    EXPECT_WITH_VALUE(registry->status.readonly, false, send_order(GC_REQUEST_EXTEND_PAUSE),
-                      "did not stay paused");
-    assert_string_equal(send_keep_order(), "");
-    send_order(GC_REQUEST_RESUME_REGISTRY);
-    assert_int_equal(world->gc_pause.effect_mask, 0);
+    uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
+
+    gc_legacy_pause_fini(&legacy_pause);
+    unlink(marker_path);
+    if (request) {
+        const int length = wire_encode(&gc_message_request_layout, request, bytes, sizeof(bytes));
+        FILE *file = fopen(marker_path, "w");
+
+        assert_non_null(file);
+        assert_int_equal(fwrite(bytes, 1, (size_t)length, file), length);
+        fclose(file);
+    }
+    world->gc_pause = (struct world_gc_pause){.is_in_effect = false};
+    gc_legacy_pause_init(&legacy_pause, core, dir, now);
 }
 
-static void pause_fails_if_registry_was_killed(void **state)
+static void pause_of_an_older_release_lasts_until_its_deadline(void **state)
 {
     (void)state;
-    pause_and_stop_registry();
-    EXPECT_WITH_VALUE(registry->status.exit_cause, REGISTRY_EXIT_KILLED_BY_LAUNCHER,
-                      advance_time(0), "did not exit cleanly");
-}
-
-static void pause_survives_reghad_restart(void **state)
-{
-    (void)state;
-    pause_and_stop_registry();
-    advance_time(0);
-    EXPECT_WITH_VALUE(dir[strlen("/tmp/regha")], '/', send_keep_order(), "cannot record");
-    assert_string_equal(send_keep_order(), "");
-    gc_pause_fsm_free(gate);
-    world->gc_pause = (struct world_gc_pause){.effect_mask = 0};
-    gate = gc_pause_fsm_new(core, dir, now);
+    order.kind = GC_REQUEST_EXTEND_PAUSE;
+    restart_with_marker(&order);
     advance_time(order.duration_ns - 1);
-    assert_int_equal(world->gc_pause.effect_mask, FULLY_PAUSED);
-    assert_string_equal(send_order(GC_REQUEST_EXTEND_PAUSE), "the registry did not stay paused");
+    assert_true(world_gc_is_paused(&world->gc_pause, order.registry));
+    assert_int_equal(world->gc_pause.unrecovered.pause_id, 0);
     advance_time(1);
-    assert_int_equal(world->gc_pause.effect_mask, WORLD_GC_PAUSE_DELAYS_SYNS);
+    assert_false(world->gc_pause.is_in_effect);
 }
 
 static void interrupted_pause_refuses_pushes_until_its_recovery(void **state)
 {
     (void)state;
-    pause_and_stop_registry();
-    advance_time(0);
-    for (send_order(GC_REQUEST_EXTEND_PAUSE_UNTIL_RECOVERED); strcmp(last_reply, PENDING) == 0;)
-        loop_run(core->loop);
-    gc_pause_fsm_finish_recovery(gate, order.pause_id, now); /* The collector may still delete. */
-    for (int starts = 0; starts < 2; starts++) {
-        assert_int_equal(world->gc_pause.effect_mask, FULLY_PAUSED);
-        advance_time(order.duration_ns);
-        advance_time(NS_PER_HOUR);
-        gc_pause_fsm_finish_recovery(gate, order.pause_id + 1, now);
-        assert_int_equal(world->gc_pause.effect_mask, WORLD_GC_PAUSE_MAKES_READONLY);
-        assert_int_equal(world->gc_pause.interrupted_pause_id, order.pause_id);
-        assert_non_null(strstr(send_order(GC_REQUEST_CHECK_GC_ALLOWED), "interrupted gc"));
-        gc_pause_fsm_free(gate);
-        world->gc_pause = (struct world_gc_pause){.effect_mask = 0};
-        gate = gc_pause_fsm_new(core, dir, now);
-    }
-    advance_time(order.duration_ns);
-    gc_pause_fsm_finish_recovery(gate, order.pause_id, now);
-    assert_int_equal(world->gc_pause.effect_mask, 0);
-    assert_string_equal(send_order(GC_REQUEST_CHECK_GC_ALLOWED), "");
-}
-
-/* Turns this node's report into that of a peer, and this node into a newly installed one. */
-static struct world_node *replace_this_node(void)
-{
-    struct world_node *peer = world->nodes[2];
-
-    peer->status.unrecovered_pause = world->gc_pause.unrecovered;
-    peer->status_received_at = now;
-    gc_pause_fsm_free(gate);
-    unlink(marker_path);
-    world->gc_pause = (struct world_gc_pause){.effect_mask = 0};
-    gate = gc_pause_fsm_new(core, dir, now);
-    return peer;
+    order.kind = GC_REQUEST_EXTEND_PAUSE_UNTIL_RECOVERED;
+    restart_with_marker(&order);
+    advance_time(order.duration_ns - 1); /* The collector may still delete. */
+    assert_int_equal(world->gc_pause.interrupted_pause_id, 0);
+    advance_time(NS_PER_HOUR);
+    gc_legacy_pause_end(&legacy_pause, order.id + 1, now);
+    assert_true(world->gc_pause.is_in_effect);
+    assert_int_equal(world->gc_pause.interrupted_pause_id, order.id);
+    gc_legacy_pause_end(&legacy_pause, order.id, now);
+    assert_string_equal(check_preconditions(), "");
 }
 
 static void new_node_adopts_an_unrecovered_pause(void **state)
 {
+    struct world_node *peer = world->nodes[2];
+
     (void)state;
-    pause_and_stop_registry();
-    advance_time(0);
-    assert_int_equal(world->gc_pause.unrecovered.pause_id, 0);
-    for (send_order(GC_REQUEST_EXTEND_PAUSE_UNTIL_RECOVERED); strcmp(last_reply, PENDING) == 0;)
-        loop_run(core->loop);
-    replace_this_node();
-    gc_pause_fsm_adopt_peer_pause(gate, now);
-    advance_time(order.duration_ns - 1); /* The collector may still delete. */
-    assert_int_equal(world->gc_pause.effect_mask, WORLD_GC_PAUSE_MAKES_READONLY);
+    order.kind = GC_REQUEST_EXTEND_PAUSE_UNTIL_RECOVERED;
+    restart_with_marker(&order);
+    peer->status.unrecovered_pause = world->gc_pause.unrecovered;
+    peer->status_received_at = now;
+    restart_with_marker(NULL);
+    peer->is_reachable = false;
+    gc_legacy_pause_adopt(&legacy_pause, now);
+    assert_false(world->gc_pause.is_in_effect);
+    peer->is_reachable = true;
+    gc_legacy_pause_adopt(&legacy_pause, now);
+    advance_time(order.duration_ns - 1);
+    assert_true(world->gc_pause.is_in_effect);
     assert_int_equal(world->gc_pause.interrupted_pause_id, 0);
     advance_time(1);
-    assert_int_equal(world->gc_pause.interrupted_pause_id, order.pause_id);
-
-    /* The peer's pause has expired, so the recovery is due at once. */
-    struct world_node *peer = replace_this_node();
-    peer->is_reachable = false;
-    gc_pause_fsm_adopt_peer_pause(gate, now);
-    assert_int_equal(world->gc_pause.effect_mask, 0);
-    peer->is_reachable = true;
-    gc_pause_fsm_adopt_peer_pause(gate, now);
-    assert_int_equal(world->gc_pause.interrupted_pause_id, order.pause_id);
-    gc_pause_fsm_finish_recovery(gate, order.pause_id, now);
-    gc_pause_fsm_adopt_peer_pause(gate, now); /* The peer has not recovered yet. */
-    assert_int_equal(world->gc_pause.effect_mask, 0);
+    assert_int_equal(world->gc_pause.interrupted_pause_id, order.id);
+    gc_legacy_pause_end(&legacy_pause, order.id, now);
+    peer->status_received_at = now;
+    gc_legacy_pause_adopt(&legacy_pause, now); /* The peer has not recovered yet. */
+    assert_false(world->gc_pause.is_in_effect);
     assert_int_equal(world->gc_pause.unrecovered.pause_id, 0);
-}
-
-static void round_succeeds_only_if_all_nodes_confirm(void **state)
-{
-    static const struct {
-        int32_t result;
-        const char *message;
-    } rows[] = {{WORLD_COMMAND_DONE, ""},
-                {WORLD_COMMAND_FAILED, "n4: the node refused the request"},
-                {-ETIMEDOUT, "n4: reghad does not respond: Connection timed out"},
-                {-EOPNOTSUPP,
-                 "n4: this release of regha cannot pause a registry for gc; upgrade the node"}};
-    struct gc_broadcast_handle client = {.on_done = record_result};
-
-    (void)state;
-    world->nodes[3]->settings.is_witness = false;
-    gc_precondition_fill_request(world, registry, &order);
-    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        record_result(NULL, PENDING);
-        gc_broadcast_start(&client, core, gate, &order, now);
-        core_fixture_reply(WORLD_COMMAND_DONE, "");
-        core_fixture_reply(WORLD_COMMAND_DONE, "");
-        assert_string_equal(last_reply, PENDING);
-        core_fixture_reply(rows[i].result, "");
-        assert_string_equal(last_reply, rows[i].message);
-    }
 }
 
 static void schedule_hourly(void)
@@ -520,7 +375,7 @@ static void only_active_node_runs_scheduled_gc(void **state)
     assert_int_equal(collectors, 1);
 }
 
-static void due_gc_is_postponed_while_degraded_or_paused(void **state)
+static void due_gc_is_postponed_while_healing_or_paused(void **state)
 {
     (void)state;
     schedule_hourly();
@@ -581,24 +436,83 @@ static void recovery_starts_although_a_node_is_down(void **state)
     assert_int_equal(gc_coordinator_get_run(core)->job.interrupted_pause_id, 7);
 }
 
+static void stop_loop(struct loop_timer *timer, struct monotime at)
+{
+    (void)timer;
+    (void)at;
+    loop_stop(core->loop, 0);
+}
+
+static void run_loop_briefly(void)
+{
+    struct loop_timer timer;
+
+    loop_timer_init(&timer, "test", stop_loop, NULL);
+    assert_int_equal(loop_timer_set(core->loop, &timer, monotime_add(monotime_now(), NS_PER_MS)),
+                     0);
+    loop_run(core->loop);
+}
+
+/* Sends a request as the collector, which exits after the reply. Returns the refusal. */
+static const char *send_last_request(enum gc_request_kind kind)
+{
+    static struct gc_reply reply;
+    uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
+    ssize_t length;
+
+    assert_int_equal(gc_message_send(collector_fd, &gc_message_request_layout,
+                                     &(struct gc_request){.kind = (uint8_t)kind}),
+                     0);
+    do {
+        run_loop_briefly();
+        length = recv(collector_fd, bytes, sizeof(bytes), MSG_DONTWAIT);
+    } while (length <= 0 || wire_decode(&gc_message_reply_layout, bytes, (size_t)length, &reply,
+                                        sizeof(reply)) < 0);
+    close(collector_fd);
+    keeps_collector_fd = false;
+    while (gc_coordinator_get_run(core)->is_running)
+        run_loop_briefly();
+    return reply.refusal_reason;
+}
+
+static void resume_stops_an_inspection_first(void **state)
+{
+    struct world_node *witness = world->nodes[3];
+    const struct gc_job usage = {.task = GC_TASK_USAGE, .dry_run = true};
+    struct err err;
+
+    (void)state;
+    schedule_hourly();
+    keeps_collector_fd = true;
+    assert_int_equal(gc_coordinator_start_collection(core, registry, usage, now, &err), 0);
+    witness->settings.is_witness = true;
+    witness->status.gc_removal_name_hash = peer_status_hash_name(order.registry);
+    for (int seconds = 0; seconds < 5; seconds++) {
+        witness->status_received_at = now = monotime_add(now, NS_PER_S);
+        tick_at(world->wall_ns);
+    }
+    assert_int_not_equal(registry->gc.interrupted_at.ns, 0);
+    assert_non_null(
+        strstr(send_last_request(GC_REQUEST_CHECK_GC_ALLOWED), "must be finished first"));
+    tick_at(world->wall_ns);
+    assert_int_equal(gc_coordinator_get_run(core)->job.task, GC_TASK_RESUME);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(pause_is_refused_if_any_precondition_fails),
+        TEST(gc_is_refused_if_any_precondition_fails),
         TEST(unreadable_objects_need_evidence_of_all_storage_nodes),
         TEST(second_writer_is_found_through_the_environment),
-        TEST(pause_lasts_from_registry_exit_until_deadline),
-        TEST(readonly_pause_waits_for_readonly_registry),
-        TEST(pause_fails_if_registry_was_killed),
-        TEST(pause_survives_reghad_restart),
+        TEST(pause_of_an_older_release_lasts_until_its_deadline),
         TEST(interrupted_pause_refuses_pushes_until_its_recovery),
         TEST(new_node_adopts_an_unrecovered_pause),
         TEST(recovery_starts_although_a_node_is_down),
-        TEST(round_succeeds_only_if_all_nodes_confirm),
+        TEST(resume_stops_an_inspection_first),
         TEST(only_active_node_runs_scheduled_gc),
-        TEST(due_gc_is_postponed_while_degraded_or_paused),
+        TEST(due_gc_is_postponed_while_healing_or_paused),
         TEST(skipped_retention_warns_until_a_run_applies_it),
     };
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/core/gc/pause_marker.h"
+#include "supervisord/core/gc/marker.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,7 +13,7 @@
 /* Writes or removes the marker file. Runs in a child process. Returns 0 or a positive errno. */
 static int write_or_remove_marker_file(void *argument)
 {
-    const struct gc_pause_marker *marker = argument;
+    const struct gc_marker *marker = argument;
     const struct file_replace_params replace_params = {.path = marker->name,
                                                        .mode = 0600,
                                                        .flags = FILE_REPLACE_FSYNC_FILE |
@@ -26,21 +26,20 @@ static int write_or_remove_marker_file(void *argument)
 
     if (dir_fd < 0 || length < 0)
         return dir_fd < 0 ? errno : -length;
-    if (marker->request_being_written.pause_id == 0)
+    if (marker->request_being_written.id == 0)
         return unlinkat(dir_fd, marker->name, 0) < 0 && errno != ENOENT ? errno : 0;
     return -file_replace(dir_fd, &replace_params, bytes, (size_t)length);
 }
 
-bool gc_pause_marker_is_written(const struct gc_pause_marker *marker)
+bool gc_marker_is_written(const struct gc_marker *marker)
 {
     return !child_job_is_busy(&marker->writer_process) &&
-           marker->request_on_disk.pause_id == marker->request_to_persist.pause_id &&
-           marker->request_on_disk.duration_ns >= marker->request_to_persist.duration_ns;
+           marker->request_on_disk.id == marker->request_to_persist.id;
 }
 
-static void write_marker_file_if_outdated(struct gc_pause_marker *marker, struct monotime now)
+static void write_marker_file_if_outdated(struct gc_marker *marker, struct monotime now)
 {
-    if (child_job_is_busy(&marker->writer_process) || gc_pause_marker_is_written(marker))
+    if (child_job_is_busy(&marker->writer_process) || gc_marker_is_written(marker))
         return;
     marker->request_being_written = marker->request_to_persist;
     marker->error = -child_job_start(&marker->writer_process, now);
@@ -48,7 +47,7 @@ static void write_marker_file_if_outdated(struct gc_pause_marker *marker, struct
 
 static void handle_write_result(void *argument, int status, struct monotime now)
 {
-    struct gc_pause_marker *marker = argument;
+    struct gc_marker *marker = argument;
 
     marker->error = status < 0 ? -status : status;
     if (status != 0)
@@ -57,22 +56,21 @@ static void handle_write_result(void *argument, int status, struct monotime now)
     write_marker_file_if_outdated(marker, now);
 }
 
-void gc_pause_marker_update(struct gc_pause_marker *marker, const struct gc_request *request,
-                            struct monotime now)
+void gc_marker_update(struct gc_marker *marker, const struct gc_request *request,
+                      struct monotime now)
 {
-    marker->request_to_persist = request ? *request : (struct gc_request){.pause_id = 0};
+    marker->request_to_persist = request ? *request : (struct gc_request){.id = 0};
     marker->error = 0;
     write_marker_file_if_outdated(marker, now);
 }
 
-void gc_pause_marker_init(struct gc_pause_marker *marker, struct loop *loop, const char *dir,
-                          const char *name)
+void gc_marker_init(struct gc_marker *marker, struct loop *loop, const char *dir, const char *name)
 {
     char path[PATH_MAX];
     struct file file;
     struct err ignored_error;
 
-    *marker = (struct gc_pause_marker){.dir = dir, .name = name};
+    *marker = (struct gc_marker){.dir = dir, .name = name};
     child_job_init(&marker->writer_process, loop, "gc's file");
     marker->writer_process.run = write_or_remove_marker_file;
     marker->writer_process.on_done = handle_write_result;
@@ -85,13 +83,13 @@ void gc_pause_marker_init(struct gc_pause_marker *marker, struct loop *loop, con
         file_free(&file);
     }
     if (r < 0 && r != -ENOENT)
-        log_warning("ignoring the unreadable state file of a gc pause" LOG_ID(
+        log_warning("ignoring the unreadable state file of gc" LOG_ID(
                         "the note of a close for gc cannot be read, and is ignored"),
                     "path=%s", path);
     marker->request_to_persist = marker->request_on_disk;
 }
 
-void gc_pause_marker_fini(struct gc_pause_marker *marker)
+void gc_marker_fini(struct gc_marker *marker)
 {
     child_job_fini(&marker->writer_process);
 }

@@ -1,0 +1,126 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""gc on three Garage nodes, while nodes are down or fail in the middle of a run."""
+
+import pytest
+
+import garage
+from gc_cluster import SECONDS, CachingGarage, collect, gc, is_offered, is_swept, make_garbage, shown, wait_open
+from machine import wait_for
+
+pytestmark = [pytest.mark.cluster(make=CachingGarage), pytest.mark.skipif("not garage.find()", reason=garage.MISSING)]
+RESUMED = "finished an interrupted gc"
+
+
+def start_deleting(cluster, node):
+    """Returns when the collector has deleted the links of an image. It then waits twice for gc.settle."""
+    client, gone = make_garbage(cluster)
+    commands = []
+
+    def has_deleted():
+        if not commands or commands[-1].poll() is not None:
+            commands.append(node.spawn("/usr/local/sbin/reghactl", "-t", "60s", "gc", log=node.log("gc")))
+        return not is_offered(client, gone)
+
+    wait_for("the first deletion", has_deleted, SECONDS, every=0.1)
+    return client, gone, commands[-1]
+
+
+def count_resumed(nodes):
+    return sum(node.log_text().count(RESUMED) for node in nodes)
+
+
+def check_resumed(cluster, nodes, client, gone, count_before):
+    wait_for("a node to finish the run", lambda: count_resumed(nodes) > count_before, SECONDS, every=0.5)
+    wait_open(cluster)
+    assert not any("gc-unfinished" in node.health_codes(own=True) for node in nodes)
+    collect(nodes[0], "--dry-run")
+    assert shown(nodes[0])["garbage_blobs"] == 0
+    is_swept(cluster, client, gone)
+
+
+def test_survivors_finish_the_run_and_collect_again(cluster):
+    lost = cluster.nodes[2]
+    survivors, pids = cluster.nodes[:2], [node.registry_pid() for node in cluster.nodes[:2]]
+    client, gone, _ = start_deleting(cluster, lost)
+    lost.power_off()
+    wait_for("the health issue", lambda: "gc-unfinished" in survivors[0].health_codes(own=True), SECONDS, every=0.3)
+    check_resumed(cluster, survivors, client, gone, 0)
+    client, gone = make_garbage(cluster)
+    text = collect(survivors[1])
+    is_swept(cluster, client, gone)
+    assert [node.registry_pid() for node in survivors] == pids
+    cluster.revive(lost)
+    return text.partition("\n")[0]
+
+
+@pytest.mark.long
+def test_second_collector_is_refused_until_the_first_stops(cluster):
+    first, second, _ = cluster.nodes
+    wait_open(cluster)
+    client, gone, command = start_deleting(cluster, first)
+    before = count_resumed(cluster.nodes)
+    status, text = gc(second)
+    assert status != 0 and "already running on node n1" in text or command.poll() is not None, text
+    gc(first, "--stop")
+    command.wait(SECONDS)
+    status, text = gc(second)
+    assert status == 0, text
+    is_swept(cluster, client, gone)
+    assert count_resumed(cluster.nodes) == before
+
+
+@pytest.mark.long
+def test_run_outlasts_a_failover(cluster):
+    active = cluster.wait_primary()
+    collector = next(node for node in cluster.nodes if node is not active)
+    client, gone, command = start_deleting(cluster, collector)
+    active.power_off()
+    assert command.wait(SECONDS) == 0, collector.log_text("gc")
+    cluster.revive(active)
+    is_swept(cluster, client, gone)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("process", ["regha-gc", "reghad"])
+def test_run_is_finished_after_a_crash(cluster, process):
+    client, gone, _ = start_deleting(cluster, cluster.nodes[0])
+    before = count_resumed(cluster.nodes)
+    cluster.nodes[0].kill(process)
+    check_resumed(cluster, cluster.nodes, client, gone, before)
+
+
+@pytest.mark.long
+def test_majority_finishes_the_run_of_a_partitioned_node(cluster):
+    *majority, isolated = cluster.nodes
+    cluster.move_to(majority[0])
+    client, gone, command = start_deleting(cluster, isolated)
+    before = count_resumed(majority)
+    cluster.partition(isolated.name)
+    try:
+        wait_for("a node to finish the run", lambda: count_resumed(majority) > before, SECONDS, every=0.5)
+        assert command.wait(SECONDS) != 0
+    finally:
+        cluster.heal()
+    cluster.wait_whole()
+    check_resumed(cluster, cluster.nodes, client, gone, before)
+
+
+@pytest.mark.long
+def test_run_is_finished_after_all_nodes_lost_power(cluster):
+    """The collector's own node returns only afterwards."""
+    lost, *others = cluster.nodes
+    client, gone, _ = start_deleting(cluster, lost)
+    for node in cluster.nodes:
+        node.power_off()
+    before = count_resumed(others)
+    for node in others:
+        cluster.forget_link(node)
+        node.power_on()
+        cluster.minio.start(node)
+    cluster.start(others)
+    check_resumed(cluster, others, client, gone, before)
+    status, text = gc(others[0])
+    assert status != 0 and "n1: the node does not respond and may still use the in-memory cache" in text, text
+    cluster.revive(lost)
+    wait_open(cluster)
+    collect(others[0])
