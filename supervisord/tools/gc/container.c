@@ -10,6 +10,7 @@
 #include "base/macro.h"
 
 #define READONLY_VARIABLE "REGISTRY_STORAGE_MAINTENANCE_READONLY"
+#define CACHE_VARIABLE    "REGISTRY_STORAGE_CACHE"
 
 enum option_effect {
     EFFECT_NONE,
@@ -89,6 +90,10 @@ static int add_variable(struct parser *parser, const char *value, struct err *er
     const bool is_readonly_variable = name_length == strlen(READONLY_VARIABLE) &&
                                       strncmp(value, READONLY_VARIABLE, name_length) == 0;
 
+    parser->container->passes_cache_variable |= strcmp(value, CACHE_VARIABLE) == 0;
+    parser->container->sets_cache_variable |=
+        value[name_length] == '=' &&
+        strncasecmp(value, CACHE_VARIABLE, strlen(CACHE_VARIABLE)) == 0;
     if (is_readonly_variable && value[name_length] == '\0')
         parser->passes_readonly_variable = true;
     else if (is_readonly_variable || memchr(value, '*', name_length) ||

@@ -20,6 +20,8 @@ struct gc_container {
     struct registry_environment environment; /* What the registry in the container receives. */
     const char *volumes[REGISTRY_STRING_LIST_ITEMS_MAX]; /* SOURCE:TARGET[:OPTIONS] */
     size_t volume_count;
+    /* regha turns the in-memory cache off with a variable, which must arrive and not be overridden. */
+    bool passes_cache_variable, sets_cache_variable;
 };
 
 /*

@@ -92,10 +92,17 @@ static int read_container_storage_config(char **argv, struct registry_storage *r
     if (r == 0) {
         r = read_storage_config(container.config_path, container.environment.variables, 0,
                                 ret_storage, err);
-        if (r < 0 || ret_storage->driver != REGISTRY_STORAGE_FILESYSTEM)
+        if (r < 0)
             return r;
-        r = gc_container_check_path(&container, ret_storage->directory, &cause_err);
     }
+    if (r == 0 && ret_storage->driver == REGISTRY_STORAGE_FILESYSTEM)
+        r = gc_container_check_path(&container, ret_storage->directory, &cause_err);
+    if (r == 0 && ret_storage->cache == REGISTRY_STORAGE_CACHE_INMEMORY &&
+        (!container.passes_cache_variable || container.sets_cache_variable))
+        r = err_set(
+            &cause_err, ENOTSUP,
+            "regha cannot turn the in-memory cache off; pass --env REGISTRY_STORAGE_CACHE without a value, "
+            "and set the cache only in config.yml");
     return r < 0 ? err_set(err, -r, "the registry's podman command is not supported: %.200s",
                            cause_err.text)
                  : 0;

@@ -77,11 +77,17 @@ class Container(unittest.TestCase):
                 ([*self.mount, "-v", f"{root}/docker"], "plain target"),
                 ([*self.mount, "--env", "REGISTRY_*"], "plain name"),
                 ([*self.mount, "--env", "REGISTRY_STORAGE_MAINTENANCE_READONLY=x"], "reserved"),
+                ([*self.mount, "--env", "REGISTRY_STORAGE_CACHE_BLOBDESCRIPTOR=inmemory"], "in-memory cache"),
                 ([*self.mount, "--env-file", "/x"], "effect of --env-file"),
                 ([*self.mount, "--unsetenv-all=false"], "effect of --unsetenv-all"),
                 ([*self.mount, "--network", "bridge"], "--network must be host")):
             with self.subTest(options):
                 self.assertIn(cause, self.collect(options))
+
+    def test_cache_that_regha_cannot_turn_off(self):
+        (self.bundle / "registry.yml").write_text(self.store.yaml + "  cache:\n    blobdescriptor: inmemory\n")
+        self.assertIn("in-memory cache", self.collect(self.mount, ("--env=REGISTRY_STORAGE_CACHE", "")))
+        self.assertEqual(self.collect(self.mount), "")
 
     def test_missing_options(self):
         for option in ("--network host", "--unsetenv-all", "--image-volume ignore", "--env=REGISTRY_STORAGE_MAINTENANCE_READONLY"):
