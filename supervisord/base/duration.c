@@ -61,17 +61,3 @@ struct duration duration_from_ns(int64_t duration_ns)
         i++;
     return (struct duration){duration_ns / units[i].length_ns, units[i].name};
 }
-
-int64_t duration_next_backoff_ns(int64_t delay_ns, int64_t first_ns, int64_t max_ns)
-{
-    return delay_ns > max_ns / 2 ? max_ns : MAX(2 * delay_ns, first_ns);
-}
-
-int64_t duration_nth_backoff_ns(unsigned count, int64_t first_ns, int64_t max_ns)
-{
-    int64_t delay_ns = first_ns;
-
-    for (; count > 0 && delay_ns < max_ns; count--)
-        delay_ns = duration_next_backoff_ns(delay_ns, first_ns, max_ns);
-    return delay_ns;
-}

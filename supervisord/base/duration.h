@@ -9,6 +9,8 @@
 
 #include <stdint.h>
 
+#include "base/macro.h"
+
 struct duration {
     int64_t count;
     const char *unit;
@@ -24,9 +26,19 @@ int duration_parse(const char *text, int64_t *ret_ns);
 struct duration duration_from_ns(int64_t duration_ns);
 
 /* Exponential backoff: `first_ns` after a delay of 0, then twice the delay, up to `max_ns`. */
-int64_t duration_next_backoff_ns(int64_t delay_ns, int64_t first_ns, int64_t max_ns);
+static inline int64_t duration_next_backoff_ns(int64_t delay_ns, int64_t first_ns, int64_t max_ns)
+{
+    return delay_ns > max_ns / 2 ? max_ns : MAX(2 * delay_ns, first_ns);
+}
 
 /* Returns `first_ns`, doubled `count` times, but at most `max_ns`. */
-int64_t duration_nth_backoff_ns(unsigned count, int64_t first_ns, int64_t max_ns);
+static inline int64_t duration_nth_backoff_ns(unsigned count, int64_t first_ns, int64_t max_ns)
+{
+    int64_t delay_ns = first_ns;
+
+    for (; count > 0 && delay_ns < max_ns; count--)
+        delay_ns = duration_next_backoff_ns(delay_ns, first_ns, max_ns);
+    return delay_ns;
+}
 
 #endif
