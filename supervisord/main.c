@@ -72,7 +72,7 @@ static int parse_options(int argc, char **argv, struct options *options)
         {"describe", .mode = &options->mode, MODE_DESCRIBE_CONFIG_KEYS},
         {"import", .list = options->import_paths, &options->import_count, SETTINGS_NODES_MAX},
         {"log-level", .value = &level},
-        {NULL},
+        {.name = NULL},
     };
     const int r = options_read(
         argc, argv,

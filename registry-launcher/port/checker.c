@@ -115,14 +115,13 @@ static void find_systemd_unit(struct port_owner *owner)
 
 static void find_pid_by_cgroup(struct port_owner *owner)
 {
-    char path[PATH_MAX + 16];
+    char path[PATH_MAX + 16], text[32];
     int pid;
 
     if (owner->cgroup_dir[0] == '\0')
         return;
     snprintf(path, sizeof(path), "%s/cgroup.procs", owner->cgroup_dir);
-    CLEANUP(cleanup_fclose) FILE *file = fopen(path, "re");
-    if (file != NULL && fscanf(file, "%d", &pid) == 1 && pid > 0)
+    if (file_read_start(path, text, sizeof(text)) > 0 && sscanf(text, "%d", &pid) == 1 && pid > 0)
         owner->pid = pid;
 }
 

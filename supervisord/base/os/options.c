@@ -96,7 +96,7 @@ int options_parse(int argc, char **argv, const char *program, const char *descri
                   enum log_level *ret_level)
 {
     const char *level = NULL;
-    const struct options_entry entries[] = {{"log-level", .value = &level}, {NULL}};
+    const struct options_entry entries[] = {{"log-level", .value = &level}, {.name = NULL}};
     char help[1024];
 
     strbuf_format_message(help, sizeof(help),

@@ -72,7 +72,7 @@ static int parse_options(int argc, char **argv, struct options *options)
         {"socket", 's', .value = &options->session.socket_path},
         {"timeout", 't', .value = &timeout},
         {"watch", 'w', .value = &interval},
-        {NULL},
+        {.name = NULL},
     };
     const struct options_table table = {"reghactl", usage, .operands = OPTIONS_OPERANDS_END_OPTIONS,
                                         entries, command_help_write_overview};

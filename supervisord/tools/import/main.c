@@ -40,7 +40,7 @@ int main(int argc, char **argv)
 {
     const struct options_table table = {"regha-import", usage,
                                         .operands = OPTIONS_OPERANDS_END_OPTIONS,
-                                        .entries = (struct options_entry[]){{NULL}}};
+                                        .entries = (struct options_entry[]){{.name = NULL}}};
     const int r = options_read(argc, argv, &table);
     struct keepalived_host_ops host = keepalived_host_get_local_ops();
     const char *file_args[IMPORT_INPUT_FILES_MAX];

@@ -87,7 +87,7 @@ static int parse_options(int argc, char **argv, struct options *options)
         {"only", .list = programs, &program_count, ARRAY_SIZE(programs)},
         {"log-level", .value = &level},
         {"write-policy", .flag = &options->write_policy_only},
-        {NULL},
+        {.name = NULL},
     };
     const int r =
         options_read(argc, argv, &(struct options_table){"regha-init", usage, .entries = entries});

@@ -135,7 +135,7 @@ static int parse_options(int argc, char **argv, struct setup_options *options)
         {"json", 'j', .flag = &options->prints_json},
         {"yes", 'y', .flag = &options->assume_yes},
         {"dry-run", .flag = &options->dry_run},
-        {NULL},
+        {.name = NULL},
     };
     const struct options_table table = {"regha-setup", usage, "reghactl setup", OPTIONS_OPERANDS,
                                         .entries = entries};
