@@ -55,8 +55,6 @@ int gc_condemn_tag(struct gc_run *gc_run, struct gc_journal *journal, struct gc_
     int r = reason ? condemn_link(gc_run, journal, &tag->current_link, LINK_ROUND, reason)
                    : gc_graph_fail_no_memory(&gc_run->mark);
 
-    if (tag->current_link.entry)
-        tag->current_link.entry->was_dangling = gc_plan_is_dangling_tag(tag);
     for (const struct gc_tag_history_entry *each = tag->history; each && r == 0; each = each->next)
         r = condemn_link(gc_run, journal, each->link, WITNESS_ROUND, "");
     return r;
@@ -98,16 +96,17 @@ static int condemn_blob_link(struct gc_run *gc_run, struct gc_journal *journal,
     return condemn_link(gc_run, journal, link, get_round(link), reason);
 }
 
-/* The entry of the absent data makes it the witness of the links. */
+/* The entry of the absent data makes it the witness of the links and tags. */
 int gc_condemn_lost_manifest(struct gc_run *gc_run, struct gc_journal *journal,
                              struct gc_blob *manifest)
 {
-    if (manifest->is_child_manifest || manifest->data_entry || !gc_key_is_sha256(manifest->digest))
+    if (manifest->data_entry || !gc_key_is_sha256(manifest->digest))
         return 0;
     int r = gc_journal_append_data(&gc_run->mark, journal, manifest, GC_ENTRY_NO_ROUND);
     manifest->data_entry = r == 0 ? journal->last_entry : NULL;
     for (struct gc_link_file *link = manifest->links; link && r == 0; link = link->next)
-        r = link->kind == GC_KEY_REVISION_LINK ? condemn_blob_link(gc_run, journal, link) : 0;
+        if (link->kind == GC_KEY_REVISION_LINK && !manifest->is_child_manifest)
+            r = condemn_blob_link(gc_run, journal, link);
     return r;
 }
 

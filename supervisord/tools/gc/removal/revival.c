@@ -83,8 +83,8 @@ static bool has_lost_manifest_returned(struct gc_blob *target)
 {
     const struct gc_blob *blob = gc_plan_resolve_digest_alias(target);
 
-    return blob->is_manifest && blob->has_stored_data && blob->data_entry &&
-           blob->data_entry->round == GC_ENTRY_NO_ROUND;
+    return blob->is_manifest && blob->data_entry && blob->data_entry->round == GC_ENTRY_NO_ROUND &&
+           (blob->has_stored_data || blob->content_state == GC_CONTENT_VALID_MANIFEST);
 }
 
 static bool is_written_again(const struct gc_entry *entry)
@@ -94,9 +94,6 @@ static bool is_written_again(const struct gc_entry *entry)
     if (has_lost_manifest_returned(entry->blob) ||
         (entry->kind == GC_KEY_TAG_CURRENT_LINK &&
          find_newest_history_link((struct gc_tag *)entry->link)))
-        return true;
-    if (entry->was_dangling &&
-        gc_plan_resolve_digest_alias(entry->blob)->content_state == GC_CONTENT_VALID_MANIFEST)
         return true;
     const uint64_t stamp =
         entry->link ? entry->link->fingerprint : (uint64_t)entry->blob->data_written_ns;

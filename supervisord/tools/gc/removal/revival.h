@@ -45,7 +45,6 @@ struct gc_entry {
     uint8_t state; /* An enum gc_entry_state. */
     bool is_revived;
     bool was_in_interrupted_round;
-    bool was_dangling;                /* The tag is condemned because its manifest is missing. */
     struct gc_repository *repository; /* NULL for data. */
     struct gc_link_file *link;        /* NULL for data and for a repository. */
     struct gc_blob *blob;             /* The blob with this digest; NULL for a repository. */
