@@ -110,6 +110,8 @@ def test_rules(cluster):
     row = next(row for row in node.ctl_json("usage")["repositories"] if row["name"] == "ci/app")
     require(row["tags"] == 2 and 4000 < row["bytes"] == row["exclusive_bytes"] < 6000, str(row))
     require("\nci/app " in node.ctl("usage").stdout, "the table lacks the repository")
+    rows = node.ctl_json("usage", "--repository", "ci/*")["repositories"]
+    require([row["name"] for row in rows] == ["ci/app"], f"the filter left {rows}")
     return text.partition("\n")[0]
 
 

@@ -117,6 +117,12 @@ static void test_resolves_abbreviations_and_typos(void **state)
     expect("show info more", WORLD_COMMAND_USAGE_ERROR, "usage: show info\n");
     expect("registry registry", WORLD_COMMAND_USAGE_ERROR,
            "usage: registry [NAME] start|stop|restart|readonly|readwrite\n");
+    expect("gc --repository ci/*", WORLD_COMMAND_USAGE_ERROR,
+           "--repository needs --dry-run, because it limits only the report and not the run\n");
+    assert_int_equal(run_command("usage --repository"), WORLD_COMMAND_USAGE_ERROR);
+    assert_int_equal(run_command("usage --repository a --repository b"), WORLD_COMMAND_USAGE_ERROR);
+    assert_int_equal(run_command("usage --grace 1h"), WORLD_COMMAND_USAGE_ERROR);
+    assert_int_equal(run_command("verify --repository a"), WORLD_COMMAND_USAGE_ERROR);
     expect("-j reload", WORLD_COMMAND_USAGE_ERROR,
            "-j works only with the commands show, gc, usage and verify\n");
     assert_int_equal(core_fixture.reloads, 0);

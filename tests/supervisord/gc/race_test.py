@@ -140,6 +140,17 @@ class Races(unittest.TestCase):
                 self.assertEqual((self.collect(task="resume").reason, self.reghad.orders[-1]), ("", "end"))
                 self.assertEqual((self.store.keys(), self.own_files()), (self.kept_keys, []))
 
+    def test_a_removal_that_begins_during_a_verification_is_no_damage(self):
+        self.before_deletion_of(revision(self.image), self.kill)
+        self.expire()
+        half_removed = self.store.objects
+        self.reset()
+        self.store.fault = lambda verb, key: (
+            verb == "GET" and key.endswith("/data") and setattr(self.store, "objects", half_removed)
+        )
+        self.assertEqual((self.collect(task="verify").reason, self.reghad.offenders), ("", []))
+        self.assertIs(self.store.objects, half_removed)
+
     def test_a_push_and_a_crash_at_each_deletion(self):
         for key in self.image_keys:
             with self.subTest(key=key):

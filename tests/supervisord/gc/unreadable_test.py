@@ -259,6 +259,16 @@ class SlowGuards(FaultyStore):
             self.assertEqual((self.keeps_everything(**REMOVE, on=on), self.reghad.removals), ("", []))
             self.assertIn("unsteady", self.keeps_everything(**REMOVE, on=self.at_check(6, self.answers.clear)))
 
+    def test_the_remedy_for_garbage_that_cannot_be_copied(self):
+        garbage = self.store.layer("garbage")
+        failing = (("GET", data(garbage)), ("COPY", f"regha/gc-trash/{garbage}"))
+        self.store.fault = lambda *request: request in failing and FAILED
+        collector = Reghad([BIN / "regha-gc", "serve", self.config])
+        collector.run()
+        self.assertIn("reghactl verify --repair --remove-unreadable", collector.offenders[0].remedy)
+        self.assertEqual(self.verify(**REMOVE), "")
+        self.assertNotIn(data(garbage), self.store.keys())
+
     def test_a_flaky_store(self):
         for seed, share in enumerate((0.3, 0.5, 0.7, 0.8, 0.9, 0.95) * 2):
             chance = random.Random(seed).random
