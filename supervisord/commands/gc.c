@@ -236,7 +236,8 @@ static int run_task(struct command_call *call, enum gc_task task)
             call, WORLD_COMMAND_USAGE_ERROR, "usage: %s %s%s", call->definition->name,
             command_help_find(call->definition->name)->synopsis,
             task == GC_TASK_COLLECT ? "; AGE is a duration such as 720h, at least 1s" : "");
-    if (task == GC_TASK_COLLECT && job->report_pattern[0] != '\0' && !job->dry_run)
+    if (task == GC_TASK_COLLECT && job->report_pattern[0] != '\0' && !job->dry_run &&
+        !options.is_preview)
         return command_call_finish(
             call, WORLD_COMMAND_USAGE_ERROR,
             "--repository needs --dry-run, because it limits only the report and not the run");

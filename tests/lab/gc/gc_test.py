@@ -95,6 +95,7 @@ def test_rules(cluster):
     cluster.configure(rules)
     line = f"ci/app:{gone.tag}@{gone.digest} (retention: not among the newest 1, not in keep_tags)"
     patiently("the preview", lambda: require(f"would remove {line}" in (text := collect(node, "--preview")), text))
+    require(line not in collect(node, "--preview", "--details", "--repository", "team/*"), "the filter has no effect")
     require(line not in collect(node, "--dry-run"), "the preview has loaded the rule")
     node.ctl("reload")
     patiently("a refusal", lambda: require("gc.keep_deleted differs" in (text := gc(node)[1]), text))
