@@ -32,7 +32,7 @@ static const struct wire_field job_fields[] = {
     WIRE_TEXT_FIELD(gc_job, node_list_digest),
     WIRE_BOOL_FIELD(gc_job, settings.has_consistent_listing),
     WIRE_BOOL_FIELD(gc_job, remove_dangling_tags),
-    WIRE_BOUNDED_INT_FIELD(gc_job, task, GC_TASK_RESUME),
+    WIRE_BOUNDED_INT_FIELD(gc_job, task, GC_TASK_UNDELETE),
     WIRE_BOOL_FIELD(gc_job, is_deep),
     WIRE_BOOL_FIELD(gc_job, should_repair),
     WIRE_BOOL_FIELD(gc_job, is_confirmed),
@@ -46,6 +46,10 @@ static const struct wire_field job_fields[] = {
     WIRE_BOOL_FIELD(gc_job, should_remove_unreadable),
     WIRE_BOUNDED_INT_FIELD(gc_job, settings.keep_deleted_ns, INT64_MAX),
     WIRE_TEXT_FIELD(gc_job, settings.keep_file),
+    WIRE_TEXT_FIELD(gc_job, restore.repository),
+    WIRE_TEXT_FIELD(gc_job, restore.tag),
+    WIRE_TEXT_FIELD(gc_job, restore.digest),
+    WIRE_BOUNDED_INT_FIELD(gc_job, restore.run_s, INT64_MAX),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
@@ -126,6 +130,9 @@ static const struct wire_field removal_fields[] = {
     WIRE_TEXT_FIELD(gc_removal, tag),
     WIRE_TEXT_FIELD(gc_removal, digest),
     WIRE_TEXT_FIELD(gc_removal, reason),
+    WIRE_BOUNDED_INT_FIELD(gc_removal, deleted_ns, INT64_MAX),
+    WIRE_BOUNDED_INT_FIELD(gc_removal, kept_until_ns, INT64_MAX),
+    WIRE_BOOL_FIELD(gc_removal, is_by_gc),
     WIRE_END_OF_FIELDS,
 };
 

@@ -26,6 +26,7 @@
 
 #define GC_MESSAGE_REPOSITORY_BYTES 256
 #define GC_MESSAGE_TAG_BYTES        129
+#define GC_MESSAGE_LAST_RUN         INT64_MAX
 
 enum gc_task {
     GC_TASK_COLLECT,
@@ -33,6 +34,15 @@ enum gc_task {
     GC_TASK_VERIFY,
     GC_TASK_RECOVER, /* Completes the deletions of a pause that an older release left unfinished. */
     GC_TASK_RESUME,  /* Finishes an interrupted removal, if the storage has its journal. */
+    GC_TASK_UNDELETE,
+};
+
+/* The deleted images to restore. An empty or zero member does not limit them. */
+struct gc_restore_target {
+    char repository[GC_MESSAGE_REPOSITORY_BYTES],
+        tag[GC_MESSAGE_TAG_BYTES];            /* Wildcard patterns. */
+    char digest[DIGEST_WITH_ALGORITHM_BYTES]; /* May be only the start of a digest. */
+    int64_t run_s; /* Start of the run that removed them, or GC_MESSAGE_LAST_RUN. */
 };
 
 struct gc_job {
@@ -60,6 +70,7 @@ struct gc_job {
     uint64_t interrupted_pause_id; /* For GC_TASK_RECOVER. */
     bool applies_grace_to_uploads; /* The grace period replaces the registry's age for uploads. */
     bool should_remove_unreadable;
+    struct gc_restore_target restore;
 };
 
 enum gc_request_kind {
@@ -167,6 +178,10 @@ struct gc_removal {
     char tag[GC_MESSAGE_TAG_BYTES];
     char digest[DIGEST_WITH_ALGORITHM_BYTES];
     char reason[192];
+    /* GC_TASK_UNDELETE sends this message for each image that it lists or restores, and adds: */
+    int64_t deleted_ns;    /* Start of the run that removed the image or noticed its deletion. */
+    int64_t kept_until_ns; /* End of the undo period; 0 if that has not begun. */
+    bool is_by_gc;
 };
 
 struct gc_repository_usage {
@@ -181,6 +196,12 @@ extern const struct wire_layout gc_message_retention_rule_layout, gc_message_rem
     gc_message_usage_layout;
 extern const struct wire_layout gc_message_job_layout, gc_message_request_layout,
     gc_message_reply_layout, gc_message_report_layout, gc_message_storage_problem_layout;
+
+/* Returns true if a job of GC_TASK_UNDELETE has nothing to restore, and lists the images instead. */
+static inline bool gc_message_only_lists(const struct gc_job *job)
+{
+    return job->restore.repository[0] == '\0' && job->restore.run_s == 0;
+}
 
 /* Encodes `value` and sends it without blocking. Returns 0 or a negative errno. */
 int gc_message_send(int socket, const struct wire_layout *layout, const void *value);

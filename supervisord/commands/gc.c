@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <string.h>
+#include <time.h>
 
 #include "base/duration.h"
 #include "supervisord/commands/gc_output.h"
@@ -13,6 +14,7 @@ struct gc_options {
     /* Name of the registry; NULL if omitted, which is allowed if there is only one. */
     const char *registry_name;
     struct gc_job job;
+    const char *image; /* The second positional argument of undelete, or NULL. */
     bool should_stop;
     bool is_preview; /* A dry run with the settings in regha.conf, which may not be loaded yet. */
     /* Minimum age of untagged manifests to delete (--untagged); 0 selects the configured value. */
@@ -25,14 +27,15 @@ struct gc_options {
 static bool *find_flag(struct gc_options *options, const char *argument)
 {
     struct gc_job *job = &options->job;
-    const bool is_gc = job->task == GC_TASK_COLLECT, is_verify = job->task == GC_TASK_VERIFY;
+    const bool is_gc = job->task == GC_TASK_COLLECT, is_verify = job->task == GC_TASK_VERIFY,
+               may_write = job->task != GC_TASK_USAGE;
     const struct {
         const char *name;
         bool is_allowed, *flag;
     } flags[] = {
-        {"--dry-run", is_gc || is_verify, &job->dry_run},
+        {"--dry-run", may_write, &job->dry_run},
         {"--readonly", is_gc || is_verify, &job->readonly},
-        {"--confirm", is_gc || is_verify, &job->is_confirmed},
+        {"--confirm", may_write, &job->is_confirmed},
         {"--remove-dangling-tags", is_gc, &job->remove_dangling_tags},
         {"--details", is_gc, &job->wants_details},
         {"--preview", is_gc, &options->is_preview},
@@ -66,6 +69,58 @@ static bool parse_age(const char *value, int64_t *ret_age_ns)
     return duration_parse(value, ret_age_ns) == 0 && *ret_age_ns >= NS_PER_S;
 }
 
+static bool parse_run(const char *value, int64_t *ret_run_s)
+{
+    struct tm utc = {0};
+    const char *end = strptime(value, GC_OUTPUT_RUN_FORMAT, &utc);
+
+    *ret_run_s = end && *end == '\0' ? timegm(&utc) : 0;
+    if (strcmp(value, "last") == 0)
+        *ret_run_s = GC_MESSAGE_LAST_RUN;
+    return *ret_run_s > 0;
+}
+
+/* Copies the text up to one of `separators`, and advances `*rest`. Fails if it is empty or too long. */
+static bool take_part(const char **rest, const char *separators, char *ret_part, size_t size_bytes)
+{
+    const size_t length = strcspn(*rest, separators);
+
+    snprintf(ret_part, size_bytes, "%.*s", (int)length, *rest);
+    *rest += length;
+    return length > 0 && length < size_bytes;
+}
+
+/* Parses REPOSITORY[:TAG][@DIGEST]. The digest may be as short as the list of images shows it. */
+static bool parse_image(const char *rest, struct gc_restore_target *target)
+{
+    bool is_valid = take_part(&rest, ":@", target->repository, sizeof(target->repository));
+
+    if (is_valid && *rest == ':') {
+        rest++;
+        is_valid = take_part(&rest, "@", target->tag, sizeof(target->tag));
+    }
+    if (!is_valid || *rest++ != '@')
+        return is_valid;
+    return strlen(rest) >= GC_OUTPUT_SHORT_DIGEST_LENGTH &&
+           take_part(&rest, "", target->digest, sizeof(target->digest));
+}
+
+/* A single positional argument is the image, unless a registry has that name. */
+static bool complete_undelete_options(const struct command_call *call, struct gc_options *options)
+{
+    struct gc_job *job = &options->job;
+
+    if (!options->image && options->registry_name &&
+        !world_find_registry(&call->context->core->world, options->registry_name)) {
+        options->image = options->registry_name;
+        options->registry_name = NULL;
+    }
+    if (options->image && !parse_image(options->image, &job->restore))
+        return false;
+    job->dry_run |= gc_message_only_lists(job);
+    return gc_message_only_lists(job) ? !job->is_confirmed : job->report_pattern[0] == '\0';
+}
+
 static bool parse_option_with_value(struct gc_options *options, const char *name, const char *value)
 {
     struct gc_job *job = &options->job;
@@ -74,6 +129,8 @@ static bool parse_option_with_value(struct gc_options *options, const char *name
         return job->report_pattern[0] == '\0' && !strchr("-", value[0]) &&
                (size_t)snprintf(job->report_pattern, sizeof(job->report_pattern), "%s", value) <
                    sizeof(job->report_pattern);
+    if (strcmp(name, "--run") == 0 && job->task == GC_TASK_UNDELETE)
+        return job->restore.run_s == 0 && parse_run(value, &job->restore.run_s);
     if (job->task != GC_TASK_COLLECT)
         return false;
     if (strcmp(name, "--untagged") == 0)
@@ -98,10 +155,14 @@ static bool parse_options(const struct command_call *call, struct gc_options *op
             *flag = true;
         else if (argument[0] != '-' && !options->registry_name)
             options->registry_name = argument;
+        else if (argument[0] != '-' && !options->image && options->job.task == GC_TASK_UNDELETE)
+            options->image = argument;
         else if (++i == call->argument_count ||
                  !parse_option_with_value(options, argument, call->arguments[i]))
             return false;
     }
+    if (options->job.task == GC_TASK_UNDELETE)
+        return complete_undelete_options(call, options);
     if (options->job.should_remove_unreadable && !options->job.should_repair)
         return false;
     return !options->should_stop || call->argument_count == (options->registry_name ? 2U : 1U);
@@ -178,7 +239,8 @@ static int start_job(struct command_call *call, struct world_registry *registry,
 
     job->settings = *settings;
     job->is_deep |= job->should_remove_unreadable;
-    job->dry_run |= job->task != GC_TASK_COLLECT && !job->should_repair;
+    job->dry_run |=
+        job->task == GC_TASK_USAGE || (job->task == GC_TASK_VERIFY && !job->should_repair);
     if (options->untagged_min_age_ns > 0)
         job->settings.untagged_retention_ns = options->untagged_min_age_ns;
     if (options->keep_deleted_ns >= 0)
@@ -241,9 +303,11 @@ static int run_task(struct command_call *call, enum gc_task task)
         return command_call_finish(
             call, WORLD_COMMAND_USAGE_ERROR,
             "--repository needs --dry-run, because it limits only the report and not the run");
-    if (job->should_repair && call->permission_level < COMMAND_PERMISSION_ADMIN)
-        return command_call_finish(call, WORLD_COMMAND_DENIED,
-                                   "permission denied: \"verify --repair\" is restricted to root");
+    if ((job->should_repair || (task == GC_TASK_UNDELETE && !job->dry_run)) &&
+        call->permission_level < COMMAND_PERMISSION_ADMIN)
+        return command_call_finish(
+            call, WORLD_COMMAND_DENIED, "permission denied: %s is restricted to root",
+            job->should_repair ? "\"verify --repair\"" : "restoring an image");
     struct world_registry *registry = command_call_find_registry(call, options.registry_name);
     if (!registry)
         return WORLD_COMMAND_USAGE_ERROR;
@@ -261,6 +325,11 @@ int command_gc_run(struct command_call *call)
 int command_gc_usage(struct command_call *call)
 {
     return run_task(call, GC_TASK_USAGE);
+}
+
+int command_gc_undelete(struct command_call *call)
+{
+    return run_task(call, GC_TASK_UNDELETE);
 }
 
 int command_gc_verify(struct command_call *call)

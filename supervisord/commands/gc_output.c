@@ -3,8 +3,10 @@
 
 #include <inttypes.h>
 #include <string.h>
+#include <time.h>
 
 #include "base/macro.h"
+#include "base/strbuf.h"
 #include "supervisord/console/format/field_table.h"
 
 /* gc shows this many of the problems that block it. The log has all of them. */
@@ -49,6 +51,24 @@ static void format_verify_summary(const struct gc_coordinator_run *run,
              report->tag_count, untagged, repairs);
 }
 
+static void format_undelete_summary(const struct gc_coordinator_run *run,
+                                    char text[WORLD_GC_SUMMARY_BYTES])
+{
+    const struct gc_result *result = &run->result;
+    struct strbuf out = strbuf_from_buffer(text, WORLD_GC_SUMMARY_BYTES);
+
+    if (!gc_message_only_lists(&run->job))
+        strbuf_format(&out, "%s images: %" PRIu64, run->job.dry_run ? "would restore" : "restored",
+                      result->removals.count);
+    else
+        strbuf_format(&out, "images that can be restored: %" PRIu64 "%s", result->removals.count,
+                      run->job.settings.keep_deleted_ns > 0
+                          ? ""
+                          : "; gc.keep_deleted is 0, so gc keeps no removed image");
+    if (result->report.finding_count > 0)
+        strbuf_format(&out, "; not restored: %" PRIu64, result->report.finding_count);
+}
+
 void gc_output_format_summary(const struct gc_coordinator_run *run,
                               char text[WORLD_GC_SUMMARY_BYTES])
 {
@@ -63,6 +83,8 @@ void gc_output_format_summary(const struct gc_coordinator_run *run,
                  gc_message_phase_name(report->phase));
     else if (report->phase == GC_PHASE_DONE && run->job.task == GC_TASK_USAGE)
         format_usage_summary(report, text);
+    else if (report->phase >= GC_PHASE_SWEEPING && run->job.task == GC_TASK_UNDELETE)
+        format_undelete_summary(run, text);
     else if (report->phase == GC_PHASE_DONE)
         format_verify_summary(run, text);
     else if (report->phase == GC_PHASE_SWEEPING)
@@ -114,9 +136,10 @@ static uint64_t write_removal_list(const struct gc_result_list *list, uint64_t l
     for (size_t i = 0; i < count; i++) {
         const struct gc_result_entry *entry = &list->entries[i];
 
-        fprintf(out, "  %s %s%s%s%s%s (%s)\n", verb, entry->repository, entry->tag[0] ? ":" : "",
+        fprintf(out, "  %s %s%s%s%s%s%s%s%s\n", verb, entry->repository, entry->tag[0] ? ":" : "",
                 entry->tag, entry->repository[0] && entry->subject[0] ? "@" : "", entry->subject,
-                entry->explanation);
+                entry->explanation[0] ? " (" : "", entry->explanation,
+                entry->explanation[0] ? ")" : "");
     }
     return list->count - count;
 }
@@ -184,6 +207,47 @@ static void write_usage_table(const struct gc_coordinator_run *run, FILE *out)
                 result->repository_count - result->stored_repository_count);
 }
 
+static const char *format_run(const struct gc_result_entry *entry,
+                              char text[DISPLAY_TIME_TEXT_BYTES])
+{
+    const time_t start_s = (time_t)(entry->deleted_ns / NS_PER_S);
+    struct tm utc;
+
+    if (!entry->is_by_gc || !gmtime_r(&start_s, &utc) ||
+        strftime(text, DISPLAY_TIME_TEXT_BYTES, GC_OUTPUT_RUN_FORMAT, &utc) == 0)
+        return "";
+    return text;
+}
+
+static void write_deleted_images_table(const struct gc_result_list *list, FILE *out)
+{
+    int width = (int)strlen("IMAGE");
+
+    for (size_t i = 0; i < list->stored_count; i++)
+        width = MAX(width,
+                    (int)(strlen(list->entries[i].repository) + 1 + strlen(list->entries[i].tag)));
+    if (list->stored_count > 0)
+        fprintf(out, "%-*s  %-*s  %-16s  %-16s  %-16s  REASON\n", width, "IMAGE",
+                GC_OUTPUT_SHORT_DIGEST_LENGTH, "DIGEST", "DELETED", "KEPT UNTIL", "RUN");
+    for (size_t i = 0; i < list->stored_count; i++) {
+        const struct gc_result_entry *entry = &list->entries[i];
+        char deleted[DISPLAY_TIME_TEXT_BYTES], until[DISPLAY_TIME_TEXT_BYTES],
+            run[DISPLAY_TIME_TEXT_BYTES];
+        const int name_width =
+            fprintf(out, "%s%s%s", entry->repository, entry->tag[0] ? ":" : "", entry->tag);
+
+        fprintf(out, "%*s  %.*s  %-16.16s  %-16.16s  %-16s  %s\n", width - name_width, "",
+                GC_OUTPUT_SHORT_DIGEST_LENGTH, entry->subject,
+                display_format_local_time(entry->deleted_ns, deleted),
+                entry->kept_until_ns > 0 ? display_format_local_time(entry->kept_until_ns, until)
+                                         : "-",
+                entry->is_by_gc ? format_run(entry, run) : "-", entry->explanation);
+    }
+    if (list->count > list->stored_count)
+        fprintf(out, "and %" PRIu64 " more; to see them, add --repository PATTERN\n",
+                list->count - list->stored_count);
+}
+
 static void write_json_string(const char *prefix, const char *name, const char *value, FILE *out)
 {
     fprintf(out, "%s\"%s\":", prefix, name);
@@ -200,6 +264,16 @@ static void write_json_flag(const char *name, bool value, FILE *out)
     fprintf(out, ",\"%s\":%s", name, value ? "true" : "false");
 }
 
+static void write_json_time(const char *name, int64_t time_ns, FILE *out)
+{
+    char time[DISPLAY_TIME_TEXT_BYTES];
+
+    if (time_ns > 0)
+        write_json_string(",", name, display_format_utc_time(time_ns, time), out);
+    else
+        fprintf(out, ",\"%s\":null", name);
+}
+
 /* `names` has the singular of the list's name, and the names of an entry's subject and explanation. */
 static void write_json_list(const struct gc_result_list *list, const char *const names[3],
                             uint64_t limit, FILE *out)
@@ -212,6 +286,12 @@ static void write_json_list(const struct gc_result_list *list, const char *const
         write_json_string(",", "tag", entry->tag, out);
         write_json_string(",", names[1], entry->subject, out);
         write_json_string(",", names[2], entry->explanation, out);
+        if (entry->deleted_ns > 0) {
+            write_json_time("deleted", entry->deleted_ns, out);
+            write_json_time("kept_until", entry->kept_until_ns, out);
+            write_json_string(",", "run", format_run(entry, (char[DISPLAY_TIME_TEXT_BYTES]){""}),
+                              out);
+        }
         fputc('}', out);
     }
     fputc(']', out);
@@ -250,7 +330,6 @@ static void write_usage_json(const struct gc_coordinator_run *run, FILE *out)
     fputs(",\"repositories\":[", out);
     for (size_t i = 0; i < result->stored_repository_count; i++) {
         const struct gc_repository_usage *usage = &result->repositories[i];
-        char time[DISPLAY_TIME_TEXT_BYTES];
 
         if (!gc_result_is_reported(&run->job, usage->name))
             continue;
@@ -259,11 +338,7 @@ static void write_usage_json(const struct gc_coordinator_run *run, FILE *out)
         write_json_number("tags", usage->tag_count, out);
         write_json_number("bytes", usage->bytes, out);
         write_json_number("exclusive_bytes", usage->exclusive_bytes, out);
-        if (usage->last_push_ns > 0)
-            write_json_string(",", "last_push", display_format_utc_time(usage->last_push_ns, time),
-                              out);
-        else
-            fputs(",\"last_push\":null", out);
+        write_json_time("last_push", usage->last_push_ns, out);
         fputc('}', out);
     }
     fputc(']', out);
@@ -286,6 +361,14 @@ static void write_json(const struct gc_coordinator_run *run, FILE *out)
     if (run->job.task == GC_TASK_USAGE) {
         if (report->phase == GC_PHASE_DONE)
             write_usage_json(run, out);
+        return;
+    }
+    if (run->job.task == GC_TASK_UNDELETE) {
+        write_json_list(&result->removals,
+                        (const char *const[]){"image", "digest",
+                                              gc_message_only_lists(&run->job) ? "reason" : "note"},
+                        UINT64_MAX, out);
+        write_json_flag("changed", !run->job.dry_run && result->removals.count > 0, out);
         return;
     }
     write_json_list(&result->removals, removal_names, UINT64_MAX, out);
@@ -323,12 +406,19 @@ int gc_output_write(struct command_call *call, int status, const char *summary,
     }
     if (run->job.task == GC_TASK_USAGE && run->result.report.phase == GC_PHASE_DONE)
         write_usage_table(run, call->out);
+    const bool is_undelete = run->job.task == GC_TASK_UNDELETE;
+    if (is_undelete && gc_message_only_lists(&run->job))
+        write_deleted_images_table(&run->result.removals, call->out);
     fprintf(call->out, "%s\n", summary);
     if (run->job.task == GC_TASK_VERIFY && run->job.dry_run &&
         run->result.report.retention_warning[0] != '\0')
         fprintf(call->out, "a real repair needs --confirm: %s\n",
                 run->result.report.retention_warning);
-    write_removals(run, call->out);
+    if (!is_undelete)
+        write_removals(run, call->out);
+    else if (!gc_message_only_lists(&run->job))
+        write_removal_list(&run->result.removals, UINT64_MAX,
+                           run->job.dry_run ? "would restore" : "restored", call->out);
     write_problems(&run->result.problems, get_problem_limit(run), call->out);
     if (run->job.task == GC_TASK_VERIFY && !run->job.is_deep &&
         run->result.report.phase == GC_PHASE_DONE)

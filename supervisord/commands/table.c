@@ -212,6 +212,7 @@ const struct command_definition command_table_entries[] = {
     {"gc", MUTATING_COMMAND(0, 15, COMMAND_PERMISSION_ADMIN, command_gc_run)},
     {"usage", READ_ONLY_COMMAND(0, 3, COMMAND_PERMISSION_OPERATOR, command_gc_usage)},
     {"verify", MUTATING_COMMAND(0, 7, COMMAND_PERMISSION_OPERATOR, command_gc_verify)},
+    {"undelete", MUTATING_COMMAND(0, 6, COMMAND_PERMISSION_OPERATOR, command_gc_undelete)},
     {"switchover", COMMAND_ON_ACTIVE_NODE(0, 4, command_switch_run_switchover)},
     {"failover", COMMAND_ON_ACTIVE_NODE(2, CONTROL_LINE_MAX_ARGS, command_switch_force_failover)},
     {"drain", COMMAND_ON_NAMED_NODE(2, command_node_drain)},

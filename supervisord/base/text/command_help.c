@@ -35,6 +35,8 @@ const struct command_help command_help_entries[] = {
     {"verify",
      "[NAME] [--deep] [--repair [--remove-unreadable] [--dry-run] [--readonly] [--confirm]]",
      "list the images that have missing or corrupt data", "verify --deep"},
+    {"undelete", "[NAME] [IMAGE] [--run RUN] [--dry-run] [--confirm] [--repository PATTERN]",
+     "list the deleted images that can be restored, or restore them", "undelete ci/app:v1"},
     {"show gc", "", "show the latest garbage collection on this node", NULL},
     {"show registries", "", "show the state of this node's registries and the reason for it", NULL},
     {"registry", "[NAME] start|stop|restart|readonly|readwrite",

@@ -340,10 +340,11 @@ int gc_coordinator_start_collection(struct core *core, struct world_registry *re
         return err_set(
             err, EBUSY,
             coordinator->run.job.task != GC_TASK_USAGE &&
-                    coordinator->run.job.task != GC_TASK_VERIFY
+                    coordinator->run.job.task != GC_TASK_VERIFY &&
+                    coordinator->run.job.task != GC_TASK_UNDELETE
                 ? "garbage collection for \"%s\" is already running on this node; see reghactl "
                   "show gc"
-                : "reghactl usage or verify is running for \"%s\" on this node; stop it with "
+                : "reghactl usage, verify or undelete is running for \"%s\" on this node; stop it with "
                   "reghactl gc --stop",
             coordinator->run.result.registry);
     gc_holder_begin_job(&coordinator->holder, &request, job.task == GC_TASK_RESUME);

@@ -35,9 +35,13 @@ static void append_entry(struct gc_result *result, struct gc_result_list *list,
     if (!entries)
         return;
     list->entries = entries;
-    const struct gc_result_entry copy = {
-        copy_string(result, values->repository), copy_string(result, values->tag),
-        copy_string(result, values->subject), copy_string(result, values->explanation)};
+    const struct gc_result_entry copy = {copy_string(result, values->repository),
+                                         copy_string(result, values->tag),
+                                         copy_string(result, values->subject),
+                                         copy_string(result, values->explanation),
+                                         values->deleted_ns,
+                                         values->kept_until_ns,
+                                         values->is_by_gc};
     if (copy.repository && copy.tag && copy.subject && copy.explanation)
         entries[list->stored_count++] = copy;
 }
@@ -75,9 +79,10 @@ void gc_result_add_problem(struct gc_result *result, struct gc_storage_problem *
 {
     char repository[sizeof(problem->repository)], tag[sizeof(problem->tag)];
     char description[sizeof(problem->description)], remedy[sizeof(problem->remedy)];
-    const struct gc_result_entry entry = {
-        display_sanitize_text(problem->repository), display_sanitize_text(problem->tag),
-        display_sanitize_text(problem->description), display_sanitize_text(problem->remedy)};
+    const struct gc_result_entry entry = {display_sanitize_text(problem->repository),
+                                          display_sanitize_text(problem->tag),
+                                          display_sanitize_text(problem->description),
+                                          .explanation = display_sanitize_text(problem->remedy)};
 
     log_warning("gc found a problem in the storage",
                 "registry=%s repository=\"%s\" tag=\"%s\" problem=\"%s\" remedy=\"%s\"",
@@ -93,11 +98,22 @@ void gc_result_add_removal(struct gc_result *result, struct gc_removal *removal,
 {
     char repository[2 * sizeof(removal->repository)], tag[2 * sizeof(removal->tag)];
     char digest[2 * sizeof(removal->digest)], reason[2 * sizeof(removal->reason)];
-    const struct gc_result_entry entry = {
-        display_sanitize_text(removal->repository), display_sanitize_text(removal->tag),
-        display_sanitize_text(removal->digest), display_sanitize_text(removal->reason)};
+    const struct gc_result_entry entry = {display_sanitize_text(removal->repository),
+                                          display_sanitize_text(removal->tag),
+                                          display_sanitize_text(removal->digest),
+                                          display_sanitize_text(removal->reason),
+                                          removal->deleted_ns,
+                                          removal->kept_until_ns,
+                                          removal->is_by_gc};
 
-    if (!job->dry_run)
+    if (!job->dry_run && job->task == GC_TASK_UNDELETE)
+        log_info("undelete has restored an image",
+                 "registry=%s repository=\"%s\" tag=\"%s\" digest=\"%s\" note=\"%s\"",
+                 result->registry, log_quote(entry.repository, repository, sizeof(repository)),
+                 log_quote(entry.tag, tag, sizeof(tag)),
+                 log_quote(entry.subject, digest, sizeof(digest)),
+                 log_quote(entry.explanation, reason, sizeof(reason)));
+    else if (!job->dry_run)
         log_info("gc is removing content from the storage",
                  "registry=%s repository=\"%s\" tag=\"%s\" digest=\"%s\" reason=\"%s\"",
                  result->registry, log_quote(entry.repository, repository, sizeof(repository)),
@@ -106,11 +122,11 @@ void gc_result_add_removal(struct gc_result *result, struct gc_removal *removal,
                  log_quote(entry.explanation, reason, sizeof(reason)));
     if (!gc_result_is_reported(job, entry.repository))
         return;
-    /* A repair announces damaged objects with a digest and without a tag too. */
-    const bool is_repair = job->task == GC_TASK_VERIFY;
-    const bool is_manifest = !is_repair && entry.tag[0] == '\0' && entry.subject[0] != '\0';
+    /* A repair and undelete report entries with a digest and without a tag too. */
+    const bool has_one_list = job->task == GC_TASK_VERIFY || job->task == GC_TASK_UNDELETE;
+    const bool is_manifest = !has_one_list && entry.tag[0] == '\0' && entry.subject[0] != '\0';
     append_entry(result, is_manifest ? &result->manifest_removals : &result->removals, &entry);
-    if (!is_repair)
+    if (!has_one_list)
         add_to_totals(result, removal);
 }
 
@@ -143,6 +159,8 @@ static int compare_names(const void *a, const void *b)
 
     if (order == 0)
         order = strverscmp(left->tag, right->tag);
+    if (order == 0)
+        order = (left->deleted_ns < right->deleted_ns) - (left->deleted_ns > right->deleted_ns);
     return order != 0 ? order : strcmp(left->subject, right->subject);
 }
 

@@ -15,6 +15,8 @@ struct gc_result_entry {
     const char *repository, *tag;
     const char *subject;     /* A problem's description, or the digest of what was removed. */
     const char *explanation; /* A problem's remedy, or the reason for a removal. */
+    int64_t deleted_ns, kept_until_ns; /* See struct gc_removal. */
+    bool is_by_gc;
 };
 
 struct gc_result_list {

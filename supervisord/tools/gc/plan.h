@@ -209,6 +209,9 @@ struct gc_blob {
     bool is_named_by_record;
     bool is_recorded; /* A record lists the data as unused. */
     bool is_undoable; /* A record within the undo period names the blob. */
+    /* Set by gc_catalog_load(): */
+    int64_t last_recorded_ns;     /* When the newest record that names the blob was written. */
+    const char *recorded_content; /* The manifest, if only a record has it. */
 
     /* The following flags are set by gc_plan_find_garbage(). */
     bool is_untagged; /* The blob is a manifest that is not reachable from any tag. */

@@ -16,6 +16,7 @@
 #include "supervisord/tools/gc/removal/reclaim.h"
 #include "supervisord/tools/gc/removal/removal.h"
 #include "supervisord/tools/gc/retention.h"
+#include "supervisord/tools/gc/undelete/undelete.h"
 #include "supervisord/tools/gc/uploads.h"
 #include "supervisord/tools/gc/usage.h"
 #include "supervisord/tools/gc/verify/repair.h"
@@ -180,7 +181,8 @@ static int scan(struct gc_run *gc_run)
 {
     gc_graph_fini(&gc_run->mark);
     gc_run->mark = (struct gc_mark_state){.store = gc_run->store,
-                                          .is_verifying = gc_run->job->task == GC_TASK_VERIFY};
+                                          .is_verifying = gc_run->job->task == GC_TASK_VERIFY ||
+                                                          gc_run->job->task == GC_TASK_UNDELETE};
     int r = gc_run->store->driver->read_clock(gc_run->store, &gc_run->start_ns);
     if (r == 0)
         r = gc_mark_scan_all(&gc_run->mark);
@@ -270,6 +272,8 @@ static int run_task(struct gc_run *gc_run)
         return r;
     if (job->task == GC_TASK_COLLECT)
         return collect_garbage(gc_run);
+    if (job->task == GC_TASK_UNDELETE)
+        return gc_undelete_run(gc_run);
     return job->task == GC_TASK_USAGE ? measure_usage(gc_run) : verify_and_repair(gc_run);
 }
 

@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+import guide
 import minio
 from gc_clients import Client, digest_of
 from gc_cluster import SECONDS, Collected, collect, gc, is_offered, is_swept, make_garbage, patiently, shown, wait_open
@@ -114,6 +115,31 @@ def test_rules(cluster):
     rows = node.ctl_json("usage", "--repository", "ci/*")["repositories"]
     require([row["name"] for row in rows] == ["ci/app"], f"the filter left {rows}")
     return text.partition("\n")[0]
+
+
+def test_undelete(cluster):
+    """The guide's procedure, on another node than the one that collected."""
+    client, node = Client(cluster), cluster.nodes[1]
+    image = patiently("a push", lambda: client.push(repository="ci/app"))
+    old = patiently("a push", lambda: client.push(repository="ci/old"))
+    client.ask("PUT", "/v2/ci/app/manifests/v1", (201,), client.ask("GET", f"/v2/ci/app/manifests/{image.tag}", (200,)).body)
+    cluster.reload('keep_deleted = "72h";')
+    require("kept for gc.keep_deleted" in (text := collect(cluster.nodes[0], "--confirm", "--delete-repository", "ci/old")), text)
+    collect(cluster.nodes[0], "--confirm", "--delete-tag", "ci/app:v1")
+    client.ask("GET", f"/v2/ci/old/manifests/{old.tag}", (404,))
+    require(node.ctl_json("usage")["undoable_bytes"] > 2000, "usage lacks the data of the undo period")
+    [row] = node.ctl_json("undelete", "--repository", "ci/o*")["images"]
+    require((row["tag"], row["digest"]) == (old.tag, old.digest) and row["deleted"] < row["kept_until"], str(row))
+    require(f"would restore ci/old:{old.tag}@" in node.ctl("undelete", "--run", row["run"], "--dry-run").stdout, "the run is unknown")
+    for words, status in (("ci/none", 1), ("ci/old:", 2), ("ci/old@sha256:1", 2), ("--run soon", 2), ("--confirm", 2), ("ci/old --repository x", 2)):
+        require(node.ctl("undelete", *words.split(), check=False).returncode == status, f"undelete {words} does not exit with {status}")
+    for block in guide.blocks("Undo a deletion", page=guide.PAGE.with_name("regha-operate.7.md")):
+        patiently("the procedure", lambda block=block: node.run("sh", "-ec", block, seconds=300))
+    require(f'repository="ci/old" tag="{old.tag}" digest="{old.digest}"' in node.log_text("regha"), "the log lacks the tag")
+    cluster.reload()
+    collect(node, "--keep-deleted", "0")
+    for each in (old, image._replace(tag="v1")):
+        patiently("a pull", lambda each=each: client.pull(each))
 
 
 def test_repair(cluster):

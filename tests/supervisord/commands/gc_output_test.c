@@ -153,6 +153,31 @@ static void test_summary_mentions_restored_objects(void **state)
         strstr(world_gc_format_summary(&gc, text), "; restored for concurrent pushes: 2 objects"));
 }
 
+static void test_undelete_lists_the_newest_image_of_a_tag_first(void **state)
+{
+    struct gc_removal older = {
+        "a/b", "v1", "sha256:111111111111ff", "why", 86400 * NS_PER_S, 2 * 86400 * NS_PER_S, true};
+    struct gc_removal newer = {"a/b", "v1", "sha256:222222222222ff", "overwritten",
+                               .deleted_ns = 90000 * NS_PER_S};
+
+    (void)state;
+    setenv("TZ", "UTC", 1);
+    run.job.task = GC_TASK_UNDELETE;
+    gc_result_add_removal(&run.result, &older, &run.job);
+    gc_result_add_removal(&run.result, &newer, &run.job);
+    assert_string_equal(
+        render(false),
+        "IMAGE   DIGEST               DELETED           KEPT UNTIL        RUN               REASON\n"
+        "a/b:v1  sha256:222222222222  1970-01-02 01:00  -                 -                 overwritten\n"
+        "a/b:v1  sha256:111111111111  1970-01-02 00:00  1970-01-03 00:00  19700102T000000Z  why\n"
+        "summary\n");
+    expect_part(true, "\"kept_until\":null,\"run\":\"\"},");
+    expect_part(true, "\"reason\":\"why\",\"deleted\":\"1970-01-02T00:00:00.000Z\","
+                      "\"kept_until\":\"1970-01-03T00:00:00.000Z\",\"run\":\"19700102T000000Z\"}]");
+    run.job.restore.run_s = 86400;
+    expect_part(false, "  would restore a/b:v1@sha256:111111111111ff (why)\n");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, reset, reset)
 
 int main(void)
@@ -165,6 +190,7 @@ int main(void)
         TEST(test_filter_of_usage),
         TEST(test_json_has_freed_bytes_and_the_need_for_confirmation),
         TEST(test_summary_mentions_restored_objects),
+        TEST(test_undelete_lists_the_newest_image_of_a_tag_first),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -20,10 +20,12 @@ IMAGE, INDEX = "application/vnd.oci.image.manifest.v1+json", "application/vnd.oc
 SECRET = "very-secret"
 DAY = 86400
 JOB, ORDER, ANSWER, REPORT, OFFENDER, RULE, REMOVAL, USAGE = range(64, 72)
-TASKS = ("gc", "usage", "verify", "recover", "resume")
+TASKS = ("gc", "usage", "verify", "recover", "resume", "undelete")
+LAST_RUN = 2**63 - 1
 SIZES = {}  # of the blobs that any Store has written
 Rule = collections.namedtuple("Rule", "repositories keep_last keep_younger_than keep_tags keep_images untagged tags excluded separator",
                               defaults=(0, 0, (), 0, 0, (), (), ""))
+Restore = collections.namedtuple("Restore", "repository tag digest run", defaults=("", "", "", 0))
 Removal = collections.namedtuple("Removal", "repository tag digest reason")
 Usage = collections.namedtuple("Usage", "tags bytes exclusive_bytes last_push_ns")
 Totals = collections.namedtuple("Totals", "tags removed_tags removed_repositories uploads upload_bytes damaged_tags findings "
@@ -279,12 +281,13 @@ class Reghad:
         self.socket.settimeout(120)
         self.orders, self.offenders, self.report = [], [], None
         self.removals, self.usage, self.totals = [], {}, None
-        self.pause_id = 0
+        self.pause_id, self.removal_times = 0, []
 
     def run(self, on=None, untagged=0, closed=30, rate=0, dry_run=False, readonly=False, peers=False, grace=3600,
             consistent=False, remove_dangling=False, task="gc", deep=False, repair=False, confirm=False, scheduled=False,
             verify_rate=0, rules=(), delete="", cluster="c", single_copy=False, interrupted=0, restart=30,
-            tags="", grace_for_uploads=False, remove_unreadable=False, keep_deleted=0, settle=0.1, keep_file=""):
+            tags="", grace_for_uploads=False, remove_unreadable=False, keep_deleted=0, settle=0.1, keep_file="",
+            restore=None):
         dry_run = dry_run or (task in ("usage", "verify") and not repair)
         spans = [int(seconds * 1e9) for seconds in (untagged, grace, closed, settle)]
         job = struct.pack("<4qI3?q", *spans, rate, dry_run, readonly, peers, restart * 10**9) + text("n1") + text(cluster)
@@ -292,6 +295,8 @@ class Reghad:
                            verify_rate, len(rules)) + text(f"{delete}:{tags}" if tags else delete)
         more += struct.pack("<?Q", single_copy, interrupted)
         newer = struct.pack("<2?q", grace_for_uploads, remove_unreadable, int(keep_deleted * 1e9)) + text(keep_file)
+        if restore:
+            newer += b"".join(map(text, restore[:3])) + struct.pack("<q", restore.run)
         if any(newer):  # otherwise omitted, so that the regha-gc of 40a66469 accepts the job too
             more += newer
         if any(more):  # otherwise omitted, so that the regha-gc of 1039469 accepts the job too
@@ -306,6 +311,7 @@ class Reghad:
                     continue
                 if got[0] == REMOVAL:
                     self.removals.append(Removal(*texts(got[4:], 4)))
+                    self.removal_times.append(struct.unpack("<2q?", got[-17:]))
                     continue
                 if got[0] == USAGE:
                     self.usage[next(texts(got[4:], 1))] = Usage(*struct.unpack("<4Q", got[-32:]))

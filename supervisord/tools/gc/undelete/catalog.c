@@ -1,0 +1,243 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/gc/undelete/catalog.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/macro.h"
+#include "supervisord/tools/gc/channel.h"
+#include "supervisord/tools/gc/mark.h"
+
+struct record_reader {
+    struct gc_catalog *catalog;
+    const struct gc_journal *journal;
+};
+
+static int add_image(struct gc_catalog *catalog, const struct gc_catalog_image *model)
+{
+    const struct gc_mark_state *mark = &catalog->gc_run->mark;
+    struct gc_catalog_image *image = gc_graph_allocate(mark, sizeof(*image));
+
+    if (!image || !model->repository || !model->tag || !model->reason || !model->manifest)
+        return gc_graph_fail_no_memory(mark);
+    if (!gc_key_is_valid_name(model->repository, model->tag[0] != '\0' ? model->tag : "latest"))
+        return 0;
+    *image = *model;
+    image->next = catalog->unsorted;
+    catalog->unsorted = image;
+    catalog->count++;
+    /* A manifest that a client has deleted is plain data, which the scan has not read. */
+    image->manifest->is_child_manifest |= image->manifest->has_stored_data;
+    return 0;
+}
+
+static int add_recorded_manifest(struct gc_mark_state *mark, struct gc_blob *blob, const char *text)
+{
+    if (text[0] == '\0' || blob->has_stored_data || blob->recorded_content)
+        return 0;
+    const int r = gc_mark_add_known_manifest(mark, blob, text);
+    if (r < 0)
+        return r;
+    blob->recorded_content = arena_strdup(mark->arena, text);
+    return blob->recorded_content ? 0 : gc_graph_fail_no_memory(mark);
+}
+
+static int add_recorded_entry(void *owner, const struct gc_entry *entry)
+{
+    const struct record_reader *reader = owner;
+    struct gc_mark_state *mark = &reader->catalog->gc_run->mark;
+    const struct gc_parsed_key key = gc_key_parse(entry->key);
+    char tag[GC_KEY_BYTES] = "";
+
+    if (key.kind == GC_KEY_OTHER || key.kind == GC_KEY_TAG_HISTORY_LINK)
+        return 0;
+    struct gc_blob *blob = gc_graph_add_blob(mark, entry->digest),
+                   *named_blob = key.digest[0] != '\0' ? gc_graph_add_blob(mark, key.digest) : blob;
+    if (!blob || !named_blob)
+        return gc_graph_fail_no_memory(mark);
+    blob->last_recorded_ns = MAX(blob->last_recorded_ns, reader->journal->written_ns);
+    if (named_blob != blob && !named_blob->alias_target)
+        named_blob->alias_target = blob;
+    if (key.kind == GC_KEY_BLOB_DATA)
+        return add_recorded_manifest(mark, blob, entry->text);
+    if (key.kind == GC_KEY_LAYER_LINK)
+        return 0;
+    const struct gc_repository *repository =
+        gc_graph_add_repository(mark, entry->key, key.repo_prefix_length);
+    memcpy(tag, entry->key + key.tag_offset, key.tag_length);
+    return add_image(reader->catalog,
+                     &(struct gc_catalog_image){.repository = repository ? repository->name : NULL,
+                                                .tag = arena_strdup(mark->arena, tag),
+                                                .reason = arena_strdup(mark->arena, entry->text),
+                                                .manifest = named_blob,
+                                                .deleted_ns = reader->journal->start_ns});
+}
+
+/* A damaged record does not keep the images of the others from being restored. */
+static int read_record(struct gc_catalog *catalog, const struct gc_journal *journal)
+{
+    struct gc_run *gc_run = catalog->gc_run;
+    struct gc_storage_problem problem = {.remedy = "restore its images from a backup"};
+    const int r = gc_journal_read(gc_run->store, journal, add_recorded_entry,
+                                  &(struct record_reader){catalog, journal});
+
+    if (r != -EBADMSG)
+        return r;
+    snprintf(problem.description, sizeof(problem.description), "%s", gc_run->err->text);
+    return gc_channel_send_problem(gc_run, &problem);
+}
+
+static int add_former_tag(struct gc_catalog *catalog, struct gc_tag_entry *entry)
+{
+    struct gc_catalog_image image = {.repository = entry->repository,
+                                     .tag = entry->tag,
+                                     .reason = "removed by gc",
+                                     .manifest =
+                                         gc_graph_add_blob(&catalog->gc_run->mark, entry->digest),
+                                     .entry = entry,
+                                     .deleted_ns = entry->ended_ns,
+                                     .source = GC_CATALOG_EXPIRED};
+
+    if (entry->state == GC_TAG_DELETED) {
+        image.source = GC_CATALOG_DELETED_BY_CLIENT;
+        image.reason = "deleted by a client";
+    } else if (entry->state == GC_TAG_OVERWRITTEN) {
+        image.source = GC_CATALOG_OVERWRITTEN;
+        image.reason = "overwritten";
+    } else if (entry->ended_ns == 0) {
+        /* It counts as the newest, so that a repeated command does not replace it again. */
+        image.source = GC_CATALOG_RETURNED;
+        image.deleted_ns = INT64_MAX;
+    }
+    return entry->ended_ns != 0 || entry->returned_ns != 0 ? add_image(catalog, &image) : 0;
+}
+
+static int compare_names(const struct gc_catalog_image *a, const struct gc_catalog_image *b)
+{
+    int order = strcmp(a->repository, b->repository);
+
+    if (order == 0)
+        order = strcmp(a->tag, b->tag);
+    return order == 0 && a->tag[0] == '\0' ? strcmp(a->manifest->digest, b->manifest->digest)
+                                           : order;
+}
+
+bool gc_catalog_have_same_name(const struct gc_catalog_image *a, const struct gc_catalog_image *b)
+{
+    return compare_names(a, b) == 0;
+}
+
+static int compare_images(const void *a, const void *b)
+{
+    const struct gc_catalog_image *left = *(struct gc_catalog_image *const *)a,
+                                  *right = *(struct gc_catalog_image *const *)b;
+    int order = compare_names(left, right);
+
+    if (order == 0)
+        order = (left->deleted_ns < right->deleted_ns) - (left->deleted_ns > right->deleted_ns);
+    return order != 0 ? order : (int)left->source - (int)right->source;
+}
+
+static void merge_if_same_manifest(struct gc_catalog_image *newer, struct gc_catalog_image *older)
+{
+    if (newer->manifest != older->manifest)
+        return;
+    older->is_superseded = true;
+    newer->entry = older->entry = newer->entry ? newer->entry : older->entry;
+}
+
+static int sort_images(struct gc_catalog *catalog)
+{
+    struct gc_catalog_image **images = arena_allocate(
+        catalog->gc_run->mark.arena, catalog->count + 1, sizeof(struct gc_catalog_image *));
+    size_t count = 0;
+
+    if (!images)
+        return gc_graph_fail_no_memory(&catalog->gc_run->mark);
+    for (struct gc_catalog_image *image = catalog->unsorted; image; image = image->next)
+        images[count++] = image;
+    qsort(images, count, sizeof(struct gc_catalog_image *), compare_images);
+    for (size_t i = 0; i < count; i++)
+        for (size_t newer = i; newer-- > 0 && gc_catalog_have_same_name(images[newer], images[i]);)
+            merge_if_same_manifest(images[newer], images[i]);
+    catalog->images = images;
+    return 0;
+}
+
+int gc_catalog_load(struct gc_catalog *catalog)
+{
+    struct gc_run *gc_run = catalog->gc_run;
+
+    catalog->record.mark = &gc_run->mark;
+    int r = gc_tag_record_load(&catalog->record, gc_run->start_ns);
+    for (struct gc_tag_entry *each = catalog->record.entries; each && r == 0; each = each->next)
+        r = add_former_tag(catalog, each);
+    for (const struct gc_journal *each = gc_run->listing.journals; each && r == 0;
+         each = each->next)
+        r = read_record(catalog, each);
+    if (r == 0)
+        r = gc_mark_read_manifests(&gc_run->mark);
+    return r < 0 ? r : sort_images(catalog);
+}
+
+static bool is_known_manifest(struct gc_blob *blob)
+{
+    return gc_plan_resolve_digest_alias(blob)->content_state == GC_CONTENT_VALID_MANIFEST;
+}
+
+bool gc_catalog_is_child(const struct gc_pull_dependency *dependency)
+{
+    return dependency->kind == GC_DESCRIPTOR_MANIFEST ||
+           (dependency->kind == GC_DESCRIPTOR_OTHER_INDEX_ENTRY &&
+            is_known_manifest(dependency->blob));
+}
+
+/* An index may list platforms that were never pushed. Its record would have the others. */
+static bool was_always_missing(const struct gc_blob *index, struct gc_blob *child)
+{
+    return index->recorded_content && !child->has_stored_data && !is_known_manifest(child);
+}
+
+struct gc_blob *gc_catalog_list_manifests(struct gc_blob *root)
+{
+    struct gc_blob *last = root;
+
+    root->is_visited = true;
+    root->next_reachable = NULL;
+    for (struct gc_blob *each = root; each; each = each->next_reachable) {
+        const struct gc_blob *manifest = gc_plan_resolve_digest_alias(each);
+
+        for (const struct gc_pull_dependency *part = manifest->dependencies; part;
+             part = part->next) {
+            if (!gc_catalog_is_child(part) || part->blob->is_visited ||
+                was_always_missing(manifest, part->blob))
+                continue;
+            last = last->next_reachable = part->blob;
+            last->is_visited = true;
+            last->next_reachable = NULL;
+        }
+    }
+    for (struct gc_blob *each = root; each; each = each->next_reachable)
+        each->is_visited = false;
+    return root;
+}
+
+const struct gc_blob *gc_catalog_find_missing_blob(struct gc_blob *root)
+{
+    for (struct gc_blob *each = gc_catalog_list_manifests(root); each;
+         each = each->next_reachable) {
+        if (!is_known_manifest(each))
+            return each;
+        for (const struct gc_pull_dependency *part =
+                 gc_plan_resolve_digest_alias(each)->dependencies;
+             part; part = part->next) {
+            const struct gc_blob *data = gc_plan_resolve_digest_alias(part->blob);
+
+            if (!gc_catalog_is_child(part) && !data->has_stored_data && !data->recorded_content)
+                return part->blob;
+        }
+    }
+    return NULL;
+}
