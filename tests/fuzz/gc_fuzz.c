@@ -87,7 +87,7 @@ static void check_tag_record(struct gc_mark_state *mark, const char *bytes, size
 {
     struct gc_tag_record record = {.mark = mark};
 
-    (void)gc_tag_record_parse(&record, bytes, length, false);
+    (void)gc_tag_record_parse(&record, bytes, length);
     for (const struct gc_tag_entry *entry = record.entries; entry; entry = entry->next) {
         check_digest(entry->digest);
         assert(!strstr(entry->repository, "..") && !strchr(entry->tag, '/'));

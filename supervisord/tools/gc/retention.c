@@ -36,8 +36,10 @@ static void assign_rules(const struct settings_gc *settings, struct gc_repositor
     }
 }
 
-void gc_retention_parse_file(struct gc_retention *retention, const char *bytes, size_t length)
+int gc_retention_parse_file(void *owner, const char *bytes, size_t length)
 {
+    struct gc_retention *retention = owner;
+
     for (size_t i = 0; i + LINE_BYTES <= length; i += LINE_BYTES) {
         char line[LINE_BYTES + 1] = "", digest[GC_KEY_DIGEST_BYTES] = GC_KEY_SHA256_PREFIX,
                                time_text[20];
@@ -45,7 +47,7 @@ void gc_retention_parse_file(struct gc_retention *retention, const char *bytes, 
 
         memcpy(line, bytes + i, LINE_BYTES);
         if (sscanf(line, "%64[0-9a-f] %19[0-9]", hex, time_text) != 2)
-            return;
+            break;
         const int64_t time_ns = strtoll(time_text, NULL, 10);
         const uint64_t hash = strtoull(hex, NULL, 16);
         struct gc_blob *blob = gc_graph_find_blob(retention->mark, digest);
@@ -57,14 +59,6 @@ void gc_retention_parse_file(struct gc_retention *retention, const char *bytes, 
              repository && time_ns == 0 && hash != 0; repository = repository->next)
             repository->has_confirmed_rules |= repository->rules_hash == hash;
     }
-}
-
-static int handle_file_content(void *owner, const struct gc_store_request *request,
-                               const char *bytes, size_t length)
-{
-    (void)request;
-    if (bytes)
-        gc_retention_parse_file(owner, bytes, length);
     return 0;
 }
 
@@ -87,7 +81,6 @@ int gc_retention_load(struct gc_retention *retention)
 {
     const struct gc_job *job = retention->job;
     struct gc_mark_state *mark = retention->mark;
-    const struct gc_store_handlers handlers = {.owner = retention, .on_read = handle_file_content};
     int r = job->settings.keep_file[0] ? gc_keep_file_load(mark, job->settings.keep_file) : 0;
 
     /* A report deletes nothing, so it can do without the list. */
@@ -103,8 +96,7 @@ int gc_retention_load(struct gc_retention *retention)
          repository = repository->next)
         assign_rules(&job->settings, repository);
     release_manifests_of_former_tags(&retention->record);
-    r = gc_store_enqueue(mark->store, GC_STORE_READ, NULL, STATE_FILE_KEY);
-    return r < 0 ? r : gc_store_run_requests(mark->store, &handlers);
+    return gc_store_read_file(mark->store, STATE_FILE_KEY, gc_retention_parse_file, retention);
 }
 
 /*
@@ -212,19 +204,14 @@ int gc_retention_review(struct gc_retention *retention)
     return r;
 }
 
-void gc_retention_explain(const struct settings_gc *settings, const struct gc_tag *tag, char *text,
-                          size_t size_bytes)
-{
-    gc_rules_explain(settings, tag->entry, text, size_bytes);
-}
-
 static void write_line(FILE *out, uint64_t hash, int64_t time_ns)
 {
     fprintf(out, "%0*" PRIx64 " %019" PRId64 "\n", HEX_LENGTH, hash, time_ns);
 }
 
-static void write_lines(const struct gc_retention *retention, FILE *out)
+static void write_lines(const void *owner, FILE *out)
 {
+    const struct gc_retention *retention = owner;
     const struct gc_blob_graph *graph = &retention->mark->graph;
     const long length_max = (long)GC_STORE_OBJECT_BYTES_MAX - LINE_BYTES;
 
@@ -248,23 +235,6 @@ static void write_lines(const struct gc_retention *retention, FILE *out)
                     blob->written_ns);
 }
 
-static int save_state(const struct gc_retention *retention)
-{
-    struct gc_store *store = retention->mark->store;
-    char *content = NULL;
-    size_t length;
-    FILE *out = open_memstream(&content, &length);
-
-    if (out)
-        write_lines(retention, out);
-    const int r = !out || fclose(out) != 0
-                      ? err_set(store->err, ENOMEM, "out of memory")
-                      : store->driver->write_object(store, STATE_FILE_KEY, content);
-    free(content);
-    /* Retention is needed most if the storage is full, and a lost line only keeps a manifest. */
-    return gc_store_is_out_of_space(r) ? 0 : r;
-}
-
 int gc_retention_save(const struct gc_retention *retention)
 {
     for (const struct gc_tag *tag = retention->mark->graph.tags; tag; tag = tag->next) {
@@ -276,6 +246,9 @@ int gc_retention_save(const struct gc_retention *retention)
         tag->entry->link_written_ns = MAX(
             tag->written_ns, gc_plan_get_revision_time(tag->target, tag->current_link.repository));
     }
-    const int r = gc_tag_record_save(&retention->record, retention->job->settings.keep_deleted_ns);
-    return r < 0 || !has_rules(retention->job) ? r : save_state(retention);
+    int r = gc_tag_record_save(&retention->record, retention->job->settings.keep_deleted_ns);
+    if (r == 0 && has_rules(retention->job))
+        r = gc_store_write_file(retention->mark->store, STATE_FILE_KEY, write_lines, retention);
+    /* Retention is needed most if the storage is full, and a lost line only keeps a manifest. */
+    return gc_store_is_out_of_space(r) ? 0 : r;
 }

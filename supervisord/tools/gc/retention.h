@@ -29,7 +29,8 @@ struct gc_retention {
     int64_t trusted_until_ns;
 };
 
-void gc_retention_parse_file(struct gc_retention *retention, const char *bytes, size_t length);
+/* `owner` is a struct gc_retention. */
+int gc_retention_parse_file(void *owner, const char *bytes, size_t length);
 
 /*
  * Reads gc.keep_file and what earlier runs have recorded. Call after the first scan, before
@@ -55,9 +56,5 @@ int gc_retention_save(const struct gc_retention *retention);
  * Call after a rescan that has listed the tags of their repositories.
  */
 int gc_retention_review(struct gc_retention *retention);
-
-/* Writes why no rule keeps the tag. */
-void gc_retention_explain(const struct settings_gc *settings, const struct gc_tag *tag, char *text,
-                          size_t size_bytes);
 
 #endif

@@ -77,9 +77,12 @@ static bool parse_line(char *line, struct gc_tag_entry *entry)
            has_valid_names(entry);
 }
 
-int gc_tag_record_parse(struct gc_tag_record *record, const char *bytes, size_t length,
-                        bool is_backup)
+int gc_tag_record_parse(void *owner, const char *bytes, size_t length)
 {
+    struct gc_tag_record *record = owner;
+    const bool is_backup = record->is_reading_backup;
+
+    record->has_backup |= is_backup;
     if (length >= strlen(HEADER) && memcmp(bytes, FORMAT_NAME, strlen(FORMAT_NAME)) == 0 &&
         memcmp(bytes, HEADER, strlen(HEADER)) != 0)
         return err_set(record->mark->store->err, EPROTONOSUPPORT,
@@ -100,24 +103,6 @@ int gc_tag_record_parse(struct gc_tag_record *record, const char *bytes, size_t 
         entry->is_in_backup |= is_backup;
     }
     return 0;
-}
-
-static int handle_file_content(void *owner, const struct gc_store_request *request,
-                               const char *bytes, size_t length)
-{
-    struct gc_tag_record *record = owner;
-    const bool is_backup = strcmp(request->key, BACKUP_KEY) == 0;
-
-    record->has_backup |= bytes && is_backup;
-    return bytes ? gc_tag_record_parse(record, bytes, length, is_backup) : 0;
-}
-
-static int read_file(struct gc_tag_record *record, const char *key)
-{
-    const struct gc_store_handlers handlers = {.owner = record, .on_read = handle_file_content};
-    const int r = gc_store_enqueue(record->mark->store, GC_STORE_READ, NULL, "%s", key);
-
-    return r < 0 ? r : gc_store_run_requests(record->mark->store, &handlers);
 }
 
 struct gc_tag *gc_tag_record_find_tag(const struct gc_tag_record *record,
@@ -181,10 +166,11 @@ static void free_nothing(void *node)
 
 int gc_tag_record_load(struct gc_tag_record *record, int64_t now_ns)
 {
-    int r = read_file(record, RECORD_KEY);
+    int r = gc_store_read_file(record->mark->store, RECORD_KEY, gc_tag_record_parse, record);
 
+    record->is_reading_backup = true;
     if (r == 0)
-        r = read_file(record, BACKUP_KEY);
+        r = gc_store_read_file(record->mark->store, BACKUP_KEY, gc_tag_record_parse, record);
     tdestroy(record->tree, free_nothing);
     record->tree = NULL;
     record->now_ns = now_ns;
@@ -228,23 +214,25 @@ static int compare_by_importance(const void *a, const void *b)
     return (left < right) - (left > right);
 }
 
-static int write_entries(const struct gc_tag_record *record, int64_t keep_deleted_ns, FILE *out)
-{
-    struct gc_tag_entry **entries = calloc(record->entry_count + 1, sizeof(struct gc_tag_entry *));
-    size_t count = 0, length = 0, history_length = 0;
+struct sorted_record {
+    const struct gc_tag_record *record;
+    int64_t keep_deleted_ns;
+    struct gc_tag_entry **entries; /* Ends with NULL. */
+};
 
-    if (!entries)
-        return -ENOMEM;
-    for (struct gc_tag_entry *entry = record->entries; entry; entry = entry->next)
-        if (has_valid_names(entry))
-            entries[count++] = entry;
-    qsort(entries, count, sizeof(struct gc_tag_entry *), compare_by_importance);
+static void write_entries(const void *owner, FILE *out)
+{
+    const struct sorted_record *sorted = owner;
+    const struct gc_tag_record *record = sorted->record;
+    size_t length = 0, history_length = 0;
+
     fputs(HEADER, out);
-    for (size_t i = 0; i < count && length + 2 * LINE_BYTES_MAX < GC_STORE_OBJECT_BYTES_MAX; i++) {
-        const struct gc_tag_entry *entry = entries[i];
+    for (size_t i = 0;
+         sorted->entries[i] && length + 2 * LINE_BYTES_MAX < GC_STORE_OBJECT_BYTES_MAX; i++) {
+        const struct gc_tag_entry *entry = sorted->entries[i];
         struct gc_blob *manifest = gc_graph_find_blob(record->mark, entry->digest);
         const bool is_history =
-            entry->ended_ns != 0 && record->now_ns - entry->ended_ns > keep_deleted_ns &&
+            entry->ended_ns != 0 && record->now_ns - entry->ended_ns > sorted->keep_deleted_ns &&
             !(manifest && gc_plan_resolve_digest_alias(manifest)->has_stored_data);
 
         if (is_history && history_length > HISTORY_BYTES_MAX)
@@ -258,23 +246,23 @@ static int write_entries(const struct gc_tag_record *record, int64_t keep_delete
         length += line_length;
         history_length += is_history ? line_length : 0;
     }
-    free(entries);
-    return ferror(out) ? -ENOMEM : 0;
 }
 
 int gc_tag_record_save(const struct gc_tag_record *record, int64_t keep_deleted_ns)
 {
     struct gc_store *store = record->mark->store;
-    char *content = NULL;
-    size_t length;
-    FILE *out = open_memstream(&content, &length);
-    int r = out ? write_entries(record, keep_deleted_ns, out) : -ENOMEM;
+    struct gc_tag_entry **entries = calloc(record->entry_count + 1, sizeof(struct gc_tag_entry *));
+    size_t count = 0;
 
-    if ((out && fclose(out) != 0) || r < 0)
-        r = err_set(store->err, ENOMEM, "out of memory");
-    else
-        r = store->driver->write_object(store, RECORD_KEY, content);
-    free(content);
+    if (!entries)
+        return gc_graph_fail_no_memory(record->mark);
+    for (struct gc_tag_entry *entry = record->entries; entry; entry = entry->next)
+        if (has_valid_names(entry))
+            entries[count++] = entry;
+    qsort(entries, count, sizeof(struct gc_tag_entry *), compare_by_importance);
+    int r = gc_store_write_file(store, RECORD_KEY, write_entries,
+                                &(struct sorted_record){record, keep_deleted_ns, entries});
+    free(entries);
     if (r < 0 || !record->has_backup)
         return gc_store_is_out_of_space(r) ? 0 : r;
     r = gc_store_enqueue(store, GC_STORE_DELETE, NULL, BACKUP_KEY);

@@ -62,7 +62,7 @@ struct gc_tag_record {
     struct gc_tag_entry *entries; /* In no particular order. */
     size_t entry_count;
     void *tree; /* Used only while the files are parsed. */
-    bool has_backup;
+    bool is_reading_backup, has_backup;
 };
 
 /*
@@ -71,9 +71,8 @@ struct gc_tag_record {
  */
 int gc_tag_record_load(struct gc_tag_record *record, int64_t now_ns);
 
-/* Adds the entries of one file. The caller destroys `tree`. */
-int gc_tag_record_parse(struct gc_tag_record *record, const char *bytes, size_t length,
-                        bool is_backup);
+/* Adds the entries of one file to `owner`, a struct gc_tag_record. The caller destroys `tree`. */
+int gc_tag_record_parse(void *owner, const char *bytes, size_t length);
 
 /* Returns the tag in the graph that has the entry's name, whatever it points to, or NULL. */
 struct gc_tag *gc_tag_record_find_tag(const struct gc_tag_record *record,

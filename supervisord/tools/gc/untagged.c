@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/tools/gc/untagged.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,8 +11,7 @@
 #define TIMESTAMP_DIGITS             19
 #define TIMESTAMP_LINE_BYTES         (DIGEST_TEXT_BYTES + 2 * (TIMESTAMP_DIGITS + 1))
 
-void gc_untagged_parse_timestamps(const struct gc_mark_state *mark, const char *bytes,
-                                  size_t length)
+int gc_untagged_parse_timestamps(void *mark, const char *bytes, size_t length)
 {
     for (size_t i = 0; i + TIMESTAMP_LINE_BYTES <= length; i += TIMESTAMP_LINE_BYTES) {
         char line[TIMESTAMP_LINE_BYTES + 1] = "",
@@ -23,41 +21,36 @@ void gc_untagged_parse_timestamps(const struct gc_mark_state *mark, const char *
         memcpy(line, bytes + i, TIMESTAMP_LINE_BYTES);
         if (sscanf(line, "%64[0-9a-f] %19[0-9] %19[0-9]", digest + strlen(GC_KEY_SHA256_PREFIX),
                    write_time_text, untagged_since_text) != 3)
-            return;
+            break;
         struct gc_blob *blob = gc_graph_find_blob(mark, digest);
         const int64_t untagged_since_ns = strtoll(untagged_since_text, NULL, 10);
         if (blob && blob->written_ns == strtoll(write_time_text, NULL, 10) &&
             untagged_since_ns >= blob->written_ns)
             blob->untagged_since_ns = untagged_since_ns;
     }
-}
-
-static int handle_timestamps_file_content(void *owner, const struct gc_store_request *request,
-                                          const char *bytes, size_t length)
-{
-    (void)request;
-    if (bytes)
-        gc_untagged_parse_timestamps(owner, bytes, length);
     return 0;
 }
 
 int gc_untagged_load_timestamps(struct gc_mark_state *mark)
 {
-    const struct gc_store_handlers handlers = {.owner = mark,
-                                               .on_read = handle_timestamps_file_content};
-    const int r = gc_store_enqueue(mark->store, GC_STORE_READ, NULL, UNTAGGED_TIMESTAMPS_FILE_KEY);
-
-    return r < 0 ? r : gc_store_run_requests(mark->store, &handlers);
+    return gc_store_read_file(mark->store, UNTAGGED_TIMESTAMPS_FILE_KEY,
+                              gc_untagged_parse_timestamps, mark);
 }
 
-static void write_untagged_times(const struct gc_mark_state *mark, int64_t now_ns, FILE *out)
+struct snapshot {
+    const struct gc_mark_state *mark;
+    int64_t now_ns;
+};
+
+static void write_untagged_times(const void *owner, FILE *out)
 {
+    const struct snapshot *snapshot = owner;
     size_t lines_left = GC_STORE_OBJECT_BYTES_MAX / TIMESTAMP_LINE_BYTES;
 
-    for (const struct gc_blob *blob = mark->graph.blobs; blob && lines_left > 0;
+    for (const struct gc_blob *blob = snapshot->mark->graph.blobs; blob && lines_left > 0;
          blob = blob->next) {
         const int64_t untagged_since_ns =
-            blob->untagged_since_ns > 0 ? blob->untagged_since_ns : now_ns;
+            blob->untagged_since_ns > 0 ? blob->untagged_since_ns : snapshot->now_ns;
 
         if (!blob->is_untagged || !gc_key_is_sha256(blob->digest))
             continue;
@@ -83,21 +76,11 @@ static int delete_file_if_outdated(const struct gc_mark_state *mark)
 
 int gc_untagged_save_timestamps(const struct gc_mark_state *mark)
 {
-    struct gc_store *store = mark->store;
-    char *content = NULL;
-    size_t length;
-    int64_t now_ns;
-    int r = store->driver->read_clock(store, &now_ns);
+    struct snapshot snapshot = {.mark = mark};
+    int r = mark->store->driver->read_clock(mark->store, &snapshot.now_ns);
 
-    if (r < 0)
-        return r;
-    FILE *out = open_memstream(&content, &length);
-    if (out)
-        write_untagged_times(mark, now_ns, out);
-    if (!out || fclose(out) != 0)
-        r = err_set(store->err, ENOMEM, "out of memory");
-    else
-        r = store->driver->write_object(store, UNTAGGED_TIMESTAMPS_FILE_KEY, content);
-    free(content);
+    if (r == 0)
+        r = gc_store_write_file(mark->store, UNTAGGED_TIMESTAMPS_FILE_KEY, write_untagged_times,
+                                &snapshot);
     return gc_store_is_out_of_space(r) ? delete_file_if_outdated(mark) : r;
 }

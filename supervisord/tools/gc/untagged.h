@@ -13,8 +13,8 @@
 
 #include "supervisord/tools/gc/mark.h"
 
-void gc_untagged_parse_timestamps(const struct gc_mark_state *mark, const char *bytes,
-                                  size_t length);
+/* `mark` is a struct gc_mark_state. Returns 0. */
+int gc_untagged_parse_timestamps(void *mark, const char *bytes, size_t length);
 int gc_untagged_load_timestamps(struct gc_mark_state *mark);
 int gc_untagged_save_timestamps(const struct gc_mark_state *mark);
 

@@ -6,7 +6,7 @@
 
 #include "base/macro.h"
 #include "supervisord/tools/gc/cleanup.h"
-#include "supervisord/tools/gc/retention.h"
+#include "supervisord/tools/gc/retention/rules.h"
 
 #define WITNESS_ROUND 0
 #define LINK_ROUND    1
@@ -45,7 +45,7 @@ static const char *explain_tag(const struct gc_run *gc_run, const struct gc_tag 
         return "the tag is a signature, and the signed image is deleted";
     if (gc_run->job->repository_to_delete[0] != '\0')
         return "deleted on request";
-    gc_retention_explain(&gc_run->job->settings, tag, reason, sizeof(reason));
+    gc_rules_explain(&gc_run->job->settings, tag->entry, reason, sizeof(reason));
     return arena_strdup(gc_run->mark.arena, reason);
 }
 

@@ -107,6 +107,39 @@ struct gc_store_request *gc_store_dequeue(struct gc_store *store)
     return request;
 }
 
+static int parse_file(void *owner, const struct gc_store_request *request, const char *bytes,
+                      size_t length)
+{
+    const gc_store_parser *parse = request->context;
+
+    return bytes ? (*parse)(owner, bytes, length) : 0;
+}
+
+int gc_store_read_file(struct gc_store *store, const char *key, gc_store_parser parse, void *owner)
+{
+    const struct gc_store_handlers handlers = {.owner = owner, .on_read = parse_file};
+    const int r = gc_store_enqueue(store, GC_STORE_READ, &parse, "%s", key);
+
+    return r < 0 ? r : gc_store_run_requests(store, &handlers);
+}
+
+int gc_store_write_file(struct gc_store *store, const char *key,
+                        void (*print)(const void *owner, FILE *out), const void *owner)
+{
+    char *content = NULL;
+    size_t length;
+    FILE *out = open_memstream(&content, &length);
+
+    if (out)
+        print(owner, out);
+    const bool has_failed = !out || ferror(out);
+    const int r = (out && fclose(out) != 0) || has_failed
+                      ? err_set(store->err, ENOMEM, "out of memory")
+                      : store->driver->write_object(store, key, content);
+    free(content);
+    return r;
+}
+
 bool gc_store_is_out_of_space(int error)
 {
     return error == -ENOSPC || error == -EDQUOT;

@@ -10,6 +10,8 @@
 #ifndef SUPERVISORD_GC_STORE_STORE_H
 #define SUPERVISORD_GC_STORE_STORE_H
 
+#include <stdio.h>
+
 #include "base/err.h"
 #include "base/monotime.h"
 #include "base/store_kind.h"
@@ -205,6 +207,15 @@ int gc_store_purge_versions(struct gc_store *store, const char *prefix);
  * Delete the registry's keys with gc_lease_run_deletions().
  */
 int gc_store_run_requests(struct gc_store *store, const struct gc_store_handlers *handlers);
+
+typedef int (*gc_store_parser)(void *owner, const char *bytes, size_t length);
+
+/* Passes the object's content to `parse`, unless the object does not exist. */
+int gc_store_read_file(struct gc_store *store, const char *key, gc_store_parser parse, void *owner);
+
+/* Replaces one of regha's own objects by what `print` writes. */
+int gc_store_write_file(struct gc_store *store, const char *key,
+                        void (*print)(const void *owner, FILE *out), const void *owner);
 
 bool gc_store_is_out_of_space(int error); /* True for -ENOSPC and -EDQUOT. */
 
