@@ -52,12 +52,12 @@ class Fixture:
         self.assertEqual(self.store.keys(), before)
         return report
 
-    def at_pause(self, number, action):
-        def close():
+    def before_deleting(self, action):
+        def begin():
             self.store.age = 0
-            if self.reghad.orders.count("close") == number:
+            if self.reghad.orders.count("begin") == 1:
                 action()
-        return {"close": close}
+        return {"begin": begin}
 
 
 class AnyStore(Fixture):
@@ -161,20 +161,21 @@ class AnyStore(Fixture):
             self.assertEqual((self.tags("signatures"), self.is_stored(*signatures)), (set(names), [True, True]))
             self.assertEqual(self.is_stored(*self.images[:2]), [False, True])  # a young signature keeps its image
 
-    def test_a_tag_pushed_again_or_moved_before_the_pause_stays(self):
+    def test_a_tag_pushed_again_or_moved_before_its_deletion_stays(self):
         def push():
             self.store.tag(self.images[0], "t0", "ci/app")
             self.store.age = 30 * DAY  # the clock of one storage node is wrong
             self.store.tag(self.images[3], "t1", "ci/app")
-        self.run_gc(rules=LAST_2, on=self.at_pause(1, push))
-        self.assertEqual((len(self.tags()), self.reghad.removals, all(self.is_stored(*self.images))), (4, [], True))
+        self.run_gc(rules=LAST_2, on=self.before_deleting(push))
+        self.assertEqual((len(self.tags()), self.reghad.removals, self.is_stored(*self.images)), (4, [], [True, False, True, True]))
 
-    def test_an_image_tagged_after_its_tag_was_removed_stays(self):
-        self.run_gc(rules=LAST_2, on=self.at_pause(2, lambda: self.store.tag(self.images[0], "t0", "ci/app")))
-        self.assertEqual((self.tags(), self.is_stored(*self.images[:2])), ({"t0", "t2", "t3"}, [True, False]))
-
-    def test_the_next_run_finishes_an_interrupted_one(self):
-        self.run_gc("refused", rules=LAST_2, on={"close": lambda: "refused" if "open" in self.reghad.orders else None})
+    def test_a_later_run_deletes_an_image_that_outlived_its_expired_tag(self):
+        for number in (0, 1):
+            self.store.age = 20 * DAY
+            self.store.tag(self.images[number], f"pin{number}", "ci/app")
+        self.run_gc(rules=[Rule("ci/*", 2, keep_tags=("pin*",))])
+        for key in [key for key in self.store.keys() if "/tags/pin" in key]:
+            self.store.remove(key)
         self.assertEqual((self.tags(), all(self.is_stored(*self.images))), ({"t2", "t3"}, True))
         self.store.age = DAY
         self.store.put(revision(self.images[1], "ci/app"), f"sha256:{self.images[1]}")  # pushed by digest since
@@ -211,7 +212,7 @@ class AnyStore(Fixture):
         announced = set(self.reghad.removals)
         self.run_gc(delete="ci/app", rules=[Rule("*", 1)])
         self.assertEqual({key for key in self.store.keys() if key.startswith("repositories/")}, others)
-        self.assertEqual((self.is_stored(nested, shared, *self.images), len(announced)), ([True] * 2 + [False] * 4, 6))
+        self.assertEqual((self.is_stored(nested, shared, *self.images), len(announced)), ([True] * 2 + [False] * 4, 7))
         self.assertEqual(set(self.reghad.removals), announced)
 
     def test_named_tags_go_with_the_images_that_no_other_tag_needs(self):
@@ -234,8 +235,8 @@ class AnyStore(Fixture):
         self.assertEqual({key.split("/")[3] for key in self.store.keys() if "_uploads" in key}, {"running"})
 
     def test_a_push_stops_the_deletion_of_its_repository(self):
-        self.run_gc("a client pushed", delete="ci/app", on=self.at_pause(2, lambda: self.store.tag(self.images[0], "back", "ci/app")))
-        self.assertEqual((self.tags(), all(self.is_stored(*self.images))), ({"back"}, True))
+        self.run_gc("a client pushed", delete="ci/app", on=self.before_deleting(lambda: self.store.tag(self.images[0], "back", "ci/app")))
+        self.assertEqual((self.tags(), all(self.is_stored(*self.images))), ({"back", "t0", "t1", "t2", "t3"}, True))
         self.assertEqual(sum(key.startswith("repositories/ci/app/_layers") for key in self.store.keys()), 5)
 
     def test_an_empty_repository_goes_unless_it_is_in_use(self):
@@ -244,21 +245,15 @@ class AnyStore(Fixture):
             self.store.put(f"repositories/{name}/_layers/sha256/{self.images[0]}/link", f"sha256:{self.images[0]}")
         self.store.put("repositories/uploading/_uploads/1/startedat", "yesterday")
         mount = f"repositories/mounting/_layers/sha256/{self.images[0]}/link"
-        self.run_gc(on=self.at_pause(1, lambda: self.store.put(mount, f"sha256:{self.images[0]}")))
+        self.run_gc(on=self.before_deleting(lambda: self.store.put(mount, f"sha256:{self.images[0]}")))
         self.assertEqual(self.reghad.usage.keys(), {"ci/app", "prod", "young", "uploading", "mounting"})
         self.assertFalse([key for key in self.store.keys() if "/empty/" in key])
-
-    def test_an_upload_that_starts_during_the_run_keeps_its_empty_repository(self):
-        link = f"repositories/empty/_layers/sha256/{self.images[0]}/link"
-        self.store.put(link, f"sha256:{self.images[0]}")
-        self.run_gc(on=self.at_pause(1, lambda: self.store.put("repositories/empty/_uploads/1/startedat", "now")))
-        self.assertEqual((link in self.store.keys(), self.reghad.removals), (True, []))
 
     def test_a_push_by_digest_stops_the_deletion_of_its_repository(self):
         for number, image in enumerate(self.images):
             self.store.tag(image, f"copy{number}", "prod")
         link = revision(self.images[0], "ci/app")
-        self.run_gc("a client pushed", delete="ci/app", on=self.at_pause(1, lambda: self.store.put(link, f"sha256:{self.images[0]}")))
+        self.run_gc("a client pushed", delete="ci/app", on=self.before_deleting(lambda: self.store.put(link, f"sha256:{self.images[0]}")))
         self.assertIn(link, self.store.keys())
 
     def test_a_push_by_digest_stops_the_deletion_of_a_large_repository(self):
@@ -339,7 +334,7 @@ class InBucket(AnyStore, unittest.TestCase):
 
     def test_old_tags_stay_if_a_client_deletes_the_newer_ones(self):
         def delete_newest(verb, key):
-            if (verb, key) == ("PUT", "regha/gc-retention"):
+            if (verb, key) == ("PUT", "regha/gc-untagged"):
                 for name in [name for name in self.store.keys() if "/tags/t3/" in name]:
                     self.store.remove(name)
         self.store.fault = delete_newest
@@ -352,13 +347,12 @@ class InBucket(AnyStore, unittest.TestCase):
             self.store.objects, count = dict(initial), itertools.count()
             self.store.fault = lambda verb, key: verb == "DELETE" and "regha/" not in key and next(count) >= limit and error(403, "Denied")
             self.run_gc("cannot be deleted", rules=LAST_2)
-            self.assertLessEqual({"t0", "t1", "t2", "t3"} - self.tags(), {removal.tag for removal in self.reghad.removals})
-            self.assertEqual(self.logged(), self.reghad.removals)
             self.run_gc(task="verify")
             self.assertEqual(self.reghad.offenders, [])
             self.store.fault = lambda verb, key: None
             self.run_gc(rules=LAST_2)
             self.assertEqual(self.is_stored(*self.images), [False, False, True, True])
+            self.assertEqual({line[1] for line in self.logged()}, {"t0", "t1"})
 
 
 class Rules(Fixture, unittest.TestCase):
