@@ -8,11 +8,13 @@ import registry
 from default_cluster import ROUTER, DefaultCluster
 from machine import wait_for
 from real_clients import CLIENTS, RealClient
-from shared_config import edit, run
+from shared_config import REGHA_CONF, edit, run
+from slow_clients import expect, push_layer, request
 
 LAYER_BYTES = 4_000_000
 SLOW_KBIT = 200  # the layer then takes 160 s
 FORMER_LIMIT_S = 35
+GRACE_S = 60  # protects the blobs that the clients push before their manifests
 SURVIVE_POWER_FAILURE = {"docker pull", "docker push", "containerd pull", "buildkit pull", "buildkit push",
                          "crane push"}
 
@@ -44,9 +46,9 @@ def transfer_across(cluster, operation, role="Active"):
             for client in clients for kind, process in transfers[client].items() if process.wait(180) != 0}
 
 
-def keep_slow(seconds):
+def let_pass(seconds):
     end = time.monotonic() + seconds
-    wait_for("slow transfers", lambda: time.monotonic() > end, seconds + 30, every=0.5)
+    wait_for(f"{seconds} s", lambda: time.monotonic() > end, seconds + 30, every=0.5)
 
 
 def test_changes(cluster):
@@ -56,7 +58,7 @@ def test_changes(cluster):
         run(node, "certificate", "renew")
         edit(node, registry.PATH, "level: warn", "level: error")
         run(node, "apply")
-        keep_slow(FORMER_LIMIT_S)
+        let_pass(FORMER_LIMIT_S)
     assert transfer_across(cluster, change) == {}
 
 
@@ -68,7 +70,7 @@ def test_switchover_and_drain(cluster):
         run(node, "switchover", ROUTER, "to", target.name)
         drained[node] = node.spawn("reghactl", "drain")
         wait_for("the drain", lambda: node.ctl_json("show", "registries")[0]["draining_processes"] > 0, 60, every=0.3)
-    edit(cluster.nodes[0], "/etc/regha/regha.conf", "", 'policy = { share_drain = "1s"; };\n')
+    edit(cluster.nodes[0], REGHA_CONF, "", 'policy = { share_drain = "1s"; };\n')
     run(cluster.nodes[0], "apply")
     assert transfer_across(cluster, drain) == {}
     for node, command in drained.items():
@@ -78,7 +80,13 @@ def test_switchover_and_drain(cluster):
 
 def test_garbage_collection(cluster):
     def collect(node):
-        node.ctl("gc", check=False, seconds=120)
+        run(node, "gc")
+        expect(request(cluster, "HEAD", f"/v2/app/blobs/{garbage}"), 404)
+    settings = f'gc = {{ grace = "{GRACE_S}s"; settle = "1s"; }};'
+    edit(cluster.nodes[0], REGHA_CONF, "registries = ( {", "registries = ( { " + settings)
+    run(cluster.nodes[0], "apply")
+    garbage = push_layer(cluster)
+    let_pass(GRACE_S)
     assert transfer_across(cluster, collect) == {}
 
 
