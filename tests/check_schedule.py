@@ -30,7 +30,7 @@ LIGHT_S = {
     "lab/robustness/wrong_input": 115,
     "lab/config/bundle": 90,
     "lab/share/share": 80,
-    "lab/gc/failure": 70,
+    "lab/gc/failure": 50,
     "lab/share/hosts": 50,
     "lab/install/migration": 50,
     "lab/storage/storage": 45,

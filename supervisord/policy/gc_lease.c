@@ -75,8 +75,8 @@ bool gc_lease_should_retry(const struct gc_lease_tenure *tenure, int64_t waited_
     return tenure->last_result != GC_LEASE_VOTE_REFUSED && waited_ns < RETRY_PERIOD_NS;
 }
 
-int64_t gc_lease_get_resume_delay_ns(size_t node, int64_t interrupted_for_ns)
+int64_t gc_lease_get_resume_delay_ns(size_t turn, int64_t interrupted_for_ns)
 {
-    return (int64_t)node * NS_PER_S +
+    return (int64_t)turn * NS_PER_S +
            MIN(MAX(interrupted_for_ns / 16, RESUME_DELAY_MIN_NS), RESUME_DELAY_MAX_NS);
 }

@@ -63,9 +63,9 @@ bool gc_lease_should_retry(const struct gc_lease_tenure *tenure, int64_t waited_
                            int64_t timeout_ns);
 
 /*
- * Returns how long no job must have had the lease before the node of index `node` resumes a removal.
- * The delay differs between the nodes, and grows while the removal stays interrupted.
+ * Returns how long no job must have had the lease before a node resumes a removal. The first node
+ * has `turn` 0. The delay grows while the removal stays interrupted.
  */
-int64_t gc_lease_get_resume_delay_ns(size_t node, int64_t interrupted_for_ns);
+int64_t gc_lease_get_resume_delay_ns(size_t turn, int64_t interrupted_for_ns);
 
 #endif

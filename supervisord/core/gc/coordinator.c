@@ -462,6 +462,20 @@ static void start_recovery_if_due(struct gc_coordinator *coordinator, struct mon
         record_recovery_error(coordinator, err.text, now);
 }
 
+/*
+ * The nodes take turns after the last holder of the lease, so that one that always fails blocks no
+ * other. The node of the interrupted job is first, because it need not wait for the storage's lock.
+ */
+static size_t get_turn_to_resume(const struct gc_coordinator *coordinator, bool has_failed)
+{
+    const struct world *world = &coordinator->core->world;
+    const size_t count = MAX(world->node_count, (size_t)1);
+    const size_t self = (size_t)MAX(world->settings->self_index, 0);
+    const size_t turn = (self + count - coordinator->voter.holder_index % count) % count;
+
+    return turn == 0 && has_failed ? count : turn;
+}
+
 static void resume_removal_if_due(struct gc_coordinator *coordinator,
                                   struct world_registry *registry, struct monotime now)
 {
@@ -482,7 +496,7 @@ static void resume_removal_if_due(struct gc_coordinator *coordinator,
         coordinator->lease_seen_at = now;
     const int64_t interrupted_for_ns = monotime_since(gc->interrupted_at, now);
     if (monotime_since(coordinator->lease_seen_at, now) <
-        gc_lease_get_resume_delay_ns((size_t)MAX(core->world.settings->self_index, 0),
+        gc_lease_get_resume_delay_ns(get_turn_to_resume(coordinator, gc->resume_error[0] != '\0'),
                                      interrupted_for_ns))
         return;
     if (!coordinator->run.is_running) {
@@ -506,9 +520,7 @@ static void handle_request_of_node(void *owner, const struct incoming_request *i
                     sizeof(request)) < 0) {
         (void)err_set(&err, EPROTO, "cannot decode the gc request");
     } else if (request.kind >= GC_REQUEST_HOLD_LEASE) {
-        result =
-            (int32_t)gc_voter_vote(&coordinator->voter, &request,
-                                   core->world.nodes[incoming->node]->settings.name, now, &err);
+        result = (int32_t)gc_voter_vote(&coordinator->voter, &request, incoming->node, now, &err);
     } else if (request.kind == GC_REQUEST_RESUME_REGISTRY) {
         gc_legacy_pause_end(&coordinator->legacy_pause, request.id, now);
         result = WORLD_COMMAND_DONE;

@@ -168,8 +168,7 @@ static void start_ballot(struct gc_holder *holder, const struct gc_request *requ
     }
     snprintf(ballot->node_names[self], sizeof(ballot->node_names[self]), "this node");
     request_votes_of_peers(ballot, core, request);
-    ballot->votes[self] = gc_voter_vote(holder->voter, request, ballot->node_names[self], now,
-                                        &ballot->reasons[self]);
+    ballot->votes[self] = gc_voter_vote(holder->voter, request, self, now, &ballot->reasons[self]);
     count_reply(ballot, now);
 }
 

@@ -79,7 +79,7 @@ static bool is_witness(const struct settings *settings)
 }
 
 enum gc_lease_vote gc_voter_vote(struct gc_voter *voter, const struct gc_request *request,
-                                 const char *sender, struct monotime now, struct err *err)
+                                 size_t sender, struct monotime now, struct err *err)
 {
     const struct world *world = &voter->core->world;
 
@@ -97,8 +97,11 @@ enum gc_lease_vote gc_voter_vote(struct gc_voter *voter, const struct gc_request
     if (registry && request->id != voter->grant.job_id)
         probe_set_run_probe_now(world->probes, registry->settings.directory_probe_name, now);
     const bool has_vote = gc_lease_grant(&voter->grant, request->id, now);
-    if (has_vote)
-        snprintf(voter->holder_name, sizeof(voter->holder_name), "%s", sender);
+    if (has_vote) {
+        voter->holder_index = sender;
+        snprintf(voter->holder_name, sizeof(voter->holder_name), "%s",
+                 sender < world->node_count ? world->nodes[sender]->settings.name : "this one");
+    }
     const enum gc_lease_vote vote =
         is_witness(world->settings) ? GC_LEASE_VOTE_GRANTED : check_registry(voter, request, err);
     if (vote != GC_LEASE_VOTE_GRANTED)

@@ -15,7 +15,8 @@
 struct gc_voter {
     struct core *core;
     struct gc_lease_grant grant;
-    char holder_name[SETTINGS_NAME_BYTES]; /* The node whose job has or last had the vote. */
+    size_t holder_index; /* The node whose job has or last had the vote. */
+    char holder_name[SETTINGS_NAME_BYTES];
     struct gc_marker removal_marker;
 };
 
@@ -23,9 +24,9 @@ struct gc_voter {
 void gc_voter_init(struct gc_voter *voter, struct core *core, const char *dir);
 void gc_voter_fini(struct gc_voter *voter);
 
-/* Executes a request of the node `sender`. Unless the vote is GRANTED, `err` has the reason. */
+/* Executes a request of the node with index `sender`. Unless the vote is GRANTED, `err` has the reason. */
 enum gc_lease_vote gc_voter_vote(struct gc_voter *voter, const struct gc_request *request,
-                                 const char *sender, struct monotime now, struct err *err);
+                                 size_t sender, struct monotime now, struct err *err);
 
 /* Whether a removal in this registry has begun, and its own job no longer has this node's vote. */
 bool gc_voter_is_removal_interrupted(const struct gc_voter *voter, const char *registry,

@@ -4,7 +4,18 @@
 import pytest
 
 import garage
-from gc_cluster import SECONDS, CachingGarage, collect, gc, is_offered, is_swept, make_garbage, shown, wait_open
+from gc_cluster import (
+    SECONDS,
+    CachingGarage,
+    collect,
+    gc,
+    is_offered,
+    is_swept,
+    make_garbage,
+    patiently,
+    shown,
+    wait_open,
+)
 from machine import wait_for
 
 pytestmark = [pytest.mark.cluster(make=CachingGarage), pytest.mark.skipif("not garage.find()", reason=garage.MISSING)]
@@ -19,7 +30,8 @@ def start_deleting(cluster, node):
     def has_deleted():
         if not commands or commands[-1].poll() is not None:
             commands.append(node.spawn("/usr/local/sbin/reghactl", "-t", "60s", "gc", log=node.log("gc")))
-        return not is_offered(client, gone)
+        # The registry answers 500 if the link goes between its two reads.
+        return not patiently("an answer", lambda: is_offered(client, gone))
 
     wait_for("the first deletion", has_deleted, SECONDS, every=0.1)
     return client, gone, commands[-1]
@@ -38,19 +50,27 @@ def check_resumed(cluster, nodes, client, gone, count_before):
     is_swept(cluster, client, gone)
 
 
-def test_survivors_finish_the_run_and_collect_again(cluster):
-    lost = cluster.nodes[2]
-    survivors, pids = cluster.nodes[:2], [node.registry_pid() for node in cluster.nodes[:2]]
-    client, gone, _ = start_deleting(cluster, lost)
-    lost.power_off()
-    wait_for("the health issue", lambda: "gc-unfinished" in survivors[0].health_codes(own=True), SECONDS, every=0.3)
-    check_resumed(cluster, survivors, client, gone, 0)
+def test_collection_with_a_node_powered_off(cluster):
+    *survivors, lost = cluster.nodes
     client, gone = make_garbage(cluster)
+    pids = [node.registry_pid() for node in survivors]
+    lost.power_off()
     text = collect(survivors[1])
     is_swept(cluster, client, gone)
     assert [node.registry_pid() for node in survivors] == pids
     cluster.revive(lost)
     return text.partition("\n")[0]
+
+
+@pytest.mark.long
+def test_survivors_finish_the_run_of_a_lost_node(cluster):
+    *survivors, lost = cluster.nodes
+    before = count_resumed(survivors)
+    client, gone, _ = start_deleting(cluster, lost)
+    lost.power_off()
+    wait_for("the health issue", lambda: "gc-unfinished" in survivors[0].health_codes(own=True), SECONDS, every=0.3)
+    check_resumed(cluster, survivors, client, gone, before)
+    cluster.revive(lost)
 
 
 @pytest.mark.long
@@ -80,12 +100,11 @@ def test_run_outlasts_a_failover(cluster):
     is_swept(cluster, client, gone)
 
 
-@pytest.mark.long
-@pytest.mark.parametrize("process", ["regha-gc", "reghad"])
+@pytest.mark.parametrize("process", ["regha-gc", pytest.param("reghad", marks=pytest.mark.long)])
 def test_run_is_finished_after_a_crash(cluster, process):
-    client, gone, _ = start_deleting(cluster, cluster.nodes[0])
+    client, gone, _ = start_deleting(cluster, cluster.nodes[1])
     before = count_resumed(cluster.nodes)
-    cluster.nodes[0].kill(process)
+    cluster.nodes[1].kill(process)
     check_resumed(cluster, cluster.nodes, client, gone, before)
 
 

@@ -85,7 +85,7 @@ static enum gc_lease_vote vote_for(uint64_t job_id, enum gc_request_kind kind)
 
     request.id = job_id;
     request.kind = (uint8_t)kind;
-    return gc_voter_vote(&voter, &request, "n1", *now, &err);
+    return gc_voter_vote(&voter, &request, 0, *now, &err);
 }
 
 static void stop_loop(struct loop_timer *timer, struct monotime at)
