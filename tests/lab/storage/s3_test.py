@@ -140,9 +140,10 @@ def test_write_headers(cluster):
 
 
 def test_content_md5(cluster):
-    """Amazon requires the header for buckets with default retention. MinIO only verifies it."""
+    """Amazon requires the header for buckets with default retention, except on a copy. MinIO only verifies it."""
     cluster.verify(registry.configuration(GATEWAY),
-                   lambda request: request.command != "PUT" or "Content-MD5" in request.headers)
+                   lambda request: request.command != "PUT" or "Content-MD5" in request.headers
+                   or "x-amz-copy-source" in request.headers)
 
 
 def test_session_token(cluster):
