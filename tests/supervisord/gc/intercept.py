@@ -23,6 +23,17 @@ class Server:
     request_queue_size = 64
     daemon_threads = True
 
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self.connections = set()
+
+    def finish_request(self, request, address):
+        self.connections.add(request)
+        try:
+            super().finish_request(request, address)
+        finally:
+            self.connections.remove(request)
+
     def handle_error(self, *_):
         """The collector resets its connections."""
 
@@ -105,6 +116,7 @@ def intercepted(programs, store, hook, more_yaml="", with_listings=True):
         stack.callback(server.shutdown)
 
         def start():
+            real.wait_for("the last collector's requests to end", lambda: not server.connections, 120, every=0.02)
             reghad = Reghad([programs / "regha-gc", "serve", config], environment)
             stack.callback(reghad.process.wait)
             stack.callback(reghad.process.kill)

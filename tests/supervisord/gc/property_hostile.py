@@ -169,7 +169,7 @@ class HostileCase:
         self.rng, self.store, self.registry = rng, store, registry
         self.requests, self.lock, self.counts = Requests(), threading.Lock(), collections.Counter()
         self.pool = concurrent.futures.ThreadPoolExecutor(len(WAYS) * len(KEYS))
-        self.triggers, self.pushes, self.bystanders, self.kept = {}, [], [], []
+        self.triggers, self.pushes, self.bystanders, self.kept, self.neighbours = {}, [], [], [], []
         self.reghad, self.has_deleted, self.operations_to_crash, self.late_delete = None, False, None, None
 
     def add_image(self, repository, tag, layer=None):
@@ -193,6 +193,7 @@ class HostileCase:
     def prepare_deletion(self):
         """Returns the job. One push is enough, because it revives the whole repository."""
         images = [self.add_image("ci/0", f"t{i}") for i in range(3)]
+        self.neighbours = images[1:]
         is_shared = self.rng.random() < 0.6
         if is_shared:
             self.kept.append(self.add_image("third", "kept", images[0].layer))
@@ -236,16 +237,25 @@ class HostileCase:
         finally:
             self.requests.end(token)
 
-    def run_collector(self, start, job):
+    def run_collector(self, start, job, operations_to_crash=None):
         """Returns the report, or None if the collector was killed."""
         self.reghad = start()
+        self.operations_to_crash = operations_to_crash
+        if self.late_delete:
+            self.counts["late deletions"] += 1
+            self.pool.submit(self.send_late_delete, self.late_delete, self.requests.begin())
+            self.late_delete = None
         with contextlib.suppress(ConnectionError):
             self.reghad.run(grace=INSTANT, settle=SETTLE_S, consistent=True, **job)
         if self.reghad.process.wait() == -9:
             self.counts["crashes"] += 1
             return None
         report = self.reghad.report
-        assert report and not report.reason, f"gc failed: {report} {self.reghad.offenders}"
+        if report and self.pushes and "the repository was kept" in report.reason:
+            self.counts["kept repositories"] += 1
+            self.kept += self.neighbours
+        else:
+            assert report and not report.reason, f"gc failed: {report} {self.reghad.offenders}"
         self.counts["restored keys"] += self.reghad.restored_keys
         return report
 
@@ -253,14 +263,9 @@ class HostileCase:
         operations = 6 * (len(self.triggers) + 3)
         crashes = [self.rng.randint(1, operations // 2**i) for i in range(self.rng.choice((0, 0, 1, 2)))]
         for count in (*crashes, None):
-            self.operations_to_crash = count
-            if self.run_collector(start, job):
+            if self.run_collector(start, job, count):
                 break
-            job, key, self.late_delete = {"task": "resume"}, self.late_delete, None
-            if key:
-                self.counts["late deletions"] += 1
-                self.pool.submit(self.send_late_delete, key, self.requests.begin())
-        self.operations_to_crash = None
+            job = {"task": "resume"}
         assert "end" in self.reghad.orders, self.reghad.orders
         if job.get("task") == "resume":  # After a crash between two journals, the unused data is left to the next run.
             self.run_collector(start, {})
@@ -271,8 +276,8 @@ class HostileCase:
             try:
                 pushed = future.result()
             except Refused as error:
-                # 500: the collector removed an empty directory in which the registry was about to write.
-                assert error.args[0] == 400 or (error.args[0] == 500 and isinstance(self.store, real.Directory)), error
+                # 500: data vanished between two reads of one request, or a directory just before a write into it.
+                assert error.args[0] in (400, 500), error
                 self.counts[f"refused with {error.args[0]}"] += 1
                 continue
             self.counts["acknowledged pushes"] += 1
