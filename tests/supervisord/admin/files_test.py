@@ -224,6 +224,7 @@ def wrong_arguments_and_help_change_nothing(stage):
     for typo, name in (("setpu", "setup"), ("user lsit", "user list"), ("health", "show health")):
         stage.refuses(typo, f"the closest match is: {name}", 2)
     expect(state() == before, "bundle publish changed something")
+    stage.refuses("bundle publish registry", "reghad is not running")  # The right name gets as far as the commit.
 
 
 def main():
