@@ -85,10 +85,10 @@ def collect(node, *words):
 
 def wait_open(cluster):
     """Waits until every running node knows that no run is unfinished."""
-    def is_finished(node):
-        return not (node.disk / REMOVAL_MARKER).exists() and not shown(node)["unfinished"]
-    nodes = [node for node in cluster.nodes if node.is_running]
-    patiently("the end of the run", lambda: require(all(map(is_finished, nodes)), "it is unfinished"))
+    def check():
+        for node in filter(lambda node: node.is_running, cluster.nodes):
+            require(not (node.disk / REMOVAL_MARKER).exists() and not shown(node)["unfinished"], f"on {node.name}")
+    patiently("the end of the run", check)
     patiently("uploads to be taken", lambda: Client(cluster).ask("POST", "/v2/gc/r0/blobs/uploads/", (202,)))
 
 
