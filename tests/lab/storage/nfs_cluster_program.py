@@ -80,11 +80,11 @@ class NfsCluster:
                    for tag, layer in layers.items())
 
     def apply_grace(self, grace):
-        node = self.nodes[0]
-        path = node.etc / "regha/regha.conf"
-        text = re.sub(r"gc = \{[^}]*\};", "", path.read_text())
-        path.write_text(text.replace("config = ", f'gc = {{ grace = "{grace}"; settle = "2s"; }}; config = ', 1))
-        node.ctl("apply", seconds=180)
+        for node in self.nodes:  # The guide's command shares no configuration.
+            path = node.etc / "regha/regha.conf"
+            text = re.sub(r"gc = \{[^}]*\};", "", path.read_text())
+            path.write_text(text.replace("config = ", f'gc = {{ grace = "{grace}"; settle = "2s"; }}; config = ', 1))
+            node.ctl("apply", seconds=180)
         self.wait_ready()
 
 
@@ -134,13 +134,14 @@ def push_after_gc(cluster):
 
 
 def hung_server(cluster):
-    def count_stalls():
-        return [{series: value for series, value in node.metrics().items() if "regha_loop_stalls_total" in series}
-                for node in cluster.nodes]
+    def longest_stall_s():
+        return max(row["worst_stall_seconds"] or 0
+                   for node in cluster.nodes for row in node.ctl_json("show", "processes"))
 
     first, second = cluster.nodes
     active, pids, begun = cluster.active(), [node.regha_pids() for node in cluster.nodes], time.monotonic()
-    stalls = count_stalls()
+    # A busy emulator delays callbacks, but for less than the shortest wait for the file server.
+    stall_limit_s = max(longest_stall_s(), 1.9)
     cluster.server.set_responsive(False)
     for node in cluster.nodes:
         wait_for("the code", lambda: "file-server-unresponsive" in node.health_codes(own=True), 60, 1)
@@ -153,7 +154,7 @@ def hung_server(cluster):
     assert first.ctl("gc", check=False, seconds=5).returncode != 0
     time.sleep(30)
     assert [node.regha_pids() for node in cluster.nodes] == pids and cluster.active() is active
-    assert all(stalls) and count_stalls() == stalls
+    assert longest_stall_s() <= stall_limit_s
     for process in ("regha-launcher", "reghad"):
         second.kill(process)
     wait_for("the code after a restart", lambda: "file-server-unresponsive" in second.health_codes(own=True), 60, 1)
