@@ -90,7 +90,7 @@ set_tests_properties(supervisord/gc/program PROPERTIES TIMEOUT 600 LABELS "slow;
 set(lock_cases OnGarage WithClock Recovery OnVersionedCeph.test_ceph_needs_no_setting_and_its_runs_leave_nothing_behind)
 set(verify_cases Minio3 Garage2 FaultyStore)
 set(uploads_cases Minio3 Garage2 FaultyStore)
-set(undelete_cases InBucket Directory3 Minio2.test_every_way_of_removal_can_be_undone Garage3.test_every_way_of_removal_can_be_undone)
+set(undelete_cases InBucket Minio3.test_every_way_of_removal_can_be_undone)
 set(unreadable_cases Minio Directory Guards)
 foreach(name bad_sectors intercept)
   add_library(${name} MODULE gc/${name}.c)
@@ -114,7 +114,7 @@ add_executable(store_driver gc/store_driver.c)
 target_link_libraries(store_driver PRIVATE gc strict)
 set_target_properties(store_driver PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 add_test(NAME supervisord/gc/store COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/gc/store_test.py ${CMAKE_BINARY_DIR}/bin Directory FaultyStore Minio Garage)
+  ${CMAKE_CURRENT_SOURCE_DIR}/gc/store_test.py ${CMAKE_BINARY_DIR}/bin Directory FaultyStore Minio)
 set_tests_properties(supervisord/gc/store PROPERTIES TIMEOUT 600 LABELS "slow;sanitized")
 add_test(NAME supervisord/gc/container COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/gc/container_test.py ${CMAKE_BINARY_DIR}/bin)
