@@ -124,8 +124,8 @@ def test_undelete(cluster):
     old = patiently("a push", lambda: client.push(repository="ci/old"))
     client.ask("PUT", "/v2/ci/app/manifests/v1", (201,), client.ask("GET", f"/v2/ci/app/manifests/{image.tag}", (200,)).body)
     cluster.reload('keep_deleted = "72h";')
-    require("kept for gc.keep_deleted" in (text := collect(cluster.nodes[0], "--confirm", "--delete-repository", "ci/old")), text)
-    collect(cluster.nodes[0], "--confirm", "--delete-tag", "ci/app:v1")
+    collect(cluster.nodes[0], "--confirm", "--delete-repository", "ci/old")
+    require("kept for gc.keep_deleted" in (text := collect(cluster.nodes[0], "--confirm", "--delete-tag", "ci/app:v1")), text)
     client.ask("GET", f"/v2/ci/old/manifests/{old.tag}", (404,))
     require(node.ctl_json("usage")["undoable_bytes"] > 2000, "usage lacks the data of the undo period")
     [row] = node.ctl_json("undelete", "--repository", "ci/o*")["images"]

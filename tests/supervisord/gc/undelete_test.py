@@ -128,6 +128,16 @@ class Pretended(Jobs):
         self.assertEqual(self.listed(), {})
         self.assertEqual(self.undelete("ci/app", "t0", refused=1), {})
 
+    def test_a_repository_that_is_younger_than_the_grace_period_is_counted_and_restored(self):
+        self.push("new", "v1", 0.01)
+        before = self.stored()
+        self.collect(delete="new")
+        for grace in (3600, 1):
+            self.assertEqual((self.run_job(task="usage", grace=grace).garbage, self.reghad.undoable), (0, 2))
+        self.collect(grace=1)
+        self.undelete("new")
+        self.assertEqual(self.stored(), before)
+
     def test_a_rule_that_would_remove_the_tag_again_is_reported(self):
         self.collect(rules=[Rule("ci/*", 2)])
         rules = [Rule("ci/*", 3)]

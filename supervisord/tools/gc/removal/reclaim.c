@@ -74,15 +74,18 @@ void gc_reclaim_count_undoable(struct gc_run *gc_run)
 
     report->undoable = (struct gc_blob_totals){0};
     for (const struct gc_blob *blob = gc_run->mark.graph.blobs; blob; blob = blob->next) {
-        if (!blob->is_garbage || blob->is_manifest)
+        if (!blob->has_stored_data || blob->must_keep || blob->is_manifest)
             continue;
-        if (blob->is_recorded && !gc_plan_has_link(blob) ? blob->is_undoable : adds_record) {
-            report->undoable.blobs++;
-            report->undoable.bytes += blob->size_bytes;
-        }
+        const bool has_link = gc_plan_has_link(blob),
+                   needs_record = blob->is_garbage && (has_link || !blob->is_recorded);
+        /* A record also protects data that is younger than gc.grace, and so is not garbage. */
+        if (!(blob->is_undoable && !has_link) && !(needs_record && adds_record))
+            continue;
+        report->undoable.blobs++;
+        report->undoable.bytes += blob->size_bytes;
+        report->garbage.blobs -= blob->is_garbage;
+        report->garbage.bytes -= blob->is_garbage ? blob->size_bytes : 0;
     }
-    report->garbage.blobs -= report->undoable.blobs;
-    report->garbage.bytes -= report->undoable.bytes;
 }
 
 static int compare_sizes(const void *a, const void *b)
