@@ -38,6 +38,7 @@ class Client:
     def __init__(self, cluster):
         self.cluster = cluster
         self.images, self.deleted, self.failed = [], [], []
+        self.manifest_push_s = {}  # by tag
         self.counts, self.longest_s = collections.Counter({REPEATED: 0}), 0
 
     def ask(self, method, path, statuses, body=None):
@@ -78,7 +79,9 @@ class Client:
         config, layer = ({"mediaType": f"application/vnd.oci.image.{kind}", "digest": digest_of(blob), "size": len(blob)}
                          for kind, blob in zip(("config.v1+json", "layer.v1.tar"), blobs))
         manifest = json.dumps({"schemaVersion": 2, "mediaType": IMAGE, "config": config, "layers": [layer]}).encode()
+        begun = time.monotonic()
         self.ask("PUT", f"/v2/{repository}/manifests/{tag}", (201,), manifest)
+        self.manifest_push_s[tag] = time.monotonic() - begun
         self.images.append(Image(repository, tag, digest_of(manifest), blobs))
         self.counts["pushed"] += 1
         return self.images[-1]
@@ -88,6 +91,13 @@ class Client:
             if digest_of(self.ask("GET", f"/v2/{image.repository}/{path}", (200,)).body) != digest:
                 raise LabError(f"{image.repository}/{path} has other bytes")
         self.counts["pulled"] += 1
+
+    def verify(self, image):
+        """Pulls, and on failure names the time of the manifest's push, which gc assumes to be below gc.settle."""
+        try:
+            self.pull(image)
+        except LabError as error:
+            raise LabError(f"{error}; its manifest took {self.manifest_push_s[image.tag]:.1f} s to push") from None
 
     def delete(self, image):
         self.images.remove(image)
@@ -154,5 +164,5 @@ class Clients:
     def verify(self):
         """Every tag that was accepted and not deleted pulls whole; only whole ones were deleted. Returns figures."""
         counts = {what: sum(client.counts[what] for client in self.each) for each in self.each for what in each.counts}
-        pulled = [client.pull(image) for client in self.each for image in client.images]
+        pulled = [client.verify(image) for client in self.each for image in client.images]
         return f"all {len(pulled)} tags whole; " + ", ".join(f"{count} {what}" for what, count in sorted(counts.items()))
