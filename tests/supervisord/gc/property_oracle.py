@@ -175,3 +175,8 @@ class Oracle:
             tagged = state.reachable(self.tag_roots(state, young_after, is_generous), is_generous)
             return {digest: state.written[digest] for digest in state.manifests - tagged}
         self.may_expire, self.must_expire = untagged(False), untagged(True)
+
+    def ignore_restores(self, state, after):
+        """A manifest that gc has restored has a new modification time, but nobody has pushed it."""
+        for times in (self.may_expire, self.may_release):
+            times.update({digest: max(written, after.written[digest]) for digest, written in times.items() if state.written[digest] <= written})

@@ -239,6 +239,7 @@ class Case:
         else:
             self.check_garbage(before, after, garbage & find_garbage(state, expired, {before.tags[tag] for tag in pushed}))
             self.oracle.record(before, young_after)
+            self.oracle.ignore_restores(state, after)
         self.client.refresh()
         return late is not None
 
@@ -253,8 +254,10 @@ class Case:
 
     def check_verify(self):
         """verify names exactly the tags that the registry cannot serve whole."""
-        state, reghad = self.snapshot(), Reghad(self.argv, {"REGHA_REGISTRY_PROGRAM": real.find_registry(self.client.version)})
+        state = self.snapshot()
         broken = {tag for tag, target in state.tags.items() if not self.client.can_pull(tag[0], target, tag[1])}
+        # The collector waits only seconds for its job, so it starts after the pulls.
+        reghad = Reghad(self.argv, {"REGHA_REGISTRY_PROGRAM": real.find_registry(self.client.version)})
         if "no repository" not in reghad.run(task="verify", deep=True).reason:
             assert (reghad.report.reason, {each[:2] for each in reghad.offenders if each.tag}) == ("", broken), (reghad.report, reghad.offenders, broken)
         if broken:
