@@ -207,11 +207,10 @@ struct gc_blob {
     bool is_condemned; /* The running sweep has an entry for the blob's data or one of its links. */
     /* The following flags are set from the records of removals; see journal.h. */
     bool is_named_by_record;
-    bool is_recorded; /* A record lists the data as unused. */
-    bool is_undoable; /* A record within the undo period names the blob. */
-    /* Set by gc_catalog_load(): */
+    bool is_recorded;             /* A record lists the data as unused. */
+    bool is_undoable;             /* A record within the undo period names the blob. */
     int64_t last_recorded_ns;     /* When the newest record that names the blob was written. */
-    const char *recorded_content; /* The manifest, if only a record has it. */
+    const char *recorded_content; /* Set by gc_catalog_load() if only a record has the manifest. */
 
     /* The following flags are set by gc_plan_find_garbage(). */
     bool is_untagged; /* The blob is a manifest that is not reachable from any tag. */

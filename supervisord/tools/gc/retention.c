@@ -77,6 +77,17 @@ static void release_manifests_of_former_tags(const struct gc_tag_record *record)
     }
 }
 
+/* A manifest that a client has deleted has no link to show that it was used again since its record. */
+static void restart_undo_period_of_reused_manifests(const struct gc_tag_record *record)
+{
+    for (const struct gc_tag_entry *entry = record->entries; entry; entry = entry->next) {
+        struct gc_blob *manifest = gc_graph_find_blob(record->mark, entry->digest);
+
+        if (manifest && entry->ended_ns > manifest->last_recorded_ns)
+            manifest->is_recorded = false;
+    }
+}
+
 int gc_retention_load(struct gc_retention *retention)
 {
     const struct gc_job *job = retention->job;
@@ -90,6 +101,7 @@ int gc_retention_load(struct gc_retention *retention)
         return r;
     retention->record.mark = mark;
     r = gc_tag_record_load(&retention->record, retention->now_ns);
+    restart_undo_period_of_reused_manifests(&retention->record);
     if (r < 0 || !has_rules(job))
         return r;
     for (struct gc_repository *repository = mark->graph.repositories; repository;

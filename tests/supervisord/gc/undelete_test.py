@@ -160,6 +160,21 @@ class Pretended(Jobs):
         self.undelete("ci/app")
         self.assertEqual(self.stored(), before)
 
+    def test_a_second_deletion_by_a_client_has_its_own_undo_period(self):
+        before = self.stored()
+        self.collect()
+        for _ in range(2):
+            self.delete_as_client(self.images[0], "t0")
+            self.collect(keep_deleted=1e-9)
+            self.assertEqual(self.undelete("ci/app", "t0"), {"t0": ""})
+            self.assertEqual(self.stored(), before)
+            real.Minio.wait_for_next_second()
+        self.delete_as_client(self.images[0], "t0")
+        self.collect(keep_deleted=1e-9)
+        real.Minio.wait_for_next_second()
+        self.collect(keep_deleted=1e-9)
+        self.assertNotIn(data(self.images[0]), self.stored())
+
     def test_a_repository_leaves_out_overwritten_tags_and_old_deletions(self):
         self.collect()
         self.store.tag(self.images[3], "t2", "ci/app")

@@ -21,6 +21,7 @@
 
 struct record_reader {
     const struct gc_mark_state *mark;
+    int64_t written_ns;
     bool is_expired;
 };
 
@@ -41,6 +42,7 @@ static int flag_blob(void *owner, const struct gc_entry *entry)
     if (!blob)
         return 0;
     blob->is_named_by_record = true;
+    blob->last_recorded_ns = MAX(blob->last_recorded_ns, reader->written_ns);
     blob->is_recorded |= entry->kind == GC_KEY_BLOB_DATA && entry->round == GC_ENTRY_NO_ROUND;
     blob->is_undoable |= !reader->is_expired;
     return 0;
@@ -56,7 +58,7 @@ int gc_reclaim_read_records(struct gc_run *gc_run)
     const bool frees_data = gc_run->job->task == GC_TASK_COLLECT;
 
     for (const struct gc_journal *each = gc_run->listing.journals; each; each = each->next) {
-        struct record_reader reader = {&gc_run->mark, is_expired(gc_run, each)};
+        struct record_reader reader = {&gc_run->mark, each->written_ns, is_expired(gc_run, each)};
         const int r = gc_journal_read(gc_run->store, each, flag_blob, &reader);
 
         /* Data that a damaged record omits is found again as garbage, and loses its undo period. */
@@ -269,8 +271,9 @@ int gc_reclaim_run(struct gc_run *gc_run)
     /* The journal of this run has its entries in memory, and may have no record. */
     for (const struct gc_journal *each = gc_run->listing.journals; each; each = each->next)
         for (const struct gc_entry *entry = each->entries; entry; entry = entry->next)
-            (void)flag_blob(&(struct record_reader){&gc_run->mark, is_expired(gc_run, each)},
-                            entry);
+            (void)flag_blob(
+                &(struct record_reader){&gc_run->mark, each->written_ns, is_expired(gc_run, each)},
+                entry);
     find_garbage(gc_run);
     int r = delete_data(gc_run);
     if (r < 0 || has_blobs_but_no_link(&gc_run->mark.graph))
