@@ -62,6 +62,18 @@ int gc_retention_parse_file(void *owner, const char *bytes, size_t length)
     return 0;
 }
 
+/* Returns true if a tag such as "prod" kept the image after `expired`, until a client changed it. */
+static bool was_left_by_later_tag(const struct gc_tag_record *record,
+                                  const struct gc_tag_entry *expired)
+{
+    for (const struct gc_tag_entry *entry = record->entries; entry; entry = entry->next)
+        if (entry->state != GC_TAG_EXPIRED && entry->ended_ns > expired->ended_ns &&
+            strcmp(entry->digest, expired->digest) == 0 &&
+            strcmp(entry->repository, expired->repository) == 0)
+            return true;
+    return false;
+}
+
 /* A manifest can outlive its expired tag by many runs, while another repository has a tag for it. */
 static void release_manifests_of_former_tags(const struct gc_tag_record *record)
 {
@@ -72,7 +84,8 @@ static void release_manifests_of_former_tags(const struct gc_tag_record *record)
         for (const struct gc_link_file *link = manifest ? manifest->links : NULL; link;
              link = link->next)
             if (link->kind == GC_KEY_REVISION_LINK && link->written_ns <= entry->link_written_ns &&
-                strcmp(link->repository->name, entry->repository) == 0)
+                strcmp(link->repository->name, entry->repository) == 0 &&
+                !was_left_by_later_tag(record, entry))
                 gc_plan_release_manifest(manifest, link->repository);
     }
 }

@@ -172,9 +172,9 @@ class AnyStore(Fixture):
     def test_a_later_run_deletes_an_image_that_outlived_its_expired_tag(self):
         for number in (0, 1):
             self.store.age = 20 * DAY
-            self.store.tag(self.images[number], f"pin{number}", "ci/app")
-        self.run_gc(rules=[Rule("ci/*", 2, keep_tags=("pin*",))])
-        for key in [key for key in self.store.keys() if "/tags/pin" in key]:
+            self.store.tag(self.images[number], f"pin{number}", "other")
+        self.run_gc(rules=LAST_2)
+        for key in [key for key in self.store.keys() if key.startswith("repositories/other/")]:
             self.store.remove(key)
         self.assertEqual((self.tags(), all(self.is_stored(*self.images))), ({"t2", "t3"}, True))
         self.store.age = DAY
@@ -182,6 +182,19 @@ class AnyStore(Fixture):
         self.changes_nothing()
         self.run_gc(rules=LAST_2)
         self.assertEqual(self.is_stored(*self.images[:2]), [False, True])
+
+    def test_an_image_that_a_protected_tag_leaves_counts_as_untagged(self):
+        rules = [Rule("ci/*", 2, keep_tags=("prod",))]
+        self.store.age = 20 * DAY
+        self.store.tag(self.images[0], "prod", "ci/app")
+        self.run_gc(rules=rules)
+        self.store.tag(self.images[3], "prod", "ci/app")
+        time.sleep(1.1)  # the next run has a later time
+        self.run_gc(rules=rules)
+        self.assertEqual((self.tags(), self.is_stored(self.images[0])), ({"prod", "t2", "t3"}, [True]))
+        time.sleep(1.1)
+        self.run_gc(rules=rules, untagged=1e-9)
+        self.assertEqual(self.is_stored(self.images[0]), [False])
 
     def test_over_half_of_all_tags_needs_confirmation(self):
         rules, garbage = [Rule("*", 2)], self.store.layer("garbage", "prod")
