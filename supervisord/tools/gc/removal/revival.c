@@ -168,8 +168,8 @@ static bool revive_from_link(const struct gc_link_file *link)
         return revive_from_tag((const struct gc_tag *)link);
     if (link->kind == GC_KEY_LAYER_LINK)
         return revive(link->blob->data_entry);
-    const bool has_revived_subject = revive_subject(link->blob);
-    return revive_image(link->repository, link->blob) || has_revived_subject;
+    const bool has_changed = revive_subject(link->blob);
+    return revive_image(link->repository, link->blob) || has_changed;
 }
 
 static bool has_revived_subject(const struct gc_blob *referrer)
