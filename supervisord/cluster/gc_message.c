@@ -54,7 +54,7 @@ static const struct wire_field job_fields[] = {
 };
 
 static const struct wire_field request_fields[] = {
-    WIRE_BOUNDED_INT_FIELD(gc_request, kind, GC_REQUEST_END_REMOVAL),
+    WIRE_BOUNDED_INT_FIELD(gc_request, kind, GC_REQUEST_CHECK_REPLICAS),
     WIRE_BOOL_FIELD(gc_request, readonly),
     WIRE_INT_FIELD(gc_request, id),
     WIRE_BOUNDED_INT_FIELD(gc_request, duration_ns, GC_MESSAGE_DURATION_MAX_NS),

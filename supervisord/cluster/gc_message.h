@@ -92,6 +92,8 @@ enum gc_request_kind {
     /* Start GC_TASK_RESUME if the lease ends before GC_REQUEST_END_REMOVAL. */
     GC_REQUEST_BEGIN_REMOVAL,
     GC_REQUEST_END_REMOVAL, /* The storage has no journal of an unfinished removal. */
+    /* Like GC_REQUEST_CHECK_STORAGE_NODES, but fails only on a sign that a storage node is down. */
+    GC_REQUEST_CHECK_REPLICAS,
 };
 
 struct gc_request {

@@ -230,18 +230,21 @@ static void reply_on_lease(void *owner, const char *refusal)
 }
 
 static void reply_whether_storage_nodes_are_up(struct gc_coordinator *coordinator,
-                                               struct monotime now)
+                                               enum gc_request_kind kind, struct monotime now)
 {
     const struct world *world = &coordinator->core->world;
     const struct world_registry *registry =
         world_find_registry(world, coordinator->run.result.registry);
     struct err err = {"the registry is no longer configured"};
     const struct gc_job *job = &coordinator->run.job;
-    const bool are_nodes_up =
-        registry && gc_precondition_check_storage_nodes(
-                        world, registry, job->is_confirmed || job->dry_run, now, &err) == 0;
+    int r = -ENOENT;
 
-    reply_to_collector(coordinator, are_nodes_up ? "" : err.text);
+    if (registry && kind == GC_REQUEST_CHECK_REPLICAS)
+        r = gc_precondition_check_replicas(world, registry, now, &err);
+    else if (registry)
+        r = gc_precondition_check_storage_nodes(world, registry, job->is_confirmed || job->dry_run,
+                                                now, &err);
+    reply_to_collector(coordinator, r == 0 ? "" : err.text);
 }
 
 static void handle_collector_request(struct gc_coordinator *coordinator,
@@ -249,12 +252,14 @@ static void handle_collector_request(struct gc_coordinator *coordinator,
 {
     const struct gc_job *job = &coordinator->run.job;
 
-    if (request->kind >= GC_REQUEST_HOLD_LEASE && needs_lease(job))
+    if (request->kind == GC_REQUEST_CHECK_REPLICAS)
+        reply_whether_storage_nodes_are_up(coordinator, request->kind, now);
+    else if (request->kind >= GC_REQUEST_HOLD_LEASE && needs_lease(job))
         gc_holder_handle_request(&coordinator->holder, request, now);
     else if (coordinator->stop_reason)
         reply_to_collector(coordinator, coordinator->stop_reason);
     else if (request->kind == GC_REQUEST_CHECK_STORAGE_NODES)
-        reply_whether_storage_nodes_are_up(coordinator, now);
+        reply_whether_storage_nodes_are_up(coordinator, request->kind, now);
     else if (request->kind != GC_REQUEST_CHECK_GC_ALLOWED || needs_lease(job))
         reply_to_collector(coordinator, DIFFERENT_RELEASES);
     else if (job->task == GC_TASK_RECOVER &&

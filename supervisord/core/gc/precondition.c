@@ -109,12 +109,8 @@ int gc_precondition_check_start(const struct world *world, const struct world_re
     return check_storage_is_usable(world, err);
 }
 
-static int check_storage_is_healthy(const struct world *world, struct err *err)
+static int check_storage_peers_answer(const struct world *world, struct err *err)
 {
-    const int r = check_storage_is_usable(world, err);
-
-    if (r < 0)
-        return r;
     if (world->breakers.has_recent_peer_failure || world->breakers.open_breaker_count > 0)
         return err_set(err, EAGAIN, "a storage node does not answer; see reghactl show breakers");
     for (size_t i = 0; i < world->breakers.peer_count; i++)
@@ -137,15 +133,41 @@ static const struct probe_state *find_garage_probe(const struct world *world,
     return NULL;
 }
 
+static bool is_storage_peer(const struct world *world, const struct world_node *node)
+{
+    for (size_t i = 0; i < world->breakers.peer_count; i++)
+        if (strcmp(world->breakers.peers[i].node_name, node->settings.name) == 0)
+            return true;
+    return false;
+}
+
+int gc_precondition_check_replicas(const struct world *world, const struct world_registry *registry,
+                                   struct monotime now, struct err *err)
+{
+    const struct settings_store *store = &registry->settings.store;
+    const struct probe_state *garage = find_garage_probe(world, store);
+
+    if (garage)
+        probe_set_run_probe_now(world->probes, garage->params.name, now);
+    if (garage && garage->has_offline_storage_nodes)
+        return err_set(err, EAGAIN, "%s", garage->text);
+    for (size_t i = 0; i < world->node_count && store->is_on_nodes; i++) {
+        const struct world_node *node = world->nodes[i];
+
+        /* The breaker watches a storage peer even while that node's regha is stopped. */
+        if (!node->is_local && !node->settings.is_witness && !node->is_reachable &&
+            !is_storage_peer(world, node))
+            return err_set(err, EAGAIN, "node %s is unreachable", node->settings.name);
+    }
+    return check_storage_peers_answer(world, err);
+}
+
 static int check_all_nodes_are_storage_peers(const struct world *world, struct err *err)
 {
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
-        bool is_peer = false;
 
-        for (size_t j = 0; j < world->breakers.peer_count; j++)
-            is_peer |= strcmp(world->breakers.peers[j].node_name, node->settings.name) == 0;
-        if (!is_peer && !node->is_local && !node->settings.is_witness)
+        if (!is_storage_peer(world, node) && !node->is_local && !node->settings.is_witness)
             return err_set(err, ENOTSUP,
                            "the storage on node %s is not monitored; add it to breaker.peers",
                            node->settings.name);
@@ -173,7 +195,9 @@ int gc_precondition_check_storage_nodes(const struct world *world,
     if (garage && (garage->outcome != PROBE_OUTCOME_SUCCESS || garage->has_offline_storage_nodes))
         return err_set(err, EAGAIN, "Garage does not report all its nodes as online: %s",
                        garage->text);
-    const int r = check_storage_is_healthy(world, err);
+    int r = check_storage_is_usable(world, err);
+    if (r == 0)
+        r = check_storage_peers_answer(world, err);
     if (r < 0 || garage || store->is_directory)
         return r;
     if (!store->is_on_nodes)

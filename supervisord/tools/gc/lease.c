@@ -46,6 +46,23 @@ int gc_lease_request(struct gc_run *gc_run)
     return send_request(gc_run, gc_run->job->lease_timeout_ns);
 }
 
+int gc_lease_check_replicas(struct gc_run *gc_run)
+{
+    struct err cause;
+
+    if (!gc_run->store->kind->failed_writes_may_persist || gc_run->job->has_single_copy ||
+        gc_run->job->task == GC_TASK_RECOVER)
+        return 0;
+    const int r = gc_channel_send_request(gc_run, GC_REQUEST_CHECK_REPLICAS, 0, &cause);
+    if (r != -EAGAIN)
+        return r < 0 ? err_set(gc_run->err, -r, "%s", cause.text) : 0;
+    (void)err_set(gc_run->is_sweeping ? &gc_run->stop_cause : gc_run->err, EAGAIN,
+                  "nothing is deleted while a node of %s is down: %s", gc_run->store->kind->product,
+                  cause.text);
+    gc_run->may_have_stale_replica |= gc_run->is_sweeping;
+    return gc_run->is_sweeping ? 0 : r;
+}
+
 /* A recovery has no lease, so only the lock excludes another recovery. */
 static int allow_missing_lock(const struct gc_run *gc_run, int result)
 {
@@ -81,8 +98,10 @@ static int renew(struct gc_run *gc_run)
 {
     struct gc_store *store = gc_run->store;
     int r = send_request(gc_run, 0);
-    const struct monotime start = monotime_now();
 
+    if (r == 0 && (gc_run->is_sweeping || gc_run->is_deleting))
+        r = gc_lease_check_replicas(gc_run);
+    const struct monotime start = monotime_now();
     /* Waiting for the lock runs the periodic tasks, which must not start another renewal. */
     gc_run->next_renewal_at = MONOTIME_NEVER;
     if (r == 0 && gc_run->has_gc_lock)

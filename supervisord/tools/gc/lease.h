@@ -33,6 +33,13 @@ int gc_lease_request(struct gc_run *gc_run);
 /* Fails unless deleting from the storage is safe and no other collector runs. */
 int gc_lease_acquire_lock(struct gc_run *gc_run);
 
+/*
+ * Fails if a node of a replicated Garage is down, or sets `may_have_stale_replica` and `stop_cause`
+ * during a sweep. A node that misses a DELETE adds the object to listings until it has synchronized.
+ * The registry looks for data with a listing, so it would discard an upload and accept the push.
+ */
+int gc_lease_check_replicas(struct gc_run *gc_run);
+
 /* Call before a removal writes its state or a copy. The nodes resume it if this collector dies. */
 int gc_lease_begin_removal(struct gc_run *gc_run);
 

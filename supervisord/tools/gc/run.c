@@ -242,6 +242,10 @@ static int finish_interrupted_run(struct gc_run *gc_run)
     if (gc_run->is_storage_settled && !has_expired_record(gc_run))
         return 0;
     const int r = scan_and_resume(gc_run);
+    /* While a storage node is down, the run is finished by restoring what it has deleted. */
+    if (gc_run->is_storage_settled &&
+        (r == 0 ? gc_lease_check_replicas(gc_run) == -EAGAIN : gc_run->may_have_stale_replica))
+        return 0;
     /* A problem blocks the next collection too, which then reports it. */
     if (r < 0 || gc_problem_report_all(&gc_run->mark, false, NULL, NULL) < 0)
         return r;
@@ -262,6 +266,8 @@ static int run_task(struct gc_run *gc_run)
         r = gc_lease_acquire_lock(gc_run);
     if (r == 0 && job->task == GC_TASK_RECOVER)
         return gc_recovery_run(gc_run);
+    if (r == 0 && !job->dry_run && (job->task == GC_TASK_COLLECT || job->task == GC_TASK_VERIFY))
+        r = gc_lease_check_replicas(gc_run);
     if (r == 0 && !job->dry_run)
         r = prepare_writing(gc_run);
     if (r == 0 && job->task == GC_TASK_RESUME)

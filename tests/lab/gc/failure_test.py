@@ -13,13 +13,13 @@ from gc_cluster import (
     is_swept,
     make_garbage,
     patiently,
-    shown,
     wait_open,
 )
 from machine import wait_for
 
 pytestmark = [pytest.mark.cluster(make=CachingGarage), pytest.mark.skipif("not garage.find()", reason=garage.MISSING)]
 RESUMED = "finished an interrupted gc"
+REPLICA_DOWN = "while a node of Garage is down"
 
 
 def start_deleting(cluster, node):
@@ -41,25 +41,29 @@ def count_resumed(nodes):
     return sum(node.log_text().count(RESUMED) for node in nodes)
 
 
-def check_resumed(cluster, nodes, client, gone, count_before):
+def check_resumed(cluster, nodes, count_before):
     wait_for("a node to finish the run", lambda: count_resumed(nodes) > count_before, SECONDS, every=0.5)
     wait_open(cluster)
     assert not any("gc-unfinished" in node.health_codes(own=True) for node in nodes)
-    collect(nodes[0], "--dry-run")
-    assert shown(nodes[0])["garbage_blobs"] == 0
+
+
+def collect_with_all_nodes(cluster, client, gone):
+    cluster.wait_whole()
+    wait_open(cluster)
+    collect(cluster.nodes[1])
     is_swept(cluster, client, gone)
 
 
-def test_collection_with_a_node_powered_off(cluster):
+def test_nothing_is_deleted_while_a_garage_node_is_off(cluster):
+    """The node would list the deleted data after its return, and the registry would discard an upload of it."""
     *survivors, lost = cluster.nodes
     client, gone = make_garbage(cluster)
-    pids = [node.registry_pid() for node in survivors]
+    collect(survivors[1], "--grace", "1h")
     lost.power_off()
-    text = collect(survivors[1])
-    is_swept(cluster, client, gone)
-    assert [node.registry_pid() for node in survivors] == pids
+    wait_for("the refusal", lambda: REPLICA_DOWN in gc(survivors[1], "--grace", "1h")[1], SECONDS, every=0.5)
+    assert gc(survivors[1])[0] != 0 and patiently("an answer", lambda: is_offered(client, gone))
     cluster.revive(lost)
-    return text.partition("\n")[0]
+    collect_with_all_nodes(cluster, client, gone)
 
 
 @pytest.mark.long
@@ -69,8 +73,9 @@ def test_survivors_finish_the_run_of_a_lost_node(cluster):
     client, gone, _ = start_deleting(cluster, lost)
     lost.power_off()
     wait_for("the health issue", lambda: "gc-unfinished" in survivors[0].health_codes(own=True), SECONDS, every=0.3)
-    check_resumed(cluster, survivors, client, gone, before)
+    check_resumed(cluster, survivors, before)
     cluster.revive(lost)
+    collect_with_all_nodes(cluster, client, gone)
 
 
 @pytest.mark.long
@@ -90,14 +95,15 @@ def test_second_collector_is_refused_until_the_first_stops(cluster):
 
 
 @pytest.mark.long
-def test_run_outlasts_a_failover(cluster):
+def test_run_restores_its_deletions_if_a_garage_node_fails(cluster):
     active = cluster.wait_primary()
     collector = next(node for node in cluster.nodes if node is not active)
     client, gone, command = start_deleting(cluster, collector)
     active.power_off()
-    assert command.wait(SECONDS) == 0, collector.log_text("gc")
+    assert command.wait(SECONDS) != 0 and REPLICA_DOWN in collector.log_text("gc"), collector.log_text("gc")
+    assert patiently("an answer", lambda: is_offered(client, gone))
     cluster.revive(active)
-    is_swept(cluster, client, gone)
+    collect_with_all_nodes(cluster, client, gone)
 
 
 @pytest.mark.parametrize("process", ["regha-gc", pytest.param("reghad", marks=pytest.mark.long)])
@@ -105,7 +111,8 @@ def test_run_is_finished_after_a_crash(cluster, process):
     client, gone, _ = start_deleting(cluster, cluster.nodes[1])
     before = count_resumed(cluster.nodes)
     cluster.nodes[1].kill(process)
-    check_resumed(cluster, cluster.nodes, client, gone, before)
+    check_resumed(cluster, cluster.nodes, before)
+    collect_with_all_nodes(cluster, client, gone)
 
 
 @pytest.mark.long
@@ -120,8 +127,8 @@ def test_majority_finishes_the_run_of_a_partitioned_node(cluster):
         assert command.wait(SECONDS) != 0
     finally:
         cluster.heal()
-    cluster.wait_whole()
-    check_resumed(cluster, cluster.nodes, client, gone, before)
+    check_resumed(cluster, cluster.nodes, before)
+    collect_with_all_nodes(cluster, client, gone)
 
 
 @pytest.mark.long
@@ -137,9 +144,8 @@ def test_run_is_finished_after_all_nodes_lost_power(cluster):
         node.power_on()
         cluster.minio.start(node)
     cluster.start(others)
-    check_resumed(cluster, others, client, gone, before)
+    check_resumed(cluster, others, before)
     status, text = gc(others[0])
     assert status != 0 and "n1: the node does not respond and may still use the in-memory cache" in text, text
     cluster.revive(lost)
-    wait_open(cluster)
-    collect(others[0])
+    collect_with_all_nodes(cluster, client, gone)

@@ -109,6 +109,21 @@ def test_transfers_outlast_a_collection(cluster):
     return f"6 transfers of {transfers.seconds:.0f} s, and {len(latencies)} manifest requests"
 
 
+@pytest.mark.cluster(make=DefaultCluster, fresh=True)
+def test_collection_with_a_node_powered_off(cluster):
+    _, _, garbage = prepare(cluster, 'grace = "1s"; settle = "1s";')
+    cluster.nodes[2].power_off()
+    for node in cluster.nodes[:2]:
+        wait_for("the loss to be noticed", lambda n=node: "peer-unreachable" in n.health_codes(own=True), 60, every=0.2)
+
+    def is_served():
+        with contextlib.suppress(OSError):
+            return request(cluster, "GET", "/v2/ci/tags/list").status == 200
+
+    wait_for("the VIP to be served", is_served, 60, every=0.2)
+    collect(cluster, garbage)
+
+
 def check_continuous_transfers(cluster):
     """Six transfers begin every 30 s. The waits have their default length."""
     layer, manifest, garbage = prepare(cluster, 'grace = "30s";')

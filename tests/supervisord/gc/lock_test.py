@@ -151,6 +151,30 @@ class WithClock(WithGarbage):
         self.assertIn("cannot be deleted", self.collect(reghad).reason)
         self.assertNotIn("end", reghad.orders)
 
+    def test_nothing_is_deleted_while_a_replica_is_down(self):
+        self.refuses("while a node of Garage is down: n3", single_copy=False, on={"replicas": lambda: "n3"})
+        self.assertEqual(self.collect(on={"replicas": lambda: "n3"}).deleted, 1)
+
+    def test_a_deletion_that_a_replica_may_have_missed_is_undone(self):
+        self.refuses("while a node of Garage is down", single_copy=False,
+                     on={"replicas": lambda: data(self.garbage) not in self.store.objects and "n3"})
+        self.assertIn(("DELETE", data(self.garbage)), self.store.asked)
+
+    def test_a_run_that_is_resumed_while_a_replica_is_down_is_undone(self):
+        dead = self.start()
+        with contextlib.suppress(ConnectionError):
+            self.collect(dead, single_copy=False, on={"replicas": lambda: data(self.garbage) not in self.store.objects and dead.process.kill()})
+        self.assertEqual((dead.process.wait(), data(self.garbage) in self.store.objects), (-9, False))
+        reghad = self.start()
+        report = self.collect(reghad, task="resume", single_copy=False, on={"replicas": lambda: "n3"})
+        self.assertEqual((report.reason, reghad.orders[-1], data(self.garbage) in self.store.objects), ("", "end", True))
+
+    def test_a_copy_that_is_only_listed_is_not_relied_on(self):
+        ghost = f"regha/gc-trash/{self.garbage}"
+        self.store.put(ghost, "garbage")
+        self.store.fault = lambda *asked: asked == ("GET", ghost) and error(404, "NoSuchKey")
+        self.assertEqual((self.collect(task="resume").reason, data(self.garbage) in self.store.objects), ("", True))
+
     def test_an_unknown_object_among_the_claims_stops_gc(self):
         self.store.put(f"{LOCKS}notes", "")
         self.refuses("is invalid")

@@ -325,7 +325,7 @@ class Reghad:
                          self.waiting_ns, self.damaged_untagged) = struct.unpack_from("<7Q", rest)
                     continue
                 self.orders.append(("ask", "close", "keep", "open", "keep until recovered", "ask about quota", "storage nodes",
-                                    "lease", "begin", "end")[got[4]])
+                                    "lease", "begin", "end", "replicas")[got[4]])
                 self.pause_id = int.from_bytes(got[6:14], "little") or self.pause_id
                 is_suspended = self.suspends and self.orders[-1] in (on or {})
                 if is_suspended:

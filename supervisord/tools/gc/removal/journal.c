@@ -239,6 +239,46 @@ static int handle_listing_entry(void *owner, const struct gc_store_request *requ
     return record_file(owner, name, strcmp(request->key, STATE_DIR) == 0, entry->written_ns);
 }
 
+static int handle_lookup(void *owner, const struct gc_store_request *request, const char *bytes,
+                         size_t length)
+{
+    (void)owner;
+    (void)length;
+    *(bool *)request->context = bytes != NULL;
+    return 0;
+}
+
+static int look_up(struct gc_store *store, const char *key, bool *ret_exists)
+{
+    const struct gc_store_handlers handlers = {.on_read = handle_lookup};
+    const int r = gc_store_enqueue(store, GC_STORE_READ_FIRST_BYTES, ret_exists, "%s", key);
+
+    return r < 0 ? r : gc_store_run_requests(store, &handlers);
+}
+
+/* A Garage node that was down still lists the states and copies that were deleted meanwhile. */
+static int drop_deleted_files(struct gc_store *store, struct gc_journal_listing *listing)
+{
+    char key[GC_KEY_BYTES];
+    int r = 0;
+
+    for (struct gc_journal *each = listing->journals; each && r == 0; each = each->next) {
+        snprintf(key, sizeof(key), STATE_DIR "%s", each->id);
+        r = each->has_state ? look_up(store, key, &each->has_state) : 0;
+    }
+    for (struct gc_entry **slot = &listing->trash.entries; *slot && r == 0;) {
+        bool exists = true;
+
+        gc_journal_format_trash_key((*slot)->blob, key);
+        r = store->kind->failed_writes_may_persist ? look_up(store, key, &exists) : 0;
+        if (exists)
+            slot = &(*slot)->next;
+        else
+            *slot = (*slot)->next;
+    }
+    return r;
+}
+
 int gc_journal_list(struct gc_mark_state *mark, struct gc_journal_listing *ret_listing)
 {
     static const char *const directories[] = {RECORD_DIR, STATE_DIR, GC_JOURNAL_TRASH_DIR};
@@ -249,7 +289,9 @@ int gc_journal_list(struct gc_mark_state *mark, struct gc_journal_listing *ret_l
     *ret_listing = (struct gc_journal_listing){.trash.deletes_layer_data = true};
     for (size_t i = 0; i < ARRAY_SIZE(directories) && r == 0; i++)
         r = gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, NULL, "%s", directories[i]);
-    return r < 0 ? r : gc_store_run_requests(mark->store, &handlers);
+    if (r == 0)
+        r = gc_store_run_requests(mark->store, &handlers);
+    return r < 0 ? r : drop_deleted_files(mark->store, ret_listing);
 }
 
 bool gc_journal_has_unfinished_removal(const struct gc_journal_listing *listing)
@@ -346,7 +388,6 @@ static int handle_state(void *owner, const struct gc_store_request *request, con
 {
     const struct loader *loader = owner;
 
-    /* Without the lock, the removal can end after the listing. */
     return bytes ? describe_error(loader->mark->store, request->key,
                                   gc_journal_parse_state(loader->journal, bytes, length))
                  : 0;

@@ -45,6 +45,10 @@ static int repair(struct sweep *sweep, enum gc_rescan_depth depth)
     int r = gc_mark_rescan(&gc_run->mark, depth);
 
     if (r == 0)
+        r = gc_lease_check_replicas(gc_run);
+    if (r == 0 && gc_run->may_have_stale_replica)
+        r = restore_all(sweep);
+    if (r == 0)
         r = gc_restore_revived_keys(gc_run, sweep->journal->entries);
     sweep->next_rescan_at = monotime_add(monotime_now(), RESCAN_INTERVAL_NS);
     if (r < 0 || (is_verifying && !sweep->is_interrupted) || !has_unknown_manifest(&gc_run->mark))

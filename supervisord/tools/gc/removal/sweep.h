@@ -20,7 +20,8 @@
  *   from its copy in the trash.
  *
  * This assumes that a manifest's PUT takes less than gc.settle, that listings are consistent, and
- * that no registry has an in-memory cache. tests/supervisord/gc/model.py checks the protocol.
+ * that no registry has an in-memory cache. If a replica may have missed a deletion, all keys are
+ * restored. tests/supervisord/gc/model.py checks the protocol.
  *
  * Functions block, and return 0 or a negative errno with a message.
  */
