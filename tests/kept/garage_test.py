@@ -151,6 +151,9 @@ def removal_log(nodes, former):
 
 def commands(nodes, former):
     script.verify(former.node, nodes.kept / "garage", **garage_stage.script_environment(images(nodes)))
+    # The commands have emptied ci/app. The earlier release kept it for the link of a lost manifest.
+    Client(nodes).push(repository="ci/app")
+    former.node.ctl("usage")
     missing = node_test.settled(node_test.metrics, nodes)
     check("metrics", not missing, missing)
 
