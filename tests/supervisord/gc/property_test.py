@@ -208,6 +208,9 @@ class Case:
 
         def find_garbage(state, tags, more_roots=frozenset()):
             released = state.only_under(rules, state.belonging_to({state.tags[tag] for tag in tags}, False))
+            # A repository in which no expired tag leads to the manifest keeps it, like an image that was promoted by digest.
+            released -= {self.client.canonical(digest) for repository, digest in state.revisions if self.client.canonical(digest)
+                         not in state.belonging_to({state.tags[tag] for tag in tags if tag[0] == repository}, False)}
             spared = {state.tags[tag] for tag in state.signatures_without_rule(rules, may_release)}
             return state.data - self.oracle.may_stay(state.without_tags(tags), young_after, expires, released, more_roots | spared)
         may_release = self.oracle.possibly_released(before, {before.tags[tag] for tag in expired}, rules)
