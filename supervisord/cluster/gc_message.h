@@ -48,9 +48,10 @@ struct gc_restore_target {
 struct gc_job {
     struct settings_gc settings;
     bool dry_run;
-    bool readonly, has_single_copy; /* No effect; an older reghad sends them. */
-    bool has_other_nodes;           /* Other nodes may run this registry too. */
-    int64_t lease_timeout_ns;       /* How long the first request for the lease may wait. */
+    bool readonly;            /* No effect; an older reghad sends it. */
+    bool has_single_copy;     /* The value of store.single_copy. */
+    bool has_other_nodes;     /* Other nodes may run this registry too. */
+    int64_t lease_timeout_ns; /* How long the first request for the lease may wait. */
     char node_name[GC_MESSAGE_NODE_NAME_BYTES];
     char node_list_digest[DIGEST_TEXT_BYTES];
     bool remove_dangling_tags;

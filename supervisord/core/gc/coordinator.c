@@ -356,6 +356,7 @@ int gc_coordinator_start_collection(struct core *core, struct world_registry *re
     coordinator->stop_reason = NULL;
     coordinator->last_message_at = now;
     job.has_other_nodes = settings->node_count > 1;
+    job.has_single_copy = registry->settings.store.has_single_copy;
     job.lease_timeout_ns = CACHE_WAIT_NS;
     snprintf(job.node_name, sizeof(job.node_name), "%s",
              settings->self_index == SETTINGS_NO_NODE ? "a node"

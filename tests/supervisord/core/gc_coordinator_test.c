@@ -423,6 +423,31 @@ static void skipped_retention_warns_until_a_run_applies_it(void **state)
     assert_false(registry->gc.is_retention_skipped);
 }
 
+static void collector_learns_that_the_store_has_a_single_copy(void **state)
+{
+    (void)state;
+    registry->settings.store.has_single_copy = true;
+    schedule_hourly();
+    run_scheduled_gc(&(const struct gc_report){.phase = GC_PHASE_DONE});
+    assert_true(gc_coordinator_get_run(core)->job.has_single_copy);
+}
+
+static void replica_counts_as_down_if_its_breaker_or_its_node_fails(void **state)
+{
+    struct err err;
+
+    (void)state;
+    registry->settings.store.is_on_nodes = true;
+    assert_int_equal(gc_precondition_check_replicas(world, registry, now, &err), 0);
+    world->breakers.has_recent_peer_failure = true;
+    assert_int_equal(gc_precondition_check_replicas(world, registry, now, &err), -EAGAIN);
+    world->breakers.has_recent_peer_failure = false;
+    world->nodes[2]->is_reachable = false;
+    assert_int_equal(gc_precondition_check_replicas(world, registry, now, &err), -EAGAIN);
+    registry->settings.store.is_on_nodes = false;
+    assert_int_equal(gc_precondition_check_replicas(world, registry, now, &err), 0);
+}
+
 static void recovery_starts_although_a_node_is_down(void **state)
 {
     (void)state;
@@ -509,6 +534,8 @@ int main(void)
         TEST(pause_of_an_older_release_lasts_until_its_deadline),
         TEST(interrupted_pause_refuses_pushes_until_its_recovery),
         TEST(new_node_adopts_an_unrecovered_pause),
+        TEST(collector_learns_that_the_store_has_a_single_copy),
+        TEST(replica_counts_as_down_if_its_breaker_or_its_node_fails),
         TEST(recovery_starts_although_a_node_is_down),
         TEST(resume_stops_an_inspection_first),
         TEST(only_active_node_runs_scheduled_gc),
