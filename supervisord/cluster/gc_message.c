@@ -197,6 +197,11 @@ uint64_t gc_message_hash_rule(const struct settings_gc *settings,
     return fnv64_add_value(hash, hash >> 32);
 }
 
+bool gc_message_needs_lease(const struct gc_job *job)
+{
+    return !job->dry_run && job->task != GC_TASK_RECOVER;
+}
+
 const char *gc_message_phase_name(enum gc_phase phase)
 {
     static const char *const names[GC_PHASE_COUNT] = {"none",     "starting", "marking",

@@ -216,6 +216,9 @@ int gc_message_send(int socket, const struct wire_layout *layout, const void *va
 uint64_t gc_message_hash_rule(const struct settings_gc *settings,
                               const struct settings_retention_rule *rule);
 
+/* Returns true if the job may write only while a majority of the nodes grants it the lease. */
+bool gc_message_needs_lease(const struct gc_job *job);
+
 /* Returns the name of the phase, for example "marking". */
 const char *gc_message_phase_name(enum gc_phase phase);
 

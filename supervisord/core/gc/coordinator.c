@@ -39,11 +39,6 @@ struct gc_coordinator {
     struct gc_coordinator_run run;
 };
 
-static bool needs_lease(const struct gc_job *job)
-{
-    return !job->dry_run && job->task != GC_TASK_RECOVER;
-}
-
 static void log_gc_progress(struct world *world, const struct world_registry *registry,
                             struct monotime now)
 {
@@ -254,13 +249,13 @@ static void handle_collector_request(struct gc_coordinator *coordinator,
 
     if (request->kind == GC_REQUEST_CHECK_REPLICAS)
         reply_whether_storage_nodes_are_up(coordinator, request->kind, now);
-    else if (request->kind >= GC_REQUEST_HOLD_LEASE && needs_lease(job))
+    else if (request->kind >= GC_REQUEST_HOLD_LEASE && gc_message_needs_lease(job))
         gc_holder_handle_request(&coordinator->holder, request, now);
     else if (coordinator->stop_reason)
         reply_to_collector(coordinator, coordinator->stop_reason);
     else if (request->kind == GC_REQUEST_CHECK_STORAGE_NODES)
         reply_whether_storage_nodes_are_up(coordinator, request->kind, now);
-    else if (request->kind != GC_REQUEST_CHECK_GC_ALLOWED || needs_lease(job))
+    else if (request->kind != GC_REQUEST_CHECK_GC_ALLOWED || gc_message_needs_lease(job))
         reply_to_collector(coordinator, DIFFERENT_RELEASES);
     else if (job->task == GC_TASK_RECOVER &&
              job->interrupted_pause_id != coordinator->core->world.gc_pause.interrupted_pause_id)
@@ -336,8 +331,8 @@ int gc_coordinator_start_collection(struct core *core, struct world_registry *re
     gc_precondition_fill_request(&core->world, registry, &request);
     if (job.task != GC_TASK_COLLECT || job.dry_run)
         request.retention_hash = 0;
-    int r = needs_lease(&job) ? gc_precondition_check(core, &request, err) : 0;
-    if (r == 0 && needs_lease(&job))
+    int r = gc_message_needs_lease(&job) ? gc_precondition_check(core, &request, err) : 0;
+    if (r == 0 && gc_message_needs_lease(&job))
         r = gc_precondition_check_start(&core->world, registry, err);
     if (r < 0)
         return r;

@@ -24,8 +24,7 @@ int gc_lease_check_not_stopping(const struct gc_run *gc_run)
 
 static int send_request(struct gc_run *gc_run, int64_t wait_ns)
 {
-    const struct gc_job *job = gc_run->job;
-    const bool needs_lease = !job->dry_run && job->task != GC_TASK_RECOVER;
+    const bool needs_lease = gc_message_needs_lease(gc_run->job);
     struct err cause;
     const int r = gc_channel_send_request(
         gc_run, needs_lease ? GC_REQUEST_HOLD_LEASE : GC_REQUEST_CHECK_GC_ALLOWED,

@@ -38,16 +38,9 @@ int gc_run_receive_job(int socket, struct gc_job *ret_job,
     return r;
 }
 
-static void find_garbage(struct gc_run *gc_run)
-{
-    gc_plan_find_garbage(&gc_run->mark.graph, &gc_run->job->settings, gc_run->start_ns,
-                         gc_run->report);
-    gc_reclaim_count_undoable(gc_run);
-}
-
 static int find_garbage_and_problems(struct gc_run *gc_run)
 {
-    find_garbage(gc_run);
+    gc_reclaim_find_garbage(gc_run);
     return gc_problem_report_all(&gc_run->mark, gc_run->job->remove_dangling_tags,
                                  gc_channel_send_problem, gc_run);
 }
@@ -139,7 +132,7 @@ static int measure_usage(struct gc_run *gc_run)
         r = gc_problem_report_hidden_content(&gc_run->mark, gc_channel_send_problem, gc_run);
     if (r > 0)
         return err_set(gc_run->err, EPROTO, "part of the storage cannot be listed");
-    find_garbage(gc_run);
+    gc_reclaim_find_garbage(gc_run);
     if (r == 0)
         r = gc_uploads_remove_abandoned(gc_run);
     return r < 0 ? r : gc_usage_report(gc_run);
@@ -242,13 +235,15 @@ static int finish_interrupted_run(struct gc_run *gc_run)
     if (gc_run->is_storage_settled && !has_expired_record(gc_run))
         return 0;
     const int r = scan_and_resume(gc_run);
-    /* While a storage node is down, the run is finished by restoring what it has deleted. */
-    if (gc_run->is_storage_settled &&
-        (r == 0 ? gc_lease_check_replicas(gc_run) == -EAGAIN : gc_run->may_have_stale_replica))
+    /* While a storage node is down, a run is finished once its deletions are undone. */
+    if (gc_run->is_storage_settled && gc_run->may_have_stale_replica)
         return 0;
-    /* A problem blocks the next collection too, which then reports it. */
-    if (r < 0 || gc_problem_report_all(&gc_run->mark, false, NULL, NULL) < 0)
+    if (r < 0)
         return r;
+    /* Either condition also blocks the next collection, which then reports it. */
+    if (gc_lease_check_replicas(gc_run) < 0 ||
+        gc_problem_report_all(&gc_run->mark, false, NULL, NULL) < 0)
+        return 0;
     return gc_reclaim_run(gc_run);
 }
 

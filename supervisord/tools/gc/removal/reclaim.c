@@ -68,12 +68,13 @@ int gc_reclaim_read_records(struct gc_run *gc_run)
     return 0;
 }
 
-void gc_reclaim_count_undoable(struct gc_run *gc_run)
+void gc_reclaim_find_garbage(struct gc_run *gc_run)
 {
     const struct gc_job *job = gc_run->job;
     const bool adds_record = job->task == GC_TASK_COLLECT && job->settings.keep_deleted_ns > 0;
     struct gc_report *report = gc_run->report;
 
+    gc_plan_find_garbage(&gc_run->mark.graph, &job->settings, gc_run->start_ns, report);
     report->undoable = (struct gc_blob_totals){0};
     for (const struct gc_blob *blob = gc_run->mark.graph.blobs; blob; blob = blob->next) {
         if (!blob->has_stored_data || blob->must_keep || blob->is_manifest)
@@ -103,13 +104,6 @@ static bool is_reclaimable(const struct gc_blob *blob)
     return blob->is_garbage && blob->is_recorded && !blob->is_undoable && !gc_plan_has_link(blob);
 }
 
-static void find_garbage(struct gc_run *gc_run)
-{
-    gc_plan_find_garbage(&gc_run->mark.graph, &gc_run->job->settings, gc_run->start_ns,
-                         gc_run->report);
-    gc_reclaim_count_undoable(gc_run);
-}
-
 static int delete_without_copy(struct reclamation *reclamation, struct gc_blob *blob)
 {
     struct gc_run *gc_run = reclamation->gc_run;
@@ -117,7 +111,7 @@ static int delete_without_copy(struct reclamation *reclamation, struct gc_blob *
 
     if (monotime_is_deadline_reached(reclamation->next_rescan_at, monotime_now())) {
         r = gc_mark_rescan(&gc_run->mark, GC_RESCAN_MANIFESTS);
-        find_garbage(gc_run);
+        gc_reclaim_find_garbage(gc_run);
         if (r == 0)
             r = gc_problem_report_all(&gc_run->mark, true, gc_channel_send_problem, gc_run);
         reclamation->next_rescan_at = monotime_add(monotime_now(), RESCAN_INTERVAL_NS);
@@ -219,7 +213,7 @@ static int run_cycle(struct reclamation *reclamation)
     if (r == 0 && trash.entries)
         r = empty_trash(gc_run, &trash);
     gc_run->is_storage_settled = r == 0;
-    find_garbage(gc_run);
+    gc_reclaim_find_garbage(gc_run);
     return r < 0 ? r : gc_lease_check_not_stopping(gc_run);
 }
 
@@ -229,7 +223,7 @@ static int check_no_push_has_lost_data(struct gc_run *gc_run)
 
     if (r == 0)
         r = gc_mark_rescan(&gc_run->mark, GC_RESCAN_MANIFESTS);
-    find_garbage(gc_run);
+    gc_reclaim_find_garbage(gc_run);
     if (r == 0)
         r = gc_mark_recheck_deleted_blobs(&gc_run->mark);
     return r < 0 ? r : gc_problem_check_deleted_blob_references(&gc_run->mark);
@@ -274,7 +268,7 @@ int gc_reclaim_run(struct gc_run *gc_run)
             (void)flag_blob(
                 &(struct record_reader){&gc_run->mark, each->written_ns, is_expired(gc_run, each)},
                 entry);
-    find_garbage(gc_run);
+    gc_reclaim_find_garbage(gc_run);
     int r = delete_data(gc_run);
     if (r < 0 || has_blobs_but_no_link(&gc_run->mark.graph))
         return r;

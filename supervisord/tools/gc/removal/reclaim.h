@@ -18,8 +18,8 @@
 /* Sets `is_named_by_record`, `is_recorded` and `is_undoable` of the blobs from the listed records. */
 int gc_reclaim_read_records(struct gc_run *gc_run);
 
-/* Moves the garbage that stays for the undo period to the report's `undoable`. */
-void gc_reclaim_count_undoable(struct gc_run *gc_run);
+/* Calls gc_plan_find_garbage(), and counts the data of the undo period separately in the report. */
+void gc_reclaim_find_garbage(struct gc_run *gc_run);
 
 /* Deletes the unused data of the expired records, and then those records. */
 int gc_reclaim_run(struct gc_run *gc_run);

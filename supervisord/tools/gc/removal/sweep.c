@@ -28,6 +28,14 @@ static int restore_all(const struct sweep *sweep)
     return gc_restore_revived_keys(sweep->gc_run, sweep->journal->entries);
 }
 
+/* Undoes the sweep, and ends the run with the current error. */
+static int abort_sweep(struct sweep *sweep)
+{
+    sweep->gc_run->stop_cause = *sweep->gc_run->err;
+    sweep->must_wait = false;
+    return restore_all(sweep);
+}
+
 /* Returns true if a manifest cannot be listed or read. It may need any of the keys. */
 static bool has_unknown_manifest(const struct gc_mark_state *mark)
 {
@@ -55,7 +63,7 @@ static int repair(struct sweep *sweep, enum gc_rescan_depth depth)
         return r;
     if (!is_verifying && !gc_lease_is_stopping(gc_run) &&
         gc_problem_report_all(&gc_run->mark, true, gc_channel_send_problem, gc_run) < 0)
-        gc_run->stop_cause = *gc_run->err;
+        return abort_sweep(sweep);
     return restore_all(sweep);
 }
 
@@ -64,10 +72,8 @@ static int repair_thoroughly(struct sweep *sweep)
     struct gc_run *gc_run = sweep->gc_run;
     int r = gc_run->store->driver->check_listing_consistency(gc_run->store);
 
-    if (r == -ESTALE) { /* A listing that lags may omit any push. */
-        gc_run->stop_cause = *gc_run->err;
-        r = restore_all(sweep);
-    }
+    if (r == -ESTALE) /* A listing that lags may omit any push. */
+        r = abort_sweep(sweep);
     if (r < 0)
         return r;
     return repair(sweep, sweep->journal->deletes_layer_data ? GC_RESCAN_LAYERS : GC_RESCAN_TAGS);
@@ -100,14 +106,9 @@ static int settle(struct sweep *sweep)
     int r = 0;
 
     for (int pass = 0; pass < pass_count && sweep->must_wait && r == 0; pass++) {
-        if (gc_redis_evict_entries(gc_run, sweep->journal->entries) == 0) {
-            r = wait_and_repair(sweep);
-            continue;
-        }
-        /* The cache is right again once all keys are back. */
-        gc_run->stop_cause = *gc_run->err;
-        sweep->must_wait = false;
-        r = restore_all(sweep);
+        r = gc_redis_evict_entries(gc_run, sweep->journal->entries);
+        /* Stale entries do no harm once all keys are restored. */
+        r = r < 0 ? abort_sweep(sweep) : wait_and_repair(sweep);
     }
     sweep->must_wait = false;
     return r;
