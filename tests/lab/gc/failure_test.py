@@ -13,6 +13,7 @@ from gc_cluster import (
     is_swept,
     make_garbage,
     patiently,
+    shown,
     wait_open,
 )
 from machine import wait_for
@@ -113,6 +114,16 @@ def test_run_is_finished_after_a_crash(cluster, process):
     cluster.nodes[1].kill(process)
     check_resumed(cluster, cluster.nodes, before)
     collect_with_all_nodes(cluster, client, gone)
+
+
+@pytest.mark.long
+def test_resumed_run_frees_the_data(cluster):
+    start_deleting(cluster, cluster.nodes[1])
+    before = count_resumed(cluster.nodes)
+    cluster.nodes[1].kill("regha-gc")
+    check_resumed(cluster, cluster.nodes, before)
+    collect(cluster.nodes[0], "--dry-run")
+    assert shown(cluster.nodes[0])["garbage_blobs"] == 0
 
 
 @pytest.mark.long

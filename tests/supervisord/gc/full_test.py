@@ -100,8 +100,8 @@ class OnGarage(WithImages):
             if not self.garbage <= self.store.keys():
                 reghad.process.kill()
         with contextlib.suppress(ConnectionError):
-            self.collect(reghad, on={"lease": kill_after_deletions, "end": kill_after_deletions})
-        self.assertEqual(reghad.process.wait(), -9)
+            self.collect(reghad, on={"replicas": kill_after_deletions})
+        self.assertEqual((reghad.process.wait(), "end" in reghad.orders), (-9, False))
         self.frees_space()
 
     def test_an_undo_period_needs_space_for_the_record(self):
