@@ -56,8 +56,8 @@ __attribute__((format(printf, 2, 3))) int options_report_error(const char *progr
 int options_parse_log_level(const char *program, const char *text, enum log_level *ret_level);
 
 /*
- * Like options_read(), for the daemons that receive all settings from reghad and have only
- * --log-level. `description` is one line for --help.
+ * Parses the command line of a daemon whose only option is --log-level.
+ * `description` is one line for --help.
  */
 int options_parse(int argc, char **argv, const char *program, const char *description,
                   enum log_level *ret_level);

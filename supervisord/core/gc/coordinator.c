@@ -22,7 +22,7 @@
 /* How long a job waits for the transfers of a registry process that has an in-memory cache. */
 #define CACHE_WAIT_NS           (10 * NS_PER_MINUTE)
 #define RECOVERY_RETRY_DELAY_NS (2 * NS_PER_S)
-/* A removal that cannot be finished for longer leaves usage and verify running, for the diagnosis. */
+/* For this long after an interruption, reghad stops usage and verify to resume the removal. */
 #define RESUME_PREEMPTION_PERIOD_NS (10 * NS_PER_MINUTE)
 #define DIFFERENT_RELEASES          "regha-gc and reghad are from different releases"
 #define STOPPED_FOR_INTERRUPTED_RUN "stopped, because an interrupted gc must be finished first"
@@ -464,8 +464,8 @@ static void start_recovery_if_due(struct gc_coordinator *coordinator, struct mon
 }
 
 /*
- * The nodes take turns after the last holder of the lease, so that one that always fails blocks no
- * other. The node of the interrupted job is first, because it need not wait for the storage's lock.
+ * Returns this node's position in a round-robin order that starts at the last lease holder, which need
+ * not wait for the storage's lock. A holder whose attempt has failed moves to the end.
  */
 static size_t get_turn_to_resume(const struct gc_coordinator *coordinator, bool has_failed)
 {

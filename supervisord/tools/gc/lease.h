@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * lease - ensures that one collector at a time writes to the storage.
+ * lease - mutual exclusion between the collectors that write to the storage.
  *
  * Two collectors would delete what the other is about to restore. The lock in the storage excludes
  * all others. A run continues while the storage has no space for the lock, because a majority of the

@@ -17,7 +17,7 @@
  */
 int gc_redis_evict_blobs(const struct gc_run *gc_run, struct gc_blob *const *blobs, size_t count);
 
-/* Like gc_redis_evict_blobs(), for the blobs of the entries that were deleted. */
+/* Removes the blob of each deleted journal entry from the Redis cache. */
 int gc_redis_evict_entries(struct gc_run *gc_run, const struct gc_entry *entries);
 
 #endif

@@ -36,7 +36,7 @@
  */
 int gc_sweep_run(struct gc_run *gc_run, struct gc_journal *journal);
 
-/* Like gc_sweep_run(), for the journal of a collector that ended in the middle of a round. */
+/* Continues an interrupted sweep from the round in the journal's state. */
 int gc_sweep_resume(struct gc_run *gc_run, struct gc_journal *journal);
 
 #endif
