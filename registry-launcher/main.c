@@ -15,7 +15,6 @@
 #include <unistd.h>
 
 #include <linux/capability.h>
-#include <sodium.h>
 
 #include "base/cleanup.h"
 #include "base/log.h"
@@ -23,6 +22,7 @@
 #include "base/os/options.h"
 #include "base/os/privileges.h"
 #include "base/os/process.h"
+#include "base/os/secrets.h"
 #include "base/os/systemd_notify.h"
 #include "base/strbuf.h"
 #include "registry-launcher/ipc_server.h"
@@ -229,10 +229,6 @@ static int run(void)
     struct err err;
     int status = EXIT_FAILURE;
 
-    if (sodium_init() < 0) {
-        log_err("cannot start", "reason=\"cannot initialize libsodium\"");
-        return status;
-    }
     /* Each running hook needs two file descriptors, and a failover runs many hooks at once. */
     process_raise_open_file_limit();
     if (drop_privileges(&err) < 0 || start_launcher(&launcher, &err) < 0) {
@@ -300,6 +296,9 @@ static int exec_registry(const char *instance)
 
 int main(int argc, char **argv)
 {
+    if (secrets_init() < 0)
+        return EXIT_FAILURE;
+
     enum log_level level;
 
     if (argc == 3 && strcmp(argv[1], "--exec") == 0)

@@ -15,6 +15,7 @@
 #include "base/os/options.h"
 #include "base/os/privileges.h"
 #include "base/os/process.h"
+#include "base/os/secrets.h"
 #include "supervisord/commands/control.h"
 #include "supervisord/commands/remote_executor.h"
 #include "supervisord/configtest/configtest.h"
@@ -278,6 +279,9 @@ static int import_keepalived_files(struct options *options)
 
 int main(int argc, char **argv)
 {
+    if (secrets_init() < 0)
+        return EXIT_FAILURE;
+
     struct options options = {.config_path = DEFAULT_CONFIG_PATH};
     const int parse_result = parse_options(argc, argv, &options);
 

@@ -32,6 +32,7 @@
 #include "base/os/options.h"
 #include "base/os/privileges.h"
 #include "base/os/process.h"
+#include "base/os/secrets.h"
 #include "base/os/systemd_notify.h"
 #include "vrrp/ipc_server.h"
 #include "vrrp/net_client.h"
@@ -234,6 +235,9 @@ static void clean_up_program(struct program *program)
 
 int main(int argc, char **argv)
 {
+    if (secrets_init() < 0)
+        return EXIT_FAILURE;
+
     static struct program program; /* Static because its buffers are too large for the stack. */
     enum log_level level;
     struct err err;

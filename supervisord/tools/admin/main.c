@@ -7,9 +7,9 @@
 #include <unistd.h>
 
 #include <json.h>
-#include <sodium.h>
 
 #include "base/macro.h"
+#include "base/os/secrets.h"
 #include "base/text/command_help.h"
 #include "supervisord/settings/garage_server.h"
 #include "supervisord/settings/minio_server.h"
@@ -145,6 +145,9 @@ static int run_command(const struct command *command, struct admin_call *call, i
 
 int main(int argc, char **argv)
 {
+    if (secrets_init() < 0)
+        return EXIT_FAILURE;
+
     struct admin_call call = {.out = stdout};
     bool wants_help = false;
 
@@ -162,8 +165,8 @@ int main(int argc, char **argv)
         fprintf(stderr, "reghactl %s: this command must run as root\n", command->name);
         return EXIT_DENIED;
     }
-    if (sodium_init() < 0 || (call.out == stderr && !(call.json = json_object_new_object()))) {
-        fprintf(stderr, "reghactl %s: initialization failed\n", command->name);
+    if (call.out == stderr && !(call.json = json_object_new_object())) {
+        fprintf(stderr, "reghactl %s: out of memory\n", command->name);
         return EXIT_FAILURE;
     }
     umask(022);

@@ -38,8 +38,6 @@ static void print_fingerprint(const uint8_t key[CLUSTER_KEY_BYTES], FILE *out)
 
 static int generate_key(uint8_t key[CLUSTER_KEY_BYTES], struct err *err)
 {
-    if (sodium_init() < 0)
-        return err_set(err, EIO, "cannot initialize libsodium");
     /* getrandom() never returns fewer bytes for a request this small; see getrandom(2). */
     if (getrandom(key, CLUSTER_KEY_BYTES, 0) != CLUSTER_KEY_BYTES)
         return err_set_from_errno(err, "cannot get random bytes from the kernel");
@@ -157,8 +155,6 @@ int ctl_key_check(const char *path, FILE *out, struct err *err)
     uint8_t key[CLUSTER_KEY_BYTES];
     int result;
 
-    if (sodium_init() < 0)
-        return err_set(err, EIO, "cannot initialize libsodium");
     /* O_NONBLOCK, so that opening a FIFO does not block. */
     CLEANUP(cleanup_close)
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);

@@ -10,6 +10,7 @@
 #include "base/monotime.h"
 #include "base/os/options.h"
 #include "base/os/process.h"
+#include "base/os/secrets.h"
 #include "base/strbuf.h"
 #include "base/text/command_help.h"
 #include "supervisord/tools/ctl/key.h"
@@ -217,6 +218,9 @@ static bool is_shared_publication(int arg_count, char **args)
 
 int main(int argc, char **argv)
 {
+    if (secrets_init() < 0)
+        return EXIT_FAILURE;
+
     struct options options = {.session = {.socket_path = DEFAULT_SOCKET_PATH,
                                           .idle_timeout_ns = DEFAULT_IDLE_TIMEOUT_NS}};
     const int early_exit_status = parse_options(argc, argv, &options);

@@ -10,16 +10,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-#include <sodium.h>
 
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/os/mount.h"
 #include "base/os/options.h"
+#include "base/os/secrets.h"
 #include "base/registry_environment.h"
 #include "supervisord/distribution/registry_binary.h"
 #include "supervisord/distribution/registry_yaml.h"
@@ -191,6 +189,9 @@ static int run_gc_job(int argc, char **argv)
 
 int main(int argc, char **argv)
 {
+    if (secrets_init() < 0)
+        return EXIT_FAILURE;
+
     enum log_level unused_log_level;
     struct stat stdin_stat;
 
@@ -203,7 +204,5 @@ int main(int argc, char **argv)
               stderr);
         return OPTIONS_USAGE_ERROR;
     }
-    /* Prevent core dumps, because the process holds the storage credentials. */
-    (void)prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);
-    return sodium_init() < 0 ? EXIT_FAILURE : run_gc_job(argc, argv);
+    return run_gc_job(argc, argv);
 }

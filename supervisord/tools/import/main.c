@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "base/os/options.h"
+#include "base/os/secrets.h"
 #include "supervisord/settings/host.h"
 #include "supervisord/tools/import/import.h"
 
@@ -38,6 +39,9 @@ static void validate_config(void *owner, const char *text, FILE *out)
 
 int main(int argc, char **argv)
 {
+    if (secrets_init() < 0)
+        return EXIT_FAILURE;
+
     const struct options_table table = {"regha-import", usage,
                                         .operands = OPTIONS_OPERANDS_END_OPTIONS,
                                         .entries = (struct options_entry[]){{.name = NULL}}};

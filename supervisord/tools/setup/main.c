@@ -9,11 +9,11 @@
 #include <unistd.h>
 
 #include <json.h>
-#include <sodium.h>
 
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/os/options.h"
+#include "base/os/secrets.h"
 #include "base/strbuf.h"
 #include "supervisord/distribution/text_splice.h"
 #include "supervisord/tools/setup/nodes.h"
@@ -184,8 +184,6 @@ static int run(struct setup_options *options, struct err *err)
 
     if (geteuid() != 0)
         return err_set(err, EPERM, "this command must run as root");
-    if (sodium_init() < 0)
-        return err_set(err, EIO, "cannot initialize libsodium");
     umask(022);
     setvbuf(stdout, NULL, _IOLBF, 0); /* Progress must appear in order with errors. */
     return options->prints_json ? run_with_json(options, &call, err)
@@ -194,6 +192,9 @@ static int run(struct setup_options *options, struct err *err)
 
 int main(int argc, char **argv)
 {
+    if (secrets_init() < 0)
+        return EXIT_FAILURE;
+
     struct setup_options options = {.assume_yes = false};
     struct err err;
     int status = parse_options(argc, argv, &options);
