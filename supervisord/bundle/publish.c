@@ -7,6 +7,7 @@
 #include "base/bundle.h"
 #include "supervisord/bundle/agreement.h"
 #include "supervisord/bundle/diff.h"
+#include "supervisord/bundle/overrides.h"
 #include "supervisord/bundle/status.h"
 
 /*
@@ -259,9 +260,12 @@ bool bundle_publish_write_outdated_node(const struct agreement *agreement, FILE 
     for (size_t node = 0; node < consensus->node_count; node++)
         if (consensus->reports[node].is_reachable &&
             !bundle_agreement_has_node_restarted(agreement, node)) {
-            fprintf(out, "pending: registry \"%s\" has not restarted on %s yet\n",
+            const char *paused = bundle_overrides_find(agreement).paused_node;
+
+            fprintf(out, "pending: registry \"%s\" has not restarted on %s yet%s%s\n",
                     agreement->registry->settings.params.name,
-                    agreement->replication->world->nodes[node]->settings.name);
+                    agreement->replication->world->nodes[node]->settings.name,
+                    paused ? "; reghactl pause is in effect on " : "", paused ? paused : "");
             return true;
         }
     return false;
@@ -280,16 +284,40 @@ static bool has_just_replaced_users(const struct agreement *agreement)
                (int64_t)agreement->state.consensus.node_count * registry->settings.start_timeout_ns;
 }
 
+/* Whether the trial of the published files cannot begin until an operator's override ends. */
+static bool is_trial_deferred(const struct agreement *agreement)
+{
+    const struct bundle_overrides overrides = bundle_overrides_find(agreement);
+    const struct world_registry *registry = agreement->registry;
+    const bool may_need_no_restart =
+        registry->should_run && registry->bundle.users_item != 0 &&
+        strcmp(registry->drain_status.restart_digest, registry->bundle.digest) != 0;
+
+    return bundle_trial_state(&agreement->state.own_report) == BUNDLE_CONFIG_TRIAL_IN_PROGRESS &&
+           (overrides.is_stopped_everywhere ||
+            (overrides.is_paused_everywhere && !may_need_no_restart));
+}
+
 void bundle_publish_write_outcome(const struct world *world, FILE *out)
 {
+    const char *deferred = NULL;
+
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct agreement *agreement = world->registries[i]->bundle_consensus;
 
-        if (bundle_publish_write_trial_outcome(
-                agreement, agreement->state.own_report.config_files_digest, out) ||
-            (has_just_replaced_users(agreement) &&
-             bundle_publish_write_outdated_node(agreement, out)))
+        if (is_trial_deferred(agreement))
+            deferred = agreement->registry->settings.params.name;
+        else if (bundle_publish_write_trial_outcome(
+                     agreement, agreement->state.own_report.config_files_digest, out) ||
+                 (has_just_replaced_users(agreement) &&
+                  bundle_publish_write_outdated_node(agreement, out)))
             return;
     }
-    fputs("serving\n", out);
+    if (deferred)
+        fprintf(out,
+                "deferred: registry \"%s\" is stopped or paused on every node; it tests the change "
+                "when it next starts\n",
+                deferred);
+    else
+        fputs("serving\n", out);
 }

@@ -44,7 +44,7 @@ int bundle_publish_write_diff(const struct world_registry *registry, FILE *out, 
 
 /*
  * Writes whether the registries serve with the bundles of this node's files, as one line: "serving",
- * "pending: REASON" or "failed: REASON".
+ * "pending: REASON", "deferred: REASON" or "failed: REASON".
  */
 void bundle_publish_write_outcome(const struct world *world, FILE *out);
 

@@ -10,6 +10,7 @@
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "supervisord/bundle/message.h"
+#include "supervisord/bundle/overrides.h"
 #include "supervisord/bundle/publish.h"
 
 /* The agreement's name. No registry can have it, because regha.conf allows no '@' in names. */
@@ -200,18 +201,30 @@ static bool needs_publishing(const struct agreement *agreement, const struct bun
                   wanted->digest) != 0;
 }
 
+/* Returns a paused node that would keep the trial from ending, or NULL. */
+static const char *find_paused_node(const struct agreement *agreement,
+                                    const struct bundle_buffer *wanted)
+{
+    return needs_publishing(agreement, wanted) && !is_final(agreement->replication)
+               ? bundle_overrides_find_blocking_node(agreement, wanted)
+               : NULL;
+}
+
 void bundle_shared_publish(struct bundle_replication *replication, uid_t uid)
 {
-    /* A final generation has passed its trial, or restores one that had. */
-    const enum bundle_publish_cause cause =
-        is_final(replication) ? BUNDLE_PUBLISH_CAUSE_MANUAL_ROLLBACK : BUNDLE_PUBLISH_CAUSE_RETRY;
     struct err ignored_err; /* The callers repeat the attempt. */
 
     for (size_t i = 0; i < replication->world->registry_count; i++) {
         struct agreement *agreement = replication->world->registries[i]->bundle_consensus;
         CLEANUP(unref_buffer) struct bundle_buffer *wanted = get_registry_bundle(agreement);
+        /* A final generation has had its trial. A registry that runs nowhere cannot have one. */
+        const enum bundle_publish_cause cause =
+            is_final(replication) || bundle_overrides_find(agreement).is_stopped_everywhere
+                ? BUNDLE_PUBLISH_CAUSE_MANUAL_ROLLBACK
+                : BUNDLE_PUBLISH_CAUSE_RETRY;
 
-        if (bundle_shared_is_stable(replication) && needs_publishing(agreement, wanted))
+        if (bundle_shared_is_stable(replication) && needs_publishing(agreement, wanted) &&
+            !find_paused_node(agreement, wanted))
             (void)bundle_publish_buffer(agreement, wanted, cause, uid, &ignored_err);
     }
 }
@@ -221,8 +234,13 @@ static bool write_unfinished_outcome(const struct agreement *agreement, FILE *ou
 {
     CLEANUP(unref_buffer) struct bundle_buffer *wanted = get_registry_bundle(agreement);
     const char *name = agreement->registry->settings.params.name;
+    const char *paused = find_paused_node(agreement, wanted);
 
-    if (needs_publishing(agreement, wanted))
+    if (paused)
+        fprintf(out,
+                "failed: registry \"%s\" must restart, but %s is paused; run reghactl resume %s\n",
+                name, paused, paused);
+    else if (needs_publishing(agreement, wanted))
         fprintf(out, "pending: the bundle of registry \"%s\" is not published yet\n", name);
     else if (wanted && bundle_publish_write_trial_outcome(agreement, wanted->digest, out))
         return true;
@@ -242,14 +260,15 @@ void bundle_shared_write_outcome(const struct bundle_replication *replication, F
 bool bundle_shared_is_serving(const struct bundle_replication *replication)
 {
     for (size_t i = 0; i < replication->world->registry_count; i++) {
-        const struct bundle_consensus *consensus =
-            &replication->world->registries[i]->bundle_consensus->state.consensus;
+        const struct agreement *agreement = replication->world->registries[i]->bundle_consensus;
+        const struct bundle_consensus *consensus = &agreement->state.consensus;
         bool is_serving = false;
 
         for (size_t node = 0; node < consensus->node_count; node++)
             is_serving |=
                 consensus->reports[node].is_reachable && consensus->reports[node].is_registry_ready;
-        if (!is_serving)
+        /* The reports can be seconds older than the heartbeats. */
+        if (!is_serving || bundle_overrides_find(agreement).is_stopped_everywhere)
             return false;
     }
     return true;

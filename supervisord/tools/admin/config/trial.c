@@ -28,7 +28,9 @@ int admin_trial_check(const struct settings *settings, const char *command, stru
     if (r < 0)
         return r == -ECONNREFUSED ? -EINPROGRESS : r;
     output[strcspn(output, "\n")] = '\0';
-    if (strcmp(output, "serving") != 0)
+    if (strncmp(output, "deferred", 8) == 0)
+        fprintf(stderr, "Warning: trial %s\n", output);
+    else if (strcmp(output, "serving") != 0)
         r = err_set(err, strncmp(output, "failed", 6) == 0 ? EIO : EINPROGRESS, "trial %s", output);
     free(output);
     return r;
