@@ -325,7 +325,7 @@ def with_a_certificate(cluster):
 
 def start_again(node, package):
     node.run("sh", "-c", "export DEBIAN_FRONTEND=noninteractive; systemctl disable --now reghad && apt-get purge -q -y regha && "
-             f"rm -r /etc/regha /etc/docker/registry/* && apt-get install -q -y /home/{USER}/{package.name}", seconds=300)
+             f"! grep -rs {SECRET} /etc/regha /etc/docker && rm -rf /etc/regha /etc/docker/registry/* && apt-get install -q -y /home/{USER}/{package.name}", seconds=300)
 
 
 def with_yes_and_a_join_file(cluster):
