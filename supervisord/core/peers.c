@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <sodium.h>
 
@@ -12,6 +13,7 @@
 #include "supervisord/core/inputs/storage_watch.h"
 #include "supervisord/policy/storage_policy.h"
 #include "supervisord/settings/host.h"
+#include "supervisord/settings/rotation_files.h"
 #include "supervisord/world/journal.h"
 #include "supervisord/world/storage_mount.h"
 #include "supervisord/world/sync_group.h"
@@ -86,6 +88,10 @@ void peers_read_cluster_key(struct core *core)
             keys.count++;
     }
     core->world.lacks_cluster_key = core->world.settings->node_count >= 2 && keys.count == 0;
+    /* An earlier release left only the second key behind. */
+    const bool is_rotating = access(ROTATION_FILES_KEYS_PENDING, F_OK) == 0 ||
+                             access(PROCESS_ROTATION_KEY_PATH, F_OK) == 0;
+    core->world.key_rotation_step_at = is_rotating ? monotime_now() : (struct monotime){0};
     derive_heartbeat_keys(core, &keys);
     if (core->requests)
         request_transport_apply_settings(core->requests, core->world.settings,

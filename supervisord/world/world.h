@@ -293,6 +293,9 @@ struct world {
     struct garage_watch garage;
     /* `lacks_cluster_key` is set if other nodes are configured, but there is no cluster key. */
     bool is_stopping, lacks_cluster_key;
+    /* See settings/rotation_files.h. The time is that of the last reload, or 0 if no keys wait. */
+    struct monotime key_rotation_step_at;
+    bool is_http_secret_pending;
 };
 
 /*

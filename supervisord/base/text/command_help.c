@@ -63,7 +63,7 @@ const struct command_help command_help_entries[] = {
     {"certificate install", "CERT KEY | --own-ca",
      "turn TLS on with your certificate, or with regha's CA",
      "certificate install fullchain.pem key.pem"},
-    {"key rotate", "", "replace the cluster key and the admin key on all nodes", NULL},
+    {"key rotate", "[--resume]", "replace the cluster key and the admin key on all nodes", NULL},
     {"key create", "FILE", "create a cluster key", "key create /etc/regha/cluster.key"},
     {"key check", "FILE", "validate a key file and print its fingerprint",
      "key check /etc/regha/cluster.key"},

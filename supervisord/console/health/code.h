@@ -34,6 +34,7 @@
          "journalctl -u regha-sync, then run systemctl start regha-sync")                          \
     CODE(CLUSTER_KEY_MISSING, "cluster-key-missing",                                               \
          "{detail}; copy that file from another node, then run systemctl restart reghad")          \
+    CODE(ROTATION_UNFINISHED, "rotation-unfinished", "reghactl key rotate --resume")               \
     CODE(FIREWALL_HAS_REGHA_TABLES, "firewall-has-regha-tables",                                   \
          "sed -i '/^table [a-z0-9]* regha/,/^}/d' {detail}")                                       \
     /* Operator overrides */                                                                       \

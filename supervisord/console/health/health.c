@@ -117,6 +117,18 @@ static void check_for_outdated_shared_config(struct health_report *report)
                                 "this node has not installed the cluster's current configuration");
 }
 
+/* A running rotation reloads reghad every few seconds. */
+static void check_for_unfinished_rotation(struct health_report *report)
+{
+    const struct monotime step_at = report->world->key_rotation_step_at;
+    const bool has_stalled = monotime_since(step_at, report->now) > 15 * NS_PER_S;
+
+    if (step_at.ns != 0)
+        health_report_add_issue(
+            report, has_stalled ? HEALTH_DEGRADED : HEALTH_NOTICE, HEALTH_CODE_ROTATION_UNFINISHED,
+            "a node removal or key rotation has not finished, so the old keys are still valid");
+}
+
 static void check_for_missing_node_address(struct health_report *report)
 {
     const struct settings *settings = report->world->settings;
@@ -151,6 +163,7 @@ static void check_local_node_health(struct health_report *report)
             "the configuration reload at %s failed; the previous configuration is still active",
             display_format_local_time(world->reload_stats.last_attempt_wall_ns, text));
     check_for_missing_cluster_key(report);
+    check_for_unfinished_rotation(report);
     check_for_outdated_shared_config(report);
     check_operator_overrides(report);
     check_for_saved_regha_nft_tables(report);

@@ -14,6 +14,7 @@ struct admin_call {
     bool is_dry_run;
     bool is_forced;  /* --force was given. */
     bool is_changed; /* Something changed, or would have without --dry-run. */
+    bool is_brief;   /* A commit prints only its warnings. */
     FILE *out;       /* Text for the operator: stdout, or stderr with -j. */
     /* With -j, the result object, to which a command may add members; otherwise NULL. */
     struct json_object *json;

@@ -222,7 +222,8 @@ static int commit_shared(struct admin_change *change, const struct settings *set
     /* Without a majority this node may be outdated, so equal files prove nothing to `apply`. */
     if (!differs && (!change->has_local_edits || change->catch_up_result == 0))
         return 0;
-    admin_report_differences(&change->base, &change->files, settings, call->out);
+    if (!call->is_brief)
+        admin_report_differences(&change->base, &change->files, settings, call->out);
     if (change->without_majority && change->catch_up_result == -EPERM) {
         r = admin_commit_force(&commit, err);
     } else {

@@ -2,24 +2,33 @@
 #include "supervisord/tools/admin/key.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <sodium.h>
 
 #include "base/cleanup.h"
 #include "base/os/process.h"
-#include "supervisord/tools/admin/change.h"
+#include "supervisord/settings/rotation_files.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/shared.h"
 #include "supervisord/tools/admin/shared/generation.h"
 
 #define KEY_BYTES      ADMIN_GENERATION_KEY_BYTES
 #define KEY_TEXT_BYTES (2 * KEY_BYTES + 2) /* Hexadecimal digits, a newline and a NUL. */
-#define PASS_COUNT     3
+#define KEYS_REASON    "key rotate"
+
+enum pass { PASS_ACCEPT, PASS_SEND, PASS_DROP, PASS_COUNT };
 
 struct key_set {
     char cluster_key[KEY_TEXT_BYTES];
     char admin_key[KEY_BYTES];
+};
+
+struct rotation {
+    struct admin_call *call;
+    struct key_set new_keys;
+    char *reasons; /* ROTATION_FILES_KEYS_PENDING after the first pass. */
 };
 
 static void generate_keys(struct key_set *keys)
@@ -91,60 +100,119 @@ static int put_keys(struct admin_change *change, const struct key_set *first,
     return r;
 }
 
-/* Each pass relies on the one before it, so another rotation must not have come between them. */
-static int check_previous_pass(struct admin_change *change, const struct key_set *new_keys,
+int admin_key_request_rotation(struct admin_change *change, const char *reason, struct err *err)
+{
+    const struct admin_file *former = admin_change_get(change, ROTATION_FILES_KEYS_PENDING);
+    CLEANUP(cleanup_free_string) char *text = NULL;
+
+    if (asprintf(&text, "%s%s\n", former ? former->data : "", reason) < 0)
+        return err_set(err, ENOMEM, "out of memory");
+    return admin_change_put(change, ROTATION_FILES_KEYS_PENDING, text, ADMIN_ACCESS_PUBLIC, err);
+}
+
+static int begin_rotation(struct rotation *rotation, struct admin_change *change, struct err *err)
+{
+    const int r = admin_change_get(change, ROTATION_FILES_KEYS_PENDING)
+                      ? 0
+                      : admin_key_request_rotation(change, KEYS_REASON, err);
+
+    if (r < 0)
+        return r;
+    rotation->reasons = strdup(admin_change_get(change, ROTATION_FILES_KEYS_PENDING)->data);
+    return rotation->reasons ? pin_http_secret(change, err) : err_set(err, ENOMEM, "out of memory");
+}
+
+/* Each pass relies on the one before it, and a node that was removed since then has the new keys. */
+static int check_previous_pass(const struct rotation *rotation, struct admin_change *change,
                                struct err *err)
 {
     const struct admin_file *keys = admin_change_get(change, ADMIN_GENERATION_KEYS_ENTRY);
+    const struct admin_file *reasons = admin_change_get(change, ROTATION_FILES_KEYS_PENDING);
 
-    return memmem(keys->data, keys->length, new_keys->admin_key, KEY_BYTES)
+    return memmem(keys->data, keys->length, rotation->new_keys.admin_key, KEY_BYTES) && reasons &&
+                   strcmp(reasons->data, rotation->reasons) == 0
                ? 0
-               : err_set(err, EAGAIN, "another node is rotating the keys");
+               : err_set(err, EAGAIN, "another command is rotating the keys");
 }
 
-static int edit_keys(struct admin_change *change, int pass, const struct key_set *new_keys,
+static int edit_keys(struct rotation *rotation, struct admin_change *change, enum pass pass,
                      struct err *err)
 {
     struct key_set current;
     int r = read_keys(change, &current, err);
 
     if (r == 0)
-        r = pass == 1 ? pin_http_secret(change, err) : check_previous_pass(change, new_keys, err);
+        r = pass == PASS_ACCEPT ? begin_rotation(rotation, change, err)
+                                : check_previous_pass(rotation, change, err);
     if (r < 0)
         return r;
-    if (pass == 1)
-        return put_keys(change, &current, new_keys, err);
-    return put_keys(change, new_keys, pass == 2 ? &current : NULL, err);
+    if (pass == PASS_ACCEPT)
+        return put_keys(change, &current, &rotation->new_keys, err);
+    if (pass == PASS_DROP)
+        admin_change_remove(change, ROTATION_FILES_KEYS_PENDING);
+    return put_keys(change, &rotation->new_keys, pass == PASS_SEND ? &current : NULL, err);
 }
 
-int admin_key_rotate(struct admin_call *call, struct err *err)
+static int run_pass(struct rotation *rotation, enum pass pass, struct err *err)
 {
     static const char *const descriptions[PASS_COUNT] = {
         "accept the new keys", "send with the new keys", "drop the old keys"};
-    struct key_set new_keys;
+    struct admin_change *change = NULL;
+
+    fprintf(rotation->call->out, "Pass %d of %d: %s\n", pass + 1, PASS_COUNT, descriptions[pass]);
+    int r = admin_change_begin(rotation->call, &change, err);
+    if (r == 0)
+        r = edit_keys(rotation, change, pass, err);
+    if (r == 0)
+        r = admin_change_commit(change, err);
+    admin_change_free(change);
+    return r;
+}
+
+/*
+ * After each pass all nodes accept the key that any node sends with, so an interrupted rotation can
+ * start over. It must, because a node that was removed meanwhile knows its keys.
+ */
+static int rotate(struct admin_call *call, struct err *err)
+{
+    struct rotation rotation = {.call = call};
     int r = 0;
 
-    if (!admin_shared_is_enabled())
-        return err_set(err, EPERM,
-                       "this needs a shared configuration (reghactl setup --shared-config); "
-                       "without one, see key_files in regha.conf(5)");
-    generate_keys(&new_keys);
-    for (int pass = 1; r == 0 && pass <= (call->is_dry_run ? 1 : PASS_COUNT); pass++) {
-        struct admin_change *change = NULL;
-
-        fprintf(call->out, "Pass %d of %d: %s\n", pass, PASS_COUNT, descriptions[pass - 1]);
-        r = admin_change_begin(call, &change, err);
-        if (r == 0)
-            r = edit_keys(change, pass, &new_keys, err);
-        if (r == 0)
-            r = admin_change_commit(change, err);
-        admin_change_free(change);
-    }
+    generate_keys(&rotation.new_keys);
+    for (enum pass pass = PASS_ACCEPT; r == 0 && pass < (call->is_dry_run ? 1 : PASS_COUNT); pass++)
+        r = run_pass(&rotation, pass, err);
+    free(rotation.reasons);
     return r;
+}
+
+int admin_key_resume(struct admin_call *call, struct err *err)
+{
+    struct admin_change *change;
+    int r = admin_change_begin(call, &change, err);
+
+    if (r < 0)
+        return r;
+    const bool is_pending = admin_change_get(change, ROTATION_FILES_KEYS_PENDING) ||
+                            admin_change_get(change, PROCESS_ROTATION_KEY_PATH);
+    r = admin_change_commit(change, err); /* Fails unless a majority confirms these files. */
+    admin_change_free(change);
+    if (r == 0 && is_pending)
+        r = rotate(call, err);
+    return r < 0 ? r : is_pending;
 }
 
 int admin_key_run(struct admin_call *call, int argc, char **argv, struct err *err)
 {
-    return argc == 1 && strcmp(argv[0], "rotate") == 0 ? admin_key_rotate(call, err)
-                                                       : ADMIN_CALL_USAGE_ERROR;
+    const bool resumes = argc == 2 && strcmp(argv[1], "--resume") == 0;
+
+    if (argc != 1 + resumes || strcmp(argv[0], "rotate") != 0)
+        return ADMIN_CALL_USAGE_ERROR;
+    if (!admin_shared_is_enabled())
+        return err_set(err, EPERM,
+                       "this needs a shared configuration (reghactl setup --shared-config); "
+                       "without one, see key_files in regha.conf(5)");
+    const int r = resumes ? admin_key_resume(call, err) : rotate(call, err);
+    if (resumes && r == 0)
+        fputs("No rotation is unfinished.\n", call->out);
+    return r < 0 ? r : 0;
 }

@@ -3,11 +3,14 @@
 #ifndef SUPERVISORD_ADMIN_KEY_H
 #define SUPERVISORD_ADMIN_KEY_H
 
-#include "supervisord/tools/admin/call.h"
-
-/* Makes three changes, so no change may be open. Every node must be reachable. */
-int admin_key_rotate(struct admin_call *call, struct err *err);
+#include "supervisord/tools/admin/change.h"
 
 admin_call_handler admin_key_run;
+
+/* Records in `change` that the keys must be replaced after it. `reason` is one line for people. */
+int admin_key_request_rotation(struct admin_change *change, const char *reason, struct err *err);
+
+/* Runs a requested or interrupted rotation. Returns 1, 0 if there is none, or a negative errno. */
+int admin_key_resume(struct admin_call *call, struct err *err);
 
 #endif

@@ -8,6 +8,7 @@
 
 #include "base/cleanup.h"
 #include "base/monotime.h"
+#include "base/strbuf.h"
 #include "supervisord/policy/bundle_consensus.h"
 #include "supervisord/settings/syntax/edit.h"
 #include "supervisord/tools/admin/change.h"
@@ -19,12 +20,15 @@
 
 #define NAME_CHARACTERS        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
 #define VOTE_EXPIRY_TIMEOUT_NS (15 * NS_PER_S)
+#define ALL_LEAVING_NODES      SIZE_MAX
 #define LINE_BYTES             192
 
 /* One change of the node list. The arrays are indexed like settings->nodes. */
 struct node_change {
     struct admin_call *call;
     const struct settings *settings; /* Before the change. */
+    int confirmation_result;         /* Negative if no majority has confirmed `settings`. */
+    struct err confirmation_err;
     /* The node that is added or gets another address; NULL in a removal. */
     const char *name;
     char address[ADDRESS_TEXT_BYTES];
@@ -34,6 +38,18 @@ struct node_change {
 };
 
 /* The state of the nodes. */
+
+/* Brings this node up to date. A commit without an edit fails unless a majority has these files. */
+static int confirm_files(struct admin_call *call, struct err *err)
+{
+    struct admin_change *files = NULL;
+    int r = admin_change_begin(call, &files, err);
+
+    if (r == 0)
+        r = admin_change_commit(files, err);
+    admin_change_free(files);
+    return r;
+}
 
 static const char *get_string(struct json_object *row, const char *key)
 {
@@ -99,16 +115,21 @@ static int check_reachable_nodes(const struct node_change *change, struct err *e
 {
     const size_t node_count = change->settings->node_count;
     size_t reachable_count = 0;
+    char names[LINE_BYTES / 2];
+    struct strbuf lost = strbuf_from_buffer(names, sizeof(names));
 
-    for (size_t i = 0; i < node_count; i++)
+    for (size_t i = 0; i < node_count; i++) {
         reachable_count += change->is_reachable[i];
+        if (!change->is_reachable[i])
+            strbuf_add_item(&lost, " ", "%s", change->settings->nodes[i].name);
+    }
     const bool has_majority = reachable_count >= bundle_consensus_majority_size(node_count);
     if (!has_majority && !is_forced_removal(change))
         return err_set(
             err, EPERM,
-            "only %zu of %zu nodes are reachable, so there is no majority; if the others are "
-            "lost for good, run `reghactl node remove NAME... --force`",
-            reachable_count, node_count);
+            "only %zu of %zu nodes are reachable, so there is no majority; start the "
+            "others, or if they are lost for good, run `reghactl node remove %s --force`",
+            reachable_count, node_count, names);
     for (size_t i = 0; i < node_count; i++)
         if (!change->is_reachable[i] && !change->is_leaving[i])
             return err_set(
@@ -175,7 +196,8 @@ static int remove_node(char **text, const struct settings *settings, const char 
     return r;
 }
 
-static int edit_node_list(const struct node_change *change, struct admin_change *files,
+/* Removes the leaving node with the index `only`, or ALL_LEAVING_NODES. */
+static int edit_node_list(const struct node_change *change, size_t only, struct admin_change *files,
                           struct err *err)
 {
     char *text = strdup(admin_change_get(files, ADMIN_REGHA_CONF)->data);
@@ -185,11 +207,19 @@ static int edit_node_list(const struct node_change *change, struct admin_change 
     int r = change->name ? put_node(&text, change, err) : 0;
     for (size_t i = 0; r >= 0 && i < change->settings->node_count; i++) {
         const char *name = change->settings->nodes[i].name;
+        const bool leaves_now = change->is_leaving[i] && (only == ALL_LEAVING_NODES || only == i);
+        char reason[LINE_BYTES];
 
-        if (change->is_leaving[i])
+        if (leaves_now || (change->is_leaving[i] && !change->is_reachable[i]))
             admin_change_excuse_node(files, name);
-        if (change->is_leaving[i] && !change->name)
-            r = remove_node(&text, files->settings, name, err);
+        if (!leaves_now || change->name ||
+            settings_find_node(files->settings, name) == SETTINGS_NO_NODE)
+            continue;
+        fprintf(change->call->out, "remove %s from the node list\n", name);
+        snprintf(reason, sizeof(reason), "node remove %s", name);
+        r = remove_node(&text, files->settings, name, err);
+        if (r >= 0)
+            r = admin_key_request_rotation(files, reason, err);
     }
     if (r >= 0)
         r = admin_change_put(files, ADMIN_REGHA_CONF, text, ADMIN_ACCESS_PUBLIC, err);
@@ -197,7 +227,7 @@ static int edit_node_list(const struct node_change *change, struct admin_change 
     return r;
 }
 
-static int commit_node_list(const struct node_change *change, struct err *err)
+static int commit_node_list(const struct node_change *change, size_t only, struct err *err)
 {
     struct admin_change *files;
     int r = admin_change_begin(change->call, &files, err);
@@ -205,10 +235,25 @@ static int commit_node_list(const struct node_change *change, struct err *err)
     if (r < 0)
         return r;
     files->without_majority = is_forced_removal(change);
-    r = edit_node_list(change, files, err);
+    r = edit_node_list(change, only, files, err);
     if (r == 0)
         r = admin_change_commit(files, err);
     admin_change_free(files);
+    return r;
+}
+
+/*
+ * The majorities of two lists always overlap only if the lists differ by one node. Unreachable
+ * nodes leave first, so that each list has a reachable majority.
+ */
+static int remove_one_by_one(const struct node_change *change, struct err *err)
+{
+    int r = 0;
+
+    for (int is_reachable = 0; is_reachable <= 1; is_reachable++)
+        for (size_t i = 0; r == 0 && i < change->settings->node_count; i++)
+            if (change->is_leaving[i] && change->is_reachable[i] == is_reachable)
+                r = commit_node_list(change, i, err);
     return r;
 }
 
@@ -222,11 +267,19 @@ static int change_node_list(struct node_change *change, struct err *err)
         r = check_reachable_nodes(change, err);
     if (r < 0)
         return r;
+    const bool is_one_commit =
+        change->name || (change->call->is_forced && lacks_majority(change->settings));
     r = command_leaving_nodes(change, "drain", " --once", err);
     if (r == 0 || change->call->is_forced)
-        r = commit_node_list(change, err);
-    if (r < 0)
-        (void)command_leaving_nodes(change, "ready", "", &ignored_err);
+        r = is_one_commit ? commit_node_list(change, ALL_LEAVING_NODES, err)
+                          : remove_one_by_one(change, err);
+    if (r == 0)
+        return 0;
+    (void)command_leaving_nodes(change, "ready", "", &ignored_err);
+    /* A node that has just failed counts as reachable for some seconds. */
+    memset(change->is_reachable, 0, sizeof(change->is_reachable));
+    if (query_node_states(change, &ignored_err) == 0 && r == -EPERM)
+        (void)check_reachable_nodes(change, err);
     return r;
 }
 
@@ -262,6 +315,16 @@ static int take_address(struct node_change *change, const char *text, struct err
     return 1;
 }
 
+/* Works without a majority, because the invited node may be needed for one. */
+static int invite(const struct node_change *change, struct err *err)
+{
+    if (change->confirmation_result < 0 && !change->call->is_changed)
+        fputs("Warning: no majority has confirmed this node's configuration, so the node list may "
+              "be outdated.\n",
+              change->call->out);
+    return admin_invite_nodes(change->call, change->name, err);
+}
+
 static int add_node(struct node_change *change, const char *address, struct err *err)
 {
     const char *name = change->name;
@@ -274,11 +337,11 @@ static int add_node(struct node_change *change, const char *address, struct err 
     if (r > 0 && settings_find_node(change->settings, name) != SETTINGS_NO_NODE)
         return err_set(err, EEXIST, "node %s has another address; use `reghactl node replace`",
                        name);
-    if (r == 0)
+    if (r == 0 && change->confirmation_result == 0)
         fprintf(change->call->out, "%s is already in the node list\n", name);
     if (r > 0)
         r = change_node_list(change, err);
-    return r < 0 ? r : admin_invite_nodes(change->call, name, err);
+    return r < 0 ? r : invite(change, err);
 }
 
 /* `address` is NULL if the new machine takes over the address of the old one. */
@@ -298,7 +361,7 @@ static int replace_node(struct node_change *change, const char *address, struct 
         return r;
     fprintf(change->call->out, "Keep regha stopped on the old machine that was node %s.\n",
             change->name);
-    return admin_invite_nodes(change->call, change->name, err);
+    return invite(change, err);
 }
 
 static void print_advice_for_removed_nodes(const struct node_change *change)
@@ -317,13 +380,14 @@ static void print_advice_for_removed_nodes(const struct node_change *change)
 }
 
 /* Runs after the new list is in effect, so that a removed node is never sent the new keys. */
-static int rotate_keys(const struct node_change *change, struct err *err)
+static int finish_removal(const struct node_change *change, const char *names, bool was_listed,
+                          struct err *err)
 {
     struct admin_call *call = change->call;
     struct err cause;
 
-    if (call->is_dry_run) {
-        fputs("rotate the cluster key and the admin key\n", call->out);
+    if (call->is_dry_run && was_listed) {
+        fputs("rotate the cluster's internal secrets\n", call->out);
         return 0;
     }
     /* The other remaining nodes still have the former list. */
@@ -333,35 +397,44 @@ static int rotate_keys(const struct node_change *change, struct err *err)
               call->out);
         return 0;
     }
-    const int r = admin_key_rotate(call, &cause);
-    if (r == 0)
-        return 0;
-    return err_set(err, -r,
-                   "the removal is done, but the old keys stay valid until `reghactl key rotate` "
-                   "succeeds: %s",
-                   cause.text);
+    const int r = admin_key_resume(call, &cause);
+    if (r < 0)
+        return err_set(err, -r,
+                       "the node list is up to date, but the old keys stay valid until you repeat "
+                       "this command: %s",
+                       cause.text);
+    print_advice_for_removed_nodes(change);
+    if (r == 0 && !was_listed)
+        fprintf(call->out, "Nothing to do: the node list does not have %s.\n", names);
+    else if (!call->is_dry_run)
+        fprintf(call->out, "The cluster no longer has %s, and its keys are replaced.\n", names);
+    return 0;
 }
 
 static int remove_nodes(struct node_change *change, int count, char **names, struct err *err)
 {
+    char text[LINE_BYTES];
+    struct strbuf list = strbuf_from_buffer(text, sizeof(text));
     bool is_any_member = false;
 
+    change->call->is_brief = !change->call->is_dry_run;
     for (int i = 0; i < count; i++) {
         const int node = settings_find_node(change->settings, names[i]);
 
-        if (node == SETTINGS_NO_NODE)
-            fprintf(change->call->out, "%s is not in the node list\n", names[i]);
-        else if (mark_leaving(change, node, err) < 0)
+        if (node != SETTINGS_NO_NODE && mark_leaving(change, node, err) < 0)
             return -EPERM;
         is_any_member |= node != SETTINGS_NO_NODE;
+        strbuf_add_item(&list, ", ", "%s", names[i]);
     }
-    if (!is_any_member)
-        return 0;
-    const int r = change_node_list(change, err);
-    if (r < 0)
-        return r;
-    print_advice_for_removed_nodes(change);
-    return rotate_keys(change, err);
+    if (!is_any_member && change->confirmation_result < 0)
+        return err_set(err, -change->confirmation_result,
+                       "this node does not list %s, but its list may be outdated: %s", text,
+                       change->confirmation_err.text);
+    for (int i = 0; is_any_member && i < count; i++)
+        if (settings_find_node(change->settings, names[i]) == SETTINGS_NO_NODE)
+            fprintf(change->call->out, "%s is not in the node list\n", names[i]);
+    const int r = is_any_member ? change_node_list(change, err) : 0;
+    return r < 0 ? r : finish_removal(change, text, is_any_member, err);
 }
 
 int admin_node_run(struct admin_call *call, int argc, char **argv, struct err *err)
@@ -381,10 +454,12 @@ int admin_node_run(struct admin_call *call, int argc, char **argv, struct err *e
         return err_set(err, EPERM,
                        "this cluster has no shared configuration; run `reghactl setup "
                        "--shared-config` first, or edit regha.conf on every node");
+    struct node_change change = {.call = call};
+    change.confirmation_result = confirm_files(call, &change.confirmation_err);
     const int r = admin_invite_read_settings(&settings, err);
     if (r < 0)
         return r;
-    struct node_change change = {.call = call, .settings = settings};
+    change.settings = settings;
     if (is_remove)
         return remove_nodes(&change, argc - 1, argv + 1, err);
     change.name = argv[1];

@@ -75,6 +75,9 @@ static bool inject_node_fault(int code)
     case HEALTH_CODE_CLUSTER_KEY_MISSING:
         world->lacks_cluster_key = true;
         return true;
+    case HEALTH_CODE_ROTATION_UNFINISHED:
+        world->key_rotation_step_at = AGO(60);
+        return true;
     case HEALTH_CODE_FIREWALL_HAS_REGHA_TABLES:
         world->boot_ruleset.path = "/etc/nftables.conf";
         return true;

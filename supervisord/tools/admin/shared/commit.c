@@ -199,8 +199,9 @@ static int run_trial(const struct admin_commit *commit, struct trial *trial,
     struct admin_cluster *cluster = &commit->writer->cluster;
 
     memcpy(trial->digest, cluster->digest, sizeof(trial->digest));
-    fprintf(commit->call->out, "Testing the change (configuration generation %llu)\n",
-            (unsigned long long)generation->serial);
+    if (!commit->call->is_brief)
+        fprintf(commit->call->out, "Testing the change (configuration generation %llu)\n",
+                (unsigned long long)generation->serial);
     int r = admin_writer_install(commit->state, generation, err);
     if (r == 0)
         r = wait_for(commit, trial, check_installed, ADMIN_WRITER_INSTALL_TIMEOUT_NS, err);
@@ -317,7 +318,7 @@ int admin_commit_run(const struct admin_commit *commit, struct err *err)
     if (r == 0 && !commit->writer->cluster.is_serving)
         fputs("Warning: the registry is not ready on any node; see reghactl show health\n",
               commit->call->out);
-    if (r == 0)
+    if (r == 0 && !commit->call->is_brief)
         fprintf(commit->call->out, "The change is in effect (configuration generation %llu)\n",
                 (unsigned long long)serial + 1);
     return r;
