@@ -13,6 +13,7 @@
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/macro.h"
+#include "base/strbuf.h"
 
 #define CREDENTIAL_FILE_BYTES_MAX 1024
 /*
@@ -79,10 +80,13 @@ static int read_credential_file(const char *path, struct probe_credential *ret_c
 
     if (result < 0)
         return err_set(err, -result, "%s %s", path, read_err.text);
+    const size_t bom_bytes = string_bom_bytes(file.bytes);
+    const struct file text = {.bytes = file.bytes + bom_bytes,
+                              .length_bytes = file.length_bytes - bom_bytes};
     if (file.stat.st_mode & FORBIDDEN_FILE_MODE_BITS)
         result = err_set(err, EPERM, "%s has mode 0%o, must be 0600 or 0640", path,
                          (unsigned)(file.stat.st_mode & 07777));
-    else if (!split_user_password(&file, ret_credential))
+    else if (!split_user_password(&text, ret_credential))
         result = err_set(err, EINVAL, "%s must contain one line of the form user:password", path);
     explicit_bzero(file.bytes, file.length_bytes);
     return result;

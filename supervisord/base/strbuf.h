@@ -62,4 +62,10 @@ static inline bool string_has_prefix(const char *string, const char *prefix)
     return strncmp(string, prefix, strlen(prefix)) == 0;
 }
 
+/* Returns the length of the UTF-8 byte order mark, which Windows editors write first: 3 or 0. */
+static inline size_t string_bom_bytes(const char *string)
+{
+    return string_has_prefix(string, "\xef\xbb\xbf") ? 3 : 0;
+}
+
 #endif

@@ -7,13 +7,6 @@
 
 #include "base/strbuf.h"
 
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
-
-size_t text_splice_bom_bytes(const char *text)
-{
-    return string_has_prefix(text, BYTE_ORDER_MARK) ? strlen(BYTE_ORDER_MARK) : 0;
-}
-
 const char *text_splice_line_break(const char *text)
 {
     return text[strcspn(text, "\r\n")] == '\r' ? "\r\n" : "\n";
@@ -21,7 +14,7 @@ const char *text_splice_line_break(const char *text)
 
 size_t text_splice_line_start(const char *text, size_t offset)
 {
-    const size_t first = text_splice_bom_bytes(text);
+    const size_t first = string_bom_bytes(text);
 
     while (offset > first && text[offset - 1] != '\n')
         offset--;

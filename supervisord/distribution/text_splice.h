@@ -5,9 +5,6 @@
 
 #include <stddef.h>
 
-/* Returns the length of the UTF-8 byte order mark at the start of `text`: 3 or 0. */
-size_t text_splice_bom_bytes(const char *text);
-
 /* Returns the line break that `text` uses: "\r\n" or "\n". */
 const char *text_splice_line_break(const char *text);
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "base/strbuf.h"
 #include "supervisord/distribution/text_splice.h"
 #include "supervisord/distribution/yaml_tree.h"
 #include "supervisord/distribution/yaml_value.h"
@@ -82,7 +83,7 @@ static bool is_requested_result(const struct edit *edit, const struct yaml_tree_
 /* Converts a position of yaml_tree, which counts characters, to an offset in bytes. */
 static size_t offset_of(const struct edit *edit, size_t position)
 {
-    size_t offset = text_splice_bom_bytes(edit->text);
+    size_t offset = string_bom_bytes(edit->text);
 
     for (; position > 0 && edit->text[offset] != '\0'; position--) {
         offset++;

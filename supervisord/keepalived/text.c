@@ -5,11 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/strbuf.h"
 #include "supervisord/keepalived/expand.h"
 #include "supervisord/keepalived/token.h"
 
-/* Windows editors prepend a byte order mark to UTF-8 files. */
-#define BYTE_ORDER_MARK      "\xef\xbb\xbf"
 #define DEFINITION_BYTES_MAX 65536 /* Maximum size of a multi-line definition. */
 
 struct config_reader {
@@ -256,8 +255,7 @@ static int read_config_file(struct config_reader *config_reader, const char *pat
                              reason);
     } else if (path_copy != NULL && dir != NULL) {
         set_current_dir(config_reader, dir);
-        read_lines(config_reader, path_copy,
-                   file.bytes + (strncmp(file.bytes, BYTE_ORDER_MARK, 3) == 0 ? 3 : 0));
+        read_lines(config_reader, path_copy, file.bytes + string_bom_bytes(file.bytes));
         if (previous_dir != NULL)
             set_current_dir(config_reader, previous_dir);
     }

@@ -229,6 +229,7 @@ static const char *get_registry_error(void *owner, const char *path)
 static int decode_cluster_key(const struct file *file, mode_t forbidden_mode,
                               uint8_t key[HOST_CLUSTER_KEY_BYTES])
 {
+    const size_t bom_bytes = string_bom_bytes(file->bytes);
     const char *end;
     size_t decoded_bytes;
 
@@ -240,8 +241,8 @@ static int decode_cluster_key(const struct file *file, mode_t forbidden_mode,
         return -ENOENT;
     if (file->stat.st_mode & forbidden_mode)
         return -EPERM;
-    if (sodium_hex2bin(key, HOST_CLUSTER_KEY_BYTES, file->bytes, file->length_bytes, NULL,
-                       &decoded_bytes, &end) < 0 ||
+    if (sodium_hex2bin(key, HOST_CLUSTER_KEY_BYTES, file->bytes + bom_bytes,
+                       file->length_bytes - bom_bytes, NULL, &decoded_bytes, &end) < 0 ||
         decoded_bytes != HOST_CLUSTER_KEY_BYTES || end[strspn(end, " \r\n")] != '\0')
         return -EINVAL;
     return 0;
@@ -403,12 +404,13 @@ static int read_password(void *owner, const char *path,
     const int r = file_read(path, KEY_FILE_BYTES_MAX, &file, err);
     if (r < 0)
         return r;
-    const size_t length = strcspn(file.bytes, "\r\n");
+    const char *text = file.bytes + string_bom_bytes(file.bytes);
+    const size_t length = strcspn(text, "\r\n");
     const bool is_accessible_to_others = (file.stat.st_mode & SECRET_FILE_FORBIDDEN_MODE) != 0;
-    const bool is_usable = !is_accessible_to_others && is_valid_password(file.bytes, length);
+    const bool is_usable = !is_accessible_to_others && is_valid_password(text, length);
     memset(password, 0, VRRP_PARAMS_PASSWORD_BYTES + 1);
     if (is_usable)
-        memcpy(password, file.bytes, length);
+        memcpy(password, text, length);
     sodium_memzero(file.bytes, file.length_bytes);
     if (is_accessible_to_others)
         return err_set(err, EPERM, "%s is readable by other users, must have mode 0600", path);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "base/strbuf.h"
 #include "supervisord/distribution/text_splice.h"
 #include "supervisord/settings/syntax/scan.h"
 
@@ -76,7 +77,7 @@ static int scan_and_mask(char *mask, FILE *out, struct err *err)
     struct source_location location = {"", 1};
     enum settings_scan_result result = SETTINGS_SCAN_CONTINUE;
 
-    for (char *p = mask + text_splice_bom_bytes(mask); *p && result != SETTINGS_SCAN_ERROR; p++) {
+    for (char *p = mask + string_bom_bytes(mask); *p && result != SETTINGS_SCAN_ERROR; p++) {
         const enum settings_scan_state before = scanner.state;
         result = settings_scan_feed(&scanner, *p, location, out);
         location.line += *p == '\n';
@@ -231,7 +232,7 @@ static int locate(struct edit *edit)
     const char *path = edit->path;
 
     edit->is_group = true;
-    edit->content_start = text_splice_bom_bytes(edit->text);
+    edit->content_start = string_bom_bytes(edit->text);
     edit->content_end = strlen(edit->text);
     for (;;) {
         const bool is_found = find_entry(edit, *path ? path : NULL);

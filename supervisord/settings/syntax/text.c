@@ -9,6 +9,7 @@
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/fnv.h"
+#include "base/strbuf.h"
 #include "supervisord/settings/syntax/scan.h"
 
 /* From `first_line` on, the combined text comes from `file`, starting at its line `file_line`. */
@@ -103,12 +104,9 @@ static int expand_include(struct include_expander *expander, struct source_locat
 static int scan_file_content(struct include_expander *expander, const struct file *file,
                              const char *path, unsigned depth)
 {
-    static const char byte_order_mark[] = "\xef\xbb\xbf";
-    const size_t start =
-        strncmp(file->bytes, byte_order_mark, 3) == 0 ? sizeof(byte_order_mark) - 1 : 0;
     struct source_location location = {path, 1};
 
-    for (size_t i = start; i <= file->length_bytes; i++) {
+    for (size_t i = string_bom_bytes(file->bytes); i <= file->length_bytes; i++) {
         const char byte = file->bytes[i];
         if (byte == '\0' && i < file->length_bytes)
             return report_error(expander, location, "contains a NUL byte, must be a text file");

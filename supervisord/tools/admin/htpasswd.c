@@ -101,6 +101,10 @@ void admin_htpasswd_generate_password(struct admin_htpasswd_password *ret_passwo
 int admin_htpasswd_parse_password(const char *bytes, size_t length,
                                   struct admin_htpasswd_password *ret_password, struct err *err)
 {
+    const size_t bom_bytes = length >= 3 ? string_bom_bytes(bytes) : 0;
+
+    bytes += bom_bytes;
+    length -= bom_bytes;
     length -= length > 0 && bytes[length - 1] == '\n';
     length -= length > 0 && bytes[length - 1] == '\r';
     if (length == 0)

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/strbuf.h"
 #include "supervisord/distribution/yaml_edit.h"
 #include "supervisord/tools/admin/config/stage.h"
 
@@ -98,7 +99,9 @@ int admin_target_copy_file(const struct admin_target *target, const char *path, 
 {
     const struct admin_file *file = path[0] != '\0' ? admin_change_get(target->change, path) : NULL;
 
-    *ret_text = file ? strdup(file->data) : NULL;
+    /* The registry accepts a byte order mark only in config.yml. */
+    const bool is_yaml = strcmp(path, target->registry->params.config_path) == 0;
+    *ret_text = file ? strdup(file->data + (is_yaml ? 0 : string_bom_bytes(file->data))) : NULL;
     return file && !*ret_text ? err_set(err, ENOMEM, "out of memory") : 0;
 }
 

@@ -62,7 +62,7 @@ static int load_login(struct login *login, struct err *err)
         admin_target_copy_file(target, login->credential_path, &login->credential, err) < 0)
         return -ENOMEM;
     const struct admin_file *file = login->htpasswd ? admin_change_get(target->change, path) : NULL;
-    if (file && file->length != strlen(login->htpasswd))
+    if (file && file->length != strlen(file->data))
         return err_set(err, EINVAL, "%s contains NUL bytes: save it as UTF-8, not UTF-16", path);
     if (!login->htpasswd && is_login_on(login) && is_regular_file(path))
         return err_set(

@@ -14,6 +14,7 @@
 #include "base/cleanup.h"
 #include "base/os/privileges.h"
 #include "base/os/process.h"
+#include "base/strbuf.h"
 
 #define CLUSTER_KEY_BYTES 32
 /*
@@ -167,7 +168,8 @@ int ctl_key_check(const char *path, FILE *out, struct err *err)
     if (bytes < 0)
         return err_set_from_errno(err, "cannot read %s", path);
     text[bytes] = '\0';
-    result = decode_key(path, text, (size_t)bytes, key, err);
+    const size_t bom_bytes = string_bom_bytes(text);
+    result = decode_key(path, text + bom_bytes, (size_t)bytes - bom_bytes, key, err);
     sodium_memzero(text, sizeof(text));
     if (result < 0)
         return result;

@@ -224,6 +224,8 @@ int ctl_session_run_stdin(const struct ctl_session *session)
         if (getline(&line, &capacity, stdin) < 0)
             break;
         line[strcspn(line, "\r\n")] = '\0';
+        const size_t bom_bytes = string_bom_bytes(line);
+        memmove(line, line + bom_bytes, strlen(line) - bom_bytes + 1);
         if (is_quit_command(line))
             break;
         if (line[strspn(line, " \t")] != '\0') {

@@ -10,7 +10,7 @@
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/macro.h"
-#include "supervisord/distribution/text_splice.h"
+#include "base/strbuf.h"
 #include "supervisord/distribution/yaml_edit.h"
 #include "supervisord/settings/syntax/edit.h"
 #include "supervisord/tools/admin/certificate.h"
@@ -337,7 +337,7 @@ static int stage_storage_ca(const struct setup_machine *machine, const char *pat
     /* Go skips a certificate that follows a byte order mark. */
     const int r =
         put_if_different(change, SETUP_CONFIG_STORAGE_CA_PATH,
-                         file.bytes + text_splice_bom_bytes(file.bytes), ADMIN_ACCESS_PUBLIC, err);
+                         file.bytes + string_bom_bytes(file.bytes), ADMIN_ACCESS_PUBLIC, err);
     if (r < 0 || configured_path[0] != '\0')
         return r;
     return settings_edit_append(regha_config, "registries[0].environment",

@@ -15,7 +15,7 @@
 #include "base/os/options.h"
 #include "base/os/secrets.h"
 #include "base/strbuf.h"
-#include "supervisord/distribution/text_splice.h"
+#include "supervisord/tools/admin/config/session.h"
 #include "supervisord/tools/setup/nodes.h"
 #include "supervisord/tools/setup/setup.h"
 
@@ -72,7 +72,7 @@ static int report_usage_error(const char *text)
 
 static int store_secret_key(const char *text, struct setup_answers *answers)
 {
-    text += text_splice_bom_bytes(text);
+    text += string_bom_bytes(text);
     const size_t length = strcspn(text, "\r\n");
 
     if (length == 0 || length >= sizeof(answers->secret_key))

@@ -41,7 +41,7 @@ static bool find_value(const char *p, char value[VALUE_BYTES])
 {
     bool is_complete = true;
 
-    p += string_has_prefix(p, "\xef\xbb\xbf") ? 3 : 0;
+    p += string_bom_bytes(p);
     for (p += strspn(p, BLANKS); *p != '\0'; p += strspn(p, BLANKS)) {
         p += string_has_prefix(p, "export ") ? strlen("export ") : 0;
         const size_t name_bytes = strcspn(p, "= \t\n"), equals = strcspn(p, "=\n");

@@ -8,7 +8,6 @@
 #include "base/file.h"
 #include "base/strbuf.h"
 
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
 #define SEPARATORS      " \t\r,;\"'"
 #define HOST_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-:[]"
 
@@ -77,7 +76,7 @@ int gc_keep_file_parse(const struct gc_mark_state *mark, char *text, size_t leng
 
     if (strlen(text) != length)
         return err_set(err, EINVAL, "is not ASCII or UTF-8 text");
-    text += string_has_prefix(text, BYTE_ORDER_MARK) ? strlen(BYTE_ORDER_MARK) : 0;
+    text += string_bom_bytes(text);
     /* A failed command leaves an empty file behind. */
     if (text[strspn(text, SEPARATORS "\n")] == '\0')
         return err_set(err, EINVAL, "is empty; if no image must stay, write a # comment into it");
