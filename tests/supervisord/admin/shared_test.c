@@ -131,10 +131,15 @@ static int check_undo(const char *before, const char *after, const char *node, c
     const struct admin_snapshot first = make_snapshot(CONFIG, before),
                                 third = make_snapshot(CONFIG, edit);
     struct admin_snapshot second = make_snapshot(CONFIG, after);
+    struct arena *arena = arena_new();
     struct err err;
 
     admin_edits_record_author(&second, &first, "n1");
-    return admin_edits_check_undo(&third, &second, node, stdout, &err);
+    admin_edits_mask_removed_lines(&second, arena);
+    assert_null(strstr(second.files[0].former_text, "secret"));
+    const int r = admin_edits_check_undo(&third, &second, node, stdout, &err);
+    arena_free(arena);
+    return r;
 }
 
 static void test_refuses_only_the_undoing_of_another_nodes_change(void **state)
@@ -147,6 +152,7 @@ static void test_refuses_only_the_undoing_of_another_nodes_change(void **state)
     assert_int_equal(check_undo("a: 1\n", "a: 1\nauth:\n", "n2", "a: 2\nauth:\n"), 0);
     assert_int_equal(check_undo("a: 1\n", "a: 1\nauth:\n", "n2", "a: 2\r\nauth:\r\n"), 0);
     assert_int_equal(check_undo("a: 1\n", "a: 2\n", "n2", "a: 3\n"), 0);
+    assert_int_equal(check_undo("a: secret\r\n", "a: 2\n", "n2", "a: secret\n"), -EPERM);
 }
 
 static void test_keeps_no_former_credential(void **state)

@@ -2,13 +2,15 @@
 #include "supervisord/tools/admin/shared/edits.h"
 
 #include <errno.h>
-#include <glob.h>
+#include <fnmatch.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "base/fnv.h"
 #include "base/os/process.h"
+#include "base/strbuf.h"
 #include "base/string_list.h"
 #include "base/text/ascii.h"
 #include "supervisord/bundle/diff.h"
@@ -17,6 +19,8 @@
 #include "supervisord/tools/admin/shared/permissions.h"
 
 #define FORMER_TEXT_BYTES_MAX 32768 /* The comparison of lines is quadratic. */
+#define MASK_PREFIX           "(a line with the checksum "
+#define MASK_BYTES            (sizeof(MASK_PREFIX) + 16)
 
 /* Finds `path` in `text`, but not as a part of a longer path. */
 static const char *find_path(const char *text, const char *path)
@@ -92,6 +96,25 @@ static const struct admin_file *find_outside_file(const struct admin_snapshot *f
     return NULL;
 }
 
+/* certbot renews a certificate by pointing the links in live/ at new files in archive/. */
+static int refuse_renewed_files(const struct admin_snapshot *files, struct err *err)
+{
+    for (const struct admin_file *file = files->files; file < files->files + files->count; file++) {
+        CLEANUP(cleanup_free_string)
+        char *target = file->path[0] == '/' ? realpath(file->path, NULL) : NULL;
+
+        if (target &&
+            (fnmatch("*/letsencrypt/live/*", file->path, 0) == 0 ||
+             (strcmp(target, file->path) != 0 && fnmatch("*/archive/*[0-9].pem", target, 0) == 0)))
+            return err_set(
+                err, EPERM,
+                "a copy of %.90s would miss certbot's renewals; run reghactl certificate install with the "
+                "files, also as a deploy hook, or list them in local_files",
+                file->path);
+    }
+    return 0;
+}
+
 int admin_edits_read(struct admin_snapshot *files, const struct admin_snapshot *base,
                      struct arena *arena, FILE *out, struct err *err)
 {
@@ -110,8 +133,13 @@ int admin_edits_read(struct admin_snapshot *files, const struct admin_snapshot *
     }
     if (r == 0)
         r = admin_permissions_check(files, base, settings, err);
+    if (r == 0)
+        r = refuse_renewed_files(files, err);
     while (r == 0 && (file = find_outside_file(files, settings))) {
-        fprintf(out, "%s is copied next to the registry's configuration\n", file->path);
+        fprintf(
+            out,
+            "%s is copied next to the registry's configuration; later changes of the original have no effect\n",
+            file->path);
         r = copy_in(files, arena, settings, *file, err);
     }
     return r;
@@ -185,14 +213,44 @@ static const char *skip_line(const char *line)
     return line + (*line == '\n');
 }
 
+/* Returns the line that stands for a removed one. Its hash is too short to confirm a guessed secret. */
+static const char *mask_line(const char *line, char mask[MASK_BYTES])
+{
+    const uint32_t hash = fnv32_add(FNV32_INIT, line, get_line_length(line));
+
+    snprintf(mask, MASK_BYTES, MASK_PREFIX "%04x)", (hash >> 16) ^ (hash & 0xffff));
+    return mask;
+}
+
+/* `line` may be masked. */
 static bool has_line(const char *text, const char *line)
 {
     const size_t length = get_line_length(line);
+    char mask[MASK_BYTES];
 
-    for (; *text != '\0'; text = skip_line(text))
-        if (get_line_length(text) == length && memcmp(text, line, length) == 0)
+    for (; *text != '\0'; text = skip_line(text)) {
+        const char *other = string_has_prefix(line, MASK_PREFIX) ? mask_line(text, mask) : text;
+
+        if (get_line_length(other) == length && memcmp(other, line, length) == 0)
             return true;
+    }
     return false;
+}
+
+static const char *mask_removed_lines(const char *former, const char *text, struct arena *arena)
+{
+    char masked[2 * FORMER_TEXT_BYTES_MAX], mask[MASK_BYTES];
+    struct strbuf buffer = strbuf_from_buffer(masked, sizeof(masked));
+
+    for (const char *line = former; *line != '\0'; line = skip_line(line)) {
+        const bool is_kept = get_line_length(line) == 0 || string_has_prefix(line, MASK_PREFIX) ||
+                             has_line(text, line);
+        const char *kept = is_kept ? line : mask_line(line, mask);
+
+        strbuf_format(&buffer, "%.*s\n", (int)get_line_length(kept), kept);
+    }
+    const char *copy = arena_strdup(arena, masked);
+    return copy ? copy : "";
 }
 
 /* Counts the lines that are in `a` but not in `b`: in counts[1] if `edit` has them, else in [0]. */
@@ -255,17 +313,9 @@ void admin_edits_record_author(struct admin_snapshot *files, const struct admin_
     }
 }
 
-void admin_edits_print_saved(const struct admin_snapshot *files, FILE *out)
+void admin_edits_mask_removed_lines(struct admin_snapshot *files, struct arena *arena)
 {
-    char pattern[PATH_MAX];
-    glob_t matches;
-
-    for (const struct admin_file *file = files->files; file < files->files + files->count; file++) {
-        snprintf(pattern, sizeof(pattern), "%s.unpublished*", file->path);
-        if (file->path[0] != '/' || glob(pattern, 0, NULL, &matches) != 0)
-            continue;
-        for (size_t i = 0; i < matches.gl_pathc; i++)
-            fprintf(out, "Note: %s holds an edit that was never published\n", matches.gl_pathv[i]);
-        globfree(&matches);
-    }
+    /* An unchanged file needs this too, because an older release masks nothing. */
+    for (struct admin_file *file = files->files; file < files->files + files->count; file++)
+        file->former_text = mask_removed_lines(file->former_text, file->data, arena);
 }

@@ -40,7 +40,7 @@ int admin_edits_check_undo(const struct admin_snapshot *files, const struct admi
 void admin_edits_record_author(struct admin_snapshot *files, const struct admin_snapshot *base,
                                const char *node);
 
-/* Lists the local edits that were saved aside next to the files. */
-void admin_edits_print_saved(const struct admin_snapshot *files, FILE *out);
+/* Replaces each removed line in those records with a checksum, because it may hold a secret. */
+void admin_edits_mask_removed_lines(struct admin_snapshot *files, struct arena *arena);
 
 #endif
