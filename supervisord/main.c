@@ -22,6 +22,7 @@
 #include "supervisord/console/fields/error_counters.h"
 #include "supervisord/console/http/server.h"
 #include "supervisord/core/core.h"
+#include "supervisord/settings/applied.h"
 #include "supervisord/settings/host.h"
 
 #define DEFAULT_CONFIG_PATH "/etc/regha/regha.conf"
@@ -234,25 +235,12 @@ static int run_daemon(const struct options *options)
 
 static int print_allowlist(const char *path)
 {
-    struct settings_host_ops host_callbacks;
     struct settings *settings;
-    struct host *host;
-    struct err err;
 
-    if (host_new(&host, &err) < 0) {
-        fprintf(stderr, "reghad: %s\n", err.text);
-        return EXIT_FAILURE;
-    }
-    host_callbacks = host_get_callbacks(host);
-    /*
-     * Do not read the registries' own configuration files here: an error in one of them must not
-     * prevent the launcher's allowlist from being generated.
-     */
-    host_callbacks.get_registry_info = host_get_registry_info_stub;
-    const int r = settings_read(path, &host_callbacks, stderr, stderr, &settings);
-    host_free(host);
+    /* An error in a registry's own files must not prevent the launcher's allowlist. */
+    const int r = host_read_settings(path, stderr, stderr, &settings);
     if (r < 0)
-        return EXIT_INVALID_CONFIG;
+        return r == -EINVAL ? EXIT_INVALID_CONFIG : EXIT_FAILURE;
     settings_write_allowlist(settings, stdout);
     settings_free(settings);
     return fflush(stdout) == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
@@ -292,7 +280,7 @@ int main(int argc, char **argv)
     case MODE_TEST_CONFIG:
         return configtest_run(options.config_path, options.dump_config, stdout, stderr);
     case MODE_PRINT_ALLOWLIST:
-        return print_allowlist(options.config_path);
+        return print_allowlist(settings_applied_select(options.config_path));
     case MODE_DESCRIBE_CONFIG_KEYS:
         settings_write_key_reference(stdout);
         return EXIT_SUCCESS;

@@ -210,6 +210,15 @@ groups:
           description: "Pulls still work. 'reghactl show health' names the disk; delete images with 'reghactl gc --keep-deleted 0' or enlarge it."
           runbook: "man regha-troubleshoot, entry ReghaStoreFull"
           runbook_url: "man/regha-troubleshoot.7.md#reghastorefull"
+      - alert: ReghaLoginLost
+        expr: regha_health_issues{code="registry-login-lost"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The registry on {{ $labels.instance }} no longer requires a login"
+          description: "Anyone who reaches it can pull, push and delete images. Restore the auth section of config.yml."
+          runbook: "man regha-troubleshoot, entry ReghaLoginLost"
+          runbook_url: "man/regha-troubleshoot.7.md#reghaloginlost"
       - alert: ReghaGcFailed
         expr: regha_health_issues{code="gc-failed"} > 0
         for: 5m

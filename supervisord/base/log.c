@@ -124,6 +124,16 @@ void log_open(const char *program, enum log_level max_level)
     choose_sink();
 }
 
+bool log_use_journal(void)
+{
+    if (log_state.sink == SINK_JOURNAL)
+        return true;
+    const int fd = access(JOURNAL_SOCKET, F_OK) == 0 ? open_journal_socket() : -1;
+    if (fd >= 0)
+        set_sink(SINK_JOURNAL, fd);
+    return fd >= 0;
+}
+
 void log_set_level(enum log_level max_level)
 {
     log_state.max_level = max_level;

@@ -32,6 +32,9 @@ void log_open(const char *program, enum log_level max_level);
 void log_set_level(enum log_level max_level);
 bool log_is_stderr_journal(void);
 
+/* Logs to the journal even if stderr is a terminal. Returns false if the host has no journal. */
+bool log_use_journal(void);
+
 /*
  * log_set_node() adds the field REGHA_NODE to each journal entry. The name is truncated to
  * LOG_NODE_BYTES, and an empty name omits the field.

@@ -168,7 +168,10 @@ int bundle_publish_begin(struct world_registry *registry, uint64_t generation,
     struct bundle_buffer *bundle_data = load_bundle_of_generation(agreement, generation, err);
     if (!bundle_data)
         return -ENOENT;
-    r = bundle_publish_buffer(agreement, bundle_data, cause, uid, err);
+    r = registry_cache_check_login(agreement->replication->registry_cache, &registry->settings,
+                                   bundle_data->bytes, bundle_data->length_bytes, err);
+    if (r == 0)
+        r = bundle_publish_buffer(agreement, bundle_data, cause, uid, err);
     bundle_buffer_unref(bundle_data);
     return r;
 }

@@ -529,7 +529,9 @@ static struct bundle_step_inputs gather_consensus_inputs(const struct agreement 
                                    !lacks_derived_variable(agreement),
         .is_paused =
             operator_is_paused(&replication->world->overrides, replication->world->wall_ns),
-        .has_config_error = registry->config_error[0] != '\0',
+        .has_config_error = registry->config_error[0] != '\0' ||
+                            registry_cache_check_login(replication->registry_cache, settings, NULL,
+                                                       0, &(struct err){""}) < 0,
         .should_run_registry = registry->should_run,
         .running_bundle_digest =
             registry->status.pid != 0 ? registry->status.running_config_digest : "",

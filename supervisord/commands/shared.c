@@ -8,6 +8,7 @@
 #include "supervisord/bundle/publish.h"
 #include "supervisord/bundle/shared.h"
 #include "supervisord/commands/table.h"
+#include "supervisord/settings/model/router_family.h"
 
 #define OFFER_TIMEOUT_NS (20 * NS_PER_S)
 
@@ -111,6 +112,26 @@ static bool requires_login(const struct world *world, const char *name)
     return false;
 }
 
+/* Whether `text` is neither a VIP nor the listen address of a registry. */
+static bool is_new_address(const struct settings *settings, const char *text)
+{
+    struct address address;
+
+    for (size_t i = 0; i < settings->registry_count; i++)
+        if (strcmp(settings->registries[i].params.listen_address, text) == 0)
+            return false;
+    return address_parse(text, &address) < 0 || !router_family_is_vip(settings, &address);
+}
+
+static int reload_applied_files(struct command_call *call)
+{
+    struct err err;
+
+    return core_reload_applied_config(call->context->core, call->now, &err) < 0
+               ? command_call_finish(call, WORLD_COMMAND_FAILED, "%s", err.text)
+               : WORLD_COMMAND_DONE;
+}
+
 int command_shared_run(struct command_call *call)
 {
     struct bundle_replication *replication = call->context->core->bundles;
@@ -121,6 +142,8 @@ int command_shared_run(struct command_call *call)
         bundle_publish_write_outcome(replication->world, call->out);
         return WORLD_COMMAND_DONE;
     }
+    if (strcmp(action, "reload") == 0)
+        return reload_applied_files(call);
     if (strcmp(action, "outdated") == 0)
         return command_call_finish(call, WORLD_COMMAND_DONE,
                                    has_outdated_files(replication->world, argument) ? "yes" : "no");
@@ -128,6 +151,10 @@ int command_shared_run(struct command_call *call)
         return command_call_finish(call, WORLD_COMMAND_DONE,
                                    bundle_publish_is_waiting_for_nodes(replication->world) ? "yes"
                                                                                            : "no");
+    if (strcmp(action, "new") == 0)
+        return command_call_finish(call, WORLD_COMMAND_DONE,
+                                   is_new_address(replication->world->settings, argument) ? "yes"
+                                                                                          : "no");
     if (strcmp(action, "closed") == 0)
         return command_call_finish(call, WORLD_COMMAND_DONE,
                                    requires_login(replication->world, argument) ? "yes" : "no");

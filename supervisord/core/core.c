@@ -26,6 +26,7 @@
 #include "supervisord/core/runtime_state.h"
 #include "supervisord/core/vip_ping.h"
 #include "supervisord/settings/allowlist.h"
+#include "supervisord/settings/applied.h"
 #include "supervisord/world/journal.h"
 
 #define PERIODIC_TASKS_INTERVAL_NS (1 * NS_PER_S)
@@ -61,14 +62,16 @@ static void log_warnings(char *text)
  * Reads and parses regha.conf. If `expected_hash` is nonzero, returns -ESTALE unless the file's
  * text still has that hash.
  */
-static int read_settings(struct core *core, uint32_t expected_hash, FILE *errors,
+static int read_settings(struct core *core, bool takes_edits, uint32_t expected_hash, FILE *errors,
                          struct settings **ret_settings)
 {
+    const char *path = core->world.settings_path;
     struct memory_stream warnings = {0};
 
     if (!open_memory_stream(&warnings))
         return -ENOMEM;
-    int r = registry_cache_read_settings(&core->registry_cache, core->world.settings_path, errors,
+    int r = registry_cache_read_settings(&core->registry_cache,
+                                         takes_edits ? path : settings_applied_select(path), errors,
                                          warnings.out, ret_settings);
     fclose(warnings.out);
     if (r == 0 && expected_hash != 0 && (*ret_settings)->config_text_hash != expected_hash) {
@@ -136,14 +139,14 @@ static void record_reload_result(struct core *core, bool succeeded, struct monot
                           : "the reload failed; the previous configuration stays active");
 }
 
-int core_reload_config(struct core *core, struct monotime now, struct err *err)
+static int reload_config(struct core *core, bool takes_edits, struct monotime now, struct err *err)
 {
     struct memory_stream errors = {0};
     struct settings *settings;
 
     if (!open_memory_stream(&errors))
         return err_set(err, ENOMEM, "cannot read the configuration: out of memory");
-    int r = read_settings(core, 0, errors.out, &settings);
+    int r = read_settings(core, takes_edits, 0, errors.out, &settings);
     if (r == 0 && !allowlist_check(settings, core->allowlist_path, errors.out)) {
         settings_free(settings);
         r = -EPERM;
@@ -154,10 +157,22 @@ int core_reload_config(struct core *core, struct monotime now, struct err *err)
                 errors.text);
     else
         r = apply_settings(core, settings, err);
+    if (r == 0)
+        core->has_loaded_edits = takes_edits && settings_applied_has_edits();
     record_reload_result(core, r == 0, now);
     save_reload_errors(&core->world.reload_stats, &errors);
     free(errors.text);
     return r;
+}
+
+int core_reload_config(struct core *core, struct monotime now, struct err *err)
+{
+    return reload_config(core, true, now, err);
+}
+
+int core_reload_applied_config(struct core *core, struct monotime now, struct err *err)
+{
+    return reload_config(core, false, now, err);
 }
 
 int core_check_config(struct core *core, FILE *out)
@@ -205,8 +220,8 @@ void core_recompute_default_settings(struct core *core, struct monotime now)
     core->are_settings_stale = false;
     if (!open_memory_stream(&errors))
         return;
-    const int r =
-        read_settings(core, core->world.settings->config_text_hash, errors.out, &settings);
+    const int r = read_settings(core, core->has_loaded_edits,
+                                core->world.settings->config_text_hash, errors.out, &settings);
     fclose(errors.out);
     if (r == -ESTALE) {
         log_defaults_update_postponed(
@@ -280,6 +295,7 @@ static void run_periodic_tasks(struct loop_timer *timer, struct monotime now)
     process_read_stats(core->loop, &state);
     core->world.processes[WORLD_PROCESS_REGHAD].stats = state;
     host_watch_poll_missing_address(core);
+    host_watch_poll_edits(core, now);
     storage_watch_rerun_due_probes(core, now);
     gc_coordinator_run_periodic_checks(core, now);
     other_vrrp_daemon_poll(core, now);
@@ -474,7 +490,7 @@ int core_open(struct core *core, struct loop *loop, const char *path, FILE *erro
     loop_timer_init(&core->once_per_second_timer, "tick", run_periodic_tasks, core);
     loop_timer_init(&core->readiness_poll_timer, "ready probe", poll_starting_registries, core);
     host_watch_init(core);
-    int r = read_settings(core, 0, errors, &settings);
+    int r = read_settings(core, false, 0, errors, &settings);
     if (r < 0)
         return r;
     r = open_subsystems(core, &err);

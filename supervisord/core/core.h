@@ -28,6 +28,9 @@ void core_close(struct core *core);
  */
 int core_reload_config(struct core *core, struct monotime now, struct err *err);
 
+/* Like core_reload_config(), but ignores edits of the shared configuration that were not applied. */
+int core_reload_applied_config(struct core *core, struct monotime now, struct err *err);
+
 /*
  * Recomputes the defaults that depend on the registries' config.yml and on this node's address,
  * such as ports, probes and secrets. Call when a config.yml has become known or changed, or when

@@ -639,6 +639,29 @@ static bool has_former_default_drain_timeout(const struct registry_config_source
     return false;
 }
 
+/*
+ * Whether a line has a key that only a login uses. This searches the text, because the key may be
+ * in a second document, or in a section that a duplicate key replaces.
+ */
+static bool has_login_key(const struct registry_config_source *source)
+{
+    static const char *const keys[] = {"htpasswd", "rootcertbundle", "jwks", "clientcas"};
+    const char *end = source->yaml + source->yaml_bytes;
+    bool is_comment = false;
+
+    for (const char *p = source->yaml; p < end; p++) {
+        is_comment = *p == '#' || (is_comment && *p != '\n');
+        for (size_t i = 0; !is_comment && i < ARRAY_SIZE(keys); i++) {
+            const size_t length = strlen(keys[i]);
+
+            if ((size_t)(end - p) > length && strncasecmp(p, keys[i], length) == 0 &&
+                strchr(":\"' ", p[length]))
+                return true;
+        }
+    }
+    return false;
+}
+
 int registry_yaml_parse_with_environment(const struct registry_config_source *source,
                                          struct registry_config_info *ret_info,
                                          struct registry_storage *ret_storage, struct err *err)
@@ -653,9 +676,16 @@ int registry_yaml_parse_with_environment(const struct registry_config_source *so
     const int r = extractors ? parse_and_extract_config(source, ret_info, arena, extractors, err)
                              : err_set(err, ENOMEM, "out of memory");
 
-    if (extractors && r == 0)
-        extractors->info.has_former_default_drain_timeout =
-            has_former_default_drain_timeout(source, &extractors->info);
+    if (extractors && r == 0) {
+        struct registry_config_info *info = &extractors->info;
+
+        info->has_former_default_drain_timeout = has_former_default_drain_timeout(source, info);
+        /* The "silly" backend accepts any Authorization header. */
+        info->is_open =
+            (info->auth_backend[0] == '\0' || strcmp(info->auth_backend, "silly") == 0) &&
+            !info->requires_client_certificate;
+        info->has_ignored_login = info->is_open && has_login_key(source);
+    }
     /* memcpy() includes the zeroed padding, because callers compare the results with memcmp(). */
     if (extractors && r == 0 && ret_info)
         memcpy(ret_info, &extractors->info, sizeof(*ret_info));

@@ -24,6 +24,10 @@
 #define REGISTRY_YAML_BYTES_MAX     ((size_t)1024 * 1024)
 #define REGISTRY_YAML_ENDPOINTS_MAX 16
 
+/* Follows the path of a config.yml for which `has_ignored_login` is set. */
+#define REGISTRY_YAML_IGNORED_LOGIN_TEXT                                                           \
+    "has login settings that have no effect: correct their spelling and indentation, or delete them"
+
 struct registry_config_info {
     /* http.addr with a numeric port, such as ":5000" or "127.0.0.1:5000". */
     char listen_address[REGISTRY_LISTEN_ADDRESS_BYTES];
@@ -43,6 +47,9 @@ struct registry_config_info {
     char tls_server_name[128];
     /* http.tls.clientcas is set, so a probe without a client certificate is rejected. */
     bool requires_client_certificate;
+    bool is_open; /* Clients need neither a login nor a client certificate. */
+    /* The registry is open, but the file has login settings in a place where they have no effect. */
+    bool has_ignored_login;
     bool has_http2_setting;     /* http.http2.disabled is set, to either value. */
     bool has_http_secret;       /* http.secret is set. */
     bool readonly;              /* storage.maintenance.readonly.enabled is true. */

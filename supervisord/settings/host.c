@@ -20,6 +20,7 @@
 #include "supervisord/distribution/registry_binary.h"
 #include "supervisord/settings/host_file.h"
 #include "supervisord/settings/networks.h"
+#include "supervisord/settings/settings.h"
 
 #define KEY_FILE_BYTES_MAX 256
 
@@ -418,6 +419,24 @@ static int read_password(void *owner, const char *path,
                ? 0
                : err_set(err, EINVAL,
                          "%s must contain a password of 1 to 8 printable ASCII characters", path);
+}
+
+int host_read_settings(const char *path, FILE *errors, FILE *warnings,
+                       struct settings **ret_settings)
+{
+    struct host *host = NULL;
+    struct err err;
+    int r = host_new(&host, &err);
+
+    if (r < 0) {
+        fprintf(errors, "%s\n", err.text);
+        return r;
+    }
+    struct settings_host_ops ops = host_get_callbacks(host);
+    ops.get_registry_info = host_get_registry_info_stub;
+    r = settings_read(path, &ops, errors, warnings, ret_settings);
+    host_free(host);
+    return r;
 }
 
 struct settings_host_ops host_get_callbacks(struct host *host)

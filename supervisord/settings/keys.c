@@ -437,6 +437,9 @@ static const struct config_key registry_config_keys[] = {
      CONFIG_KEY_HELP("the schedule and limits of garbage collection")},
     {"store", CONFIG_KEY_GROUP(settings_registry, store, settings_store, store_config_keys),
      CONFIG_KEY_OMIT_IF_UNSET, CONFIG_KEY_HELP("the storage that holds the registry's images")},
+    {"require_login", CONFIG_KEY_BOOL(settings_registry, requires_login), CONFIG_KEY_OMIT_IF_UNSET,
+     CONFIG_KEY_DEFAULT_DESCRIPTION("unset"),
+     CONFIG_KEY_HELP("whether regha refuses files with which the registry would require no login")},
     {"publish", CONFIG_KEY_ENUM(settings_registry, publish_mode),
      CONFIG_KEY_CHOICES(publish_mode_names), CONFIG_KEY_DEFAULT("when-all-agree"),
      CONFIG_KEY_HELP(

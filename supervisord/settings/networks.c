@@ -180,6 +180,28 @@ bool networks_has_interface(const struct networks *networks, const char *name)
  * The per-address hashes are summed, so the order in which the kernel lists the addresses does not
  * matter.
  */
+bool networks_is_reserved_address(const struct address *address)
+{
+    const in_addr_t candidate = address_to_in_addr(address).s_addr;
+    struct ifaddrs *list;
+    bool is_reserved = false;
+
+    if (address->family != AF_INET || getifaddrs(&list) < 0)
+        return false;
+    for (const struct ifaddrs *entry = list; entry; entry = entry->ifa_next) {
+        struct sockaddr_in local, netmask;
+        if (!entry->ifa_addr || entry->ifa_addr->sa_family != AF_INET)
+            continue;
+        memcpy(&local, entry->ifa_addr, sizeof(local));
+        memcpy(&netmask, entry->ifa_netmask, sizeof(netmask));
+        const in_addr_t mask = netmask.sin_addr.s_addr, network = local.sin_addr.s_addr & mask;
+        /* A /31 or /32 has neither (RFC 3021). */
+        is_reserved |= ntohl(~mask) > 1 && (candidate == network || candidate == (network | ~mask));
+    }
+    freeifaddrs(list);
+    return is_reserved;
+}
+
 uint32_t networks_hash(const struct networks *networks)
 {
     uint32_t hash_sum = 1;

@@ -35,6 +35,9 @@ int networks_find_interface_by_address(const struct networks *networks,
 int networks_find_interface_by_prefix(const struct networks *networks,
                                       const struct address *address, char interface[IFNAMSIZ]);
 
+/* Returns true for the first and the last address of an IPv4 network of this host. */
+bool networks_is_reserved_address(const struct address *address);
+
 bool networks_has_interface(const struct networks *networks, const char *name);
 
 /*

@@ -244,6 +244,29 @@ int registry_cache_get_s3_config(const struct registry_cache *cache, const char 
     return 0;
 }
 
+int registry_cache_check_login(const struct registry_cache *cache,
+                               const struct settings_registry *registry, const uint8_t *bytes,
+                               size_t length_bytes, struct err *err)
+{
+    const char *path = registry->params.config_path;
+    const struct registry_cache_entry *entry = registry_cache_find(cache, path);
+    struct parsed_config parsed;
+
+    if (!entry)
+        return 0;
+    /* The registry may accept a file that regha does not. */
+    const int r = bytes ? parse_bundle(bytes, length_bytes, &parsed, err) : 0;
+    if (r < 0)
+        return registry->requires_login ? r : 0;
+    explicit_bzero(&parsed.storage, sizeof(parsed.storage));
+    const struct registry_config_info *info = bytes ? &parsed.info : &entry->local_file_info;
+    if (info->is_open && registry->requires_login)
+        return err_set(err, EPERM, "require_login is true, but %.100s requires no login", path);
+    if (info->has_ignored_login && entry->has_bundle_info && !entry->bundle_info.is_open)
+        return err_set(err, EPERM, "%.100s " REGISTRY_YAML_IGNORED_LOGIN_TEXT, path);
+    return 0;
+}
+
 static bool is_config_in_use(const struct settings *settings, const char *path)
 {
     for (size_t i = 0; i < settings->registry_count; i++)

@@ -75,6 +75,14 @@ bool registry_cache_set_active_bundle(struct registry_cache *cache, const char *
 int registry_cache_get_s3_config(const struct registry_cache *cache, const char *path,
                                  struct s3_config *ret_s3);
 
+/*
+ * Returns -EPERM if publishing a bundle would open the registry against `require_login`, or by an
+ * error in config.yml. If `bytes` is NULL, it checks this node's files.
+ */
+int registry_cache_check_login(const struct registry_cache *cache,
+                               const struct settings_registry *registry, const uint8_t *bytes,
+                               size_t length_bytes, struct err *err);
+
 /* Drops the entries that no registry in `settings` refers to. */
 void registry_cache_prune(struct registry_cache *cache, const struct settings *settings);
 

@@ -54,6 +54,7 @@ static int load_settings_file(struct settings_loader *loader)
     int result = settings_text_read(loader->path, loader->arena, &loader->errors, &text);
     if (result < 0)
         return result;
+    loader->settings->text = text.bytes;
     loader->settings->config_text_hash = settings_text_hash(&text);
     result = settings_parse_text(&parser, &text, settings_keys_get_root_table(), loader->settings);
     return result < 0 ? result : fill_defaults_and_validate(loader);

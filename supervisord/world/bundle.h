@@ -85,6 +85,8 @@ struct world_shared_config {
     bool is_enabled; /* This node has opted in to the shared configuration. */
     /* Since when root has not installed the current generation on this node; 0 if it has. */
     struct monotime outdated_since;
+    /* Since when this node has had edits that were not applied; 0 if it has none. */
+    struct monotime edited_since;
 };
 
 /* The SYN hold around a restart with a new bundle; see core/handover/restart_hold.h. */

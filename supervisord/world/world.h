@@ -159,6 +159,7 @@ struct world_registry {
      * configuration from the local files.
      */
     bool has_config_drift;
+    bool has_required_login;     /* The registry was not open at some time since reghad started. */
     char drift_description[128]; /* Description of the configuration difference. */
     struct world_bundle bundle;
     struct world_space space;

@@ -23,6 +23,13 @@
 #define PROCESS_ROTATION_KEY_PATH "/etc/regha/rotation.key"
 /* The http.secret derived from the first cluster key, kept so that a rotation breaks no upload. */
 #define PROCESS_HTTP_SECRET_PATH "/etc/regha/http.secret"
+/* Without a journal, root passes the fields of each audit record to regha-init through this FIFO. */
+#define PROCESS_AUDIT_FIFO         "/run/regha/audit"
+#define PROCESS_AUDIT_RECORD_BYTES 1024
+#define PROCESS_AUDIT_MESSAGE      "configuration changed"
+/* reghactl passes its options -s and -t to regha-admin and regha-setup in these variables. */
+#define PROCESS_SOCKET_VARIABLE  "REGHACTL_SOCKET"
+#define PROCESS_TIMEOUT_VARIABLE "REGHACTL_TIMEOUT"
 /* reghad writes this file when the root writer has work to do. */
 #define PROCESS_SYNC_TRIGGER "/run/regha/reghad/sync"
 /* reghad writes this file to have root inspect the storage server. */

@@ -32,6 +32,8 @@
          "regha.conf(5), then complete regha.conf or run reghactl setup")                          \
     CODE(CONFIG_OUTDATED, "config-outdated",                                                       \
          "journalctl -u regha-sync, then run systemctl start regha-sync")                          \
+    CODE(CONFIG_NOT_APPLIED, "config-not-applied",                                                 \
+         "reghactl apply --dry-run, then run reghactl apply or reghactl apply --discard")          \
     CODE(CLUSTER_KEY_MISSING, "cluster-key-missing",                                               \
          "{detail}; copy that file from another node, then run systemctl restart reghad")          \
     CODE(ROTATION_UNFINISHED, "rotation-unfinished", "reghactl key rotate --resume")               \
@@ -158,6 +160,8 @@
          "in firewalls and switches")                                                              \
     CODE(REGISTRY_VIP_PULLS_FAILING, "registry-vip-pulls-failing",                                 \
          "reghactl show probes {detail}, then fix the named cause")                                \
+    CODE(REGISTRY_LOGIN_LOST, "registry-login-lost",                                               \
+         "auth in config.yml, then restore it, or set require_login = false in regha.conf")        \
     CODE(REGISTRY_NO_LOGIN, "registry-no-login", "reghactl user add, which turns the login on")    \
     CODE(CERTIFICATE_EXPIRING, "certificate-expiring",                                             \
          "reghactl certificate renew, or replace the certificate that {detail} names")             \

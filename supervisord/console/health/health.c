@@ -129,6 +129,17 @@ static void check_for_unfinished_rotation(struct health_report *report)
             "a node removal or key rotation has not finished, so the old keys are still valid");
 }
 
+static void check_for_pending_edits(struct health_report *report)
+{
+    const struct monotime since = report->world->shared_config.edited_since;
+    const bool is_recent = monotime_since(since, report->now) < 20 * NS_PER_S;
+
+    if (since.ns != 0)
+        health_report_add_issue(report, is_recent ? HEALTH_NOTICE : HEALTH_DEGRADED,
+                                HEALTH_CODE_CONFIG_NOT_APPLIED,
+                                "this node's configuration files have edits that were not applied");
+}
+
 static void check_for_missing_node_address(struct health_report *report)
 {
     const struct settings *settings = report->world->settings;
@@ -165,6 +176,7 @@ static void check_local_node_health(struct health_report *report)
     check_for_missing_cluster_key(report);
     check_for_unfinished_rotation(report);
     check_for_outdated_shared_config(report);
+    check_for_pending_edits(report);
     check_operator_overrides(report);
     check_for_saved_regha_nft_tables(report);
     if (world->router_count == 0 && world->registry_count == 0)

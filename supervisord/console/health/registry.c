@@ -557,6 +557,20 @@ static void check_registry_config(struct health_report *report,
                                 registry->drift_description);
 }
 
+/* The probes' credential shows across restarts that the registry has had a login. */
+static void check_for_lost_login(struct health_report *report,
+                                 const struct world_registry *registry)
+{
+    const struct settings_registry *settings = &registry->settings;
+
+    if (settings->is_open && !settings->may_be_open &&
+        (registry->has_required_login || settings->requires_login ||
+         settings->credential_name[0] != '\0'))
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_REGISTRY_LOGIN_LOST,
+                                "registry \"%s\" was set up with a login, but is open to anyone",
+                                settings->params.name);
+}
+
 static void check_registry_health(struct health_report *report,
                                   const struct world_registry *registry)
 {
@@ -590,6 +604,7 @@ static void check_registry_health(struct health_report *report,
     report->is_cluster_wide = false;
     check_certificate_expiry(report, registry);
     check_garbage_collection(report, registry);
+    check_for_lost_login(report, registry);
     if (registry->settings.is_open)
         health_report_add_issue(
             report, HEALTH_NOTICE, HEALTH_CODE_REGISTRY_NO_LOGIN,

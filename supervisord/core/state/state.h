@@ -13,6 +13,7 @@
 
 #include "base/ipc/channel.h"
 #include "base/monotime.h"
+#include "base/os/child_job.h"
 #include "base/os/systemd_notify.h"
 #include "supervisord/cluster/request_transport.h"
 #include "supervisord/core/spare_check.h"
@@ -123,6 +124,9 @@ struct core {
     /* Runs the readiness probe frequently while a registry starts. */
     struct loop_timer readiness_poll_timer;
     struct loop_timer network_scan_timer; /* Rescans this host's networks after a change. */
+    struct child_job edit_scan;           /* Looks for edits that were not applied. */
+    struct monotime next_edit_scan_at;
+    bool has_loaded_edits; /* The operator has reloaded such edits. */
     /* Called after a settings change, to reopen listening sockets whose address has changed. */
     void (*on_settings_changed)(void *owner);
     void *owner;

@@ -401,12 +401,28 @@ static void warn_about_standby_cache(struct defaults_context *defaults,
             registry->params.config_path);
 }
 
+static void check_login(struct defaults_context *defaults, struct settings_registry *registry,
+                        const struct registry_config_info *info)
+{
+    const char *path = registry->params.config_path;
+
+    registry->is_open = info->is_open;
+    registry->may_be_open =
+        defaults_is_field_set(defaults, &registry->requires_login) && !registry->requires_login;
+    /* reghad sees the running bundle, which the change that sets the key may have yet to replace. */
+    if (info->is_open && registry->requires_login && !defaults->host->is_registry_info_cached)
+        report_config_error(defaults, &registry->requires_login,
+                            "is true, but %s requires no login", path);
+    else if (info->has_ignored_login)
+        report_config_warning(defaults, path, "%s " REGISTRY_YAML_IGNORED_LOGIN_TEXT, path);
+}
+
 static void apply_registry_info(struct defaults_context *defaults,
                                 struct settings_registry *registry,
                                 const struct registry_config_info *info)
 {
     registry->is_config_parsed = true;
-    registry->is_open = info->auth_backend[0] == '\0' && !info->requires_client_certificate;
+    check_login(defaults, registry, info);
     registry->has_drain_timeout = info->drain_timeout_ns > 0;
     registry->is_pull_through_cache = info->is_pull_through_cache;
     registry->is_cache_disabled = info->has_inmemory_cache && !info->is_pull_through_cache &&

@@ -224,7 +224,9 @@ struct settings_registry {
     bool is_config_parsed;
     /* A pull-through cache, which starts only while its upstream registry responds. */
     bool is_pull_through_cache;
-    bool is_open; /* Clients need neither a login nor a client certificate. */
+    bool is_open;        /* Clients need neither a login nor a client certificate. */
+    bool requires_login; /* Files with which the registry would be open are refused. */
+    bool may_be_open;    /* The operator has set `requires_login` to false. */
     /* Finishes in-flight requests on SIGTERM, because http.draintimeout is set. */
     bool has_drain_timeout;
     /* No http.secret is configured, so regha passes one that it computed from the cluster key. */
@@ -287,6 +289,7 @@ struct settings {
     size_t lb_port_count;
     struct settings_lb_port lb_ports[SETTINGS_LB_PORTS_MAX];
     uint32_t networks_hash;    /* Hash of this host's networks at load time; 0 if unknown. */
+    const char *text;          /* regha.conf with its includes, and without comments. */
     uint32_t config_text_hash; /* Hash of the configuration text without comments; never 0. */
     /* Where each value comes from, for error messages and the configuration dump. */
     struct value_origin_table *origins;

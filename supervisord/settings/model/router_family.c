@@ -3,6 +3,15 @@
 
 const uint8_t router_address_families[ROUTER_FAMILY_COUNT] = {AF_INET, AF_INET6};
 
+bool router_family_is_vip(const struct settings *settings, const struct address *address)
+{
+    for (size_t i = 0; i < settings->router_count; i++)
+        for (size_t j = 0; j < settings->routers[i].params.address_count; j++)
+            if (address_is_same(&settings->routers[i].params.addresses[j], address))
+                return true;
+    return false;
+}
+
 size_t router_family_count_addresses(const struct vrrp_params *params, uint8_t family)
 {
     size_t count = 0;

@@ -57,6 +57,9 @@ bool router_family_node_has_address(const struct settings_node *node,
 const int *router_family_get_node_priority(const struct settings_router *router,
                                            const struct settings_node *node);
 
+/* Returns true if `address` belongs to any virtual router. */
+bool router_family_is_vip(const struct settings *settings, const struct address *address);
+
 /* Returns the number of the router's addresses in `family`. */
 size_t router_family_count_addresses(const struct vrrp_params *params, uint8_t family);
 

@@ -6,6 +6,7 @@
 
 #include "base/cleanup.h"
 #include "supervisord/tools/admin/certificate.h"
+#include "supervisord/tools/admin/config/clients.h"
 #include "supervisord/tools/admin/target.h"
 
 /* Configuration management may run the command on all nodes at once. One of them wins. */
@@ -55,6 +56,9 @@ static int apply_edits(struct admin_call *call, const char *registry, struct err
     if (r == 0 && change->is_shared)
         r = admin_certificate_renew_due(change, false, err);
     if (r >= 0)
+        r = admin_clients_check_edits(call, &change->files,
+                                      change->is_shared ? &change->base : NULL, err);
+    if (r == 0)
         r = admin_change_commit(change, err);
     if (r == 0 && change->is_shared)
         r = report_result(call, err);

@@ -12,9 +12,13 @@ struct json_object;
 
 struct admin_call {
     bool is_dry_run;
-    bool is_forced;  /* --force was given. */
-    bool is_changed; /* Something changed, or would have without --dry-run. */
-    bool is_brief;   /* A commit prints only its warnings. */
+    bool is_forced;    /* --force was given. */
+    bool is_read_only; /* The command only prints, so it waits for no other change. */
+    bool is_changed;   /* Something changed, or would have without --dry-run. */
+    bool is_brief;     /* A commit prints only its warnings. */
+    /* The command line without secrets, for the audit trail; "" if the command is not recorded. */
+    char command[200];
+    bool is_audited; /* A generation carries the record, so every node logs it. */
     FILE *out;       /* Text for the operator: stdout, or stderr with -j. */
     /* With -j, the result object, to which a command may add members; otherwise NULL. */
     struct json_object *json;

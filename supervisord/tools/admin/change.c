@@ -8,6 +8,7 @@
 #include "base/cleanup.h"
 #include "base/os/process.h"
 #include "base/string_list.h"
+#include "supervisord/tools/admin/config/audit.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/report.h"
 #include "supervisord/tools/admin/config/stage.h"
@@ -22,12 +23,15 @@ static int load_base(struct admin_change *change, struct err *err)
 {
     FILE *out = change->call->out;
 
-    change->lock_fd = admin_disk_lock(err);
-    int r = change->lock_fd < 0 ? change->lock_fd : admin_state_load(out, &change->state, err);
+    if (!change->call->is_read_only && (change->lock_fd = admin_disk_lock(err)) < 0)
+        return change->lock_fd;
+    int r = admin_state_load(out, &change->state, err);
     if (r < 0)
         return r;
     change->is_shared = change->state->generation.serial > 0;
-    if (change->is_shared) {
+    if (change->is_shared && change->call->is_read_only) {
+        change->base = *admin_generation_get_active(&change->state->generation);
+    } else if (change->is_shared) {
         change->catch_up_result = admin_writer_catch_up(&change->writer, change->state,
                                                         MAJORITY_TIMEOUT_NS, &change->catch_up_err);
         change->base = *admin_generation_get_proven(&change->state->generation);
@@ -119,7 +123,7 @@ int admin_change_take_local_edits(struct admin_change *change, struct err *err)
         return err_set(err, ENOENT, ADMIN_REGHA_CONF " does not exist");
     if (!change->is_shared)
         return 0;
-    admin_edits_print_saved(&change->base, change->call->out);
+    admin_state_print_saved_edits(change->state);
     change->files.count = 0;
     const int r =
         admin_edits_read(&change->files, &change->base, change->arena, change->call->out, err);
@@ -181,7 +185,11 @@ static int prepare_shared_files(struct admin_change *change, const struct settin
         r = admin_edits_check_undo(&change->files, &change->base, node, change->call->out, err);
     if (r == 0)
         r = admin_edits_build_bundles(&change->files, change->arena, settings, err);
+    if (r == 0)
+        r = admin_audit_add(&(struct admin_audit_change){change->call, node, &change->base},
+                            &change->files, change->arena, err);
     admin_edits_record_author(&change->files, &change->base, node);
+    admin_edits_mask_removed_lines(&change->files, change->arena);
     return r;
 }
 

@@ -8,13 +8,18 @@
 
 #include <json.h>
 
+#include "base/cleanup.h"
 #include "base/macro.h"
 #include "base/os/secrets.h"
+#include "base/strbuf.h"
 #include "base/text/command_help.h"
+#include "supervisord/settings/applied.h"
 #include "supervisord/settings/garage_server.h"
 #include "supervisord/settings/minio_server.h"
 #include "supervisord/tools/admin/apply.h"
 #include "supervisord/tools/admin/certificate_command.h"
+#include "supervisord/tools/admin/config/disk.h"
+#include "supervisord/tools/admin/config/session.h"
 #include "supervisord/tools/admin/key.h"
 #include "supervisord/tools/admin/node.h"
 #include "supervisord/tools/admin/shared.h"
@@ -30,6 +35,25 @@ static int run_init(struct admin_call *call, int argc, char **argv, struct err *
 {
     (void)argv;
     return argc > 0 ? ADMIN_CALL_USAGE_ERROR : admin_shared_create(call, err);
+}
+
+/* Runs before reghad starts. A command that holds the lock may be waiting for that start. */
+static int run_prepare(struct admin_call *call, int argc, char **argv, struct err *err)
+{
+    CLEANUP(cleanup_close) const int lock_fd = admin_disk_lock_within(0, err);
+    CLEANUP(admin_state_free) struct admin_state *state = NULL;
+
+    (void)argv;
+    if (argc > 0 || call->is_dry_run)
+        return ADMIN_CALL_USAGE_ERROR;
+    if (lock_fd < 0 && access(SETTINGS_APPLIED_PATH, F_OK) == 0)
+        return 0;
+    (void)unlink(SETTINGS_APPLIED_PATH);
+    const int r = admin_state_load(call->out, &state, err);
+    if (r < 0 || state->generation.serial == 0)
+        return r;
+    return admin_disk_record_applied(admin_generation_get_active(&state->generation), call->out,
+                                     err);
 }
 
 static int run_store(struct admin_call *call, int argc, char **argv, struct err *err)
@@ -49,7 +73,8 @@ static int run_store(struct admin_call *call, int argc, char **argv, struct err 
     return r < 0 ? err_set(err, -r, "cannot save the server's settings: %s", strerror(-r)) : 0;
 }
 
-/* reghactl does not offer the last three: setup, systemd and regha-init run them. */
+/* reghactl does not offer the last commands: setup, systemd and regha-init run them. */
+#define INTERNAL_COMMAND_COUNT 4
 static const struct command {
     const char *name;
     admin_call_handler *run;
@@ -58,6 +83,7 @@ static const struct command {
     {"user", admin_user_run},   {"node", admin_node_run},
     {"key", admin_key_run},     {"init", run_init},
     {"sync", admin_writer_run}, {"store", run_store},
+    {"prepare", run_prepare},
 };
 
 static void print_usage(const struct command *only, FILE *out)
@@ -69,9 +95,10 @@ static void print_usage(const struct command *only, FILE *out)
         command_help_write_synopsis(entry, out);
         fputc('\n', out);
     }
-    if (!only || only->run == run_init || only->run == admin_writer_run || only->run == run_store)
-        fputs("usage: regha-admin init | sync [--offline] | store (internal; see reghactl help)\n",
-              out);
+    if (!only || only >= commands + ARRAY_SIZE(commands) - INTERNAL_COMMAND_COUNT)
+        fputs(
+            "usage: regha-admin init | sync [--offline] | store | prepare (internal; see reghactl help)\n",
+            out);
     fputs(COMMAND_HELP_ADMIN_OPTIONS, out);
 }
 
@@ -130,8 +157,11 @@ static int run_command(const struct command *command, struct admin_call *call, i
                        char **argv)
 {
     struct err err = {""};
-    const int r = command->run(call, argc, argv, &err);
+    int r = admin_session_check_socket(&err);
 
+    if (r == 0)
+        r = command->run(call, argc, argv, &err);
+    admin_session_finish(call, r);
     if (r == ADMIN_CALL_USAGE_ERROR) {
         print_usage(command, stderr);
         return EXIT_USAGE;
@@ -155,6 +185,9 @@ int main(int argc, char **argv)
         puts("regha-admin " REGHA_VERSION);
         return EXIT_SUCCESS;
     }
+    struct strbuf line = strbuf_from_buffer(call.command, sizeof(call.command));
+    for (int i = 1; i < argc; i++) /* No command takes a secret as an argument. */
+        strbuf_add_item(&line, " ", "%s", argv[i]);
     const int count = take_common_options(argc, argv, &call, &wants_help);
     const struct command *command = find_command(argv[0]);
     if (wants_help || !command) {
@@ -169,6 +202,8 @@ int main(int argc, char **argv)
         fprintf(stderr, "reghactl %s: out of memory\n", command->name);
         return EXIT_FAILURE;
     }
+    call.is_read_only = count > 1 && (strcmp(argv[1], "list") == 0 ||
+                                      strcmp(argv[1], "show") == 0 || strcmp(argv[1], "ca") == 0);
     umask(022);
     setvbuf(stdout, NULL, _IOLBF, 0); /* Progress must appear in order with errors. */
     const int status = run_command(command, &call, count - 1, argv + 1);

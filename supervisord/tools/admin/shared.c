@@ -127,6 +127,7 @@ int admin_shared_import(struct admin_call *call, const char *bytes, size_t lengt
     call->is_changed = true;
     if (call->is_dry_run)
         return 0;
+    state->is_joining = true;
     /* This node may have the only copy of another cluster's CA and storage keys. */
     r = has_other_keys ? admin_state_keep_replaced_files(state, &generation.files, err) : 0;
     return r < 0 ? r : admin_state_install(state, &generation, err);

@@ -40,7 +40,8 @@ static const char *const admin_commands[] = {"apply", "node", "user", "certifica
 
 struct options {
     struct ctl_session session;
-    int64_t watch_interval_ns; /* Interval of --watch; 0 runs the command once. */
+    const char *socket_path, *timeout; /* As given; NULL if the option is absent. */
+    int64_t watch_interval_ns;         /* Interval of --watch; 0 runs the command once. */
 };
 
 /* Parses "2s", "500ms" or a bare number of seconds. Returns 0 or -EINVAL. */
@@ -67,11 +68,11 @@ static int parse_duration_argument(const char *text, int64_t *ret_ns)
 /* Returns -1 to continue, or the exit status. */
 static int parse_options(int argc, char **argv, struct options *options)
 {
-    const char *timeout = NULL, *interval = NULL;
+    const char *interval = NULL;
     const struct options_entry entries[] = {
         {"json", 'j', .flag = &options->session.use_json},
-        {"socket", 's', .value = &options->session.socket_path},
-        {"timeout", 't', .value = &timeout},
+        {"socket", 's', .value = &options->socket_path},
+        {"timeout", 't', .value = &options->timeout},
         {"watch", 'w', .value = &interval},
         {.name = NULL},
     };
@@ -81,6 +82,9 @@ static int parse_options(int argc, char **argv, struct options *options)
 
     if (r != 0)
         return r == OPTIONS_EXIT_SUCCESSFULLY ? CTL_RESPONSE_SUCCESS : r;
+    if (options->socket_path)
+        options->session.socket_path = options->socket_path;
+    const char *timeout = options->timeout ? options->timeout : getenv(PROCESS_TIMEOUT_VARIABLE);
     if (timeout && parse_duration_argument(timeout, &options->session.idle_timeout_ns) < 0)
         return options_report_error("reghactl", "invalid duration \"%s\"", timeout);
     if (interval && parse_duration_argument(interval, &options->watch_interval_ns) < 0)
@@ -216,6 +220,53 @@ static bool is_shared_publication(int arg_count, char **args)
            access(PROCESS_SHARED_CONFIG_DIR, F_OK) == 0;
 }
 
+/* Passes -s and -t on to a root program, and refuses -w. Returns 0 or the exit status. */
+static int export_options(const struct options *options, const char *command)
+{
+    char timeout[32];
+
+    if (options->watch_interval_ns > 0)
+        return options_report_error("reghactl", "--watch cannot be used with %s", command);
+    snprintf(timeout, sizeof(timeout), "%lldms",
+             (long long)(options->session.idle_timeout_ns / NS_PER_MS));
+    if ((options->timeout && setenv(PROCESS_TIMEOUT_VARIABLE, timeout, 1) < 0) ||
+        (options->socket_path && setenv(PROCESS_SOCKET_VARIABLE, options->socket_path, 1) < 0))
+        return CTL_RESPONSE_FAILED;
+    return 0;
+}
+
+/* Runs a command that reghad does not run. Returns its exit status, or -1 for any other command. */
+static int run_local_command(const struct options *options, int arg_count, char **args)
+{
+    char apply[] = "apply", registry_option[] = "--registry";
+    const bool use_json = options->session.use_json, is_key = strcmp(args[0], "key") == 0;
+    const bool is_publication = is_shared_publication(arg_count, args);
+    const bool is_setup = strcmp(args[0], "setup") == 0;
+    const bool is_admin = is_one_of(args[0], admin_commands) ||
+                          (is_key && arg_count > 1 && strcmp(args[1], "rotate") == 0);
+
+    if (!is_publication && !is_admin && !is_setup && !is_key &&
+        !is_one_of(args[0], systemctl_verbs))
+        return -1;
+    const int status = export_options(options, args[0]);
+    if (status != 0)
+        return status;
+    if (is_publication)
+        return exec_root_program("regha-admin", (char *[]){apply, registry_option, args[2]},
+                                 arg_count == 3 ? 3 : 1, use_json);
+    if (is_admin)
+        return exec_root_program("regha-admin", args, arg_count, use_json);
+    if (is_setup)
+        return exec_root_program("regha-setup", args + 1, arg_count - 1, use_json);
+    if (strcmp(options->session.socket_path, DEFAULT_SOCKET_PATH) != 0 || options->timeout)
+        return options_report_error("reghactl", "%s uses no socket, so -s and -t do not apply",
+                                    args[0]);
+    if (is_key)
+        return run_key_command(arg_count, args);
+    return arg_count == 1 ? exec_systemctl(args[0])
+                          : options_report_error("reghactl", "%s takes no arguments", args[0]);
+}
+
 int main(int argc, char **argv)
 {
     if (secrets_init() < 0)
@@ -225,10 +276,12 @@ int main(int argc, char **argv)
                                           .idle_timeout_ns = DEFAULT_IDLE_TIMEOUT_NS}};
     const int early_exit_status = parse_options(argc, argv, &options);
     const int arg_count = argc - optind;
-    char **args = argv + optind, apply[] = "apply", registry_option[] = "--registry";
+    char **args = argv + optind;
 
     if (early_exit_status >= 0)
         return early_exit_status;
+    if (arg_count == 0 && options.watch_interval_ns > 0)
+        return options_report_error("reghactl", "--watch needs a command");
     if (arg_count == 0)
         return ctl_session_run_stdin(&options.session);
     const int help_status = run_help(arg_count, args);
@@ -236,19 +289,9 @@ int main(int argc, char **argv)
         return help_status;
     if (report_mistyped_command(arg_count, args))
         return CTL_RESPONSE_USAGE_ERROR;
-    if (is_shared_publication(arg_count, args))
-        return exec_root_program("regha-admin", (char *[]){apply, registry_option, args[2]},
-                                 arg_count == 3 ? 3 : 1, options.session.use_json);
-    if (is_one_of(args[0], admin_commands) ||
-        (arg_count > 1 && strcmp(args[0], "key") == 0 && strcmp(args[1], "rotate") == 0))
-        return exec_root_program("regha-admin", args, arg_count, options.session.use_json);
-    if (strcmp(args[0], "key") == 0)
-        return run_key_command(arg_count, args);
-    if (strcmp(args[0], "setup") == 0)
-        return exec_root_program("regha-setup", args + 1, arg_count - 1, options.session.use_json);
-    if (is_one_of(args[0], systemctl_verbs))
-        return arg_count == 1 ? exec_systemctl(args[0])
-                              : options_report_error("reghactl", "%s takes no arguments", args[0]);
+    const int local_status = run_local_command(&options, arg_count, args);
+    if (local_status >= 0)
+        return local_status;
     if (options.watch_interval_ns > 0)
         return ctl_session_repeat_command(&options.session, args, arg_count,
                                           options.watch_interval_ns);

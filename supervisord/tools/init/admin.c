@@ -2,13 +2,16 @@
 #include "supervisord/tools/init/admin.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/inotify.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/macro.h"
 #include "base/os/process.h"
 #include "supervisord/tools/init/spawn.h"
 
@@ -91,9 +94,29 @@ static void handle_trigger(struct loop_io *io, unsigned events, struct monotime 
         (void)loop_timer_set(admin->loop, &admin->store_timer, monotime_add(now, WRITER_DELAY_NS));
 }
 
+static void log_audit_record(struct loop_io *io, unsigned events, struct monotime now)
+{
+    char record[PROCESS_AUDIT_RECORD_BYTES + 1] = "";
+
+    (void)events;
+    (void)now;
+    if (read(io->fd, record, PROCESS_AUDIT_RECORD_BYTES) > 0)
+        log_info(PROCESS_AUDIT_MESSAGE, "%s", record);
+}
+
+/* Without the FIFO, a command prints its record itself. */
+static void open_audit_fifo(struct init_admin *admin)
+{
+    (void)mkfifo(PROCESS_AUDIT_FIFO, 0600);
+    const int fd = open(PROCESS_AUDIT_FIFO, O_RDWR | O_NONBLOCK | O_CLOEXEC);
+    admin->audit_fifo = (struct loop_io){.name = "audit", .fd = fd, .handler = log_audit_record};
+    if (fd >= 0 && loop_io_start(admin->loop, &admin->audit_fifo, LOOP_READ) < 0)
+        close(fd);
+}
+
 void init_admin_prepare(struct init_admin *admin, struct loop *loop, const char *libexec_dir)
 {
-    char words[] = "sync --offline";
+    char commands[][16] = {"sync --offline", "prepare"};
     struct err ignored_err;
 
     *admin = (struct init_admin){.loop = loop};
@@ -102,15 +125,20 @@ void init_admin_prepare(struct init_admin *admin, struct loop *loop, const char 
     loop_timer_init(&admin->store_timer, "store", run_store_inspection, admin);
     if (process_find_program(libexec_dir, "regha-admin", admin->path, &ignored_err) < 0)
         admin->path[0] = '\0';
-    const pid_t pid = admin->path[0] != '\0' && has_shared_config() ? spawn_admin(admin, words) : 0;
-    if (pid != 0)
-        (void)waitpid(pid, NULL, 0);
+    for (size_t i = 0; i < ARRAY_SIZE(commands) && admin->path[0] != '\0' && has_shared_config();
+         i++) {
+        const pid_t pid = spawn_admin(admin, commands[i]);
+
+        if (pid != 0)
+            (void)waitpid(pid, NULL, 0);
+    }
 }
 
 void init_admin_start(struct init_admin *admin, struct monotime now)
 {
     if (admin->path[0] == '\0')
         return;
+    open_audit_fifo(admin);
     const int fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
     admin->trigger_watch =
         (struct loop_io){.name = "trigger", .fd = fd, .handler = handle_trigger, .owner = admin};

@@ -14,7 +14,7 @@
 struct init_admin {
     struct loop *loop;
     char path[PATH_MAX]; /* Of regha-admin; "" if it is not installed. */
-    struct loop_io trigger_watch;
+    struct loop_io trigger_watch, audit_fifo;
     struct loop_timer writer_timer, renewal_timer, store_timer;
     pid_t writer_pid, renewal_pid, store_pid;
     bool is_writer_requested; /* The trigger was written while the writer was running. */

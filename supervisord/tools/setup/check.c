@@ -2,12 +2,12 @@
 #include "supervisord/tools/setup/check.h"
 
 #include <errno.h>
-#include <ifaddrs.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/net/tcp_probe.h"
 #include "base/net/url.h"
+#include "supervisord/settings/networks.h"
 #include "supervisord/tools/setup/nodes.h"
 
 #define DEFAULT_CLUSTER_PORT 9652
@@ -82,29 +82,6 @@ static int check_address_unused(const struct setup_machine *machine,
         answers->virtual_address);
 }
 
-/* Returns true for the first and the last address of an IPv4 network of this machine. */
-static bool is_network_or_broadcast_address(const struct address *address)
-{
-    const in_addr_t candidate = address_to_in_addr(address).s_addr;
-    struct ifaddrs *list;
-    bool is_reserved = false;
-
-    if (address->family != AF_INET || getifaddrs(&list) < 0)
-        return false;
-    for (const struct ifaddrs *entry = list; entry; entry = entry->ifa_next) {
-        struct sockaddr_in local, netmask;
-        if (!entry->ifa_addr || entry->ifa_addr->sa_family != AF_INET)
-            continue;
-        memcpy(&local, entry->ifa_addr, sizeof(local));
-        memcpy(&netmask, entry->ifa_netmask, sizeof(netmask));
-        const in_addr_t mask = netmask.sin_addr.s_addr, network = local.sin_addr.s_addr & mask;
-        /* A /31 or /32 has neither (RFC 3021). */
-        is_reserved |= ntohl(~mask) > 1 && (candidate == network || candidate == (network | ~mask));
-    }
-    freeifaddrs(list);
-    return is_reserved;
-}
-
 int setup_check_virtual_address(const struct setup_machine *machine, struct setup_answers *answers,
                                 struct err *err)
 {
@@ -127,7 +104,7 @@ int setup_check_virtual_address(const struct setup_machine *machine, struct setu
         return err_set(err, ENETUNREACH,
                        "%s is not in any subnet of this machine, whose address is %s",
                        answers->virtual_address, machine->local_address);
-    if (is_network_or_broadcast_address(&address))
+    if (networks_is_reserved_address(&address))
         return err_set(err, EINVAL, "%s is a network or broadcast address",
                        answers->virtual_address);
     return check_address_unused(machine, answers, &address, err);

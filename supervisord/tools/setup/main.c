@@ -178,7 +178,21 @@ static int run_with_json(struct setup_options *options, struct admin_call *call,
     return r;
 }
 
-static int run(struct setup_options *options, struct err *err)
+/* The values are omitted, because an access key or a URL can be a secret. */
+static void describe_command(const struct setup_options *options, char **argv,
+                             struct admin_call *call)
+{
+    struct strbuf line = strbuf_from_buffer(call->command, sizeof(call->command));
+
+    strbuf_add(&line, "setup");
+    while (*++argv)
+        if (string_has_prefix(*argv, "--"))
+            strbuf_format(&line, " %.*s", (int)strcspn(*argv, "="), *argv);
+    if (options->login_user[0] != '\0')
+        strbuf_format(&line, " (user %s)", options->login_user);
+}
+
+static int run(struct setup_options *options, char **argv, struct err *err)
 {
     struct admin_call call = {.is_dry_run = options->dry_run, .out = stdout};
 
@@ -186,8 +200,13 @@ static int run(struct setup_options *options, struct err *err)
         return err_set(err, EPERM, "this command must run as root");
     umask(022);
     setvbuf(stdout, NULL, _IOLBF, 0); /* Progress must appear in order with errors. */
-    return options->prints_json ? run_with_json(options, &call, err)
-                                : setup_run(options, &call, err);
+    describe_command(options, argv, &call);
+    int r = admin_session_check_socket(err);
+    if (r == 0)
+        r = options->prints_json ? run_with_json(options, &call, err)
+                                 : setup_run(options, &call, err);
+    admin_session_finish(&call, r);
+    return r;
 }
 
 int main(int argc, char **argv)
@@ -205,7 +224,7 @@ int main(int argc, char **argv)
     unsetenv(SECRET_KEY_ENV_VAR); /* Keep the secret out of the environment of child processes. */
     if (status != 0)
         return status < 0 ? EXIT_SUCCESS : status;
-    if (run(&options, &err) == 0)
+    if (run(&options, argv, &err) == 0)
         return fflush(stdout) == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
     fprintf(stderr, "reghactl setup: %s\n", err.text);
     return EXIT_FAILURE;

@@ -122,7 +122,7 @@ def test_outside_file(cluster):
     require(all(node.http("GET", 5000, "/v2/", seconds=30).status == 401 for node in cluster.nodes), "the registry is open")
     take_saved_edit(n1, CONFIG)
     path_of(n1, CONFIG).write_text(before)
-    run(n1, "apply")
+    assert "turns the login off" in run(n1, "apply")
 
 
 @pytest.mark.long

@@ -9,8 +9,9 @@ import pathlib
 import re
 import sys
 import tempfile
+import textwrap
 
-from tls_test import CONFIG, DIRECTORY, REGHA_CONF, ROOT, YAML, Stage, expect, wait_for
+from tls_test import CONFIG, DIRECTORY, EC, REGHA_CONF, ROOT, SERVER, YAML, Stage, expect, wait_for
 
 CONF, KEY = "/etc/regha/regha.conf", "/etc/regha/cluster.key"
 TWO_NODES = REGHA_CONF.replace('"192.0.2.11"; }', '"192.0.2.11"; }, { name = "n2"; address = "192.0.2.12"; }')
@@ -89,6 +90,65 @@ def keeps_the_login_of_the_running_registry(stage):
         stage.path(YAML).write_text(CONFIG)
         stage.refuses("certificate install --own-ca", "requires a login", 6)
         stage.refuses("setup --yes --tls", "requires a login")
+
+
+def guards_clients_without_a_shared_configuration(stage):
+    reset(stage)
+    stage.ctl("user add alice")
+    closed = stage.path(YAML).read_text()
+    section = closed[closed.index("auth:"):]
+    with running(stage):
+        for mistake in (textwrap.indent(section, "  "), section.replace("auth:", "Auth:"), "---\n" + section,
+                        section + "auth:\n", section.removeprefix("auth:\n")):
+            stage.path(YAML).write_text(CONFIG + mistake)
+            for command in ("apply --force", "bundle publish", "bundle retry"):
+                expect(stage.sh(f"reghactl {command}", None).returncode in (1, 6), f"{command} accepts {mistake}")
+        expect("have no effect" in stage.sh("reghad -t").stderr, "no warning")
+        stage.path(YAML).write_text(closed.replace(":5000", "localhost:5000"))
+        stage.refuses("apply", "clients cannot reach", 6)
+        stage.path(YAML).write_text(closed)
+        stage.path(CONF).write_text(REGHA_CONF.replace("config =", "require_login = true; config ="))
+        stage.sh("SUDO_USER=carol reghactl apply")
+        stage.path(YAML).write_text(CONFIG)
+        stage.refuses("apply", "require_login")
+        stage.refuses("bundle publish", "require_login", 6)
+        expect(stage.status(scheme="http") == "401", "the registry is open")
+        stage.path(CONF).write_text(REGHA_CONF)
+        expect("turns the login off" in stage.sh("reghactl apply").stderr, "no warning")
+        wait_for("the alert", lambda: "[registry-login-lost]" in stage.sh("reghactl show health").stdout, 30)
+        stage.path(CONF).write_text(REGHA_CONF.replace("config =", "require_login = false; config ="))
+        stage.sh("reghactl apply")
+        expect("login-lost" not in stage.sh("reghactl show health").stdout, "the alert cannot be ended")
+    expect('changed user="carol" origin="n1" command="apply"' in stage.path("regha.log").read_text(), "no audit record")
+
+
+def ignores_byte_order_marks(stage):
+    reset(stage)
+    stage.sh("mkdir -m 700 /etc/regha/credentials; install -m 600 /dev/null /etc/regha/credentials/registry-probe")
+    stage.path("/etc/regha/credentials/registry-probe").write_text("\ufeffwatcher:watching\r\n")
+    stage.path(KEY).write_text("\ufeff" + stage.path(KEY).read_text())
+    stage.ctl("user add alice --password-stdin", stdin="\ufeffa chosen password\r\n")
+    users = stage.path(f"{DIRECTORY}/htpasswd")
+    users.write_text("\ufeff" + users.read_text())
+    expect([user["name"] for user in stage.ctl("user list")["users"]] == ["alice", "watcher"], "the names")
+    stage.ctl("user add bob")
+    stage.sh(f"reghactl key check {KEY}")
+    with running(stage):
+        expect(stage.status("-u 'alice:a chosen password'", "http") == "200", "the password")
+        wait_for("the probe's login", lambda: stage.sh("reghactl wait 1s ready", None).returncode == 0, 30)
+        expect("attention" not in stage.sh("reghactl", stdin="\ufeffshow probes\r\n").stdout, "the probe's login")
+
+
+def refuses_the_files_of_certbot(stage):
+    live, archive = "/etc/letsencrypt/live/a", "/etc/letsencrypt/archive/a"
+    reset(stage)
+    stage.issue("leaf", f"{EC} {SERVER}")
+    stage.sh(f"""mkdir -p {live} {archive}; cp leaf.crt {archive}/fullchain1.pem; cp leaf.key {archive}/privkey1.pem
+                 for name in fullchain privkey; do ln -s {archive}/${{name}}1.pem {live}/$name.pem; done
+                 ln -s {live}/*.pem {DIRECTORY}; regha-admin init""")
+    for directory in (live, DIRECTORY):
+        stage.path(YAML).write_text(CONFIG + f"  tls: {{certificate: {directory}/fullchain.pem, key: {directory}/privkey.pem}}\n")
+        stage.refuses("apply", "deploy hook", 6)
 
 
 def publishes_only_edits_of_root(stage):
@@ -221,6 +281,11 @@ def wrong_arguments_and_help_change_nothing(stage):
     for line, status in (("--help", 0), ("--dry-run", 3), ("surplus", 1)):
         stage.sh(f"reghactl bundle publish {line}", status)
     expect("regha.conf has no registry" in stage.sh("reghactl bundle publish surplus", 1).stderr, "the name")
+    for options, line, status in (("-s /run/other.sock", "bundle publish", 6), ("-s /run/other.sock", "user add bob", 6),
+                                  ("-s /run/other.sock", "setup --yes --vrid 52", 1), ("-s /run/other.sock", "stop", 2),
+                                  ("-t 1s", "key create new.key", 2), ("-w 1", "bundle publish", 2), ("-w 1", "", 2)):
+        stage.sh(f"reghactl {options} {line}", status)
+    stage.sh("reghactl -s /run/regha/control.sock -t 5s user list")
     for typo, name in (("setpu", "setup"), ("user lsit", "user list"), ("health", "show health")):
         stage.refuses(typo, f"the closest match is: {name}", 2)
     expect(state() == before, "bundle publish changed something")
@@ -240,6 +305,8 @@ def main():
                          refuses_outdated_files, waits_for_a_quorum_before_it_publishes,
                          prints_no_control_characters_of_reghad,
                          keeps_the_files_of_a_former_cluster, keeps_the_login_of_the_running_registry,
+                         guards_clients_without_a_shared_configuration, ignores_byte_order_marks,
+                         refuses_the_files_of_certbot,
                          publishes_only_edits_of_root, refuses_files_too_large_to_change,
                          ignores_unrelated_files_until_the_opt_in, refuses_directories_that_regha_can_write,
                          keeps_hooks_executable, sets_aside_only_the_votes_of_a_different_cluster,

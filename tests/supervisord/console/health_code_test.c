@@ -72,6 +72,9 @@ static bool inject_node_fault(int code)
     case HEALTH_CODE_CONFIG_OUTDATED:
         world->shared_config.outdated_since = AGO(60);
         return true;
+    case HEALTH_CODE_CONFIG_NOT_APPLIED:
+        world->shared_config.edited_since = AGO(60);
+        return true;
     case HEALTH_CODE_CLUSTER_KEY_MISSING:
         world->lacks_cluster_key = true;
         return true;
@@ -308,6 +311,9 @@ static bool inject_registry_fault(int code)
     case HEALTH_CODE_REGISTRY_VIP_PULLS_FAILING:
         world_fixture_set_vip_probe(&fixture, 0, PROBE_HEALTH_UP);
         active_peer->status.probes[0].image_pull_error = PROBE_PULL_ERROR_REDIRECT_FAILED;
+        return true;
+    case HEALTH_CODE_REGISTRY_LOGIN_LOST:
+        registry->settings.is_open = registry->has_required_login = true;
         return true;
     case HEALTH_CODE_REGISTRY_NO_LOGIN:
         registry->settings.is_open = true;

@@ -11,6 +11,7 @@
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/os/process.h"
+#include "supervisord/settings/applied.h"
 
 #define OUTPUT_BYTES_MAX  (4 * 1024 * 1024)
 #define ARGUMENTS_MAX     8
@@ -117,7 +118,8 @@ int admin_daemon_reload(const struct settings *settings, bool have_secrets_chang
     if (process_find_program("", "regha-init", init, err) < 0 ||
         run_program(write_policy, NULL, err) < 0)
         return admin_daemon_is_running(settings) ? -EIO : -ECONNREFUSED;
-    return admin_daemon_command(settings, "reload", NULL, err);
+    return admin_daemon_command(
+        settings, settings_applied_has_edits() ? "bundle admin reload" : "reload", NULL, err);
 }
 
 void admin_daemon_pause(void)

@@ -7,29 +7,98 @@
 #include <fnmatch.h>
 #include <grp.h>
 #include <limits.h>
+#include <poll.h>
 #include <pwd.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 
 #include "base/cleanup.h"
+#include "base/digest.h"
+#include "base/duration.h"
 #include "base/file.h"
 #include "base/macro.h"
 #include "base/os/process.h"
 #include "base/strbuf.h"
 #include "base/string_list.h"
+#include "supervisord/settings/applied.h"
 #include "supervisord/tools/admin/config/stage.h"
 
 #define COPIES_MAX 100
 #define LOCK_PATH  "/run/regha-admin.lock"
 
-int admin_disk_lock(struct err *err)
+#define LOCK_POLL_MS   20
+#define LOCK_NOTICE_MS 1000 /* Longer than one step of the root writer. */
+#define LOCK_REPEAT_MS 30000
+
+/* Names the process whose ID is in the lock file. An older release writes no ID. */
+static void describe_lock_holder(int fd, struct err *err)
+{
+    char text[256] = "", path[32], name[16], state;
+    const int pid = pread(fd, text, 16, 0) > 0 ? (int)strtol(text, NULL, 10) : 0;
+
+    snprintf(path, sizeof(path), "/proc/%d/stat", pid);
+    if (file_read_start(path, text, sizeof(text)) <= 0 ||
+        sscanf(text, "%*d (%15[^)]) %c", name, &state) != 2)
+        (void)err_set(err, ETIMEDOUT, "another process holds the lock " LOCK_PATH);
+    else
+        (void)err_set(err, ETIMEDOUT, "process %d (%s) holds the lock " LOCK_PATH "%s", pid, name,
+                      state == 'T' ? " and is suspended; resume it or end it" : "");
+}
+
+int admin_disk_lock_within(int64_t timeout_ms, struct err *err)
 {
     CLEANUP(cleanup_close)
     int fd = open(LOCK_PATH, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 
-    if (fd < 0 || flock(fd, LOCK_EX) < 0)
-        return err_set_from_errno(err, "cannot lock " LOCK_PATH);
+    for (int64_t waited_ms = 0; fd < 0 || flock(fd, LOCK_EX | LOCK_NB) < 0;
+         waited_ms += LOCK_POLL_MS) {
+        if (errno != EWOULDBLOCK)
+            return err_set_from_errno(err, "cannot lock " LOCK_PATH);
+        describe_lock_holder(fd, err);
+        if (waited_ms >= timeout_ms)
+            return -ETIMEDOUT;
+        (void)poll(NULL, 0, LOCK_POLL_MS);
+    }
+    (void)dprintf(fd, "%-15d\n", (int)getpid());
     return cleanup_take_fd(&fd);
+}
+
+int admin_disk_lock(struct err *err)
+{
+    const char *timeout = getenv(PROCESS_TIMEOUT_VARIABLE);
+    int64_t timeout_ns;
+
+    if (timeout && duration_parse(timeout, &timeout_ns) == 0)
+        return admin_disk_lock_within(timeout_ns / NS_PER_MS, err);
+    int fd = admin_disk_lock_within(LOCK_NOTICE_MS, err);
+    for (; fd == -ETIMEDOUT; fd = admin_disk_lock_within(LOCK_REPEAT_MS, err))
+        fprintf(stderr, "Waiting for another change on this node: %s\n", err->text);
+    return fd;
+}
+
+/*
+ * Other nodes create directories with mode 0755, so a file's own group and mode must keep out the
+ * users that a directory above it keeps out here.
+ */
+static void inherit_restrictions(const char *path, struct stat *file)
+{
+    CLEANUP(cleanup_free_string) char *dir = realpath(path, NULL);
+    struct stat status;
+
+    for (char *slash; dir && (slash = strrchr(dir, '/'));) {
+        *slash = '\0';
+        if (stat(dir, &status) < 0 || (status.st_mode & S_IXOTH))
+            continue;
+        const mode_t others = file->st_mode & S_IRWXO;
+        if (!(status.st_mode & S_IXGRP)) {
+            file->st_mode &= S_IRWXU;
+        } else if (status.st_gid != file->st_gid) {
+            file->st_mode = (file->st_mode & S_IRWXU) | others << 3;
+            file->st_gid = status.st_gid;
+        }
+        file->st_mode &= ~(mode_t)S_IRWXO;
+    }
 }
 
 int admin_disk_read_file(struct admin_snapshot *snapshot, struct arena *arena, const char *path,
@@ -43,6 +112,9 @@ int admin_disk_read_file(struct admin_snapshot *snapshot, struct arena *arena, c
         return 0;
     if (r < 0)
         return err_set(err, -r, "%s %s", path, cause.text);
+    /* Each node makes that directory private, and refuses a credential with a wrong mode. */
+    if (!admin_snapshot_is_below(path, ADMIN_CREDENTIALS_DIR))
+        inherit_restrictions(path, &file.stat);
     const struct passwd *user = getpwuid(file.stat.st_uid);
     const struct group *group = getgrgid(file.stat.st_gid);
     /* A login user exists only on some nodes, so root gets the files of all users but regha. */
@@ -338,6 +410,36 @@ int admin_disk_write_file(const struct settings *settings, const struct admin_fi
     if (r == 0)
         r = file_replace(AT_FDCWD, &params, file->data, file->length);
     return r < 0 ? err_set(err, -r, "cannot write %s: %s", file->path, strerror(-r)) : 0;
+}
+
+static bool can_daemon_read(const struct admin_file *file)
+{
+    return (file->mode & S_IROTH) || strcmp(file->user, PROCESS_REGHAD_USER) == 0 ||
+           ((file->mode & S_IRGRP) && strcmp(file->group, PROCESS_SOCKET_GROUP) == 0);
+}
+
+int admin_disk_record_applied(const struct admin_snapshot *files, FILE *out, struct err *err)
+{
+    CLEANUP(admin_stage_free_settings) struct settings *settings = NULL;
+    CLEANUP(cleanup_free_string) char *text = NULL;
+    struct admin_file copy = {
+        .path = SETTINGS_APPLIED_PATH, .user = "root", .group = PROCESS_SOCKET_GROUP, .mode = 0640};
+    char digest[DIGEST_TEXT_BYTES];
+    const int r = admin_stage_parse(files, out, &settings, err);
+    FILE *stream = r < 0 ? NULL : open_memstream(&text, &copy.length);
+
+    if (!stream)
+        return r < 0 ? r : err_set(err, ENOMEM, "out of memory");
+    for (const struct admin_file *file = files->files; file < files->files + files->count; file++) {
+        digest_compute(file->data, file->length, digest);
+        if (file->path[0] == '/' && can_daemon_read(file) && !strchr(file->path, '\n'))
+            fprintf(stream, SETTINGS_APPLIED_FILE_FORMAT, digest, file->path);
+    }
+    fputs(settings->text, stream);
+    if (fclose(stream) != 0)
+        return err_set(err, ENOMEM, "out of memory");
+    copy.data = text;
+    return admin_disk_write_file(settings, &copy, err);
 }
 
 int admin_disk_keep_copy(const char *path, FILE *out, struct err *err)

@@ -6,8 +6,12 @@
 #include "supervisord/settings/settings.h"
 #include "supervisord/tools/admin/config/snapshot.h"
 
-/* Takes the lock that serializes all changes on this node. Returns its descriptor. */
+/*
+ * Takes the lock that serializes all changes on this node, and returns its descriptor. While it
+ * waits, it names the holder on stderr. Returns -ETIMEDOUT after the time of `reghactl -t`.
+ */
 int admin_disk_lock(struct err *err);
+int admin_disk_lock_within(int64_t timeout_ms, struct err *err); /* Prints nothing. */
 
 /* Adds one file. Returns 0 also if there is no such file. */
 int admin_disk_read_file(struct admin_snapshot *snapshot, struct arena *arena, const char *path,
@@ -33,6 +37,9 @@ bool admin_disk_is_writable_path(const struct settings *settings, const char *pa
 /* Replaces a file atomically and durably. */
 int admin_disk_write_file(const struct settings *settings, const struct admin_file *file,
                           struct err *err);
+
+/* Writes the copy of settings/applied.h for the installed `files`. */
+int admin_disk_record_applied(const struct admin_snapshot *files, FILE *out, struct err *err);
 
 /*
  * Links `path` to PATH.before-setup, or to the first free name with a number after that. Only one

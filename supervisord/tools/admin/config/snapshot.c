@@ -75,6 +75,7 @@ static bool has_other_entry(const struct admin_snapshot *a, const struct admin_s
 {
     for (const struct admin_file *file = a->files; file < a->files + a->count; file++)
         if (strncmp(file->path, prefix, strlen(prefix)) == 0 &&
+            strcmp(file->path, ADMIN_SNAPSHOT_AUDIT_ENTRY) != 0 &&
             !admin_snapshot_is_same_data(file, admin_snapshot_find(b, file->path)))
             return true;
     return false;

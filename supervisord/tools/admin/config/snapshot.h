@@ -20,6 +20,9 @@
 #define ADMIN_REGISTRY_GROUP "@registry"
 #define ADMIN_REGISTRY_USER  "@registry" /* As a file's user: that user itself. */
 
+/* The internal entry of config/audit.h. It does not count as a difference between snapshots. */
+#define ADMIN_SNAPSHOT_AUDIT_ENTRY "audit"
+
 struct admin_file {
     const char *path; /* Entries whose path is not absolute are internal and never written. */
     const char *data; /* Followed by a NUL that `length` does not count. */

@@ -11,6 +11,7 @@
 #include "base/file.h"
 #include "base/os/process.h"
 #include "supervisord/cluster/join_server.h"
+#include "supervisord/tools/admin/config/audit.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/stage.h"
@@ -19,6 +20,7 @@
 #define STATE_NAME       "state"
 #define STATE_PATH       PROCESS_SHARED_CONFIG_DIR "/" STATE_NAME
 #define DISPLACED_PATH   PROCESS_SHARED_CONFIG_DIR "/displaced"
+#define SAVED_LIST_PATH  PROCESS_SHARED_CONFIG_DIR "/saved"
 #define NEW_STATE_DIR    PROCESS_SHARED_CONFIG_DIR ".new"
 #define SAVED_COPIES_MAX 1000
 #define DURABLE          (FILE_REPLACE_FSYNC_FILE | FILE_REPLACE_FSYNC_DIRECTORY)
@@ -104,9 +106,15 @@ static int save(struct admin_state *state, const struct admin_generation *genera
                 struct err *err)
 {
     CLEANUP(file_free) struct file file = {.bytes = NULL};
-    const int r = write_state_file(generation, &file, err);
+    const char *known_records = admin_audit_get(admin_generation_get_proven(&state->generation));
+    int r = write_state_file(generation, &file, err);
 
-    return r < 0 ? r : set_generation(state, &file, err);
+    if (r == 0)
+        r = set_generation(state, &file, err);
+    if (r == 0)
+        admin_audit_log_new(known_records,
+                            admin_audit_get(admin_generation_get_proven(&state->generation)));
+    return r;
 }
 
 /* Local edits. */
@@ -130,6 +138,36 @@ static int write_copy(const char *path, const struct file *edit, const char *cop
     return link(path, copy) < 0 ? -errno : 0;
 }
 
+/* Appends to the list of copies, which has one path per line. */
+static void remember_copy(const char *copy)
+{
+    const struct file_replace_params params = {.path = SAVED_LIST_PATH, .mode = 0600};
+    CLEANUP(file_free) struct file list = {.bytes = NULL};
+    char line[PATH_MAX + 2], *text;
+    struct err ignored_err;
+    const char *lines =
+        file_read(SAVED_LIST_PATH, ADMIN_SNAPSHOT_FILE_BYTES_MAX, &list, &ignored_err) == 0
+            ? list.bytes
+            : "";
+
+    snprintf(line, sizeof(line), "%s\n", copy);
+    if (strstr(lines, line) || asprintf(&text, "%s%s", lines, line) < 0)
+        return;
+    (void)file_replace(AT_FDCWD, &params, text, strlen(text));
+    free(text);
+}
+
+void admin_state_print_saved_edits(const struct admin_state *state)
+{
+    CLEANUP(file_free) struct file list = {.bytes = NULL};
+    struct err ignored_err;
+
+    (void)file_read(SAVED_LIST_PATH, ADMIN_SNAPSHOT_FILE_BYTES_MAX, &list, &ignored_err);
+    for (char *rest = list.bytes, *copy; (copy = strsep(&rest, "\n"));)
+        if (access(copy, F_OK) == 0)
+            fprintf(state->out, "Note: %s holds an edit that was never published\n", copy);
+}
+
 static int save_aside(struct admin_state *state, const char *path, const struct file *edit,
                       struct err *err)
 {
@@ -150,6 +188,8 @@ static int save_aside(struct admin_state *state, const char *path, const struct 
     fprintf(state->out, "The cluster's version replaces %s; this node's version is saved as %s\n",
             path, copy);
     state->saved_edit_count++;
+    if (!state->is_joining)
+        remember_copy(copy);
     return 0;
 }
 
@@ -168,8 +208,7 @@ static int keep_local_edit(struct admin_state *state, const char *path, struct e
     if (has_data(&on_disk, admin_snapshot_find(admin_generation_get_active(generation), path)) ||
         has_data(&on_disk, admin_snapshot_find(&generation->replaced, path)))
         return 0;
-    /* The files that a node had before it joined are not edits of the shared ones. */
-    if (generation->replaced.count > 0)
+    if (!state->is_joining)
         (void)file_replace(
             AT_FDCWD, &(struct file_replace_params){.path = DISPLACED_PATH, .mode = 0600}, "", 0);
     return save_aside(state, path, &on_disk, err);
@@ -225,7 +264,22 @@ int admin_state_keep_replaced_files(struct admin_state *state, const struct admi
 
 /* Installation. */
 
-static int write_files(struct admin_state *state, struct err *err)
+/*
+ * Whether the disk's version of a file may stay, because the installation does not change the file.
+ * reghad reads its secrets from the disk, so the reload would put an edit of them into effect.
+ */
+static bool may_keep_edit(const struct admin_state *state, const struct admin_file *file)
+{
+    return !state->is_joining &&
+           admin_snapshot_is_same_data(
+               file, admin_snapshot_find(&state->generation.replaced, file->path)) &&
+           strcmp(file->user, PROCESS_REGHAD_USER) != 0 &&
+           strcmp(file->path, state->settings->cluster.key_file) != 0 &&
+           !admin_snapshot_is_below(file->path, ADMIN_CREDENTIALS_DIR) &&
+           access(file->path, F_OK) == 0;
+}
+
+static int write_files(struct admin_state *state, bool keeps_edits, struct err *err)
 {
     const struct admin_snapshot *files = admin_generation_get_active(&state->generation);
     const struct admin_snapshot *replaced = &state->generation.replaced;
@@ -234,7 +288,7 @@ static int write_files(struct admin_state *state, struct err *err)
     for (size_t i = 0; r == 0 && i < files->count; i++) {
         const struct admin_file *file = &files->files[i];
 
-        if (file->path[0] != '/')
+        if (file->path[0] != '/' || (keeps_edits && may_keep_edit(state, file)))
             continue;
         r = keep_local_edit(state, file->path, err);
         /* A changed file is written even if the disk has it, to set its owner and mode. */
@@ -272,8 +326,10 @@ static int reload_daemon(const struct admin_state *state, bool have_secrets_chan
 static int finish_install(struct admin_state *state, bool have_secrets_changed, struct err *err)
 {
     struct admin_generation *generation = &state->generation;
-    int r = write_files(state, err);
+    int r = write_files(state, true, err);
 
+    if (r == 0)
+        r = admin_disk_record_applied(admin_generation_get_active(generation), state->out, err);
     if (r == 0)
         r = reload_daemon(state, have_secrets_changed, err);
     if (r < 0)
@@ -295,7 +351,8 @@ int admin_state_discard_edits(struct admin_state *state, struct err *err)
 
     if (!(generation->flags & ADMIN_GENERATION_INSTALLING))
         generation->replaced = *admin_generation_get_active(generation);
-    return finish_install(state, false, err);
+    const int r = write_files(state, false, err);
+    return r < 0 ? r : finish_install(state, false, err);
 }
 
 int admin_state_discard_edits_after_crash(const struct admin_state *state, bool is_enabled,
@@ -334,6 +391,29 @@ static bool is_removed(const struct admin_state *state, const struct settings *s
            settings->self_index == SETTINGS_NO_NODE;
 }
 
+/*
+ * After an unfinished installation the disk may still have the versions before it. They must count as
+ * replaced, or they would be left in place as edits.
+ */
+static void keep_unwritten_versions(const struct admin_generation *unfinished,
+                                    struct admin_generation *next)
+{
+    struct admin_snapshot *replaced = &next->replaced;
+
+    for (size_t i = replaced->count; i-- > 0;) {
+        const char *path = replaced->files[i].path;
+        const struct admin_file *older = admin_snapshot_find(&unfinished->replaced, path);
+
+        if (!admin_snapshot_is_same_data(
+                &replaced->files[i], admin_snapshot_find(admin_generation_get_active(next), path)))
+            continue;
+        if (older)
+            replaced->files[i] = *older;
+        else
+            admin_snapshot_remove(replaced, path);
+    }
+}
+
 int admin_state_install(struct admin_state *state, const struct admin_generation *generation,
                         struct err *err)
 {
@@ -343,7 +423,8 @@ int admin_state_install(struct admin_state *state, const struct admin_generation
     struct admin_generation next = *generation;
 
     next.replaced = *admin_generation_get_active(&state->generation);
-    if (state->generation.serial > 0 && !was_installing &&
+    state->is_joining |= state->generation.serial == 0;
+    if (!state->is_joining && !was_installing &&
         !admin_snapshot_differs(&next.replaced, files, "")) {
         next.replaced.count = 0;
         return save(state, &next, err);
@@ -361,6 +442,8 @@ int admin_state_install(struct admin_state *state, const struct admin_generation
     if ((next.flags & ADMIN_GENERATION_DISRUPTIVE) ||
         admin_snapshot_differs(&next.replaced, files, ADMIN_GENERATION_KEYS_ENTRY))
         admin_ticket_revoke_all(JOIN_SERVER_TICKET_DIR);
+    if (was_installing)
+        keep_unwritten_versions(&state->generation, &next);
     next.flags |= ADMIN_GENERATION_INSTALLING;
     r = save(state, &next, err);
     if (r < 0)

@@ -18,14 +18,15 @@ struct admin_state {
     struct settings *settings;          /* Parsed from the active files; NULL if that failed. */
     size_t saved_edit_count;            /* Local edits that were saved aside. */
     bool is_offline;                    /* reghad is about to start, so it needs no reload. */
+    bool is_joining;                    /* The files on disk are not edits, and are all replaced. */
 };
 
 int admin_state_load(FILE *out, struct admin_state **ret_state, struct err *err);
 void admin_state_free(struct admin_state **state); /* For CLEANUP(). */
 
 /*
- * Validates the active files of `generation`, saves local edits aside, writes the files and reloads
- * reghad. The state is unchanged if the files are invalid.
+ * Validates the active files of `generation`, writes those that have changed and reloads reghad.
+ * Local edits of these files are saved aside. The state is unchanged if the files are invalid.
  */
 int admin_state_install(struct admin_state *state, const struct admin_generation *generation,
                         struct err *err);
@@ -50,6 +51,9 @@ int admin_state_discard_edits_after_crash(const struct admin_state *state, bool 
 /* Whether an installation has saved local edits aside since admin_state_clear_displaced_edits(). */
 bool admin_state_has_displaced_edits(void);
 void admin_state_clear_displaced_edits(void);
+
+/* Lists the copies of this node's edits that still exist. */
+void admin_state_print_saved_edits(const struct admin_state *state);
 
 /* Switches between the files on trial and the former ones. */
 int admin_state_set_reverted(struct admin_state *state, bool is_reverted, struct err *err);

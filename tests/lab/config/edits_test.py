@@ -1,0 +1,128 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Edits of the shared configuration that are pending or mistaken, and the record of who changed what."""
+
+import re
+import signal
+import textwrap
+
+import pytest
+
+from default_cluster import DefaultCluster
+from lab import CLIENT, VIP
+from machine import wait_for
+from registry import PATH as CONFIG
+from shared_config import ADMIN, COMMAND_S, REGHA_CONF, edit, path_of, run, status_of
+
+HTPASSWD = "/etc/docker/registry/htpasswd"
+LOCK = "/run/regha-admin.lock"
+
+pytestmark = [pytest.mark.cluster(make=DefaultCluster), pytest.mark.steps]
+
+
+def has_pending_edits(node):
+    return "[config-not-applied]" in node.ctl("show", "health").stdout
+
+
+def effective_config(node):
+    return node.ctl("show", "config").stdout
+
+
+def anonymous_status(cluster):
+    connection = cluster.connect()
+    connection.request("GET", "/v2/")
+    return connection.getresponse().status
+
+
+def wait_installed(cluster):
+    def is_installed(node):
+        return all(status_of(node).get("nodes", {}).get(other.name) for other in cluster.nodes)
+
+    wait_for("the generation on all nodes", lambda: all(map(is_installed, cluster.nodes)), 90, every=0.3)
+
+
+def test_mistakes_are_refused(cluster):
+    n2 = cluster.nodes[1]
+    wait_installed(cluster)
+    assert "unpublished" not in run(n2, "apply")
+    section = re.search(r"^auth:\n(?: .*\n)+", path_of(n2, CONFIG).read_text(), re.MULTILINE)[0]
+    for path, old, new, cause in (
+        (CONFIG, section, "other:\n" + textwrap.indent(section, "  "), "have no effect"),
+        (CONFIG, section, section.replace("auth:", "auht:"), "have no effect"),
+        (CONFIG, ":5000", "127.0.0.1:5000", "clients cannot reach"),
+        (REGHA_CONF, VIP, CLIENT, "already in use"),
+        (REGHA_CONF, VIP, "203.0.113.100", "not in any subnet"),
+    ):
+        before = path_of(n2, path).read_text()
+        edit(n2, path, old, new)
+        assert cause in run(n2, "apply", status=6)
+        path_of(n2, path).write_text(before)
+    assert anonymous_status(cluster) == 401
+
+
+def test_pending_edits_survive_other_changes_and_a_reboot(cluster):
+    n1, n2, n3 = cluster.nodes
+    edit(n2, REGHA_CONF, "", 'policy = { forget = "7m"; };\n')
+    edit(n2, CONFIG, "", "# not applied\n")
+    edit(n3, REGHA_CONF, "", "policy = { forg")
+    edited = {(node, path): path_of(node, path).read_text() for node in (n2, n3) for path in (REGHA_CONF, CONFIG)}
+    n3.power_off()
+    wait_for("n3 to be missed", lambda: "n3" not in status_of(n1)["nodes"], 30, every=0.3)
+    for verb in ("add", "remove"):
+        n1.run("reghactl", "user", verb, "bob", environment={"SUDO_USER": "carol"}, seconds=COMMAND_S)
+        if verb == "add":
+            cluster.removed_hash = re.search(r"^bob:.*?(\$2.*)", path_of(n1, HTPASSWD).read_text(), re.MULTILINE)[1]
+    cluster.revive(n3)
+    wait_installed(cluster)
+    cluster.wait_all_serve()
+    for (node, path), text in edited.items():
+        assert path_of(node, path).read_text() == text
+        wait_for(f"the report of {node.name}", lambda node=node: has_pending_edits(node), 30, every=0.3)
+    assert '"7m"' not in effective_config(n2)
+    assert not has_pending_edits(n1)
+    n2.ctl("reload")
+    assert '"7m"' in effective_config(n2)
+    for node in (n2, n3):
+        run(node, "apply", "--discard")
+    assert '"7m"' not in effective_config(n2)
+    assert "regha.conf.unpublished holds an edit" in run(n3, "apply")
+    wait_for("the end of the reports", lambda: not any(map(has_pending_edits, cluster.nodes)), 30, every=0.3)
+
+
+def test_every_node_logs_who_changed_what(cluster):
+    for node in cluster.nodes:
+        for verb in ("add", "remove"):
+            record = f'configuration changed user="carol" origin="{cluster.nodes[0].name}" command="user {verb} bob"'
+            assert node.log_text().count(f'{record} files="{HTPASSWD}"') == 1
+        assert cluster.removed_hash not in node.log_text()
+
+
+def test_no_node_keeps_a_removed_hash(cluster):
+    for node in cluster.nodes:
+        assert cluster.removed_hash.encode() not in path_of(node, "/etc/regha/shared/state").read_bytes()
+
+
+def test_a_suspended_command_and_private_directories(cluster):
+    n1, n2, n3 = cluster.nodes
+    script = """cd /etc/regha; install -d -m 700 private; install -d -m 750 -g regha group
+                for file in private/token group/token; do echo secret >$file; chmod 644 $file; done"""
+    n1.run("sh", "-ec", script)
+    edit(n1, REGHA_CONF, "", "# a change for which the trial waits until every node has installed it\n")
+    delay = n3.spawn("flock", "--no-fork", LOCK, "sleep", "infinity")
+    wait_for("n3's lock", lambda: n3.run("flock", "-n", LOCK, "true", check=False).returncode != 0, 30)
+    command = n1.spawn(ADMIN, "apply")
+    wait_for("the trial", lambda: path_of(n2, "/etc/regha/private").exists(), 30, every=0.005)
+    command.send(signal.SIGSTOP)
+    delay.stop()
+    try:
+        for node in (n1, n2):
+            assert "alice" in run(node, "user", "list")
+        assert "(regha-admin) holds the lock" in run(n1, "-t", "100ms", "user", "add", "bob", status=5)
+        waiting = n1.spawn(ADMIN, "apply", log=n1.log("waiting"))
+        wait_for("the notice", lambda: "is suspended" in n1.log_text("waiting"), 30)
+    finally:
+        command.send(signal.SIGCONT)
+    waiting.wait(COMMAND_S)
+    wait_installed(cluster)
+    for node in cluster.nodes:
+        found = node.run("stat", "-c", "%G %a", "/etc/regha/private/token", "/etc/regha/group/token").stdout
+        assert found == "root 600\nregha 640\n"
