@@ -18,6 +18,7 @@ target_link_libraries(core_fixture PUBLIC world_fixture core)
 regha_replace(core_fixture INTERFACE core_fixture.c)
 add_library(host_fixture STATIC host_fixture.c)
 target_link_libraries(host_fixture PUBLIC settings)
+add_subdirectory(simulation)
 
 foreach(floor policy distribution settings import cluster world bundle console configtest core commands)
   file(GLOB tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR}/tests ${floor}/*_test.c)

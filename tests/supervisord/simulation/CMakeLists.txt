@@ -1,0 +1,11 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# The simulator links the product's libraries. Each REPLACE() in its sources diverts one function.
+file(GLOB sources CONFIGURE_DEPENDS *.c)
+add_executable(simulator ${sources})
+target_link_libraries(simulator PRIVATE host_fixture admin commands)
+set_target_properties(simulator PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests
+  EXCLUDE_FROM_ALL ${REGHA_FUZZ})
+foreach(source ${sources})
+  regha_replace(simulator PRIVATE ${source})
+endforeach()
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${sources})
