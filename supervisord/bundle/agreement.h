@@ -25,6 +25,7 @@ struct peer_poll_state {
      * counted.
      */
     bool node_list_differs;
+    bool has_shared_config;        /* According to its last reply. */
     struct monotime last_reply_at; /* When the peer last replied to a poll; 0 means never. */
 };
 

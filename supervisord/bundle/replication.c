@@ -116,6 +116,7 @@ static void handle_poll_reply(void *owner, const struct request_reply *reply, st
         return;
     }
     peer->last_reply_at = now;
+    peer->has_shared_config = bundle_shared_is_reported(&state);
     check_peer_node_list(replication, reply->node, state.node_list_digest, now);
     if (peer->node_list_differs)
         set_peer_reachable(replication, reply->node, false);

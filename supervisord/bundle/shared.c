@@ -62,6 +62,14 @@ bool bundle_shared_is_in_force(const struct bundle_replication *replication)
            replication->shared.agreement->current_bundle;
 }
 
+bool bundle_shared_is_reported(const struct bundle_state_message *state)
+{
+    for (size_t i = 0; i < state->count; i++)
+        if (strcmp(state->registries[i].name, AGREEMENT_NAME) == 0)
+            return true;
+    return false;
+}
+
 /* Returns an item of the current generation, which points into the agreement's buffer. */
 static bool find_item(const struct bundle_replication *replication, enum bundle_item_kind kind,
                       const char *name, struct bundle_item *ret_item)

@@ -17,6 +17,7 @@
 #include <stdio.h>
 
 #include "supervisord/bundle/agreement.h"
+#include "supervisord/bundle/message.h"
 
 /* Root puts the generation to offer here. */
 #define BUNDLE_SHARED_OFFER_PATH PROCESS_RUNTIME_DIR "/offer"
@@ -33,6 +34,9 @@ void bundle_shared_evaluate(struct bundle_replication *replication, struct monot
 
 /* Whether the cluster has a generation, so that registries get their bundles only from there. */
 bool bundle_shared_is_in_force(const struct bundle_replication *replication);
+
+/* Whether the sender of `state` has opted in. */
+bool bundle_shared_is_reported(const struct bundle_state_message *state);
 
 /* Whether the current version is stable. It is if there is none and a majority is reachable. */
 bool bundle_shared_is_stable(const struct bundle_replication *replication);

@@ -132,6 +132,18 @@ static int reload_applied_files(struct command_call *call)
                : WORLD_COMMAND_DONE;
 }
 
+/* Whether the peer `name` has a shared configuration. The reader is admin/living_cluster.c. */
+static const char *describe_peer(const struct bundle_replication *replication, const char *name)
+{
+    const int node = settings_find_node(replication->world->settings, name);
+    const struct peer_poll_state *peer =
+        node == SETTINGS_NO_NODE ? NULL : &replication->peers[node];
+
+    if (!peer || peer->last_reply_at.ns == 0 || peer->last_poll_failed)
+        return "unknown";
+    return peer->has_shared_config ? "yes" : "no";
+}
+
 int command_shared_run(struct command_call *call)
 {
     struct bundle_replication *replication = call->context->core->bundles;
@@ -158,6 +170,9 @@ int command_shared_run(struct command_call *call)
     if (strcmp(action, "closed") == 0)
         return command_call_finish(call, WORLD_COMMAND_DONE,
                                    requires_login(replication->world, argument) ? "yes" : "no");
+    if (strcmp(action, "shared") == 0)
+        return command_call_finish(call, WORLD_COMMAND_DONE, "%s",
+                                   describe_peer(replication, argument));
     if (!replication->shared.agreement)
         return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
                                    "reghad has not loaded a shared configuration");

@@ -10,6 +10,7 @@
 #include "base/os/mount.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/stage.h"
+#include "supervisord/tools/admin/living_cluster.h"
 #include "supervisord/tools/admin/shared.h"
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/drop_ins.h"
@@ -187,7 +188,7 @@ int setup_plan_build(struct setup_plan *plan, bool has_bucket, struct err *err)
     plan->opens_firewall = options->opens_firewall && plan->firewall.command_count > 0;
     plan->creates_shared_config = options->enables_shared_config && !admin_shared_is_enabled();
     plan_units(plan);
-    return 0;
+    return plan->creates_shared_config ? admin_living_cluster_check(plan->settings, err) : 0;
 }
 
 void setup_plan_free(struct setup_plan *plan)
