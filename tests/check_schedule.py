@@ -27,6 +27,7 @@ HEAVY_S = {
     "lab/config/trial": 50,
 }
 LIGHT_S = {
+    "lab/config/shared_faults": 165,
     "lab/robustness/wrong_input": 115,
     "lab/config/bundle": 90,
     "lab/share/share": 80,
@@ -41,6 +42,7 @@ LIGHT_S = {
     "lab/storage/storage_settings": 15,
     "lab/storage/missing_mount": 10,
     "lab/selftest/lab": 10,
+    "lab/config/restore": 10,
     "lab/failover/groups": 5,
     "lab/network/hosts": 5,
     "lab/robustness/edges": 5,

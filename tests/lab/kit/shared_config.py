@@ -46,6 +46,18 @@ def files_of(node):
             if file.is_file() and file.parent.name != "shared" and ".unpublished" not in file.name}
 
 
+def everywhere(cluster, path, text):
+    return all(text in path_of(node, path).read_text() for node in cluster.nodes)
+
+
+def take_saved_edit(node, path):
+    saved = path_of(node, path + ".unpublished")
+    require(saved.exists(), f"{node.name} has not saved its edit of {path}")
+    text = saved.read_text()
+    saved.unlink()
+    return text
+
+
 def status_of(node):
     """reghad's view of the cluster's generation; empty while reghad does not answer."""
     done = node.ctl("bundle", "admin", "status", check=False)
