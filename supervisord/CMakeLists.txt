@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # reghad: one library per layer, from the bottom up. Each links only lower layers.
-regha_pure(supervisord policy/bundle_consensus policy/bundle_step policy/bundle_trial
+regha_pure(supervisord policy/bundle_consensus policy/bundle_install policy/bundle_step policy/bundle_trial
   cluster/join_frame cluster/peer_status cluster/request_frame commands/line settings/derive/endpoint_rule
   distribution/registry_schema distribution/registry_endpoint settings/model/router_family
   distribution/yaml_value policy/breaker policy/handover policy/run_policy policy/failover
   policy/storage_policy policy/warm_up policy/operator policy/lb policy/lb_evidence policy/lb_outlier
   policy/free_space policy/gc_lease policy/hook_state policy/nfs_policy settings/check/check
   settings/check/environment settings/check/probe keepalived/token tools/setup/answers settings/garage_toml
-  tools/setup/config tools/setup/minio_volumes tools/gc/key
+  tools/admin/shared/history tools/admin/shared/step tools/setup/config tools/setup/minio_volumes tools/gc/key
   tools/gc/manifest tools/gc/plan tools/gc/removal/revival settings/check/retention settings/check/garage settings/syntax/toml)
 target_link_libraries(supervisord_pure PUBLIC probes_pure)
 

@@ -18,6 +18,9 @@
 void bundle_agreement_log(const struct agreement *agreement, enum log_level level,
                           struct monotime now, const char *format, ...)
 {
+    /* Operators know the shared configuration by the revisions that root logs. */
+    if (agreement == agreement->replication->shared.agreement && level == LOG_LEVEL_INFO)
+        return;
     const struct journal_entry entry = {WORLD_EVENT_CONFIG_BUNDLE, level,
                                         agreement->registry->settings.params.name, "", ""};
     char message[160];
@@ -47,6 +50,22 @@ void bundle_agreement_free(struct agreement *agreement)
     bundle_buffer_unref(agreement->voted_bundle);
     bundle_buffer_unref(agreement->current_bundle);
     free(agreement);
+}
+
+void bundle_agreement_unload(struct agreement *agreement)
+{
+    struct bundle_buffer *local_bundle = agreement->local_bundle;
+
+    if (agreement->replication && agreement->state.is_proposing_version)
+        bundle_agreement_end_proposal(agreement, false, "this node has joined another history",
+                                      monotime_now());
+    bundle_store_fini(&agreement->store);
+    bundle_buffer_unref(agreement->voted_bundle);
+    bundle_buffer_unref(agreement->current_bundle);
+    *agreement = (struct agreement){.registry = agreement->registry, .local_bundle = local_bundle};
+    if (local_bundle)
+        memcpy(agreement->state.own_report.config_files_digest, local_bundle->digest,
+               DIGEST_TEXT_BYTES);
 }
 
 struct agreement *bundle_agreement_find_by_registry(const struct bundle_replication *replication,
@@ -340,7 +359,7 @@ void bundle_agreement_begin_proposal(struct agreement *agreement,
     bundle_consensus_begin_ballot(&state->proposal_ballot, state->consensus.node_count, version);
     state->is_proposing_version = true;
     state->is_offer_sent = false;
-    agreement->proposal_base_generation = state->own_report.current_version.generation;
+    agreement->proposal_base = state->own_report.current_version;
     state->proposal_deadline = monotime_add(now, PROPOSAL_TIMEOUT_NS);
     agreement->proposer_uid = uid == BUNDLE_AGREEMENT_AUTO_PUBLISH_UID ? getuid() : uid;
     agreement->last_refusal_reason[0] = '\0';

@@ -12,6 +12,7 @@
 
 #include "supervisord/bundle/store.h"
 #include "supervisord/cluster/request_transport.h"
+#include "supervisord/policy/bundle_install.h"
 #include "supervisord/policy/bundle_step.h"
 #include "supervisord/settings/registry_cache.h"
 #include "supervisord/world/journal.h"
@@ -26,7 +27,13 @@ struct peer_poll_state {
      */
     bool node_list_differs;
     bool has_shared_config;        /* According to its last reply. */
+    bool epoch_differs;            /* Likewise for its history; see epoch.h. */
     struct monotime last_reply_at; /* When the peer last replied to a poll; 0 means never. */
+    /* When the last poll was sent, and when the last one was sent that the peer has answered. */
+    struct monotime polled_at, answered_poll_at;
+    /* A failure that the peer has reported about its current generation, and about its disk. */
+    struct bundle_install install;
+    uint8_t save_error;
 };
 
 /* The replication of the shared configuration; see shared.h. */
@@ -39,6 +46,10 @@ struct bundle_shared_state {
     struct monotime in_order_at;    /* When the registries' bundles last needed no publishing. */
     struct monotime woken_at;       /* When the root writer was last triggered. */
     int64_t wake_interval_ns;
+    struct monotime queried_at; /* When root last asked for the status. */
+    /* The last failure that root has reported, and the generation to which it applies. */
+    struct bundle_install failure;
+    char failed_digest[DIGEST_TEXT_BYTES];
 };
 
 /* State of the configuration replication that is common to all registries. */
@@ -63,6 +74,7 @@ struct bundle_replication {
     char unsorted_node_list_digest[DIGEST_TEXT_BYTES];
     /* Digest of the node list sorted by name, which is the same on every node. */
     char node_list_digest[DIGEST_TEXT_BYTES];
+    char epoch[DIGEST_TEXT_BYTES]; /* "" if unknown. */
     struct peer_poll_state peers[SETTINGS_NODES_MAX];
     struct loop_timer poll_timer;
     struct monotime last_poll_at;
@@ -109,7 +121,8 @@ struct agreement {
     struct bundle_consensus_version last_logged_proposal;
     /* This node's vote on the last logged proposal, or a negative errno. */
     int last_logged_vote;
-    uint64_t proposal_base_generation; /* The current generation when our proposal began. */
+    struct bundle_consensus_version
+        proposal_base; /* The current version when our proposal began. */
     /* The registry's generation when the shared configuration last changed. */
     uint64_t generation_before_change;
     /* Before the trial, the registry accepted the credentials of its readiness probe. */
@@ -132,6 +145,9 @@ void bundle_agreement_free(struct agreement *agreement);
 /* Loads the saved state from disk. */
 void bundle_agreement_load_from_disk(struct agreement *agreement,
                                      struct bundle_replication *replication, struct monotime now);
+
+/* Forgets the votes and the agreed bundles, so that the agreement must be loaded again. */
+void bundle_agreement_unload(struct agreement *agreement);
 
 /* Starts saving this node's votes and its current configuration bundle to disk. */
 void bundle_agreement_save_to_disk(struct agreement *agreement, struct monotime now);

@@ -34,6 +34,10 @@ static const struct wire_field state_message_fields[] = {
     WIRE_ARRAY_FIELD(bundle_state_message, registries, count, registry_entry_fields),
     WIRE_INT_FIELD(bundle_state_message, restarted_mask),
     WIRE_INT_FIELD(bundle_state_message, ready_mask),
+    WIRE_TEXT_FIELD(bundle_state_message, epoch),
+    WIRE_INT_FIELD(bundle_state_message, install.status),
+    WIRE_INT_FIELD(bundle_state_message, install.error),
+    WIRE_INT_FIELD(bundle_state_message, save_error),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
@@ -54,7 +58,9 @@ static const struct wire_field version_message_fields[] = {
     WIRE_TEXT_FIELD(bundle_version_message, version.digest),
     WIRE_INT_FIELD(bundle_version_message, vote_record_id),
     WIRE_TEXT_FIELD(bundle_version_message, node_list_digest),
-    WIRE_INT_FIELD(bundle_version_message, base_generation),
+    WIRE_INT_FIELD(bundle_version_message, base.generation),
+    WIRE_TEXT_FIELD(bundle_version_message, base.digest),
+    WIRE_TEXT_FIELD(bundle_version_message, epoch),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 

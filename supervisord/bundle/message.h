@@ -17,13 +17,14 @@
 
 #include "base/ipc/wire.h"
 #include "supervisord/policy/bundle_consensus.h"
+#include "supervisord/policy/bundle_install.h"
 
 #define BUNDLE_MESSAGE_REGISTRY_NAME_BYTES    32
 #define BUNDLE_MESSAGE_REGISTRIES_MAX         16
 #define BUNDLE_STATE_MESSAGE_BYTES_MAX        8192
 #define BUNDLE_CONFIG_TRIAL_MESSAGE_BYTES_MAX 8192
 /* Maximum size of a message that names one version of a configuration bundle. */
-#define BUNDLE_VERSION_MESSAGE_BYTES_MAX 256
+#define BUNDLE_VERSION_MESSAGE_BYTES_MAX 384
 
 struct bundle_state_message_entry {
     char name[BUNDLE_MESSAGE_REGISTRY_NAME_BYTES];
@@ -42,6 +43,10 @@ struct bundle_state_message {
     struct bundle_state_message_entry registries[BUNDLE_MESSAGE_REGISTRIES_MAX];
     /* Bit i is has_registry_restarted and is_registry_ready of entry i. */
     uint16_t restarted_mask, ready_mask;
+    char epoch[DIGEST_TEXT_BYTES];
+    /* A failure of root with the current generation of the shared configuration. */
+    struct bundle_install install;
+    uint8_t save_error; /* The errno value with which the sender cannot save its votes, or 0. */
 };
 
 /* The encoders return the encoded length or a negative errno. */
@@ -66,7 +71,9 @@ struct bundle_version_message {
      */
     uint64_t vote_record_id;
     char node_list_digest[DIGEST_TEXT_BYTES]; /* Digest of the sender's node list. */
-    uint64_t base_generation;                 /* The current generation when the proposal began. */
+    /* The current version when the proposal began. An older release sends no digest. */
+    struct bundle_consensus_version base;
+    char epoch[DIGEST_TEXT_BYTES];
 };
 
 int bundle_message_encode_version(const struct bundle_version_message *version,

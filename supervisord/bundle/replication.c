@@ -14,6 +14,7 @@
 #include "base/strbuf.h"
 #include "base/string_list.h"
 #include "supervisord/bundle/agreement.h"
+#include "supervisord/bundle/epoch.h"
 #include "supervisord/bundle/message.h"
 #include "supervisord/bundle/rollback.h"
 #include "supervisord/bundle/server.h"
@@ -118,7 +119,11 @@ static void handle_poll_reply(void *owner, const struct request_reply *reply, st
     peer->last_reply_at = now;
     peer->has_shared_config = bundle_shared_is_reported(&state);
     check_peer_node_list(replication, reply->node, state.node_list_digest, now);
-    if (peer->node_list_differs)
+    peer->answered_poll_at = peer->polled_at;
+    peer->epoch_differs = bundle_epoch_differs(replication, state.epoch);
+    peer->install = state.install;
+    peer->save_error = state.save_error;
+    if (peer->node_list_differs || peer->epoch_differs)
         set_peer_reachable(replication, reply->node, false);
     else
         apply_peer_reports(replication, reply->node, &state);
@@ -146,6 +151,7 @@ static void poll_peer_states(struct bundle_replication *replication, struct mono
 
         if (world->nodes[node]->is_local || peer->is_request_pending)
             continue;
+        peer->polled_at = now;
         peer->is_request_pending =
             request_transport_send(replication->request_transport, &request) == 0;
         if (!peer->is_request_pending)
@@ -172,10 +178,10 @@ static bool send_bundle_version_request(const struct agreement *agreement,
                                         struct outgoing_request *request)
 {
     const struct bundle_replication *replication = agreement->replication;
-    struct bundle_version_message message = {
-        .version = *version,
-        .vote_record_id = agreement->state.own_report.vote_record_id,
-        .base_generation = agreement->proposal_base_generation};
+    struct bundle_version_message message = {.version = *version,
+                                             .vote_record_id =
+                                                 agreement->state.own_report.vote_record_id,
+                                             .base = agreement->proposal_base};
     struct reply_callback_data *reply_callback_data = calloc(1, sizeof(*reply_callback_data));
     const size_t bundle_buffer_bytes = bundle_data ? bundle_data->length_bytes : 0;
     uint8_t *body = malloc(BUNDLE_VERSION_MESSAGE_BYTES_MAX + bundle_buffer_bytes);
@@ -184,6 +190,7 @@ static bool send_bundle_version_request(const struct agreement *agreement,
     memcpy(message.name, agreement->registry->settings.params.name, sizeof(message.name));
     memcpy(message.node_list_digest, replication->node_list_digest,
            sizeof(message.node_list_digest));
+    memcpy(message.epoch, replication->epoch, sizeof(message.epoch));
     const int header_bytes =
         reply_callback_data && body ? bundle_message_encode_version(&message, body) : -1;
     if (header_bytes >= 0) {
@@ -847,17 +854,18 @@ void bundle_replication_apply_settings(struct bundle_replication *replication, b
                                        struct monotime now)
 {
     const struct world *world = replication->world;
-    const bool is_cluster_member = world->settings->self_index != SETTINGS_NO_NODE,
-               nodes_changed = update_node_list_digests(replication);
+    const bool is_cluster_member = world->settings->self_index != SETTINGS_NO_NODE;
     const size_t self_index = is_cluster_member ? (size_t)world->settings->self_index : 0;
 
     replication->disabled_reason = world->node_count > 1 && !has_cluster_key
                                        ? "configuration replication needs a cluster key"
                                    : !is_cluster_member ? "this host is not in the node list"
                                                         : NULL;
+    bundle_shared_apply_settings(replication);
+    const bool has_epoch_changed = bundle_epoch_apply(replication, now);
+    const bool nodes_changed = update_node_list_digests(replication) || has_epoch_changed;
     if (nodes_changed)
         memset(replication->peers, 0, sizeof(replication->peers));
-    bundle_shared_apply_settings(replication);
     struct agreement *agreement;
     for (size_t i = 0; (agreement = bundle_agreement_get(replication, i)); i++) {
         struct bundle_consensus *consensus = &agreement->state.consensus;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/bundle.h"
+#include "supervisord/bundle/epoch.h"
 #include "supervisord/bundle/message.h"
 #include "supervisord/bundle/shared.h"
 
@@ -16,6 +17,8 @@ static void send_bundle_state_reply(const struct bundle_replication *replication
     uint8_t bytes[BUNDLE_STATE_MESSAGE_BYTES_MAX + BUNDLE_CONFIG_TRIAL_MESSAGE_BYTES_MAX];
 
     memcpy(state.node_list_digest, replication->node_list_digest, sizeof(state.node_list_digest));
+    memcpy(state.epoch, replication->epoch, sizeof(state.epoch));
+    state.install = bundle_shared_get_own_failure(replication);
     for (size_t i = 0; (agreement = bundle_agreement_get(replication, i)); i++) {
         const struct bundle_consensus *consensus = &agreement->state.consensus;
         struct bundle_state_message_entry *registry = &state.registries[state.count++];
@@ -26,6 +29,8 @@ static void send_bundle_state_reply(const struct bundle_replication *replication
             bundle_step_highest_generation(&agreement->state);
         memcpy(registry->report.registry_binary_digest, agreement->registry->status.binary_digest,
                sizeof(registry->report.registry_binary_digest));
+        if (agreement->save_error < 0)
+            state.save_error = (uint8_t)-agreement->save_error;
         state.restarted_mask |= (uint16_t)(registry->report.has_registry_restarted << i);
         state.ready_mask |= (uint16_t)(registry->report.is_registry_ready << i);
         registry->requester_vote_record_id = request->node < consensus->node_count
@@ -71,6 +76,13 @@ static void log_bundle_offer(struct agreement *agreement, const struct incoming_
                    : bundle_consensus_vote_description((enum bundle_consensus_vote)result));
 }
 
+static bool is_from_same_cluster(const struct agreement *agreement,
+                                 const struct bundle_version_message *message)
+{
+    return strcmp(message->node_list_digest, agreement->replication->node_list_digest) == 0 &&
+           !bundle_epoch_differs(agreement->replication, message->epoch);
+}
+
 /*
  * Checks an offered bundle. Returns our vote as an enum bundle_consensus_vote, or a negative errno.
  * `bundle_data` is NULL if allocation failed.
@@ -91,14 +103,15 @@ static int validate_bundle_offer(struct agreement *agreement, size_t node,
     }
     if (agreement->state.has_save_failed)
         return -EROFS;
-    if (strcmp(offered_version->node_list_digest, agreement->replication->node_list_digest) != 0)
+    if (!is_from_same_cluster(agreement, offered_version))
         return BUNDLE_CONSENSUS_VOTE_NODE_LIST_DIFFERS;
     if (node >= consensus->node_count ||
         (consensus->reports[node].vote_record_id != 0 &&
          consensus->reports[node].vote_record_id != offered_version->vote_record_id))
         return BUNDLE_CONSENSUS_VOTE_STALE_PROPOSAL;
     if (agreement == agreement->replication->shared.agreement &&
-        offered_version->base_generation < agreement->state.own_report.current_version.generation)
+        !bundle_consensus_accepts_base(&agreement->state.own_report.current_version,
+                                       &offered_version->base, &offered_version->version))
         return BUNDLE_CONSENSUS_VOTE_GENERATION_TOO_OLD;
     if (!bundle_shared_allows_vote(agreement, bundle_data->digest))
         return -EPERM;
@@ -157,14 +170,14 @@ void bundle_server_reply_to_offer(struct agreement *agreement, struct monotime n
 
 /*
  * Handles a peer's notification that a majority has voted for a version. It is ignored if the peer
- * has a different node list.
+ * has a different node list or epoch.
  */
 static int handle_commit_request(struct agreement *agreement, size_t node,
                                  const struct bundle_version_message *message)
 {
     struct bundle_consensus *consensus = &agreement->state.consensus;
 
-    if (strcmp(message->node_list_digest, agreement->replication->node_list_digest) != 0)
+    if (!is_from_same_cluster(agreement, message))
         return BUNDLE_CONSENSUS_VOTE_NODE_LIST_DIFFERS;
     if (node < consensus->node_count &&
         message->version.generation > consensus->reports[node].current_version.generation) {

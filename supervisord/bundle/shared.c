@@ -21,6 +21,7 @@
 /* Nodes act one after another, so that their proposals do not collide. */
 #define STAGGER_NS     NS_PER_S
 #define RESTABILIZE_NS (2 * NS_PER_S)
+#define FAST_POLLS_NS  NS_PER_S
 /* Longer than a peer's report can be stale, so that an outdated generation is never enforced. */
 #define REPUBLISH_DELAY_NS (8 * NS_PER_S)
 
@@ -134,6 +135,10 @@ static bool is_installed(const struct bundle_consensus_node_report *report, cons
 
 bool bundle_shared_is_changing(const struct bundle_replication *replication)
 {
+    const struct monotime queried_at = replication->shared.queried_at;
+
+    if (queried_at.ns != 0 && monotime_since(queried_at, monotime_now()) < FAST_POLLS_NS)
+        return true;
     if (!bundle_shared_is_in_force(replication))
         return false;
     return !bundle_shared_is_stable(replication) || !is_final(replication) ||
@@ -191,6 +196,86 @@ void bundle_shared_set_installed(struct bundle_replication *replication, const c
 
     if (agreement->current_bundle && strcmp(agreement->current_bundle->digest, digest) == 0)
         bundle_agreement_set_local_files(agreement, agreement->current_bundle);
+    bundle_shared_set_failed(replication, digest, (struct bundle_install){0});
+}
+
+void bundle_shared_set_failed(struct bundle_replication *replication, const char *digest,
+                              struct bundle_install failure)
+{
+    struct bundle_shared_state *shared = &replication->shared;
+    struct bundle_step_state *state = &shared->agreement->state;
+
+    if (strcmp(state->own_report.current_version.digest, digest) != 0)
+        return;
+    shared->failure = failure;
+    memcpy(shared->failed_digest, state->own_report.current_version.digest, DIGEST_TEXT_BYTES);
+    if (bundle_install_has_failed(failure)) {
+        state->own_report.config_files_digest[0] = '\0';
+        state->consensus.reports[state->consensus.self_index].config_files_digest[0] = '\0';
+    }
+    shared->agreement->needs_evaluation = true;
+}
+
+static struct bundle_install get_failure(const struct bundle_shared_state *shared,
+                                         const struct bundle_consensus_node_report *report)
+{
+    return strcmp(shared->failed_digest, report->current_version.digest) == 0
+               ? shared->failure
+               : (struct bundle_install){BUNDLE_INSTALL_PENDING, 0};
+}
+
+struct bundle_install bundle_shared_get_own_failure(const struct bundle_replication *replication)
+{
+    const struct agreement *agreement = replication->shared.agreement;
+
+    if (!agreement)
+        return (struct bundle_install){BUNDLE_INSTALL_PENDING, 0};
+    const struct bundle_consensus *consensus = &agreement->state.consensus;
+    return get_failure(&replication->shared, &consensus->reports[consensus->self_index]);
+}
+
+struct bundle_install bundle_shared_get_install(const struct bundle_replication *replication,
+                                                size_t node)
+{
+    const struct bundle_step_state *state = &replication->shared.agreement->state;
+    const struct bundle_consensus_node_report *report = &state->consensus.reports[node];
+    const struct peer_poll_state *peer = &replication->peers[node];
+    const char *digest = state->own_report.current_version.digest;
+
+    if (is_installed(report, digest))
+        return (struct bundle_install){BUNDLE_INSTALL_DONE, 0};
+    if (node == state->consensus.self_index)
+        return get_failure(&replication->shared, &state->own_report);
+    /* A commit message changes the version in a report before the next poll updates the rest. */
+    if (bundle_install_has_failed(peer->install) && report->is_current_version_saved &&
+        strcmp(report->current_version.digest, digest) == 0)
+        return peer->install;
+    return (struct bundle_install){
+        peer->save_error != 0 ? BUNDLE_INSTALL_UNABLE : BUNDLE_INSTALL_PENDING, peer->save_error};
+}
+
+struct monotime bundle_shared_confirm_majority(struct bundle_replication *replication,
+                                               struct monotime now)
+{
+    struct agreement *agreement = replication->shared.agreement;
+    const struct bundle_consensus *consensus = &agreement->state.consensus;
+    struct monotime confirmed_at = {0};
+
+    replication->shared.queried_at = now;
+    agreement->needs_evaluation = true;
+    for (size_t i = 0; i < consensus->node_count; i++) {
+        const struct monotime since =
+            i == consensus->self_index ? now : replication->peers[i].answered_poll_at;
+        struct bundle_consensus recent = *consensus;
+
+        for (size_t node = 0; node < consensus->node_count; node++)
+            recent.reports[node].is_reachable &=
+                node == consensus->self_index ||
+                replication->peers[node].answered_poll_at.ns >= since.ns;
+        if (bundle_consensus_has_majority(&recent))
+            confirmed_at = monotime_max(confirmed_at, since);
+    }
+    return confirmed_at;
 }
 
 /* Whether the bundle failed its trial under the current generation, and not in an earlier one. */
@@ -302,7 +387,10 @@ static void note_new_generation(struct bundle_replication *replication, struct m
     }
 }
 
-/* Proposes the current generation again if lost proposals have left too many newer votes. */
+/*
+ * Proposes the current generation again if lost proposals have left too many newer votes, or if
+ * restored disks have left another generation with its number.
+ */
 static void keep_stable(struct bundle_replication *replication, struct monotime now)
 {
     struct bundle_shared_state *shared = &replication->shared;
@@ -313,7 +401,9 @@ static void keep_stable(struct bundle_replication *replication, struct monotime 
 
     if (bundle_consensus_is_stable(consensus, current))
         shared->stable_generation = current->generation;
-    if (bundle_shared_is_stable(replication) || !agreement->current_bundle ||
+    if ((bundle_shared_is_stable(replication) &&
+         !bundle_consensus_has_version_conflict(consensus, current)) ||
+        !agreement->current_bundle ||
         bundle_consensus_current_version(consensus).generation != current->generation ||
         bundle_publish_check_ready(agreement, &ignored_err) < 0)
         shared->stable_at = now;
@@ -352,7 +442,13 @@ static void wake_writer(struct bundle_replication *replication, struct monotime 
     const bool is_done =
         is_final(replication) && is_installed(&shared->agreement->state.own_report, shared->digest);
 
-    if (is_done || !bundle_shared_is_stable(replication)) {
+    /* In a pair, root completes a removal after the other node has left. */
+    const bool can_act = bundle_shared_is_stable(replication) ||
+                         (shared->agreement->state.consensus.node_count == 2 &&
+                          shared->agreement->current_bundle && !is_final(replication) &&
+                          !is_installed(&shared->agreement->state.own_report, shared->digest));
+
+    if (is_done || !can_act) {
         status->outdated_since = (struct monotime){0};
         shared->wake_interval_ns = 0;
         return;
@@ -368,10 +464,25 @@ static void wake_writer(struct bundle_replication *replication, struct monotime 
     cleanup_close(&fd);
 }
 
+static void update_status(struct bundle_replication *replication, struct monotime now)
+{
+    const struct bundle_consensus *consensus = &replication->shared.agreement->state.consensus;
+    struct world_shared_config *status = &replication->world->shared_config;
+
+    status->install = bundle_shared_get_install(replication, consensus->self_index);
+    status->foreign_node[0] = '\0';
+    for (size_t node = 0; node < consensus->node_count; node++)
+        if (replication->peers[node].epoch_differs &&
+            monotime_since(replication->peers[node].last_reply_at, now) < REPUBLISH_DELAY_NS)
+            memcpy(status->foreign_node, replication->world->nodes[node]->settings.name,
+                   sizeof(status->foreign_node));
+}
+
 void bundle_shared_evaluate(struct bundle_replication *replication, struct monotime now)
 {
     note_new_generation(replication, now);
     keep_stable(replication, now);
     enforce_bundles(replication, now);
     wake_writer(replication, now);
+    update_status(replication, now);
 }

@@ -7,7 +7,7 @@
  * "/NAME" is the bundle that registry NAME is to run with.
  *
  * A change must never replace one that it has not seen. Each offer therefore names the version that
- * it is based on, and a node with a newer current version refuses it. A version is *stable* once a
+ * it is based on, and a node with another current version refuses it. A version is *stable* once a
  * majority has saved it as current with no newer vote: every later version then descends from it.
  * Root acts only on stable versions, so an undecided vote need not be completed.
  */
@@ -53,6 +53,24 @@ int bundle_shared_offer(struct bundle_replication *replication, const char *base
 
 /* Records that root has installed the generation `digest` on this node. */
 void bundle_shared_set_installed(struct bundle_replication *replication, const char *digest);
+
+/* Records that root has failed to install it. */
+void bundle_shared_set_failed(struct bundle_replication *replication, const char *digest,
+                              struct bundle_install failure);
+
+/* Returns the failure of root with the saved current generation, or BUNDLE_INSTALL_PENDING. */
+struct bundle_install bundle_shared_get_own_failure(const struct bundle_replication *replication);
+
+/* Returns what a reachable node, or this one, has done with this node's current generation. */
+struct bundle_install bundle_shared_get_install(const struct bundle_replication *replication,
+                                                size_t node);
+
+/*
+ * Returns the time since which a majority has answered new polls, and polls more often for a while.
+ * Only such answers prove that the other nodes have made no change before that time.
+ */
+struct monotime bundle_shared_confirm_majority(struct bundle_replication *replication,
+                                               struct monotime now);
 
 /* Publishes the bundles of the stable generation, unless they are current or have just failed. */
 void bundle_shared_publish(struct bundle_replication *replication, uid_t uid);

@@ -12,22 +12,30 @@
 
 #define OFFER_TIMEOUT_NS (20 * NS_PER_S)
 
-static struct json_object *describe_nodes(const struct agreement *agreement)
+/* "nodes" has the reachable nodes, each with whether it has installed the generation. */
+static void add_nodes(struct json_object *status, const struct bundle_replication *replication)
 {
-    const struct bundle_consensus *consensus = &agreement->state.consensus;
-    const char *digest = agreement->state.own_report.current_version.digest;
-    struct json_object *nodes = json_object_new_object();
+    const struct bundle_consensus *consensus = &replication->shared.agreement->state.consensus;
+    struct json_object *nodes = json_object_new_object(), *failures = json_object_new_object();
 
-    for (size_t i = 0; nodes && i < consensus->node_count; i++) {
-        const struct bundle_consensus_node_report *report = &consensus->reports[i];
+    for (size_t i = 0; nodes && failures && i < consensus->node_count; i++) {
+        const char *name = replication->world->nodes[i]->settings.name;
+        const struct bundle_install install = bundle_shared_get_install(replication, i);
 
-        /* The value is whether the node has installed the generation. */
-        if (report->is_reachable)
-            json_object_object_add(
-                nodes, agreement->replication->world->nodes[i]->settings.name,
-                json_object_new_boolean(strcmp(report->config_files_digest, digest) == 0));
+        if (!consensus->reports[i].is_reachable)
+            continue;
+        json_object_object_add(nodes, name,
+                               json_object_new_boolean(install.status == BUNDLE_INSTALL_DONE));
+        struct json_object *failure =
+            bundle_install_has_failed(install) ? json_object_new_object() : NULL;
+        if (!failure)
+            continue;
+        json_object_object_add(failure, "status", json_object_new_int(install.status));
+        json_object_object_add(failure, "errno", json_object_new_int(install.error));
+        json_object_object_add(failures, name, failure);
     }
-    return nodes;
+    json_object_object_add(status, "nodes", nodes);
+    json_object_object_add(status, "failures", failures);
 }
 
 static struct json_object *encode_generation(const struct bundle_buffer *buffer)
@@ -42,10 +50,14 @@ static struct json_object *encode_generation(const struct bundle_buffer *buffer)
     return text;
 }
 
-/* The reader is admin/shared/cluster.c. */
-static int write_status(struct command_call *call, const struct bundle_replication *replication)
+/* The reader is admin/shared/cluster.c, which already has the generation `known_digest`. */
+static int write_status(struct command_call *call, struct bundle_replication *replication,
+                        const char *known_digest)
 {
     const struct agreement *agreement = replication->shared.agreement;
+    const struct bundle_buffer *generation = agreement->current_bundle;
+    const struct monotime now = monotime_now();
+    const int64_t age_ns = monotime_since(bundle_shared_confirm_majority(replication, now), now);
     struct json_object *status = json_object_new_object();
 
     if (!status)
@@ -53,12 +65,17 @@ static int write_status(struct command_call *call, const struct bundle_replicati
     json_object_object_add(
         status, "majority",
         json_object_new_boolean(bundle_consensus_has_majority(&agreement->state.consensus)));
+    json_object_object_add(status, "majority_age_ms",
+                           json_object_new_int64((age_ns + NS_PER_MS - 1) / NS_PER_MS));
     json_object_object_add(status, "stable",
                            json_object_new_boolean(bundle_shared_is_stable(replication)));
     json_object_object_add(status, "serving",
                            json_object_new_boolean(bundle_shared_is_serving(replication)));
-    json_object_object_add(status, "nodes", describe_nodes(agreement));
-    json_object_object_add(status, "generation", encode_generation(agreement->current_bundle));
+    add_nodes(status, replication);
+    if (generation && strcmp(generation->digest, known_digest) == 0)
+        json_object_object_add(status, "unchanged", json_object_new_boolean(true));
+    else
+        json_object_object_add(status, "generation", encode_generation(generation));
     fprintf(call->out, "%s\n", json_object_to_json_string_ext(status, JSON_C_TO_STRING_PLAIN));
     json_object_put(status);
     return WORLD_COMMAND_DONE;
@@ -88,6 +105,19 @@ static int begin_offer(struct command_call *call, const char *base_digest)
     return command_call_set_pending(
         call, poll_offer, OFFER_TIMEOUT_NS,
         "waiting for a majority of the nodes to commit the configuration");
+}
+
+/* `report` is "DIGEST,STATUS,ERRNO". */
+static int record_failure(struct command_call *call, const char *report)
+{
+    char digest[DIGEST_TEXT_BYTES];
+    struct bundle_install failure;
+
+    if (sscanf(report, "%64[0-9a-f],%3hhu,%3hhu", digest, &failure.status, &failure.error) != 3 ||
+        !bundle_install_has_failed(failure) || failure.status >= BUNDLE_INSTALL_STATUS_COUNT)
+        return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR, "malformed report");
+    bundle_shared_set_failed(call->context->core->bundles, digest, failure);
+    return WORLD_COMMAND_DONE;
 }
 
 /* `text_hash` is that of regha.conf on disk, or "" to compare only the registries' files. */
@@ -177,11 +207,13 @@ int command_shared_run(struct command_call *call)
         return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
                                    "reghad has not loaded a shared configuration");
     if (strcmp(action, "status") == 0)
-        return write_status(call, replication);
+        return write_status(call, replication, argument);
     if (strcmp(action, "offer") == 0)
         return begin_offer(call, argument);
     if (strcmp(action, "installed") == 0) {
         bundle_shared_set_installed(replication, argument);
+    } else if (strcmp(action, "failed") == 0) {
+        return record_failure(call, argument);
     } else if (strcmp(action, "publish") == 0) {
         bundle_shared_publish(replication, call->uid);
         bundle_shared_write_outcome(replication, call->out);

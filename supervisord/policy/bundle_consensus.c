@@ -226,6 +226,16 @@ bool bundle_consensus_is_stable(const struct bundle_consensus *consensus,
     return count >= bundle_consensus_majority_size(consensus->node_count);
 }
 
+bool bundle_consensus_accepts_base(const struct bundle_consensus_version *current,
+                                   const struct bundle_consensus_version *base,
+                                   const struct bundle_consensus_version *offered)
+{
+    if (base->generation != current->generation)
+        return base->generation > current->generation;
+    return base->digest[0] == '\0' || is_same_digest(base->digest, current->digest) ||
+           is_same_digest(base->digest, offered->digest);
+}
+
 uint64_t bundle_consensus_next_generation(const struct bundle_consensus *consensus)
 {
     return get_highest_reachable_generation(consensus) + 1;

@@ -197,6 +197,15 @@ bundle_consensus_version_to_propose_again(const struct bundle_consensus *consens
 bool bundle_consensus_is_stable(const struct bundle_consensus *consensus,
                                 const struct bundle_consensus_version *version);
 
+/*
+ * Whether a node whose current version is `current` may vote for `offered`, which was made from
+ * `base`. It must not if the proposer has not seen `current`. Restored disks can leave two versions
+ * with one number; offering one of them again, unchanged, is the way out of that.
+ */
+bool bundle_consensus_accepts_base(const struct bundle_consensus_version *current,
+                                   const struct bundle_consensus_version *base,
+                                   const struct bundle_consensus_version *offered);
+
 /* Returns the generation to publish next. */
 uint64_t bundle_consensus_next_generation(const struct bundle_consensus *consensus);
 

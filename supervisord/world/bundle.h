@@ -5,6 +5,7 @@
 
 #include "base/monotime.h"
 #include "supervisord/policy/bundle_consensus.h"
+#include "supervisord/policy/bundle_install.h"
 
 /* Number of configuration bundles kept in a registry's history, for rollbacks. */
 #define WORLD_BUNDLE_HISTORY_MAX 3
@@ -87,6 +88,8 @@ struct world_shared_config {
     struct monotime outdated_since;
     /* Since when this node has had edits that were not applied; 0 if it has none. */
     struct monotime edited_since;
+    struct bundle_install install; /* What root has reported about the current generation. */
+    char foreign_node[SETTINGS_NAME_BYTES]; /* A node that has another epoch, or "". */
 };
 
 /* The SYN hold around a restart with a new bundle; see core/handover/restart_hold.h. */

@@ -9,9 +9,23 @@
 
 #include <sodium.h>
 
+#include "supervisord/tools/admin/shared/history.h"
 #include "supervisord/tools/admin/shared/seal.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
+
+static void check_history(const char *bytes, size_t size)
+{
+    struct admin_history history, other;
+    char encoded[ADMIN_HISTORY_BYTES_MAX];
+
+    admin_history_decode(bytes, size, &history);
+    const size_t length = admin_history_encode(&history, encoded);
+    assert(length > size || memcmp(encoded, bytes, length) == 0);
+    admin_history_decode(bytes + size / 2, size - size / 2, &other);
+    admin_history_merge(&history, &other);
+    assert(admin_history_compare(&history, &history) == ADMIN_HISTORY_SAME);
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
@@ -25,6 +39,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 
     assert(input.bytes && sodium_init() >= 0);
     memcpy(input.bytes, bytes, size);
+    check_history(input.bytes, size);
     assert(admin_seal_open(&input, &keys, &output, &err) < 0);
     if (admin_generation_decode(input.bytes, size, &generation, &err) == 0) {
         assert(admin_generation_encode(&generation, &output.bytes, &output.length_bytes, &err) ==

@@ -63,6 +63,8 @@ set_tests_properties(supervisord/admin/files PROPERTIES TIMEOUT 300 SKIP_RETURN_
 regha_test(supervisord/admin/join_file admin)
 regha_test(supervisord/admin/ticket admin)
 regha_test(supervisord/admin/shared admin)
+regha_test(supervisord/admin/descent admin)
+regha_test(supervisord/admin/step admin)
 regha_test(supervisord/setup/setup settings supervisord_pure)
 target_compile_definitions(supervisord_setup_setup_test PRIVATE
   EXAMPLE="${CMAKE_SOURCE_DIR}/etc/registry-minio.yml")

@@ -34,6 +34,8 @@
          "journalctl -u regha-sync, then run systemctl start regha-sync")                          \
     CODE(CONFIG_NOT_APPLIED, "config-not-applied",                                                 \
          "reghactl apply --dry-run, then run reghactl apply or reghactl apply --discard")          \
+    CODE(CONFIG_CONFLICT, "config-conflict",                                                       \
+         "reghactl node replace {detail} on a node whose configuration is right")                  \
     CODE(CLUSTER_KEY_MISSING, "cluster-key-missing",                                               \
          "{detail}; copy that file from another node, then run systemctl restart reghad")          \
     CODE(ROTATION_UNFINISHED, "rotation-unfinished", "reghactl key rotate --resume")               \

@@ -110,9 +110,26 @@ static void check_for_missing_cluster_key(struct health_report *report)
 
 static void check_for_outdated_shared_config(struct health_report *report)
 {
-    const struct monotime since = report->world->shared_config.outdated_since;
+    const struct world_shared_config *config = &report->world->shared_config;
+    const struct monotime since = config->outdated_since;
 
-    if (since.ns != 0 && monotime_since(since, report->now) > 30 * NS_PER_S)
+    if (config->foreign_node[0] != '\0') {
+        health_report_set_hint_detail(report, "NODE");
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_CONFIG_CONFLICT,
+                                "this node and %s have separate histories of the configuration, "
+                                "after a forced removal or a second setup",
+                                config->foreign_node);
+    }
+    health_report_set_hint_detail(report, "%s",
+                                  settings_get_local_node_name(report->world->settings));
+    if (config->install.status == BUNDLE_INSTALL_CONFLICT)
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_CONFIG_CONFLICT,
+                                "this node %s", bundle_install_describe(config->install));
+    else if (config->install.status == BUNDLE_INSTALL_UNABLE)
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_CONFIG_OUTDATED,
+                                "this node lacks the cluster's current configuration: it %s",
+                                bundle_install_describe(config->install));
+    else if (since.ns != 0 && monotime_since(since, report->now) > 30 * NS_PER_S)
         health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_CONFIG_OUTDATED,
                                 "this node has not installed the cluster's current configuration");
 }

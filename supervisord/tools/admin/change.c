@@ -14,10 +14,8 @@
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/local.h"
 #include "supervisord/tools/admin/shared/commit.h"
+#include "supervisord/tools/admin/shared/descent.h"
 #include "supervisord/tools/admin/shared/edits.h"
-
-/* Covers a restart of reghad on this node or on another one. */
-#define MAJORITY_TIMEOUT_NS (3 * NS_PER_S)
 
 static int load_base(struct admin_change *change, struct err *err)
 {
@@ -32,8 +30,9 @@ static int load_base(struct admin_change *change, struct err *err)
     if (change->is_shared && change->call->is_read_only) {
         change->base = *admin_generation_get_active(&change->state->generation);
     } else if (change->is_shared) {
-        change->catch_up_result = admin_writer_catch_up(&change->writer, change->state,
-                                                        MAJORITY_TIMEOUT_NS, &change->catch_up_err);
+        change->catch_up_result =
+            admin_writer_catch_up(&change->writer, change->state, false, &change->catch_up_err);
+        change->base_serial = change->state->generation.serial;
         change->base = *admin_generation_get_proven(&change->state->generation);
     } else {
         r = admin_disk_read_used(&change->base, change->arena, out, err);
@@ -158,6 +157,33 @@ void admin_change_excuse_node(struct admin_change *change, const char *name)
                           sizeof(change->excused_nodes), name);
 }
 
+int admin_change_accept_minority(struct admin_change *change, struct err *err)
+{
+    const struct admin_generation *newest = &change->writer.cluster.generation;
+    const struct admin_snapshot *files = admin_generation_get_proven(newest);
+    const struct settings *own_settings = change->state->settings;
+    int r = 0;
+
+    change->without_majority = change->catch_up_result == -EPERM;
+    /* reghad takes the newest generation from any node, but root has waited for a majority. */
+    if (!change->without_majority || !own_settings || newest->serial == 0 ||
+        admin_descent_compare(&change->state->generation, newest) != ADMIN_HISTORY_NEWER)
+        return 0;
+    change->base.count = 0;
+    for (size_t i = 0; r == 0 && i < files->count; i++)
+        r = admin_snapshot_put(&change->base, change->arena, &files->files[i], err);
+    change->base_serial = newest->serial;
+    change->files = change->base;
+    settings_free(change->settings);
+    change->settings = NULL;
+    if (r == 0)
+        r = admin_stage_parse(&change->base, change->call->out, &change->settings, err);
+    for (size_t i = 0; r == 0 && i < own_settings->node_count; i++)
+        if (settings_find_node(change->settings, own_settings->nodes[i].name) == SETTINGS_NO_NODE)
+            admin_change_excuse_node(change, own_settings->nodes[i].name);
+    return r;
+}
+
 static int check_paths(const struct admin_change *change, const struct settings *settings,
                        struct err *err)
 {
@@ -193,7 +219,7 @@ static int prepare_shared_files(struct admin_change *change, const struct settin
     return r;
 }
 
-static int check_cluster(const struct admin_change *change, struct err *err)
+int admin_change_check_confirmed(const struct admin_change *change, struct err *err)
 {
     const char *text = change->catch_up_err.text;
 
@@ -203,11 +229,28 @@ static int check_cluster(const struct admin_change *change, struct err *err)
             "%s (each node must have joined or have run reghactl setup --shared-config once)",
             text);
     if (change->catch_up_result == -EBADMSG)
-        return change->call->is_forced && change->has_local_edits
-                   ? 0
-                   : err_set(err, EPERM,
-                             "%s; run reghactl apply --force to replace that generation", text);
+        return err_set(err, EPERM,
+                       "%s; run reghactl apply --force to give all nodes this node's files, or see "
+                       "config-conflict in regha-troubleshoot(7)",
+                       text);
     return change->catch_up_result < 0 ? err_set(err, -change->catch_up_result, "%s", text) : 0;
+}
+
+/* `apply --force` first makes the installed files the cluster's, if these are forked or forged. */
+static int check_cluster(struct admin_change *change, struct err *err)
+{
+    struct admin_call *call = change->call;
+
+    if (change->catch_up_result != -EBADMSG || !call->is_forced || !change->has_local_edits)
+        return admin_change_check_confirmed(change, err);
+    fprintf(call->out, "Replacing the cluster's configuration, because %s\n",
+            change->catch_up_err.text);
+    call->is_changed = true;
+    if (call->is_dry_run)
+        return 0;
+    const int r = admin_writer_catch_up(&change->writer, change->state, true, err);
+    /* The edits are based on files that may have changed again, so the command starts over. */
+    return r < 0 ? r : err_set(err, EAGAIN, "the cluster's configuration has just been replaced");
 }
 
 static int commit_shared(struct admin_change *change, const struct settings *settings,
@@ -220,6 +263,7 @@ static int commit_shared(struct admin_change *change, const struct settings *set
                                         .files = &change->files,
                                         .settings = settings,
                                         .has_local_edits = change->has_local_edits,
+                                        .base_serial = change->base_serial,
                                         .excused_nodes = change->excused_nodes,
                                         .excused_nodes_bytes = change->excused_nodes_bytes};
     int r = prepare_shared_files(change, settings, err);
@@ -227,12 +271,11 @@ static int commit_shared(struct admin_change *change, const struct settings *set
     if (r < 0)
         return r;
     const bool differs = admin_snapshot_differs(&change->base, &change->files, "");
-    /* Without a majority this node may be outdated, so equal files prove nothing to `apply`. */
-    if (!differs && (!change->has_local_edits || change->catch_up_result == 0))
-        return 0;
+    if (!differs)
+        return change->may_be_unconfirmed ? 0 : check_cluster(change, err);
     if (!call->is_brief)
         admin_report_differences(&change->base, &change->files, settings, call->out);
-    if (change->without_majority && change->catch_up_result == -EPERM) {
+    if (change->without_majority) {
         r = admin_commit_force(&commit, err);
     } else {
         r = check_cluster(change, err);

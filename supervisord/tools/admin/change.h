@@ -25,8 +25,9 @@ struct admin_change {
     bool is_shared; /* This node has a shared configuration. */
     /* regha.conf as it was at the beginning, without the values from config.yml; NULL if none. */
     struct settings *settings;
-    /* Set by the caller: if no majority can vote, commit on this node alone. */
-    bool without_majority;
+    /* Set by setup, which also repairs what keeps a node from its majority: if no file differs, the
+     * commit succeeds although the cluster has not confirmed this node's files. */
+    bool may_be_unconfirmed;
     /* Set by the caller: without a shared configuration, refuse if this node is out of date. */
     bool needs_current_files;
 
@@ -34,6 +35,8 @@ struct admin_change {
     struct arena *arena;
     int lock_fd;
     bool has_local_edits;
+    bool without_majority;
+    uint64_t base_serial;
     struct admin_snapshot base, files;
     uint16_t excused_nodes_bytes;
     char excused_nodes[SETTINGS_NODES_MAX * SETTINGS_NAME_BYTES];
@@ -47,6 +50,18 @@ struct admin_change {
 /* Takes this node's lock and loads the current files. */
 int admin_change_begin(struct admin_call *call, struct admin_change **ret_change, struct err *err);
 void admin_change_free(struct admin_change *change); /* Releases the lock. Accepts NULL. */
+
+/*
+ * Fails unless a majority has just confirmed the change's files. Otherwise they may be outdated, and
+ * a command must not conclude from them that nothing is to be done. The commit checks this too.
+ */
+int admin_change_check_confirmed(const struct admin_change *change, struct err *err);
+
+/*
+ * For --force, before any edit: if no majority can vote, the change starts from the newest files
+ * that this node knows of, and is committed on this node alone. It may replace `settings`.
+ */
+int admin_change_accept_minority(struct admin_change *change, struct err *err);
 
 /* Returns a file with the edits so far, or NULL. Its data stays valid until the change is freed. */
 const struct admin_file *admin_change_get(struct admin_change *change, const char *path);

@@ -234,8 +234,10 @@ static int commit_node_list(const struct node_change *change, size_t only, struc
 
     if (r < 0)
         return r;
-    files->without_majority = is_forced_removal(change);
-    r = edit_node_list(change, only, files, err);
+    if (is_forced_removal(change))
+        r = admin_change_accept_minority(files, err);
+    if (r == 0)
+        r = edit_node_list(change, only, files, err);
     if (r == 0)
         r = admin_change_commit(files, err);
     admin_change_free(files);

@@ -11,7 +11,9 @@
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/local.h"
+#include "supervisord/tools/admin/shared/descent.h"
 #include "supervisord/tools/admin/shared/edits.h"
+#include "supervisord/tools/admin/shared/epoch.h"
 #include "supervisord/tools/admin/shared/seal.h"
 #include "supervisord/tools/admin/shared/state.h"
 
@@ -44,16 +46,6 @@ static int build_first_snapshot(struct admin_state *state, struct admin_snapshot
     return r < 0 ? r : admin_edits_build_bundles(files, state->arena, *ret_settings, err);
 }
 
-/* A change needs room for the old and the new files, or no later change could be committed. */
-static int check_size(const struct admin_generation *generation, struct err *err)
-{
-    CLEANUP(file_free) struct file sealed = {.bytes = NULL};
-    struct admin_generation trial = *generation;
-
-    trial.fallback = trial.files;
-    return admin_seal_close(&trial, &trial.files, &sealed, err);
-}
-
 int admin_shared_create(struct admin_call *call, struct err *err)
 {
     CLEANUP(cleanup_close) const int lock_fd = admin_disk_lock(err);
@@ -70,7 +62,7 @@ int admin_shared_create(struct admin_call *call, struct err *err)
     if (r < 0)
         return r;
     generation.origin = settings_get_local_node_name(settings);
-    r = check_size(&generation, err);
+    r = admin_seal_check_size(&generation, err);
     if (r < 0)
         return r;
     call->is_changed = true;
@@ -120,15 +112,24 @@ int admin_shared_import(struct admin_call *call, const char *bytes, size_t lengt
         r = admin_generation_decode(bytes, length, &generation, err);
     if (r < 0)
         return r;
-    const bool has_other_keys = admin_snapshot_differs(&generation.files, &state->generation.files,
-                                                       ADMIN_GENERATION_KEYS_ENTRY);
-    if (generation.serial <= state->generation.serial && !has_other_keys)
+    const enum admin_history_relation relation =
+        state->generation.serial == 0
+            ? ADMIN_HISTORY_NEWER
+            : admin_descent_compare_ticket(&state->generation, &generation);
+    /* A node that has left during a trial keeps its files, even if the others roll it back. */
+    const bool was_rolled_back = state->settings &&
+                                 state->settings->self_index == SETTINGS_NO_NODE &&
+                                 generation.serial > state->generation.serial;
+    if (!was_rolled_back && (relation == ADMIN_HISTORY_SAME || relation == ADMIN_HISTORY_OLDER))
         return call->is_dry_run ? 0 : admin_state_finish_install(state, err);
     call->is_changed = true;
     if (call->is_dry_run)
         return 0;
     state->is_joining = true;
-    /* This node may have the only copy of another cluster's CA and storage keys. */
-    r = has_other_keys ? admin_state_keep_replaced_files(state, &generation.files, err) : 0;
+    /* This node may have the only copy of a change, or of another cluster's CA and storage keys. */
+    if (relation == ADMIN_HISTORY_FORKED)
+        r = admin_state_keep_replaced_files(state, &generation.files, err);
+    if (r == 0 && relation == ADMIN_HISTORY_FORKED)
+        r = admin_epoch_mark_votes_obsolete(err);
     return r < 0 ? r : admin_state_install(state, &generation, err);
 }

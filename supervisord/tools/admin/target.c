@@ -80,6 +80,8 @@ int admin_target_run(struct admin_call *call, const char *name, admin_target_han
 
         r = admin_change_begin(call, &target.change, err);
         if (r == 0)
+            r = admin_change_check_confirmed(target.change, err);
+        if (r == 0)
             r = admin_target_open(target.change, name, &target, err);
         if (r == 0 && !name && target.settings->registry_count > 1)
             r = err_set(err, EINVAL,

@@ -42,6 +42,7 @@ static int commit_files(struct setup_plan *plan, struct admin_call *call, struct
 
     if (r < 0)
         return r;
+    change->may_be_unconfirmed = true;
     r = setup_edits_stage(plan->machine, plan->options, change, &password, err);
     if (r == 0 && call->is_dry_run)
         r = read_result(plan, &change->files, err);

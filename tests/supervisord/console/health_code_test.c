@@ -75,6 +75,9 @@ static bool inject_node_fault(int code)
     case HEALTH_CODE_CONFIG_NOT_APPLIED:
         world->shared_config.edited_since = AGO(60);
         return true;
+    case HEALTH_CODE_CONFIG_CONFLICT:
+        world->shared_config.install.status = BUNDLE_INSTALL_CONFLICT;
+        return true;
     case HEALTH_CODE_CLUSTER_KEY_MISSING:
         world->lacks_cluster_key = true;
         return true;

@@ -15,13 +15,29 @@
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/shared/seal.h"
 
-#define STABLE_TIMEOUT_NS (15 * NS_PER_S)
+#define LINE_BYTES (48 + DIGEST_TEXT_BYTES)
+
+static void forget_status(struct admin_cluster *cluster)
+{
+    json_object_put(cluster->status);
+    cluster->status = NULL;
+    cluster->has_majority = cluster->is_stable = cluster->is_serving = false;
+}
+
+static void forget_generation(struct admin_cluster *cluster)
+{
+    file_free(&cluster->sealed);
+    file_free(&cluster->plain);
+    cluster->sealed = cluster->plain = (struct file){.bytes = NULL};
+    cluster->generation = (struct admin_generation){.origin = "", .failure = ""};
+    cluster->forgery.text[0] = '\0';
+    memcpy(cluster->digest, "-", sizeof("-"));
+}
 
 void admin_cluster_free(struct admin_cluster *cluster)
 {
-    file_free(&cluster->sealed);
-    json_object_put(cluster->status);
-    *cluster = (struct admin_cluster){.digest = "-"};
+    forget_status(cluster);
+    forget_generation(cluster);
 }
 
 static struct json_object *get_member(struct json_object *object, const char *name)
@@ -32,36 +48,64 @@ static struct json_object *get_member(struct json_object *object, const char *na
     return member;
 }
 
-static bool decode_generation(struct admin_cluster *cluster, const char *hex)
+/* `hex` is NULL if the cluster has no generation. */
+static bool take_generation(struct admin_cluster *cluster, const char *hex)
 {
     struct file *sealed = &cluster->sealed;
-    const size_t length = strlen(hex);
 
+    forget_generation(cluster);
+    if (!hex)
+        return true;
+    const size_t length = strlen(hex);
     sealed->bytes = malloc(length / 2 + 1);
     if (!sealed->bytes || sodium_hex2bin((uint8_t *)sealed->bytes, length / 2, hex, length, NULL,
-                                         &sealed->length_bytes, NULL) < 0)
+                                         &sealed->length_bytes, NULL) < 0) {
+        forget_generation(cluster);
         return false;
+    }
     digest_compute(sealed->bytes, sealed->length_bytes, cluster->digest);
     return true;
+}
+
+static void open_generation(const struct admin_generation *own, struct admin_cluster *cluster)
+{
+    struct file *plain = &cluster->plain;
+    struct err *err = &cluster->forgery;
+    int r = admin_seal_open(&cluster->sealed, &own->files, plain, err);
+
+    if (r < 0 && (own->flags & ADMIN_GENERATION_TRIAL))
+        r = admin_seal_open(&cluster->sealed, &own->fallback, plain, err);
+    if (r == 0 &&
+        admin_generation_decode(plain->bytes, plain->length_bytes, &cluster->generation, err) == 0)
+        err->text[0] = '\0';
 }
 
 int admin_cluster_query(const struct admin_state *state, struct admin_cluster *cluster,
                         struct err *err)
 {
-    char *output = NULL;
+    const struct monotime queried_at = monotime_now();
+    char line[LINE_BYTES], *output = NULL;
 
-    admin_cluster_free(cluster);
-    const int r = admin_daemon_command(state->settings, "bundle admin status", &output, err);
+    forget_status(cluster);
+    if (!cluster->sealed.bytes)
+        forget_generation(cluster);
+    snprintf(line, sizeof(line), "bundle admin status %s", cluster->digest);
+    const int r = admin_daemon_command(state->settings, line, &output, err);
     if (r < 0)
         return r;
-    cluster->status = json_tokener_parse(output);
+    struct json_object *status = cluster->status = json_tokener_parse(output);
     free(output);
-    const char *hex = json_object_get_string(get_member(cluster->status, "generation"));
-    if (!cluster->status || (hex && !decode_generation(cluster, hex)))
+    if (!status ||
+        (!get_member(status, "unchanged") &&
+         !take_generation(cluster, json_object_get_string(get_member(status, "generation")))))
         return err_set(err, EPROTO, "reghad sent a malformed status");
-    cluster->has_majority = json_object_get_boolean(get_member(cluster->status, "majority"));
-    cluster->is_stable = json_object_get_boolean(get_member(cluster->status, "stable"));
-    cluster->is_serving = json_object_get_boolean(get_member(cluster->status, "serving"));
+    if (cluster->sealed.bytes && !cluster->plain.bytes)
+        open_generation(&state->generation, cluster);
+    cluster->has_majority = json_object_get_boolean(get_member(status, "majority"));
+    cluster->majority_at = monotime_add(
+        queried_at, -NS_PER_MS * json_object_get_int(get_member(status, "majority_age_ms")));
+    cluster->is_stable = json_object_get_boolean(get_member(status, "stable"));
+    cluster->is_serving = json_object_get_boolean(get_member(status, "serving"));
     return 0;
 }
 
@@ -70,63 +114,54 @@ bool admin_cluster_is_reachable(const struct admin_cluster *cluster, const char 
     return get_member(get_member(cluster->status, "nodes"), node);
 }
 
-bool admin_cluster_has_installed(const struct admin_cluster *cluster, const char *node)
+struct bundle_install admin_cluster_get_install(const struct admin_cluster *cluster,
+                                                const char *node)
 {
-    return json_object_get_boolean(get_member(get_member(cluster->status, "nodes"), node));
+    struct json_object *failure = get_member(get_member(cluster->status, "failures"), node);
+
+    if (json_object_get_boolean(get_member(get_member(cluster->status, "nodes"), node)))
+        return (struct bundle_install){BUNDLE_INSTALL_DONE, 0};
+    return (struct bundle_install){(uint8_t)json_object_get_int(get_member(failure, "status")),
+                                   (uint8_t)json_object_get_int(get_member(failure, "errno"))};
 }
 
-static int send_digest(const struct admin_state *state, const char *action, const char *digest,
-                       struct err *err)
+void admin_cluster_report(const struct admin_state *state, const struct admin_cluster *cluster,
+                          struct bundle_install install)
 {
-    char line[32 + DIGEST_TEXT_BYTES];
+    const char *node = settings_get_local_node_name(state->settings);
+    char line[LINE_BYTES];
+    struct err ignored_err; /* The next step repeats the attempt. */
 
-    snprintf(line, sizeof(line), "bundle admin %s %s", action, digest);
-    return admin_daemon_command(state->settings, line, NULL, err);
+    if (install.status == BUNDLE_INSTALL_PENDING ||
+        install.status == admin_cluster_get_install(cluster, node).status)
+        return;
+    if (install.status == BUNDLE_INSTALL_DONE)
+        snprintf(line, sizeof(line), "bundle admin installed %s", cluster->digest);
+    else
+        snprintf(line, sizeof(line), "bundle admin failed %s,%u,%u", cluster->digest,
+                 install.status, install.error);
+    (void)admin_daemon_command(state->settings, line, NULL, &ignored_err);
 }
 
-int admin_cluster_report_installed(const struct admin_state *state,
-                                   const struct admin_cluster *cluster, struct err *err)
-{
-    return send_digest(state, "installed", cluster->digest, err);
-}
-
-static int offer(const struct admin_state *state, const char *base_digest,
-                 const struct file *sealed, struct err *err)
-{
-    struct file_replace_params params = {
-        .path = BUNDLE_SHARED_OFFER_PATH, .mode = 0400, .flags = FILE_REPLACE_SET_OWNER};
-    int r = privileges_lookup_user(PROCESS_REGHAD_USER, &params.owner, &params.group, err);
-
-    if (r < 0)
-        return r;
-    r = file_replace(AT_FDCWD, &params, sealed->bytes, sealed->length_bytes);
-    if (r < 0)
-        return err_set(err, -r, "cannot write " BUNDLE_SHARED_OFFER_PATH ": %s", strerror(-r));
-    r = send_digest(state, "offer", base_digest, err);
-    (void)unlink(BUNDLE_SHARED_OFFER_PATH);
-    return r == 0 ? 0 : -EAGAIN;
-}
-
-int admin_cluster_commit(const struct admin_state *state, struct admin_cluster *cluster,
-                         const struct admin_generation *generation, struct err *err)
+int admin_cluster_offer(const struct admin_state *state, const struct admin_cluster *cluster,
+                        const struct admin_generation *generation, struct err *err)
 {
     CLEANUP(file_free) struct file sealed = {.bytes = NULL};
-    char digest[DIGEST_TEXT_BYTES];
+    struct file_replace_params params = {
+        .path = BUNDLE_SHARED_OFFER_PATH, .mode = 0400, .flags = FILE_REPLACE_SET_OWNER};
+    char line[LINE_BYTES];
     int r =
         admin_seal_close(generation, admin_generation_get_active(&state->generation), &sealed, err);
 
     if (r == 0)
-        r = offer(state, cluster->digest, &sealed, err);
+        r = privileges_lookup_user(PROCESS_REGHAD_USER, &params.owner, &params.group, err);
     if (r < 0)
         return r;
-    digest_compute(sealed.bytes, sealed.length_bytes, digest);
-    const struct monotime deadline = monotime_add(monotime_now(), STABLE_TIMEOUT_NS);
-    while (admin_cluster_query(state, cluster, err) < 0 || !cluster->is_stable) {
-        if (monotime_is_deadline_reached(deadline, monotime_now()))
-            return err_set(err, ETIMEDOUT, "the majority was lost during the commit");
-        admin_daemon_pause();
-    }
-    return strcmp(cluster->digest, digest) == 0
-               ? 0
-               : err_set(err, EAGAIN, "another change was made at the same time");
+    r = file_replace(AT_FDCWD, &params, sealed.bytes, sealed.length_bytes);
+    if (r < 0)
+        return err_set(err, -r, "cannot write " BUNDLE_SHARED_OFFER_PATH ": %s", strerror(-r));
+    snprintf(line, sizeof(line), "bundle admin offer %s", cluster->digest);
+    r = admin_daemon_command(state->settings, line, NULL, err);
+    (void)unlink(BUNDLE_SHARED_OFFER_PATH);
+    return r == 0 ? 0 : -EAGAIN;
 }

@@ -4,28 +4,16 @@
 #include <errno.h>
 #include <string.h>
 
+#include <json.h>
+
 #include "base/string_list.h"
-#include "supervisord/policy/bundle_consensus.h"
-#include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/trial.h"
+#include "supervisord/tools/admin/shared/descent.h"
+#include "supervisord/tools/admin/shared/seal.h"
+#include "supervisord/tools/admin/shared/successor.h"
 
 /* A changed regha.conf takes effect after the reload, so its trial lasts at least this long. */
-#define OBSERVATION_NS      (2 * NS_PER_S)
-#define SETTLE_TIMEOUT_NS   (60 * NS_PER_S)
-#define MAJORITY_TIMEOUT_NS (5 * NS_PER_S)
-/* A forced generation must be newer than any that the lost nodes may have committed. */
-#define FORCED_SERIAL_STEP 1000
-
-/* What the trial has to observe. */
-struct trial {
-    char digest[DIGEST_TEXT_BYTES];
-    bool is_node_needed[SETTINGS_NODES_MAX]; /* By the index in the new settings. */
-    size_t needed_count;
-    /* reghad's files are unchanged, so the change is not the reason if a node disappears. */
-    bool may_lose_nodes;
-    bool was_serving;
-    int64_t observation_ns;
-};
+#define OBSERVATION_NS (2 * NS_PER_S)
 
 static const struct settings_node *find_node(const struct settings *settings, const char *name)
 {
@@ -51,7 +39,8 @@ static bool is_disruptive(const struct admin_commit *commit)
     for (size_t i = 0; i < new->node_count; i++) {
         const struct settings_node *node = find_node(old, new->nodes[i].name);
 
-        if (!node || !address_is_same(&node->address, &new->nodes[i].address))
+        if (!node || !address_is_same(&node->address, &new->nodes[i].address) ||
+            node->is_witness != new->nodes[i].is_witness)
             return true;
     }
     return old->node_count != new->node_count || old->cluster.port != new->cluster.port ||
@@ -68,10 +57,22 @@ static bool is_excused(const struct admin_commit *commit, const char *name)
     return string_list_contains(commit->excused_nodes, commit->excused_nodes_bytes, name);
 }
 
-static bool is_needed(const struct admin_commit *commit, const char *name)
+/* After a forced removal, only all survivors together know that these are the newest files. */
+static bool needs_all_nodes(const struct admin_commit *commit)
 {
-    return find_node(commit->state->settings, name) && !is_excused(commit, name) &&
-           (is_disruptive(commit) || admin_cluster_is_reachable(&commit->writer->cluster, name));
+    return is_disruptive(commit) || (commit->state->generation.flags & ADMIN_GENERATION_FORCED);
+}
+
+/* Whether a node of the new list is in the cluster already, and stays the same machine. */
+static bool is_member(const struct admin_commit *commit, const char *name)
+{
+    return find_node(commit->state->settings, name) && !is_excused(commit, name);
+}
+
+static bool is_awaited(const struct admin_commit *commit, const char *name)
+{
+    return is_member(commit, name) &&
+           (needs_all_nodes(commit) || admin_cluster_is_reachable(&commit->writer->cluster, name));
 }
 
 static int check_node_lists(const struct admin_commit *commit, struct err *err)
@@ -94,252 +95,182 @@ static int check_node_lists(const struct admin_commit *commit, struct err *err)
     return 0;
 }
 
+static size_t count_removed_nodes(const struct admin_commit *commit)
+{
+    const struct settings *old = commit->state->settings;
+    size_t count = 0;
+
+    for (size_t i = 0; i < old->node_count; i++)
+        count += !find_node(commit->settings, old->nodes[i].name);
+    return count;
+}
+
 int admin_commit_check(const struct admin_commit *commit, struct err *err)
 {
+    const struct admin_cluster *cluster = &commit->writer->cluster;
     const int r = check_node_lists(commit, err);
 
-    for (size_t i = 0; r == 0 && i < commit->settings->node_count; i++) {
-        const char *name = commit->settings->nodes[i].name;
-
-        if (is_needed(commit, name) && !admin_cluster_is_reachable(&commit->writer->cluster, name))
-            return err_set(
-                err, EPERM,
-                "node %s is not reachable, and a change of the port, the keys or the node list "
-                "needs every node to be reachable",
-                name);
-    }
-    return r;
-}
-
-static struct trial plan_trial(const struct admin_commit *commit)
-{
-    struct trial trial = {
-        .was_serving = commit->writer->cluster.is_serving,
-        .may_lose_nodes =
-            !is_disruptive(commit) && !admin_snapshot_differs(&commit->state->generation.files,
-                                                              commit->files, ADMIN_REGHA_DIR "/"),
-        .observation_ns = is_same_file(commit, ADMIN_REGHA_CONF) ? 0 : OBSERVATION_NS};
-
-    for (size_t i = 0; i < commit->settings->node_count; i++) {
-        trial.is_node_needed[i] = is_needed(commit, commit->settings->nodes[i].name);
-        trial.needed_count += trial.is_node_needed[i];
-    }
-    return trial;
-}
-
-/* The conditions of a trial return 0, -EINPROGRESS or the reason for a failure. */
-typedef int trial_condition(const struct admin_commit *commit, const struct trial *trial,
-                            struct err *err);
-
-static int check_installed(const struct admin_commit *commit, const struct trial *trial,
-                           struct err *err)
-{
-    struct admin_cluster *cluster = &commit->writer->cluster;
-
-    if (admin_cluster_query(commit->state, cluster, err) < 0)
-        return -EINPROGRESS;
-    if (strcmp(cluster->digest, trial->digest) != 0)
-        return err_set(err, ECANCELED, "another node has rolled the change back");
-    /* Repeated, because reghad forgets it in a restart. */
-    if (!admin_cluster_has_installed(cluster, settings_get_local_node_name(commit->settings)))
-        (void)admin_cluster_report_installed(commit->state, cluster, err);
-    for (size_t i = 0; i < commit->settings->node_count; i++) {
-        const char *name = commit->settings->nodes[i].name;
-
-        if (trial->may_lose_nodes && !admin_cluster_is_reachable(cluster, name))
-            continue;
-        if (trial->is_node_needed[i] && !admin_cluster_has_installed(cluster, name))
-            return err_set(
-                err, EINPROGRESS, "node %s %s", name,
-                admin_cluster_is_reachable(cluster, name)
-                    ? "has not installed the files; see the log of regha-sync on that node"
-                    : "is not reachable with the new files");
-    }
-    return cluster->is_stable && cluster->has_majority
-               ? 0
-               : err_set(err, EINPROGRESS, "no majority is reachable with the new files");
-}
-
-static int check_serving(const struct admin_commit *commit, const struct trial *trial,
-                         struct err *err)
-{
-    struct admin_cluster *cluster = &commit->writer->cluster;
-    int r = admin_cluster_query(commit->state, cluster, err);
-
-    if (r == 0 && strcmp(cluster->digest, trial->digest) != 0)
-        return err_set(err, ECANCELED, "another node has rolled the change back");
-    if (r == 0 && !cluster->has_majority)
-        return err_set(err, EPERM, "the majority was lost while the change was being verified");
-    r = r < 0 ? -EINPROGRESS : admin_trial_check(commit->settings, "bundle admin publish", err);
-    if (r == 0 && trial->was_serving && !cluster->is_serving && !commit->call->is_forced)
-        return err_set(err, EINPROGRESS, "the registry is not ready on any node");
-    return r;
-}
-
-static int wait_for(const struct admin_commit *commit, const struct trial *trial,
-                    trial_condition *condition, int64_t timeout_ns, struct err *err)
-{
-    const struct monotime started_at = monotime_now();
-    const int64_t min_ns = condition == check_serving ? trial->observation_ns : 0;
-
-    for (;; admin_daemon_pause()) {
-        const int64_t elapsed_ns = monotime_since(started_at, monotime_now());
-        const int r = condition(commit, trial, err);
-
-        if (r == -EINPROGRESS && elapsed_ns > timeout_ns)
-            return -ETIMEDOUT;
-        if (r != -EINPROGRESS && (r < 0 || elapsed_ns >= min_ns))
-            return r;
-    }
-}
-
-static int run_trial(const struct admin_commit *commit, struct trial *trial,
-                     struct admin_generation *generation, struct err *err)
-{
-    struct admin_cluster *cluster = &commit->writer->cluster;
-
-    memcpy(trial->digest, cluster->digest, sizeof(trial->digest));
-    if (!commit->call->is_brief)
-        fprintf(commit->call->out, "Testing the change (configuration generation %llu)\n",
-                (unsigned long long)generation->serial);
-    int r = admin_writer_install(commit->state, generation, err);
-    if (r == 0)
-        r = wait_for(commit, trial, check_installed, ADMIN_WRITER_INSTALL_TIMEOUT_NS, err);
-    if (r == 0)
-        r = wait_for(commit, trial, check_serving, admin_trial_get_timeout_ns(commit->settings),
-                     err);
-    if (r == 0)
-        r = wait_for(commit, trial, check_installed, ADMIN_WRITER_INSTALL_TIMEOUT_NS, err);
     if (r < 0)
         return r;
-    generation->serial++;
-    generation->flags = 0;
-    generation->fallback.count = 0;
-    r = admin_cluster_commit(commit->state, cluster, generation, err);
-    if (r == 0)
-        r = admin_state_install(commit->state, generation, err);
-    if (r == 0)
-        (void)admin_cluster_report_installed(commit->state, cluster, err);
-    return r;
+    /* Otherwise the old and the new list could each have a majority. */
+    if (count_removed_nodes(commit) > 1)
+        return err_set(err, EPERM, "a change can remove only one node");
+    for (size_t i = 0; needs_all_nodes(commit) && i < commit->settings->node_count; i++) {
+        const char *name = commit->settings->nodes[i].name;
+        const struct bundle_install install = admin_cluster_get_install(cluster, name);
+        const bool is_reachable = admin_cluster_is_reachable(cluster, name);
+
+        if (is_awaited(commit, name) && (!is_reachable || bundle_install_has_failed(install)))
+            return err_set(err, EPERM, "node %s %s, and %s needs every node", name,
+                           is_reachable ? bundle_install_describe(install) : "is not reachable",
+                           is_disruptive(commit) ? "a change of the port, the keys or the node list"
+                                                 : "the first change after a forced removal");
+    }
+    return 0;
 }
 
-/* Waits until the registries run with the final generation. reghad ensures that later otherwise. */
-static void restore_registries(const struct admin_commit *commit)
+static struct admin_step_change plan_change(const struct admin_commit *commit)
 {
+    struct admin_step_change change = {
+        .needs_all_nodes = needs_all_nodes(commit),
+        .may_lose_nodes = !admin_snapshot_differs(&commit->state->generation.files, commit->files,
+                                                  ADMIN_REGHA_DIR "/"),
+        .must_serve = commit->writer->cluster.is_serving && !commit->call->is_forced,
+        .observation_ns = is_same_file(commit, ADMIN_REGHA_CONF) ? 0 : OBSERVATION_NS};
+
+    for (size_t i = 0; i < commit->settings->node_count; i++)
+        change.awaited_nodes |= (uint32_t)is_awaited(commit, commit->settings->nodes[i].name) << i;
+    return change;
+}
+
+static unsigned choose_flags(const struct admin_commit *commit, uint32_t awaited_nodes)
+{
+    const unsigned flags = is_disruptive(commit) ? ADMIN_GENERATION_DISRUPTIVE : 0;
+
+    /* A node that has yet to join would be needed to confirm, so the change cannot have a trial. */
+    if ((size_t)__builtin_popcount(awaited_nodes) <
+        bundle_consensus_majority_size(commit->settings->node_count))
+        return flags;
+    return flags | ADMIN_GENERATION_TRIAL |
+           (commit->has_local_edits ? ADMIN_GENERATION_EDITED : 0) |
+           (count_removed_nodes(commit) > 0 ? ADMIN_GENERATION_REMOVAL : 0);
+}
+
+/* `members` are the nodes that were in the cluster before the change and have stayed. */
+static void report_lacking_nodes(const struct admin_commit *commit, uint32_t members)
+{
+    const struct admin_cluster *cluster = &commit->writer->cluster;
+    const uint32_t lacking_nodes = commit->writer->step.change.lacking_nodes & members;
+    struct json_object *names =
+        commit->call->json && lacking_nodes != 0 ? json_object_new_array() : NULL;
+
+    for (size_t i = 0; i < commit->settings->node_count; i++) {
+        const char *name = commit->settings->nodes[i].name;
+
+        if (!((lacking_nodes >> i) & 1))
+            continue;
+        fprintf(commit->call->out,
+                "Warning: node %s %s. Until it has the change, its registry may run with the "
+                "previous users and settings.\n",
+                name,
+                admin_cluster_is_reachable(cluster, name)
+                    ? bundle_install_describe(commit->writer->step.change.causes[i])
+                    : "is not reachable");
+        if (names)
+            json_object_array_add(names, json_object_new_string(name));
+    }
+    if (names)
+        json_object_object_add(commit->call->json, "nodes_without_change", names);
+}
+
+static uint32_t list_members(const struct admin_commit *commit)
+{
+    uint32_t members = 0;
+
+    for (size_t i = 0; i < commit->settings->node_count; i++)
+        members |= (uint32_t)is_member(commit, commit->settings->nodes[i].name) << i;
+    return members;
+}
+
+static int explain_failure(const struct admin_commit *commit, int result, struct err *err)
+{
+    const struct admin_state *state = commit->state;
     struct err ignored_err;
 
-    if (commit->state->settings)
-        (void)admin_trial_wait(commit->state->settings, "bundle admin publish", &ignored_err);
-}
-
-/* Makes the writer undo this node's trial, for the reason in `failure`. */
-static void fail_trial(struct admin_writer *writer, uint64_t serial, const struct err *failure)
-{
-    writer->trial_serial = serial;
-    writer->failure = *failure;
-    /* The trial has already waited for the majority, so revert at once without one. */
-    writer->majority_seen_at = writer->cluster.has_majority ? monotime_now() : (struct monotime){0};
-}
-
-/* Waits for the final generation after the error in `err`. It may have the new files after all. */
-static int settle(const struct admin_commit *commit, bool was_on_trial, struct err *err)
-{
-    struct admin_state *state = commit->state;
-    const struct admin_generation *final = &state->generation;
-    const struct err failure = *err;
-
-    if (admin_writer_catch_up(commit->writer, state,
-                              was_on_trial ? SETTLE_TIMEOUT_NS : MAJORITY_TIMEOUT_NS, err) < 0)
+    if (result == -EAGAIN)
+        return state->saved_edit_count > 0 ? -EPERM : -EAGAIN;
+    if (result != -ECANCELED)
         return err_set(
             err, ETIMEDOUT,
             "%s; the outcome is unknown; repeat the command when a majority is reachable",
-            failure.text);
-    if (!admin_snapshot_differs(&final->files, commit->files, ""))
-        return 0;
-    if (!was_on_trial)
-        return err_set(err, state->saved_edit_count > 0 ? EPERM : EAGAIN, "%s", failure.text);
-    restore_registries(commit);
-    return err_set(err, EIO, "the change was rolled back: %s",
-                   final->failure[0] != '\0' ? final->failure : failure.text);
-}
-
-/* A node that has yet to join would be needed to confirm, so the change cannot have a trial. */
-static int commit_without_trial(const struct admin_commit *commit,
-                                const struct admin_generation *generation, struct err *err)
-{
-    const int r = admin_cluster_commit(commit->state, &commit->writer->cluster, generation, err);
-
-    return r < 0 ? r : admin_writer_install(commit->state, generation, err);
+            err->text);
+    /* Waits until the registries run with the former files. reghad ensures that later otherwise. */
+    if (state->settings)
+        (void)admin_trial_wait(state->settings, "bundle admin publish", &ignored_err);
+    return err_set(err, EIO, "the change was rolled back: %s", err->text);
 }
 
 /*
  * Local edits are on the disk before this node has recorded their trial. After a power failure in
  * between, reghad would start with them, and could stay cut off while the others roll back.
  */
-static int commit_trial(const struct admin_commit *commit,
-                        const struct admin_generation *generation, struct err *err)
+static int propose(const struct admin_commit *commit, const struct admin_step_change *change,
+                   const struct admin_generation *generation, struct err *err)
 {
-    struct admin_state *state = commit->state;
+    struct admin_writer *writer = commit->writer;
+    const bool is_edited = generation->flags & ADMIN_GENERATION_EDITED;
     struct err ignored_err;
-    int r = commit->has_local_edits ? admin_state_discard_edits_after_crash(state, true, err) : 0;
+    int r = is_edited ? admin_state_discard_edits_after_crash(commit->state, true, err) : 0;
 
-    if (r == 0)
-        r = admin_cluster_commit(state, &commit->writer->cluster, generation, err);
-    if (r < 0 && commit->has_local_edits)
-        (void)admin_state_discard_edits_after_crash(state, false, &ignored_err);
-    return r;
+    if (r < 0)
+        return r;
+    admin_step_begin(&writer->step, ADMIN_STEP_PROPOSER, monotime_now());
+    writer->step.change = *change;
+    writer->proposal = generation;
+    writer->is_brief = commit->call->is_brief;
+    r = admin_writer_run_steps(writer, commit->state, err);
+    writer->proposal = NULL;
+    if (r < 0 && is_edited)
+        (void)admin_state_discard_edits_after_crash(commit->state, false, &ignored_err);
+    return r < 0 ? explain_failure(commit, r, err) : 0;
 }
 
 int admin_commit_run(const struct admin_commit *commit, struct err *err)
 {
-    const struct admin_generation *base = &commit->state->generation;
-    const uint64_t serial = base->serial + 1;
-    struct trial trial = plan_trial(commit);
-    struct admin_generation generation = {
-        .serial = serial,
-        .flags = is_disruptive(commit) ? ADMIN_GENERATION_DISRUPTIVE : 0,
-        .origin = settings_get_local_node_name(commit->settings),
-        .failure = "",
-        .files = *commit->files};
+    const struct admin_step_change change = plan_change(commit);
+    const uint32_t members = list_members(commit);
+    struct admin_generation generation;
+    int r = admin_successor_change(commit->state, commit->files,
+                                   choose_flags(commit, change.awaited_nodes), &generation, err);
 
-    if (trial.needed_count < bundle_consensus_majority_size(commit->settings->node_count))
-        return commit_without_trial(commit, &generation, err);
-    generation.flags |=
-        ADMIN_GENERATION_TRIAL | (commit->has_local_edits ? ADMIN_GENERATION_EDITED : 0);
-    generation.fallback = base->files;
-    int r = commit_trial(commit, &generation, err);
-    if (r < 0)
-        return r == -EAGAIN || r == -ETIMEDOUT ? settle(commit, false, err) : r;
-    r = run_trial(commit, &trial, &generation, err);
-    if (r < 0) {
-        fail_trial(commit->writer, serial, err);
-        r = settle(commit, true, err);
-    }
-    if (r == 0 && !commit->writer->cluster.is_serving)
+    if (r == 0)
+        r = admin_seal_check_size(&generation, err);
+    if (r == 0)
+        r = propose(commit, &change, &generation, err);
+    if (r < 0 || !(generation.flags & ADMIN_GENERATION_TRIAL))
+        return r;
+    report_lacking_nodes(commit, members);
+    if (!commit->writer->cluster.is_serving)
         fputs("Warning: the registry is not ready on any node; see reghactl show health\n",
               commit->call->out);
-    if (r == 0 && !commit->call->is_brief)
-        fprintf(commit->call->out, "The change is in effect (configuration generation %llu)\n",
-                (unsigned long long)serial + 1);
-    return r;
+    if (!commit->call->is_brief)
+        fprintf(commit->call->out, "The change is in effect (revision %u)\n",
+                (unsigned)admin_descent_get_mark(&generation.files).revision);
+    return 0;
 }
 
 int admin_commit_force(const struct admin_commit *commit, struct err *err)
 {
     struct admin_state *state = commit->state;
+    struct admin_generation generation = {.serial = commit->base_serial, .files = *commit->files};
     int r = check_node_lists(commit, err);
 
     if (r < 0 || commit->call->is_dry_run)
         return r;
-    /* If several nodes do this, their serials differ, and the highest wins. */
-    const struct admin_generation generation = {
-        .serial = (state->generation.serial / FORCED_SERIAL_STEP + 2) * FORCED_SERIAL_STEP +
-                  (uint64_t)commit->settings->self_index,
-        .origin = settings_get_local_node_name(commit->settings),
-        .failure = "",
-        .files = *commit->files};
-    r = admin_state_install(state, &generation, err);
-    if (r == 0 && admin_writer_catch_up(commit->writer, state, MAJORITY_TIMEOUT_NS, err) < 0)
+    r = admin_successor_force(state, commit->settings, &generation, err);
+    if (r == 0)
+        r = admin_state_install(state, &generation, err);
+    if (r == 0 && admin_writer_catch_up(commit->writer, state, false, err) < 0)
         fputs("This node uses the new node list, but no majority of that list is reachable yet\n",
               commit->call->out);
     return r;

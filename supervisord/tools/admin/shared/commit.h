@@ -12,12 +12,13 @@ struct admin_commit {
     const struct admin_snapshot *files;
     const struct settings *settings; /* Parsed from `files`. */
     bool has_local_edits;
+    uint64_t base_serial; /* Of the generation from which `files` were made. */
     /* The nodes that need not be reachable and may leave, as a string list. */
     const char *excused_nodes;
     size_t excused_nodes_bytes;
 };
 
-/* Checks that the nodes which the change needs are reachable. */
+/* Checks that the nodes which the change needs are reachable and can install it. */
 int admin_commit_check(const struct admin_commit *commit, struct err *err);
 
 /* Returns 0 only if the change has passed its trial and a majority has saved it as final. */

@@ -26,9 +26,12 @@ enum admin_generation_flag {
     ADMIN_GENERATION_EDITED = 1 << 1, /* The files were edited by hand on the node `origin`. */
     /* Nodes with and without these files may be unable to communicate. */
     ADMIN_GENERATION_DISRUPTIVE = 1 << 2,
-    /* The remaining flags occur only in a node's state. */
+    /* These two flags occur only in a node's state. */
     ADMIN_GENERATION_REVERTED = 1 << 3,   /* This node uses `fallback` instead of `files`. */
     ADMIN_GENERATION_INSTALLING = 1 << 4, /* The disk or reghad may still have `replaced`. */
+    /* The proven files come from a forced removal, and another survivor may have newer ones. */
+    ADMIN_GENERATION_FORCED = 1 << 5,
+    ADMIN_GENERATION_REMOVAL = 1 << 6, /* The trial removes a node, which leaves at once. */
 };
 
 struct admin_generation {

@@ -86,6 +86,16 @@ int admin_seal_close(const struct admin_generation *generation, const struct adm
     return r < 0 ? r : assemble(generation, cipher.bytes, cipher.length_bytes, ret_sealed, err);
 }
 
+int admin_seal_check_size(const struct admin_generation *generation, struct err *err)
+{
+    CLEANUP(file_free) struct file sealed = {.bytes = NULL};
+    struct admin_generation trial = *generation;
+
+    if (!(trial.flags & ADMIN_GENERATION_TRIAL))
+        trial.fallback = trial.files;
+    return admin_seal_close(&trial, &trial.files, &sealed, err);
+}
+
 /* reghad runs the registries with the clear items, so they must be those that root has sealed. */
 static int check_clear_items(const struct file *sealed, const struct bundle_item *cipher,
                              const struct file *plain, struct err *err)

@@ -15,6 +15,9 @@
 int admin_seal_close(const struct admin_generation *generation, const struct admin_snapshot *keys,
                      struct file *ret_sealed, struct err *err);
 
+/* Checks that `generation` is small enough, with room for the fallback of a later trial. */
+int admin_seal_check_size(const struct admin_generation *generation, struct err *err);
+
 /*
  * Decrypts with any admin key of `keys` and returns the encoded generation. Returns -EBADMSG if none
  * of these keys has sealed it.

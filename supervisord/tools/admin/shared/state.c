@@ -15,6 +15,7 @@
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/stage.h"
+#include "supervisord/tools/admin/shared/epoch.h"
 #include "supervisord/tools/admin/ticket.h"
 
 #define STATE_NAME       "state"
@@ -331,7 +332,11 @@ static int finish_install(struct admin_state *state, bool have_secrets_changed, 
     if (r == 0)
         r = admin_disk_record_applied(admin_generation_get_active(generation), state->out, err);
     if (r == 0)
-        r = reload_daemon(state, have_secrets_changed, err);
+        r = admin_epoch_publish(admin_generation_get_active(generation), err);
+    if (r < 0)
+        return r;
+    r = reload_daemon(state, have_secrets_changed, err);
+    state->is_rejected = r < 0;
     if (r < 0)
         return r;
     generation->flags &= ~(unsigned)ADMIN_GENERATION_INSTALLING;
@@ -431,6 +436,7 @@ int admin_state_install(struct admin_state *state, const struct admin_generation
     }
     const bool have_secrets_changed = admin_daemon_have_secrets_changed(&next.replaced, files);
     int r = validate(state, files, &settings, err);
+    state->is_rejected = r < 0 && r != -ENOSPC && r != -EDQUOT && r != -EROFS && r != -ENOMEM;
     if (r == 0)
         r = keep_rejected_edits(state, files, err);
     if (r < 0)

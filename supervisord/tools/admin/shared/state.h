@@ -19,6 +19,8 @@ struct admin_state {
     size_t saved_edit_count;            /* Local edits that were saved aside. */
     bool is_offline;                    /* reghad is about to start, so it needs no reload. */
     bool is_joining;                    /* The files on disk are not edits, and are all replaced. */
+    /* The last installation has failed because the files are invalid here or reghad refuses them. */
+    bool is_rejected;
 };
 
 int admin_state_load(FILE *out, struct admin_state **ret_state, struct err *err);

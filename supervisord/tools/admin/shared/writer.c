@@ -2,249 +2,293 @@
 #include "supervisord/tools/admin/shared/writer.h"
 
 #include <errno.h>
-#include <poll.h>
 #include <string.h>
 
 #include "base/cleanup.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/trial.h"
-#include "supervisord/tools/admin/shared/seal.h"
+#include "supervisord/tools/admin/shared/descent.h"
+#include "supervisord/tools/admin/shared/epoch.h"
+#include "supervisord/tools/admin/shared/successor.h"
 
-#define NO_MAJORITY_TEXT "no majority of the nodes is reachable"
+#define ANNOUNCE_WAIT_AFTER_NS (3 * NS_PER_S)
+/* Without a majority, a trial can last for days. */
+#define ISOLATED_PAUSE_COUNT 5
 
-#define DISRUPTIVE_DELAY_MS 1500
-#define ISOLATED_PAUSE_MS   800
-#define REVERT_AFTER_NS     (15 * NS_PER_S)
-/* Much longer than REVERT_AFTER_NS, so that isolated nodes meet with the former files. */
-#define TRY_AGAIN_AFTER_NS  (60 * NS_PER_S)
-#define UNSTABLE_TIMEOUT_NS (30 * NS_PER_S)
+_Static_assert(SETTINGS_NODES_MAX <= BUNDLE_CONSENSUS_NODES_MAX, "the inputs hold all nodes");
 
 void admin_writer_free(struct admin_writer *writer)
 {
     admin_cluster_free(&writer->cluster);
 }
 
-static bool has_flag(const struct admin_state *state, enum admin_generation_flag flag)
-{
-    return state->generation.flags & flag;
-}
+/* The inputs of a step. */
 
-int admin_writer_install(struct admin_state *state, const struct admin_generation *generation,
-                         struct err *err)
-{
-    if (generation->flags & ADMIN_GENERATION_DISRUPTIVE)
-        (void)poll(NULL, 0, DISRUPTIVE_DELAY_MS);
-    return admin_state_install(state, generation, err);
-}
-
-static int install_newer(struct admin_writer *writer, struct admin_state *state,
-                         struct admin_generation *generation, struct err *err)
-{
-    const int r = admin_writer_install(state, generation, err);
-
-    if (r == 0)
-        fprintf(state->out, "Installed generation %llu from %s%s%s\n",
-                (unsigned long long)generation->serial, generation->origin,
-                generation->failure[0] != '\0' ? ", which rolls back a change: " : "",
-                generation->failure);
-    if (r == 0 || !(generation->flags & ADMIN_GENERATION_TRIAL))
-        return r;
-    (void)err_set(&writer->failure, EINVAL, "%.32s: %.200s",
-                  settings_get_local_node_name(state->settings), err->text);
-    writer->trial_serial = generation->serial;
-    writer->majority_seen_at = monotime_now();
-    generation->flags |= ADMIN_GENERATION_REVERTED;
-    return admin_state_install(state, generation, err);
-}
-
-/* Verifies the cluster's generation. Its serial is 0 if there is none. */
-static int open_generation(const struct admin_state *state, const struct file *sealed,
-                           struct file *plain, struct admin_generation *ret_generation,
-                           struct err *err)
+static void describe_node(const struct admin_state *state, const struct admin_cluster *cluster,
+                          struct admin_step_inputs *inputs)
 {
     const struct admin_generation *own = &state->generation;
+    const struct settings *settings = state->settings;
 
-    ret_generation->serial = 0;
-    if (!sealed->bytes)
-        return 0;
-    int r = admin_seal_open(sealed, &own->files, plain, err);
-    if (r < 0 && has_flag(state, ADMIN_GENERATION_TRIAL))
-        r = admin_seal_open(sealed, &own->fallback, plain, err);
-    return r < 0 ? r
-                 : admin_generation_decode(plain->bytes, plain->length_bytes, ret_generation, err);
+    inputs->flags = own->flags;
+    inputs->can_switch_files =
+        admin_snapshot_differs(&own->files, &own->fallback, ADMIN_REGHA_DIR "/");
+    /* A node whose regha.conf is invalid must still install the next one. */
+    inputs->is_member = !settings || settings->self_index != SETTINGS_NO_NODE;
+    if (!settings)
+        return;
+    inputs->registry_timeout_ns = admin_trial_get_timeout_ns(settings);
+    inputs->node_count = settings->node_count;
+    for (size_t i = 0; i < settings->node_count; i++) {
+        const char *name = settings->nodes[i].name;
+
+        inputs->nodes[i] = (struct admin_step_node){name, admin_cluster_is_reachable(cluster, name),
+                                                    admin_cluster_get_install(cluster, name)};
+    }
 }
 
-static int follow_cluster(struct admin_writer *writer, struct admin_state *state, struct err *err)
+static void describe_generation(const struct admin_writer *writer, const struct admin_state *state,
+                                struct admin_step_inputs *inputs)
 {
-    CLEANUP(file_free) struct file plain = {.bytes = NULL};
-    struct admin_generation generation;
-    int r = open_generation(state, &writer->cluster.sealed, &plain, &generation, err);
+    const struct admin_generation *generation = &writer->cluster.generation;
+    struct admin_history history;
 
-    if (r == 0 && generation.serial > state->generation.serial)
-        r = install_newer(writer, state, &generation, err);
-    if (r < 0 || has_flag(state, ADMIN_GENERATION_REVERTED) ||
-        has_flag(state, ADMIN_GENERATION_INSTALLING))
+    inputs->relation = ADMIN_HISTORY_OLDER;
+    if (inputs->forgery || generation->serial == 0)
+        return;
+    inputs->relation = admin_descent_compare(&state->generation, generation);
+    inputs->cluster_flags = generation->flags;
+    inputs->origin = generation->origin;
+    inputs->failure = generation->failure;
+    inputs->is_own = strcmp(generation->origin, settings_get_local_node_name(state->settings)) == 0;
+    if (!writer->proposal)
+        return;
+    const struct admin_history_mark mark = admin_descent_get_mark(&writer->proposal->files);
+    admin_descent_get_history(admin_generation_get_proven(generation), &history);
+    inputs->has_change = admin_history_contains(&history, mark);
+    inputs->is_trial_of_change =
+        !inputs->has_change && admin_descent_get_mark(&generation->files).id == mark.id;
+}
+
+static struct admin_step decide(struct admin_writer *writer, const struct admin_state *state)
+{
+    struct admin_cluster *cluster = &writer->cluster;
+    struct admin_step_inputs inputs = {.origin = "", .failure = ""};
+    struct err query_error;
+
+    /* A proposal is based on the generation that the command has already seen. */
+    if (!writer->proposal || writer->step.change.stage != ADMIN_STEP_STAGE_NEW)
+        inputs.query_result = admin_cluster_query(state, cluster, &query_error);
+    inputs.query_error = inputs.query_result < 0 ? &query_error : NULL;
+    inputs.digest = cluster->digest;
+    inputs.forgery = cluster->forgery.text[0] != '\0' ? &cluster->forgery : NULL;
+    describe_node(state, cluster, &inputs);
+    describe_generation(writer, state, &inputs);
+    inputs.has_majority = cluster->has_majority && inputs.is_member;
+    inputs.majority_at = cluster->majority_at;
+    inputs.is_stable = cluster->is_stable;
+    inputs.is_serving = cluster->is_serving;
+    inputs.now = monotime_now();
+    return admin_step_decide(&writer->step, &inputs);
+}
+
+/* The actions. */
+
+static int install(const struct admin_writer *writer, struct admin_state *state, struct err *err)
+{
+    const struct admin_generation *generation = &writer->cluster.generation;
+    const unsigned revision = admin_descent_get_mark(&generation->files).revision;
+    const bool is_trial = generation->flags & ADMIN_GENERATION_TRIAL;
+    const bool is_own_change =
+        writer->proposal && admin_descent_get_mark(&writer->proposal->files).id ==
+                                admin_descent_get_mark(&generation->files).id;
+    const bool has_other_files = admin_snapshot_differs(
+        admin_generation_get_active(&state->generation), &generation->files, "");
+
+    if (is_own_change && is_trial && !writer->is_brief)
+        fputs("Testing the change\n", state->out);
+    const int r = admin_state_install(state, generation, err);
+    if (r < 0 || is_own_change || !has_other_files)
         return r;
-    /* The cluster is new, has lost its disks or its majority, or was sent an old generation. */
-    if (generation.serial < state->generation.serial) {
-        r = admin_cluster_commit(state, &writer->cluster, &state->generation, err);
-        return r == 0 || r == -EAGAIN ? -EINPROGRESS : r;
-    }
-    if (admin_snapshot_differs(&generation.files, &state->generation.files, ""))
-        return err_set(
-            err, EBADMSG,
-            "the cluster's configuration generation %llu differs from the one on this node",
-            (unsigned long long)generation.serial);
-    return admin_cluster_report_installed(state, &writer->cluster, err);
+    if (generation->failure[0] != '\0')
+        fprintf(state->out, "Returned to revision %u: %s\n", revision, generation->failure);
+    else
+        fprintf(state->out, "Installed revision %u from %s%s\n", revision, generation->origin,
+                is_trial ? " for its trial" : "");
+    return 0;
 }
 
-/* Returns why the change on trial must be undone, or NULL. */
-static const char *find_failure(const struct admin_writer *writer, const struct admin_state *state)
+static int install_fallback(const struct admin_writer *writer, struct admin_state *state,
+                            struct err *err)
 {
-    const int64_t timeout_ns = 2 * ADMIN_WRITER_INSTALL_TIMEOUT_NS +
-                               (state->settings ? admin_trial_get_timeout_ns(state->settings) : 0);
+    struct admin_generation generation = writer->cluster.generation;
 
-    if (writer->failure.text[0] != '\0')
-        return writer->failure.text;
-    if (has_flag(state, ADMIN_GENERATION_REVERTED))
-        return "the nodes lost contact with each other";
-    /* The command holds the lock until the trial has ended. */
-    if (strcmp(state->generation.origin, settings_get_local_node_name(state->settings)) == 0)
-        return "the command was interrupted";
-    if (monotime_since(writer->trial_seen_at, monotime_now()) > timeout_ns)
-        return "the change was not confirmed in time";
-    return NULL;
+    generation.flags |= ADMIN_GENERATION_REVERTED;
+    return admin_state_install(state, &generation, err);
 }
 
-static int commit_fallback(struct admin_writer *writer, const struct admin_state *state,
-                           const char *failure, struct err *err)
+static int switch_files(struct admin_state *state, const char *reason, struct err *err)
 {
-    const struct admin_generation generation = {
-        .serial = state->generation.serial + 1,
-        .flags = state->generation.flags & ADMIN_GENERATION_DISRUPTIVE,
-        .origin = settings_get_local_node_name(state->settings),
-        .failure = failure,
-        .files = state->generation.fallback};
+    const bool is_reverted = state->generation.flags & ADMIN_GENERATION_REVERTED;
 
-    return admin_cluster_commit(state, &writer->cluster, &generation, err);
+    fprintf(state->out, "Trying the %s configuration files: %s\n", is_reverted ? "new" : "previous",
+            reason);
+    return admin_state_set_reverted(state, !is_reverted, err);
 }
 
-/* Failures are not fatal, because the next step repeats the attempt. */
-static void watch_trial(struct admin_writer *writer, struct admin_state *state, bool may_commit)
+static int offer_successor(const struct admin_writer *writer, const struct admin_state *state,
+                           const struct admin_step *step, struct err *err)
 {
-    const struct admin_generation *trial = &state->generation;
-    const bool is_reverted = has_flag(state, ADMIN_GENERATION_REVERTED);
-    const struct monotime now = monotime_now();
-    struct err err;
+    const struct admin_generation *current = &writer->cluster.generation;
+    struct admin_generation next;
+    int r = 0;
 
-    if (writer->trial_serial != trial->serial) {
-        writer->trial_serial = trial->serial;
-        writer->trial_seen_at = writer->majority_seen_at = now;
-        writer->failure.text[0] = '\0';
-    }
-    const char *failure = find_failure(writer, state);
-    if (writer->cluster.has_majority) {
-        writer->majority_seen_at = now;
-        if (may_commit && failure)
-            (void)commit_fallback(writer, state, failure, &err);
-    } else if (monotime_since(writer->majority_seen_at, now) >
-                   (is_reverted ? TRY_AGAIN_AFTER_NS : REVERT_AFTER_NS) &&
-               admin_snapshot_differs(&trial->files, &trial->fallback, ADMIN_REGHA_DIR "/")) {
-        fprintf(state->out, "No majority is reachable; trying the %s configuration files\n",
-                is_reverted ? "new" : "previous");
-        if (admin_state_set_reverted(state, !is_reverted, &err) < 0)
-            fprintf(state->out, "%s\n", err.text);
-        writer->majority_seen_at = monotime_now();
-    }
+    if (step->action == ADMIN_STEP_OVERRULE)
+        r = admin_successor_overrule(state, current, &next, err);
+    else if (step->action == ADMIN_STEP_RESTORE)
+        admin_successor_restore(state, current, &next);
+    else
+        admin_successor_end_trial(
+            state, current, step->action == ADMIN_STEP_ROLL_BACK ? step->reason.text : NULL, &next);
+    return r < 0 ? r : admin_cluster_offer(state, &writer->cluster, &next, err);
 }
 
-/* Returns 0 if nothing is left to do, -EINPROGRESS, -EPERM without a majority, or another error. */
-static int run_step(struct admin_writer *writer, struct admin_state *state, struct err *err)
+static int act(const struct admin_writer *writer, struct admin_state *state,
+               const struct admin_step *step, struct err *err)
 {
-    struct err install_err;
-    const int install_result = admin_state_finish_install(state, &install_err);
-    int r = admin_cluster_query(state, &writer->cluster, err);
-    const bool is_stable = writer->cluster.is_stable;
-
-    if (is_stable)
-        r = follow_cluster(writer, state, err);
-    if (has_flag(state, ADMIN_GENERATION_TRIAL)) {
-        /* A verified generation that this node cannot install has already ended the trial. */
-        watch_trial(writer, state, is_stable && (r == 0 || r == -EBADMSG));
-        return r == 0 || !is_stable
-                   ? err_set(err, EINPROGRESS, "the last configuration change is still on trial")
-                   : r;
+    switch (step->action) {
+    case ADMIN_STEP_INSTALL:
+        return install(writer, state, err);
+    case ADMIN_STEP_INSTALL_FALLBACK:
+        return install_fallback(writer, state, err);
+    case ADMIN_STEP_FINISH_INSTALL:
+        return admin_state_finish_install(state, err);
+    case ADMIN_STEP_SWITCH_FILES:
+        return switch_files(state, step->reason.text, err);
+    case ADMIN_STEP_CHECK_REGISTRIES:
+        return admin_trial_check(state->settings, "bundle admin publish", err);
+    case ADMIN_STEP_PROPOSE:
+        return admin_cluster_offer(state, &writer->cluster, writer->proposal, err);
+    case ADMIN_STEP_CONFIRM:
+    case ADMIN_STEP_ROLL_BACK:
+    case ADMIN_STEP_RESTORE:
+    case ADMIN_STEP_OVERRULE:
+        return offer_successor(writer, state, step, err);
+    case ADMIN_STEP_WAIT:
+    case ADMIN_STEP_END:
+    case ADMIN_STEP_ACTION_COUNT:
+        break;
     }
-    if (install_result < 0 && has_flag(state, ADMIN_GENERATION_INSTALLING))
-        return err_set(err, EIO, "%s", install_err.text);
-    if (r < 0 || is_stable)
-        return r;
-    return writer->cluster.has_majority
-               ? err_set(err, EINPROGRESS,
-                         "the nodes have not agreed on a configuration generation yet")
-               : err_set(err, EPERM, NO_MAJORITY_TEXT);
+    return 0;
 }
 
-int admin_writer_catch_up(struct admin_writer *writer, struct admin_state *state,
-                          int64_t isolation_timeout_ns, struct err *err)
+/* Prints what a step waits for, once that takes long. */
+static void announce_wait(struct admin_writer *writer, const struct admin_step *step, FILE *out)
 {
-    struct monotime majority_at = monotime_now(), progress_at = majority_at;
-    bool has_announced = false;
+    const char *reason = step->action == ADMIN_STEP_WAIT ? step->reason.text : "";
 
-    for (;; admin_daemon_pause()) {
-        const int r = run_step(writer, state, err);
-        const bool is_trial = has_flag(state, ADMIN_GENERATION_TRIAL);
-        const struct monotime now = monotime_now();
-
-        if (writer->cluster.has_majority)
-            majority_at = now;
-        else if (monotime_since(majority_at, now) >= isolation_timeout_ns)
-            return r == -ECONNREFUSED ? r : err_set(err, EPERM, NO_MAJORITY_TEXT);
-        if (writer->cluster.has_majority && r != -EINPROGRESS && r != -ECONNREFUSED)
-            return r;
-        if (!writer->cluster.has_majority || (is_trial && !find_failure(writer, state)))
-            progress_at = now;
-        if (monotime_since(progress_at, now) > UNSTABLE_TIMEOUT_NS)
-            return -ETIMEDOUT;
-        if (is_trial && !has_announced && !find_failure(writer, state))
-            fprintf(state->out, "Waiting for a configuration change from %s\n",
-                    state->generation.origin);
-        has_announced |= is_trial;
+    if (strcmp(reason, writer->waiting_for.text) != 0) {
+        (void)err_set(&writer->waiting_for, EAGAIN, "%s", reason);
+        writer->waiting_since = monotime_now();
+        writer->has_announced_wait = false;
     }
+    if (reason[0] != '\0' && !writer->has_announced_wait &&
+        monotime_since(writer->waiting_since, monotime_now()) > ANNOUNCE_WAIT_AFTER_NS) {
+        fprintf(out, "Waiting: %s\n", reason);
+        writer->has_announced_wait = true;
+    }
+    (void)fflush(out);
+}
+
+enum progress { HAS_ENDED, CAN_CONTINUE, MUST_PAUSE };
+
+/* The executor. With HAS_ENDED, `ret_result` and `err` hold the result of the role. */
+static enum progress run_step(struct admin_writer *writer, struct admin_state *state,
+                              int *ret_result, struct err *err)
+{
+    const struct admin_step step = decide(writer, state);
+    struct admin_step_outcome outcome = {.result = 0};
+
+    admin_cluster_report(state, &writer->cluster, step.install);
+    if (step.action == ADMIN_STEP_END) {
+        *ret_result = step.result < 0 ? err_set(err, -step.result, "%s", step.reason.text) : 0;
+        return HAS_ENDED;
+    }
+    state->is_rejected = false;
+    outcome.result = act(writer, state, &step, &outcome.err);
+    outcome.is_rejected = outcome.result < 0 && state->is_rejected;
+    outcome.ended_at = monotime_now();
+    if (outcome.result < 0 && admin_step_is_install(step.action)) {
+        (void)err_set(&outcome.err, EIO, "%s: %s", settings_get_local_node_name(state->settings),
+                      outcome.err.text);
+        if (!writer->proposal && strcmp(outcome.err.text, writer->step.install_error.text) != 0)
+            fprintf(state->out, "%s\n", outcome.err.text);
+    }
+    admin_step_record(&writer->step, step.action, &outcome);
+    announce_wait(writer, &step, state->out);
+    return admin_step_is_install(step.action) ? CAN_CONTINUE : MUST_PAUSE;
+}
+
+int admin_writer_run_steps(struct admin_writer *writer, struct admin_state *state, struct err *err)
+{
+    enum progress progress;
+    int r = 0;
+
+    while ((progress = run_step(writer, state, &r, err)) != HAS_ENDED)
+        if (progress == MUST_PAUSE)
+            admin_daemon_pause();
+    return r;
+}
+
+int admin_writer_catch_up(struct admin_writer *writer, struct admin_state *state, bool may_overrule,
+                          struct err *err)
+{
+    admin_step_begin(&writer->step, ADMIN_STEP_READER, monotime_now());
+    writer->step.may_overrule = may_overrule;
+    return admin_writer_run_steps(writer, state, err);
 }
 
 /* The lock is held for one step only, so that commands can run during a trial. */
-static int run_locked_step(struct admin_writer *writer, FILE *out, bool is_offline, struct err *err)
+static enum progress run_locked_step(struct admin_writer *writer, FILE *out, bool is_offline,
+                                     int *ret_result, struct err *err)
 {
+    const struct monotime asked_at = monotime_now();
     CLEANUP(cleanup_close) const int lock_fd = admin_disk_lock(err);
     CLEANUP(admin_state_free) struct admin_state *state = NULL;
-    int r = lock_fd < 0 ? lock_fd : admin_state_load(out, &state, err);
 
-    if (r < 0 || state->generation.serial == 0)
-        return r;
-    state->is_offline = is_offline;
-    if (is_offline)
-        return admin_state_finish_install(state, err);
-    r = run_step(writer, state, err);
-    if (has_flag(state, ADMIN_GENERATION_TRIAL))
-        return -EINPROGRESS;
-    /* reghad triggers the writer again when it has a stable generation. */
-    return writer->cluster.is_stable || r == -EIO ? r : 0;
+    *ret_result = lock_fd < 0 ? lock_fd : admin_state_load(out, &state, err);
+    if (*ret_result < 0 || state->generation.serial == 0)
+        return HAS_ENDED;
+    if (is_offline) {
+        state->is_offline = true;
+        *ret_result = admin_state_finish_install(state, err);
+        /* An upgrade or a new /var/lib/regha leaves reghad without the epoch. */
+        if (*ret_result == 0)
+            *ret_result = admin_epoch_publish(admin_generation_get_active(&state->generation), err);
+        return HAS_ENDED;
+    }
+    /* What was observed before a command had the lock no longer holds. */
+    if (monotime_since(asked_at, monotime_now()) > NS_PER_S)
+        writer->step.majority_at = monotime_now();
+    return run_step(writer, state, ret_result, err);
 }
 
 int admin_writer_run(struct admin_call *call, int argc, char **argv, struct err *err)
 {
     const bool is_offline = argc == 1 && strcmp(argv[0], "--offline") == 0;
-    CLEANUP(admin_writer_free) struct admin_writer writer = {.trial_serial = 0};
+    CLEANUP(admin_writer_free) struct admin_writer writer = {.proposal = NULL};
+    enum progress progress;
     int r;
 
     if (argc > is_offline || call->is_dry_run)
         return ADMIN_CALL_USAGE_ERROR;
-    while ((r = run_locked_step(&writer, call->out, is_offline, err)) == -EINPROGRESS) {
-        admin_daemon_pause();
-        if (!writer.cluster.has_majority)
-            (void)poll(NULL, 0, ISOLATED_PAUSE_MS);
+    admin_step_begin(&writer.step, ADMIN_STEP_WRITER, monotime_now());
+    while ((progress = run_locked_step(&writer, call->out, is_offline, &r, err)) != HAS_ENDED) {
+        const int pause_count = writer.cluster.has_majority ? 1 : ISOLATED_PAUSE_COUNT;
+
+        for (int i = 0; progress == MUST_PAUSE && i < pause_count; i++)
+            admin_daemon_pause();
     }
     return r;
 }

@@ -1,42 +1,39 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * writer - the root writer: makes this node's files follow the cluster's generation.
- *
- * It installs a generation only if the admin key has sealed it and its serial is newer. While a
- * generation is on trial, it keeps running, and undoes the change if the trial does not end:
- * - With a majority, it commits the former files after a timeout.
- * - Without one, it restores them on this node. The others may have confirmed the change meanwhile,
- *   so it then alternates between both versions until it reaches a majority.
+ * writer - the root writer: executes the steps that make this node's files follow the cluster's
+ * generation, and those of a change. step.h makes the decisions.
  */
 #ifndef SUPERVISORD_ADMIN_SHARED_WRITER_H
 #define SUPERVISORD_ADMIN_SHARED_WRITER_H
 
-#include "base/monotime.h"
 #include "supervisord/tools/admin/call.h"
 #include "supervisord/tools/admin/shared/cluster.h"
-
-/* The time in which every node must install a generation and be reachable again. */
-#define ADMIN_WRITER_INSTALL_TIMEOUT_NS (25 * NS_PER_S)
+#include "supervisord/tools/admin/shared/step.h"
 
 struct admin_writer {
     struct admin_cluster cluster; /* The result of the last query. */
-    uint64_t trial_serial;        /* The generation to which the following members apply. */
-    struct monotime trial_seen_at, majority_seen_at;
-    struct err failure; /* Why the trial has failed on this node, or "". */
+    struct admin_step_state step;
+    /* In the role ADMIN_STEP_PROPOSER, the change; otherwise NULL. */
+    const struct admin_generation *proposal;
+    bool is_brief; /* The proposer does not announce its trial. */
+    /* What the steps have waited for since `waiting_since`, and whether the operator knows that. */
+    struct err waiting_for;
+    struct monotime waiting_since;
+    bool has_announced_wait;
 };
 
 void admin_writer_free(struct admin_writer *writer);
 
-/* Installs a stable generation, after a delay in which the other nodes learn that it is stable. */
-int admin_writer_install(struct admin_state *state, const struct admin_generation *generation,
-                         struct err *err);
+/* Runs the steps of the role that admin_step_begin() has set, and returns the result of the last. */
+int admin_writer_run_steps(struct admin_writer *writer, struct admin_state *state, struct err *err);
 
 /*
- * Runs until this node has the cluster's final generation, or has been without a majority for
- * `isolation_timeout_ns`, which returns -EPERM.
+ * Runs until this node has the final generation that a majority confirms. Returns -EPERM without a
+ * majority, -ECONNREFUSED without reghad, and -EBADMSG after a fork or a forgery. With
+ * `may_overrule`, this node's files replace such a generation instead.
  */
-int admin_writer_catch_up(struct admin_writer *writer, struct admin_state *state,
-                          int64_t isolation_timeout_ns, struct err *err);
+int admin_writer_catch_up(struct admin_writer *writer, struct admin_state *state, bool may_overrule,
+                          struct err *err);
 
 /* `regha-admin sync [--offline]`, which systemd or regha-init runs. */
 admin_call_handler admin_writer_run;
