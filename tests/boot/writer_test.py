@@ -42,7 +42,15 @@ def change_everything(undo):
     other.run("reghactl", "apply", seconds=180)
     expect(active.run("cat", f"/proc/{active.show('reghad', 'MainPID')}/root/run/credentials/reghad.service/probe_puller")
            == "user:password\n", "reghad did not get the new credential")
-    other.run("reghactl", "key", "rotate", seconds=300)
+    append(active, "/etc/regha/regha.conf", "policy = { forg")
+    other.run("env", "SUDO_USER=carol", "reghactl", "key", "rotate", seconds=300)  # Restarts reghad on both nodes.
+    expect(active.run("cat", "/etc/regha/regha.conf").endswith("forg"), "the unfinished edit is gone")
+    active.run("rm", "/run/regha/applied.conf")  # As after a reboot.
+    active.run("systemctl", "restart", "reghad")
+    active.run("reghactl", "apply", "--discard", seconds=180)
+    for machine in machines:
+        wait_for("the audit record", lambda machine=machine: "key rotate" in machine.run(
+            "journalctl", "MESSAGE_ID=6d448ee0ddd5c34c22607e92c2fe38b1", "REGHA_USER=carol"), 30, 0.5)
     keys = {machine.run("cat", "/etc/regha/cluster.key") for machine in machines}
     expect(len(keys) == 1 and "6b6b" not in keys.pop(), "the nodes do not have one new key")
     figures = client.lost_nothing()

@@ -258,11 +258,11 @@ static int run_local_command(const struct options *options, int arg_count, char 
         return exec_root_program("regha-admin", args, arg_count, use_json);
     if (is_setup)
         return exec_root_program("regha-setup", args + 1, arg_count - 1, use_json);
-    if (strcmp(options->session.socket_path, DEFAULT_SOCKET_PATH) != 0 || options->timeout)
-        return options_report_error("reghactl", "%s uses no socket, so -s and -t do not apply",
-                                    args[0]);
     if (is_key)
         return run_key_command(arg_count, args);
+    if (strcmp(options->session.socket_path, DEFAULT_SOCKET_PATH) != 0)
+        return options_report_error("reghactl", "%s runs systemctl, so --socket does not apply",
+                                    args[0]);
     return arg_count == 1 ? exec_systemctl(args[0])
                           : options_report_error("reghactl", "%s takes no arguments", args[0]);
 }

@@ -11,7 +11,7 @@ from default_cluster import DefaultCluster
 from lab import CLIENT, VIP
 from machine import wait_for
 from registry import PATH as CONFIG
-from shared_config import ADMIN, COMMAND_S, REGHA_CONF, edit, path_of, run, status_of
+from shared_config import ADMIN, COMMAND_S, REGHA_CONF, SharedCluster, edit, path_of, run, status_of
 
 HTPASSWD = "/etc/docker/registry/htpasswd"
 LOCK = "/run/regha-admin.lock"
@@ -45,10 +45,14 @@ def test_mistakes_are_refused(cluster):
     wait_installed(cluster)
     assert "unpublished" not in run(n2, "apply")
     section = re.search(r"^auth:\n(?: .*\n)+", path_of(n2, CONFIG).read_text(), re.MULTILINE)[0]
+    cluster.nft(
+        cluster.nodes[0], "table inet lab { chain in { type filter hook input priority 0; tcp dport 5443 drop; }; }"
+    )
     for path, old, new, cause in (
         (CONFIG, section, "other:\n" + textwrap.indent(section, "  "), "have no effect"),
         (CONFIG, section, section.replace("auth:", "auht:"), "have no effect"),
         (CONFIG, ":5000", "127.0.0.1:5000", "clients cannot reach"),
+        (CONFIG, ":5000", ":5443", "a firewall blocks"),
         (REGHA_CONF, VIP, CLIENT, "already in use"),
         (REGHA_CONF, VIP, "203.0.113.100", "not in any subnet"),
     ):
@@ -126,3 +130,38 @@ def test_a_suspended_command_and_private_directories(cluster):
     for node in cluster.nodes:
         found = node.run("stat", "-c", "%G %a", "/etc/regha/private/token", "/etc/regha/group/token").stdout
         assert found == "root 600\nregha 640\n"
+
+
+@pytest.mark.long
+@pytest.mark.cluster(make=SharedCluster, group="unwritten")
+def test_a_file_that_was_not_written_is_no_edit(cluster):
+    """n3 cannot write one change, and meanwhile gets another one that does not touch the same file."""
+    n1, _, n3 = cluster.nodes
+    obstruction = path_of(n3, CONFIG + ".new")
+    obstruction.mkdir()
+    for path, mark in ((CONFIG, "# first\n"), (REGHA_CONF, "# second\n")):
+        n3.stop(60)
+        wait_for("n3 to be missed", lambda: "n3" not in status_of(n1)["nodes"], 30, every=0.3)
+        edit(n1, path, "", mark)
+        run(n1, "apply")
+        n3.start()
+        state = path_of(n3, "/etc/regha/shared/state")
+        wait_for("n3 to save the change", lambda state=state, mark=mark: mark.encode() in state.read_bytes(), 60)
+    obstruction.rmdir()
+    cluster.wait_in_sync()
+    assert not list(n3.etc.rglob("*.unpublished*"))
+
+
+@pytest.mark.long
+@pytest.mark.cluster(make=SharedCluster, start=False, group="unshared")
+def test_a_mistake_on_all_nodes_is_not_published(cluster):
+    cluster.write(HTPASSWD, "# nobody\n", 0o640, "docker-registry")
+    for node in cluster.nodes:
+        edit(node, CONFIG, "", f"auth:\n  htpasswd:\n    realm: lab\n    path: {HTPASSWD}\n")
+    cluster.start()  # Without a shared configuration.
+    n1 = cluster.nodes[0]
+    wait_for("the first bundle", lambda: n1.ctl("bundle", "admin", "outcome").stdout == "serving\n", 60, every=0.3)
+    for node in cluster.nodes:
+        edit(node, CONFIG, "auth:", "Auth:")
+    wait_for("the refusal", lambda: "are invalid" in n1.ctl("-j", "show", "bundle").stdout, 90, every=0.5)
+    assert n1.http("GET", 5000, "/v2/", seconds=30).status == 401

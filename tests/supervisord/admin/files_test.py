@@ -283,7 +283,7 @@ def wrong_arguments_and_help_change_nothing(stage):
     expect("regha.conf has no registry" in stage.sh("reghactl bundle publish surplus", 1).stderr, "the name")
     for options, line, status in (("-s /run/other.sock", "bundle publish", 6), ("-s /run/other.sock", "user add bob", 6),
                                   ("-s /run/other.sock", "setup --yes --vrid 52", 1), ("-s /run/other.sock", "stop", 2),
-                                  ("-t 1s", "key create new.key", 2), ("-w 1", "bundle publish", 2), ("-w 1", "", 2)):
+                                  ("-w 1", "bundle publish", 2), ("-w 1", "", 2)):
         stage.sh(f"reghactl {options} {line}", status)
     stage.sh("reghactl -s /run/regha/control.sock -t 5s user list")
     for typo, name in (("setpu", "setup"), ("user lsit", "user list"), ("health", "show health")):

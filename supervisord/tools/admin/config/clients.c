@@ -28,27 +28,50 @@ static bool query_daemon(const struct edit *edit, const char *action, const char
     return admin_daemon_is_true(edit->settings, line);
 }
 
-/* reghad may have just started, or may know the registry by another name. */
-static bool was_closed(const struct edit *edit, const struct registry_params *params)
+/* A closed port answers with a reset unless a firewall blocks it. */
+static int check_firewalls(const struct settings *settings, uint16_t open_port, uint16_t new_port,
+                           struct err *err)
 {
-    struct registry_config_info info;
-    struct err ignored_err;
+    for (const struct settings_node *node = settings->nodes;
+         node < settings->nodes + settings->node_count; node++)
+        if (!node->is_witness &&
+            tcp_probe_connect(&node->address, open_port) == TCP_PROBE_CONNECTED &&
+            tcp_probe_connect(&node->address, new_port) == TCP_PROBE_NO_RESPONSE)
+            return err_set(
+                err, EPERM,
+                "a firewall blocks TCP port %u of node %s; open it on all nodes" FORCE_HINT,
+                new_port, node->name);
+    return 0;
+}
 
-    return query_daemon(edit, "closed", params->name) ||
-           (edit->shared && admin_snapshot_find(edit->shared, params->config_path) &&
-            admin_stage_parse_registry(edit->shared, params, &info, &ignored_err) == 0 &&
-            !info.is_open);
+static int check_listener(const struct edit *edit, const struct registry_config_info *info,
+                          uint16_t open_port, struct err *err)
+{
+    const bool is_wildcard = strcmp(info->host, "0.0.0.0") == 0 || strcmp(info->host, "::") == 0;
+    struct address host;
+
+    if (edit->call->is_forced || !query_daemon(edit, "new", info->listen_address))
+        return 0;
+    if (address_parse(info->host, &host) == 0
+            ? !is_wildcard && !router_family_is_vip(edit->settings, &host)
+            : registry_endpoint_is_loopback(info->host))
+        return err_set(
+            err, EPERM,
+            "clients cannot reach http.addr %.60s through the VIP: write \":%u\"" FORCE_HINT,
+            info->listen_address, info->port);
+    return check_firewalls(edit->settings, open_port, info->port, err);
 }
 
 static int check_registry(const struct edit *edit, const struct registry_params *params,
                           struct err *err)
 {
-    struct registry_config_info info;
-    struct address host;
+    struct registry_config_info info, old;
+    const bool has_old = edit->shared && admin_snapshot_find(edit->shared, params->config_path) &&
+                         admin_stage_parse_registry(edit->shared, params, &old, err) == 0;
 
     if (admin_stage_parse_registry(edit->files, params, &info, err) < 0)
         return -EINVAL;
-    if (info.is_open && was_closed(edit, params)) {
+    if (info.is_open && (has_old ? !old.is_open : query_daemon(edit, "closed", params->name))) {
         if (info.has_ignored_login)
             return err_set(err, EPERM, "%.100s " REGISTRY_YAML_IGNORED_LOGIN_TEXT,
                            params->config_path);
@@ -56,17 +79,8 @@ static int check_registry(const struct edit *edit, const struct registry_params 
                 "Warning: %s turns the login off, so anyone can pull, push and delete images\n",
                 params->config_path);
     }
-    const bool is_wildcard = strcmp(info.host, "0.0.0.0") == 0 || strcmp(info.host, "::") == 0;
-    const bool is_address = address_parse(info.host, &host) == 0;
-    const bool misses_vip = is_address
-                                ? !is_wildcard && !router_family_is_vip(edit->settings, &host)
-                                : registry_endpoint_is_loopback(info.host);
-    if (misses_vip && !edit->call->is_forced && query_daemon(edit, "new", info.listen_address))
-        return err_set(
-            err, EPERM,
-            "clients cannot reach http.addr %.60s through the VIP: write \":%u\"" FORCE_HINT,
-            info.listen_address, info.port);
-    return 0;
+    return check_listener(edit, &info, has_old ? old.port : (uint16_t)edit->settings->cluster.port,
+                          err);
 }
 
 static const char *find_vip_problem(const struct edit *edit, const struct networks *networks,
