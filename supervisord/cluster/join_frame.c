@@ -9,6 +9,11 @@
 
 /* The last four bytes are the protocol version. */
 static const uint8_t magic[] = {'R', 'G', 'J', 'N', 1, 0, 0, 0};
+static const uint8_t sealed_magic[sizeof(magic)] = {'R', 'G', 'J', 'N', 2, 0, 0, 0};
+
+/* A revocation has this in place of an ID, followed by 1 for IPv6 or 0, and by the address. */
+static const uint8_t revocation_tag[JOIN_FRAME_ID_BYTES - 1 - ADDRESS_IPV6_BYTES] =
+    "revoke tickets";
 
 _Static_assert(sizeof(magic) + JOIN_FRAME_ID_BYTES == JOIN_FRAME_REQUEST_BYTES,
                "a request consists of the magic and the ID");
@@ -18,25 +23,40 @@ static const struct wire_field header_fields[] = {
     WIRE_INT_FIELD(join_frame_header, expires_at_s),
     WIRE_BOUNDED_INT_FIELD(join_frame_header, ciphertext_bytes, JOIN_FRAME_CIPHERTEXT_BYTES_MAX),
     WIRE_ARRAY_FIELD(join_frame_header, addresses, address_count, wire_address_fields),
+    WIRE_BOOL_FIELD(join_frame_header, is_used),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
 static const struct wire_layout header_layout = {80, 1, sizeof(struct join_frame_header),
                                                  header_fields, "header of a join ticket"};
 
-void join_frame_encode_request(const struct join_frame_id *id,
+void join_frame_encode_request(const struct join_frame_request *request,
                                uint8_t bytes[JOIN_FRAME_REQUEST_BYTES])
 {
-    memcpy(bytes, magic, sizeof(magic));
-    memcpy(bytes + sizeof(magic), id->bytes, sizeof(id->bytes));
+    uint8_t *id =
+        mempcpy(bytes, request->kind == JOIN_FRAME_SEALED ? sealed_magic : magic, sizeof(magic));
+
+    memcpy(id, request->id.bytes, JOIN_FRAME_ID_BYTES);
+    if (request->kind != JOIN_FRAME_REVOCATION)
+        return;
+    uint8_t *family = mempcpy(id, revocation_tag, sizeof(revocation_tag));
+    *family = request->address.family == AF_INET6;
+    memcpy(family + 1, request->address.bytes, ADDRESS_IPV6_BYTES);
 }
 
 bool join_frame_parse_request(const uint8_t bytes[JOIN_FRAME_REQUEST_BYTES],
-                              struct join_frame_id *ret_id)
+                              struct join_frame_request *ret_request)
 {
+    const uint8_t *id = bytes + sizeof(magic), *family = id + sizeof(revocation_tag);
+
+    *ret_request = (struct join_frame_request){.kind = JOIN_FRAME_SEALED};
+    memcpy(ret_request->id.bytes, id, JOIN_FRAME_ID_BYTES);
     if (memcmp(bytes, magic, sizeof(magic)) != 0)
-        return false;
-    memcpy(ret_id->bytes, bytes + sizeof(magic), sizeof(ret_id->bytes));
+        return memcmp(bytes, sealed_magic, sizeof(magic)) == 0;
+    ret_request->kind = memcmp(id, revocation_tag, sizeof(revocation_tag)) == 0
+                            ? JOIN_FRAME_REVOCATION
+                            : JOIN_FRAME_PLAIN;
+    ret_request->address = address_from_bytes(*family ? AF_INET6 : AF_INET, family + 1);
     return true;
 }
 

@@ -396,10 +396,10 @@ static bool handle_request_header(struct request_connection *connection, struct 
 static void handle_link_failure(struct request_connection *connection, struct monotime now)
 {
     struct request_link *link = &connection->link;
-    struct join_frame_id id;
+    struct join_frame_request request;
 
     if (link->drop_reason != REQUEST_FRAME_BAD_HELLO ||
-        !join_frame_parse_request(link->input.bytes, &id)) {
+        !join_frame_parse_request(link->input.bytes, &request)) {
         drop_connection(connection, link->drop_reason);
         return;
     }

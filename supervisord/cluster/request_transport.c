@@ -111,7 +111,7 @@ void request_transport_set_handshake_timeout(struct request_transport *transport
 
 void request_transport_set_ticket_dir(struct request_transport *transport, const char *dir)
 {
-    transport->server.join_server.ticket_dir = dir;
+    transport->server.join_server.dirs = (struct join_server_dirs){dir, dir};
 }
 
 const struct request_counters *

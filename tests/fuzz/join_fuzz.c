@@ -74,7 +74,7 @@ static void check_server(struct loop *loop, const uint8_t *bytes, size_t size)
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, fds) < 0)
         return;
     join_server_init(&server, loop, count_rejection, &rejection_count);
-    server.ticket_dir = "/dev/null"; /* Exists, but can hold no ticket. */
+    server.dirs.tickets = "/dev/null"; /* Exists, but can hold no ticket. */
     join_server_accept(&server, fds[0], &source, NULL, monotime_now());
     (void)send(fds[1], bytes, size, MSG_NOSIGNAL);
     (void)shutdown(fds[1], SHUT_WR);

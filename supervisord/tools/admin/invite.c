@@ -67,7 +67,7 @@ static struct admin_ticket_params make_ticket_params(const struct settings *sett
                                                      const char *name)
 {
     struct admin_ticket_params params = {
-        .dir = JOIN_SERVER_TICKET_DIR,
+        .dirs = {JOIN_SERVER_TICKET_DIR, JOIN_SERVER_REVOCATION_DIR},
         .server = settings->nodes[settings->self_index].address,
         .port = (uint16_t)settings->cluster.port,
         .header.expires_at_s = (uint32_t)(wall_clock_ns() / NS_PER_S + TOKEN_LIFETIME_MINUTES * 60),
@@ -77,6 +77,18 @@ static struct admin_ticket_params make_ticket_params(const struct settings *sett
         if (is_invited(settings, i, name))
             params.header.addresses[params.header.address_count++] = settings->nodes[i].address;
     return params;
+}
+
+/* Any other node may have issued an earlier token for `name`. */
+static void revoke_on_other_nodes(const struct admin_ticket_params *params,
+                                  const struct settings *settings, const char *name, FILE *out)
+{
+    for (size_t i = 0; name && i < settings->node_count; i++)
+        if (i != (size_t)settings->self_index && !is_invited(settings, i, name) &&
+            admin_ticket_revoke_at(&settings->nodes[i].address, params->port, &params->server,
+                                   &params->header.addresses[0]) < 0)
+            fprintf(out, "%s is unreachable; a token that it issued for %s may still be valid\n",
+                    settings->nodes[i].name, name);
 }
 
 static void print_token(const struct admin_call *call, const struct settings *settings,
@@ -121,7 +133,9 @@ int admin_invite_nodes(struct admin_call *call, const char *name, struct err *er
     r = privileges_lookup_user(PROCESS_REGHAD_USER, &uid, &params.reader_group, err);
     if (r == 0)
         r = admin_ticket_issue(&params, (const uint8_t *)export.bytes, export.length, &token, err);
-    if (r == 0)
-        print_token(call, export.settings, name, &token);
-    return r;
+    if (r < 0)
+        return r;
+    revoke_on_other_nodes(&params, export.settings, name, call->out);
+    print_token(call, export.settings, name, &token);
+    return 0;
 }

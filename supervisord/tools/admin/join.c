@@ -46,6 +46,17 @@ static int put_shared_entry(struct admin_snapshot *files, struct arena *arena, c
     return r;
 }
 
+static int collect_files(struct admin_snapshot *files, struct arena *arena, struct err *err)
+{
+    char *bytes;
+    size_t length;
+
+    if (!admin_shared_is_enabled())
+        return admin_disk_read_used(files, arena, stderr, err);
+    const int r = admin_shared_export(&bytes, &length, err);
+    return r < 0 ? r : put_shared_entry(files, arena, bytes, length, err);
+}
+
 static int load_from_token(struct admin_join *join, struct err *err)
 {
     char line[LINE_MAX];
@@ -62,7 +73,15 @@ static int load_from_token(struct admin_join *join, struct err *err)
     int r = admin_token_parse(line, &token, err);
     if (r == 0)
         r = admin_ticket_fetch(&token, &payload, &length, err);
-    return r < 0 ? r : put_shared_entry(&join->files, join->arena, (char *)payload, length, err);
+    if (r == 0) {
+        join->token_server = token.server;
+        return put_shared_entry(&join->files, join->arena, (char *)payload, length, err);
+    }
+    /* Pasting the line again on the node that has joined with it changes nothing. */
+    if (r != -EALREADY || !admin_shared_is_enabled())
+        return r;
+    fputs("This node has already joined with this token.\n", stderr);
+    return collect_files(&join->files, join->arena, err);
 }
 
 static int load_from_file(struct admin_join *join, const char *path, struct err *err)
@@ -266,18 +285,20 @@ int admin_join_install(const struct admin_join *join, struct admin_call *call, s
     return call->is_dry_run ? 0 : install_files(join, call, err);
 }
 
-/* Writing a join file. */
-
-static int collect_files(struct admin_snapshot *files, struct arena *arena, struct err *err)
+void admin_join_finish(const struct admin_join *join, FILE *out)
 {
-    char *bytes;
-    size_t length;
+    const struct settings *settings = join->settings;
 
-    if (!admin_shared_is_enabled())
-        return admin_disk_read_used(files, arena, stderr, err);
-    const int r = admin_shared_export(&bytes, &length, err);
-    return r < 0 ? r : put_shared_entry(files, arena, bytes, length, err);
+    if (join->token_server.family == 0 || settings->self_index == SETTINGS_NO_NODE)
+        return;
+    const struct address *self = &settings->nodes[settings->self_index].address;
+    const int r =
+        admin_ticket_revoke_at(&join->token_server, (uint16_t)settings->cluster.port, self, self);
+    if (r < 0)
+        fprintf(out, "Warning: the token stays valid until it expires: %s\n", strerror(-r));
 }
+
+/* Writing a join file. */
 
 static int write_join_file(const char *path, const struct admin_snapshot *files, struct err *err)
 {

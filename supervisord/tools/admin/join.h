@@ -19,6 +19,7 @@ struct admin_join {
     size_t shared_length;
     bool is_installed;       /* This node has that configuration, or a later generation of it. */
     bool has_former_cluster; /* This node has the votes and bundles of a different cluster. */
+    struct address token_server; /* The node that sent a ticket; its family is 0 if none did. */
     struct arena *arena;
 };
 
@@ -34,6 +35,9 @@ size_t admin_join_print_plan(const struct admin_join *join, FILE *out);
 
 /* Writes the files, keeping a copy of each replaced one, and reloads reghad if it is running. */
 int admin_join_install(const struct admin_join *join, struct admin_call *call, struct err *err);
+
+/* Call when the join is complete. The token, if there was one, then no longer works for this node. */
+void admin_join_finish(const struct admin_join *join, FILE *out);
 
 /* Writes a join file with this node's configuration. The user who ran sudo owns it. */
 int admin_join_write_file(const char *path, struct err *err);

@@ -8,14 +8,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include <sodium.h>
+
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/wall_clock.h"
-#include "supervisord/cluster/join_server.h"
 #include "supervisord/settings/host.h"
 
 #define FETCH_TIMEOUT_NS (30 * NS_PER_S)
-#define SEND_TIMEOUT_S   10 /* SO_SNDTIMEO, which also limits connect(). */
+#define REVOKE_TIMEOUT_S 3
+#define SEND_TIMEOUT_S   10
 #define REPLY_BYTES_MAX  (JOIN_FRAME_HEADER_BYTES_MAX + JOIN_FRAME_CIPHERTEXT_BYTES_MAX)
 #define NEW_TOKEN_HINT   "for a new token, run `reghactl node add NAME ADDRESS` on a cluster node"
 
@@ -60,13 +62,17 @@ static int write_ticket(const struct admin_ticket_params *params, const struct a
         .group = params->reader_group,
     };
 
-    join_server_format_ticket_path(params->dir, &id, path);
+    join_server_format_ticket_path(params->dirs.tickets, &id, path);
     (void)file_make_parent_dirs(path); /* After a failure, chown() fails too. */
-    if (chown(params->dir, file.owner, file.group) < 0 || chmod(params->dir, 0750) < 0)
-        return err_set_from_errno(err, "cannot create %s", params->dir);
-    remove_tickets_expired_at(params->dir, wall_clock_ns() / NS_PER_S);
+    if (chown(params->dirs.tickets, file.owner, file.group) < 0 ||
+        chmod(params->dirs.tickets, 0750) < 0)
+        return err_set_from_errno(err, "cannot create %s", params->dirs.tickets);
+    remove_tickets_expired_at(params->dirs.tickets, wall_clock_ns() / NS_PER_S);
+    for (size_t i = 0; i < params->header.address_count; i++)
+        join_server_revoke(&params->dirs, &params->header.addresses[i], false);
     const int r = file_replace(AT_FDCWD, &file, bytes, length);
-    return r < 0 ? err_set(err, -r, "cannot write to %s: %s", params->dir, strerror(-r)) : 0;
+    return r < 0 ? err_set(err, -r, "cannot write to %s: %s", params->dirs.tickets, strerror(-r))
+                 : 0;
 }
 
 int admin_ticket_issue(const struct admin_ticket_params *params, const uint8_t *payload,
@@ -82,8 +88,10 @@ int admin_ticket_issue(const struct admin_ticket_params *params, const uint8_t *
     uint8_t *bytes = malloc(JOIN_FRAME_HEADER_BYTES_MAX + header.ciphertext_bytes);
     if (!bytes)
         return err_set(err, ENOMEM, "out of memory");
-    *ret_token = (struct admin_token){
-        .server = params->server, .port = params->port, .expires_at_s = header.expires_at_s};
+    *ret_token = (struct admin_token){.server = params->server,
+                                      .port = params->port,
+                                      .expires_at_s = header.expires_at_s,
+                                      .is_sealed = true};
     request_crypto_fill_random(ret_token->secret, sizeof(ret_token->secret));
     struct request_crypto_key key = admin_token_derive_key(ret_token);
     const size_t header_bytes = join_frame_encode_header(&header, bytes);
@@ -102,33 +110,74 @@ struct fetch {
     const struct admin_token *token;
     char server[ADDRESS_TEXT_BYTES];
     struct address source; /* Local address of the connection; family 0 lets the kernel choose. */
-    uint8_t *reply;        /* REPLY_BYTES_MAX bytes. */
+    struct request_crypto_keypair keys;
+    uint8_t *reply; /* REPLY_BYTES_MAX bytes. */
     struct join_frame_header header;
     const uint8_t *ciphertext; /* Points into `reply`. */
 };
 
-/* Returns the connected socket or a negative errno. */
-static int send_request(struct fetch *fetch)
+/* Returns the connected socket or a negative errno. Sets `source` unless it has a family. */
+static int connect_to(const struct address *server, uint16_t port, struct address *source,
+                      time_t timeout_s)
 {
-    const struct join_frame_id id = admin_token_derive_ticket_id(fetch->token);
-    const struct timeval timeout = {.tv_sec = SEND_TIMEOUT_S};
-    uint8_t request[JOIN_FRAME_REQUEST_BYTES];
+    const struct timeval timeout = {.tv_sec = timeout_s};
     struct sockaddr_storage local, remote;
-    socklen_t length = address_to_sockaddr(&fetch->token->server, fetch->token->port, 0, &remote);
+    socklen_t length = address_to_sockaddr(server, port, 0, &remote);
     CLEANUP(cleanup_close)
     int fd = socket(remote.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
-    if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout)) < 0)
+    /* SO_SNDTIMEO also limits connect(). */
+    if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout)) < 0 ||
+        setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) < 0)
         return -errno;
-    if (fetch->source.family != 0 &&
-        bind(fd, (struct sockaddr *)&local, address_to_sockaddr(&fetch->source, 0, 0, &local)) < 0)
+    if (source->family != 0 &&
+        bind(fd, (struct sockaddr *)&local, address_to_sockaddr(source, 0, 0, &local)) < 0)
         return -errno;
-    join_frame_encode_request(&id, request);
     if (connect(fd, (struct sockaddr *)&remote, length) < 0 ||
-        getsockname(fd, (struct sockaddr *)&local, &length) < 0 ||
-        send(fd, request, sizeof(request), MSG_NOSIGNAL) < 0)
+        getsockname(fd, (struct sockaddr *)&local, &length) < 0)
         return errno == EINPROGRESS ? -ETIMEDOUT : -errno;
-    fetch->source = address_from_sockaddr(&local);
+    *source = address_from_sockaddr(&local);
+    return cleanup_take_fd(&fd);
+}
+
+int admin_ticket_revoke_at(const struct address *server, uint16_t port,
+                           const struct address *source, const struct address *address)
+{
+    const struct join_frame_request request = {.kind = JOIN_FRAME_REVOCATION, .address = *address};
+    uint8_t bytes[JOIN_FRAME_REQUEST_BYTES];
+    struct address local = *source;
+    CLEANUP(cleanup_close) int fd = connect_to(server, port, &local, REVOKE_TIMEOUT_S);
+
+    if (fd < 0)
+        return fd;
+    join_frame_encode_request(&request, bytes);
+    if (send(fd, bytes, sizeof(bytes), MSG_NOSIGNAL) < 0)
+        return -errno;
+    return recv(fd, bytes, sizeof(bytes), 0) > 0 ? 0 : -ECONNRESET;
+}
+
+/* Returns the connected socket or a negative errno. */
+static int send_request(struct fetch *fetch)
+{
+    const struct admin_token *token = fetch->token;
+    const struct join_frame_id id = admin_token_derive_ticket_id(token);
+    struct join_frame_request request = {.kind = JOIN_FRAME_PLAIN, .id = id};
+    uint8_t bytes[JOIN_FRAME_SEALED_REQUEST_BYTES];
+    CLEANUP(cleanup_close)
+    int fd = connect_to(&token->server, token->port, &fetch->source, SEND_TIMEOUT_S);
+
+    if (fd < 0)
+        return fd;
+    if (token->is_sealed) {
+        request.kind = JOIN_FRAME_SEALED;
+        (void)crypto_auth(request.id.bytes, fetch->keys.public_key, crypto_box_PUBLICKEYBYTES,
+                          id.bytes);
+    }
+    join_frame_encode_request(&request, bytes);
+    memcpy(bytes + JOIN_FRAME_REQUEST_BYTES, fetch->keys.public_key, crypto_box_PUBLICKEYBYTES);
+    if (send(fd, bytes, token->is_sealed ? sizeof(bytes) : JOIN_FRAME_REQUEST_BYTES, MSG_NOSIGNAL) <
+        0)
+        return -errno;
     return cleanup_take_fd(&fd);
 }
 
@@ -154,6 +203,32 @@ static ssize_t receive_reply(int fd, uint8_t *reply)
     return (ssize_t)used_bytes;
 }
 
+static int parse_reply(struct fetch *fetch, const uint8_t *bytes, size_t length, struct err *err)
+{
+    const int header_bytes = join_frame_parse_header(bytes, length, &fetch->header);
+
+    if (header_bytes < 0 || length - (size_t)header_bytes != fetch->header.ciphertext_bytes)
+        return err_set(err, EPROTO, "the reply from %s is incomplete or invalid", fetch->server);
+    fetch->ciphertext = bytes + header_bytes;
+    return 0;
+}
+
+/* Replaces the reply to a sealed request with the ticket in it. */
+static int unseal_reply(struct fetch *fetch, struct err *err)
+{
+    const size_t length = fetch->header.ciphertext_bytes;
+    uint8_t *ticket = malloc(length + 1);
+
+    if (!ticket || crypto_box_seal_open(ticket, fetch->ciphertext, length, fetch->keys.public_key,
+                                        fetch->keys.secret_key) < 0) {
+        free(ticket);
+        return err_set(err, EBADMSG, "cannot decrypt the reply from %s", fetch->server);
+    }
+    free(fetch->reply);
+    fetch->reply = ticket;
+    return parse_reply(fetch, ticket, length - crypto_box_SEALBYTES, err);
+}
+
 static int exchange(struct fetch *fetch, struct err *err)
 {
     CLEANUP(cleanup_close)
@@ -170,11 +245,7 @@ static int exchange(struct fetch *fetch, struct err *err)
         fetch->header = (struct join_frame_header){.status = JOIN_FRAME_UNKNOWN_TICKET};
         return 0;
     }
-    const int header_bytes = join_frame_parse_header(fetch->reply, (size_t)length, &fetch->header);
-    if (header_bytes < 0 || length - header_bytes != (ssize_t)fetch->header.ciphertext_bytes)
-        return err_set(err, EPROTO, "the reply from %s is incomplete or invalid", fetch->server);
-    fetch->ciphertext = fetch->reply + header_bytes;
-    return 0;
+    return parse_reply(fetch, fetch->reply, (size_t)length, err);
 }
 
 /* A host with several addresses may have connected from one that is not its node address. */
@@ -210,12 +281,14 @@ static int explain_refusal(const struct fetch *fetch, struct err *err)
                        address_format_host(&header->addresses[0], allowed),
                        header->address_count > 1 ? " and other nodes" : "",
                        address_format_host(&fetch->source, source));
+    if (header->is_used)
+        return err_set(err, EALREADY, "the token has already been used; " NEW_TOKEN_HINT);
     if (header->status == JOIN_FRAME_EXPIRED ||
         wall_clock_ns() / NS_PER_S >= fetch->token->expires_at_s)
         return err_set(err, EKEYEXPIRED, "the token has expired; " NEW_TOKEN_HINT);
     return err_set(err, ENOKEY,
-                   "the token is no longer valid, because %s has rebooted or the cluster has "
-                   "changed its nodes or keys; " NEW_TOKEN_HINT,
+                   "the token is no longer valid, because a newer one exists, %s has rebooted or "
+                   "the cluster has changed its nodes or keys; " NEW_TOKEN_HINT,
                    fetch->server);
 }
 
@@ -246,13 +319,17 @@ int admin_ticket_fetch(const struct admin_token *token, uint8_t **ret_payload,
 {
     if (request_crypto_init() < 0)
         return err_set(err, EIO, "no random source is available");
-    struct fetch fetch = {.token = token, .reply = malloc(REPLY_BYTES_MAX)};
+    struct fetch fetch = {
+        .token = token, .keys = request_crypto_keypair(), .reply = malloc(REPLY_BYTES_MAX)};
     if (!fetch.reply)
         return err_set(err, ENOMEM, "out of memory");
     address_format_host(&token->server, fetch.server);
     int r = exchange(&fetch, err);
     if (r == 0 && fetch.header.status == JOIN_FRAME_WRONG_ADDRESS && choose_allowed_source(&fetch))
         r = exchange(&fetch, err);
+    if (r == 0 && fetch.header.status == JOIN_FRAME_GRANTED && token->is_sealed)
+        r = unseal_reply(&fetch, err);
+    request_crypto_wipe(&fetch.keys, sizeof(fetch.keys));
     if (r == 0)
         r = fetch.header.status == JOIN_FRAME_GRANTED
                 ? decrypt_payload(&fetch, ret_payload, ret_payload_bytes, err)

@@ -9,6 +9,7 @@
 #include "base/strbuf.h"
 
 #define PREFIX         "regha1-" /* The digit is the format version. */
+#define SEALED_SUFFIX  ".2"      /* An earlier release ignores it. */
 #define BASE64_DIGITS  "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 #define BASE64_VARIANT sodium_base64_VARIANT_URLSAFE_NO_PADDING
 #define CHECKSUM_BYTES 2
@@ -24,7 +25,8 @@ enum token_offset {
 #define TOKEN_BYTES_MAX            TOKEN_BYTES(ADDRESS_IPV6_BYTES)
 #define HASH_BYTES                 32
 
-_Static_assert(sizeof(PREFIX) - 1 + sodium_base64_ENCODED_LEN(TOKEN_BYTES_MAX, BASE64_VARIANT) <=
+_Static_assert(sizeof(PREFIX SEALED_SUFFIX) - 1 +
+                       sodium_base64_ENCODED_LEN(TOKEN_BYTES_MAX, BASE64_VARIANT) <=
                    ADMIN_TOKEN_TEXT_BYTES,
                "the longest token fits");
 _Static_assert(JOIN_FRAME_ID_BYTES == HASH_BYTES && REQUEST_CRYPTO_KEY_BYTES == HASH_BYTES,
@@ -85,6 +87,8 @@ void admin_token_format(const struct admin_token *token, char ret_text[ADMIN_TOK
     memcpy(ret_text, PREFIX, sizeof(PREFIX));
     (void)sodium_bin2base64(ret_text + prefix_length, ADMIN_TOKEN_TEXT_BYTES - prefix_length, bytes,
                             length + CHECKSUM_BYTES, BASE64_VARIANT);
+    if (token->is_sealed)
+        memcpy(ret_text + strlen(ret_text), SEALED_SUFFIX, sizeof(SEALED_SUFFIX));
     sodium_memzero(bytes, sizeof(bytes));
 }
 
@@ -115,8 +119,11 @@ int admin_token_parse(const char *text, struct admin_token *ret_token, struct er
     if (!text)
         return err_set(err, EINVAL, "the input is not a join token, which starts with " PREFIX);
     text += strlen(PREFIX);
-    const bool is_valid = sodium_base642bin(bytes, sizeof(bytes), text, strspn(text, BASE64_DIGITS),
-                                            NULL, &length, NULL, BASE64_VARIANT) == 0 &&
+    const char *end = text + strspn(text, BASE64_DIGITS);
+    ret_token->is_sealed = string_has_prefix(end, SEALED_SUFFIX);
+    const bool is_valid = (ret_token->is_sealed || *end != '.') &&
+                          sodium_base642bin(bytes, sizeof(bytes), text, (size_t)(end - text), NULL,
+                                            &length, NULL, BASE64_VARIANT) == 0 &&
                           decode_fields(bytes, length, ret_token);
     sodium_memzero(bytes, sizeof(bytes));
     return is_valid ? 0 : err_set(err, EINVAL, "the join token is incomplete or mistyped");

@@ -3,7 +3,7 @@
  * token - the join token that an operator pastes on a joining node.
  *
  * A token names the node that serves its ticket (ticket.h) and holds a random secret. Both the
- * ticket's ID and its encryption key are hashes of the token, so reghad and the network see the ID
+ * ticket's ID and its encryption key are hashes of the token, so reghad sees the ID
  * but cannot compute the key. A token must never appear in argv or a log.
  */
 #ifndef SUPERVISORD_ADMIN_TOKEN_H
@@ -21,9 +21,10 @@ struct admin_token {
     uint16_t port;
     uint32_t expires_at_s; /* Unix time. It explains a refusal after the ticket has been removed. */
     uint8_t secret[ADMIN_TOKEN_SECRET_BYTES];
+    bool is_sealed; /* Its server takes sealed requests (join_frame.h), so no other kind is sent. */
 };
 
-/* The text needs no quoting in a shell. It has 45 characters for IPv4 and 61 for IPv6. */
+/* The text needs no quoting in a shell. It has up to 47 characters for IPv4 and 63 for IPv6. */
 void admin_token_format(const struct admin_token *token, char ret_text[ADMIN_TOKEN_TEXT_BYTES]);
 
 /*

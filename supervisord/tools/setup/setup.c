@@ -113,6 +113,8 @@ int setup_run(struct setup_options *options, struct admin_call *call, struct err
     r = setup_machine_inspect(&machine, join, err);
     if (r == 0)
         r = set_up_machine(&machine, options, call, err);
+    if (r == 0 && join && !options->dry_run)
+        admin_join_finish(join, call->out);
     setup_machine_free(&machine);
     admin_join_free(join);
     return r;

@@ -2,6 +2,7 @@
 /* Tests join tokens, and fetching their tickets from a request server on a loopback address. */
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <poll.h>
 #include <setjmp.h>
 #include <signal.h>
@@ -102,7 +103,7 @@ static int set_up(void **state)
 
     snprintf(fixture->dir, sizeof(fixture->dir), "/tmp/regha-tickets-XXXXXX");
     assert_non_null(mkdtemp(fixture->dir));
-    fixture->params = (struct admin_ticket_params){.dir = fixture->dir,
+    fixture->params = (struct admin_ticket_params){.dirs = {fixture->dir, fixture->dir},
                                                    .reader_group = getegid(),
                                                    .server = parse_address(SERVER),
                                                    .port = reserve_port()};
@@ -121,6 +122,13 @@ static int tear_down(void **state)
         (void)waitpid(fixture->server_pid, NULL, 0);
     }
     admin_ticket_revoke_all(fixture->dir);
+    char pattern[64];
+    glob_t records = {.gl_pathc = 0};
+    snprintf(pattern, sizeof(pattern), "%s/*-*", fixture->dir);
+    (void)glob(pattern, 0, NULL, &records);
+    for (size_t i = 0; i < records.gl_pathc; i++)
+        (void)unlink(records.gl_pathv[i]);
+    globfree(&records);
     const int r = rmdir(fixture->dir);
     free(fixture);
     return r;
@@ -167,7 +175,8 @@ static void token_round_trips_and_detects_damage(void **state)
 
     (void)state;
     for (size_t i = 0; i < 2; i++) {
-        const struct admin_token token = {parse_address(servers[i]), 9652, 1800000000, {7, 8}};
+        const struct admin_token token = {
+            parse_address(servers[i]), 9652, 1800000000, {7, 8}, false};
 
         admin_token_format(&token, text);
         assert_int_equal(strlen(text), lengths[i]);
@@ -193,6 +202,54 @@ static void serves_a_listed_node_repeatedly(void **state)
     issue(*state, CLIENT, 3600);
     expect_payload(*state);
     expect_payload(*state);
+}
+
+static void serves_a_client_of_an_earlier_release(void **state)
+{
+    struct fixture *fixture = *state;
+
+    start_server(fixture, CLIENT);
+    issue(fixture, CLIENT, 3600);
+    fixture->token.is_sealed = false;
+    expect_payload(fixture);
+}
+
+static void revoke_from(struct fixture *fixture, const char *source, const char *address)
+{
+    const struct address from = parse_address(source), revoked = parse_address(address);
+
+    assert_int_equal(
+        admin_ticket_revoke_at(&fixture->params.server, fixture->params.port, &from, &revoked), 0);
+}
+
+static void only_the_node_or_a_peer_revokes_a_ticket(void **state)
+{
+    struct fixture *fixture = *state;
+
+    start_server(fixture, PEER);
+    issue(fixture, CLIENT, 3600);
+    revoke_from(fixture, "127.0.0.9", CLIENT);
+    revoke_from(fixture, PEER, PEER);
+    expect_payload(fixture);
+    revoke_from(fixture, CLIENT, CLIENT);
+    expect_refusal(fixture, -EALREADY, "already been used");
+    fixture->token.is_sealed = false;
+    expect_refusal(fixture, -EALREADY, "already been used");
+    revoke_from(fixture, PEER, CLIENT);
+    expect_refusal(fixture, -ENOKEY, "a newer one exists");
+}
+
+static void a_new_token_supersedes_the_old_one(void **state)
+{
+    struct fixture *fixture = *state;
+
+    start_server(fixture, CLIENT);
+    issue(fixture, CLIENT, 3600);
+    const struct admin_token old = fixture->token;
+    issue(fixture, CLIENT, 3600);
+    expect_payload(fixture);
+    fixture->token = old;
+    expect_refusal(fixture, -ENOKEY, "a newer one exists");
 }
 
 static void refuses_another_address(void **state)
@@ -302,6 +359,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(token_round_trips_and_detects_damage),
         FIXTURE_TEST(serves_a_listed_node_repeatedly),
+        FIXTURE_TEST(serves_a_client_of_an_earlier_release),
+        FIXTURE_TEST(only_the_node_or_a_peer_revokes_a_ticket),
+        FIXTURE_TEST(a_new_token_supersedes_the_old_one),
         FIXTURE_TEST(refuses_another_address),
         FIXTURE_TEST(refuses_an_expired_token_also_after_its_removal),
         FIXTURE_TEST(refuses_a_revoked_token),
