@@ -43,7 +43,7 @@ regha_program(regha-import tools/import/main.c)
 target_link_libraries(regha-import PRIVATE import)
 
 # The commands that change the configuration as root.
-regha_layer(tools/admin bundle PkgConfig::CRYPTO PkgConfig::CRYPT PkgConfig::JSON)
+regha_layer(tools/admin bundle gc PkgConfig::CRYPTO PkgConfig::CRYPT PkgConfig::JSON)
 regha_program(regha-admin tools/admin/main.c)
 target_link_libraries(regha-admin PRIVATE admin)
 

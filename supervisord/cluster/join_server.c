@@ -51,7 +51,7 @@ static bool read_next_id(DIR *dir, struct join_frame_id *ret_id)
     return false;
 }
 
-/* Returns `ret_path`. The inode number tells a ticket from a later file of the same name. */
+/* Returns `ret_path`. The inode number distinguishes a ticket from a later file of the same name. */
 static const char *format_revocation_path(const char *dir, const char *ticket_path,
                                           const struct address *address, bool is_used,
                                           char ret_path[PATH_MAX])

@@ -92,6 +92,7 @@ void peers_read_cluster_key(struct core *core)
     const bool is_rotating = access(ROTATION_FILES_KEYS_PENDING, F_OK) == 0 ||
                              access(PROCESS_ROTATION_KEY_PATH, F_OK) == 0;
     core->world.key_rotation_step_at = is_rotating ? monotime_now() : (struct monotime){0};
+    core->world.is_http_secret_pending = access(ROTATION_FILES_HTTP_SECRET_PENDING, F_OK) == 0;
     derive_heartbeat_keys(core, &keys);
     if (core->requests)
         request_transport_apply_settings(core->requests, core->world.settings,

@@ -10,5 +10,7 @@
 
 /* Has one line for each reason to replace the keys. */
 #define ROTATION_FILES_KEYS_PENDING "/etc/regha/rotation.pending"
+/* Exists while only the registries' http.secret is left to replace. */
+#define ROTATION_FILES_HTTP_SECRET_PENDING "/etc/regha/http.secret.pending"
 
 #endif

@@ -144,6 +144,9 @@ static void check_for_unfinished_rotation(struct health_report *report)
         health_report_add_issue(
             report, has_stalled ? HEALTH_DEGRADED : HEALTH_NOTICE, HEALTH_CODE_ROTATION_UNFINISHED,
             "a node removal or key rotation has not finished, so the old keys are still valid");
+    else if (report->world->is_http_secret_pending)
+        health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_ROTATION_UNFINISHED,
+                                "a former node still has the secret that signs uploads");
 }
 
 static void check_for_pending_edits(struct health_report *report)

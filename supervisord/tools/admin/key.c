@@ -2,6 +2,7 @@
 #include "supervisord/tools/admin/key.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,14 +12,22 @@
 #include "base/os/process.h"
 #include "supervisord/settings/rotation_files.h"
 #include "supervisord/tools/admin/config/stage.h"
+#include "supervisord/tools/admin/secrets/steps.h"
+#include "supervisord/tools/admin/secrets/uploads.h"
 #include "supervisord/tools/admin/shared.h"
 #include "supervisord/tools/admin/shared/generation.h"
 
 #define KEY_BYTES      ADMIN_GENERATION_KEY_BYTES
 #define KEY_TEXT_BYTES (2 * KEY_BYTES + 2) /* Hexadecimal digits, a newline and a NUL. */
-#define KEYS_REASON    "key rotate"
+#define KEYS_REASON    "key rotate"        /* Any other reason concerns all internal secrets. */
 
-enum pass { PASS_ACCEPT, PASS_SEND, PASS_DROP, PASS_COUNT };
+/* How long to wait for a pause in the pushes. */
+#define PASS_PAUSE_TIMEOUT_NS   (12 * NS_PER_S)
+#define RESUME_PAUSE_TIMEOUT_NS (600 * NS_PER_S)
+#define RETRY_INTERVAL_MS       5000
+
+/* The last pass changes no key of the nodes, so that the registries restart soon after the pause. */
+enum pass { PASS_ACCEPT, PASS_SEND, PASS_DROP, PASS_REMAINING };
 
 struct key_set {
     char cluster_key[KEY_TEXT_BYTES];
@@ -27,19 +36,20 @@ struct key_set {
 
 struct rotation {
     struct admin_call *call;
+    const char *reason; /* To add to those that are pending, or NULL. */
     struct key_set new_keys;
-    char *reasons; /* ROTATION_FILES_KEYS_PENDING after the first pass. */
+    char *reasons;        /* ROTATION_FILES_KEYS_PENDING after the first pass. */
+    bool is_complete;     /* Also replace the secrets of the probes, the issuer and the uploads. */
+    bool has_http_secret; /* regha supplies the http.secret of a registry. */
 };
 
-static void generate_keys(struct key_set *keys)
+static void generate_key_text(char ret_text[KEY_TEXT_BYTES])
 {
     uint8_t key[KEY_BYTES];
     char hex[2 * KEY_BYTES + 1];
 
-    randombytes_buf(keys->admin_key, KEY_BYTES);
     randombytes_buf(key, sizeof(key));
-    snprintf(keys->cluster_key, KEY_TEXT_BYTES, "%s\n",
-             sodium_bin2hex(hex, sizeof(hex), key, sizeof(key)));
+    snprintf(ret_text, KEY_TEXT_BYTES, "%s\n", sodium_bin2hex(hex, sizeof(hex), key, sizeof(key)));
 }
 
 /* Reads the keys that the nodes send with. */
@@ -57,7 +67,7 @@ static int read_keys(struct admin_change *change, struct key_set *keys, struct e
 }
 
 /* Keeps the http.secret that is derived from the old key, because uploads in progress need it. */
-static int pin_http_secret(struct admin_change *change, struct err *err)
+static int pin_http_secret(struct rotation *rotation, struct admin_change *change, struct err *err)
 {
     static const char prefix[] = "REGISTRY_HTTP_SECRET=";
     CLEANUP(admin_stage_free_settings) struct settings *settings = NULL;
@@ -68,7 +78,8 @@ static int pin_http_secret(struct admin_change *change, struct err *err)
         const char *variable =
             memmem(params->environment, params->environment_bytes, prefix, strlen(prefix));
 
-        if (settings->registries[i].has_generated_secret && variable)
+        rotation->has_http_secret = settings->registries[i].has_generated_secret && variable;
+        if (rotation->has_http_secret)
             return admin_change_put(change, PROCESS_HTTP_SECRET_PATH, variable + strlen(prefix),
                                     ADMIN_ACCESS_DAEMON, err);
     }
@@ -112,14 +123,18 @@ int admin_key_request_rotation(struct admin_change *change, const char *reason, 
 
 static int begin_rotation(struct rotation *rotation, struct admin_change *change, struct err *err)
 {
-    const int r = admin_change_get(change, ROTATION_FILES_KEYS_PENDING)
-                      ? 0
-                      : admin_key_request_rotation(change, KEYS_REASON, err);
+    const char *reason = rotation->reason ? rotation->reason : KEYS_REASON;
+    const int r = rotation->reason || !admin_change_get(change, ROTATION_FILES_KEYS_PENDING)
+                      ? admin_key_request_rotation(change, reason, err)
+                      : 0;
 
     if (r < 0)
         return r;
     rotation->reasons = strdup(admin_change_get(change, ROTATION_FILES_KEYS_PENDING)->data);
-    return rotation->reasons ? pin_http_secret(change, err) : err_set(err, ENOMEM, "out of memory");
+    if (!rotation->reasons)
+        return err_set(err, ENOMEM, "out of memory");
+    rotation->is_complete = strcmp(rotation->reasons, KEYS_REASON "\n") != 0;
+    return pin_http_secret(rotation, change, err);
 }
 
 /* Each pass relies on the one before it, and a node that was removed since then has the new keys. */
@@ -135,6 +150,11 @@ static int check_previous_pass(const struct rotation *rotation, struct admin_cha
                : err_set(err, EAGAIN, "another command is rotating the keys");
 }
 
+static enum pass get_last_pass(const struct rotation *rotation)
+{
+    return rotation->is_complete ? PASS_REMAINING : PASS_DROP;
+}
+
 static int edit_keys(struct rotation *rotation, struct admin_change *change, enum pass pass,
                      struct err *err)
 {
@@ -148,23 +168,53 @@ static int edit_keys(struct rotation *rotation, struct admin_change *change, enu
         return r;
     if (pass == PASS_ACCEPT)
         return put_keys(change, &current, &rotation->new_keys, err);
-    if (pass == PASS_DROP)
+    if (pass == get_last_pass(rotation))
         admin_change_remove(change, ROTATION_FILES_KEYS_PENDING);
     return put_keys(change, &rotation->new_keys, pass == PASS_SEND ? &current : NULL, err);
 }
 
+static int replace_http_secret(struct admin_change *change, struct err *err)
+{
+    char secret[KEY_TEXT_BYTES];
+
+    generate_key_text(secret);
+    admin_change_remove(change, ROTATION_FILES_HTTP_SECRET_PENDING);
+    return admin_change_put(change, PROCESS_HTTP_SECRET_PATH, secret, ADMIN_ACCESS_DAEMON, err);
+}
+
+static int edit_other_secrets(struct rotation *rotation, struct admin_change *change,
+                              enum pass pass, struct err *err)
+{
+    struct err cause;
+
+    if (pass != PASS_REMAINING || !rotation->has_http_secret)
+        return 0;
+    if (admin_uploads_wait_for_pause(change, PASS_PAUSE_TIMEOUT_NS, &cause) == 0)
+        return replace_http_secret(change, err);
+    fprintf(rotation->call->out, "The upload secret stays for now: %s\n", cause.text);
+    return admin_change_put(change, ROTATION_FILES_HTTP_SECRET_PENDING, "", ADMIN_ACCESS_PUBLIC,
+                            err);
+}
+
 static int run_pass(struct rotation *rotation, enum pass pass, struct err *err)
 {
-    static const char *const descriptions[PASS_COUNT] = {
-        "accept the new keys", "send with the new keys", "drop the old keys"};
+    static const char *const descriptions[] = {"accept the new keys", "send with the new keys",
+                                               "drop the old keys",
+                                               "replace the remaining secrets"};
     struct admin_change *change = NULL;
-
-    fprintf(rotation->call->out, "Pass %d of %d: %s\n", pass + 1, PASS_COUNT, descriptions[pass]);
     int r = admin_change_begin(rotation->call, &change, err);
+
     if (r == 0)
         r = edit_keys(rotation, change, pass, err);
     if (r == 0)
+        fprintf(rotation->call->out, "Pass %d of %d: %s\n", pass + 1, get_last_pass(rotation) + 1,
+                descriptions[pass]);
+    if (r == 0 && rotation->is_complete)
+        r = edit_other_secrets(rotation, change, pass, err);
+    if (r == 0)
         r = admin_change_commit(change, err);
+    if (r == 0 && rotation->is_complete && pass == get_last_pass(rotation))
+        admin_steps_print(change);
     admin_change_free(change);
     return r;
 }
@@ -173,14 +223,18 @@ static int run_pass(struct rotation *rotation, enum pass pass, struct err *err)
  * After each pass all nodes accept the key that any node sends with, so an interrupted rotation can
  * start over. It must, because a node that was removed meanwhile knows its keys.
  */
-static int rotate(struct admin_call *call, struct err *err)
+static int rotate(struct admin_call *call, const char *reason, struct err *err)
 {
-    struct rotation rotation = {.call = call};
+    struct rotation rotation = {.call = call, .reason = reason};
     int r = 0;
 
-    generate_keys(&rotation.new_keys);
-    for (enum pass pass = PASS_ACCEPT; r == 0 && pass < (call->is_dry_run ? 1 : PASS_COUNT); pass++)
+    generate_key_text(rotation.new_keys.cluster_key);
+    randombytes_buf(rotation.new_keys.admin_key, KEY_BYTES);
+    for (enum pass pass = PASS_ACCEPT; r == 0 && pass <= get_last_pass(&rotation); pass++) {
         r = run_pass(&rotation, pass, err);
+        if (call->is_dry_run)
+            break;
+    }
     free(rotation.reasons);
     return r;
 }
@@ -197,22 +251,62 @@ int admin_key_resume(struct admin_call *call, struct err *err)
     r = admin_change_commit(change, err); /* Fails unless a majority confirms these files. */
     admin_change_free(change);
     if (r == 0 && is_pending)
-        r = rotate(call, err);
+        r = rotate(call, NULL, err);
     return r < 0 ? r : is_pending;
+}
+
+static int try_http_secret(struct admin_call *call, struct err *err)
+{
+    struct admin_change *change = NULL;
+    int r = admin_change_begin(call, &change, err);
+
+    if (r == 0 && admin_change_get(change, ROTATION_FILES_HTTP_SECRET_PENDING)) {
+        r = call->is_forced || call->is_dry_run ? 0 : admin_uploads_wait_for_pause(change, 0, err);
+        if (r == 0)
+            r = replace_http_secret(change, err);
+        if (r == 0)
+            r = admin_change_commit(change, err);
+    }
+    admin_change_free(change);
+    return r;
+}
+
+/* Holds no lock between its attempts, so that other changes reach this node. */
+static int resume_all(struct admin_call *call, struct err *err)
+{
+    const struct monotime deadline = monotime_add(monotime_now(), RESUME_PAUSE_TIMEOUT_NS);
+    struct err cause;
+    int r = admin_key_resume(call, err);
+
+    if (r < 0)
+        return r;
+    for (bool is_first = true; (r = try_http_secret(call, &cause)) == -EBUSY &&
+                               !monotime_is_deadline_reached(deadline, monotime_now());
+         is_first = false) {
+        if (is_first)
+            fprintf(call->out, "Waiting for a pause in the pushes: %s\n", cause.text);
+        (void)poll(NULL, 0, RETRY_INTERVAL_MS);
+    }
+    if (r < 0)
+        return err_set(err, r == -EBUSY ? ETIMEDOUT : -r,
+                       "%s; --force replaces the upload secret even if uploads then fail",
+                       cause.text);
+    if (!call->is_changed)
+        fputs("No rotation is unfinished.\n", call->out);
+    return 0;
 }
 
 int admin_key_run(struct admin_call *call, int argc, char **argv, struct err *err)
 {
     const bool resumes = argc == 2 && strcmp(argv[1], "--resume") == 0;
+    const bool is_complete = argc == 2 && strcmp(argv[1], "--all") == 0;
 
-    if (argc != 1 + resumes || strcmp(argv[0], "rotate") != 0)
+    if (argc != 1 + resumes + is_complete || strcmp(argv[0], "rotate") != 0)
         return ADMIN_CALL_USAGE_ERROR;
     if (!admin_shared_is_enabled())
         return err_set(err, EPERM,
                        "this needs a shared configuration (reghactl setup --shared-config); "
                        "without one, see key_files in regha.conf(5)");
-    const int r = resumes ? admin_key_resume(call, err) : rotate(call, err);
-    if (resumes && r == 0)
-        fputs("No rotation is unfinished.\n", call->out);
-    return r < 0 ? r : 0;
+    return resumes ? resume_all(call, err)
+                   : rotate(call, is_complete ? KEYS_REASON " --all" : NULL, err);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* key - `reghactl key rotate`: replaces the cluster key and the admin key without an outage. */
+/* key - `reghactl key rotate`: replaces the cluster's internal secrets without an outage. */
 #ifndef SUPERVISORD_ADMIN_KEY_H
 #define SUPERVISORD_ADMIN_KEY_H
 
@@ -7,7 +7,7 @@
 
 admin_call_handler admin_key_run;
 
-/* Records in `change` that the keys must be replaced after it. `reason` is one line for people. */
+/* Records in `change` that all these secrets must be replaced after it. `reason` is one line. */
 int admin_key_request_rotation(struct admin_change *change, const char *reason, struct err *err);
 
 /* Runs a requested or interrupted rotation. Returns 1, 0 if there is none, or a negative errno. */

@@ -409,7 +409,7 @@ static int finish_removal(const struct node_change *change, const char *names, b
     if (r == 0 && !was_listed)
         fprintf(call->out, "Nothing to do: the node list does not have %s.\n", names);
     else if (!call->is_dry_run)
-        fprintf(call->out, "The cluster no longer has %s, and its keys are replaced.\n", names);
+        fprintf(call->out, "The cluster no longer has %s, and has new keys.\n", names);
     return 0;
 }
 

@@ -39,7 +39,7 @@ def rotation_steps(node):
     yield lambda output: "Pass 2" in output
     yield lambda output: "Pass 2" in output and read(node, CLUSTER_KEY) != key
     yield lambda output: "Pass 3" in output
-    yield lambda output: "Pass 3" in output and not path_of(node, PENDING).exists()
+    yield lambda output: "Pass 3" in output and not path_of(node, SECOND_KEY).exists()
 
 
 @members(3)
@@ -66,6 +66,7 @@ def test_removal_is_killed_at_every_step(cluster):
     for has_reached in rotation_steps(n1):
         kill_at(n1, command, has_reached)
         wait_reported([n1, n2])
+    kill_at(n1, command, lambda _: not path_of(n1, PENDING).exists())
     wait_for("a warning", lambda: "old keys are still valid" in ctl(n2, "nagios", check=False).stdout, 60, every=0.5)
     ctl(n1, *command)
     check_key_is_gone(cluster, [n1, n2], key)
