@@ -123,6 +123,7 @@ static void handle_poll_reply(void *owner, const struct request_reply *reply, st
     peer->epoch_differs = bundle_epoch_differs(replication, state.epoch);
     peer->install = state.install;
     peer->save_error = state.save_error;
+    bundle_shared_note_peer(replication, reply->node, &state);
     if (peer->node_list_differs || peer->epoch_differs)
         set_peer_reachable(replication, reply->node, false);
     else

@@ -9,7 +9,6 @@
 #include "base/bundle.h"
 #include "base/cleanup.h"
 #include "base/file.h"
-#include "supervisord/bundle/message.h"
 #include "supervisord/bundle/overrides.h"
 #include "supervisord/bundle/publish.h"
 
@@ -464,11 +463,42 @@ static void wake_writer(struct bundle_replication *replication, struct monotime 
     cleanup_close(&fd);
 }
 
+static struct outdated_node get_progress(const struct bundle_consensus_node_report *report)
+{
+    const struct bundle_consensus_version *version = &report->current_version;
+
+    return (struct outdated_node){version->generation,
+                                  version->generation > 0 && is_installed(report, version->digest),
+                                  .is_checked = true};
+}
+
+void bundle_shared_note_peer(struct bundle_replication *replication, size_t node,
+                             const struct bundle_state_message *state)
+{
+    struct world *world = replication->world;
+
+    world->nodes[node]->config = (struct outdated_node){.is_checked = true};
+    /* Numbers of another epoch mean nothing, and a majority outweighs another node list. */
+    if (replication->peers[node].epoch_differs ||
+        (replication->peers[node].node_list_differs && world->shared_config.has_majority))
+        return;
+    for (size_t i = 0; i < state->count; i++)
+        if (strcmp(state->registries[i].name, AGREEMENT_NAME) == 0)
+            world->nodes[node]->config = get_progress(&state->registries[i].report);
+}
+
 static void update_status(struct bundle_replication *replication, struct monotime now)
 {
     const struct bundle_consensus *consensus = &replication->shared.agreement->state.consensus;
     struct world_shared_config *status = &replication->world->shared_config;
+    const struct outdated_node progress =
+        get_progress(&replication->shared.agreement->state.own_report);
 
+    status->generation = progress.generation;
+    status->is_installed = progress.is_installed;
+    status->is_stable = bundle_shared_is_stable(replication);
+    status->is_on_trial = bundle_shared_is_in_force(replication) && !is_final(replication);
+    status->has_majority = bundle_consensus_has_majority(consensus);
     status->install = bundle_shared_get_install(replication, consensus->self_index);
     status->foreign_node[0] = '\0';
     for (size_t node = 0; node < consensus->node_count; node++)

@@ -32,6 +32,10 @@ void bundle_shared_free(struct bundle_replication *replication);
 /* Call after the agreement was evaluated. Starts the root writer and repairs the registries. */
 void bundle_shared_evaluate(struct bundle_replication *replication, struct monotime now);
 
+/* Records the generation that a peer has reported, even if its node list differs. */
+void bundle_shared_note_peer(struct bundle_replication *replication, size_t node,
+                             const struct bundle_state_message *state);
+
 /* Whether the cluster has a generation, so that registries get their bundles only from there. */
 bool bundle_shared_is_in_force(const struct bundle_replication *replication);
 

@@ -209,9 +209,12 @@ static bool decrypt_first_record(struct request_link *link, size_t plaintext_byt
 {
     if (link->is_client)
         return decrypt_record(link, plaintext_bytes, plaintext);
-    for (size_t i = 0; i < link->keys.count; i++) {
-        link->session_keys =
-            request_crypto_session(&link->keys.keys[i], link->shared_secret, &link->endpoints);
+    const size_t count = link->keys.count;
+    for (size_t i = 0; i < count + (link->retired ? link->retired->key_count : 0); i++) {
+        link->key_index = i;
+        link->session_keys = request_crypto_session(i < count ? &link->keys.keys[i]
+                                                              : &link->retired->keys[i - count],
+                                                    link->shared_secret, &link->endpoints);
         if (decrypt_record(link, plaintext_bytes, plaintext))
             return true;
     }

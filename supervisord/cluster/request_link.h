@@ -12,7 +12,7 @@
 #ifndef SUPERVISORD_REQUEST_LINK_H
 #define SUPERVISORD_REQUEST_LINK_H
 
-#include "supervisord/cluster/request_crypto.h"
+#include "supervisord/cluster/retired.h"
 
 #define REQUEST_LINK_MAX_CLUSTER_KEYS 2
 
@@ -72,6 +72,8 @@ struct request_link {
     int fd;
     bool is_client;
     struct request_link_keys keys;
+    const struct retired *retired; /* If set, the server also tries these keys. */
+    size_t key_index;              /* The client's key; the retired keys follow those of `keys`. */
     struct request_crypto_keypair keypair;
     struct request_crypto_handshake endpoints;
     uint8_t shared_secret[REQUEST_CRYPTO_KEY_BYTES];

@@ -343,6 +343,57 @@ static bool start_new_request(struct request_connection *connection,
     return find_connection(server, request.call_id) == connection;
 }
 
+static bool is_unlisted(const struct request_server *server, const struct address *address)
+{
+    return request_context_find_node(server->context, address) == server->context->node_count;
+}
+
+static bool is_empty_echo(const struct request_frame_header *header)
+{
+    return header->type == REQUEST_TYPE_ECHO && header->body_bytes == 0;
+}
+
+/* Before the last step of a rotation, the key that was retired last is valid for other requests. */
+static bool has_retired_key(const struct request_link *link)
+{
+    const struct retired *retired = link->retired;
+
+    if (link->key_index >= link->keys.count)
+        return true;
+    return link->key_index > 0 && is_empty_echo(&link->input.header) && retired &&
+           retired->key_count > 0 &&
+           memcmp(&link->keys.keys[link->key_index], &retired->keys[retired->key_count - 1],
+                  sizeof(retired->keys[0])) == 0;
+}
+
+/* A reload may also have removed the client's node from the configuration since it connected. */
+static bool is_from_former_member(const struct request_connection *connection)
+{
+    return has_retired_key(&connection->link) ||
+           is_unlisted(connection->server, &connection->link.endpoints.client);
+}
+
+/* Never passes the request to the handler. Returns whether the connection is still open. */
+static bool handle_former_member(struct request_connection *connection, struct monotime now)
+{
+    const struct request_server *server = connection->server;
+    const struct request_link *link = &connection->link;
+    const bool is_echo = is_empty_echo(&link->input.header);
+    uint8_t body[REQUEST_FORMER_REPLY_BYTES] = {0};
+    const int32_t result =
+        server->retired
+            ? server->on_former_member(server->owner, &link->endpoints.client,
+                                       has_retired_key(link), is_echo ? body : NULL, now)
+            : 0;
+
+    if (is_echo && result > 0)
+        return send_reply(connection, result, body, sizeof(body));
+    drop_connection(connection, is_unlisted(server, &link->endpoints.client)
+                                    ? REQUEST_FRAME_UNKNOWN_SENDER
+                                    : REQUEST_FRAME_AUTH_FAILED);
+    return false;
+}
+
 /* Handles a complete request. Returns whether the connection is still open. */
 static bool handle_request(struct request_connection *connection, struct monotime now)
 {
@@ -353,15 +404,14 @@ static bool handle_request(struct request_connection *connection, struct monotim
     struct request_cache_entry *entry =
         request_cache_find(&server->cache, client_address, header->id, now);
 
+    if (is_from_former_member(connection))
+        return handle_former_member(connection, now);
     if (entry)
         return handle_retransmitted_request(connection, entry);
-    /* A reload may have removed the client's node from the configuration since it connected. */
-    if (node < server->context->node_count)
-        entry = request_cache_add(&server->cache, client_address, header, now);
+    entry = request_cache_add(&server->cache, client_address, header, now);
     if (entry)
         return start_new_request(connection, entry, node, now);
-    drop_connection(connection, node < server->context->node_count ? REQUEST_FRAME_SERVER_BUSY
-                                                                   : REQUEST_FRAME_UNKNOWN_SENDER);
+    drop_connection(connection, REQUEST_FRAME_SERVER_BUSY);
     return false;
 }
 
@@ -381,6 +431,8 @@ static bool handle_request_header(struct request_connection *connection, struct 
 {
     struct request_frame_header *header = &connection->link.input.header;
 
+    if (is_from_former_member(connection) && !is_empty_echo(header))
+        return handle_former_member(connection, now);
     if (sum_incoming_body_bytes(connection->server) > REQUEST_SERVER_MAX_TOTAL_BODY_BYTES) {
         drop_connection(connection, REQUEST_FRAME_SERVER_BUSY);
         return false;
@@ -449,7 +501,7 @@ static void handle_connection_timeout(struct loop_timer *timer, struct monotime 
 
 /*
  * Returns whether there is a slot for a new connection from `source`. If the limit is reached, the
- * oldest unauthenticated connection from `source` is evicted.
+ * oldest unauthenticated connection from `source` is evicted. All removed nodes count as one source.
  */
 static bool reserve_connection_slot(struct request_server *server, const struct address *source)
 {
@@ -462,7 +514,8 @@ static bool reserve_connection_slot(struct request_server *server, const struct 
         if (!connection)
             continue;
         connection_count++;
-        if (!address_is_same(&connection->link.endpoints.client, source))
+        if (request_context_find_node(server->context, &connection->link.endpoints.client) !=
+            request_context_find_node(server->context, source))
             continue;
         node_connection_count++;
         if (!connection->link.input.has_header &&
@@ -506,6 +559,7 @@ static struct request_connection *connection_new(struct request_server *server, 
     }
     request_link_init(&connection->link, fd, false, &context->keys, &endpoints);
     connection->link.max_body_bytes = REQUEST_BODY_BYTES_MAX;
+    connection->link.retired = server->retired;
     server->connections[i] = connection;
     return connection;
 }
@@ -518,12 +572,14 @@ static void accept_connection(void *owner, int fd, const struct sockaddr_storage
     const size_t node = request_context_find_node(server->context, &source);
     struct request_connection *connection = NULL;
 
-    if (node == server->context->node_count || node == server->context->self_index) {
+    if (node == server->context->self_index ||
+        (is_unlisted(server, &source) &&
+         !(server->retired && retired_find_node(server->retired, &source)))) {
         join_server_accept(&server->join_server, fd, &source, NULL, now);
         return;
     }
     if (reserve_connection_slot(server, &source))
-        connection = connection_new(server, fd, &server->context->node_addresses[node], now);
+        connection = connection_new(server, fd, &source, now);
     if (!connection) {
         record_rejected_connection(server, REQUEST_FRAME_SERVER_BUSY, &source);
         close(fd);

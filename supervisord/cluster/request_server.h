@@ -6,7 +6,7 @@
  * connections, its oldest unauthenticated connection is closed. A program on that node without the
  * key therefore cannot block the node's real requests.
  *
- * Join requests, and all connections from hosts outside the cluster, are passed to join_server.
+ * Join requests, and all connections from hosts that never were nodes, are passed to join_server.
  */
 #ifndef SUPERVISORD_REQUEST_SERVER_H
 #define SUPERVISORD_REQUEST_SERVER_H
@@ -59,6 +59,8 @@ struct request_connection;
 struct request_server {
     struct request_context *context;
     request_handler_fn *handler;
+    const struct retired *retired; /* NULL, or set together with `on_former_member`. */
+    request_former_member_fn *on_former_member;
     void *owner;
     struct listener listener;
     /* Retry timer for when listening has failed. */

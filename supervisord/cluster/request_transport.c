@@ -50,7 +50,7 @@ static void fill_context_from_settings(const struct settings *settings, const ui
         context->node_addresses[i] = settings->nodes[i].address;
     /* Wipe all keys first, so that a key removed from the configuration does not stay in memory. */
     request_crypto_wipe(&context->keys, sizeof(context->keys));
-    if (settings->self_index == SETTINGS_NO_NODE || settings->node_count < 2)
+    if (settings->self_index == SETTINGS_NO_NODE)
         return;
     context->self_index = (size_t)settings->self_index;
     for (size_t i = 0; i < key_count && i < REQUEST_LINK_MAX_CLUSTER_KEYS; i++)
@@ -101,6 +101,13 @@ void request_transport_send_reply(struct request_transport *transport, uint64_t 
         request_server_send_reply(&transport->server, call_id, -EMSGSIZE, NULL, 0);
     else
         request_server_send_reply(&transport->server, call_id, result, body, body_bytes);
+}
+
+void request_transport_set_retired(struct request_transport *transport,
+                                   const struct retired *retired, request_former_member_fn *handler)
+{
+    transport->server.retired = retired;
+    transport->server.on_former_member = handler;
 }
 
 void request_transport_set_handshake_timeout(struct request_transport *transport,

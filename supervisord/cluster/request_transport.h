@@ -20,7 +20,7 @@
 
 #include "base/loop.h"
 #include "supervisord/cluster/request_types.h"
-#include "supervisord/settings/settings.h"
+#include "supervisord/cluster/retired.h"
 #include "vrrp/params.h"
 
 struct request_transport;
@@ -47,6 +47,11 @@ int request_transport_send(struct request_transport *transport,
 /* Replies to an incoming request. The reply is dropped if the client no longer waits for it. */
 void request_transport_send_reply(struct request_transport *transport, uint64_t call_id,
                                   int32_t result, const uint8_t *body, size_t body_bytes);
+
+/* Accepts echo requests from former members. `retired` is not copied. */
+void request_transport_set_retired(struct request_transport *transport,
+                                   const struct retired *retired,
+                                   request_former_member_fn *handler);
 
 /* Sets the time that a connection has to authenticate. For tests. */
 void request_transport_set_handshake_timeout(struct request_transport *transport,

@@ -8,6 +8,7 @@
 #include <sys/types.h>
 
 #include "base/monotime.h"
+#include "base/net/address.h"
 #include "supervisord/cluster/request_frame.h"
 
 #define REQUEST_BODY_BYTES_MAX   (4 * 1024 * 1024)
@@ -50,6 +51,16 @@ struct incoming_request {
  */
 typedef void request_handler_fn(void *owner, const struct incoming_request *call,
                                 struct monotime now);
+
+/*
+ * Called instead of the handler for a request with a retired key or from a removed node. Only an
+ * empty echo request is answered, with a positive result and REQUEST_FORMER_REPLY_BYTES in
+ * `ret_body`. For other requests `ret_body` is NULL.
+ */
+#define REQUEST_FORMER_REPLY_BYTES 256
+typedef int32_t request_former_member_fn(void *owner, const struct address *source,
+                                         bool has_retired_key, uint8_t *ret_body,
+                                         struct monotime now);
 
 /*
  * Outcome of an outgoing request. A `result` of 0 or more comes from the other node (an enum

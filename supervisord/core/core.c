@@ -18,6 +18,7 @@
 #include "supervisord/core/inputs/space_watch.h"
 #include "supervisord/core/inputs/storage_watch.h"
 #include "supervisord/core/lb/ports.h"
+#include "supervisord/core/membership.h"
 #include "supervisord/core/operator.h"
 #include "supervisord/core/other_vrrp_daemon.h"
 #include "supervisord/core/peers.h"
@@ -102,6 +103,7 @@ static int apply_settings(struct core *core, struct settings *settings, struct e
         return r;
     }
     core->settings_update_postponed_reason[0] = '\0';
+    membership_apply_settings(core);
     peers_read_cluster_key(core);
     lb_ports_apply_settings(core, monotime_now());
     breakers_apply_settings(core, monotime_now());
@@ -303,6 +305,7 @@ static void run_periodic_tasks(struct loop_timer *timer, struct monotime now)
     garage_watch_poll(&core->world.garage, core->world.settings, now);
     reports_expire_stale_vrrp_states(core, now);
     vip_ping_update(core);
+    breakers_check_removed_nodes(core, now);
     space_watch_find_disks(core, now);
     health_summarize(&core->world, now, &core->health_summary);
     spare_check_run(&core->spare_check, &core->world, now, &core->health_summary);
@@ -505,6 +508,8 @@ int core_open(struct core *core, struct loop *loop, const char *path, FILE *erro
     spare_check_init(&core->spare_check, loop);
     boot_ruleset_init(&core->world.boot_ruleset, loop);
     core_operator_load_overrides(core, PROCESS_STATE_DIR "/operator");
+    membership_init(core);
+    membership_apply_settings(core);
     peers_read_cluster_key(core);
     lb_ports_apply_settings(core, core->probes_started_at);
     breakers_apply_settings(core, core->probes_started_at);
@@ -534,6 +539,7 @@ void core_close(struct core *core)
     if (core->world.probes)
         probe_set_free(core->world.probes);
     core_operator_fini(core);
+    membership_fini(core);
     maintenance_query_fini(&core->maintenance_query);
     spare_check_fini(&core->spare_check);
     vip_ping_stop(core);

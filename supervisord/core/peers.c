@@ -94,6 +94,9 @@ void peers_read_cluster_key(struct core *core)
     core->world.key_rotation_step_at = is_rotating ? monotime_now() : (struct monotime){0};
     core->world.is_http_secret_pending = access(ROTATION_FILES_HTTP_SECRET_PENDING, F_OK) == 0;
     derive_heartbeat_keys(core, &keys);
+    /* The last remaining node sends no heartbeats, but must still inform the removed ones. */
+    if (core->world.settings->node_count == 1 && core->world.retired.node_count > 0)
+        keys.count = host_read_cluster_key(cluster->key_file, keys.keys[0]) == 0;
     if (core->requests)
         request_transport_apply_settings(core->requests, core->world.settings,
                                          (const uint8_t(*)[HOST_CLUSTER_KEY_BYTES])keys.keys,
@@ -165,16 +168,6 @@ static uint32_t hash_node_name(const struct world *world, int node)
 }
 
 /*
- * Whether the virtual router could add its addresses on this node. That needs a link and a running
- * regha-net, regardless of the node's health.
- */
-static bool can_add_virtual_addresses(const struct world_router *router)
-{
-    return router->has_vrrp_status && router->status.is_regha_net_connected &&
-           router->status.state != VRRP_INITIALIZE;
-}
-
-/*
  * Adds to the status, for each virtual router, whether this node could take it over and which node
  * it is being handed to. The IPv4 and IPv6 routers of a dual-stack pair use one entry.
  */
@@ -185,7 +178,7 @@ static void add_routers_to_status(const struct world *world, struct peer_status 
         const struct handover *handover = &router->handover;
         struct peer_status_router *entry = &status->routers[world_sync_group_router_id(router)];
 
-        if (router->is_eligible && can_add_virtual_addresses(router))
+        if (world_router_can_serve(router))
             entry->flags |= PEER_STATUS_MAY_BECOME_ACTIVE;
         if (handover->phase >= HANDOVER_PREPARING && handover->phase <= HANDOVER_RELEASING_VIPS)
             entry->handover_target_hash = hash_node_name(world, handover->successor_node);

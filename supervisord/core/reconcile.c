@@ -19,6 +19,7 @@
 #include "supervisord/core/inputs/space_watch.h"
 #include "supervisord/core/lb/outliers.h"
 #include "supervisord/core/lb/ports.h"
+#include "supervisord/core/membership.h"
 #include "supervisord/core/operator.h"
 #include "supervisord/core/peers.h"
 #include "supervisord/core/start_options.h"
@@ -721,6 +722,9 @@ void reconcile_run(struct core *core, struct monotime now)
 {
     core->needs_reconcile = false;
     core->may_send_desired_state = core->may_send_desired_state || is_startup_wait_over(core, now);
+    (void)loop_timer_set(
+        core->loop, &core->evaluation_timer,
+        monotime_min(core->evaluation_timer.deadline, membership_evaluate(core, now)));
     lb_ports_update_drain_state(core, now);
     space_watch_evaluate(core, now);
     for (size_t i = 0; i < core->world.router_count; i++)

@@ -195,6 +195,8 @@ static size_t count_failover_candidates(const struct failover_inputs *inputs, si
  */
 #define REGISTRY_RETRY_INTERVAL_NS (30 * NS_PER_S)
 
+#define OUTDATED_POLL_INTERVAL_NS (50 * NS_PER_MS)
+
 static uint8_t compute_degraded_priority(uint8_t base_priority, size_t higher_priority_count)
 {
     const size_t step = higher_priority_count < PRIORITIES_PER_FAILURE_KIND
@@ -265,8 +267,9 @@ static bool is_in_startup_wait(const struct failover_inputs *inputs,
     const struct monotime wait_ends_at =
         monotime_add(inputs->probes_started_at, inputs->policy.startup_wait_ns);
 
-    if (inputs->state == VRRP_ACTIVE || !is_awaiting_first_probe_results(inputs) ||
-        monotime_is_deadline_reached(wait_ends_at, now))
+    if (inputs->state == VRRP_ACTIVE || (inputs->outdated_action != OUTDATED_WAIT &&
+                                         (!is_awaiting_first_probe_results(inputs) ||
+                                          monotime_is_deadline_reached(wait_ends_at, now))))
         history->is_startup_wait_over = true;
     return !history->is_startup_wait_over;
 }
@@ -622,6 +625,8 @@ static void apply_overrides(const struct failover_inputs *inputs, struct failove
      */
     if (inputs->is_forced_active && verdict->may_become_active)
         verdict->priority = inputs->priority;
+    if (inputs->outdated_action == OUTDATED_YIELD)
+        withdraw_from_election(verdict, FAILOVER_REASON_OUTDATED);
     verdict->is_successor = is_taking_over && verdict->may_become_active &&
                             (verdict->cause == FAILOVER_REASON_HEALTHY || inputs->is_forced_active);
     if (inputs->handover == HANDOVER_BETWEEN_OTHER_NODES && inputs->state != VRRP_ACTIVE &&
@@ -684,13 +689,17 @@ static struct failover_decision evaluate_while_paused(const struct failover_inpu
     return verdict;
 }
 
-static struct failover_decision make_startup_verdict(const struct failover_inputs *inputs)
+static struct failover_decision make_startup_verdict(const struct failover_inputs *inputs,
+                                                     struct monotime now)
 {
     return (struct failover_decision){
         .priority = inputs->priority,
         .cause = FAILOVER_REASON_STARTING,
         .cause_index = -1,
-        .next_check_at = monotime_add(inputs->probes_started_at, inputs->policy.startup_wait_ns),
+        .next_check_at =
+            inputs->outdated_action == OUTDATED_WAIT
+                ? monotime_add(now, OUTDATED_POLL_INTERVAL_NS)
+                : monotime_add(inputs->probes_started_at, inputs->policy.startup_wait_ns),
     };
 }
 
@@ -706,7 +715,7 @@ struct failover_decision failover_evaluate(const struct failover_inputs *inputs,
                                           .cause_index = -1,
                                           .next_check_at = MONOTIME_NEVER};
     if (is_in_startup_wait(inputs, history, now))
-        return make_startup_verdict(inputs);
+        return make_startup_verdict(inputs, now);
     verdict = inputs->is_paused ? evaluate_while_paused(inputs, history, now)
                                 : evaluate_health(inputs, history, now);
     history->last_verdict = verdict;
@@ -761,6 +770,7 @@ const char *failover_reason_text(enum failover_reason cause)
         [FAILOVER_REASON_HANDING_OVER] = "handing the VIP over to another node",
         [FAILOVER_REASON_PEER_HANDOVER] = "a handover between other nodes is in progress",
         [FAILOVER_REASON_DEPENDENCY_FAILED] = "the storage is failing and no other node can serve",
+        [FAILOVER_REASON_OUTDATED] = "this node is outdated or was removed",
     };
     return texts[cause];
 }

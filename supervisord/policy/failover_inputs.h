@@ -9,6 +9,7 @@
 #include "base/monotime.h"
 #include "probes/message.h"
 #include "registry-launcher/message.h"
+#include "supervisord/policy/outdated.h"
 #include "vrrp/message.h"
 
 /* Maximum number of required probes in one sync group of virtual routers. */
@@ -177,6 +178,7 @@ struct failover_inputs {
     enum failover_node_mode mode;
     bool is_drain_forced; /* Apply drain or maintenance mode even if no other node takes over. */
     bool is_paused;
+    enum outdated_action outdated_action;
     enum handover_involvement handover;
     /*
      * An operator recently forced the virtual router onto this node, so failing probes do not move

@@ -90,6 +90,9 @@ struct world_shared_config {
     struct monotime edited_since;
     struct bundle_install install; /* What root has reported about the current generation. */
     char foreign_node[SETTINGS_NAME_BYTES]; /* A node that has another epoch, or "". */
+    /* The newest generation that reghad has, and its state; see struct outdated_inputs. */
+    uint64_t generation;
+    bool is_installed, is_stable, is_on_trial, has_majority;
 };
 
 /* The SYN hold around a restart with a new bundle; see core/handover/restart_hold.h. */

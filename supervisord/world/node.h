@@ -8,6 +8,7 @@
 #include "base/monotime.h"
 #include "registry-launcher/message.h"
 #include "supervisord/cluster/peer_status.h"
+#include "supervisord/policy/outdated.h"
 #include "supervisord/settings/settings.h"
 #include "vrrp/message.h"
 
@@ -52,6 +53,12 @@ struct world_node {
      * When the last heartbeat with a different cluster key arrived from this node; 0 means never.
      */
     struct monotime wrong_key_seen_at;
+    struct monotime retired_key_seen_at; /* When the node last sent a request with such a key. */
+    struct outdated_node config;         /* The node's shared configuration at the last poll. */
+    struct monotime next_echo_at;        /* See core/membership.h. */
+    /* When the node last replied that this node is outdated or removed, and what it can serve. */
+    struct monotime rejection_received_at;
+    uint8_t serves_routers[PEER_STATUS_VRID_COUNT];
     /* Local node only: the last sender that has our cluster key but is not in the node list. */
     struct address unlisted_sender;
     /* When `unlisted_sender` was last seen; 0 means never. */

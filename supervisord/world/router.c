@@ -49,3 +49,9 @@ const char *world_router_ineligible_reason(const struct world_router *router,
         return text;
     return router->ineligible_reason;
 }
+
+bool world_router_can_serve(const struct world_router *router)
+{
+    return router->is_eligible && router->has_vrrp_status &&
+           router->status.is_regha_net_connected && router->status.state != VRRP_INITIALIZE;
+}

@@ -136,4 +136,7 @@ const char *world_router_interface_issue(const struct world_router *router, char
 /* Returns why the router may not become Active on this node; empty if it may. */
 const char *world_router_ineligible_reason(const struct world_router *router, char text[128]);
 
+/* Whether this node is eligible for the virtual router, and has a link and regha-net to add VIPs. */
+bool world_router_can_serve(const struct world_router *router);
+
 #endif

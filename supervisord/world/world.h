@@ -13,6 +13,7 @@
 #include "base/os/process.h"
 #include "probes/message.h"
 #include "registry-launcher/message.h"
+#include "supervisord/cluster/retired.h"
 #include "supervisord/keepalived/other_daemon.h"
 #include "supervisord/policy/breaker.h"
 #include "supervisord/policy/operator.h"
@@ -267,6 +268,13 @@ struct world {
     uint64_t event_count;       /* Total number of events since startup. */
     struct world_event *events; /* The retained events; see world/event.h. */
     struct world_shared_config shared_config;
+    struct outdated outdated;
+    struct retired retired;
+    /* The last removed node that sent a request, and when one was last informed of its removal. */
+    struct {
+        struct retired_node node;
+        struct monotime seen_at, informed_at;
+    } removed_sender;
     struct world_reload_stats reload_stats;
     /* Number of commands that succeeded (index 0) and that did not (index 1). */
     uint64_t command_counts[2];

@@ -36,6 +36,12 @@
          "reghactl apply --dry-run, then run reghactl apply or reghactl apply --discard")          \
     CODE(CONFIG_CONFLICT, "config-conflict",                                                       \
          "reghactl node replace {detail} on a node whose configuration is right")                  \
+    CODE(NODE_OUTDATED, "node-outdated",                                                           \
+         "journalctl -u regha-sync; unless this node catches up, run reghactl node replace "       \
+         "{detail} on a current node, and paste the join command here")                            \
+    CODE(NODE_REMOVED, "node-removed",                                                             \
+         "systemctl disable --now reghad, or run reghactl node add or reghactl node replace on a " \
+         "current node, and paste the join command here")                                          \
     CODE(CLUSTER_KEY_MISSING, "cluster-key-missing",                                               \
          "{detail}; copy that file from another node, then run systemctl restart reghad")          \
     CODE(ROTATION_UNFINISHED, "rotation-unfinished", "reghactl key rotate --resume")               \
@@ -68,6 +74,11 @@
     CODE(PEER_KEY_DIFFERS, "peer-key-differs",                                                     \
          "reghactl key check {detail} on both nodes, then replace the wrong key and restart "      \
          "reghad")                                                                                 \
+    CODE(PEER_OUTDATED, "peer-outdated",                                                           \
+         "reghactl node replace {name}, then paste the join command on that node")                 \
+    CODE(PEER_REMOVED, "peer-removed",                                                             \
+         "systemctl disable --now reghad on that host, or have it join again with reghactl node "  \
+         "add or reghactl node replace")                                                           \
     CODE(PEER_UNLISTED, "peer-unlisted",                                                           \
          "\"nodes\" in regha.conf; stop regha on that host, or add it with reghactl node add")     \
     CODE(PEER_CONFIG_DIFFERS, "peer-config-differs",                                               \

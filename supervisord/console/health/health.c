@@ -8,6 +8,7 @@
 #include "supervisord/console/health/peer_issues.h"
 #include "supervisord/console/health/registry.h"
 #include "supervisord/console/health/router.h"
+#include "supervisord/settings/model/router_family.h"
 #include "supervisord/world/readiness.h"
 
 /* Time after startup during which unreachable peers are not reported. */
@@ -160,13 +161,52 @@ static void check_for_pending_edits(struct health_report *report)
                                 "this node's configuration files have edits that were not applied");
 }
 
+static bool is_recent(const struct health_report *report, struct monotime seen_at)
+{
+    return seen_at.ns != 0 &&
+           monotime_since(seen_at, report->now) < REJECTED_HEARTBEAT_REPORT_DURATION_NS;
+}
+
+static void check_membership(struct health_report *report)
+{
+    const struct world *world = report->world;
+    const enum outdated_state state = world->outdated.state;
+
+    health_report_set_hint_detail(report, "%s", settings_get_local_node_name(world->settings));
+    if (state == OUTDATED_REMOVED)
+        health_report_add_issue(report, HEALTH_DOWN, HEALTH_CODE_NODE_REMOVED,
+                                "this machine was removed from the cluster and takes no VIP");
+    else if (state != OUTDATED_NO)
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_NODE_OUTDATED,
+                                "this node has %s, and serves only if no current node can",
+                                state == OUTDATED_KEY ? "missed a change of the cluster key"
+                                                      : "an older configuration than the cluster");
+}
+
+/* A removed node of an older release does not ask whether it was removed. */
+static void check_for_removed_sender(struct health_report *report)
+{
+    const struct retired_node *node = &report->world->removed_sender.node;
+    const bool is_informed = is_recent(report, report->world->removed_sender.informed_at);
+    char address[ADDRESS_TEXT_BYTES];
+
+    if (is_recent(report, report->world->removed_sender.seen_at) &&
+        !router_family_is_node_address(report->world->settings, &node->address))
+        health_report_add_issue(report, is_informed ? HEALTH_NOTICE : HEALTH_DEGRADED,
+                                HEALTH_CODE_PEER_REMOVED,
+                                "the machine that was node %s (%s) still runs regha%s", node->name,
+                                address_format_host(&node->address, address),
+                                is_informed ? ", but stays out" : " and may claim a VIP");
+}
+
 static void check_for_missing_node_address(struct health_report *report)
 {
     const struct settings *settings = report->world->settings;
     char list[HEALTH_TEXT_BYTES / 2], address[ADDRESS_TEXT_BYTES];
     struct strbuf buf = strbuf_from_buffer(list, sizeof(list));
 
-    if (!report->world->is_waiting_for_node_address)
+    if (!report->world->is_waiting_for_node_address ||
+        report->world->outdated.state == OUTDATED_REMOVED)
         return;
     for (size_t i = 0; i < settings->node_count; i++)
         strbuf_add_item(&buf, ", ", "%s",
@@ -197,6 +237,8 @@ static void check_local_node_health(struct health_report *report)
     check_for_unfinished_rotation(report);
     check_for_outdated_shared_config(report);
     check_for_pending_edits(report);
+    check_membership(report);
+    check_for_removed_sender(report);
     check_operator_overrides(report);
     check_for_saved_regha_nft_tables(report);
     if (world->router_count == 0 && world->registry_count == 0)
@@ -263,9 +305,7 @@ static void check_regha_processes_health(struct health_report *report)
  */
 static bool has_different_cluster_key(struct health_report *report, const struct world_node *node)
 {
-    return !node->is_local && !node->is_reachable && node->wrong_key_seen_at.ns != 0 &&
-           monotime_since(node->wrong_key_seen_at, report->now) <
-               REJECTED_HEARTBEAT_REPORT_DURATION_NS;
+    return !node->is_local && !node->is_reachable && is_recent(report, node->wrong_key_seen_at);
 }
 
 /* Reports a peer whose regha.conf differs, because the file must be identical on every node. */
@@ -308,9 +348,7 @@ static void check_for_unlisted_node(struct health_report *report,
 {
     char address[ADDRESS_TEXT_BYTES];
 
-    if (local_node->unlisted_sender_seen_at.ns != 0 &&
-        monotime_since(local_node->unlisted_sender_seen_at, report->now) <
-            REJECTED_HEARTBEAT_REPORT_DURATION_NS)
+    if (is_recent(report, local_node->unlisted_sender_seen_at))
         health_report_add_issue(
             report, HEALTH_DEGRADED, HEALTH_CODE_PEER_UNLISTED,
             "host %s has the cluster key but is not listed as a node in regha.conf: its "
@@ -382,7 +420,12 @@ static void check_peer_health(struct health_report *report, const struct world_n
         return;
     address_format_host(&node->settings.address, address);
     health_report_set_hint_detail(report, "%s", cluster->key_file);
-    if (has_different_cluster_key(report, node))
+    if (is_recent(report, node->retired_key_seen_at))
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_PEER_OUTDATED,
+                                "node %s (%s) has missed a change of the cluster key and cannot "
+                                "catch up",
+                                node->settings.name, address);
+    else if (has_different_cluster_key(report, node))
         health_report_add_issue(
             report, HEALTH_DEGRADED, HEALTH_CODE_PEER_KEY_DIFFERS,
             "node %s (%s) has a different cluster key: its heartbeats are rejected",
@@ -409,6 +452,7 @@ static void check_all_peers_health(struct health_report *report)
                                            has_different_cluster_key(report, world->nodes[i]));
     }
     if (peer_count == 0 || world->lacks_cluster_key || world->is_waiting_for_node_address ||
+        world->outdated.state >= OUTDATED_KEY ||
         monotime_since(world->started_at, report->now) < PEER_STARTUP_GRACE_NS)
         return;
     health_report_set_current_object(report, "node", "");

@@ -262,6 +262,7 @@ static const char *const ineligibility_hints[FAILOVER_REASON_COUNT] = {
     [FAILOVER_REASON_HANDING_OVER] = "reghactl show history; wait for the handover to end",
     [FAILOVER_REASON_PEER_HANDOVER] = "reghactl show history; wait for the handover to end",
     [FAILOVER_REASON_DEPENDENCY_FAILED] = "reghactl show probes, then repair the storage",
+    [FAILOVER_REASON_OUTDATED] = "reghactl show health, then follow the hint for this node",
 };
 
 /*

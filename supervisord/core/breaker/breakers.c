@@ -180,6 +180,9 @@ struct breakers {
     struct monotime states_sent_at;
     bool has_unsent_states;
     unsigned read_quorum; /* The read quorum that MinIO last reported. */
+    /* Looks for a storage server on one removed node after another. */
+    struct monitored_storage_peer *scout;
+    size_t scout_index;
 };
 
 _Static_assert((int)BREAKER_PEERS_MAX == SETTINGS_BREAKER_PEERS_MAX &&
@@ -513,6 +516,13 @@ static void handle_evaluation_timer(struct loop_timer *timer, struct monotime no
 
 /* Adding and removing peers when the settings change. */
 
+static void set_probe_options(struct monitored_storage_peer *peer,
+                              const struct settings_breaker_peer *peer_settings)
+{
+    peer->probe.store_kind = peer_settings->store_kind;
+    memcpy(peer->probe.other_ports, peer_settings->other_ports, sizeof(peer->probe.other_ports));
+}
+
 static struct monitored_storage_peer *peer_new(struct breakers *breakers,
                                                const struct settings_breaker_peer *peer_settings)
 {
@@ -548,31 +558,82 @@ static size_t find_peer(struct monitored_storage_peer *const *peers, size_t coun
 }
 
 /*
- * Builds the list of storage peers from the settings. A peer that is still configured is moved out
+ * A removed node may still hold a part of the storage. Its server is monitored from its first reply
+ * until it stops, or until the storage has had time to notice that the host is down.
+ */
+static bool is_in_use(const struct monitored_storage_peer *peer, struct monotime now)
+{
+    const struct breaker_probe_results *results = &peer->probe.results;
+
+    return results->answered_at.ns > results->refused_at.ns &&
+           monotime_since(results->answered_at, now) < STORAGE_STALL_WINDOW_NS;
+}
+
+/* Describes the server of removed node `index` like those of the nodes. False if they have none. */
+static bool get_removed_server(const struct world *world, size_t index,
+                               struct settings_breaker_peer *ret_server)
+{
+    const struct settings_circuit_breaker *settings = &world->settings->breaker;
+    const struct address *address = &world->retired.nodes[index].address;
+    bool is_found = false;
+
+    for (size_t i = settings->monitored_peer_count; i-- > 0;) {
+        if (address_is_same(&settings->monitored_peers[i].address, address))
+            return false;
+        if (!router_family_is_node_address(world->settings, &settings->monitored_peers[i].address))
+            continue;
+        *ret_server = settings->monitored_peers[i];
+        ret_server->address = *address;
+        is_found = true;
+    }
+    return is_found && !world->is_waiting_for_node_address &&
+           !router_family_is_node_address(world->settings, address);
+}
+
+/* Returns the number of configured peers and of servers on removed nodes that are in use. */
+static size_t list_servers(const struct breakers *breakers,
+                           struct settings_breaker_peer servers[BREAKER_PEERS_MAX],
+                           struct monotime now)
+{
+    const struct world *world = &breakers->core->world;
+    size_t count = world->settings->breaker.monitored_peer_count;
+
+    memcpy(servers, world->settings->breaker.monitored_peers, count * sizeof(*servers));
+    for (size_t i = 0; i < world->retired.node_count && count < BREAKER_PEERS_MAX; i++) {
+        if (!get_removed_server(world, i, &servers[count]))
+            continue;
+        const size_t index = find_peer(breakers->peers, breakers->peer_count, &servers[count]);
+        if (index < BREAKER_PEERS_MAX)
+            count += is_in_use(breakers->peers[index], now);
+        else if (find_peer(&breakers->scout, 1, &servers[count]) == 0)
+            count += is_in_use(breakers->scout, now);
+    }
+    return count;
+}
+
+/*
+ * Builds the list of storage peers from `servers`. A peer that is still configured is moved out
  * of `old_peers` and keeps its state.
  */
 static void rebuild_storage_peer_list(struct breakers *breakers,
                                       struct monitored_storage_peer **old_peers,
-                                      size_t old_peer_count)
+                                      const struct settings_breaker_peer *servers, size_t count)
 {
-    const struct settings_circuit_breaker *settings = &breakers->core->world.settings->breaker;
+    const size_t old_peer_count = breakers->peer_count;
     size_t old_peer_indexes[BREAKER_PEERS_MAX];
 
     breakers->peer_count = 0;
-    for (size_t i = 0; i < settings->monitored_peer_count; i++) {
-        const size_t old_peer_index =
-            find_peer(old_peers, old_peer_count, &settings->monitored_peers[i]);
-        struct monitored_storage_peer *peer =
-            old_peer_index < BREAKER_PEERS_MAX ? old_peers[old_peer_index]
-                                               : peer_new(breakers, &settings->monitored_peers[i]);
+    for (size_t i = 0; i < count; i++) {
+        const size_t old_peer_index = find_peer(old_peers, old_peer_count, &servers[i]);
+        struct monitored_storage_peer *peer = old_peer_index < BREAKER_PEERS_MAX
+                                                  ? old_peers[old_peer_index]
+                                                  : peer_new(breakers, &servers[i]);
 
         if (!peer)
             continue; /* Out of memory: the peer is not monitored. */
         if (old_peer_index < BREAKER_PEERS_MAX)
             old_peers[old_peer_index] = NULL;
-        peer->probe.store_kind = settings->monitored_peers[i].store_kind;
-        memcpy(peer->probe.other_ports, settings->monitored_peers[i].other_ports,
-               sizeof(peer->probe.other_ports));
+        set_probe_options(peer, &servers[i]);
         old_peer_indexes[breakers->peer_count] = old_peer_index;
         breakers->peers[breakers->peer_count++] = peer;
     }
@@ -633,16 +694,40 @@ void breakers_apply_settings(struct core *core, struct monotime now)
 {
     struct breakers *breakers = core->breakers;
     struct monitored_storage_peer *old_peers[BREAKER_PEERS_MAX];
-    const size_t old_peer_count = breakers->peer_count;
+    struct settings_breaker_peer servers[BREAKER_PEERS_MAX];
+    const size_t old_peer_count = breakers->peer_count,
+                 count = list_servers(breakers, servers, now);
 
     memcpy(old_peers, breakers->peers, sizeof(old_peers));
     memset(breakers->peers, 0, sizeof(breakers->peers));
-    rebuild_storage_peer_list(breakers, old_peers, old_peer_count);
+    rebuild_storage_peer_list(breakers, old_peers, servers, count);
     for (size_t i = 0; i < old_peer_count; i++)
         peer_free(old_peers[i]);
     rebuild_displayed_breaker_status(breakers);
     breakers->has_unsent_states = true;
     schedule_breaker_evaluation(breakers, now);
+}
+
+void breakers_check_removed_nodes(struct core *core, struct monotime now)
+{
+    struct breakers *breakers = core->breakers;
+    struct settings_breaker_peer servers[BREAKER_PEERS_MAX], server;
+    const size_t removed_count = core->world.retired.node_count;
+
+    if (removed_count > 0 && list_servers(breakers, servers, now) != breakers->peer_count)
+        breakers_apply_settings(core, now);
+    peer_free(breakers->scout);
+    breakers->scout = NULL;
+    /* The newest entry comes first. */
+    if (removed_count > 0 &&
+        get_removed_server(&core->world,
+                           removed_count - 1 - breakers->scout_index++ % removed_count, &server) &&
+        find_peer(breakers->peers, breakers->peer_count, &server) == BREAKER_PEERS_MAX)
+        breakers->scout = peer_new(breakers, &server);
+    if (!breakers->scout)
+        return;
+    set_probe_options(breakers->scout, &server);
+    breaker_probe_start_attempt(&breakers->scout->probe, now);
 }
 
 void breakers_handle_node_heartbeat_state(struct core *core, const struct vrrp_peer_state *state,
@@ -754,6 +839,7 @@ void breakers_free(struct core *core)
     loop_timer_cancel(core->loop, &breakers->timer);
     for (size_t i = 0; i < breakers->peer_count; i++)
         peer_free(breakers->peers[i]);
+    peer_free(breakers->scout);
     free(breakers);
     core->breakers = NULL;
 }

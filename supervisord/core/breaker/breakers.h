@@ -40,6 +40,9 @@ void breakers_free(struct core *core);
  */
 void breakers_apply_settings(struct core *core, struct monotime now);
 
+/* Starts or ends the monitoring of storage servers on removed nodes. Call once per second. */
+void breakers_check_removed_nodes(struct core *core, struct monotime now);
+
 /* Handles regha-vrrp's report on another node. */
 void breakers_handle_node_heartbeat_state(struct core *core, const struct vrrp_peer_state *state,
                                           struct monotime now);

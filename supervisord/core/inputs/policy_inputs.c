@@ -5,6 +5,7 @@
 
 #include "base/strbuf.h"
 #include "supervisord/console/format/display.h"
+#include "supervisord/core/membership.h"
 #include "supervisord/policy/storage_policy.h"
 #include "supervisord/settings/model/router_family.h"
 #include "supervisord/world/readiness.h"
@@ -498,6 +499,7 @@ void policy_inputs_gather(const struct core *core, const struct world_router *ro
                 .mode = (enum failover_node_mode)overrides->mode,
                 .is_drain_forced = core->world.is_override_forced,
                 .is_paused = operator_is_paused(overrides, core->world.wall_ns),
+                .outdated_action = membership_decide(&core->world, router, now),
                 .probes_started_at = core->probes_started_at,
                 .policy = convert_policy_settings(&settings->policy),
             },

@@ -46,6 +46,14 @@ struct core_request_handler {
     void *owner;
 };
 
+/* The persistent note that this node was removed; see core/membership.c. */
+struct removal_mark {
+    char text[DIGEST_TEXT_BYTES]; /* Empty if this node was not removed. */
+    bool is_unsaved;
+    struct monotime next_write_at;
+    struct child_job job;
+};
+
 struct breakers;
 struct bundle_replication;
 struct gc_coordinator;
@@ -67,6 +75,7 @@ struct core {
      * registries.
      */
     bool is_removed_from_cluster;
+    struct removal_mark removal_mark;
     bool is_heartbeat_config_sent;
     struct request_transport *requests;
     /* Handlers for requests from other nodes, registered during startup. */

@@ -5,6 +5,7 @@
 
 #include "base/net/url.h"
 #include "supervisord/distribution/registry_yaml.h"
+#include "supervisord/settings/model/router_family.h"
 
 #define PEER_URL_SCHEME "tcp://"
 
@@ -107,14 +108,6 @@ static bool parse_peer(const char *text, struct settings_breaker_peer *ret_peer)
     return true;
 }
 
-static bool is_node_address(const struct settings *settings, const struct address *address)
-{
-    for (size_t i = 0; i < settings->node_count; i++)
-        if (address_is_same(&settings->nodes[i].address, address))
-            return true;
-    return false;
-}
-
 static bool is_name_of_node(const struct settings *settings, const char *host)
 {
     for (size_t i = 0; i < settings->node_count; i++)
@@ -129,7 +122,8 @@ bool settings_breaker_is_storage_on_nodes(const struct defaults_context *default
 
     if (address_parse(host, &address) < 0)
         return registry_endpoint_is_loopback(host) || is_name_of_node(defaults->settings, host);
-    return is_local_address(defaults, &address) || is_node_address(defaults->settings, &address) ||
+    return is_local_address(defaults, &address) ||
+           router_family_is_node_address(defaults->settings, &address) ||
            defaults_find_router_by_vip(defaults, &address) != NULL;
 }
 

@@ -51,6 +51,14 @@ struct address router_family_find_node_address(const struct settings_node *node,
     return (struct address){0};
 }
 
+bool router_family_is_node_address(const struct settings *settings, const struct address *address)
+{
+    for (size_t i = 0; i < settings->node_count; i++)
+        if (address_is_same(&settings->nodes[i].address, address))
+            return true;
+    return false;
+}
+
 bool router_family_node_has_address(const struct settings_node *node, const struct address *address)
 {
     bool is_known =

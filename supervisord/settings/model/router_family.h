@@ -63,4 +63,7 @@ bool router_family_is_vip(const struct settings *settings, const struct address 
 /* Returns the number of the router's addresses in `family`. */
 size_t router_family_count_addresses(const struct vrrp_params *params, uint8_t family);
 
+/* Whether `address` is the `address` key of one of the nodes. */
+bool router_family_is_node_address(const struct settings *settings, const struct address *address);
+
 #endif

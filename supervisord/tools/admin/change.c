@@ -8,6 +8,7 @@
 #include "base/cleanup.h"
 #include "base/os/process.h"
 #include "base/string_list.h"
+#include "supervisord/cluster/retired.h"
 #include "supervisord/tools/admin/config/audit.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/report.h"
@@ -201,6 +202,26 @@ static int check_paths(const struct admin_change *change, const struct settings 
     return 0;
 }
 
+/* The record is one of the changed files, so a rollback also restores it. */
+static int record_retired(struct admin_change *change, const struct settings *settings,
+                          struct err *err)
+{
+    const struct admin_file *record = admin_snapshot_find(&change->files, RETIRED_PATH);
+    struct retired retired;
+    char text[RETIRED_TEXT_BYTES];
+
+    if (!change->settings)
+        return 0;
+    const struct admin_file *old_key =
+        admin_snapshot_find(&change->base, change->settings->cluster.key_file);
+    const struct admin_file *key = admin_snapshot_find(&change->files, settings->cluster.key_file);
+    retired_parse(record ? record->data : "", &retired);
+    bool is_changed = retired_update_nodes(&retired, change->settings, settings);
+    is_changed |= old_key && key && retired_update_keys(&retired, old_key->data, key->data);
+    retired_format(&retired, text);
+    return is_changed ? admin_change_put(change, RETIRED_PATH, text, ADMIN_ACCESS_DAEMON, err) : 0;
+}
+
 static int prepare_shared_files(struct admin_change *change, const struct settings *settings,
                                 struct err *err)
 {
@@ -209,6 +230,8 @@ static int prepare_shared_files(struct admin_change *change, const struct settin
 
     if (r == 0 && change->has_local_edits && !change->call->is_forced)
         r = admin_edits_check_undo(&change->files, &change->base, node, change->call->out, err);
+    if (r == 0)
+        r = record_retired(change, settings, err);
     if (r == 0)
         r = admin_edits_build_bundles(&change->files, change->arena, settings, err);
     if (r == 0)

@@ -217,6 +217,61 @@ static void request_and_reply_between_nodes(void **unused)
     fixture_free(fixture);
 }
 
+static int32_t reply_to_former_member(void *owner, const struct address *source,
+                                      bool has_retired_key, uint8_t *ret_body, struct monotime now)
+{
+    (void)owner;
+    (void)source;
+    (void)now;
+    if (ret_body)
+        strcpy((char *)ret_body, has_retired_key ? "retired" : "removed");
+    return 7;
+}
+
+/* Node 0 sends with `key`, which node 1 has retired. */
+static void retired_key_is_valid_only_for_an_empty_echo(void **unused)
+{
+    struct fixture *fixture = fixture_new();
+    struct node *server = &fixture->nodes[1];
+    const struct retired retired = {.key_count = 1, .keys = {request_crypto_derive_subkey(key[0])}};
+
+    (void)unused;
+    request_transport_set_retired(server->requests, &retired, reply_to_former_member);
+    request_transport_apply_settings(server->requests, &server->settings, both_keys, 2);
+    assert_int_equal(send_and_wait(fixture, 0, 1, REQUEST_TYPE_ECHO, ""), 7);
+    assert_int_equal(send_and_wait(fixture, 0, 1, REQUEST_TYPE_COMMAND, "drain"), 3);
+    request_transport_apply_settings(server->requests, &server->settings, other_key, 1);
+    assert_int_equal(send_and_wait(fixture, 0, 1, REQUEST_TYPE_ECHO, ""), 7);
+    assert_string_equal(fixture->body, "retired");
+    assert_int_equal(send_and_wait(fixture, 0, 1, REQUEST_TYPE_ECHO, "text"), -EPROTO);
+    assert_int_equal(send_and_wait(fixture, 0, 1, REQUEST_TYPE_COMMAND, "drain"), -EPROTO);
+    assert_int_equal(send_and_wait(fixture, 0, 1, REQUEST_TYPE_BUNDLE_FETCH, ""), -EPROTO);
+    assert_int_equal(server->calls, 1);
+    /* The holder of the retired key cannot give that reply to the current node. */
+    request_transport_set_retired(fixture->nodes[0].requests, &retired, reply_to_former_member);
+    assert_int_equal(send_and_wait(fixture, 1, 0, REQUEST_TYPE_ECHO, ""), -EPROTO);
+    fixture_free(fixture);
+}
+
+static void removed_node_may_send_only_an_empty_echo(void **unused)
+{
+    struct fixture *fixture = fixture_new();
+    struct node *server = &fixture->nodes[1], *removed = &fixture->nodes[2];
+    const struct retired retired = {.node_count = 1, .nodes[0].address = loopback_address(3)};
+
+    (void)unused;
+    server->settings.node_count = 2;
+    request_transport_apply_settings(server->requests, &server->settings, key, 1);
+    request_transport_apply_settings(removed->requests, &removed->settings, key, 1);
+    request_transport_set_retired(server->requests, &retired, reply_to_former_member);
+    assert_int_equal(send_and_wait(fixture, 2, 1, REQUEST_TYPE_ECHO, ""), 7);
+    assert_string_equal(fixture->body, "removed");
+    assert_int_equal(send_and_wait(fixture, 2, 1, REQUEST_TYPE_BUNDLE_FETCH, ""), -EPROTO);
+    assert_int_equal(server->calls, 0);
+    assert_int_equal(send_and_wait(fixture, 0, 1, REQUEST_TYPE_ECHO, ""), 0);
+    fixture_free(fixture);
+}
+
 static void rejects_unknown_request_type(void **unused)
 {
     struct fixture *fixture = fixture_new();
@@ -447,6 +502,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(request_and_reply_between_nodes),
+        cmocka_unit_test(retired_key_is_valid_only_for_an_empty_echo),
+        cmocka_unit_test(removed_node_may_send_only_an_empty_echo),
         cmocka_unit_test(rejects_unknown_request_type),
         cmocka_unit_test(reports_why_request_failed),
         cmocka_unit_test(detects_major_version_mismatch),

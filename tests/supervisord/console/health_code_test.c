@@ -78,6 +78,12 @@ static bool inject_node_fault(int code)
     case HEALTH_CODE_CONFIG_CONFLICT:
         world->shared_config.install.status = BUNDLE_INSTALL_CONFLICT;
         return true;
+    case HEALTH_CODE_NODE_OUTDATED:
+        world->outdated.state = OUTDATED_KEY;
+        return true;
+    case HEALTH_CODE_NODE_REMOVED:
+        world->outdated.state = OUTDATED_REMOVED;
+        return true;
     case HEALTH_CODE_CLUSTER_KEY_MISSING:
         world->lacks_cluster_key = true;
         return true;
@@ -151,6 +157,15 @@ static bool inject_peer_fault(int code)
     case HEALTH_CODE_PEER_KEY_DIFFERS:
         peer->is_reachable = false;
         peer->wrong_key_seen_at = fixture.now;
+        return true;
+    case HEALTH_CODE_PEER_OUTDATED:
+        peer->is_reachable = false;
+        peer->retired_key_seen_at = fixture.now;
+        return true;
+    case HEALTH_CODE_PEER_REMOVED:
+        SET_TEXT(world->removed_sender.node.name, "n9");
+        assert_int_equal(address_parse("10.0.0.19", &world->removed_sender.node.address), 0);
+        world->removed_sender.seen_at = fixture.now;
         return true;
     case HEALTH_CODE_PEER_UNLISTED:
         fixture.peers[1].unlisted_sender_seen_at = fixture.now;

@@ -66,6 +66,7 @@ struct row {
     enum isolation_action on_isolated;
     enum failover_node_mode mode;
     bool forced;
+    enum outdated_action outdated;
     enum handover_involvement handover;
     bool imposed;       /* The router was forced onto this node. */
     int64_t yielded_ns; /* Time since the node last yielded; 0 means never. */
@@ -112,6 +113,14 @@ static const struct row rows[] = {
     {"the worst finding is told", HEALTHY_BACKUP, .storage_probe = PROBE_HEALTH_DOWN,
      .other_probe = PROBE_HEALTH_DOWN, .priority = PRIORITY_STORAGE_DOWN,
      .cause = FAILOVER_REASON_LOCAL_STORAGE_DOWN},
+
+    {"an outdated Active leaves the election", HEALTHY_ACTIVE, .outdated = OUTDATED_YIELD,
+     .candidate = false, .cause = FAILOVER_REASON_OUTDATED},
+    {"an outdated node is no successor", HEALTHY_BACKUP, .outdated = OUTDATED_YIELD,
+     .handover = HANDOVER_TO_THIS_NODE, .candidate = false, .cause = FAILOVER_REASON_OUTDATED},
+    {"the start waits for the peers' generations", HEALTHY_BACKUP, .outdated = OUTDATED_WAIT,
+     .candidate = false, .cause = FAILOVER_REASON_STARTING},
+    {"an Active does not wait for them", HEALTHY_ACTIVE, .outdated = OUTDATED_WAIT},
 
     {"a service not meant to run here does not count", HEALTHY_BACKUP,
      .registry_probe = PROBE_HEALTH_NOT_APPLICABLE},
@@ -448,6 +457,7 @@ static struct failover_inputs make_inputs(const struct row *row)
         .higher_priority_node_count = 1,
         .mode = row->mode,
         .is_drain_forced = row->forced,
+        .outdated_action = row->outdated,
         .handover = row->handover,
         .is_forced_active = row->imposed,
         .probes_started_at = {NOW - row->uptime_ns},

@@ -1074,6 +1074,7 @@ static int check_coverage(const uint64_t *coverage)
         if (coverage[coverage_case] == 0 && coverage_case != FAILOVER_REASON_WITNESS &&
             coverage_case != FAILOVER_REASON_VRID_IN_USE &&
             coverage_case != FAILOVER_REASON_WRONG_NETWORK &&
+            coverage_case != FAILOVER_REASON_OUTDATED &&
             coverage_case != FAILOVER_REASON_DEPENDENCY_FAILED) {
             printf("  ^ never reached: the generator proves nothing of it\n");
             missed++;
