@@ -14,28 +14,33 @@ get_saved_report(const struct bundle_step_state *state)
     return &state->consensus.reports[state->consensus.self_index];
 }
 
-static struct bundle_consensus
-get_consensus_with_unsaved_changes(const struct bundle_step_state *state)
+/* Copies only the reports in use, because this runs several times for each message. */
+static void get_consensus_with_unsaved_changes(const struct bundle_step_state *state,
+                                               struct bundle_consensus *ret_consensus)
 {
-    struct bundle_consensus consensus = state->consensus;
+    const struct bundle_consensus *saved = &state->consensus;
 
-    consensus.reports[consensus.self_index] = state->own_report;
-    return consensus;
+    ret_consensus->node_count = saved->node_count;
+    ret_consensus->self_index = saved->self_index;
+    memcpy(ret_consensus->reports, saved->reports, saved->node_count * sizeof(saved->reports[0]));
+    ret_consensus->reports[saved->self_index] = state->own_report;
 }
 
 enum bundle_consensus_vote
 bundle_step_check_offer(const struct bundle_step_state *state,
                         const struct bundle_consensus_version *offered_version)
 {
-    const struct bundle_consensus consensus = get_consensus_with_unsaved_changes(state);
+    struct bundle_consensus consensus;
 
+    get_consensus_with_unsaved_changes(state, &consensus);
     return bundle_consensus_decide_vote(&consensus, offered_version);
 }
 
 uint64_t bundle_step_highest_generation(const struct bundle_step_state *state)
 {
-    const struct bundle_consensus consensus = get_consensus_with_unsaved_changes(state);
+    struct bundle_consensus consensus;
 
+    get_consensus_with_unsaved_changes(state, &consensus);
     return bundle_consensus_highest_generation(&consensus);
 }
 
