@@ -15,7 +15,7 @@
 #include "supervisord/tools/admin/shared/edits.h"
 #include "supervisord/tools/admin/shared/epoch.h"
 #include "supervisord/tools/admin/shared/seal.h"
-#include "supervisord/tools/admin/shared/state.h"
+#include "supervisord/tools/admin/shared/writer.h"
 
 bool admin_shared_is_enabled(void)
 {
@@ -69,6 +69,21 @@ int admin_shared_create(struct admin_call *call, struct err *err)
     return call->is_dry_run ? 0 : admin_state_install(state, &generation, err);
 }
 
+/* Without a majority a trial cannot end, and the operator needs a join or a removal to regain it. */
+static void leave_trial_out(struct admin_state *state)
+{
+    CLEANUP(admin_writer_free) struct admin_writer writer = {.proposal = NULL};
+    struct admin_generation *generation = &state->generation;
+    struct err ignored_err;
+
+    (void)admin_writer_catch_up(&writer, state, false, &ignored_err);
+    if (!(generation->flags & ADMIN_GENERATION_TRIAL))
+        return;
+    generation->serial--;
+    generation->files = generation->fallback;
+    generation->fallback.count = 0;
+}
+
 int admin_shared_export(char **ret_bytes, size_t *ret_length, struct err *err)
 {
     CLEANUP(cleanup_close) const int lock_fd = admin_disk_lock(err);
@@ -81,9 +96,7 @@ int admin_shared_export(char **ret_bytes, size_t *ret_length, struct err *err)
     if (generation->serial == 0)
         return err_set(err, EPERM, "this node has no shared configuration");
     if (generation->flags & ADMIN_GENERATION_TRIAL)
-        return err_set(
-            err, EAGAIN,
-            "another change is still being verified; repeat the command when it has finished");
+        leave_trial_out(state);
     generation->flags = 0;
     generation->failure = "";
     generation->replaced.count = 0;
