@@ -15,6 +15,7 @@
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/stage.h"
+#include "supervisord/tools/admin/shared/descent.h"
 #include "supervisord/tools/admin/shared/epoch.h"
 #include "supervisord/tools/admin/ticket.h"
 
@@ -248,9 +249,14 @@ static int keep_rejected_edits(struct admin_state *state, const struct admin_sna
                                struct err *err)
 {
     const struct admin_generation *trial = &state->generation;
+    struct admin_history history;
 
     if (!(trial->flags & ADMIN_GENERATION_EDITED) ||
-        strcmp(trial->origin, settings_get_local_node_name(state->settings)) != 0 ||
+        strcmp(trial->origin, settings_get_local_node_name(state->settings)) != 0)
+        return 0;
+    /* This node may have missed the rollback, so that `next` is a later change. */
+    admin_descent_get_history(next, &history);
+    if (admin_history_contains(&history, admin_descent_get_mark(&trial->files)) &&
         admin_snapshot_differs(&trial->fallback, next, "/"))
         return 0;
     return keep_files_that_differ(state, &trial->files, next, err);
