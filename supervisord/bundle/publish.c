@@ -261,9 +261,10 @@ bool bundle_publish_write_outdated_node(const struct agreement *agreement, FILE 
     const struct bundle_consensus *consensus = &agreement->state.consensus;
 
     for (size_t node = 0; node < consensus->node_count; node++)
-        /* A node that cannot save its state keeps reporting the former bundle. */
+        /* A node that cannot save its state, or is in a fork, may keep reporting another bundle. */
         if (consensus->reports[node].is_reachable &&
             agreement->replication->peers[node].save_error == 0 &&
+            agreement->replication->peers[node].install.status != BUNDLE_INSTALL_CONFLICT &&
             !bundle_agreement_has_node_restarted(agreement, node)) {
             const char *paused = bundle_overrides_find(agreement).paused_node;
 
