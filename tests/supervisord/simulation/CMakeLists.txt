@@ -9,3 +9,7 @@ foreach(source ${sources})
   regha_replace(simulator PRIVATE ${source})
 endforeach()
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${sources})
+
+# The virtual clock makes the results independent of the machine's speed.
+add_test(NAME supervisord/simulation/seeds COMMAND simulator --count 30)
+set_tests_properties(supervisord/simulation/seeds PROPERTIES TIMEOUT 1800 LABELS "slow;computes")

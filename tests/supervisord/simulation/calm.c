@@ -8,12 +8,14 @@
 #include "tests/supervisord/simulation/disasters.h"
 #include "tests/supervisord/simulation/installed.h"
 #include "tests/supervisord/simulation/invariants.h"
+#include "tests/supervisord/simulation/network.h"
 #include "tests/supervisord/simulation/operator.h"
 #include "tests/supervisord/simulation/registry.h"
 #include "tests/supervisord/simulation/scheduler.h"
 #include "tests/supervisord/simulation/trace.h"
 
 #define CHANGE_ATTEMPTS_MAX 3
+#define REPORT_TIMEOUT_NS   (240 * NS_PER_S)
 
 static bool has_same_votes(const struct sim_machine *machine, const struct sim_machine *other)
 {
@@ -50,7 +52,8 @@ static const char *find_difference(const struct sim_machine *machine,
                 0 &&
             !sim_invariants_has_edit(machine, file))
             return "has other files than its generation";
-    if (strcmp(sim_registry_get_config(machine), installed->texts[SIM_FILE_CONFIG_YML]) != 0)
+    if (!(installed->witnesses & sim_machine_bit(machine)) &&
+        strcmp(sim_registry_get_config(machine), installed->texts[SIM_FILE_CONFIG_YML]) != 0)
         return "does not serve with the current config.yml";
     return NULL;
 }
@@ -80,6 +83,68 @@ static bool is_converged(struct err *problem)
     return true;
 }
 
+/* Conflicts. */
+
+static bool is_forked(const struct sim_machine *machine, const struct sim_machine *other)
+{
+    const struct sim_marks a = sim_installed_get(machine)->marks;
+    const struct sim_marks b = sim_installed_get(other)->marks;
+
+    return sim_marks_last(sim_marks_difference(a, b)) && sim_marks_last(sim_marks_difference(b, a));
+}
+
+/* Nodes that cannot exchange messages can only report each other as unreachable. */
+static const struct sim_machine *find_member_in_conflict(void)
+{
+    SIM_FOR_EACH_MACHINE (machine, sim_history.members)
+        SIM_FOR_EACH_MACHINE (other, sim_history.members)
+            if (is_forked(machine, other) && sim_network_has_heartbeats(machine, other) &&
+                sim_network_has_heartbeats(other, machine))
+                return machine;
+    return NULL;
+}
+
+static bool is_conflict_reported(void)
+{
+    SIM_FOR_EACH_MACHINE (machine, sim_history.members)
+        if (sim_daemon_reports_conflict(machine))
+            return true;
+    return false;
+}
+
+/* If two members each have a change that the other lacks, the operator must learn of it. */
+static void wait_for_conflict_report(void)
+{
+    const int64_t deadline_ns = sim_now_ns() + REPORT_TIMEOUT_NS;
+
+    for (const struct sim_machine *machine; (machine = find_member_in_conflict());) {
+        if (is_conflict_reported()) {
+            sim_count(SIM_REPORTED_CONFLICT);
+            return;
+        }
+        if (sim_now_ns() > deadline_ns)
+            sim_fail("silent conflict", "%s has another history, but no node reports that",
+                     machine->name);
+        sim_sleep(200 * NS_PER_MS);
+    }
+}
+
+/* If the wrong branch has won the vote, `apply --force` gives all nodes the right one. */
+static bool overrule_cluster(void)
+{
+    SIM_FOR_EACH_MACHINE (machine, sim_history.members & ~sim_history.foreign) {
+        if (!sim_daemon_reports_own_conflict(machine))
+            continue;
+        if (sim_commands_run(machine, "apply --force") == 0) {
+            sim_count(SIM_OVERRULED_FORK);
+            sim_history.may_be_outdated |= sim_history.members & sim_history.must_join;
+            sim_history.must_join &= ~sim_history.members;
+        }
+        return true;
+    }
+    return false;
+}
+
 /* Does one step of the operator's work, if there is any. Returns whether none was left. */
 static bool is_operator_done(struct err *problem)
 {
@@ -88,7 +153,15 @@ static bool is_operator_done(struct err *problem)
         sim_sleep(10 * NS_PER_S);
         return false;
     }
+    if (sim_history.may_have_forked && overrule_cluster()) {
+        err_set(problem, 1, "apply --force does not end the conflict: %.200s",
+                sim_commands_get_last_error());
+        sim_sleep(10 * NS_PER_S);
+        return false;
+    }
     struct sim_machine *machine = sim_machine_pick(sim_operator_find_members_to_join());
+    if (machine && !sim_history.may_have_forked)
+        wait_for_conflict_report();
     if (machine && sim_operator_rejoin(machine) < 0) {
         err_set(problem, 1, "%s cannot rejoin: %.200s", machine->name,
                 sim_commands_get_last_error());
@@ -109,28 +182,41 @@ static void wait_for_convergence(void)
     }
 }
 
-/* After restores, the operator keeps the history that most nodes have. */
+/* Of two branches the operator may prefer either. Without a fork, the newest files are right. */
+static const struct sim_machine *choose_right_node(void)
+{
+    unsigned forked = 0;
+
+    SIM_FOR_EACH_MACHINE (machine, sim_history.members)
+        SIM_FOR_EACH_MACHINE (other, sim_history.members)
+            forked |= is_forked(machine, other) ? sim_machine_bit(machine) : 0;
+    return forked != 0 ? sim_machine_pick(forked) : find_newest_member();
+}
+
+/* After restored disks, the nodes either agree by themselves or leave the choice to the operator. */
 static void resolve_fork(void)
 {
-    const int64_t deadline_ns = sim_now_ns() + SIM_CALM_TIMEOUT_NS / 2;
-    unsigned largest = 0;
+    const int64_t deadline_ns = sim_now_ns() + REPORT_TIMEOUT_NS;
+    unsigned kept = 0;
     struct err problem;
 
-    while (!is_converged(&problem) && sim_now_ns() < deadline_ns)
+    while (!is_converged(&problem) && !(find_member_in_conflict() && is_conflict_reported()) &&
+           sim_now_ns() < deadline_ns)
         sim_sleep(200 * NS_PER_MS);
-    SIM_FOR_EACH_MACHINE (machine, sim_history.members) {
-        unsigned same = 0;
-
-        SIM_FOR_EACH_MACHINE (other, sim_history.members)
-            if (sim_installed_get(other)->files_hash == sim_installed_get(machine)->files_hash)
-                same |= sim_machine_bit(other);
-        if (sim_machine_count(same) > sim_machine_count(largest))
-            largest = same;
-    }
-    sim_trace("the operator keeps the history of %s", sim_machine_format_set(largest));
+    wait_for_conflict_report();
+    const struct sim_machine *right = choose_right_node();
+    SIM_FOR_EACH_MACHINE (machine, sim_history.members)
+        if (sim_installed_get(machine)->files_hash == sim_installed_get(right)->files_hash)
+            kept |= sim_machine_bit(machine);
+    sim_trace("the operator keeps the history of %s", sim_machine_format_set(kept));
+    sim_history.may_be_outdated &= ~kept;
+    sim_invariants_keep_only(kept);
+    wait_for_convergence();
+    SIM_FOR_EACH_MACHINE (machine, sim_history.members & sim_history.foreign)
+        sim_invariants_forget_state(machine);
+    sim_history.foreign &= ~sim_history.members;
     sim_history.may_have_forked = false;
-    sim_history.may_be_outdated &= ~largest;
-    sim_invariants_keep_only(largest);
+    sim_invariants_keep_only(sim_history.members);
 }
 
 /* The first attempts may fail while the nodes still count each other as unreachable. */

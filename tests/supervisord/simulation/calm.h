@@ -3,7 +3,8 @@
  * calm - the phase without faults, in which the cluster must converge and accept a change.
  *
  * The operator only completes a forced removal, and rejoins the nodes that cannot catch up: those
- * that are new, wiped or split off, or whose snapshot or join file had outdated keys.
+ * that are new, wiped or split off, whose snapshot or join file had outdated keys, or that had left
+ * when their removal was rolled back. A fork must be reported, and is resolved as the guide describes.
  */
 #ifndef TESTS_SIMULATION_CALM_H
 #define TESTS_SIMULATION_CALM_H

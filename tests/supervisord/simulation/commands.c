@@ -29,6 +29,7 @@ struct command {
     enum sim_file file;
     unsigned mark;
     const char *extra_line;
+    const struct sim_machine *node;
     const struct sim_inode *join_file;
     int result;
 };
@@ -131,6 +132,20 @@ static int put_mark(const struct command *command, struct admin_change *change, 
     return admin_change_put(change, path, text, accesses[command->file], err);
 }
 
+static int put_role(const struct sim_machine *node, struct admin_change *change, struct err *err)
+{
+    const char *old_text = admin_change_get(change, ADMIN_REGHA_CONF)->data;
+    const char *entry = strstr(old_text, node->address);
+    char text[8 * SIM_MARKS_MAX];
+
+    if (!entry)
+        return err_set(err, ENOENT, "there is no node %s", node->name);
+    const char *options = strchr(entry, ';') + 1, *end = strchr(options, '}');
+    snprintf(text, sizeof(text), "%.*s %s%s", (int)(options - old_text), old_text,
+             end == options + 1 ? "witness = true; " : "", end);
+    return admin_change_put(change, ADMIN_REGHA_CONF, text, ADMIN_ACCESS_PUBLIC, err);
+}
+
 static int run_change(struct command *command, struct admin_call *call, struct err *err)
 {
     struct admin_change *change = NULL;
@@ -139,6 +154,8 @@ static int run_change(struct command *command, struct admin_call *call, struct e
 
     if (r == 0 && command->mark)
         r = put_mark(command, change, err);
+    if (r == 0 && command->node)
+        r = put_role(command->node, change, err);
     if (r == 0)
         r = admin_change_commit(change, err);
     admin_change_free(change);
@@ -167,6 +184,14 @@ int sim_commands_change(struct sim_machine *machine, enum sim_file file)
 int sim_commands_break_registry(struct sim_machine *machine)
 {
     return change_file(machine, SIM_FILE_CONFIG_YML, SIM_CONFIG_BROKEN_LINE);
+}
+
+int sim_commands_change_role(struct sim_machine *machine, const struct sim_machine *node)
+{
+    struct command command = {.run = run_change, .needs_majority = true, .node = node};
+
+    snprintf(command.line, sizeof(command.line), "change the role of %s", node->name);
+    return execute(machine, &command);
 }
 
 int sim_commands_change_nothing(struct sim_machine *machine)

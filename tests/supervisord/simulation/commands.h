@@ -17,6 +17,9 @@ __attribute__((format(printf, 2, 3))) int sim_commands_run(struct sim_machine *m
 int sim_commands_change(struct sim_machine *machine, enum sim_file file);
 int sim_commands_break_registry(struct sim_machine *machine);
 
+/* Makes `node` a witness, or an ordinary node again. */
+int sim_commands_change_role(struct sim_machine *machine, const struct sim_machine *node);
+
 /* Commits no edit, as `user remove` does for a user whom the node does not know. */
 int sim_commands_change_nothing(struct sim_machine *machine);
 

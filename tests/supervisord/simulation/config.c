@@ -60,7 +60,8 @@ const char *sim_config_get_text(const struct admin_snapshot *files, enum sim_fil
     return entry ? entry->data : "";
 }
 
-unsigned sim_config_get_nodes(const struct admin_snapshot *files)
+/* Returns the nodes whose entry in regha.conf contains `word`. */
+static unsigned find_nodes(const struct admin_snapshot *files, const char *word)
 {
     static const char prefix[] = "name = \"n";
     const char *text = sim_config_get_text(files, SIM_FILE_REGHA_CONF);
@@ -68,9 +69,20 @@ unsigned sim_config_get_nodes(const struct admin_snapshot *files)
 
     while ((text = strstr(text, prefix))) {
         text += strlen(prefix);
-        nodes |= 1u << (*text - '1');
+        if (memmem(text, strcspn(text, "}"), word, strlen(word)))
+            nodes |= 1u << (*text - '1');
     }
     return nodes;
+}
+
+unsigned sim_config_get_nodes(const struct admin_snapshot *files)
+{
+    return find_nodes(files, "address");
+}
+
+unsigned sim_config_get_witnesses(const struct admin_snapshot *files)
+{
+    return find_nodes(files, "witness");
 }
 
 /* Parsing. */

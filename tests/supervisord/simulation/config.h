@@ -31,6 +31,7 @@ struct settings *sim_config_parse(const char *text);
 
 const char *sim_config_get_text(const struct admin_snapshot *files, enum sim_file file);
 unsigned sim_config_get_nodes(const struct admin_snapshot *files);
+unsigned sim_config_get_witnesses(const struct admin_snapshot *files);
 
 #define SIM_MARKS_MAX 1024
 

@@ -27,6 +27,7 @@ static const char *const names[SIM_COUNTER_COUNT] = {
     [SIM_KEY_ROTATION] = "key-rotation",
     [SIM_NODE_ADDITION] = "node-addition",
     [SIM_NODE_REMOVAL] = "node-removal",
+    [SIM_ROLE_CHANGE] = "role-change",
     [SIM_FORCED_REMOVAL] = "forced-removal",
     [SIM_FORCED_SPLIT] = "forced-split",
     [SIM_WIPED_MAJORITY] = "wiped-majority",
@@ -41,6 +42,8 @@ static const char *const names[SIM_COUNTER_COUNT] = {
     [SIM_FORCED_RECOVERY] = "a survivor removed the lost nodes by force",
     [SIM_STALE_SURVIVOR] = "the survivors had different files",
     [SIM_REPORTED_CONFLICT] = "a conflict was reported",
+    [SIM_OVERRULED_FORK] = "apply --force ended a conflict",
+    [SIM_STRANDED_NODE] = "a node had left when its removal was rolled back",
     [SIM_JOIN] = "a node joined",
     [SIM_JOIN_FROM_FORK] = "a node with another history joined",
 

@@ -30,6 +30,7 @@ enum sim_counter {
     SIM_KEY_ROTATION,
     SIM_NODE_ADDITION,
     SIM_NODE_REMOVAL,
+    SIM_ROLE_CHANGE,
     /* Staged by disasters.c. */
     SIM_FORCED_REMOVAL,
     SIM_FORCED_SPLIT,
@@ -46,6 +47,8 @@ enum sim_counter {
     SIM_FORCED_RECOVERY,
     SIM_STALE_SURVIVOR,
     SIM_REPORTED_CONFLICT,
+    SIM_OVERRULED_FORK,
+    SIM_STRANDED_NODE,
     SIM_JOIN,
     SIM_JOIN_FROM_FORK,
     SIM_RECOVERY_END,

@@ -50,6 +50,23 @@ const struct bundle_consensus_node_report *sim_daemon_get_votes(const struct sim
                      : NULL;
 }
 
+bool sim_daemon_reports_own_conflict(const struct sim_machine *machine)
+{
+    return machine->daemon &&
+           machine->daemon->core.world.shared_config.install.status == BUNDLE_INSTALL_CONFLICT;
+}
+
+bool sim_daemon_reports_conflict(const struct sim_machine *machine)
+{
+    const struct sim_daemon *daemon = machine->daemon;
+
+    if (!daemon)
+        return false;
+    return sim_daemon_reports_own_conflict(machine) ||
+           daemon->core.world.shared_config.foreign_node[0] != '\0' ||
+           daemon->registry.bundle.node_list_mismatch_count > 0;
+}
+
 /* The event loop. */
 
 void sim_daemon_evaluate(struct sim_daemon *daemon)
@@ -168,6 +185,7 @@ static void load_settings(void *data)
     daemon->keys[0] = hash_key(sim_disk_read(disk, settings->cluster.key_file));
     daemon->keys[1] = second_key[0] != '\0' ? hash_key(second_key) : daemon->keys[0];
     daemon->nodes = 0;
+    world->wall_ns = wall_clock_ns();
     world->settings = settings;
     world->node_count = settings->node_count;
     for (size_t i = 0; i < settings->node_count; i++) {
@@ -178,7 +196,8 @@ static void load_settings(void *data)
         daemon->node_pointers[i] = &daemon->node_storage[i];
     }
     daemon->registry.settings = settings->registries[0];
-    daemon->registry.should_run = settings->self_index != SETTINGS_NO_NODE;
+    daemon->registry.should_run = settings->self_index != SETTINGS_NO_NODE &&
+                                  !settings->nodes[settings->self_index].is_witness;
     bundle_replication_apply_settings(daemon->core.bundles, true, monotime_now());
     sim_daemon_evaluate(daemon);
 }

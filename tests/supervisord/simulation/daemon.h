@@ -40,4 +40,9 @@ size_t sim_daemon_get_node_index(const struct sim_daemon *daemon,
 const struct bundle_consensus_node_report *sim_daemon_get_votes(const struct sim_machine *machine,
                                                                 size_t agreement_index);
 
+/* Whether `show health` would report config-conflict, or a node with another node list. */
+bool sim_daemon_reports_conflict(const struct sim_machine *machine);
+/* Whether it would report that this node's files conflict with the cluster's. */
+bool sim_daemon_reports_own_conflict(const struct sim_machine *machine);
+
 #endif

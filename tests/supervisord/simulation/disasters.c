@@ -17,13 +17,16 @@ static unsigned survivors_to_force;
 
 enum sim_counter sim_disasters_choose(void)
 {
-    const enum sim_counter disaster =
-        SIM_FORCED_REMOVAL + sim_random(SIM_FAULT_COUNT - SIM_FORCED_REMOVAL);
+    enum sim_counter chosen = SIM_FAULT_COUNT;
+    unsigned count = 0;
 
-    return sim_faults_is_in_mix(disaster) && sim_machine_count(sim_history.members) > 1 &&
-                   !sim_one_in(3)
-               ? disaster
-               : SIM_FAULT_COUNT;
+    /* A witness cannot be the only survivor. */
+    if (sim_machine_count(sim_history.members) == 1 || sim_history.witnesses != 0 || !sim_one_in(3))
+        return SIM_FAULT_COUNT;
+    for (enum sim_counter disaster = SIM_FORCED_REMOVAL; disaster < SIM_FAULT_COUNT; disaster++)
+        if (sim_faults_is_in_mix(disaster) && sim_one_in(++count))
+            chosen = disaster;
+    return chosen;
 }
 
 static int remove_by_force(struct sim_machine *machine, unsigned nodes)
@@ -64,10 +67,10 @@ static unsigned choose_minority(void)
     const unsigned minority = sim_machine_pick_set(sim_history.members, sim_one_in(4) ? 1 : half);
     struct sim_machine *stale = sim_machine_pick(minority);
 
-    if (sim_machine_count(sim_history.members) > 2 && sim_one_in(2)) {
+    if (sim_machine_count(sim_history.members) > 2 && !sim_one_in(4)) {
         stale->is_lost = true;
         sim_machine_power_off(stale);
-        sim_sleep(sim_random_ms(7000, 20000));
+        sim_faults_wait_for_changes();
         stale->is_lost = false;
     }
     return minority;
@@ -151,16 +154,23 @@ static void split_cluster(void)
 
 static void restore_nodes(void)
 {
-    const unsigned count = 1 + sim_random(sim_machine_count(sim_history.members));
+    const unsigned node_count = sim_machine_count(sim_history.members);
+    const unsigned count = sim_one_in(3) ? 1 + sim_random(node_count) : node_count / 2 + 1;
     const unsigned victims = sim_machine_pick_set(sim_history.members, count);
     const struct sim_tree *snapshots[SIM_MACHINE_COUNT] = {NULL};
 
     SIM_FOR_EACH_MACHINE (machine, victims)
         snapshots[machine->index] = sim_disk_take_snapshot(machine->disk);
-    sim_sleep(sim_random_ms(1000, 15000));
+    sim_faults_wait_for_changes();
     sim_history.may_have_forked = true;
     SIM_FOR_EACH_MACHINE (machine, victims)
         sim_faults_restore(machine, snapshots[machine->index]);
+    if (sim_one_in(3))
+        return;
+    /* Otherwise they usually catch up before they make a change of their own. */
+    sim_trace("the network splits off %s", sim_machine_format_set(victims));
+    sim_network.split = victims;
+    sim_faults_wait_for_changes();
 }
 
 void sim_disasters_stage(enum sim_counter disaster)

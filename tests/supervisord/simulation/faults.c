@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tests/supervisord/simulation/faults.h"
 
+#include <assert.h>
+#include <stdlib.h>
+
 #include "base/macro.h"
 #include "tests/supervisord/simulation/daemon.h"
 #include "tests/supervisord/simulation/installed.h"
@@ -29,7 +32,7 @@ void sim_faults_choose_mix(uint32_t allowed, uint32_t required)
     for (int fault = 0; fault < SIM_FAULT_COUNT; fault++)
         mix |= (uint32_t)(sim_random(100) < percent) << fault;
     mix = (mix & allowed) | required;
-    max_pause_ms = 4000u << sim_random(4);
+    max_pause_ms = 5000u << sim_random(5);
 }
 
 bool sim_faults_is_in_mix(enum sim_counter fault)
@@ -45,9 +48,45 @@ bool sim_faults_is_storm(void)
 /* Most faults are short. Some outlast the protocol's longest timeouts. */
 static int64_t choose_duration_ns(void)
 {
-    if (sim_one_in(20))
+    if (sim_one_in(30))
         return sim_random_ms(30000, 150000);
-    return sim_random_ms(0, sim_one_in(3) ? 25000 : 3000);
+    return sim_random_ms(0, sim_one_in(4) ? 25000 : 3000);
+}
+
+void sim_faults_wait_for_changes(void)
+{
+    const uint64_t count = sim_counters_get(SIM_CHANGES) + 2 + sim_random(4);
+    const int64_t deadline_ns = sim_now_ns() + 50 * NS_PER_S;
+
+    while (is_storm && sim_counters_get(SIM_CHANGES) < count && sim_now_ns() < deadline_ns)
+        sim_sleep(sim_random_ms(100, 1000));
+}
+
+struct outage {
+    void (*end)(void *data);
+    void *data;
+};
+
+static void run_outage(void *data)
+{
+    struct outage *outage = data;
+
+    sim_faults_wait_for_changes();
+    outage->end(outage->data);
+    free(outage);
+}
+
+/* Some outages last until the affected nodes have missed something. */
+static void end_outage_later(void (*end)(void *data), void *data)
+{
+    if (!sim_one_in(4)) {
+        sim_schedule(NULL, choose_duration_ns(), end, data);
+        return;
+    }
+    struct outage *outage = malloc(sizeof(*outage));
+    assert(outage);
+    *outage = (struct outage){end, data};
+    sim_process_start(NULL, SIM_PROCESS_PERSON, run_outage, outage);
 }
 
 /* Machines and processes. */
@@ -60,7 +99,7 @@ static void boot(void *machine)
 void sim_faults_cut_power(struct sim_machine *machine)
 {
     sim_machine_power_off(machine);
-    sim_schedule(NULL, choose_duration_ns(), boot, machine);
+    end_outage_later(boot, machine);
 }
 
 static bool fail_power(struct sim_machine *machine)
@@ -187,7 +226,7 @@ static void heal(void *data)
 
 static unsigned choose_side(const struct sim_machine *machine)
 {
-    return sim_machine_bit(machine) | sim_machine_pick_set(SIM_ALL_MACHINES, sim_random(3));
+    return sim_machine_bit(machine) | sim_machine_pick_set(SIM_ALL_MACHINES, sim_random(2));
 }
 
 static bool partition(struct sim_machine *machine)
@@ -197,7 +236,7 @@ static bool partition(struct sim_machine *machine)
     sim_trace("a partition cuts off %s", sim_machine_format_set(side));
     SIM_FOR_EACH_MACHINE (sender, SIM_ALL_MACHINES)
         sim_network.blocked[sender->index] = side & sim_machine_bit(sender) ? ~side : side;
-    sim_schedule(NULL, choose_duration_ns(), heal, NULL);
+    end_outage_later(heal, NULL);
     return true;
 }
 
@@ -210,7 +249,7 @@ static bool partition_one_way(struct sim_machine *machine)
         sim_trace_at(sender, "cannot send to %s", sim_machine_format_set(receivers));
         sim_network.blocked[sender->index] |= receivers;
     }
-    sim_schedule(NULL, choose_duration_ns(), heal, NULL);
+    end_outage_later(heal, NULL);
     return true;
 }
 
@@ -303,9 +342,12 @@ static bool take_snapshot(struct sim_machine *machine)
 /* All other nodes have saved the current generation, so the forgotten votes decide nothing. */
 static void restore_one_disk(void)
 {
-    struct sim_machine *machine = sim_machine_pick(sim_history.members);
+    unsigned candidates = 0;
 
-    if (!snapshots[machine->index] || sim_machine_count(sim_history.members) == 1)
+    SIM_FOR_EACH_MACHINE (member, sim_history.members)
+        candidates |= snapshots[member->index] ? sim_machine_bit(member) : 0;
+    struct sim_machine *machine = sim_machine_pick(candidates);
+    if (!machine || sim_machine_count(sim_history.members) == 1)
         return;
     can_lose_disk = false;
     sim_count(SIM_RESTORED_DISK);
@@ -367,7 +409,7 @@ void sim_faults_start(bool may_lose_disk)
     /* A disaster may end the history to which a snapshot belongs. */
     for (size_t i = 0; i < SIM_MACHINE_COUNT && !may_lose_disk; i++)
         snapshots[i] = NULL;
-    if (sim_one_in(2))
+    if (!sim_one_in(3))
         restore_one_disk();
     if (mix & ((1u << ARRAY_SIZE(injectors)) - 1))
         sim_process_start(NULL, SIM_PROCESS_PERSON, run_injector, NULL);

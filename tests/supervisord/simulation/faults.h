@@ -24,6 +24,9 @@ void sim_faults_stop(void);
 /* Called after each write to a disk. It does not return if the machine or the process dies. */
 void sim_faults_handle_write(void);
 
+/* Waits until the cluster has acknowledged further changes, but not for long. */
+void sim_faults_wait_for_changes(void);
+
 /* These turn the machine off, and boot it again later. */
 void sim_faults_cut_power(struct sim_machine *machine);
 void sim_faults_wipe(struct sim_machine *machine);

@@ -36,6 +36,7 @@ struct sim_installed sim_installed_read(const struct sim_inode *file)
     for (size_t i = 0; i < generation.files.count; i++)
         installed.files_hash += hash_file(&generation.files.files[i]);
     installed.nodes = sim_config_get_nodes(proven);
+    installed.witnesses = sim_config_get_witnesses(proven);
     installed.keys_hash = hash_file(admin_snapshot_find(proven, ADMIN_GENERATION_KEYS_ENTRY));
     installed.marks = sim_marks_in_files(proven);
     for (enum sim_file i = 0; i < SIM_FILE_COUNT; i++)

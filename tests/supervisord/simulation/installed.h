@@ -13,7 +13,7 @@ struct sim_installed {
     const char *failure;
     uint64_t files_hash;
     /* The rest describes the last files that passed their trial. */
-    unsigned nodes;
+    unsigned nodes, witnesses;
     uint64_t keys_hash;
     struct sim_marks marks;
     const char *texts[SIM_FILE_COUNT];

@@ -26,7 +26,8 @@ static struct observation {
     int64_t installing_in_boot; /* The machine's clock origin when an installation began. */
 } observations[SIM_MACHINE_COUNT];
 
-static struct sim_marks edits[SIM_MACHINE_COUNT][SIM_FILE_COUNT];
+/* The edits that a machine must keep, and all that were ever made on it. */
+static struct sim_marks edits[SIM_MACHINE_COUNT][SIM_FILE_COUNT], all_edits[SIM_MACHINE_COUNT];
 
 static struct content {
     size_t series;
@@ -70,15 +71,32 @@ static void check_one_content(const struct sim_machine *machine, size_t series, 
 
 /* Root's state. */
 
+static void check_no_node_is_missed(const struct sim_installed *now)
+{
+    const unsigned exempt = sim_history.must_join | sim_history.may_be_outdated;
+
+    if (now->nodes == sim_history.members && now->witnesses == sim_history.witnesses &&
+        now->keys_hash == sim_history.keys_hash)
+        return;
+    SIM_FOR_EACH_MACHINE (machine, now->nodes & sim_history.members & ~exempt)
+        if (sim_installed_get(machine)->serial + 1 < now->serial)
+            sim_fail("missed node", "generation %llu changes the keys or the node list without %s",
+                     (unsigned long long)now->serial, machine->name);
+}
+
 static void advance_history(const struct sim_machine *machine, const struct sim_installed *now)
 {
     const unsigned lost = find_missing(sim_history.acknowledged, now->marks);
+    const bool is_continuous = !sim_history.is_being_forced && !sim_history.may_have_forked;
 
-    if (lost && !sim_history.is_being_forced && !sim_history.may_have_forked)
+    if (is_continuous)
+        check_no_node_is_missed(now);
+    if (is_continuous && lost)
         sim_fail("lost change", "generation %llu on %s lacks the acknowledged change #%u",
                  (unsigned long long)now->serial, machine->name, lost);
     sim_history.serial = now->serial;
     sim_history.members = now->nodes;
+    sim_history.witnesses = now->witnesses;
     sim_history.keys_hash = now->keys_hash;
     sim_history.must_join |= SIM_ALL_MACHINES & ~now->nodes;
 }
@@ -254,7 +272,8 @@ void sim_invariants_check_registry(const struct sim_machine *machine, const char
     const unsigned dropped =
         find_missing(sim_marks_intersection(last->registry_marks, last->installed.marks), marks);
 
-    if (dropped && !is_foreign(machine))
+    /* In a fork, root keeps its files and reports that, but all registries follow the majority. */
+    if (dropped && !is_foreign(machine) && !sim_history.may_have_forked)
         sim_fail("older files", "the registry on %s had the final change #%u, but starts without",
                  machine->name, dropped);
     last->registry_marks = marks;
@@ -266,27 +285,33 @@ void sim_invariants_acknowledge(const struct sim_machine *machine, struct sim_ma
                                 unsigned mark)
 {
     const struct sim_marks marks = sim_installed_get(machine)->marks;
-    struct sim_marks wanted = sim_marks_intersection(earlier, sim_history.acknowledged);
+    const unsigned lost =
+        find_missing(sim_marks_intersection(earlier, sim_history.acknowledged), marks);
 
     if (is_foreign(machine) || sim_history.may_have_forked)
         return;
-    if (mark)
-        sim_marks_add(&wanted, mark);
-    const unsigned lost = find_missing(wanted, marks);
     if (lost)
         sim_fail("lost change", "a command succeeds on %s, which lacks the acknowledged change #%u",
                  machine->name, lost);
     sim_history.acknowledged = sim_marks_union(sim_history.acknowledged, marks);
+    /* The node itself lacks this one if its disk has just filled up. */
+    if (mark)
+        sim_marks_add(&sim_history.acknowledged, mark);
 }
 
 void sim_invariants_add_edit(const struct sim_machine *machine, enum sim_file file, unsigned mark)
 {
     sim_marks_add(&edits[machine->index][file], mark);
+    sim_marks_add(&all_edits[machine->index], mark);
 }
 
 bool sim_invariants_has_edit(const struct sim_machine *machine, enum sim_file file)
 {
-    return sim_marks_last(edits[machine->index][file]) > 0;
+    const struct sim_marks marks =
+        sim_marks_in_text(sim_disk_read(machine->disk, sim_config_paths[file]));
+
+    return find_missing(sim_marks_intersection(marks, all_edits[machine->index]),
+                        sim_installed_get(machine)->marks) > 0;
 }
 
 void sim_invariants_forget_edits(const struct sim_machine *machine)

@@ -9,6 +9,8 @@
  *                    node has known to be final.
  *     lost edit      A local edit stays on the node's disk until it is part of a final generation.
  *     other history  A change that a split-off node made alone never reaches the cluster.
+ *     missed node    A change of the keys or the node list becomes final only after every
+ *                    remaining node has installed it.
  *     broken change  A change with which the registry fails never becomes final.
  */
 #ifndef TESTS_SIMULATION_INVARIANTS_H
@@ -18,8 +20,8 @@
 
 /* What is known about the cluster. Each `unsigned` is a set of machines. */
 struct sim_history {
-    uint64_t serial;  /* Of the newest generation. */
-    unsigned members; /* Its node list. */
+    uint64_t serial;             /* Of the newest generation. */
+    unsigned members, witnesses; /* Its node list. */
     uint64_t keys_hash;
     struct sim_marks acknowledged;
     struct sim_marks foreign_marks; /* Acknowledged on a node that was split off. */

@@ -24,14 +24,16 @@ static const char usage[] =
     "  --changes N      run further seeds until this many changes were acknowledged\n"
     "  --with FAULT     put this fault into every seed's mix\n"
     "  --without FAULT  put this fault into no mix\n"
+    "  --only           put only the faults of --with into the mixes\n"
+    "  --brief          print no trace of a failing seed\n"
     "  --trace          print the whole trace of each seed\n"
-    "  --keep-going     list the failing seeds, without traces\n"
+    "  --keep-going     continue after a failing seed; implies --brief\n"
     "  --complete       fail if a fault or a recovery path did not occur\n";
 
 struct options {
     struct sim_scenario scenario;
     uint64_t seed_count, change_count;
-    bool keeps_going, must_be_complete;
+    bool is_brief, keeps_going, must_be_complete;
 };
 
 static bool parse_number(const char *text, uint64_t *ret_number)
@@ -74,7 +76,12 @@ static bool parse_option(int option, struct options *options)
         scenario->first_traced_round = 0;
         return true;
     case 'k':
-        return options->keeps_going = true;
+        return options->is_brief = options->keeps_going = true;
+    case 'b':
+        return options->is_brief = true;
+    case 'l':
+        scenario->allowed_faults = 0;
+        return true;
     case 'a':
         return options->must_be_complete = true;
     default:
@@ -89,6 +96,8 @@ static bool parse_options(int argc, char **argv, struct options *options)
                                           {"changes", required_argument, NULL, 'c'},
                                           {"with", required_argument, NULL, 'w'},
                                           {"without", required_argument, NULL, 'o'},
+                                          {"only", no_argument, NULL, 'l'},
+                                          {"brief", no_argument, NULL, 'b'},
                                           {"trace", no_argument, NULL, 't'},
                                           {"keep-going", no_argument, NULL, 'k'},
                                           {"complete", no_argument, NULL, 'a'},
@@ -128,7 +137,7 @@ static void print_failure(const struct options *options, const char *program)
 {
     struct sim_scenario scenario = options->scenario;
 
-    if (!options->keeps_going && scenario.first_traced_round == SIM_SCENARIO_NO_TRACE) {
+    if (!options->is_brief && scenario.first_traced_round == SIM_SCENARIO_NO_TRACE) {
         scenario.first_traced_round = *scenario.round;
         (void)run_seed(&scenario);
     }
@@ -138,10 +147,10 @@ static void print_failure(const struct options *options, const char *program)
     for (enum sim_counter fault = 0; fault < SIM_FAULT_COUNT; fault++) {
         if ((scenario.required_faults >> fault) & 1)
             printf(" --with %s", sim_counters_get_name(fault));
-        else if (!((scenario.allowed_faults >> fault) & 1))
+        else if (scenario.allowed_faults != 0 && !((scenario.allowed_faults >> fault) & 1))
             printf(" --without %s", sim_counters_get_name(fault));
     }
-    putchar('\n');
+    puts(scenario.allowed_faults == 0 ? " --only" : "");
 }
 
 int main(int argc, char **argv)

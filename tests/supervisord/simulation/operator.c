@@ -38,6 +38,20 @@ bool sim_operator_is_membership_settled(void)
 
 /* Joining. */
 
+/*
+ * A node stays out once it has installed its removal, even if the others then roll that back. A pair
+ * must never do so, because the other node would be left without a majority.
+ */
+static bool is_stranded(const struct sim_machine *machine)
+{
+    const struct sim_installed *installed = sim_installed_get(machine);
+
+    return installed->serial > 0 && installed->serial < sim_history.serial &&
+           !(installed->nodes & sim_machine_bit(machine)) &&
+           !(sim_history.must_join & sim_machine_bit(machine)) &&
+           sim_machine_count(sim_history.members) > 2;
+}
+
 unsigned sim_operator_find_members_to_join(void)
 {
     unsigned machines = sim_history.must_join;
@@ -49,6 +63,8 @@ unsigned sim_operator_find_members_to_join(void)
             installed->keys_hash != sim_history.keys_hash)
             machines |= sim_machine_bit(machine);
     }
+    SIM_FOR_EACH_MACHINE (machine, sim_history.members)
+        machines |= is_stranded(machine) ? sim_machine_bit(machine) : 0;
     return machines & sim_history.members;
 }
 
@@ -56,6 +72,7 @@ static int join(struct sim_machine *machine, struct sim_machine *source)
 {
     const bool has_other_history =
         (sim_history.foreign & sim_machine_bit(machine)) && sim_installed_get(machine)->serial > 0;
+    const bool was_stranded = is_stranded(machine);
     const bool is_source_current =
         !sim_faults_is_storm() && sim_installed_get(source)->serial == sim_history.serial;
 
@@ -66,6 +83,7 @@ static int join(struct sim_machine *machine, struct sim_machine *source)
     if (r < 0)
         return r;
     sim_count(SIM_JOIN);
+    sim_counters_add(SIM_STRANDED_NODE, was_stranded);
     sim_counters_add(SIM_JOIN_FROM_FORK, has_other_history);
     sim_history.may_be_outdated &= ~sim_machine_bit(machine);
     if (!is_source_current)
@@ -109,9 +127,9 @@ void sim_operator_create_cluster(unsigned nodes)
 
 static void change_file(struct sim_machine *machine)
 {
-    static const enum sim_file files[] = {SIM_FILE_NOTES,     SIM_FILE_NOTES, SIM_FILE_NOTES,
-                                          SIM_FILE_NOTES,     SIM_FILE_NOTES, SIM_FILE_CONFIG_YML,
-                                          SIM_FILE_REGHA_CONF};
+    static const enum sim_file files[] = {
+        SIM_FILE_NOTES,      SIM_FILE_NOTES,      SIM_FILE_NOTES,     SIM_FILE_NOTES,
+        SIM_FILE_CONFIG_YML, SIM_FILE_CONFIG_YML, SIM_FILE_REGHA_CONF};
 
     if (sim_one_in(10))
         sim_commands_change_nothing(machine);
@@ -174,6 +192,14 @@ static void remove_nodes(struct sim_machine *machine)
     sim_commands_run(machine, "node remove %s", sim_machine_format_set(leaving));
 }
 
+static void change_role(struct sim_machine *machine)
+{
+    sim_count(SIM_ROLE_CHANGE);
+    sim_commands_change_role(
+        machine,
+        sim_machine_pick(sim_history.witnesses != 0 ? sim_history.witnesses : sim_history.members));
+}
+
 static void rejoin_node(struct sim_machine *unused)
 {
     struct sim_machine *machine = sim_machine_pick(sim_operator_find_members_to_join());
@@ -191,7 +217,8 @@ static const struct action {
 } actions[] = {
     {edit_file, 15, SIM_LOCAL_EDIT, false},    {break_registry, 3, SIM_BROKEN_CHANGE, false},
     {rotate_keys, 3, SIM_KEY_ROTATION, false}, {add_node, 5, SIM_NODE_ADDITION, true},
-    {remove_nodes, 3, SIM_NODE_REMOVAL, true}, {rejoin_node, 15, SIM_FAULT_COUNT, true},
+    {remove_nodes, 3, SIM_NODE_REMOVAL, true}, {change_role, 3, SIM_ROLE_CHANGE, true},
+    {rejoin_node, 15, SIM_FAULT_COUNT, true},
 };
 
 static void act(struct sim_machine *machine)
@@ -224,7 +251,10 @@ void sim_operator_run(void *unused)
         struct sim_machine *machine =
             sim_machine_pick((sim_one_in(10) ? SIM_ALL_MACHINES : sim_history.members) & ~joining);
 
-        if (machine && machine->is_on && sim_installed_get(machine)->serial > 0)
+        if (!machine || !machine->is_on || sim_installed_get(machine)->serial == 0)
+            continue;
+        /* Otherwise all operators would soon wait for the same frozen machine. */
+        if (machine->frozen_until_ns < sim_now_ns() + NS_PER_S)
             act(machine);
     }
 }

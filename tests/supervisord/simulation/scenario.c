@@ -93,6 +93,7 @@ void sim_scenario_run(struct sim_scenario *scenario)
                                                    .buf = generate_bytes};
     uint64_t step_count = 0;
 
+    stderr = sim_trace_stream();
     randombytes_set_implementation(&generator);
     sim_scheduler_seed(scenario->seed);
     sim_faults_choose_mix(scenario->allowed_faults, scenario->required_faults);
