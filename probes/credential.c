@@ -14,6 +14,7 @@
 #include "base/file.h"
 #include "base/macro.h"
 #include "base/strbuf.h"
+#include "base/text/ascii.h"
 
 #define CREDENTIAL_FILE_BYTES_MAX 1024
 /*
@@ -25,18 +26,6 @@
 void probe_credential_wipe(struct probe_credential *credential)
 {
     explicit_bzero(credential, sizeof(*credential));
-}
-
-/* Returns the length of the file's content without a trailing line ending. */
-static size_t length_without_newline(const struct file *file)
-{
-    size_t bytes = file->length_bytes;
-
-    if (bytes > 0 && file->bytes[bytes - 1] == '\n')
-        bytes--;
-    if (bytes > 0 && file->bytes[bytes - 1] == '\r')
-        bytes--;
-    return bytes;
 }
 
 static bool is_printable(const char *text, size_t bytes)
@@ -53,7 +42,7 @@ static bool is_printable(const char *text, size_t bytes)
  */
 static bool split_user_password(const struct file *file, struct probe_credential *credential)
 {
-    const size_t bytes = length_without_newline(file);
+    const size_t bytes = ascii_trim_blank_lines(file->bytes, file->length_bytes);
     const char *const colon = bytes > 0 ? memchr(file->bytes, ':', bytes) : NULL;
     size_t user_bytes, password_bytes;
 

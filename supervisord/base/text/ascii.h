@@ -42,4 +42,13 @@ static inline bool ascii_has_control(const char *text)
     return *text != '\0';
 }
 
+/* Returns the length of `text` without its last line break and the blank lines after it. */
+static inline size_t ascii_trim_blank_lines(const char *text, size_t length)
+{
+    for (size_t i = length; i > 0 && text[i - 1] != '\0' && strchr(" \t\r\n", text[i - 1]); i--)
+        if (text[i - 1] == '\r' || text[i - 1] == '\n')
+            length = i - 1;
+    return length;
+}
+
 #endif

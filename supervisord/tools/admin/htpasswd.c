@@ -105,8 +105,7 @@ int admin_htpasswd_parse_password(const char *bytes, size_t length,
 
     bytes += bom_bytes;
     length -= bom_bytes;
-    length -= length > 0 && bytes[length - 1] == '\n';
-    length -= length > 0 && bytes[length - 1] == '\r';
+    length = ascii_trim_blank_lines(bytes, length);
     if (length == 0)
         return err_set(err, EINVAL, "the password is empty");
     if (length >= sizeof(ret_password->text))

@@ -125,9 +125,9 @@ def guards_clients_without_a_shared_configuration(stage):
 def ignores_byte_order_marks(stage):
     reset(stage)
     stage.sh("mkdir -m 700 /etc/regha/credentials; install -m 600 /dev/null /etc/regha/credentials/registry-probe")
-    stage.path("/etc/regha/credentials/registry-probe").write_text("\ufeffwatcher:watching\r\n")
+    stage.path("/etc/regha/credentials/registry-probe").write_text("\ufeffwatcher:watching\r\n\r\n")
     stage.path(KEY).write_text("\ufeff" + stage.path(KEY).read_text())
-    stage.ctl("user add alice --password-stdin", stdin="\ufeffa chosen password\r\n")
+    stage.ctl("user add alice --password-stdin", stdin="\ufeffa chosen password\r\n \r\n")
     users = stage.path(f"{DIRECTORY}/htpasswd")
     users.write_text("\ufeff" + users.read_text())
     expect([user["name"] for user in stage.ctl("user list")["users"]] == ["alice", "watcher"], "the names")
