@@ -7,11 +7,13 @@
 #include <string.h>
 
 #include "supervisord/bundle/server.h"
+#include "supervisord/tools/admin/ticket.h"
 #include "tests/supervisord/replace.h"
 #include "tests/supervisord/simulation/counters.h"
 #include "tests/supervisord/simulation/daemon.h"
 #include "tests/supervisord/simulation/scheduler.h"
 
+REPLACE(admin_ticket_revoke_at);
 REPLACE(request_transport_send);
 REPLACE(request_transport_send_reply);
 
@@ -189,5 +191,16 @@ int __wrap_request_transport_send(struct request_transport *transport,
     set_body(call, request->body, request->body_bytes);
     sim_schedule(client, monotime_since(monotime_now(), request->deadline), handle_timeout, call);
     transmit(call, client, call->server, receive_request);
+    return 0;
+}
+
+/* The simulated nodes join with a file, so no token is ever used. */
+int __wrap_admin_ticket_revoke_at(const struct address *server, uint16_t port,
+                                  const struct address *source, const struct address *address)
+{
+    (void)server;
+    (void)port;
+    (void)source;
+    (void)address;
     return 0;
 }
