@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # What systemd, polkit and the kernel find only in their own folders goes there, whatever the prefix
 # of the programs is; DESTDIR goes before all of it.
-set(units reghad.service regha-vrrp.service regha-net.service regha-launcher.service
+set(units reghad.service regha-vrrp.service regha-net.service regha-launcher.service regha-issuer.service
   regha-orphan.service regha-drain.service regha-registry@.service
   regha-renew.service regha-renew.timer regha-sync.service regha-sync.path
   regha-store.service regha-store.path)

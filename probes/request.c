@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/net/issuer_names.h"
 #include "base/net/url.h"
 #include "base/store_kind.h"
 #include "base/strbuf.h"
@@ -254,7 +255,27 @@ bool probe_request_is_same_server(const struct probe_params *params, const char 
  */
 const char *probe_request_get_image_reference(const struct probe_params *params)
 {
-    return params->image_reference[0] != '\0' ? params->image_reference : "regha/probe:latest";
+    return params->image_reference[0] != '\0' ? params->image_reference
+                                              : ISSUER_PROBE_REPOSITORY ":latest";
+}
+
+bool probe_request_is_own_issuer(const struct probe_auth_challenge *auth_challenge)
+{
+    return strcmp(auth_challenge->service, ISSUER_NAME) == 0;
+}
+
+/* regha's issuer runs next to each registry, so a local probe does not depend on the VIP. */
+static void append_realm(struct strbuf *out, const struct probe_params *params,
+                         const struct probe_auth_challenge *auth_challenge)
+{
+    const char *const realm = auth_challenge->realm;
+    const struct url_substring realm_host = url_split(realm).host;
+
+    strbuf_add_bytes(out, realm, (size_t)(realm_host.start - realm));
+    append_host(
+        out, probe_request_is_own_issuer(auth_challenge) ? url_split(params->url).host : realm_host,
+        "");
+    strbuf_add(out, realm_host.start + realm_host.length);
 }
 
 bool probe_request_build_token_url(const struct probe_params *params,
@@ -264,8 +285,8 @@ bool probe_request_build_token_url(const struct probe_params *params,
     const char *const reference = probe_request_get_image_reference(params);
     struct strbuf out = strbuf_from_buffer(url, PROBE_REQUEST_URL_BYTES);
 
-    strbuf_format(&out, "%s%s", auth_challenge->realm,
-                  strchr(auth_challenge->realm, '?') != NULL ? "&" : "?");
+    append_realm(&out, params, auth_challenge);
+    strbuf_add(&out, strchr(auth_challenge->realm, '?') != NULL ? "&" : "?");
     if (auth_challenge->service[0] != '\0') {
         strbuf_add(&out, "service=");
         strbuf_add_percent_encoded(&out, auth_challenge->service, strlen(auth_challenge->service),

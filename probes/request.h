@@ -76,6 +76,9 @@ bool probe_request_build_token_url(const struct probe_params *params,
                                    const struct probe_auth_challenge *auth_challenge,
                                    char url[PROBE_REQUEST_URL_BYTES]);
 
+/* Whether the token server is regha-issuer, which has the registry's host and certificate. */
+bool probe_request_is_own_issuer(const struct probe_auth_challenge *auth_challenge);
+
 /* Returns true if an http(s) URL has the same host and port as the probe's server. */
 bool probe_request_is_same_server(const struct probe_params *params, const char *url);
 

@@ -29,9 +29,9 @@ regha_layer(cluster settings PkgConfig::SODIUM)
 regha_layer(keepalived)
 regha_layer(world keepalived settings cluster probes_pure vrrp_pure vrrp_message kernel_message registry_message)
 regha_layer(bundle world probes PkgConfig::SODIUM)
-regha_layer(console world PkgConfig::JSON PkgConfig::MICROHTTPD)
+regha_layer(console world http_listener PkgConfig::JSON)
 regha_layer(configtest console probes)
-regha_layer(core configtest console bundle probes PkgConfig::SODIUM)
+regha_layer(core configtest console bundle issuer_message probes PkgConfig::SODIUM)
 regha_layer(commands core PkgConfig::JSON)
 
 regha_program(reghad main.c)
@@ -43,7 +43,7 @@ regha_program(regha-import tools/import/main.c)
 target_link_libraries(regha-import PRIVATE import)
 
 # The commands that change the configuration as root.
-regha_layer(tools/admin bundle gc PkgConfig::CRYPTO PkgConfig::CRYPT PkgConfig::JSON)
+regha_layer(tools/admin bundle gc issuer_token PkgConfig::CRYPTO PkgConfig::CRYPT PkgConfig::JSON)
 regha_program(regha-admin tools/admin/main.c)
 target_link_libraries(regha-admin PRIVATE admin)
 
@@ -57,6 +57,7 @@ regha_layer(tools/gc cluster s3 rt)
 regha_program(regha-gc tools/gc/main.c)
 target_link_libraries(regha-gc PRIVATE gc)
 
+add_subdirectory(issuer)
 add_subdirectory(tools/ctl)
 add_subdirectory(tools/init)
 

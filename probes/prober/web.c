@@ -383,7 +383,8 @@ static int http_prober_start(struct probe_prober *prober, unsigned step, struct 
          * A disabled tls_verify applies only to the registry itself. The certificate of a separate
          * token server is always verified.
          */
-        request.force_tls_verify = !probe_request_is_same_server(prober->params, http->url);
+        request.force_tls_verify = !probe_request_is_same_server(prober->params, http->url) &&
+                                   !probe_request_is_own_issuer(&http->observation.auth_challenge);
     } else if (step == PROBE_STEP_FOLLOW_BLOB_REDIRECT) {
         http->observation.redirect_count++;
         request.url = http->redirect_url;

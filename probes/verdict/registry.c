@@ -321,6 +321,8 @@ static bool evaluate_token_response(const struct probe_observation *observation,
     else if (observation->transfer != PROBE_TRANSFER_TIMEOUT &&
              http->token_state != PROBE_HTTP_TOKEN_NONE)
         return set_next_step(verdict, PROBE_STEP_REGISTRY_READ);
+    /* A change that leaves regha's own issuer without tokens must fail its trial. */
+    verdict->are_credentials_rejected = probe_request_is_own_issuer(&http->auth_challenge);
     if (observation->transfer != PROBE_TRANSFER_DONE)
         return evaluate_failed_token_request(observation, verdict);
     probe_outcome_append_message(verdict, "/v2/ is OK, but the token server returned %d", status);

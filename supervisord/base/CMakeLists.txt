@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 regha_pure(supervisord/base bundle net/checksum duration edit_distance event_id
   journald_field heap histogram registry_environment net/s3_response net/tcp_segment store_kind strbuf net/url ipc/wire
-  nfs os/mountinfo)
+  nfs os/mountinfo text/htpasswd)
 add_library(base STATIC net/address.c arena.c ipc/channel.c os/privileges.c digest.c err.c file.c
   log.c loop.c monotime.c os/options.c os/process.c net/proxy.c net/raw_sockets.c net/tcp_probe.c net/tcp_statistics.c
   registry_environment_file.c ipc/sealed_memfd.c os/systemd_notify.c wall_clock.c os/child_job.c
@@ -16,3 +16,6 @@ target_link_libraries(s3 PUBLIC base PkgConfig::CURL PRIVATE PkgConfig::MD PkgCo
 # Separate, so that only the programs that read certificates link libcrypto.
 add_library(certificate STATIC net/certificate.c)
 target_link_libraries(certificate PUBLIC base PRIVATE PkgConfig::CRYPTO)
+# Separate, so that only the HTTP servers link libmicrohttpd.
+add_library(http_listener STATIC net/http_listener.c)
+target_link_libraries(http_listener PUBLIC base PkgConfig::MICROHTTPD)

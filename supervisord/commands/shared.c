@@ -8,6 +8,7 @@
 #include "supervisord/bundle/publish.h"
 #include "supervisord/bundle/shared.h"
 #include "supervisord/commands/table.h"
+#include "supervisord/core/issuer_link.h"
 #include "supervisord/settings/model/router_family.h"
 
 #define OFFER_TIMEOUT_NS (20 * NS_PER_S)
@@ -174,6 +175,20 @@ static const char *describe_peer(const struct bundle_replication *replication, c
     return peer->has_shared_config ? "yes" : "no";
 }
 
+/* Returns the name of a node that is known to run no issuer, or "-". */
+static const char *find_node_without_issuer(const struct core *core)
+{
+    for (size_t i = 0; i < core->world.node_count; i++) {
+        const struct world_node *node = core->world.nodes[i];
+
+        if (node->is_local ? !issuer_link_is_connected(core)
+                           : node->status.registry_count > 0 && !(node->status.registries[0].flags &
+                                                                  PEER_STATUS_REGISTRY_HAS_ISSUER))
+            return node->settings.name;
+    }
+    return "-";
+}
+
 int command_shared_run(struct command_call *call)
 {
     struct bundle_replication *replication = call->context->core->bundles;
@@ -197,6 +212,9 @@ int command_shared_run(struct command_call *call)
         return command_call_finish(call, WORLD_COMMAND_DONE,
                                    is_new_address(replication->world->settings, argument) ? "yes"
                                                                                           : "no");
+    if (strcmp(action, "no-issuer") == 0)
+        return command_call_finish(call, WORLD_COMMAND_DONE, "%s",
+                                   find_node_without_issuer(call->context->core));
     if (strcmp(action, "closed") == 0)
         return command_call_finish(call, WORLD_COMMAND_DONE,
                                    requires_login(replication->world, argument) ? "yes" : "no");

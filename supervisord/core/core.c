@@ -17,6 +17,7 @@
 #include "supervisord/core/host_watch.h"
 #include "supervisord/core/inputs/space_watch.h"
 #include "supervisord/core/inputs/storage_watch.h"
+#include "supervisord/core/issuer_link.h"
 #include "supervisord/core/lb/ports.h"
 #include "supervisord/core/membership.h"
 #include "supervisord/core/operator.h"
@@ -479,6 +480,8 @@ static int open_subsystems(struct core *core, struct err *err)
         r = start_config_replication(core, err);
     if (r == 0)
         r = gc_coordinator_new(core, err);
+    if (r == 0)
+        r = issuer_link_new(core, err);
     return r < 0 ? r : open_ipc_channels(core, err);
 }
 
@@ -526,6 +529,7 @@ void core_close(struct core *core)
 {
     for (int i = 0; i < WORLD_PROCESS_COUNT; i++)
         channel_client_close(core->ipc_clients[i]);
+    issuer_link_free(core);
     gc_coordinator_free(core);
     core->world.request_counters = NULL;
     request_transport_free(core->requests);

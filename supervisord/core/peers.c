@@ -11,6 +11,7 @@
 #include "supervisord/core/advert_sources.h"
 #include "supervisord/core/breaker/breakers.h"
 #include "supervisord/core/inputs/storage_watch.h"
+#include "supervisord/core/issuer_link.h"
 #include "supervisord/policy/storage_policy.h"
 #include "supervisord/settings/host.h"
 #include "supervisord/settings/rotation_files.h"
@@ -133,6 +134,8 @@ static void add_registries_to_status(const struct core *core, struct peer_status
             registry->flags |= PEER_STATUS_REGISTRY_HAS_PROBE_IMAGE;
         if (world->registries[i]->is_cache_use_known && !world->registries[i]->may_use_cache)
             registry->flags |= PEER_STATUS_REGISTRY_HAS_NO_CACHE;
+        if (issuer_link_is_connected(core))
+            registry->flags |= PEER_STATUS_REGISTRY_HAS_ISSUER;
         if (local_status->readonly)
             registry->flags |= PEER_STATUS_REGISTRY_READONLY;
         if (operator_has_stopped_registry(&world->overrides,

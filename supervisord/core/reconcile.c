@@ -17,6 +17,7 @@
 #include "supervisord/core/hooks.h"
 #include "supervisord/core/inputs/policy_inputs.h"
 #include "supervisord/core/inputs/space_watch.h"
+#include "supervisord/core/issuer_link.h"
 #include "supervisord/core/lb/outliers.h"
 #include "supervisord/core/lb/ports.h"
 #include "supervisord/core/membership.h"
@@ -734,6 +735,7 @@ void reconcile_run(struct core *core, struct monotime now)
     probe_directories_at_takeover(core, now);
     restart_hold_update(core, now);
     syn_hold_send_request(core, now);
+    issuer_link_reconcile(core, now);
     (void)loop_timer_set(
         core->loop, &core->evaluation_timer,
         monotime_min(core->evaluation_timer.deadline, peers_check_config_drift(core, now)));

@@ -8,6 +8,7 @@
 #include "base/macro.h"
 #include "base/monotime.h"
 #include "base/net/address.h"
+#include "base/net/issuer_names.h"
 #include "base/net/proxy.h"
 #include "base/net/url.h"
 #include "base/string_list.h"
@@ -463,6 +464,35 @@ static void extract_middleware(struct extractor *extractor)
                             "middleware.storage.options.privatekey");
 }
 
+static void extract_roles_file(struct extractor *extractor, const struct yaml_tree_node *options,
+                               const char *key, char ret_path[REGISTRY_PATH_BYTES])
+{
+    const char *name = key + strlen("auth.token.");
+
+    add_referenced_file(extractor, yaml_tree_find(options, name), key);
+    snprintf(ret_path, REGISTRY_PATH_BYTES, "%.255s", registry_option_get_string(options, name));
+}
+
+/* The registry ignores the options `htpasswd` and `signingkey`. */
+static void extract_roles(struct extractor *extractor, const struct yaml_tree_node *options)
+{
+    struct registry_config_info *info = &extractor->info;
+    struct url realm;
+
+    info->has_roles = true;
+    snprintf(info->token_realm, sizeof(info->token_realm), "%.255s",
+             registry_option_get_string(options, "realm"));
+    if (url_parse(info->token_realm, &realm) == URL_OK &&
+        strcmp(url_split(info->token_realm).path_and_query, ISSUER_TOKEN_PATH) == 0 &&
+        strcmp(registry_option_get_string(options, "service"), ISSUER_NAME) == 0 &&
+        !registry_option_get_bool(options, "autoredirect", false))
+        info->issuer_port = realm.port;
+    extract_roles_file(extractor, options, "auth.token.htpasswd", info->htpasswd_path);
+    extract_roles_file(extractor, options, "auth.token.signingkey", info->signing_key_path);
+    extract_roles_file(extractor, options, "auth.token.rootcertbundle",
+                       info->signing_certificates_path);
+}
+
 static void extract_auth(struct extractor *extractor)
 {
     static const char *const file_option_names[] = {"path", "rootcertbundle", "jwks"};
@@ -478,6 +508,9 @@ static void extract_auth(struct extractor *extractor)
     if (strcmp(name, "htpasswd") == 0)
         snprintf(extractor->info.htpasswd_path, sizeof(extractor->info.htpasswd_path), "%.255s",
                  registry_option_get_string(options, "path"));
+    if (strcmp(name, "token") == 0 &&
+        strcmp(registry_option_get_string(options, "issuer"), ISSUER_NAME) == 0)
+        extract_roles(extractor, options);
     extractor->info.token_server_uses_tls =
         strncmp(registry_option_get_string(options, "realm"), "https:", strlen("https:")) == 0;
     /* With autoredirect, clients log in at the address that they pull from. */

@@ -92,7 +92,12 @@ struct registry_config_info {
     char referenced_files[REGISTRY_STRING_LIST_BYTES];
     char certificate_path[REGISTRY_PATH_BYTES]; /* Path in http.tls.certificate. */
     char key_path[REGISTRY_PATH_BYTES];         /* Path in http.tls.key. */
-    char htpasswd_path[REGISTRY_PATH_BYTES];    /* Path in auth.htpasswd.path. */
+    char htpasswd_path[REGISTRY_PATH_BYTES];    /* auth.htpasswd.path or auth.token.htpasswd. */
+    bool has_roles; /* The token server is regha-issuer. Only then are the next four members set. */
+    uint16_t issuer_port;
+    char token_realm[REGISTRY_PATH_BYTES];
+    char signing_key_path[REGISTRY_PATH_BYTES];          /* auth.token.signingkey. */
+    char signing_certificates_path[REGISTRY_PATH_BYTES]; /* auth.token.rootcertbundle. */
     uint16_t warnings_bytes;
     /* Warnings about settings that are valid but unwise. */
     char warnings[REGISTRY_STRING_LIST_BYTES];

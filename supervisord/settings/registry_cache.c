@@ -128,6 +128,17 @@ static int parse_bundle(const uint8_t *bytes, size_t length_bytes, struct parsed
     return r;
 }
 
+int registry_cache_parse_bundle(const uint8_t *bytes, size_t length_bytes,
+                                struct registry_config_info *ret_info, struct err *err)
+{
+    struct parsed_config parsed = {.info.port = 0};
+    const int r = parse_bundle(bytes, length_bytes, &parsed, err);
+
+    *ret_info = parsed.info;
+    explicit_bzero(&parsed, sizeof(parsed));
+    return r;
+}
+
 /*
  * Parses the configuration bundle in a memfd that the launcher has sealed. The memfd must have at
  * least the announced length.

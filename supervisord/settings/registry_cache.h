@@ -83,6 +83,10 @@ int registry_cache_check_login(const struct registry_cache *cache,
                                const struct settings_registry *registry, const uint8_t *bytes,
                                size_t length_bytes, struct err *err);
 
+/* Parses the config.yml of a bundle without caching it. */
+int registry_cache_parse_bundle(const uint8_t *bytes, size_t length_bytes,
+                                struct registry_config_info *ret_info, struct err *err);
+
 /* Drops the entries that no registry in `settings` refers to. */
 void registry_cache_prune(struct registry_cache *cache, const struct settings *settings);
 

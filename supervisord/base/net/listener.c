@@ -16,6 +16,8 @@ int listener_open_tcp(const struct address *address, uint16_t port, int backlog)
     CLEANUP(cleanup_close)
     int fd = socket(storage.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
+    if (fd >= 0 && storage.ss_family == AF_INET6) /* So that "::" includes IPv4. */
+        (void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &(int){0}, sizeof(int));
     /*
      * SO_REUSEADDR allows binding while connections of a previous process linger. IP_FREEBIND allows
      * binding before the address is configured; see ip(7).

@@ -3,11 +3,8 @@
  * http/server - serves /metrics, the status page and the health endpoints for load balancers.
  *
  * reghad owns one server and calls http_server_apply_settings() after each reload. The server
- * listens on the node's address and on loopback, each with its own libmicrohttpd instance
- * (MHD_Daemon); no other module uses that library. The instances have no threads: the event loop
- * watches their epoll descriptors and runs their timeouts. Each response is built completely in
- * memory and then sent by the library. The number of connections and the size and duration of a
- * request are limited, so that no client can block another.
+ * listens on the node's address and on loopback, each with its own base/net/http_listener. Each
+ * response is built completely in memory and then sent by libmicrohttpd.
  */
 #ifndef SUPERVISORD_CONSOLE_HTTP_SERVER_H
 #define SUPERVISORD_CONSOLE_HTTP_SERVER_H

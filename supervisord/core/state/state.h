@@ -57,6 +57,7 @@ struct removal_mark {
 struct breakers;
 struct bundle_replication;
 struct gc_coordinator;
+struct issuer_link;
 
 struct core {
     struct loop *loop;
@@ -85,6 +86,7 @@ struct core {
     struct breakers *breakers;
     struct bundle_replication *bundles;
     struct gc_coordinator *gc_coordinator;
+    struct issuer_link *issuer_link; /* NULL if the issuer's user does not exist. */
     /* IPC channels to the other processes; the entry for reghad itself is NULL. */
     struct channel_client *ipc_clients[WORLD_PROCESS_COUNT];
     struct override_file override_file;

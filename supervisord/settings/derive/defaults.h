@@ -58,6 +58,10 @@ void settings_listen_check_address(struct defaults_context *defaults,
                                    const struct settings_registry *registry,
                                    const struct registry_config_info *info);
 
+/* Sets the issuer's port, and reports settings with which nobody could log in. */
+void settings_roles_derive(struct defaults_context *defaults, struct settings_registry *registry,
+                           const struct registry_config_info *info);
+
 /*
  * Checks that the endpoints in a registry's config.yml remain reachable for clients and after a
  * failover. Where possible, a bad setting is overridden with an environment variable; otherwise

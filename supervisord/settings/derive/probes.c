@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/macro.h"
+#include "base/net/issuer_names.h"
 #include "base/net/url.h"
 
 #define STORE_HEALTH_PROBE_NAME       "store"
@@ -170,15 +171,12 @@ static void make_unique_name(const struct defaults_context *defaults, const char
                  base_name, number);
 }
 
-/*
- * Adds the probe to the virtual router's required probes, unless regha.conf sets `requires` for
- * that router.
- */
-static void add_required_probe(struct defaults_context *defaults, struct settings_router *router,
-                               const char *name)
+static void append_required_probe(struct defaults_context *defaults, struct settings_router *router,
+                                  const char *name)
 {
-    if (value_origin_is_set_in_file(defaults->settings->origins, router->required_probes))
-        return;
+    for (size_t i = 0; i < router->required_probe_count; i++)
+        if (strcmp(router->required_probes[i], name) == 0)
+            return;
     if (router->required_probe_count >= SETTINGS_REQUIRED_PROBES_MAX) {
         report_config_warning(
             defaults, router->params.name,
@@ -188,8 +186,20 @@ static void add_required_probe(struct defaults_context *defaults, struct setting
         return;
     }
     snprintf(router->required_probes[router->required_probe_count++], PROBE_NAME_BYTES, "%s", name);
-    defaults_record_origin(defaults, router, "requires",
-                           "the probes of the services on this virtual router's VIPs");
+    if (!value_origin_is_set_in_file(defaults->settings->origins, router->required_probes))
+        defaults_record_origin(defaults, router, "requires",
+                               "the probes of the services on this virtual router's VIPs");
+}
+
+/*
+ * Adds the probe to the virtual router's required probes, unless regha.conf sets `requires` for
+ * that router.
+ */
+static void add_required_probe(struct defaults_context *defaults, struct settings_router *router,
+                               const char *name)
+{
+    if (!value_origin_is_set_in_file(defaults->settings->origins, router->required_probes))
+        append_required_probe(defaults, router, name);
 }
 
 /* Formats "scheme://address:port". An IPv6 address is put in brackets, and port 0 is omitted. */
@@ -390,6 +400,24 @@ static void add_token_server_probe(const struct registry_probe_context *context,
         return;
     make_unique_name(defaults, TOKEN_PROBE_NAME, probe.name);
     add_required_probe(defaults, router, add_registry_probe(context, &probe)->name);
+}
+
+/* Clients log in at the VIP, so the probe is required even if regha.conf sets `requires`. */
+static void add_issuer_probe(const struct registry_probe_context *context)
+{
+    struct settings *settings = context->defaults->settings;
+    struct probe_params probe = {.type = PROBE_TYPE_HTTP,
+                                 .failure_scope = PROBE_FAILURE_SCOPE_LOCAL,
+                                 .status_range_count = 1,
+                                 .status_ranges = {{ISSUER_HEALTH_STATUS, ISSUER_HEALTH_STATUS}}};
+
+    snprintf(probe.url, sizeof(probe.url), "http%s://127.0.0.1:%u" ISSUER_HEALTH_PATH,
+             context->info->uses_tls ? "s" : "", context->registry->issuer_port);
+    make_unique_name(context->defaults, TOKEN_PROBE_NAME, probe.name);
+    (void)add_registry_probe(context, &probe);
+    for (size_t i = 0; i < settings->router_count; i++)
+        if (strcmp(settings->routers[i].params.name, context->registry->router_name) == 0)
+            append_required_probe(context->defaults, &settings->routers[i], probe.name);
 }
 
 /* Returns a minio probe with this check and URL. A NULL `url` matches any. */
@@ -696,7 +724,9 @@ void settings_probes_add_readiness_probe(struct defaults_context *defaults,
     const struct registry_probe_context context = {defaults, registry, info, storage_probe};
 
     add_read_probe(&context, registry);
-    for (size_t i = 0; i < info->endpoint_count; i++)
+    if (registry->issuer_port != 0)
+        add_issuer_probe(&context);
+    for (size_t i = 0; i < info->endpoint_count && !info->has_roles; i++)
         if (info->endpoints[i].kind == REGISTRY_ENDPOINT_TOKEN_SERVER)
             add_token_server_probe(&context, &info->endpoints[i]);
 }

@@ -380,7 +380,8 @@ static void set_default_credentials(struct defaults_context *defaults,
     struct err ignored_err;
 
     snprintf(name, sizeof(name), SETTINGS_PROBE_CREDENTIAL_FORMAT, registry->params.name);
-    if (registry->credential_name[0] != '\0' || strcmp(info->auth_backend, "token") == 0 ||
+    if (registry->credential_name[0] != '\0' ||
+        (strcmp(info->auth_backend, "token") == 0 && !info->has_roles) ||
         !host->check_credential_file ||
         host->check_credential_file(host->owner, name, &ignored_err) < 0)
         return;
@@ -449,6 +450,7 @@ static void apply_registry_info(struct defaults_context *defaults,
     warn_local_storage(defaults, registry, info);
     warn_duplicate_config_path(defaults, registry);
     set_default_credentials(defaults, registry, info);
+    settings_roles_derive(defaults, registry, info);
     warn_about_standby_cache(defaults, registry);
     settings_store_fill_defaults(defaults, registry, info);
     settings_probes_add_for_backends(defaults, registry, info);

@@ -207,6 +207,9 @@ struct settings_registry {
     char upstream_probe_name[PROBE_NAME_BYTES];
     /* Secret file with the credentials for the default readiness probe, or "". */
     char credential_name[PROBE_NAME_BYTES];
+    bool allows_anonymous_pull;
+    int64_t token_lifetime_ns;
+    uint16_t issuer_port; /* 0 if the registry has no roles. */
     int64_t start_timeout_ns;
     unsigned publish_mode;
     int64_t bundle_quorum_wait_ns;

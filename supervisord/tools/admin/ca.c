@@ -17,7 +17,8 @@
 #define CA_DAYS         3650
 #define CA_RENEWAL_DAYS 730 /* Time for operators to give the next CA certificate to all clients. */
 #define SERVER_DAYS     365
-#define BACKDATE_DAYS   1 /* Tolerates clients whose clock is behind. */
+#define SIGNER_DAYS     (300 * 365) /* From 1970. */
+#define BACKDATE_DAYS   1           /* Tolerates clients whose clock is behind. */
 #define SERIAL_BITS     127
 #define DNS_LABEL_BYTES 63
 #define DNS_LABEL_CHARS "abcdefghijklmnopqrstuvwxyz0123456789-_"
@@ -256,6 +257,22 @@ static int issue(const struct admin_pem_objects *ca, const struct admin_ca_names
         !sign(server.certificates[0], extensions, ca->certificates[0], ca->key))
         return err_set(err, EIO, "cannot create the registry's certificate");
     return admin_pem_encode_pair(&server, pair, err);
+}
+
+int admin_ca_create_token_signer(struct admin_pem_pair *pair, struct err *err)
+{
+    static const struct extension extensions[] = {{NID_basic_constraints, "critical,CA:FALSE"},
+                                                  {NID_key_usage, "critical,digitalSignature"},
+                                                  {NID_undef, NULL}};
+    CLEANUP(admin_pem_free_objects)
+    struct admin_pem_objects signer = {.key = generate_key(), .certificate_count = 1};
+    X509 *certificate = new_certificate(signer.key, BACKDATE_DAYS * SECONDS_PER_DAY, SIGNER_DAYS);
+
+    signer.certificates[0] = certificate;
+    if (!certificate || !set_common_name(certificate, "regha token issuer") ||
+        !sign(certificate, extensions, certificate, signer.key))
+        return err_set(err, EIO, "cannot create the signing key");
+    return admin_pem_encode_pair(&signer, pair, err);
 }
 
 static bool is_signed_by(const struct admin_pem_objects *server, const struct admin_pem_objects *ca)

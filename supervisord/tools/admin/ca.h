@@ -49,6 +49,12 @@ struct admin_ca_request {
 int admin_ca_renew(struct admin_pem_pair *ca, struct admin_pem_pair *server,
                    const struct admin_ca_request *request, struct err *err);
 
+/*
+ * Creates a self-signed pair for signing tokens. It is not from the CA, so that no TLS key can sign
+ * a token, and it is valid whatever the nodes' clocks show.
+ */
+int admin_ca_create_token_signer(struct admin_pem_pair *pair, struct err *err);
+
 /* Returns the time from which a server certificate of this CA is due for renewal. */
 time_t admin_ca_get_renewal_time(const X509 *certificate);
 

@@ -8,6 +8,7 @@
 #include "base/net/url.h"
 #include "base/strbuf.h"
 #include "supervisord/settings/host.h"
+#include "supervisord/tools/admin/access/roles.h"
 #include "supervisord/tools/admin/client.h"
 
 int admin_certificate_load(const struct admin_target *target, struct admin_certificate_files *files,
@@ -123,7 +124,8 @@ static int store_server(struct admin_target *target, const struct admin_pem_pair
     if (key < 0)
         return key;
     const int config = configure_tls(target, certificate_path, key_path, err);
-    return config < 0 ? config : certificate || key || config;
+    const int realm = config < 0 ? config : admin_roles_update_realm(target, err);
+    return realm < 0 ? realm : certificate || key || config || realm;
 }
 
 static int store_ca(const struct admin_target *target, const struct admin_pem_pair *ca,

@@ -20,73 +20,28 @@
 #define CHOSEN_PASSWORD_COST      8
 #define GENERATED_PASSWORD_LENGTH 24
 
-#define ALPHANUMERIC    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
-#define WHITE_SPACE     " \t\r\v\f"
-#define NAME_LENGTH_MAX 255
-#define HASH_LENGTH     60
+#define ALPHANUMERIC "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
 
-bool admin_htpasswd_next(const char **cursor, struct admin_htpasswd_entry *ret_entry)
-{
-    while (*cursor && **cursor != '\0') {
-        const char *line = *cursor, *name = line + strspn(line, WHITE_SPACE);
-        const char *end = strchrnul(name, '\n'), *colon = memchr(name, ':', (size_t)(end - name));
-
-        *cursor = end + (*end == '\n');
-        if (!colon || name[0] == '#')
-            continue;
-        while (strchr(WHITE_SPACE, end[-1]))
-            end--;
-        *ret_entry = (struct admin_htpasswd_entry){.line = line,
-                                                   .name = name,
-                                                   .name_length = (size_t)(colon - name),
-                                                   .hash = colon + 1,
-                                                   .hash_length = (size_t)(end - colon - 1)};
-        return true;
-    }
-    return false;
-}
-
-static bool has_name(const struct admin_htpasswd_entry *entry, const char *name)
-{
-    return entry->name_length == strlen(name) && memcmp(entry->name, name, entry->name_length) == 0;
-}
-
-static bool find_user(const char *text, const char *name, struct admin_htpasswd_entry *ret_entry)
-{
-    struct admin_htpasswd_entry entry;
-    bool is_found = false;
-
-    while (admin_htpasswd_next(&text, &entry)) {
-        if (has_name(&entry, name)) {
-            *ret_entry = entry;
-            is_found = true;
-        }
-    }
-    return is_found;
-}
+#define STRONG_PASSWORD_LENGTH         10
+#define STRONG_PASSWORD_DISTINCT_BYTES 5
 
 bool admin_htpasswd_has_user(const char *text, const char *name)
 {
-    struct admin_htpasswd_entry entry;
+    struct htpasswd_entry entry;
 
-    return find_user(text, name, &entry);
-}
-
-bool admin_htpasswd_is_bcrypt(const struct admin_htpasswd_entry *entry)
-{
-    return entry->hash_length == HASH_LENGTH && string_has_prefix(entry->hash, "$2");
+    return htpasswd_find(text, name, &entry);
 }
 
 int admin_htpasswd_validate_name(const char *name, struct err *err)
 {
-    if (name[0] == '\0' || name[0] == '#' || strlen(name) > NAME_LENGTH_MAX)
+    if (name[0] == '\0' || name[0] == '#' || strlen(name) > HTPASSWD_NAME_LENGTH_MAX)
         return err_set(err, EINVAL, "a user name must have 1 to %d bytes and not start with #",
-                       NAME_LENGTH_MAX);
+                       HTPASSWD_NAME_LENGTH_MAX);
     for (const char *p = name; *p; p++)
         if (*p == ':' || *p == ' ' || ascii_is_control(*p))
             return err_set(err, EINVAL,
                            "a user name cannot contain a colon, a space or a control character");
-    if (strcmp(name, ADMIN_HTPASSWD_PROBE_USER) == 0)
+    if (strcmp(name, HTPASSWD_PROBE_USER) == 0)
         return err_set(err, EINVAL, "the user %s is reserved for regha's probes", name);
     return 0;
 }
@@ -120,51 +75,62 @@ int admin_htpasswd_parse_password(const char *bytes, size_t length,
 }
 
 /* `setting` is a salt or a complete hash. */
-static bool compute_hash(const char *password, const char *setting, char hash[HASH_LENGTH + 1])
+static bool compute_hash(const char *password, const char *setting,
+                         char hash[HTPASSWD_HASH_LENGTH + 1])
 {
     struct crypt_data data = {.initialized = 0};
     const char *result = crypt_rn(password, setting, &data, sizeof(data));
-    const bool is_valid = result && strlen(result) == HASH_LENGTH;
+    const bool is_valid = result && strlen(result) == HTPASSWD_HASH_LENGTH;
 
     if (is_valid)
-        memcpy(hash, result, HASH_LENGTH + 1);
+        memcpy(hash, result, HTPASSWD_HASH_LENGTH + 1);
     explicit_bzero(&data, sizeof(data));
     return is_valid;
 }
 
 static bool has_password(const char *text, const char *name, const char *password)
 {
-    char stored[HASH_LENGTH + 1] = "", computed[HASH_LENGTH + 1];
-    struct admin_htpasswd_entry entry;
+    char stored[HTPASSWD_HASH_LENGTH + 1] = "", computed[HTPASSWD_HASH_LENGTH + 1];
+    struct htpasswd_entry entry;
 
-    if (!find_user(text, name, &entry) || !admin_htpasswd_is_bcrypt(&entry))
+    if (!htpasswd_find(text, name, &entry) || !htpasswd_is_bcrypt(&entry))
         return false;
-    memcpy(stored, entry.hash, HASH_LENGTH);
+    memcpy(stored, entry.hash, HTPASSWD_HASH_LENGTH);
     return compute_hash(password, stored, computed) && strcmp(stored, computed) == 0;
 }
 
-/* Removes all lines of the user, and appends a new one unless `hash` is NULL. */
-static int replace_lines(char **text, const char *name, const char *hash, struct err *err)
+/* Removes all lines of the user, and appends a new one unless `user` is NULL. */
+static int replace_lines(char **text, const char *name, const struct htpasswd_entry *user,
+                         struct err *err)
 {
     const char *cursor = *text ? *text : "", *copied_until = cursor;
-    const size_t size = strlen(cursor) + strlen(name) + HASH_LENGTH + sizeof("\n:\n");
-    struct admin_htpasswd_entry entry;
+    const size_t size = strlen(cursor) + strlen(name) +
+                        (user ? user->hash_length + user->rights.patterns_length : 0) +
+                        sizeof("\n:admin::\n");
+    struct htpasswd_entry entry;
     char *edited = malloc(size);
 
     if (!edited)
         return err_set(err, ENOMEM, "out of memory");
     struct strbuf buffer = strbuf_from_buffer(edited, size);
-    while (admin_htpasswd_next(&cursor, &entry)) {
-        if (has_name(&entry, name)) {
+    while (htpasswd_next(&cursor, &entry)) {
+        if (htpasswd_has_name(&entry, name)) {
             strbuf_add_bytes(&buffer, copied_until, (size_t)(entry.line - copied_until));
             copied_until = cursor;
         }
     }
     strbuf_add(&buffer, copied_until);
-    if (hash)
-        strbuf_format(&buffer, "%s%s:%s\n",
-                      buffer.length > 0 && edited[buffer.length - 1] != '\n' ? "\n" : "", name,
-                      hash);
+    if (user) {
+        const struct htpasswd_rights *rights = &user->rights;
+
+        strbuf_format(&buffer,
+                      "%s%s:", buffer.length > 0 && edited[buffer.length - 1] != '\n' ? "\n" : "",
+                      name);
+        if (!htpasswd_is_unlimited(rights))
+            strbuf_format(&buffer, "%s:%.*s:", htpasswd_get_role_name(rights->role),
+                          (int)rights->patterns_length, rights->patterns);
+        strbuf_format(&buffer, "%.*s\n", (int)user->hash_length, user->hash);
+    }
     free(*text);
     *text = edited;
     return 1;
@@ -175,14 +141,59 @@ int admin_htpasswd_set_user(char **text, const char *name,
 {
     const unsigned long cost =
         password->is_generated ? GENERATED_PASSWORD_COST : CHOSEN_PASSWORD_COST;
-    char salt[CRYPT_GENSALT_OUTPUT_SIZE], hash[HASH_LENGTH + 1];
+    char salt[CRYPT_GENSALT_OUTPUT_SIZE], hash[HTPASSWD_HASH_LENGTH + 1];
 
     if (has_password(*text, name, password->text))
         return 0;
     if (!crypt_gensalt_rn("$2y$", cost, NULL, 0, salt, sizeof(salt)) ||
         !compute_hash(password->text, salt, hash))
         return err_set_from_errno(err, "cannot compute a bcrypt hash");
-    return replace_lines(text, name, hash, err);
+    struct htpasswd_entry user = {.rights.role = HTPASSWD_ROLE_ADMIN};
+    (void)htpasswd_find(*text, name, &user);
+    user.hash = hash;
+    user.hash_length = HTPASSWD_HASH_LENGTH;
+    return replace_lines(text, name, &user, err);
+}
+
+int admin_htpasswd_set_rights(char **text, const char *name, const struct htpasswd_rights *rights,
+                              struct err *err)
+{
+    struct htpasswd_entry user;
+
+    if (!htpasswd_find(*text, name, &user))
+        return err_set(err, ENOENT, "there is no user %.64s", name);
+    if (user.rights.role == rights->role &&
+        user.rights.patterns_length == rights->patterns_length &&
+        memcmp(user.rights.patterns, rights->patterns, rights->patterns_length) == 0)
+        return 0;
+    user.rights = *rights;
+    user.hash_length = strcspn(user.hash, ":\r\n"); /* A comment field would be read as the hash. */
+    return replace_lines(text, name, &user, err);
+}
+
+int admin_htpasswd_validate_pattern(const char *pattern, struct err *err)
+{
+    const size_t length = strlen(pattern);
+
+    if (length > 0 && strspn(pattern, ALPHANUMERIC "._-/*") == length && !strstr(pattern, "//") &&
+        ascii_is_alnum_or(pattern[0], "*") && ascii_is_alnum_or(pattern[length - 1], "*"))
+        return 0;
+    return err_set(err, EINVAL,
+                   "\"%.64s\" is not a repository such as team/app or a pattern such as 'team/*'; "
+                   "omit the host and the tag, and repeat --repository for several",
+                   pattern);
+}
+
+bool admin_htpasswd_is_weak(const char *name, const struct admin_htpasswd_password *password)
+{
+    const char *text = password->text;
+    size_t distinct_count = 0;
+
+    for (const char *p = text; *p != '\0'; p++)
+        distinct_count += strchr(text, *p) == p;
+    return strlen(text) < STRONG_PASSWORD_LENGTH ||
+           distinct_count < STRONG_PASSWORD_DISTINCT_BYTES ||
+           strspn(text, "0123456789") == strlen(text) || strcasecmp(text, name) == 0;
 }
 
 int admin_htpasswd_remove_user(char **text, const char *name, struct err *err)
@@ -196,7 +207,7 @@ static int generate_credential(char **ret_credential, struct err *err)
     char *credential;
 
     admin_htpasswd_generate_password(&password);
-    if (asprintf(&credential, ADMIN_HTPASSWD_PROBE_USER ":%s\n", password.text) < 0)
+    if (asprintf(&credential, HTPASSWD_PROBE_USER ":%s\n", password.text) < 0)
         return err_set(err, ENOMEM, "out of memory");
     *ret_credential = credential;
     return 0;
@@ -205,7 +216,7 @@ static int generate_credential(char **ret_credential, struct err *err)
 int admin_htpasswd_set_probe_user(char **text, char **credential, struct err *err)
 {
     struct admin_htpasswd_password password;
-    char name[NAME_LENGTH_MAX + 1];
+    char name[HTPASSWD_NAME_LENGTH_MAX + 1];
 
     if (!*credential && generate_credential(credential, err) < 0)
         return -ENOMEM;
@@ -213,7 +224,7 @@ int admin_htpasswd_set_probe_user(char **text, char **credential, struct err *er
     if (!colon || colon == *credential)
         return err_set(err, EINVAL, "the probes' credential is not of the form user:password");
     snprintf(name, sizeof(name), "%.*s", (int)(colon - *credential), *credential);
-    const bool is_own_user = strcmp(name, ADMIN_HTPASSWD_PROBE_USER) == 0;
+    const bool is_own_user = strcmp(name, HTPASSWD_PROBE_USER) == 0;
     if (!is_own_user && admin_htpasswd_has_user(*text, name))
         return 0;
     if (admin_htpasswd_parse_password(colon + 1, strlen(colon + 1), &password, err) < 0)

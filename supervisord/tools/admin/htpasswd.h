@@ -2,9 +2,7 @@
 /*
  * htpasswd - edits the registry's list of users and password hashes.
  *
- * Lines are read as Distribution reads them: "name:bcrypt hash" with surrounding white space
- * ignored, comments start with '#', and the last line of a name counts. Other users' lines and
- * comments are never changed.
+ * base/text/htpasswd.h describes the format. Other users' lines and comments are never changed.
  *
  * `*text` is allocated, or NULL for a file that does not exist. An edit replaces it and returns 1,
  * returns 0 if nothing had to change, or returns a negative errno with `*text` unchanged.
@@ -16,32 +14,14 @@
 #include <stddef.h>
 
 #include "base/err.h"
-
-/* The user as which regha's probes log in. */
-#define ADMIN_HTPASSWD_PROBE_USER "regha-probe"
-
-/* bcrypt uses only the first 72 bytes of a password. */
-#define ADMIN_HTPASSWD_PASSWORD_BYTES 73
+#include "base/text/htpasswd.h"
 
 struct admin_htpasswd_password {
-    char text[ADMIN_HTPASSWD_PASSWORD_BYTES];
+    char text[HTPASSWD_PASSWORD_BYTES];
     bool is_generated; /* Too long to guess, so that a cheap hash suffices. */
 };
 
-/* One user's line. The strings point into the file and are not NUL-terminated. */
-struct admin_htpasswd_entry {
-    const char *name, *hash;
-    size_t name_length, hash_length;
-    const char *line; /* The line ends where the cursor points. */
-};
-
-/* Reads the next user's line and advances `*cursor`, which may be NULL. Returns false at the end. */
-bool admin_htpasswd_next(const char **cursor, struct admin_htpasswd_entry *ret_entry);
-
 bool admin_htpasswd_has_user(const char *text, const char *name);
-
-/* Returns false for the MD5, SHA-1 and crypt hashes of htpasswd(1), which the registry rejects. */
-bool admin_htpasswd_is_bcrypt(const struct admin_htpasswd_entry *entry);
 
 /* Returns 0, or -EINVAL if the registry or a client cannot use the name, or if it is reserved. */
 int admin_htpasswd_validate_name(const char *name, struct err *err);
@@ -52,7 +32,16 @@ void admin_htpasswd_generate_password(struct admin_htpasswd_password *ret_passwo
 int admin_htpasswd_parse_password(const char *bytes, size_t length,
                                   struct admin_htpasswd_password *ret_password, struct err *err);
 
-/* Adds the user or changes the password. */
+/* Whether the password is short, repetitive, a number or the user's name. */
+bool admin_htpasswd_is_weak(const char *name, const struct admin_htpasswd_password *password);
+
+int admin_htpasswd_validate_pattern(const char *pattern, struct err *err);
+
+/* Changes the rights of an existing user. The patterns must be valid. */
+int admin_htpasswd_set_rights(char **text, const char *name, const struct htpasswd_rights *rights,
+                              struct err *err);
+
+/* Adds the user as an admin, or changes the password and keeps the rights. */
 int admin_htpasswd_set_user(char **text, const char *name,
                             const struct admin_htpasswd_password *password, struct err *err);
 int admin_htpasswd_remove_user(char **text, const char *name, struct err *err);

@@ -11,10 +11,10 @@
 
 #define ATTEMPTS_MAX 5
 
-const char *admin_target_take_option(int *argc, char **argv)
+const char *admin_target_take_value(int *argc, char **argv, const char *option)
 {
     for (int i = 0; i + 1 < *argc; i++) {
-        if (strcmp(argv[i], "--registry") != 0)
+        if (strcmp(argv[i], option) != 0)
             continue;
         const char *name = argv[i + 1];
         *argc -= 2;
@@ -22,6 +22,11 @@ const char *admin_target_take_option(int *argc, char **argv)
         return name;
     }
     return NULL;
+}
+
+const char *admin_target_take_option(int *argc, char **argv)
+{
+    return admin_target_take_value(argc, argv, "--registry");
 }
 
 bool admin_target_take_flag(int *argc, char **argv, const char *flag)
@@ -96,6 +101,26 @@ int admin_target_run(struct admin_call *call, const char *name, admin_target_han
     return r;
 }
 
+int admin_target_for_each(struct admin_change *change, admin_target_handler *handler,
+                          const void *argument, struct err *err)
+{
+    int result = 0;
+
+    for (size_t i = 0; change->settings && i < change->settings->registry_count; i++) {
+        struct admin_target target = {.change = NULL};
+        int r =
+            admin_target_open(change, change->settings->registries[i].params.name, &target, err);
+
+        if (r == 0)
+            r = handler(&target, argument, err);
+        admin_target_close(&target);
+        if (r < 0)
+            return r;
+        result = r > result ? r : result;
+    }
+    return result;
+}
+
 int admin_target_copy_file(const struct admin_target *target, const char *path, char **ret_text,
                            struct err *err)
 {
@@ -128,8 +153,11 @@ int admin_target_set_keys(struct admin_target *target, const struct admin_target
     if (r == 0 && !yaml)
         return err_set(err, ENOENT, "%s cannot be read", path);
     for (; r >= 0 && keys->path; keys++)
-        r = keys->is_yaml ? yaml_edit_set(&yaml, keys->path, keys->value, err)
-                          : yaml_edit_set_string(&yaml, keys->path, keys->value, err);
+        if (!keys->value)
+            r = yaml_edit_remove(&yaml, keys->path, err);
+        else
+            r = keys->is_yaml ? yaml_edit_set(&yaml, keys->path, keys->value, err)
+                              : yaml_edit_set_string(&yaml, keys->path, keys->value, err);
     if (r >= 0)
         r = admin_target_put_file(target, path, yaml, ADMIN_ACCESS_REGISTRY, err);
     free(yaml);

@@ -15,7 +15,10 @@ struct admin_target {
     struct registry_config_info info; /* config.yml with the edits so far. */
 };
 
-/* Removes "--registry NAME" from a command's arguments. Returns NAME, or NULL. */
+/* Removes the first "OPTION VALUE" from a command's arguments. Returns VALUE, or NULL. */
+const char *admin_target_take_value(int *argc, char **argv, const char *option);
+
+/* Does that for "--registry NAME". */
 const char *admin_target_take_option(int *argc, char **argv);
 
 /* Removes `flag` from a command's arguments. Returns whether it was present. */
@@ -39,9 +42,13 @@ typedef int admin_target_handler(struct admin_target *target, const void *argume
 int admin_target_run(struct admin_call *call, const char *name, admin_target_handler *handler,
                      const void *argument, struct err *err);
 
+/* Calls `handler` for each registry of a change. Returns the first error, or the largest result. */
+int admin_target_for_each(struct admin_change *change, admin_target_handler *handler,
+                          const void *argument, struct err *err);
+
 struct admin_target_key {
-    const char *path, *value;
-    bool is_yaml; /* `value` is not a string to quote but YAML, such as "true". */
+    const char *path, *value; /* A NULL value removes the key. */
+    bool is_yaml;             /* `value` is not a string to quote but YAML, such as "true". */
 };
 
 /* Sets keys of config.yml, up to one with a NULL path, and updates `target->info`. */

@@ -4,83 +4,36 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <json.h>
 
 #include "base/cleanup.h"
-#include "supervisord/tools/admin/config/disk.h"
-#include "supervisord/tools/admin/target.h"
+#include "base/net/url.h"
+#include "base/strbuf.h"
+#include "supervisord/tools/admin/access/login.h"
+#include "supervisord/tools/admin/access/roles.h"
+#include "supervisord/tools/admin/access/signing_key.h"
 
-/* A registry's login files. The strings are allocated, or NULL for a file that does not exist. */
-struct login {
-    struct admin_target *target;
-    char *htpasswd, *credential;
-    char credential_path[PATH_MAX];
+#define TOKEN_LEEWAY_S 60 /* The registry accepts a token this long after its expiry. */
+
+struct user_arguments {
+    const char *name;
+    struct admin_htpasswd_password password; /* From standard input, or "". */
+    bool has_rights;
+    struct htpasswd_rights rights;
+    char patterns[4096];
+    struct admin_roles_realm realm;
 };
 
-static void free_login(struct login *login)
-{
-    free(login->htpasswd);
-    free(login->credential);
-}
-
-static bool is_login_on(const struct login *login)
-{
-    return login->target->info.auth_backend[0] != '\0';
-}
-
-static bool is_regular_file(const char *path)
-{
-    struct stat status;
-
-    return stat(path, &status) == 0 && S_ISREG(status.st_mode);
-}
-
-static int load_login(struct login *login, struct err *err)
-{
-    const struct admin_target *target = login->target;
-    const struct settings_registry *registry = target->registry;
-    const char *path = target->info.htpasswd_path;
-    char default_path[PATH_MAX];
-
-    if (is_login_on(login) && strcmp(target->info.auth_backend, "htpasswd") != 0)
-        return err_set(err, EPERM,
-                       "registry %s uses %s authentication, not htpasswd: manage its users on that "
-                       "server",
-                       registry->params.name, target->info.auth_backend);
-    if (registry->credential_name[0] != '\0')
-        snprintf(login->credential_path, PATH_MAX, ADMIN_CREDENTIALS_DIR "/%s",
-                 registry->credential_name);
-    else
-        snprintf(login->credential_path, PATH_MAX,
-                 ADMIN_CREDENTIALS_DIR "/" SETTINGS_PROBE_CREDENTIAL_FORMAT, registry->params.name);
-    if (!is_login_on(login))
-        path = admin_target_format_path(target, "htpasswd", default_path);
-    if (admin_target_copy_file(target, path, &login->htpasswd, err) < 0 ||
-        admin_target_copy_file(target, login->credential_path, &login->credential, err) < 0)
-        return -ENOMEM;
-    const struct admin_file *file = login->htpasswd ? admin_change_get(target->change, path) : NULL;
-    if (file && file->length != strlen(file->data))
-        return err_set(err, EINVAL, "%s contains NUL bytes: save it as UTF-8, not UTF-16", path);
-    if (!login->htpasswd && is_login_on(login) && is_regular_file(path))
-        return err_set(
-            err, EPERM,
-            "%.120s is not part of the cluster's configuration: set its path in config.yml, not "
-            "in the environment, and remove it from local_files",
-            path);
-    return 0;
-}
-
-static bool is_probe_user(const struct login *login, const char *name, size_t length)
+static bool is_probe_user(const struct admin_login *login, const char *name, size_t length)
 {
     const char *credential = login->credential ? login->credential : "";
 
     return strcspn(credential, ":") == length && strncmp(credential, name, length) == 0;
 }
 
-static int refuse_probe_user(const struct login *login, const char *name, struct err *err)
+static int refuse_probe_user(const struct admin_login *login, const char *name, struct err *err)
 {
     if (!is_probe_user(login, name, strlen(name)))
         return 0;
@@ -88,91 +41,53 @@ static int refuse_probe_user(const struct login *login, const char *name, struct
                    login->credential_path);
 }
 
-/* Points config.yml to the file. Returns 1 if that changed it. */
-static int configure_login(const struct login *login, const char *path, struct err *err)
-{
-    struct admin_target *target = login->target;
-    const struct admin_target_key keys[] = {{.path = "auth.htpasswd.realm", .value = "registry"},
-                                            {.path = "auth.htpasswd.path", .value = path},
-                                            {.path = NULL}};
-
-    if (strcmp(target->info.htpasswd_path, path) == 0)
-        return 0;
-    const int r = admin_target_set_keys(target, is_login_on(login) ? keys + 1 : keys, err);
-    if (r >= 0 && strcmp(target->info.htpasswd_path, path) != 0)
-        return err_set(err, EPERM,
-                       "the registry's environment overrides auth in config.yml: move the "
-                       "REGISTRY_AUTH variables into that file");
-    return r;
-}
-
 /*
- * Puts the files into the change and turns the login on. An htpasswd file in a directory that regha
- * may not write is copied next to config.yml. Returns 1 if anything changed.
- */
-static int store_login(struct login *login, struct err *err)
-{
-    struct admin_target *target = login->target;
-    const char *current_path = target->info.htpasswd_path;
-    char path[PATH_MAX];
-
-    if (admin_disk_is_writable_path(target->settings, current_path))
-        snprintf(path, sizeof(path), "%s", current_path);
-    else if (admin_change_get(target->change, admin_target_format_path(target, "htpasswd", path)) &&
-             is_login_on(login) && login->htpasswd && is_regular_file(current_path))
-        return err_set(err, EEXIST, "cannot copy %.100s to %.100s, which exists", current_path,
-                       path);
-    if (admin_htpasswd_set_probe_user(&login->htpasswd, &login->credential, err) < 0)
-        return -EINVAL;
-    const int users =
-        admin_target_put_file(target, path, login->htpasswd, ADMIN_ACCESS_REGISTRY, err);
-    if (users < 0)
-        return users;
-    const int probe = admin_target_put_file(target, login->credential_path, login->credential,
-                                            ADMIN_ACCESS_ROOT, err);
-    if (probe < 0)
-        return probe;
-    const int config = configure_login(login, path, err);
-    return config < 0 ? config : users || probe || config;
-}
-
-/*
- * Adds the user with `password`, which is generated if it is "". An existing user keeps its
+ * Adds the user with `user->password`, which is generated if it is "". An existing user keeps its
  * password in that case, unless `should_reset`.
  */
-static int add_user(struct admin_target *target, const char *name,
-                    struct admin_htpasswd_password *password, bool should_reset, struct err *err)
+static int add_user(struct admin_target *target, struct user_arguments *user, bool should_reset,
+                    struct err *err)
 {
-    CLEANUP(free_login) struct login login = {.target = target};
-    int r = admin_htpasswd_validate_name(name, err);
+    CLEANUP(admin_login_free) struct admin_login login = {.target = target};
+    struct admin_htpasswd_password *password = &user->password;
+    int r = admin_htpasswd_validate_name(user->name, err);
 
     if (r == 0)
-        r = load_login(&login, err);
-    if (r == 0)
-        r = refuse_probe_user(&login, name, err);
+        r = admin_login_load(&login, err);
     if (r < 0)
         return r;
+    if (user->has_rights && !target->info.has_roles && !htpasswd_is_unlimited(&user->rights))
+        return err_set(err, EPERM,
+                       "this registry has no roles, so every user is an admin; "
+                       "`reghactl user enable-roles` turns them on");
     if (password->text[0] == '\0' &&
-        (should_reset || !admin_htpasswd_has_user(login.htpasswd, name)))
+        (should_reset || !admin_htpasswd_has_user(login.htpasswd, user->name)))
         admin_htpasswd_generate_password(password);
-    if (password->text[0] != '\0')
-        r = admin_htpasswd_set_user(&login.htpasswd, name, password, err);
-    return r < 0 ? r : store_login(&login, err);
+    if (password->text[0] != '\0' || !user->has_rights)
+        r = refuse_probe_user(&login, user->name, err);
+    if (r == 0 && password->text[0] != '\0')
+        r = admin_htpasswd_set_user(&login.htpasswd, user->name, password, err);
+    if (r >= 0 && user->has_rights)
+        r = admin_htpasswd_set_rights(&login.htpasswd, user->name, &user->rights, err);
+    return r < 0 ? r : admin_login_store(&login, err);
 }
 
 int admin_user_enable_login(struct admin_change *change, const char *name,
                             struct admin_htpasswd_password *ret_password, struct err *err)
 {
     CLEANUP(admin_target_close) struct admin_target target = {.change = NULL};
-    const int r = admin_target_open(change, NULL, &target, err);
+    struct user_arguments user = {.name = name};
+    int r = admin_target_open(change, NULL, &target, err);
 
-    *ret_password = (struct admin_htpasswd_password){.is_generated = false};
-    return r < 0 ? r : add_user(&target, name, ret_password, false, err);
+    if (r == 0)
+        r = add_user(&target, &user, false, err);
+    *ret_password = user.password;
+    return r;
 }
 
 static int read_password(struct admin_htpasswd_password *ret_password, struct err *err)
 {
-    char bytes[2 * ADMIN_HTPASSWD_PASSWORD_BYTES];
+    char bytes[2 * HTPASSWD_PASSWORD_BYTES];
 
     if (isatty(STDIN_FILENO))
         return err_set(err, EINVAL,
@@ -193,33 +108,73 @@ static void print_password(const struct admin_call *call, const char *name, cons
         fprintf(call->out, "Password of %s (shown only once): %s\n", name, password);
 }
 
-struct user_arguments {
-    const char *name;
-    struct admin_htpasswd_password password; /* From standard input, or "". */
-};
+static bool find_user(const struct admin_target *target, const char *name,
+                      struct htpasswd_entry *ret_entry)
+{
+    const struct admin_file *file =
+        target->info.has_roles ? admin_change_get(target->change, target->info.htpasswd_path)
+                               : NULL;
+
+    return file && htpasswd_find(file->data, name, ret_entry);
+}
+
+static void print_rights(const struct htpasswd_rights *rights, FILE *out)
+{
+    fprintf(out, "%s%s%.*s", htpasswd_get_role_name(rights->role),
+            rights->patterns_length > 0 ? " on " : "", (int)rights->patterns_length,
+            rights->patterns);
+}
+
+static void print_remaining_access(const struct admin_target *target, const char *name)
+{
+    const struct admin_call *call = target->change->call;
+    const int seconds = target->info.has_roles
+                            ? (int)(target->registry->token_lifetime_ns / NS_PER_S) + TOKEN_LEEWAY_S
+                            : 0;
+
+    if (call->json)
+        json_object_object_add(call->json, "remaining_access_seconds",
+                               json_object_new_int(seconds));
+    if (seconds > 0)
+        fprintf(call->out, "Tokens that %s already has stay valid for up to %d s.", name, seconds);
+    else
+        fprintf(call->out, "New requests of %s are refused from now on.", name);
+    fputs(" Transfers in progress finish.\n", call->out);
+}
 
 static int run_add(struct admin_target *target, const void *argument, struct err *err)
 {
-    const struct user_arguments *arguments = argument;
-    const char *name = arguments->name;
-    struct admin_htpasswd_password password = arguments->password;
+    struct user_arguments user = *(const struct user_arguments *)argument;
     const struct admin_call *call = target->change->call;
     const bool was_open = target->info.auth_backend[0] == '\0';
-    int r = add_user(target, name, &password, call->is_forced, err);
+    struct htpasswd_entry entry;
+    const bool had_tokens = find_user(target, user.name, &entry);
+    int r = add_user(target, &user, call->is_forced, err);
 
     if (r < 0)
         return r;
     r = admin_change_commit(target->change, err);
     /* After a timeout the change may still take effect, and the password cannot be shown later. */
-    if (password.is_generated && !call->is_dry_run && (r == 0 || r == -ETIMEDOUT))
-        print_password(call, name, password.text);
+    if (user.password.is_generated && !call->is_dry_run && (r == 0 || r == -ETIMEDOUT))
+        print_password(call, user.name, user.password.text);
     if (r < 0)
         return r;
-    if (password.text[0] == '\0')
+    if (user.password.text[0] == '\0' && !user.has_rights)
         fprintf(call->out,
-                "The user %s exists. To change its password, add --force or "
-                "--password-stdin.\n",
-                name);
+                "The user %s exists. To change its password, add --force or --password-stdin.\n",
+                user.name);
+    if (user.password.text[0] != '\0' && admin_htpasswd_is_weak(user.name, &user.password))
+        fprintf(
+            call->out,
+            "Warning: this password is easy to guess. `reghactl user add %s --force` generates one.\n",
+            user.name);
+    if (!call->is_dry_run && find_user(target, user.name, &entry)) {
+        fprintf(call->out, "Role of %s: ", user.name);
+        print_rights(&entry.rights, call->out);
+        fputc('\n', call->out);
+    }
+    if (had_tokens && call->is_changed && !call->is_dry_run)
+        print_remaining_access(target, user.name);
     if (was_open && !call->is_dry_run)
         fputs("The registry now requires a login.\n", call->out);
     if (!target->info.uses_tls && call->is_changed)
@@ -229,28 +184,28 @@ static int run_add(struct admin_target *target, const void *argument, struct err
     return 0;
 }
 
-static size_t count_users(const struct login *login)
+static size_t count_users(const struct admin_login *login)
 {
-    struct admin_htpasswd_entry entry;
+    struct htpasswd_entry entry;
     size_t count = 0;
 
-    for (const char *cursor = login->htpasswd; admin_htpasswd_next(&cursor, &entry);)
+    for (const char *cursor = login->htpasswd; htpasswd_next(&cursor, &entry);)
         count += !is_probe_user(login, entry.name, entry.name_length);
     return count;
 }
 
 static int run_remove(struct admin_target *target, const void *argument, struct err *err)
 {
-    CLEANUP(free_login) struct login login = {.target = target};
+    CLEANUP(admin_login_free) struct admin_login login = {.target = target};
     const char *name = ((const struct user_arguments *)argument)->name;
     FILE *out = target->change->call->out;
-    int r = load_login(&login, err);
+    int r = admin_login_load(&login, err);
 
     if (r == 0)
         r = refuse_probe_user(&login, name, err);
     if (r < 0)
         return r;
-    if (!is_login_on(&login))
+    if (!admin_login_is_on(&login))
         return err_set(err, EPERM,
                        "the registry requires no login, so anyone can use it; "
                        "`reghactl user add NAME` turns the login on");
@@ -259,25 +214,48 @@ static int run_remove(struct admin_target *target, const void *argument, struct 
         fprintf(out, "There is no user %s.\n", name);
     if (r <= 0)
         return r;
-    r = store_login(&login, err);
+    r = admin_login_store(&login, err);
     if (r >= 0)
         r = admin_change_commit(target->change, err);
+    if (r == 0 && !target->change->call->is_dry_run)
+        print_remaining_access(target, name);
     if (r == 0 && count_users(&login) == 0)
         fputs("No user is left. The registry refuses all clients until `reghactl user add NAME`.\n",
               out);
     return r;
 }
 
-static void print_user(const struct login *login, const struct admin_htpasswd_entry *entry,
+static struct json_object *list_patterns(const struct htpasswd_rights *rights)
+{
+    struct json_object *list = json_object_new_array();
+
+    for (size_t start = 0, length; start < rights->patterns_length; start += length + 1) {
+        length = strcspn(rights->patterns + start, ",:");
+        json_object_array_add(list,
+                              json_object_new_string_len(rights->patterns + start, (int)length));
+    }
+    return list;
+}
+
+static void print_user(const struct admin_login *login, struct htpasswd_entry *entry,
                        struct json_object *users)
 {
+    const bool has_roles = login->target->info.has_roles;
     const bool is_probe = is_probe_user(login, entry->name, entry->name_length);
-    const bool is_bcrypt = admin_htpasswd_is_bcrypt(entry);
+    const bool is_bcrypt = htpasswd_is_bcrypt(entry);
+    FILE *out = login->target->change->call->out;
 
+    if (has_roles && htpasswd_has_name(entry, HTPASSWD_PROBE_USER))
+        entry->rights = (struct htpasswd_rights){HTPASSWD_ROLE_PULL, "", 0};
     if (!users) {
-        fprintf(login->target->change->call->out, "%.*s%s%s\n", (int)entry->name_length,
-                entry->name, is_probe ? "  (regha's probes)" : "",
-                is_bcrypt ? "" : "  (cannot log in: the hash is not bcrypt)");
+        fprintf(out, "%.*s%s", (int)entry->name_length, entry->name, has_roles ? "  " : "");
+        if (has_roles)
+            print_rights(&entry->rights, out);
+        fprintf(out, "%s%s%s\n", is_probe ? "  (regha's probes)" : "",
+                is_bcrypt ? "" : "  (cannot log in: the hash is not bcrypt)",
+                has_roles || htpasswd_is_unlimited(&entry->rights)
+                    ? ""
+                    : "  (cannot log in while roles are off)");
         return;
     }
     struct json_object *user = json_object_new_object();
@@ -285,48 +263,125 @@ static void print_user(const struct login *login, const struct admin_htpasswd_en
                            json_object_new_string_len(entry->name, (int)entry->name_length));
     json_object_object_add(user, "probe", json_object_new_boolean(is_probe));
     json_object_object_add(user, "bcrypt", json_object_new_boolean(is_bcrypt));
+    json_object_object_add(user, "role",
+                           json_object_new_string(htpasswd_get_role_name(entry->rights.role)));
+    json_object_object_add(user, "repositories", list_patterns(&entry->rights));
     json_object_array_add(users, user);
 }
 
 static int run_list(struct admin_target *target, const void *unused, struct err *err)
 {
-    CLEANUP(free_login) struct login login = {.target = target};
+    CLEANUP(admin_login_free) struct admin_login login = {.target = target};
     const struct admin_call *call = target->change->call;
-    const int r = load_login(&login, err);
-    struct admin_htpasswd_entry entry;
+    const int r = admin_login_load(&login, err);
+    struct htpasswd_entry entry;
 
     (void)unused;
     if (r < 0)
         return r;
     struct json_object *users = call->json ? json_object_new_array() : NULL;
     if (call->json) {
-        json_object_object_add(call->json, "login", json_object_new_boolean(is_login_on(&login)));
+        json_object_object_add(call->json, "login",
+                               json_object_new_boolean(admin_login_is_on(&login)));
+        json_object_object_add(call->json, "roles",
+                               json_object_new_boolean(target->info.has_roles));
         json_object_object_add(call->json, "users", users);
     }
-    if (!is_login_on(&login)) {
+    if (!admin_login_is_on(&login)) {
         fputs("The registry requires no login. `reghactl user add NAME` turns it on.\n", stderr);
         return 0;
     }
-    for (const char *cursor = login.htpasswd; admin_htpasswd_next(&cursor, &entry);)
+    for (const char *cursor = login.htpasswd; htpasswd_next(&cursor, &entry);)
         print_user(&login, &entry, users);
     return 0;
+}
+
+static int run_enable_roles(struct admin_target *target, const void *argument, struct err *err)
+{
+    const struct admin_call *call = target->change->call;
+    const struct registry_config_info *info = &target->info;
+    const int r = admin_roles_set(target, &((const struct user_arguments *)argument)->realm, err);
+
+    if (r < 0)
+        return r;
+    fprintf(call->out, "Clients must reach TCP port %u, because they log in at %s\n",
+            info->issuer_port, info->token_realm);
+    if (call->json)
+        json_object_object_add(call->json, "realm", json_object_new_string(info->token_realm));
+    return admin_change_commit(target->change, err);
+}
+
+static int run_rotate_key(struct admin_call *call, struct err *err)
+{
+    const int r = admin_signing_key_rotate(call, err);
+
+    if (r == 0 && !call->is_changed)
+        return err_set(err, EPERM, "no registry has roles, so there is no signing key");
+    return r;
+}
+
+static int take_rights(int *argc, char **argv, struct user_arguments *user, struct err *err)
+{
+    const char *role = admin_target_take_value(argc, argv, "--role"), *pattern;
+    struct strbuf patterns = strbuf_from_buffer(user->patterns, sizeof(user->patterns));
+
+    while ((pattern = admin_target_take_value(argc, argv, "--repository"))) {
+        if (admin_htpasswd_validate_pattern(pattern, err) < 0)
+            return -EINVAL;
+        strbuf_add_item(&patterns, ",", "%s", pattern);
+    }
+    if (patterns.is_truncated)
+        return err_set(err, E2BIG, "a user's patterns must be shorter than %zu bytes together",
+                       patterns.size);
+    if (!role)
+        return patterns.length > 0 ? err_set(err, EINVAL, "--repository needs --role") : 0;
+    user->has_rights = true;
+    user->rights = (struct htpasswd_rights){htpasswd_parse_role(role, strlen(role)), user->patterns,
+                                            patterns.length};
+    return user->rights.role < HTPASSWD_ROLE_COUNT
+               ? 0
+               : err_set(err, EINVAL, "the role \"%.32s\" is not pull, push or admin", role);
+}
+
+static int take_realm(int *argc, char **argv, struct admin_roles_realm *realm, struct err *err)
+{
+    const char *port = admin_target_take_value(argc, argv, "--port");
+
+    realm->host = admin_target_take_value(argc, argv, "--host");
+    realm->port = port ? url_parse_port(port, strlen(port)) : 0;
+    return !port || realm->port >= IPPORT_RESERVED
+               ? 0
+               : err_set(err, EINVAL, "--port must be from 1024 to 65535");
 }
 
 int admin_user_run(struct admin_call *call, int argc, char **argv, struct err *err)
 {
     const char *registry = admin_target_take_option(&argc, argv);
     const bool reads_password = admin_target_take_flag(&argc, argv, "--password-stdin");
-    struct user_arguments arguments = {.name = argc == 2 && argv[1][0] != '-' ? argv[1] : NULL};
+    const char *action = argc > 0 ? argv[0] : "";
+    struct user_arguments arguments = {.name = NULL};
     admin_target_handler *handler = NULL;
+    int r = 0;
 
-    if (arguments.name && strcmp(argv[0], "add") == 0)
+    if (strcmp(action, "add") == 0)
+        r = take_rights(&argc, argv, &arguments, err);
+    else if (strcmp(action, "enable-roles") == 0)
+        r = take_realm(&argc, argv, &arguments.realm, err);
+    if (r < 0)
+        return r;
+    arguments.name = argc == 2 && argv[1][0] != '-' ? argv[1] : NULL;
+    if (arguments.name && strcmp(action, "add") == 0)
         handler = run_add;
-    else if (arguments.name && strcmp(argv[0], "remove") == 0)
+    else if (arguments.name && strcmp(action, "remove") == 0)
         handler = run_remove;
-    else if (argc == 1 && strcmp(argv[0], "list") == 0)
+    else if (argc == 1 && strcmp(action, "list") == 0)
         handler = run_list;
+    else if (argc == 1 && strcmp(action, "enable-roles") == 0)
+        handler = run_enable_roles;
+    else if (argc == 1 && strcmp(action, "rotate-key") == 0 && !registry && !reads_password)
+        return run_rotate_key(call, err);
     if (!handler || (reads_password && handler != run_add))
         return ADMIN_CALL_USAGE_ERROR;
-    const int r = reads_password ? read_password(&arguments.password, err) : 0;
+    r = reads_password ? read_password(&arguments.password, err) : 0;
     return r < 0 ? r : admin_target_run(call, registry, handler, &arguments, err);
 }

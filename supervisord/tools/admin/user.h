@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * user - `reghactl user`: the logins of a registry with htpasswd authentication.
+ * user - `reghactl user`: the users of a registry and their roles.
  *
  * One change adds the probes' credential and turns the login on. A commit restarts reghad with new
  * credentials before it publishes the registry's files, so the trial already reads with the login.

@@ -3,12 +3,14 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <grp.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/cleanup.h"
 #include "base/macro.h"
+#include "base/net/issuer_names.h"
 #include "base/os/privileges.h"
 #include "base/os/process.h"
 
@@ -66,6 +68,22 @@ static int create_control_socket_symlink(struct err *err)
     return 0;
 }
 
+/* The issuer's socket inherits reghad's group. Only roles need it, and the issuer reports its absence. */
+static void create_issuer_dir(void)
+{
+    struct err ignored_err;
+    CLEANUP(cleanup_close)
+    int fd = init_dirs_open(ISSUER_RUNTIME_DIR, ISSUER_NAME, 0755, &ignored_err);
+    const struct group *group = getgrnam(PROCESS_SOCKET_GROUP);
+
+    /* Without CAP_FSETID, only a member of the group can set its set-group-ID bit. */
+    if (fd >= 0 && group && fchown(fd, (uid_t)-1, group->gr_gid) == 0 &&
+        setegid(group->gr_gid) == 0) {
+        (void)fchmod(fd, S_ISGID | 0755);
+        (void)!setegid(getgid());
+    }
+}
+
 int init_dirs_create(struct err *err)
 {
     for (size_t i = 0; i < ARRAY_SIZE(dirs); i++) {
@@ -74,5 +92,6 @@ int init_dirs_create(struct err *err)
             return fd;
         close(fd);
     }
+    create_issuer_dir();
     return create_control_socket_symlink(err);
 }

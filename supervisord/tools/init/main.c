@@ -38,8 +38,9 @@ static const char usage[] =
     "usage: regha-init [-c FILE] [--libexec DIRECTORY] [--only PROGRAM]... [--log-level LEVEL]\n"
     "       regha-init [-c FILE] --write-policy\n"
     "\n"
-    "Starts regha-net, regha-vrrp, regha-launcher and reghad, restarts any that exits, and\n"
-    "stops them in order. For containers, where it can be PID 1. Needs root. See reghad(8).\n"
+    "Starts regha-net, regha-vrrp, regha-launcher, reghad and regha-issuer, restarts any that\n"
+    "exits, and stops them in order. For containers, where it can be PID 1. Needs root.\n"
+    "See reghad(8).\n"
     "\n"
     "  -c, --config FILE        configuration file, default /etc/regha/regha.conf\n"
     "      --libexec DIRECTORY  directory of the programs, default that of regha-init\n"
@@ -60,7 +61,7 @@ static int select_program(struct options *options, const char *name)
         }
     fprintf(stderr,
             "regha-init: --only is \"%s\", must be regha-net, "
-            "regha-vrrp, regha-launcher or reghad\n",
+            "regha-vrrp, regha-launcher, reghad or regha-issuer\n",
             name);
     return -EINVAL;
 }

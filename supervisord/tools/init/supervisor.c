@@ -15,6 +15,7 @@
 #include "supervisord/tools/init/spawn.h"
 
 #define REGHAD_PROGRAM_INDEX 3
+#define ISSUER_PROGRAM_INDEX 4
 /*
  * Number of phases in which the programs are stopped. An additional last phase stops orphaned
  * processes.
@@ -44,6 +45,9 @@ static const struct init_program program_defaults[INIT_PROGRAM_COUNT] = {
                               .stop_phase = 0,
                               .stop_timeout_ns = 5 * NS_PER_S,
                               .oom_score_adjust = -500},
+    [ISSUER_PROGRAM_INDEX] = {.name = "regha-issuer",
+                              .stop_phase = 2,
+                              .stop_timeout_ns = 5 * NS_PER_S},
 };
 
 const char *init_supervisor_program_name(size_t program_index)
@@ -353,9 +357,17 @@ static int set_up_program(struct init_supervisor *supervisor, size_t program_ind
     *program = program_defaults[program_index];
     program->loop = supervisor->loop;
     loop_timer_init(&program->restart_timer, program->name, NULL, program);
+    /* `--only reghad` includes the issuer, because existing containers do not name it. */
+    if (program_index == ISSUER_PROGRAM_INDEX && !params->is_program_selected[program_index])
+        supervisor->is_program_selected[program_index] =
+            params->is_program_selected[REGHAD_PROGRAM_INDEX];
     if (!supervisor->is_program_selected[program_index])
         return 0;
     const int r = process_find_program(params->libexec_dir, program->name, program->path, err);
+    if (r < 0 && program_index == ISSUER_PROGRAM_INDEX) { /* Only roles need it. */
+        supervisor->is_program_selected[program_index] = false;
+        return 0;
+    }
     if (r < 0)
         return r;
     program->argv[count++] = program->path;

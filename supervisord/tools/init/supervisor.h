@@ -18,7 +18,7 @@
 #include "supervisord/tools/init/launcher_policy.h"
 #include "supervisord/tools/init/program.h"
 
-#define INIT_PROGRAM_COUNT          4
+#define INIT_PROGRAM_COUNT          5
 #define INIT_LAUNCHER_PROGRAM_INDEX 2
 
 struct init_supervisor_params {

@@ -82,10 +82,59 @@ static void test_rejects_unusable_names_and_passwords(void **state)
     assert_int_equal(admin_htpasswd_parse_password("a\0b", 3, &password, &err), -EINVAL);
 }
 
+static void test_rights_survive_a_new_password(void **state)
+{
+    char *text =
+        strdup("al:$2b$04$hdK.BA1ZLbXPjtOrfX0EJ.TC8uTiXwDOboXH2N5mW1vNx8c6G2PWG:comment\n");
+    const struct htpasswd_rights limited = {HTPASSWD_ROLE_PUSH, "team/*,b", 8};
+
+    (void)state;
+    assert_int_equal(admin_htpasswd_set_rights(&text, "bob", &limited, &err), -ENOENT);
+    assert_int_equal(admin_htpasswd_set_rights(&text, "al", &limited, &err), 1);
+    assert_int_equal(admin_htpasswd_set_rights(&text, "al", &limited, &err), 0);
+    assert_int_equal(set_user(&text, "al", "secret"), 0);
+    assert_int_equal(set_user(&text, "al", "other"), 1);
+    assert_true(string_has_prefix(text, "al:push:team/*,b:$2y$08$"));
+    assert_int_equal(admin_htpasswd_set_rights(
+                         &text, "al", &(struct htpasswd_rights){HTPASSWD_ROLE_ADMIN, "", 0}, &err),
+                     1);
+    assert_true(string_has_prefix(text, "al:$2y$08$"));
+    free(text);
+}
+
+static void test_rejects_odd_patterns(void **state)
+{
+    static const char *const patterns[] = {"",   "a,b", "a:latest", "a b",    "a\nb:x",
+                                           "/a", "a/",  "a//b",     "--role", "a?"};
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(patterns); i++)
+        assert_int_equal(admin_htpasswd_validate_pattern(patterns[i], &err), -EINVAL);
+    assert_int_equal(admin_htpasswd_validate_pattern("*/my_app-1.*", &err), 0);
+}
+
+static void test_recognizes_weak_passwords(void **state)
+{
+    static const struct admin_htpasswd_password weak[] = {{"a", false},
+                                                          {"hunter2!", false},
+                                                          {"abababababababab", false},
+                                                          {"123456789012", false},
+                                                          {"Administrator", false}};
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(weak); i++)
+        assert_true(admin_htpasswd_is_weak("administrator", &weak[i]));
+    assert_false(
+        admin_htpasswd_is_weak("al", &(struct admin_htpasswd_password){"chosen password", false}));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_keeps_other_lines),
+        cmocka_unit_test(test_rights_survive_a_new_password),
+        cmocka_unit_test(test_rejects_odd_patterns),
+        cmocka_unit_test(test_recognizes_weak_passwords),
         cmocka_unit_test(test_same_password_changes_nothing),
         cmocka_unit_test(test_probe_user_follows_its_credential),
         cmocka_unit_test(test_rejects_unusable_names_and_passwords),

@@ -15,6 +15,7 @@
 #include "base/net/certificate.h"
 #include "base/registry_environment_file.h"
 #include "base/string_list.h"
+#include "supervisord/issuer/token.h"
 #include "supervisord/settings/host.h"
 
 /* The state behind the host callbacks, which read the snapshot instead of the disk. */
@@ -288,6 +289,19 @@ static int check_tls_pair(const struct admin_snapshot *snapshot,
                    : 0;
 }
 
+/* A running issuer would keep its former files, so the trial would not show this fault. */
+static int check_issuer_files(const struct admin_snapshot *snapshot,
+                              const struct registry_params *params, struct err *err)
+{
+    CLEANUP(issuer_token_free_signer) struct issuer_signer signer = {NULL, NULL};
+    struct registry_config_info info;
+
+    if (admin_stage_parse_registry(snapshot, params, &info, err) < 0 || !info.has_roles)
+        return 0;
+    const struct admin_file *key = admin_snapshot_find(snapshot, info.signing_key_path);
+    return issuer_token_load_signer(key ? key->data : "", &signer, err);
+}
+
 int admin_stage_validate(const struct admin_snapshot *snapshot, FILE *out,
                          struct settings **ret_settings, struct err *err)
 {
@@ -296,6 +310,8 @@ int admin_stage_validate(const struct admin_snapshot *snapshot, FILE *out,
 
     for (size_t i = 0; r == 0 && settings && i < settings->registry_count; i++)
         r = check_tls_pair(snapshot, &settings->registries[i].params, err);
+    for (size_t i = 0; r == 0 && settings && i < settings->registry_count; i++)
+        r = check_issuer_files(snapshot, &settings->registries[i].params, err);
     if (r == 0) {
         *ret_settings = settings;
         settings = NULL;

@@ -54,7 +54,7 @@ static void find_steps(struct admin_change *change, bool is_needed[STEP_COUNT])
     is_needed[OWN_CA] = admin_change_get(change, ADMIN_CA_KEY_PATH);
     for (const struct admin_file *file = files->files; file < files->files + files->count; file++)
         is_needed[OTHER] |= admin_snapshot_is_below(file->path, ADMIN_CREDENTIALS_DIR) &&
-                            !string_has_prefix(file->data, ADMIN_HTPASSWD_PROBE_USER ":");
+                            !string_has_prefix(file->data, HTPASSWD_PROBE_USER ":");
     for (size_t i = 0; i < change->settings->registry_count; i++) {
         const struct settings_registry *registry = &change->settings->registries[i];
         CLEANUP(admin_target_close) struct admin_target target = {.change = NULL};

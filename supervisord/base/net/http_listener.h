@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * net/http_listener - runs libmicrohttpd on one listening socket, in the event loop.
+ *
+ * The library has no threads here: the loop watches its epoll descriptor and runs its timeouts. The
+ * number of connections and the size and duration of a request are limited, so that no client can
+ * block another.
+ */
+#ifndef SUPERVISORD_BASE_NET_HTTP_LISTENER_H
+#define SUPERVISORD_BASE_NET_HTTP_LISTENER_H
+
+#include <microhttpd.h>
+
+#include "base/err.h"
+#include "base/loop.h"
+
+struct http_listener_params {
+    unsigned connections_max, connections_per_client_max;
+    size_t connection_memory_bytes; /* For the request line, the headers and the library's use. */
+    int64_t request_timeout_ns;
+    const char *certificate, *key; /* PEM, read only at the start; NULL for plain HTTP. */
+    /* If set, it releases the `state` of each request, and the handler may suspend connections. */
+    void (*free_request)(void *state);
+    MHD_AccessHandlerCallback handle_request;
+    void *owner;
+};
+
+struct http_listener;
+
+/* Takes ownership of the listening socket `fd`, also on failure. */
+int http_listener_new(struct loop *loop, const struct http_listener_params *params, int fd,
+                      struct http_listener **ret_listener, struct err *err);
+
+/* Accepts NULL. No connection may be suspended. */
+void http_listener_free(struct http_listener *listener);
+
+/* Closes the listening socket. The open connections are still served. */
+void http_listener_stop_accepting(struct http_listener *listener);
+
+void http_listener_set_timeout(struct http_listener *listener, int64_t request_timeout_ns);
+
+#endif

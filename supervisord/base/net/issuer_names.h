@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* net/issuer_names - the names by which the other programs find regha-issuer. */
+#ifndef SUPERVISORD_BASE_NET_ISSUER_NAMES_H
+#define SUPERVISORD_BASE_NET_ISSUER_NAMES_H
+
+/* The program and its user, and the values of auth.token.issuer and auth.token.service. */
+#define ISSUER_NAME          "regha-issuer"
+#define ISSUER_RUNTIME_DIR   "/run/regha/issuer"
+#define ISSUER_SOCKET        ISSUER_RUNTIME_DIR "/goals.sock"
+#define ISSUER_TOKEN_PATH    "/token"
+#define ISSUER_HEALTH_PATH   "/health"
+#define ISSUER_HEALTH_STATUS 204
+
+/* What a probe reads by default. The probes may always pull it. */
+#define ISSUER_PROBE_REPOSITORY "regha/probe"
+
+#endif

@@ -1,0 +1,240 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/core/issuer_link.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/bundle.h"
+#include "base/cleanup.h"
+#include "base/fnv.h"
+#include "base/ipc/sealed_memfd.h"
+#include "base/os/privileges.h"
+#include "base/strbuf.h"
+#include "supervisord/bundle/agreement.h"
+#include "supervisord/issuer/message.h"
+
+/* After this time without an issuer, clients and the probe are refused instead of left waiting. */
+#define SOCKET_HOLD_NS (3 * NS_PER_S)
+#define RETRY_DELAY_NS (5 * NS_PER_S) /* For a port that the issuer could not open. */
+
+_Static_assert(ISSUER_SERVICES_MAX == SETTINGS_REGISTRIES_MAX, "every registry can have roles");
+
+struct issuer_link {
+    struct core *core;
+    struct channel_client *client;
+    uint64_t sent_inputs_hash; /* 0 if nothing was sent on this connection. */
+    struct monotime sent_at, disconnected_at;
+    size_t service_count, socket_count;
+    struct {
+        struct issuer_socket message;
+        int fd;
+    } sockets[ISSUER_SERVICES_MAX];
+};
+
+static void close_sockets(struct issuer_link *link)
+{
+    while (link->socket_count > 0)
+        close(link->sockets[--link->socket_count].fd);
+}
+
+static void handle_socket(void *owner, struct channel_message *message, struct monotime now)
+{
+    struct issuer_link *link = owner;
+    const struct issuer_socket *socket = message->value;
+
+    (void)now;
+    for (size_t i = 0; i < link->socket_count; i++)
+        if (link->sockets[i].message.port == socket->port)
+            return;
+    if (socket->port == 0) {
+        close_sockets(link);
+    } else if (message->fd >= 0 && link->socket_count < ISSUER_SERVICES_MAX) {
+        link->sockets[link->socket_count].message = *socket;
+        link->sockets[link->socket_count++].fd = channel_take_fd(message);
+    }
+}
+
+static void handle_connection_change(void *owner, struct monotime now)
+{
+    struct issuer_link *link = owner;
+
+    link->sent_inputs_hash = 0;
+    link->disconnected_at = now;
+    link->core->needs_reconcile = true;
+}
+
+static const struct bundle_buffer *find_active_bundle(const struct world_registry *registry)
+{
+    const struct agreement *agreement = registry->bundle_consensus;
+
+    if (!agreement || !registry->bundle.is_startup_bundle_known)
+        return NULL;
+    return registry->bundle.digest[0] != '\0'
+               ? bundle_agreement_find_by_digest(agreement, registry->bundle.digest)
+               : agreement->local_bundle;
+}
+
+/* As for the registry's processes, an isolated node must not return to former users. */
+static bool is_unconfirmed(const struct world_registry *registry)
+{
+    const struct bundle_buffer *buffer = find_active_bundle(registry);
+
+    return registry->bundle.is_consensus_possible && !registry->bundle.is_confirmed_by_majority &&
+           !(buffer && strcmp(buffer->digest, registry->status.running_config_digest) == 0);
+}
+
+/* Returns a memfd with the files, or a negative errno. */
+static int pack_files(const struct bundle_buffer *buffer, const struct registry_config_info *info,
+                      uint32_t *ret_bytes)
+{
+    const char *const paths[ISSUER_FILE_COUNT] = {
+        [ISSUER_FILE_USERS] = info->htpasswd_path,
+        [ISSUER_FILE_SIGNING_KEY] = info->signing_key_path,
+        [ISSUER_FILE_TLS_CERTIFICATE] = info->certificate_path,
+        [ISSUER_FILE_TLS_KEY] = info->key_path};
+    CLEANUP(cleanup_free_string) char *bytes = malloc(ISSUER_FILE_COUNT * buffer->length_bytes);
+    struct bundle bundle;
+    size_t length = 0;
+
+    if (!bytes || bundle_decode(buffer->bytes, buffer->length_bytes, &bundle) < 0)
+        return -ENOMEM;
+    if (info->uses_tls && bundle_find_file(&bundle, info->certificate_path) == 0)
+        return -ENOENT; /* The issuer would serve plain HTTP. */
+    for (size_t i = 0; i < ISSUER_FILE_COUNT; i++) {
+        const size_t item = bundle_find_file(&bundle, paths[i]);
+        const char *text = item != 0 ? bundle.items[item].data : "";
+
+        memcpy(bytes + length, text, strlen(text) + 1);
+        length += strlen(text) + 1;
+    }
+    const int fd = sealed_memfd_new(bytes, length);
+    explicit_bzero(bytes, length);
+    *ret_bytes = fd < 0 ? 0 : (uint32_t)length;
+    return fd;
+}
+
+static void list_probe_repositories(const struct settings *settings,
+                                    struct issuer_desired_state *state)
+{
+    struct strbuf list =
+        strbuf_from_buffer(state->probe_repositories, sizeof(state->probe_repositories));
+
+    strbuf_add(&list, ISSUER_PROBE_REPOSITORY);
+    for (size_t i = 0; i < settings->probe_count; i++) {
+        const char *image = settings->probes[i].image_reference;
+        const size_t length = strcspn(image, ":@");
+
+        if (length > 0 && list.length + length + 1 < list.size)
+            strbuf_format(&list, ",%.*s", (int)length, image);
+    }
+}
+
+/*
+ * The settings follow a bundle only after this node's restart, but another node's registry may
+ * already need tokens, so the bundle is parsed here. For the same reason a service stays open until
+ * the settings have lost their roles too.
+ */
+static int send_service(struct issuer_link *link, const struct world_registry *registry)
+{
+    const struct bundle_buffer *buffer = find_active_bundle(registry);
+    struct issuer_desired_state state = {
+        .is_unconfirmed = is_unconfirmed(registry),
+        .allows_anonymous_pull = registry->settings.allows_anonymous_pull,
+        .token_lifetime_s = (uint32_t)(registry->settings.token_lifetime_ns / NS_PER_S)};
+    CLEANUP(cleanup_close) int fd = -1;
+    struct registry_config_info info;
+    struct err ignored_err;
+
+    if (buffer && memmem(buffer->bytes, buffer->length_bytes, ISSUER_NAME, strlen(ISSUER_NAME)) &&
+        registry_cache_parse_bundle(buffer->bytes, buffer->length_bytes, &info, &ignored_err) ==
+            0 &&
+        info.issuer_port != 0) {
+        state.port = info.issuer_port;
+        fd = pack_files(buffer, &info, &state.files_bytes);
+        link->service_count++;
+    } else if (buffer && registry->settings.issuer_port == 0) {
+        return 0;
+    }
+    snprintf(state.name, sizeof(state.name), "%s", registry->settings.params.name);
+    list_probe_repositories(link->core->world.settings, &state);
+    return channel_client_send_desired_state_with_fd(
+        link->client, &issuer_message_desired_state_layout, &state, MAX(fd, -1));
+}
+
+static uint64_t hash_inputs(const struct world *world)
+{
+    uint64_t hash = fnv64_add_value(FNV64_INIT, world->settings->config_text_hash);
+
+    for (size_t i = 0; i < world->registry_count; i++) {
+        const struct world_registry *registry = world->registries[i];
+        const struct bundle_buffer *buffer = find_active_bundle(registry);
+
+        if (buffer)
+            hash = fnv64_add(hash, buffer->digest, strlen(buffer->digest));
+        hash = fnv64_add_value(hash, registry->settings.issuer_port);
+        hash = fnv64_add_value(hash, is_unconfirmed(registry));
+    }
+    return fnv64_add_value(hash, world->registry_count);
+}
+
+void issuer_link_reconcile(struct core *core, struct monotime now)
+{
+    struct issuer_link *link = core->issuer_link;
+    int r = 0;
+
+    if (!issuer_link_is_connected(core)) {
+        if (link && monotime_since(link->disconnected_at, now) > SOCKET_HOLD_NS)
+            close_sockets(link);
+        return;
+    }
+    const uint64_t hash = hash_inputs(&core->world);
+    if (hash == link->sent_inputs_hash && (link->socket_count >= link->service_count ||
+                                           monotime_since(link->sent_at, now) < RETRY_DELAY_NS))
+        return;
+    link->service_count = 0;
+    for (size_t i = 0; r >= 0 && i < link->socket_count; i++)
+        r = channel_client_send_desired_state_with_fd(link->client, &issuer_message_socket_layout,
+                                                      &link->sockets[i].message,
+                                                      link->sockets[i].fd);
+    for (size_t i = 0; r >= 0 && i < core->world.registry_count && !core->is_removed_from_cluster;
+         i++)
+        r = send_service(link, core->world.registries[i]);
+    if (r >= 0 && channel_client_commit_desired_states(link->client, false) >= 0)
+        link->sent_inputs_hash = hash;
+    link->sent_at = now;
+}
+
+bool issuer_link_is_connected(const struct core *core)
+{
+    return core->issuer_link && channel_client_is_ready(core->issuer_link->client);
+}
+
+int issuer_link_new(struct core *core, struct err *err)
+{
+    static const struct wire_layout *const layouts[] = {&issuer_message_socket_layout, NULL};
+    struct channel_client_params params = {.path = ISSUER_SOCKET,
+                                           .actual_state_layouts = layouts,
+                                           .on_actual_state_received = handle_socket,
+                                           .on_ready = handle_connection_change,
+                                           .on_disconnected = handle_connection_change};
+    gid_t gid;
+
+    /* A node without roles keeps working if its upgrade has not created the user. */
+    if (privileges_lookup_user(ISSUER_NAME, &params.server_uid, &gid, err) < 0)
+        return 0;
+    params.owner = core->issuer_link = calloc(1, sizeof(*core->issuer_link));
+    if (!core->issuer_link)
+        return err_set(err, ENOMEM, "out of memory");
+    core->issuer_link->core = core;
+    return channel_client_open(core->loop, &params, &core->issuer_link->client, err);
+}
+
+void issuer_link_free(struct core *core)
+{
+    if (!core->issuer_link)
+        return;
+    channel_client_close(core->issuer_link->client);
+    close_sockets(core->issuer_link);
+    free(core->issuer_link);
+}

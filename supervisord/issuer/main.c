@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * regha-issuer - gives the clients of registries with roles a token for what their user may do.
+ *
+ * It has no capabilities and reads no file: reghad sends the users and the keys.
+ */
+#include <errno.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sysexits.h>
+
+#include "base/ipc/channel.h"
+#include "base/os/options.h"
+#include "base/os/privileges.h"
+#include "base/os/process.h"
+#include "base/os/secrets.h"
+#include "base/os/systemd_notify.h"
+#include "supervisord/issuer/service.h"
+
+#define LOOP_STALL_THRESHOLD_NS (20 * NS_PER_MS)
+
+struct issuer {
+    struct issuer_logins logins;
+    struct issuer_service services[ISSUER_SERVICES_MAX];
+    struct systemd_notifier systemd_notifier;
+    struct log_limit error_log_limit;
+};
+
+static void send_sockets(void *owner, struct channel_peer *peer)
+{
+    const struct issuer *issuer = owner;
+
+    for (size_t i = 0; i < ISSUER_SERVICES_MAX; i++) {
+        const struct issuer_service *service = &issuer->services[i];
+        const struct issuer_socket message = {service->context.settings.port};
+
+        if (service->listener)
+            (void)channel_send(peer, &issuer_message_socket_layout, &message, service->socket_fd);
+    }
+}
+
+/* The name of a closed service is "". */
+static struct issuer_service *find_service(struct issuer *issuer, const char *name)
+{
+    for (size_t i = 0; i < ISSUER_SERVICES_MAX; i++)
+        if (strcmp(issuer->services[i].context.settings.name, name) == 0)
+            return &issuer->services[i];
+    return NULL;
+}
+
+static bool is_desired(const struct channel_desired_state *set, const char *name)
+{
+    for (size_t i = 0; i < set->count; i++)
+        if (set->messages[i].layout == &issuer_message_desired_state_layout &&
+            strcmp(((const struct issuer_desired_state *)set->messages[i].value)->name, name) == 0)
+            return true;
+    return false;
+}
+
+static int find_socket(const struct channel_desired_state *set, uint16_t port)
+{
+    for (size_t i = 0; i < set->count; i++)
+        if (set->messages[i].layout == &issuer_message_socket_layout &&
+            ((const struct issuer_socket *)set->messages[i].value)->port == port)
+            return set->messages[i].fd;
+    return -1;
+}
+
+static void apply_message(struct issuer *issuer, const struct channel_desired_state *set,
+                          const struct channel_message *message, struct monotime now)
+{
+    const struct issuer_desired_state *desired = message->value;
+    struct issuer_service *service = find_service(issuer, desired->name);
+    struct err err;
+
+    if (service) { /* These come from regha.conf, whatever happens to the files. */
+        service->context.settings.allows_anonymous_pull = desired->allows_anonymous_pull;
+        service->context.settings.token_lifetime_s = desired->token_lifetime_s;
+    }
+    if (desired->files_bytes == 0 || (service && desired->is_unconfirmed))
+        return;
+    service = service ? service : find_service(issuer, "");
+    if (service && issuer_service_apply(service, desired, message->fd,
+                                        find_socket(set, desired->port), &err) < 0)
+        log_limited(LOG_LEVEL_ERR, &issuer->error_log_limit, NS_PER_MINUTE, now,
+                    "cannot issue tokens with this configuration", "registry=%s reason=\"%s\"",
+                    desired->name, err.text);
+}
+
+static void handle_desired_state(void *owner, struct channel_peer *peer,
+                                 const struct channel_desired_state *set, struct monotime now)
+{
+    struct issuer *issuer = owner;
+
+    for (size_t i = 0; i < ISSUER_SERVICES_MAX; i++)
+        if (!is_desired(set, issuer->services[i].context.settings.name))
+            issuer_service_close(&issuer->services[i]);
+    for (size_t i = 0; i < set->count; i++)
+        if (set->messages[i].layout == &issuer_message_desired_state_layout)
+            apply_message(issuer, set, &set->messages[i], now);
+    (void)channel_send(peer, &issuer_message_socket_layout, &(struct issuer_socket){0}, -1);
+    send_sockets(issuer, peer);
+}
+
+static void handle_signal(void *loop, int signal_number, struct monotime now)
+{
+    (void)signal_number;
+    (void)now;
+    loop_stop(loop, EXIT_SUCCESS);
+}
+
+/* The socket inherits the group regha from its directory, so the issuer need not be a member. */
+static int serve(struct issuer *issuer, struct loop *loop, struct err *err)
+{
+    static const int signals[] = {SIGTERM, SIGINT, 0};
+    static const struct wire_layout *const layouts[] = {&issuer_message_desired_state_layout,
+                                                        &issuer_message_socket_layout, NULL};
+    struct channel_server_params params = {.path = ISSUER_SOCKET,
+                                           .allowed_uid_count = 1,
+                                           .group = (gid_t)-1,
+                                           .desired_state_layouts = layouts,
+                                           .owner = issuer,
+                                           .on_connected = send_sockets,
+                                           .on_desired_state_received = handle_desired_state};
+    struct channel_server *server;
+    gid_t gid;
+
+    if (loop_watch_signals(loop, signals, handle_signal, loop) < 0)
+        return err_set(err, ENOMEM, "cannot set up signal handling");
+    int r = privileges_lookup_user(PROCESS_REGHAD_USER, &params.allowed_uids[0], &gid, err);
+    if (r == 0)
+        r = channel_server_open(loop, &params, &server, err);
+    if (r < 0)
+        return r;
+    issuer_login_init(&issuer->logins, loop);
+    for (size_t i = 0; i < ISSUER_SERVICES_MAX; i++)
+        issuer->services[i].context.logins = &issuer->logins;
+    systemd_notify_init(&issuer->systemd_notifier, loop);
+    systemd_notify_ready(&issuer->systemd_notifier);
+    (void)loop_run(loop);
+    channel_server_close(server);
+    for (size_t i = 0; i < ISSUER_SERVICES_MAX; i++)
+        issuer_service_close(&issuer->services[i]);
+    issuer_login_fini(&issuer->logins);
+    return 0;
+}
+
+static int run(struct err *err)
+{
+    struct issuer *issuer = calloc(1, sizeof(*issuer));
+    struct loop *loop = NULL;
+
+    process_raise_open_file_limit();
+    int r = issuer ? privileges_drop(&(struct privileges_params){.user = ISSUER_NAME}, err)
+                   : err_set(err, ENOMEM, "out of memory");
+    if (r == 0)
+        r = loop_new(LOOP_STALL_THRESHOLD_NS, &loop, err);
+    if (r == 0)
+        r = serve(issuer, loop, err);
+    loop_free(loop);
+    free(issuer);
+    return r;
+}
+
+int main(int argc, char **argv)
+{
+    enum log_level level;
+    struct err err;
+
+    if (secrets_init() < 0)
+        return EXIT_FAILURE;
+    int r = options_parse(argc, argv, ISSUER_NAME,
+                          "Issues tokens to the clients of registries with roles.", &level);
+    if (r != 0)
+        return r == OPTIONS_EXIT_SUCCESSFULLY ? EXIT_SUCCESS : r;
+    log_open(ISSUER_NAME, level);
+    r = run(&err);
+    if (r == 0)
+        return EXIT_SUCCESS;
+    log_err("cannot start", "reason=\"%s\"", err.text);
+    /* A restart does not create a missing user or directory. */
+    return r == -ENOENT ? EX_CONFIG : EXIT_FAILURE;
+}

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * message - the messages between reghad and regha-issuer.
+ *
+ * reghad sends one issuer_desired_state per registry with roles. Both processes keep a copy of each
+ * listening socket and send it to the other one, so that connections wait while either restarts.
+ */
+#ifndef SUPERVISORD_ISSUER_MESSAGE_H
+#define SUPERVISORD_ISSUER_MESSAGE_H
+
+#include <stdbool.h>
+
+#include "base/ipc/wire.h"
+#include "base/net/issuer_names.h"
+
+#define ISSUER_SERVICES_MAX 16
+
+/* The attached memfd holds these texts in this order, each followed by a NUL. */
+enum issuer_file {
+    ISSUER_FILE_USERS,
+    ISSUER_FILE_SIGNING_KEY, /* PEM. The first key signs, and the first certificate is its own. */
+    ISSUER_FILE_TLS_CERTIFICATE, /* "" for plain HTTP. */
+    ISSUER_FILE_TLS_KEY,
+    ISSUER_FILE_COUNT,
+};
+
+struct issuer_desired_state {
+    char name[32]; /* Of the registry. */
+    uint16_t port;
+    uint32_t files_bytes; /* 0 keeps the files that the issuer has. */
+    /* No majority confirms the files, so they must not replace any that the issuer has. */
+    bool is_unconfirmed;
+    bool allows_anonymous_pull;
+    uint32_t token_lifetime_s;
+    char probe_repositories[2048]; /* What the probes may pull, separated by commas. */
+};
+
+/* Carries a listening socket. The issuer's port 0 has none, and starts a new list of sockets. */
+struct issuer_socket {
+    uint16_t port;
+};
+
+extern const struct wire_layout issuer_message_desired_state_layout, issuer_message_socket_layout;
+
+#endif

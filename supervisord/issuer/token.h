@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * token - signs a JSON Web Token (RFC 7519) in the form that Distribution 2.8 and 3 both accept:
+ * ES256, with the certificate in the header "x5c".
+ */
+#ifndef SUPERVISORD_ISSUER_TOKEN_H
+#define SUPERVISORD_ISSUER_TOKEN_H
+
+#include <stdint.h>
+
+#include <openssl/evp.h>
+
+#include "base/err.h"
+#include "supervisord/issuer/scope.h"
+
+struct issuer_signer {
+    EVP_PKEY *key;
+    char *header; /* In base64url. */
+};
+
+/* Loads the first key and the first certificate of `pem`. Free the signer even after an error. */
+int issuer_token_load_signer(const char *pem, struct issuer_signer *ret_signer, struct err *err);
+void issuer_token_free_signer(struct issuer_signer *signer);
+
+/* Returns an allocated token that grants `scopes`, or NULL. */
+char *issuer_token_sign(const struct issuer_signer *signer, const char *user,
+                        const struct issuer_scopes *scopes, uint32_t lifetime_s);
+
+#endif

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/settings/derive/defaults.h"
+
+#include "base/net/issuer_names.h"
+#include "base/net/url.h"
+#include "base/string_list.h"
+
+static const char *find_problem(const struct settings *settings,
+                                const struct settings_registry *registry,
+                                const struct registry_config_info *info)
+{
+    const char *const paths[] = {info->htpasswd_path, info->signing_key_path,
+                                 info->certificate_path, info->key_path};
+    const uint16_t port = info->issuer_port;
+    bool is_port_taken = port == info->port || port == info->debug_port ||
+                         port == settings->metrics.port || port == settings->cluster.port;
+
+    if (port == 0 || info->htpasswd_path[0] == '\0' || info->signing_key_path[0] == '\0')
+        return "auth.token must have htpasswd, signingkey, the service " ISSUER_NAME
+               ", a realm that ends in " ISSUER_TOKEN_PATH " and no autoredirect";
+    if (info->uses_letsencrypt || info->token_server_uses_tls != info->uses_tls)
+        return "auth.token.realm must use https if and only if http.tls names a certificate";
+    for (const struct settings_registry *other = settings->registries; other < registry; other++)
+        is_port_taken |= other->issuer_port == port;
+    if (is_port_taken)
+        return "auth.token.realm must have a port that nothing else uses";
+    for (size_t i = 0; i < ARRAY_SIZE(paths); i++)
+        if (string_list_contains(registry->local_files, registry->local_files_bytes, paths[i]))
+            return "local_files must not list the users, the signing key or the TLS files";
+    return NULL;
+}
+
+void settings_roles_derive(struct defaults_context *defaults, struct settings_registry *registry,
+                           const struct registry_config_info *info)
+{
+    const char *path = registry->params.config_path;
+    struct address address;
+    struct url realm;
+
+    if (!info->has_roles) {
+        if (registry->allows_anonymous_pull)
+            report_config_warning(defaults, &registry->allows_anonymous_pull,
+                                  "has no effect without roles: run reghactl user enable-roles");
+        return;
+    }
+    const char *problem = find_problem(defaults->settings, registry, info);
+    if (problem) {
+        report_config_error(defaults, path, "%s uses " ISSUER_NAME ", so %s", path, problem);
+        return;
+    }
+    registry->issuer_port = info->issuer_port;
+    if (url_parse(info->token_realm, &realm) == URL_OK &&
+        address_parse(realm.host, &address) == 0 &&
+        !defaults_find_router_by_vip(defaults, &address))
+        report_config_warning(defaults, path,
+                              "%s sends clients to %s for their login, which is not a VIP: run "
+                              "reghactl user enable-roles --host ADDRESS",
+                              path, realm.host);
+}

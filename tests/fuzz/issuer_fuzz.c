@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Fuzzes the issuer's scopes and users. The first line is the scope, the rest an htpasswd file. */
+#include <assert.h>
+#include <fnmatch.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "supervisord/issuer/grant.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
+
+/* Compares the matching with that of the C library, unless a pattern has its other wildcards. */
+static void check_patterns(const struct htpasswd_rights *rights, const char *name, bool is_granted)
+{
+    char *patterns = strndup(rights->patterns, rights->patterns_length), *rest = patterns;
+    bool is_matched = rights->patterns_length == 0;
+
+    assert(patterns);
+    const bool is_comparable = !strpbrk(patterns, "?[\\");
+    for (const char *pattern; is_comparable && (pattern = strsep(&rest, ","));)
+        is_matched |= fnmatch(pattern, name, 0) == 0;
+    assert(!is_comparable || is_matched == is_granted);
+    free(patterns);
+}
+
+static void check_scope(const struct issuer_scope *scope, const char *users)
+{
+    static const struct issuer_desired_state settings = {.probe_repositories = "regha/probe"};
+    const char *name = scope->name;
+    struct htpasswd_entry user;
+
+    assert(name[0] != '\0' && !strpbrk(name, " *,\"\\%\n") && !strstr(name, "/.") &&
+           !strstr(name, "//"));
+    assert(!(scope->actions & ISSUER_ACTION_CATALOG) || scope->actions == ISSUER_ACTION_CATALOG);
+    assert(issuer_grant_decide(&settings, NULL, scope) == 0);
+    while (htpasswd_next(&users, &user)) {
+        const unsigned actions = issuer_grant_decide(&settings, &user, scope);
+
+        assert((actions & ~scope->actions) == 0);
+        assert(!(actions & ISSUER_ACTION_PUSH) || user.rights.role != HTPASSWD_ROLE_PULL);
+        assert(!(actions & ISSUER_ACTION_DELETE) || user.rights.role == HTPASSWD_ROLE_ADMIN);
+        assert(!(actions & ISSUER_ACTION_CATALOG) || htpasswd_is_unlimited(&user.rights));
+        if (htpasswd_has_name(&user, HTPASSWD_PROBE_USER))
+            assert(actions == 0 ||
+                   (actions == ISSUER_ACTION_PULL && strcmp(name, "regha/probe") == 0));
+        else if (scope->actions & ISSUER_ACTION_PULL)
+            check_patterns(&user.rights, name, actions != 0);
+    }
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
+{
+    const uint8_t *newline = memchr(bytes, '\n', size);
+    const size_t length = newline ? (size_t)(newline - bytes) : size;
+    char *users = strndup((const char *)bytes + length, size - length);
+    struct issuer_scopes scopes = {.count = 0};
+
+    assert(users);
+    issuer_scope_parse((const char *)bytes, length, &scopes);
+    for (size_t i = 0; i < scopes.count; i++)
+        check_scope(&scopes.items[i], users);
+    free(users);
+    return 0;
+}

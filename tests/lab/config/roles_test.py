@@ -1,0 +1,372 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Roles and their token issuer, on three nodes behind a load-balanced port."""
+
+import contextlib
+import http.client
+import json
+import os
+import signal
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
+
+import pytest
+
+import registry
+from cluster import REGISTRY
+from lab import VIP
+from machine import wait_for
+from shared_config import ADMIN, COMMAND_S, REGHA_CONF, REGISTRY_CONFIG, SharedCluster, edit, path_of, run
+from token_client import TokenClient, claims_of
+
+PASSWORD = "chosen password"
+ISSUER = "regha-issuer"
+USERS = "/etc/docker/registry/htpasswd"
+SIGNING_KEY = "/etc/docker/registry/token.key"
+# user: its options, and whether it may pull, push, mount from team/, mount from other/, delete and list the catalog
+ROLES = {
+    "reader": (("--role", "pull"), "y-----"),
+    "writer": (("--role", "push"), "yyyy--"),
+    "alice": ((), "yyyyyy"),
+    "team": (("--role", "push", "--repository", "base", "--repository", "team/*"), "yyy---"),
+    "lead": (("--role", "admin", "--repository", "team/*"), "yyy-y-"),
+    "guest": (("--role", "admin", "--repository", "other/*"), "------"),
+}
+
+
+def change(node, *words, text_in=""):
+    return json.loads(node.run("reghactl", "-j", *words, seconds=COMMAND_S, text_in=text_in).stdout)
+
+
+def add_user(node, name, *options):
+    return change(node, "user", "add", name, *options, "--password-stdin", text_in=PASSWORD)
+
+
+class LoginCluster(SharedCluster):
+    """Starts with TLS and the user alice, but without roles."""
+
+    def configure(self, **options):
+        super().configure(**options)
+        self.write(
+            registry.PATH,
+            REGISTRY_CONFIG.replace("storage:\n", "storage:\n  delete:\n    enabled: true\n"),
+            0o640,
+            "docker-registry",
+        )
+        for node in self.nodes:
+            edit(node, REGHA_CONF, "config = ", 'token_lifetime = "2s"; config = ')
+
+    def prepare(self, node):
+        node.run(ADMIN, "certificate", "install", "--own-ca")
+        node.run(ADMIN, "user", "add", "alice", "--password-stdin", text_in=PASSWORD)
+
+    def start_and_wait(self):
+        first = self.nodes[0]
+        self.prepare(first)
+        for node in self.nodes[1:]:
+            for directory in ("regha", "docker/registry"):
+                self.client.run("cp", "-aT", first.etc / directory, node.etc / directory)
+        return super().start_and_wait()
+
+    def user(self, name, password=PASSWORD):
+        return TokenClient(
+            self.client,
+            f"https://{REGISTRY}",
+            name and f"{name}:{password}",
+            path_of(self.nodes[0], "/etc/regha/ca.crt"),
+        ).ping()
+
+    def serves(self, path="/v2/"):
+        with contextlib.suppress(OSError, http.client.HTTPException):
+            return self.user("alice").catalog() == 200
+        return False
+
+
+class OneNode(LoginCluster):
+    """Starts with roles and all users."""
+
+    def __init__(self, version):
+        with mock.patch.dict(os.environ, REGHA_LAB_REGISTRY=version):
+            super().__init__(nodes=("n1",))
+
+    def prepare(self, node):
+        super().prepare(node)
+        node.run(ADMIN, "user", "enable-roles")
+        for name, (options, _) in ROLES.items():
+            node.run(ADMIN, "user", "add", name, *options, "--password-stdin", text_in=PASSWORD)
+
+
+def try_all(cluster, client):
+    admin = cluster.user("alice")
+    assert (admin.push("team/app"), admin.push("other/app")) == (201, 201)
+    digest = admin.get_manifest("team/app").getheader("Docker-Content-Digest")
+    statuses = (
+        client.pull("team/app"),
+        client.push("team/new"),
+        client.mount("team/copy", "team/app"),
+        client.mount("team/copy", "other/app"),
+        client.delete("team/app", digest),
+        client.catalog(),
+    )
+    return "".join(
+        {success: "y", 401: "-"}[status]
+        for status, success in zip(statuses, (200, 201, 201, 201, 202, 200), strict=True)
+    )
+
+
+@pytest.mark.cluster(make=lambda: OneNode("2"))
+def test_roles_on_distribution_2(cluster):
+    check_roles(cluster, "docker-registry")
+
+
+@pytest.mark.cluster(make=lambda: OneNode("3"))
+def test_roles_on_distribution_3(cluster):
+    check_roles(cluster, "registry")
+
+
+def check_roles(cluster, process):
+    node = cluster.nodes[0]
+    assert node.pids(process)
+    assert {name: try_all(cluster, cluster.user(name)) for name in ROLES} == {
+        name: row[1] for name, row in ROLES.items()
+    }
+    probe = cluster.user(*path_of(node, "/etc/regha/credentials/registry-probe").read_text().strip().split(":"))
+    assert (try_all(cluster, probe), probe.pull("regha/probe"), probe.push("regha/probe")) == ("------", 404, 401)
+    assert try_all(cluster, cluster.user(None)) == "------"
+    edit(node, REGHA_CONF, "config = ", "anonymous_pull = true; config = ")
+    node.ctl("reload")
+    wait_for("anonymous pull", lambda: cluster.user(None).pull("team/app") == 200, 30)
+    assert try_all(cluster, cluster.user(None)) == "y-----"
+    assert cluster.user("reader", "wrong").ask("repository:team/app:pull").status == 401
+    log = node.log_text()
+    assert 'user="lead" repository=team/app actions=push,delete address=' in log
+    assert 'user="reader" repository' not in log and PASSWORD not in log
+
+
+def transitions(cluster):
+    return [node.metric("regha_vrrp_transitions_total") for node in cluster.nodes]
+
+
+def wait_healthy(cluster):
+    def is_healthy(node):
+        return node.ctl("nagios", check=False).returncode == 0 and not any(
+            row["shallow"] for row in node.ctl_json("show", "probes")
+        )
+
+    wait_for("health", lambda: all(map(is_healthy, cluster.nodes)), 60, every=0.3)
+
+
+@contextlib.contextmanager
+def load(cluster, step, thread_count=2):
+    """Repeats step(client) without a failover, and yields the list of its results."""
+    results, done, before = [], threading.Event(), transitions(cluster)
+
+    def repeat():
+        client = cluster.user("alice")
+        while not done.wait(0.02):
+            results.append(step(client))
+
+    with ThreadPoolExecutor(thread_count) as pool:
+        threads = [pool.submit(repeat) for _ in range(thread_count)]
+        try:
+            wait_for("the clients", lambda: results, 60)
+            yield results
+            count = len(results)
+            wait_for("more requests", lambda: len(results) > count + 4 or any(t.done() for t in threads), 60)
+        finally:
+            done.set()
+        for thread in threads:
+            thread.result()
+    assert transitions(cluster) == before
+
+
+def push_and_pull(client):
+    name = f"load/{threading.get_ident()}"
+    return client.push(name, str(time.monotonic_ns()).encode()), client.pull(name)
+
+
+def steps(test):
+    return pytest.mark.cluster(make=LoginCluster)(pytest.mark.steps(test))
+
+
+@steps
+def test_turning_roles_on(cluster):
+    """Like any client, this one follows a changed challenge."""
+
+    def pull(client):
+        return client.pull("base") == 200 or client.ping().pull("base") == 200
+
+    node = cluster.nodes[1]
+    assert "enable-roles" in run(node, "user", "add", "bob", "--role", "pull", status=6)
+    assert "TCP port 5002" in run(node, "user", "enable-roles", "--dry-run")
+    assert cluster.user("alice").push("base") == 201
+    wait_healthy(cluster)
+    with load(cluster, pull) as results:
+        assert change(node, "user", "enable-roles")["realm"] == f"https://{VIP}:5002/token"
+    assert all(results)
+    assert cluster.user("alice").realm and cluster.serves()
+    assert not change(node, "user", "enable-roles")["changed"]
+    wait_healthy(cluster)
+    return f"{len(results)} pulls, none failed"
+
+
+@steps
+def test_users_change_on_all_nodes(cluster):
+    def granted():
+        answers = [cluster.user("bob").ask("repository:base:*", address=node.address) for node in cluster.nodes]
+        return [
+            answer.status == 200 and claims_of(json.loads(answer.body)["token"])["access"][0]["actions"]
+            for answer in answers
+        ]
+
+    n1, n2, n3 = cluster.nodes
+    pids = [node.registry_pid() for node in cluster.nodes]
+    with load(cluster, push_and_pull) as results:
+        add_user(n1, "bob", "--role", "push")
+        assert granted() == [["pull", "push"]] * 3
+        assert "up to 62 s" in run(n2, "user", "add", "bob", "--role", "pull", "--repository", "b*")
+        assert granted() == [["pull"]] * 3
+        assert "bob  pull on b*\n" in run(n2, "user", "list")
+        assert change(n3, "user", "remove", "bob")["remaining_access_seconds"] == 62
+        assert granted() == [False] * 3
+    assert set(results) == {(201, 200)}
+    assert [node.registry_pid() for node in cluster.nodes] == pids
+
+
+@steps
+def test_odd_requests(cluster):
+    client = cluster.user("alice")
+    odd = ("repository:../a:pull", "repository:a\0b:pull", 'repository:a"b:pull', "repository:*:*", "registry:x:*", "")
+    assert claims_of(client.token(*odd))["access"] == []
+    assert len(claims_of(client.token(*(f"repository:r{i}:pull" for i in range(100))))["access"]) == 32
+    assert client.send("POST", client.realm, body="grant_type=password").status == 404
+    for header in ("Basic", "Basic !!!", "Basic Og==", "Bearer x"):
+        assert client.send("GET", client.realm, {"Authorization": header}).status == 401
+    with contextlib.suppress(ConnectionError, OSError):
+        assert client.ask("x" * 100_000).status in (414, 431)
+    guesser = cluster.user("mallory")
+    wait_for("the limit", lambda: guesser.ask().status == 429, 60, every=0)
+    assert client.ask().status == 200
+
+
+@steps
+def test_killed_issuer_fails_no_client_that_retries_once(cluster):
+    def ask(client):
+        with contextlib.suppress(OSError, http.client.HTTPException):
+            return client.ask("repository:base:pull").status, "first"
+        return client.ask("repository:base:pull").status, "second"
+
+    def kill(node, process):
+        node.wait_pid(process, 30, other_than=node.kill(process)[1])
+        wait_for("the issuer", lambda: node.ctl("bundle", "admin", "no-issuer", check=False).stdout == "-\n", 30)
+        assert cluster.user("alice").ask(address=node.address).status == 200
+
+    active = cluster.primary()
+    with load(cluster, ask, 4) as results:
+        for node in cluster.nodes:
+            kill(node, ISSUER)
+        kill(active, "reghad")  # The new one gets the socket from the issuer.
+        kill(active, ISSUER)
+    assert {status for status, _ in results} == {200}
+    wait_healthy(cluster)
+    return f"{len(results)} tokens, {results.count((200, 'second'))} at the second attempt"
+
+
+@steps
+def test_rotation_of_the_signing_key(cluster):
+    node = cluster.nodes[2]
+    old_key = path_of(node, SIGNING_KEY).read_text()
+    client = cluster.user("alice")
+    old_token = {"Authorization": "Bearer " + client.token()}
+    assert client.send("GET", client.url + "/v2/", old_token).status == 200
+    with load(cluster, push_and_pull) as results:
+        change(node, "user", "rotate-key")
+    assert set(results) == {(201, 200)}
+    for other in cluster.nodes:
+        assert client.send("GET", client.url + "/v2/", old_token, address=other.address).status == 401
+        trusted = path_of(other, "/etc/docker/registry/token.crt").read_text()
+        assert trusted.count("BEGIN") == 1 and trusted not in old_key
+    return f"{len(results)} pushes and pulls, none failed"
+
+
+def push_slowly(cluster, seconds):
+    def body():
+        for _ in range(seconds * 2):
+            yield b"x" * 1000
+            time.sleep(0.5)
+
+    client = cluster.user("alice")
+    first = {"Authorization": "Bearer " + client.token("repository:slow:pull,push")}
+    assert client.push_blob("slow", b"x" * 2000 * seconds, body()) == 201
+    assert client.issued_count > 1
+    return client.send("GET", client.url + "/v2/", first).status
+
+
+@steps
+def test_push_outlives_its_token(cluster):
+    push_slowly(cluster, 3)
+
+
+@steps
+@pytest.mark.long
+def test_new_certificate_fails_no_login(cluster):
+    def ask(client):
+        with contextlib.closing(client.connect(client.realm)) as connection:
+            return client.ask().status, connection.sock.getpeercert()["serialNumber"]
+
+    with load(cluster, ask) as results:
+        change(cluster.nodes[0], "certificate", "renew")
+    assert [status for status, _ in set(results)] == [200, 200]
+    return f"{len(results)} tokens with two certificates, none failed"
+
+
+@steps
+@pytest.mark.long
+def test_unusable_changes_are_refused(cluster):
+    node = cluster.nodes[0]
+    for path, old, new, message in (
+        (SIGNING_KEY, "PRIVATE", "OTHER", "signingkey"),
+        (registry.PATH, "https://", "http://", "https"),
+        (registry.PATH, ":5002", ":5000", "port"),
+        (USERS, "regha-probe:", "nobody:", "rolled back"),
+    ):
+        edit(node, path, old, new)
+        assert message in run(node, "apply", status=1)
+        run(node, "apply", "--discard")
+        wait_for("logins", cluster.serves, 30)
+    wait_healthy(cluster)
+
+
+@steps
+@pytest.mark.long
+def test_node_with_a_hung_issuer_gives_up_the_vip(cluster):
+    node = cluster.primary()
+    stopped_ns, pid = node.kill(ISSUER, signal.SIGSTOP)
+    try:
+        cluster.wait_primary(60, other_than=node)
+        cluster.wait_serving(60)
+        return f"clients log in again after {(time.monotonic_ns() - stopped_ns) / 1e9:.1f} s"
+    finally:
+        os.kill(pid, signal.SIGKILL)
+        wait_healthy(cluster)
+
+
+@pytest.mark.long
+@pytest.mark.default_repeat(600)
+@pytest.mark.cluster(make=lambda: OneNode(os.environ.get("REGHA_LAB_REGISTRY", "2")))
+def test_long_push_outlives_its_token(cluster, repeat):
+    assert push_slowly(cluster, max(repeat, 65)) == 401
+    return f"a push of {max(repeat, 65)} s succeeded, and its first token is refused"
+
+
+@pytest.mark.long
+@pytest.mark.cluster(make=LoginCluster, fresh=True)
+def test_node_without_an_issuer_blocks_roles(cluster):
+    """An older release sends the same status."""
+    n1, _, n3 = cluster.nodes
+    n3.run("mount", "--bind", "/bin/false", f"/usr/local/sbin/{ISSUER}")
+    n3.kill(ISSUER)
+    wait_for("n3's status", lambda: n1.ctl("bundle", "admin", "no-issuer").stdout == "n3\n", 30)
+    assert "node n3 runs an older release" in run(n1, "user", "enable-roles", status=6)
+    assert not cluster.user("alice").realm

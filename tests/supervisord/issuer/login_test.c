@@ -1,0 +1,171 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the limits of failed logins, and the order in which passwords are hashed. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+#include <sodium.h>
+
+#include "base/macro.h"
+#include "supervisord/issuer/login.h"
+
+/* The password of both hashes is "secret". Only the second one needs a child process. */
+#define CHEAP "$2b$04$hdK.BA1ZLbXPjtOrfX0EJ.TC8uTiXwDOboXH2N5mW1vNx8c6G2PWG"
+#define SLOW  "$2b$05$hdK.BA1ZLbXPjtOrfX0EJ.NbRZipZad359KMcy0odtfgDVSTq58Oy"
+#define USERS "alice:" CHEAP "\nbob:" CHEAP "\ncarol:" SLOW "\nold:$apr1$x\n"
+
+static struct issuer_logins *logins;
+static struct loop *loop;
+static struct monotime now;
+static size_t pending_count;
+
+static int set_up(void **state)
+{
+    struct err err;
+
+    (void)state;
+    logins = calloc(1, sizeof(*logins));
+    assert_non_null(logins);
+    assert_int_equal(loop_new(NS_PER_S, &loop, &err), 0);
+    issuer_login_init(logins, loop);
+    memset(logins->key, 0, sizeof(logins->key)); /* A random key could make two buckets collide. */
+    now = monotime_now();
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    issuer_login_fini(logins);
+    loop_free(loop);
+    free(logins);
+    return 0;
+}
+
+static void count_done(void *owner)
+{
+    (void)owner;
+    if (--pending_count == 0)
+        loop_stop(loop, 0);
+}
+
+static struct issuer_login make_login(const char *address, const char *name, const char *password)
+{
+    struct issuer_login login = {.on_done = count_done};
+
+    assert_int_equal(address_parse(address, &login.address), 0);
+    snprintf(login.name, sizeof(login.name), "%s", name);
+    snprintf(login.password, sizeof(login.password), "%s", password);
+    return login;
+}
+
+static enum issuer_login_result check(const char *address, const char *name, const char *password)
+{
+    struct issuer_login login = make_login(address, name, password);
+
+    issuer_login_check(logins, &login, USERS, now);
+    if (login.result == ISSUER_LOGIN_PENDING) {
+        pending_count = 1;
+        loop_run(loop);
+    }
+    return login.result;
+}
+
+static void test_only_the_right_password_of_a_known_user_is_accepted(void **state)
+{
+    (void)state;
+    assert_int_equal(check("192.0.2.1", "alice", "secret"), ISSUER_LOGIN_ACCEPTED);
+    assert_int_equal(check("192.0.2.1", "carol", "secret"), ISSUER_LOGIN_ACCEPTED);
+    assert_int_equal(check("192.0.2.1", "alice", ""), ISSUER_LOGIN_REJECTED);
+    assert_int_equal(check("192.0.2.1", "carol", "Secret"), ISSUER_LOGIN_REJECTED);
+    assert_int_equal(check("192.0.2.1", "nobody", "secret"), ISSUER_LOGIN_REJECTED);
+    assert_int_equal(check("192.0.2.1", "old", "secret"), ISSUER_LOGIN_REJECTED);
+}
+
+static void test_cache_ends_with_the_users_line(void **state)
+{
+    struct issuer_login login = make_login("192.0.2.1", "carol", "secret");
+
+    (void)state;
+    assert_int_equal(check("192.0.2.2", "carol", "secret"), ISSUER_LOGIN_ACCEPTED);
+    issuer_login_check(logins, &login, USERS, now);
+    assert_int_equal(login.result, ISSUER_LOGIN_ACCEPTED);
+    issuer_login_check(logins, &login, "alice:" CHEAP, now);
+    assert_int_equal(login.result, ISSUER_LOGIN_REJECTED);
+}
+
+static void test_failures_limit_one_user_at_one_address(void **state)
+{
+    (void)state;
+    assert_int_equal(check("192.0.2.1", "alice", "secret"), ISSUER_LOGIN_ACCEPTED);
+    for (int i = 0; i < 10; i++)
+        assert_int_equal(check("192.0.2.1", "alice", "guess"), ISSUER_LOGIN_REJECTED);
+    for (int i = 0; i < 100; i++)
+        assert_int_equal(check("192.0.2.1", "alice", "secret"), ISSUER_LOGIN_LIMITED);
+    assert_int_equal(check("192.0.2.1", "bob", "secret"), ISSUER_LOGIN_ACCEPTED);
+    assert_int_equal(check("192.0.2.2", "alice", "secret"), ISSUER_LOGIN_ACCEPTED);
+    now = monotime_add(now, ISSUER_LOGIN_RETRY_AFTER_S * NS_PER_S);
+    assert_int_equal(check("192.0.2.1", "alice", "secret"), ISSUER_LOGIN_ACCEPTED);
+}
+
+static void test_limited_address_cannot_guess_from_the_cache(void **state)
+{
+    char name[16];
+
+    (void)state;
+    assert_int_equal(check("192.0.2.2", "alice", "secret"), ISSUER_LOGIN_ACCEPTED);
+    for (int i = 0; i < 30; i++) {
+        snprintf(name, sizeof(name), "user%d", i);
+        assert_int_equal(check("192.0.2.1", name, "guess"), ISSUER_LOGIN_REJECTED);
+    }
+    assert_int_equal(check("192.0.2.1", "bob", "secret"), ISSUER_LOGIN_LIMITED);
+    assert_int_equal(check("192.0.2.1", "alice", "secret"), ISSUER_LOGIN_ACCEPTED);
+    for (int i = 0; i < 10; i++)
+        assert_int_equal(check("192.0.2.1", "alice", "guess"), ISSUER_LOGIN_LIMITED);
+    assert_int_equal(check("192.0.2.1", "alice", "secret"), ISSUER_LOGIN_LIMITED);
+}
+
+static void test_valid_login_does_not_wait_behind_guesses(void **state)
+{
+    static struct issuer_login guesses[40];
+    char text[32];
+
+    (void)state;
+    const struct monotime started_at = now;
+    now = monotime_add(now, 50 * NS_PER_S); /* The failures stay recent on a slow machine. */
+    for (size_t i = 0; i < ARRAY_SIZE(guesses); i++) {
+        snprintf(text, sizeof(text), "192.0.2.%zu", i + 10);
+        assert_int_equal(check(text, "alice", "guess"), ISSUER_LOGIN_REJECTED);
+        guesses[i] = make_login(text, "carol", "guess");
+        issuer_login_check(logins, &guesses[i], USERS, started_at);
+    }
+    struct issuer_login valid = make_login("192.0.2.1", "carol", "secret");
+    issuer_login_check(logins, &valid, USERS, started_at);
+    pending_count = 1;
+    loop_run(loop);
+    assert_true(valid.result == ISSUER_LOGIN_ACCEPTED ||
+                strcmp(logins->workers[1].login.password, "secret") == 0);
+    issuer_login_release_pending(logins);
+    assert_int_equal(guesses[ARRAY_SIZE(guesses) - 1].result, ISSUER_LOGIN_UNCHECKED);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_only_the_right_password_of_a_known_user_is_accepted,
+                                        set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_cache_ends_with_the_users_line, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_failures_limit_one_user_at_one_address, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(test_limited_address_cannot_guess_from_the_cache, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(test_valid_login_does_not_wait_behind_guesses, set_up,
+                                        tear_down),
+    };
+
+    return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
+}
