@@ -24,6 +24,8 @@
 
 #include "base/err.h"
 #include "base/loop.h"
+#include "base/net/address.h"
+#include "base/net/certificate.h"
 #include "base/net/s3.h"
 #include "base/nfs.h"
 #include "base/store_kind.h"
@@ -85,6 +87,7 @@ enum probe_pull_error {
     PROBE_PULL_ERROR_LOOPBACK_REDIRECT, /* The registry redirects clients to a loopback address. */
     PROBE_PULL_ERROR_CERT_NAME_MISMATCH, /* The registry's certificate does not match the name that clients use. */
     PROBE_PULL_ERROR_TOKEN_SERVER, /* The token server is unreachable or fails. */
+    PROBE_PULL_ERROR_FOREIGN_KEY,  /* The server does not have the registry's TLS key. */
     PROBE_PULL_ERROR_COUNT,
 };
 
@@ -123,6 +126,13 @@ struct probe_disk_usage {
     struct probe_disk_amount bytes, inodes;
 };
 
+/* What a client would find at a registry. It never changes the probe's health. */
+struct probe_client_view {
+    struct certificate_report certificate; /* Of the last TLS handshake. */
+    uint64_t chain_hash;                   /* Identifies the certificates of that handshake. */
+    bool is_open; /* /v2/ returned 200 without a login or a client certificate. */
+};
+
 struct probe_state {
     struct probe_params params;
     enum probe_health health;
@@ -150,6 +160,7 @@ struct probe_state {
     bool are_credentials_rejected; /* The registry did not accept the probe's credentials. */
     /* Registry and http probes: expiry of the server's certificate as Unix time; 0 if unknown. */
     int64_t certificate_expiry_s;
+    struct probe_client_view client_view; /* Only if `params.registry_name` is set. */
     bool is_applicable;
     /*
      * Number of consecutive successes or consecutive failures. Inconclusive attempts neither add to
@@ -245,6 +256,19 @@ struct probe_s3_config_source {
     int (*get_s3_config)(void *owner, const char *config, struct s3_config *ret_s3_config);
 };
 
+/* What the cluster knows about the registry that a probe names in `registry_name`. */
+struct probe_registry_identity {
+    const char
+        *certificate;   /* PEM; NULL if it is not replicated. Valid until the loop continues. */
+    struct address vip; /* Its family is 0 if there is none. */
+    bool is_changing;   /* Some nodes may still serve the previous certificate. */
+};
+
+struct probe_identity_source {
+    void *owner;
+    struct probe_registry_identity (*get_identity)(void *owner, const char *registry_name);
+};
+
 struct probe_set;
 
 /*
@@ -294,6 +318,9 @@ void probe_set_run_probe_now(struct probe_set *set, const char *name, struct mon
  * probe_set_reconfigure().
  */
 void probe_set_use_s3_config_source(struct probe_set *set, struct probe_s3_config_source source);
+
+/* Without this callback, a probe with `pins_registry_key` never sends its login. */
+void probe_set_use_identity_source(struct probe_set *set, struct probe_identity_source source);
 
 /*
  * Sets the callback that runs the commands of exec probes. Without it, their results are unknown.

@@ -33,6 +33,7 @@ static const size_t string_member_offsets[] = {
     MEMBER_OFFSET(cert_file),
     MEMBER_OFFSET(key_file),
     MEMBER_OFFSET(server_name),
+    MEMBER_OFFSET(registry_name),
     MEMBER_OFFSET(storage_probe_name),
 };
 
@@ -45,6 +46,7 @@ static const struct {
     SCALAR_MEMBER(method),
     SCALAR_MEMBER(test_image_pull),
     SCALAR_MEMBER(tls_verify),
+    SCALAR_MEMBER(pins_registry_key),
     SCALAR_MEMBER(also_trust_system_cas),
     SCALAR_MEMBER(interval_ns),
     SCALAR_MEMBER(timeout_ns),

@@ -141,6 +141,10 @@ struct probe_params {
     /* TLS server name that overrides the URL's host, unless "". */
     char server_name[PROBE_HOST_BYTES];
     bool tls_verify;
+    /* A registry's readiness probe and its copies: the registry's name. They compare the server with that registry. */
+    char registry_name[PROBE_NAME_BYTES];
+    /* The server may be another host, so it gets a login only if it has the registry's TLS key. */
+    bool pins_registry_key;
     /* Trust `ca_file` in addition to the system's CAs instead of replacing them. */
     bool also_trust_system_cas;
     /*

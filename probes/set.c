@@ -36,6 +36,7 @@ struct probe_set {
     void *owner;
     struct probe_exec_runner exec_runner;
     struct probe_s3_config_source s3_config_source;
+    struct probe_identity_source identity_source;
     struct histogram start_delay_histogram;
     uint64_t base_jitter_seed; /* Random seed from which each probe's jitter seed is computed. */
     struct probe **probes;
@@ -86,8 +87,10 @@ static bool end_step(struct probe *probe, enum probe_transfer_result transfer_re
         probe->step = verdict.next_step;
         return false;
     }
-    if (observation.http != NULL && verdict.server_responded)
+    if (observation.http != NULL && verdict.server_responded) {
         probe->state.certificate_expiry_s = observation.http->certificate_expiry_s;
+        probe->state.client_view = observation.http->client_view;
+    }
     probe->prober->ops->stop(probe->prober, now);
     probe->attempt_running = false;
     const bool health_changed =
@@ -174,6 +177,7 @@ static int create_prober(struct probe *probe)
                                            .curl_loop = probe->set->curl_loop,
                                            .exec_runner = &probe->set->exec_runner,
                                            .s3_config_source = &probe->set->s3_config_source,
+                                           .identity_source = &probe->set->identity_source,
                                            .on_step_done = handle_step_done,
                                            .owner = probe};
     return ops->open != NULL ? ops->open(probe->prober) : 0;
@@ -398,6 +402,11 @@ const struct probe_state *probe_set_find_state(const struct probe_set *set, cons
 const struct histogram *probe_set_get_start_delay_histogram(const struct probe_set *set)
 {
     return &set->start_delay_histogram;
+}
+
+void probe_set_use_identity_source(struct probe_set *set, struct probe_identity_source source)
+{
+    set->identity_source = source;
 }
 
 void probe_set_use_s3_config_source(struct probe_set *set, struct probe_s3_config_source source)

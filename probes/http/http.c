@@ -212,7 +212,10 @@ static int prepare_request(struct probe_http_client *http)
 {
     if (http->request.s3_config != NULL)
         return prepare_s3_request(http);
+    /* libcurl reuses a connection only for requests with the same pin. */
     if (set_request_options(http) < 0 ||
+        curl_easy_setopt(http->easy, CURLOPT_PINNEDPUBLICKEY, http->request.pinned_key) !=
+            CURLE_OK ||
         curl_easy_setopt(http->easy, CURLOPT_URL, http->request.url) != CURLE_OK)
         return -ENOMEM;
     return 0;
@@ -463,9 +466,9 @@ const char *probe_http_get_redirect_url(const struct probe_http_client *http)
     return url != NULL ? url : "";
 }
 
-const char *probe_http_get_certificate(const struct probe_http_client *http)
+char *probe_http_copy_chain(const struct probe_http_client *http)
 {
-    return probe_http_tls_get_certificate(http->easy);
+    return probe_http_tls_copy_chain(http->easy);
 }
 
 void probe_http_wipe_body(struct probe_http_client *http)

@@ -41,6 +41,7 @@ struct probe_http_request {
      * check the host name.
      */
     bool is_third_party_server;
+    const char *pinned_key;      /* The server must have this public key, unless it is NULL. */
     const char *user, *password; /* For PROBE_HTTP_AUTH_BASIC. */
     const char *token;           /* For PROBE_HTTP_AUTH_BEARER. */
     /*
@@ -78,8 +79,8 @@ const struct probe_reply *probe_http_get_reply(const struct probe_http_client *h
 /* Returns the absolute URL that the response redirects to, or "". Valid until the next request. */
 const char *probe_http_get_redirect_url(const struct probe_http_client *http);
 
-/* Returns the server's certificate as PEM, or NULL; see probe_http_tls_get_certificate(). */
-const char *probe_http_get_certificate(const struct probe_http_client *http);
+/* Returns the server's certificates, or NULL; see probe_http_tls_copy_chain(). */
+char *probe_http_copy_chain(const struct probe_http_client *http);
 
 /* Wipes a response body that contains a secret. */
 void probe_http_wipe_body(struct probe_http_client *http);

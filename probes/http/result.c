@@ -44,6 +44,8 @@ enum probe_transfer_result probe_http_result_classify(const struct probe_http_re
     case CURLE_SSL_ISSUER_ERROR:
     case CURLE_SSL_INVALIDCERTSTATUS:
         return PROBE_TRANSFER_TLS_ERROR;
+    case CURLE_SSL_PINNEDPUBKEYNOTMATCH:
+        return PROBE_TRANSFER_WRONG_KEY;
     case CURLE_RECV_ERROR:
         return is_tls_alert(result) ? PROBE_TRANSFER_TLS_ERROR : PROBE_TRANSFER_CONNECTION_RESET;
     case CURLE_SEND_ERROR:

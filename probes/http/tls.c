@@ -78,15 +78,22 @@ int probe_http_tls_use_client_cert(CURL *easy, const struct probe_params *params
                : -ENOMEM;
 }
 
-const char *probe_http_tls_get_certificate(CURL *easy)
+char *probe_http_tls_copy_chain(CURL *easy)
 {
     struct curl_certinfo *chain = NULL;
+    char *text = NULL;
+    size_t length;
 
     if (curl_easy_getinfo(easy, CURLINFO_CERTINFO, &chain) != CURLE_OK || chain == NULL ||
         chain->num_of_certs < 1)
         return NULL;
-    for (const struct curl_slist *line = chain->certinfo[0]; line != NULL; line = line->next)
-        if (strncmp(line->data, "Cert:", strlen("Cert:")) == 0)
-            return line->data + strlen("Cert:");
-    return NULL;
+    FILE *const out = open_memstream(&text, &length);
+    if (out == NULL)
+        return NULL;
+    for (int i = 0; i < chain->num_of_certs; i++)
+        for (const struct curl_slist *line = chain->certinfo[i]; line != NULL; line = line->next)
+            if (strncmp(line->data, "Cert:", strlen("Cert:")) == 0)
+                fputs(line->data + strlen("Cert:"), out);
+    fclose(out);
+    return text;
 }

@@ -27,8 +27,9 @@ int probe_http_tls_use_client_cert(CURL *easy, const struct probe_params *params
                                    bool send_client_cert);
 
 /*
- * Returns the server's certificate as PEM. Available only for registry and http probes; NULL if the last request made no TLS handshake.
+ * Returns the server's certificates as PEM, which the caller frees. Available only for registry and
+ * http probes; NULL if the last request made no TLS handshake.
  */
-const char *probe_http_tls_get_certificate(CURL *easy);
+char *probe_http_tls_copy_chain(CURL *easy);
 
 #endif

@@ -25,6 +25,7 @@ struct probe_prober {
     struct probe_curl_loop *curl_loop;
     const struct probe_exec_runner *exec_runner;
     const struct probe_s3_config_source *s3_config_source;
+    const struct probe_identity_source *identity_source;
     /*
      * The prober calls this when a step completes without being stopped. The callback may start the
      * next step.

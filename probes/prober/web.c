@@ -13,7 +13,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/net/certificate.h"
+#include "base/cleanup.h"
+#include "base/fnv.h"
+#include "base/wall_clock.h"
 #include "probes/bucket.h"
 #include "probes/credential.h"
 #include "probes/http/http.h"
@@ -21,6 +23,9 @@
 
 /* A bearer token is renewed when one fifth of its lifetime is left. */
 #define TOKEN_RENEWAL_MARGIN_DIVISOR 5
+
+/* No key has this digest. */
+#define UNMATCHABLE_PIN "sha256//AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="
 
 struct token {
     char text[PROBE_JSON_BEARER_TOKEN_BYTES];
@@ -50,6 +55,7 @@ struct http_prober {
     regex_t body_pattern;
     char setup_error[PROBE_RESULT_TEXT_BYTES]; /* Why the probe cannot run, or "". */
     char url[PROBE_REQUEST_URL_BYTES];
+    char pin[CERTIFICATE_PIN_BYTES];
 };
 
 static void wipe_token(struct token *token)
@@ -150,14 +156,11 @@ static enum probe_http_body_check check_harbor_body(struct http_prober *http,
  * handshake instead of aborting it, because a registry logs every aborted handshake. If the probe
  * has only an IP address, any name is accepted, because the name that clients use is unknown.
  */
-static void check_certificate_name(struct http_prober *http)
+static void check_certificate_name(struct http_prober *http, const char *pem)
 {
-    const char *const pem = probe_http_get_certificate(http->current_client);
     char host[PROBE_HOST_BYTES];
     uint8_t address[16];
 
-    if (pem == NULL)
-        return;
     probe_request_get_host(http->prober.params, host);
     const size_t bytes = inet_pton(AF_INET, host, address) == 1    ? 4
                          : inet_pton(AF_INET6, host, address) == 1 ? 16
@@ -166,13 +169,46 @@ static void check_certificate_name(struct http_prober *http)
     http->observation.cert_name_mismatch = certificate_lacks_host(pem, strlen(pem), &expected);
 }
 
-/* A reused connection has no handshake, so the value of an earlier attempt stays. */
-static void record_certificate_expiry(struct http_prober *http)
+static struct probe_registry_identity get_identity(const struct http_prober *http)
 {
-    const char *const pem = probe_http_get_certificate(http->current_client);
+    const struct probe_identity_source *const source = http->prober.identity_source;
+    const char *const name = http->prober.params->registry_name;
 
-    if (pem != NULL)
-        http->observation.certificate_expiry_s = certificate_read_expiry(pem, strlen(pem));
+    if (name[0] == '\0' || source->get_identity == NULL)
+        return (struct probe_registry_identity){.certificate = NULL};
+    return source->get_identity(source->owner, name);
+}
+
+static void verify_as_client(struct http_prober *http, const char *chain)
+{
+    const char *const name = http->prober.params->server_name;
+    const struct address vip = get_identity(http).vip;
+    const struct certificate_host host = {name[0] != '\0' ? name : NULL, vip.bytes,
+                                          name[0] != '\0' ? 0 : address_size_bytes(&vip)};
+    struct probe_client_view *const view = &http->observation.client_view;
+
+    view->certificate = certificate_verify(chain, (time_t)(wall_clock_ns() / NS_PER_S),
+                                           host.name != NULL || vip.family != 0 ? &host : NULL);
+    view->chain_hash = fnv64_add(FNV64_INIT, chain, strlen(chain));
+}
+
+/* A reused connection has no handshake, so the results for the certificate of an earlier one stay. */
+static void inspect_server(struct http_prober *http, const struct probe_reply *reply)
+{
+    const struct probe_params *const params = http->prober.params;
+    const bool is_registry = params->registry_name[0] != '\0';
+    CLEANUP(cleanup_free_string) char *chain = probe_http_copy_chain(http->main_client);
+
+    if (is_registry && http->step == PROBE_STEP_FIRST_REQUEST)
+        http->observation.client_view.is_open =
+            reply->status == 200 && params->cert_file[0] == '\0';
+    if (chain == NULL)
+        return;
+    http->observation.certificate_expiry_s = certificate_read_expiry(chain, strlen(chain));
+    if (params->test_image_pull)
+        check_certificate_name(http, chain);
+    if (is_registry)
+        verify_as_client(http, chain);
 }
 
 static void select_next_pull_object(struct http_prober *http, const struct probe_reply *reply)
@@ -193,9 +229,6 @@ static void select_next_pull_object(struct http_prober *http, const struct probe
 
 static void inspect_pull_response(struct http_prober *http, const struct probe_reply *reply)
 {
-    if (http->step == PROBE_STEP_FIRST_REQUEST || http->step == PROBE_STEP_REGISTRY_READ ||
-        http->step == PROBE_STEP_PULL_MANIFEST || http->step == PROBE_STEP_PULL_BLOB)
-        check_certificate_name(http);
     if (http->step == PROBE_STEP_REGISTRY_READ || http->step == PROBE_STEP_PULL_MANIFEST) {
         select_next_pull_object(http, reply);
     } else if (probe_request_is_image_pull_step(http->step) && reply->status / 100 == 3) {
@@ -218,8 +251,8 @@ static void inspect_response(struct http_prober *http, struct monotime now)
     const struct probe_reply *const reply = probe_http_get_reply(http->current_client);
     const struct probe_params *const params = http->prober.params;
 
-    if (http->current_client == http->main_client)
-        record_certificate_expiry(http);
+    if (http->current_client == http->main_client && http->step != PROBE_STEP_GET_DEBUG_HEALTH)
+        inspect_server(http, reply);
     if (params->test_image_pull)
         inspect_pull_response(http, reply);
     if (params->type == PROBE_TYPE_HARBOR && reply->status == 200)
@@ -312,6 +345,23 @@ static enum probe_http_method select_method(const struct http_prober *http)
                : PROBE_HTTP_GET;
 }
 
+/*
+ * Returns the key that the server must have for this request, or NULL. A pin needs no CA, and
+ * libcurl checks it on each connection before it sends anything. The first request is anonymous and
+ * has none, so that the probe's health does not depend on the key.
+ */
+static const char *select_pin(struct http_prober *http, const struct probe_http_request *request)
+{
+    if (!http->prober.params->pins_registry_key || http->step == PROBE_STEP_FIRST_REQUEST ||
+        request->force_tls_verify || request->is_third_party_server)
+        return NULL;
+    const struct probe_registry_identity identity = get_identity(http);
+    if (identity.certificate == NULL || !certificate_format_pin(identity.certificate, http->pin))
+        return request->auth == PROBE_HTTP_AUTH_NONE ? NULL : UNMATCHABLE_PIN;
+    http->observation.expects_pinned_key = !identity.is_changing;
+    return http->pin;
+}
+
 static int load_credentials(struct http_prober *http, struct err *err)
 {
     const struct probe_params *const params = http->prober.params;
@@ -369,6 +419,7 @@ static int http_prober_start(struct probe_prober *prober, unsigned step, struct 
             .credential_state = http->observation.credential_state,
             .token_state = get_token_state(http->token, now),
             .cert_name_mismatch = http->observation.cert_name_mismatch,
+            .client_view = http->observation.client_view,
             .certificate_expiry_s = http->observation.certificate_expiry_s};
         http->attempt_started_at = now;
     }
@@ -402,6 +453,7 @@ static int http_prober_start(struct probe_prober *prober, unsigned step, struct 
     }
     request.method = select_method(http);
     request.auth = request.is_third_party_server ? PROBE_HTTP_AUTH_NONE : select_auth(http);
+    request.pinned_key = select_pin(http, &request);
     return probe_http_start_request(http->current_client, &request, now);
 }
 

@@ -22,6 +22,7 @@ enum probe_transfer_result {
     PROBE_TRANSFER_UNREACHABLE,        /* No route to the host. */
     PROBE_TRANSFER_DNS_ERROR,          /* The name could not be resolved. */
     PROBE_TRANSFER_TLS_ERROR,        /* The handshake failed, or the certificate is not trusted. */
+    PROBE_TRANSFER_WRONG_KEY,        /* The server lacks the pinned key, so no request was sent. */
     PROBE_TRANSFER_CONNECTION_RESET, /* The connection was closed prematurely. */
     PROBE_TRANSFER_BAD_PROTOCOL,     /* The response is not in the expected protocol. */
     PROBE_TRANSFER_HEADERS_TOO_LONG, /* The headers exceeded the size limit. */
@@ -109,6 +110,8 @@ struct probe_http_observation {
      */
     bool cert_name_mismatch;
     int64_t certificate_expiry_s; /* Expiry of that certificate as Unix time; 0 if unknown. */
+    struct probe_client_view client_view;
+    bool expects_pinned_key; /* The registry's key is known, and all nodes should serve it. */
     /* Result of checking the body of this step. */
     enum probe_http_body_check body_check;
     char found_json_value[PROBE_JSON_VALUE_TEXT_BYTES];

@@ -415,9 +415,24 @@ static bool evaluate_debug_health(const struct probe_observation *observation,
                                      observation->reply->status);
 }
 
+/* The attempt succeeds, because /v2/ has responded and no other node would serve better. */
+static bool evaluate_wrong_key(const struct probe_observation *observation,
+                               struct probe_verdict *verdict)
+{
+    verdict->server_responded = true;
+    if (!get_http_observation(observation)->expects_pinned_key)
+        return succeed_without_storage_test(
+            verdict, "/v2/ is OK, but the server's TLS key is unknown, so no login was sent");
+    verdict->pull_error = PROBE_PULL_ERROR_FOREIGN_KEY;
+    return succeed_without_storage_test(
+        verdict, "the server does not have the registry's TLS key, so no login was sent");
+}
+
 static bool evaluate_step(const struct probe_observation *observation,
                           struct probe_verdict *verdict)
 {
+    if (observation->transfer == PROBE_TRANSFER_WRONG_KEY)
+        return evaluate_wrong_key(observation, verdict);
     if (probe_request_is_image_pull_step(observation->step))
         return evaluate_pull_step(observation, verdict);
     switch (observation->step) {

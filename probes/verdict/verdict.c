@@ -64,6 +64,7 @@ static const struct {
     [PROBE_TRANSFER_UNREACHABLE] = {PROBE_REASON_UNREACHABLE, "unreachable"},
     [PROBE_TRANSFER_DNS_ERROR] = {PROBE_REASON_DNS_ERROR, "cannot resolve the host name"},
     [PROBE_TRANSFER_TLS_ERROR] = {PROBE_REASON_TLS_ERROR, "TLS failed"},
+    [PROBE_TRANSFER_WRONG_KEY] = {PROBE_REASON_TLS_ERROR, "wrong TLS key"},
     [PROBE_TRANSFER_CONNECTION_RESET] = {PROBE_REASON_CONNECTION_RESET,
                                          "connection closed before the response was complete"},
     [PROBE_TRANSFER_BAD_PROTOCOL] = {PROBE_REASON_BAD_CONTENT, "the response is not HTTP"},
@@ -107,6 +108,7 @@ static bool evaluate_failed_transfer(const struct probe_observation *observation
  * Returns true if the result goes to the evaluator of the probe's type instead of the generic error
  * handling. That applies to all completed requests, and to these failed ones:
  * - a request to a token server or blob server, which is not the registry itself;
+ * - a request that a registry probe withheld from a server without the pinned key;
  * - an interrupted request for the test object of an s3 probe;
  * - an unanswered ping to a host that answers ARP.
  */
@@ -116,6 +118,7 @@ static bool needs_type_specific_evaluation(const struct probe_observation *obser
         return true;
     if (observation->params->type == PROBE_TYPE_REGISTRY)
         return observation->step == PROBE_STEP_GET_TOKEN ||
+               observation->transfer == PROBE_TRANSFER_WRONG_KEY ||
                (probe_request_is_image_pull_step(observation->step) &&
                 observation->transfer != PROBE_TRANSFER_LOCAL_ERROR);
     return observation->params->type == PROBE_TYPE_S3 &&

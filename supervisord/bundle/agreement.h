@@ -127,6 +127,8 @@ struct agreement {
     uint64_t generation_before_change;
     /* Before the trial, the registry accepted the credentials of its readiness probe. */
     bool were_credentials_accepted;
+    bool has_view_before_trial;
+    struct probe_client_view view_before_trial;
     uid_t proposer_uid; /* User who requested our proposal. */
     /* Why a peer last refused our proposal, prefixed with the peer's name. */
     char last_refusal_reason[160];

@@ -6,6 +6,7 @@
 
 #include "base/bundle.h"
 #include "base/macro.h"
+#include "supervisord/bundle/client_check.h"
 #include "supervisord/bundle/diff.h"
 #include "supervisord/world/readiness.h"
 
@@ -77,8 +78,12 @@ void bundle_rollback_note_credentials(struct agreement *agreement)
     if (probe && probe->outcome == PROBE_OUTCOME_SUCCESS &&
         !bundle_trial_is_in_progress(&agreement->state.own_report) &&
         strcmp(registry->status.running_config_digest,
-               agreement->state.own_report.current_version.digest) == 0)
+               agreement->state.own_report.current_version.digest) == 0) {
         agreement->were_credentials_accepted = !probe->storage_test_skipped;
+        agreement->has_view_before_trial = true;
+        agreement->view_before_trial = probe->client_view;
+        agreement->view_before_trial.is_open &= !registry->settings.is_open;
+    }
 }
 
 struct bundle_trial_inputs bundle_rollback_gather_registry_health(const struct agreement *agreement,
@@ -106,9 +111,12 @@ struct bundle_trial_inputs bundle_rollback_gather_registry_health(const struct a
         .registry_start_count = status->start_count,
         .start_timeout_ns = registry->settings.start_timeout_ns,
     };
+    struct err ignored_err;
 
-    /* The probe succeeds even so, but the clients are probably locked out too. */
-    if (was_probed_since_start && has_lost_login(agreement, probe)) {
+    /* The probe succeeds even so, but clients are probably locked out, or nobody is. */
+    if (was_probed_since_start &&
+        (has_lost_login(agreement, probe) ||
+         bundle_client_check_has_regressed(agreement, now, &ignored_err))) {
         inputs.has_registry_become_ready = false;
         inputs.has_probe_error = true;
     }
@@ -144,16 +152,20 @@ static void describe_rollback_reason(const struct agreement *agreement,
     const struct bundle_buffer *bundle_data = agreement->current_bundle;
     struct bundle current_bundle, previous_bundle;
     char name[96] = "";
+    struct err regression;
 
     if (bundle_data &&
         bundle_decode(bundle_data->bytes, bundle_data->length_bytes, &current_bundle) == 0 &&
         bundle_decode(previous_buffer->bytes, previous_buffer->length_bytes, &previous_bundle) == 0)
         bundle_diff_summarize(&current_bundle, &previous_bundle,
                               registry->settings.params.config_path, name, sizeof(name));
-    snprintf(reason, size_bytes, "%s%s%.90s", name, name[0] != '\0' ? ": " : "",
-             status->pid == 0 && status->detail[0] != '\0' ? status->detail
-             : probe && probe->text[0] != '\0'             ? probe->text
-                                                           : "the registry is not running");
+    const char *cause =
+        probe && probe->text[0] != '\0' ? probe->text : "the registry is not running";
+    if (status->pid == 0 && status->detail[0] != '\0')
+        cause = status->detail;
+    else if (bundle_client_check_has_regressed(agreement, monotime_now(), &regression))
+        cause = regression.text;
+    snprintf(reason, size_bytes, "%s%s%.90s", name, name[0] != '\0' ? ": " : "", cause);
 }
 
 void bundle_rollback_begin(struct agreement *agreement,

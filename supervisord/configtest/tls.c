@@ -9,7 +9,7 @@
 #include "base/net/certificate.h"
 #include "supervisord/distribution/registry_yaml.h"
 
-static const char *find_pair_problem(const struct registry_config_info *info)
+static const char *find_pair_problem(const struct registry_config_info *info, FILE *warnings)
 {
     CLEANUP(file_free)
     struct file certificate = {.bytes = NULL};
@@ -22,6 +22,12 @@ static const char *find_pair_problem(const struct registry_config_info *info)
         return NULL;
     const char *problem = certificate_find_pair_problem(certificate.bytes, key.bytes);
     explicit_bzero(key.bytes, key.length_bytes);
+    const struct certificate_report report =
+        certificate_verify(certificate.bytes, time(NULL), NULL);
+    /* The check of the registry's files has already reported an expiry. */
+    if (!problem && report.verdict != CERTIFICATE_ACCEPTED && report.verdict != CERTIFICATE_EXPIRED)
+        fprintf(warnings, "warning: the certificate %s %s\n", info->certificate_path,
+                report.reason);
     return problem;
 }
 
@@ -36,7 +42,7 @@ bool configtest_tls_check(const struct settings *settings, const struct settings
 
         if (host->get_registry_info(host->owner, params, &info) < 0)
             continue;
-        const char *problem = find_pair_problem(info);
+        const char *problem = find_pair_problem(info, err);
         if (!problem)
             continue;
         fprintf(err, "%s: http.tls: the registry cannot start with %s and %s: %s\n",

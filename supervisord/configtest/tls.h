@@ -9,7 +9,7 @@
 
 /*
  * Prints an error for each pair with which a registry cannot start, and returns false if there is
- * one. Files that the caller cannot read are skipped.
+ * one. A certificate that clients reject is a warning. Unreadable files are skipped.
  */
 bool configtest_tls_check(const struct settings *settings, const struct settings_host_ops *host,
                           FILE *err);

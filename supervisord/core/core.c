@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/core/core.h"
+#include "supervisord/bundle/client_check.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -472,6 +473,7 @@ static int open_subsystems(struct core *core, struct err *err)
     if (r == 0) {
         exec_probes_register_runner(core);
         storage_watch_init(core);
+        bundle_client_check_register(core->world.probes, &core->world);
         r = open_request_transport(core, err);
     }
     if (r == 0)

@@ -58,6 +58,7 @@ const struct world_node *world_vip_health_find_pull_failure(const struct world *
         [PROBE_PULL_ERROR_CERT_NAME_MISMATCH] =
             "the TLS certificate lacks the name or address that clients use",
         [PROBE_PULL_ERROR_TOKEN_SERVER] = "the token server is unreachable or returns errors",
+        [PROBE_PULL_ERROR_FOREIGN_KEY] = "the server does not have the registry's TLS key",
     };
 
     for (size_t i = 0; i < world->node_count; i++) {

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * net/certificate - reads a certificate's expiry time and the hosts that it is valid for.
+ * net/certificate - validates a registry's certificate as the registry and its clients do.
  *
- * It uses libcrypto and reads only the first certificate in a PEM file, which is the server's own.
- * Source: RFC 7468, RFC 5280 sections 4.1.2.5 and 4.2.1.6.
+ * The first certificate in a PEM file is the server's own. Source: RFC 7468, RFC 5280.
  */
 #ifndef SUPERVISORD_BASE_NET_CERTIFICATE_H
 #define SUPERVISORD_BASE_NET_CERTIFICATE_H
@@ -11,6 +10,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <time.h>
 
 /*
  * Expiry within this time deserves a warning, because automatic renewal should have happened
@@ -42,5 +42,40 @@ bool certificate_lacks_host(const char *bytes, size_t length_bytes,
  * them. Returns why a registry cannot start with them, or NULL.
  */
 const char *certificate_find_pair_problem(const char *certificate_text, const char *key_text);
+
+enum certificate_verdict {
+    CERTIFICATE_ACCEPTED,
+    CERTIFICATE_DOUBTFUL, /* Some clients reject it. */
+    CERTIFICATE_EXPIRED,  /* The server's own certificate has expired. */
+    CERTIFICATE_REJECTED, /* Clients reject it for another reason. */
+};
+
+struct certificate_report {
+    enum certificate_verdict verdict;
+    char reason[160]; /* Completes "the certificate ..."; "" if it is accepted. */
+};
+
+#define CERTIFICATE_INCOMPLETE_CHAIN_REASON                                                        \
+    "is not followed by its issuer's certificate, as it is in fullchain.pem"
+
+/*
+ * Verifies a server's PEM chain at the time `now`. The clients may trust CAs that this host lacks,
+ * so an unknown root is no fault. `host` may be NULL, and needs a name or an address otherwise.
+ */
+struct certificate_report certificate_verify(const char *chain, time_t now,
+                                             const struct certificate_host *host);
+
+/* A certificate file that starts with this line passes its trial whatever the verdict. */
+#define CERTIFICATE_FORCED_LINE "# Installed with --force.\n"
+
+#define CERTIFICATE_PIN_BYTES 64
+
+/* Formats the first certificate's public key for CURLOPT_PINNEDPUBLICKEY, or returns false. */
+bool certificate_format_pin(const char *chain, char pin[CERTIFICATE_PIN_BYTES]);
+
+#define CERTIFICATE_TIME_BYTES 32
+
+/* Formats a time as RFC 3339, in UTC. */
+const char *certificate_format_time(time_t time, char text[CERTIFICATE_TIME_BYTES]);
 
 #endif

@@ -176,6 +176,10 @@
     CODE(REGISTRY_LOGIN_LOST, "registry-login-lost",                                               \
          "auth in config.yml, then restore it, or set require_login = false in regha.conf")        \
     CODE(REGISTRY_NO_LOGIN, "registry-no-login", "reghactl user add, which turns the login on")    \
+    CODE(REGISTRY_LOGIN_NOT_ENFORCED, "registry-login-not-enforced",                               \
+         "the registry's command in regha.conf; it must use the auth section of {detail}")         \
+    CODE(CERTIFICATE_UNUSABLE, "certificate-unusable",                                             \
+         "reghactl certificate show and the clock, then install or renew the certificate")         \
     CODE(CERTIFICATE_EXPIRING, "certificate-expiring",                                             \
          "reghactl certificate renew, or replace the certificate that {detail} names")             \
     CODE(CERTIFICATE_EXPIRED, "certificate-expired",                                               \

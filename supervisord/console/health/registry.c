@@ -5,6 +5,7 @@
 
 #include "base/net/certificate.h"
 #include "supervisord/console/health/space.h"
+#include "supervisord/world/client_view.h"
 #include "supervisord/world/readiness.h"
 #include "supervisord/world/storage_mount.h"
 #include "supervisord/world/vip_health.h"
@@ -527,6 +528,24 @@ static void check_certificate_expiry(struct health_report *report,
                                 display_format_duration(remaining_s * NS_PER_S, duration));
 }
 
+static void check_client_view(struct health_report *report, const struct world_registry *registry)
+{
+    const struct probe_client_view view = world_client_view_get(report->world, registry);
+    const bool is_rejected = view.certificate.verdict == CERTIFICATE_REJECTED;
+    const char *name = registry->settings.params.name;
+
+    if (is_rejected || view.certificate.verdict == CERTIFICATE_DOUBTFUL)
+        health_report_add_issue(
+            report, is_rejected ? HEALTH_DEGRADED : HEALTH_NOTICE, HEALTH_CODE_CERTIFICATE_UNUSABLE,
+            "clients %s the TLS certificate of registry \"%s\": it %s",
+            is_rejected ? "reject" : "may reject", name, view.certificate.reason);
+    health_report_set_hint_detail(report, "%s", registry->settings.params.config_path);
+    if (view.is_open)
+        health_report_add_issue(
+            report, HEALTH_DEGRADED, HEALTH_CODE_REGISTRY_LOGIN_NOT_ENFORCED,
+            "registry \"%s\" should require a login, but accepts requests without one", name);
+}
+
 static void check_registry_config(struct health_report *report,
                                   const struct world_registry *registry)
 {
@@ -603,6 +622,7 @@ static void check_registry_health(struct health_report *report,
     check_vip_reachability(report, registry);
     report->is_cluster_wide = false;
     check_certificate_expiry(report, registry);
+    check_client_view(report, registry);
     check_garbage_collection(report, registry);
     check_for_lost_login(report, registry);
     if (registry->settings.is_open)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "supervisord/bundle/client_check.h"
 #include "supervisord/settings/model/probe_retarget.h"
 #include "supervisord/world/readiness.h"
 #include "supervisord/world/sync_group.h"
@@ -71,8 +72,10 @@ static int create_vip_probes(struct core *core, struct world_router *router, str
     int r = count == 0 ? 0
                        : probe_set_new(core->loop, handle_probe_result, core,
                                        &router->handover_probes, err);
-    if (r == 0 && count > 0)
+    if (r == 0 && count > 0) {
+        bundle_client_check_register(router->handover_probes, &core->world);
         r = probe_set_reconfigure(router->handover_probes, params, count, err);
+    }
     free(params);
     return r;
 }

@@ -662,8 +662,8 @@ static void add_read_probe(const struct registry_probe_context *context,
     struct defaults_context *defaults = context->defaults;
     struct settings *settings = defaults->settings;
     /*
-     * Skip certificate verification: the probe connects locally, but the certificate is for the
-     * virtual address.
+     * With `tls_verify`, a bad certificate or an unknown CA would fail the probe and move the VIP.
+     * link_readiness_probe() selects checks that only report.
      */
     struct probe_params probe = {.failure_scope = PROBE_FAILURE_SCOPE_LOCAL, .tls_verify = false};
 
@@ -681,6 +681,24 @@ static void add_read_probe(const struct registry_probe_context *context,
     for (size_t i = 0; i < settings->router_count; i++)
         if (strcmp(settings->routers[i].params.name, registry->router_name) == 0)
             add_required_probe(defaults, &settings->routers[i], probe.name);
+}
+
+/* Has the readiness probe check as a client does, unless it addresses something else than /v2/. */
+static void link_readiness_probe(const struct registry_probe_context *context)
+{
+    const struct settings *settings = context->defaults->settings;
+    struct url url;
+
+    for (size_t i = 0; i < settings->probe_count; i++) {
+        struct probe_params *probe = &settings->probes[i];
+
+        if (strcmp(probe->name, context->registry->readiness_probe) == 0 &&
+            url_parse(probe->url, &url) == URL_OK && url.port == context->info->port &&
+            (probe->type == PROBE_TYPE_REGISTRY ||
+             (strstr(probe->url, "/v2/") && !probe->credential_name[0])))
+            snprintf(probe->registry_name, sizeof(probe->registry_name), "%s",
+                     context->registry->params.name);
+    }
 }
 
 void settings_probes_add_gateway_ping(struct defaults_context *defaults)
@@ -724,6 +742,7 @@ void settings_probes_add_readiness_probe(struct defaults_context *defaults,
     const struct registry_probe_context context = {defaults, registry, info, storage_probe};
 
     add_read_probe(&context, registry);
+    link_readiness_probe(&context);
     if (registry->issuer_port != 0)
         add_issuer_probe(&context);
     for (size_t i = 0; i < info->endpoint_count && !info->has_roles; i++)

@@ -66,14 +66,24 @@ static void add_vip_probe(struct defaults_context *defaults, struct settings_reg
     const int max_name_length = (int)(PROBE_NAME_BYTES - sizeof(VIP_PROBE_SUFFIX));
     struct probe_params probe;
 
-    if (!router || !readiness_probe ||
-        !probe_retarget_to_address(readiness_probe, vrrp_params_client_facing_address(router),
-                                   &probe))
+    if (router)
+        registry->vip = *vrrp_params_client_facing_address(router);
+    if (!router || !readiness_probe || settings->node_count < 2 ||
+        !probe_retarget_to_address(readiness_probe, &registry->vip, &probe))
         return;
     memset(probe.name, 0, sizeof(probe.name));
     snprintf(probe.name, sizeof(probe.name), "%.*s%s", max_name_length, registry->params.name,
              VIP_PROBE_SUFFIX);
     memcpy(registry->vip_probe_name, probe.name, sizeof(registry->vip_probe_name));
+    /* The output of `reghad -t --dump` defines this probe, and must protect the login as well. */
+    for (struct probe_params *own = settings->probes;
+         own < settings->probes + settings->probe_count; own++) {
+        if (strcmp(own->name, probe.name) != 0 || strcmp(own->url, probe.url) != 0 ||
+            own->type != probe.type)
+            continue;
+        memcpy(own->registry_name, probe.registry_name, sizeof(own->registry_name));
+        own->pins_registry_key = probe.pins_registry_key && !own->tls_verify;
+    }
     if (defaults_has_probe(defaults, probe.name))
         return;
     /*
@@ -99,6 +109,6 @@ void settings_vip_probes_generate(struct defaults_context *defaults)
 {
     struct settings *settings = defaults->settings;
 
-    for (size_t i = 0; i < settings->registry_count && settings->node_count >= 2; i++)
+    for (size_t i = 0; i < settings->registry_count; i++)
         add_vip_probe(defaults, &settings->registries[i]);
 }

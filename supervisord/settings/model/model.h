@@ -203,6 +203,7 @@ struct settings_registry {
     char directory_probe_name[PROBE_NAME_BYTES];
     /* Name of the probe that uses the virtual address as clients do, or "". */
     char vip_probe_name[PROBE_NAME_BYTES];
+    struct address vip; /* The address that clients use; its family is 0 if there is none. */
     /* Name of the probe of a pull-through cache's upstream registry, or "". */
     char upstream_probe_name[PROBE_NAME_BYTES];
     /* Secret file with the credentials for the default readiness probe, or "". */

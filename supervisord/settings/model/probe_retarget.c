@@ -41,6 +41,8 @@ bool probe_retarget_to_address(const struct probe_params *source, const struct a
      */
     memset(params.debug_url, 0, sizeof(params.debug_url));
     memset(params.storage_probe_name, 0, sizeof(params.storage_probe_name));
+    params.pins_registry_key =
+        !params.tls_verify && params.registry_name[0] != '\0' && strcmp(url.scheme, "https") == 0;
     params.interval_ns = RETARGETED_PROBE_INTERVAL_NS;
     params.timeout_ns = RETARGETED_PROBE_TIMEOUT_NS;
     params.rise = params.fall = 1;

@@ -295,6 +295,13 @@ static bool inject_lb_fault(int code)
     }
 }
 
+static void report_client_view(struct probe_client_view view)
+{
+    registry_probe->client_view = view;
+    registry_probe->outcome = PROBE_OUTCOME_SUCCESS;
+    registry_probe->attempt_started_at.ns = registry->status.started_ns + 1;
+}
+
 static bool inject_registry_fault(int code)
 {
     switch (code) {
@@ -335,6 +342,16 @@ static bool inject_registry_fault(int code)
         return true;
     case HEALTH_CODE_REGISTRY_NO_LOGIN:
         registry->settings.is_open = true;
+        return true;
+    case HEALTH_CODE_REGISTRY_LOGIN_NOT_ENFORCED:
+        registry->settings.is_config_parsed = true;
+        SET_TEXT(registry->status.running_config_digest, "a");
+        SET_TEXT(registry->bundle.digest, "a");
+        report_client_view((struct probe_client_view){.is_open = true});
+        return true;
+    case HEALTH_CODE_CERTIFICATE_UNUSABLE:
+        report_client_view((struct probe_client_view){
+            .certificate = {CERTIFICATE_REJECTED, "has no subjectAltName"}});
         return true;
     case HEALTH_CODE_CERTIFICATE_EXPIRING:
         registry_probe->certificate_expiry_s = world->wall_ns / NS_PER_S + 60;
