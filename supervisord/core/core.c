@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/core/core.h"
 #include "supervisord/bundle/client_check.h"
+#include "supervisord/core/renewal.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -301,6 +302,7 @@ static void run_periodic_tasks(struct loop_timer *timer, struct monotime now)
     host_watch_poll_missing_address(core);
     host_watch_poll_edits(core, now);
     storage_watch_rerun_due_probes(core, now);
+    core_renewal_request_if_expired(core, now);
     gc_coordinator_run_periodic_checks(core, now);
     other_vrrp_daemon_poll(core, now);
     boot_ruleset_poll(&core->world.boot_ruleset, now);

@@ -46,6 +46,20 @@ def service_renews_when_due(machine):
     expect("10.77.0.101" in reghactl(machine, "certificate show")["names"], "not renewed for a new VIP")
 
 
+def expired_certificate_is_renewed_at_boot(machine):
+    machine.run("systemctl", "stop", "reghad")
+    path = "/etc/docker/registry/tls.crt"
+    machine.run("sh", "-c", f"openssl x509 -in {path} -CA /etc/regha/ca.crt -CAkey /etc/regha/ca.key -days -1 >/root/expired"
+                f" && cat /root/expired >{path} && rm -r /var/lib/regha/bundles")
+    expired = reghactl(machine, "certificate show")["sha256"]
+    machine.run("systemctl", "start", "reghad")
+    wait_for("a certificate that verifies", lambda: machine.status(
+        "curl", "-s", "--cacert", "/etc/regha/ca.crt", f"https://{run.VIP}:5000/v2/") == 0, 60, 0.2)
+    expect(reghactl(machine, "certificate show")["sha256"] != expired, "not renewed")
+    for name in ("CapabilityBoundingSet", "IPAddressDeny", "SystemCallErrorNumber"):
+        expect(machine.show("regha-renew.service", name) == machine.show("regha-sync.service", name), name)
+
+
 @pytest.fixture(scope="module")
 def machine():
     with run.booted(CONFIG) as machine:
@@ -55,6 +69,7 @@ def machine():
 @pytest.mark.long
 @pytest.mark.steps
 @pytest.mark.parametrize("case", [run.it_is_installed, run.units_are_well_formed, run.all_start, probe_reads_with_its_login,
-                                  users_change_without_restart, service_renews_when_due])
+                                  users_change_without_restart, service_renews_when_due,
+                                  expired_certificate_is_renewed_at_boot])
 def test_renewal(machine, case):
     return run.run_case(case, machine)

@@ -32,6 +32,8 @@
 #define PROCESS_TIMEOUT_VARIABLE "REGHACTL_TIMEOUT"
 /* reghad writes this file when the root writer has work to do. */
 #define PROCESS_SYNC_TRIGGER "/run/regha/reghad/sync"
+/* reghad writes this file when a certificate has expired. */
+#define PROCESS_RENEWAL_TRIGGER "/run/regha/reghad/renew"
 /* reghad writes this file to have root inspect the storage server. */
 #define PROCESS_STORE_TRIGGER      "/run/regha/reghad/store"
 #define PROCESS_VRRP_DAEMON_SOCKET "/run/regha/vrrp/goals.sock"

@@ -112,6 +112,9 @@ struct core {
     struct monotime status_sent_at;
     /* Wall clock minus monotonic clock, sampled every second to detect clock jumps. */
     int64_t wall_clock_offset_ns;
+    /* The last request to renew an expired certificate, and the delay before the next one. */
+    struct monotime renewal_requested_at;
+    int64_t renewal_retry_ns;
     struct monotime probes_started_at; /* When reghad started its health probes. */
     /* The startup wait is over, so desired state may be sent to the other processes. */
     bool may_send_desired_state;

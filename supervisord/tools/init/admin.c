@@ -90,6 +90,9 @@ static void handle_trigger(struct loop_io *io, unsigned events, struct monotime 
     (void)events;
     if (has_event_for(buffer, length, PROCESS_SYNC_TRIGGER))
         (void)loop_timer_set(admin->loop, &admin->writer_timer, monotime_add(now, WRITER_DELAY_NS));
+    if (has_event_for(buffer, length, PROCESS_RENEWAL_TRIGGER))
+        (void)loop_timer_set(admin->loop, &admin->renewal_timer,
+                             monotime_add(now, WRITER_DELAY_NS));
     if (has_event_for(buffer, length, PROCESS_STORE_TRIGGER))
         (void)loop_timer_set(admin->loop, &admin->store_timer, monotime_add(now, WRITER_DELAY_NS));
 }
