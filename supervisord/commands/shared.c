@@ -5,11 +5,13 @@
 #include <json.h>
 #include <sodium.h>
 
+#include "base/macro.h"
 #include "supervisord/bundle/publish.h"
 #include "supervisord/bundle/shared.h"
 #include "supervisord/commands/table.h"
 #include "supervisord/core/issuer_link.h"
 #include "supervisord/settings/model/router_family.h"
+#include "supervisord/world/client_view.h"
 
 #define OFFER_TIMEOUT_NS (20 * NS_PER_S)
 
@@ -189,6 +191,14 @@ static const char *find_node_without_issuer(const struct core *core)
     return "-";
 }
 
+/* `seconds` is the caller's time since 1970. */
+static bool is_outvoted(const struct world *world, const char *seconds)
+{
+    const int64_t time_s = (int64_t)MIN(strtoull(seconds, NULL, 10), UINT32_MAX);
+
+    return world_client_view_is_clock_outvoted(world, time_s * NS_PER_S, monotime_now());
+}
+
 int command_shared_run(struct command_call *call)
 {
     struct bundle_replication *replication = call->context->core->bundles;
@@ -221,6 +231,9 @@ int command_shared_run(struct command_call *call)
     if (strcmp(action, "shared") == 0)
         return command_call_finish(call, WORLD_COMMAND_DONE, "%s",
                                    describe_peer(replication, argument));
+    if (strcmp(action, "outvoted") == 0)
+        return command_call_finish(call, WORLD_COMMAND_DONE,
+                                   is_outvoted(replication->world, argument) ? "yes" : "no");
     if (!replication->shared.agreement)
         return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
                                    "reghad has not loaded a shared configuration");

@@ -184,6 +184,15 @@ def renew_the_certificate(operator):
     expect(len(after) == 1 and not after & before, "not all nodes serve one new certificate")
 
 
+def replace_the_ca(operator):
+    node, before = operator.next_node(), operator.served_certificates()
+    begin, finish = guide("Replace the CA")
+    node.shell(begin)
+    operator.client.trust(node.shell("reghactl certificate ca | cat"))
+    operator.next_node().shell(finish)
+    expect(not operator.served_certificates() & before, "a node serves the certificate of the old CA")
+
+
 def install_a_certificate(operator):
     node = operator.next_node()
     certificate = issue_certificate(operator, node)
@@ -354,7 +363,8 @@ def restore_a_lost_cluster(operator):
     operator.follow("Rotate the cluster key")  # The restored cluster accepts changes.
 
 
-ALL = (set_up_with_tls, require_a_login, add_a_user, renew_the_certificate, install_a_certificate, install_its_successor,
+ALL = (set_up_with_tls, require_a_login, add_a_user, renew_the_certificate, replace_the_ca,
+       install_a_certificate, install_its_successor,
        change_regha_conf, change_config_yml, change_the_s3_keys, rotate_the_cluster_key, add_a_node, remove_a_node,
        replace_a_node, remove_a_user, move_the_vip, reboot_the_active_node, keep_the_newest_tags,
        recover_from_a_full_outage, restore_the_images, restore_a_lost_cluster, add_a_witness)

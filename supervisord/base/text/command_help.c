@@ -67,6 +67,7 @@ const struct command_help command_help_entries[] = {
     {"certificate install", "CERT KEY | --own-ca",
      "turn TLS on with your certificate, or with regha's CA",
      "certificate install fullchain.pem key.pem"},
+    {"certificate replace-ca", "[--finish]", "replace regha's CA in two steps", NULL},
     {"key rotate", "[--all|--resume]", "replace the cluster key and the admin key on all nodes",
      NULL},
     {"key create", "FILE", "create a cluster key", "key create /etc/regha/cluster.key"},

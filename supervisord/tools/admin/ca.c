@@ -50,7 +50,7 @@ static bool is_dns_name(const char *name)
     }
 }
 
-static bool has_name(const struct admin_ca_names *names, const char *name)
+bool admin_ca_has_name(const struct admin_ca_names *names, const char *name)
 {
     for (size_t i = 0; i < names->count; i++)
         if (strcmp(names->names[i], name) == 0)
@@ -76,7 +76,7 @@ int admin_ca_add_name(struct admin_ca_names *names, const char *name, struct err
                            "port; international names in their xn-- form)",
                            name);
     }
-    if (has_name(names, canonical))
+    if (admin_ca_has_name(names, canonical))
         return 0;
     if (names->count == ADMIN_CA_NAMES_MAX)
         return err_set(err, E2BIG, "a certificate can have at most %d names and addresses",
@@ -158,8 +158,14 @@ static X509 *new_certificate(EVP_PKEY *key, time_t now, int days)
 
 static bool set_common_name(X509 *certificate, const char *name)
 {
-    return X509_NAME_add_entry_by_NID(X509_get_subject_name(certificate), NID_commonName,
-                                      MBSTRING_ASC, (const unsigned char *)name, -1, -1, 0);
+    X509_NAME *subject = X509_NAME_new();
+    const bool is_set = subject &&
+                        X509_NAME_add_entry_by_NID(subject, NID_commonName, MBSTRING_ASC,
+                                                   (const unsigned char *)name, -1, -1, 0) &&
+                        X509_set_subject_name(certificate, subject);
+
+    X509_NAME_free(subject);
+    return is_set;
 }
 
 static bool sign(X509 *certificate, const struct extension *extensions, X509 *issuer,
@@ -182,6 +188,18 @@ static bool sign(X509 *certificate, const struct extension *extensions, X509 *is
            X509_sign(certificate, issuer_key, EVP_sha256()) > 0;
 }
 
+static time_t get_start(const X509 *certificate)
+{
+    return admin_pem_get_time(X509_get0_notBefore(certificate));
+}
+
+/* Lets `next` start no later than `previous`, so that it is valid even if the clock is ahead. */
+static bool keep_start(X509 *next, const X509 *previous)
+{
+    return !previous || get_start(next) <= get_start(previous) ||
+           X509_set1_notBefore(next, X509_get0_notBefore(previous));
+}
+
 /* Signs the CA's next certificate, which becomes the first of at most two. */
 static bool sign_ca_certificate(struct admin_pem_objects *ca, time_t now)
 {
@@ -190,7 +208,7 @@ static bool sign_ca_certificate(struct admin_pem_objects *ca, time_t now)
 
     /* The random part distinguishes the CAs of several clusters in a client's trust store. */
     snprintf(name, sizeof(name), "regha CA %08x", (unsigned)randombytes_random());
-    if (!next ||
+    if (!next || !keep_start(next, previous) ||
         !(previous ? X509_set_subject_name(next, X509_get_subject_name(previous))
                    : set_common_name(next, name)) ||
         !sign(next, ca_extensions, next, ca->key)) {
@@ -220,9 +238,10 @@ static int load_ca(struct admin_pem_pair *pair, time_t now, struct admin_pem_obj
         return err_set(err, ENOKEY,
                        ADMIN_CA_KEY_PATH
                        " is missing or is not the key of " ADMIN_CA_CERTIFICATE_PATH
-                       ": restore both, or remove both to get a new CA");
-    else if (admin_pem_get_time(X509_get0_notAfter(ca->certificates[0])) - now >
-             CA_RENEWAL_DAYS * SECONDS_PER_DAY)
+                       ": restore both, or run reghactl certificate replace-ca");
+    else if (get_start(ca->certificates[0]) <= now &&
+             admin_pem_get_time(X509_get0_notAfter(ca->certificates[0])) - now >
+                 CA_RENEWAL_DAYS * SECONDS_PER_DAY)
         return 0;
     if (!sign_ca_certificate(ca, now))
         return err_set(err, EIO, "cannot create the CA's certificate");
@@ -230,9 +249,11 @@ static int load_ca(struct admin_pem_pair *pair, time_t now, struct admin_pem_obj
     return r < 0 ? r : 1;
 }
 
-static int issue(const struct admin_pem_objects *ca, const struct admin_ca_names *names, time_t now,
-                 struct admin_pem_pair *pair, struct err *err)
+/* `expired` is the previous certificate if that has expired, which may mean that the clock is ahead. */
+static int issue(const struct admin_pem_objects *ca, const struct admin_ca_request *request,
+                 const X509 *expired, struct admin_pem_pair *pair, struct err *err)
 {
+    const struct admin_ca_names *names = request->names;
     char alt_names[ADMIN_CA_NAMES_MAX * (ADMIN_CA_NAME_BYTES + sizeof(",DNS:"))];
     struct strbuf text = strbuf_from_buffer(alt_names, sizeof(alt_names));
     const struct extension extensions[] = {
@@ -252,8 +273,9 @@ static int issue(const struct admin_pem_objects *ca, const struct admin_ca_names
         strbuf_format(&text, "%s%s:%s", i > 0 ? "," : "",
                       address_parse(names->names[i], &address) == 0 ? "IP" : "DNS",
                       names->names[i]);
-    server.certificates[0] = new_certificate(server.key, now, SERVER_DAYS);
-    if (!server.certificates[0] || !set_common_name(server.certificates[0], "regha registry") ||
+    server.certificates[0] = new_certificate(server.key, request->now, SERVER_DAYS);
+    if (!server.certificates[0] || !keep_start(server.certificates[0], expired) ||
+        !set_common_name(server.certificates[0], "regha registry") ||
         !sign(server.certificates[0], extensions, ca->certificates[0], ca->key))
         return err_set(err, EIO, "cannot create the registry's certificate");
     return admin_pem_encode_pair(&server, pair, err);
@@ -299,7 +321,7 @@ time_t admin_ca_get_renewal_time(const X509 *certificate)
 {
     const time_t not_after = admin_pem_get_time(X509_get0_notAfter(certificate));
 
-    return not_after - (not_after - admin_pem_get_time(X509_get0_notBefore(certificate))) / 3;
+    return not_after - (not_after - get_start(certificate)) / 3;
 }
 
 static bool is_due(const struct admin_pem_objects *server, const struct admin_ca_request *request)
@@ -309,10 +331,10 @@ static bool is_due(const struct admin_pem_objects *server, const struct admin_ca
 
     admin_ca_add_certificate_names(&present, certificate, true);
     for (size_t i = 0; i < request->names->count; i++)
-        if (!has_name(&present, request->names->names[i]))
+        if (!admin_ca_has_name(&present, request->names->names[i]))
             return true;
     return !server->key || X509_check_private_key(certificate, server->key) != 1 ||
-           request->now < admin_pem_get_time(X509_get0_notBefore(certificate)) ||
+           request->now < get_start(certificate) ||
            request->now >= admin_ca_get_renewal_time(certificate);
 }
 
@@ -331,11 +353,34 @@ int admin_ca_renew(struct admin_pem_pair *ca, struct admin_pem_pair *server,
         return is_ca_changed;
     /* A damaged certificate or key is replaced. */
     (void)admin_pem_decode_pair(server, &current, &ignored_err);
-    if (is_signed_by(&current, &issuer)) {
-        if (request->only_if_due && !is_due(&current, request))
-            return is_ca_changed;
-        admin_ca_add_certificate_names(&names, current.certificates[0], false);
-    }
-    const int r = issue(&issuer, &names, request->now, server, err);
+    if (request->only_if_due && is_signed_by(&current, &issuer) && !is_due(&current, request))
+        return is_ca_changed;
+    const X509 *previous = current.certificates[0];
+    if (previous)
+        admin_ca_add_certificate_names(&names, previous, false);
+    const bool has_expired =
+        previous && admin_pem_get_time(X509_get0_notAfter(previous)) < request->now;
+    const int r = issue(&issuer, &(struct admin_ca_request){.names = &names, .now = request->now},
+                        has_expired ? previous : NULL, server, err);
     return r < 0 ? r : 1;
+}
+
+int admin_ca_create(struct admin_pem_pair *ret_ca, time_t now, struct err *err)
+{
+    CLEANUP(admin_pem_free_objects) struct admin_pem_objects objects = {.key = NULL};
+
+    *ret_ca = (struct admin_pem_pair){NULL, NULL};
+    return load_ca(ret_ca, now, &objects, err) < 0 ? -EIO : 0;
+}
+
+bool admin_ca_is_from_the_future(const struct admin_pem_pair *ca, time_t now)
+{
+    CLEANUP(admin_pem_free_objects) struct admin_pem_objects objects = {.key = NULL};
+    struct err ignored_err;
+
+    (void)admin_pem_decode_pair(ca, &objects, &ignored_err);
+    for (size_t i = 0; i < objects.certificate_count; i++)
+        if (get_start(objects.certificates[i]) <= now)
+            return false;
+    return objects.certificate_count > 0;
 }

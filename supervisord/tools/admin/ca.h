@@ -2,7 +2,7 @@
 /*
  * ca - the cluster's own certificate authority, which issues the registry's certificate.
  *
- * The CA keeps its key and name for ever. Before its certificate expires, the CA signs a new one, so
+ * A CA keeps its key and name. Before its certificate expires, the CA signs a new one, so
  * that the old and the new CA certificate both verify the registry while clients are updated. The
  * CA's file holds the current certificate, followed by the previous one.
  */
@@ -13,6 +13,9 @@
 
 #define ADMIN_CA_CERTIFICATE_PATH "/etc/regha/ca.crt"
 #define ADMIN_CA_KEY_PATH         "/etc/regha/ca.key"
+/* The CA that `certificate replace-ca` has created. It issues nothing yet. */
+#define ADMIN_CA_NEXT_CERTIFICATE_PATH "/etc/regha/next-ca.crt"
+#define ADMIN_CA_NEXT_KEY_PATH         "/etc/regha/next-ca.key"
 
 #define ADMIN_CA_NAMES_MAX  128
 #define ADMIN_CA_NAME_BYTES 254 /* RFC 1035 section 2.3.4, and a NUL. */
@@ -26,6 +29,8 @@ struct admin_ca_names {
 /* Validates a DNS name or an IP address, and adds its canonical form unless that is present. */
 int admin_ca_add_name(struct admin_ca_names *names, const char *name, struct err *err);
 
+bool admin_ca_has_name(const struct admin_ca_names *names, const char *name);
+
 /* Adds the DNS names of a certificate and, if `with_addresses`, its IP addresses. */
 void admin_ca_add_certificate_names(struct admin_ca_names *names, const X509 *certificate,
                                     bool with_addresses);
@@ -34,7 +39,7 @@ void admin_ca_add_certificate_names(struct admin_ca_names *names, const X509 *ce
 bool admin_ca_is_issuer(const struct admin_pem_pair *ca, const struct admin_pem_pair *server);
 
 struct admin_ca_request {
-    /* The VIPs and any new DNS names. The DNS names of an earlier certificate of this CA stay. */
+    /* The VIPs and any new DNS names. The DNS names of the previous certificate stay. */
     const struct admin_ca_names *names;
     time_t now;
     /* Keep a certificate of this CA that has all names and a third of its lifetime left. */
@@ -54,6 +59,11 @@ int admin_ca_renew(struct admin_pem_pair *ca, struct admin_pem_pair *server,
  * a token, and it is valid whatever the nodes' clocks show.
  */
 int admin_ca_create_token_signer(struct admin_pem_pair *pair, struct err *err);
+
+int admin_ca_create(struct admin_pem_pair *ret_ca, time_t now, struct err *err);
+
+/* Whether none of the CA's certificates is valid yet, which suggests that the clock is behind. */
+bool admin_ca_is_from_the_future(const struct admin_pem_pair *ca, time_t now);
 
 /* Returns the time from which a server certificate of this CA is due for renewal. */
 time_t admin_ca_get_renewal_time(const X509 *certificate);

@@ -7,9 +7,9 @@
 #include "base/cleanup.h"
 #include "base/net/url.h"
 #include "base/strbuf.h"
-#include "supervisord/settings/host.h"
 #include "supervisord/tools/admin/access/roles.h"
 #include "supervisord/tools/admin/client.h"
+#include "supervisord/tools/admin/config/daemon.h"
 
 int admin_certificate_load(const struct admin_target *target, struct admin_certificate_files *files,
                            struct err *err)
@@ -23,6 +23,9 @@ int admin_certificate_load(const struct admin_target *target, struct admin_certi
             0 ||
         admin_target_copy_file(target, info->key_path, &files->server.key, err) < 0)
         return -ENOMEM;
+    const struct admin_file *next_ca =
+        admin_change_get(target->change, ADMIN_CA_NEXT_CERTIFICATE_PATH);
+    files->next_ca = next_ca ? next_ca->data : NULL;
     files->is_from_own_ca = admin_ca_is_issuer(&files->ca, &files->server);
     return 0;
 }
@@ -144,17 +147,41 @@ static int store_ca(const struct admin_target *target, const struct admin_pem_pa
     return r;
 }
 
+static int check_clock(const struct admin_target *target, const struct admin_pem_pair *ca,
+                       struct err *err)
+{
+    const time_t now = time(NULL);
+    char line[64];
+
+    snprintf(line, sizeof(line), "bundle admin outvoted %lld", (long long)now);
+    if (!admin_ca_is_from_the_future(ca, now) && !admin_daemon_is_true(target->settings, line))
+        return 0;
+    return err_set(
+        err, EPERM,
+        "no certificate was issued, because this node's clock disagrees with the other "
+        "nodes or with the CA's date: set the clock, or run reghactl certificate renew --force");
+}
+
 static int issue_from_own_ca(struct admin_target *target, struct admin_certificate_files *files,
                              const struct admin_certificate_options *options, struct err *err)
 {
     struct admin_ca_names names = {.count = 0};
     const struct admin_ca_request request = {&names, time(NULL), !options->renews_early};
+    const struct admin_call *call = target->change->call;
+    struct err clock_err;
+    /* First, because a renewal changes the CA's dates. */
+    const int clock_result =
+        call->is_forced && !options->is_automatic ? 0 : check_clock(target, &files->ca, &clock_err);
     int r = collect_names(target, options, &names, err);
 
     if (r == 0)
         r = admin_ca_renew(&files->ca, &files->server, &request, err);
     if (r <= 0)
         return r;
+    if (clock_result < 0 && options->is_automatic)
+        fprintf(call->out, "Warning: %s\n", clock_err.text);
+    if (clock_result < 0)
+        return options->is_automatic ? 0 : err_set(err, EPERM, "%s", clock_err.text);
     r = store_ca(target, &files->ca, err);
     if (r >= 0)
         r = store_server(target, &files->server, err);
@@ -173,8 +200,7 @@ int admin_certificate_set(struct admin_target *target,
                        "the registry obtains its own certificate: remove http.tls.letsencrypt from "
                        "config.yml first");
     if (options->certificate_path) {
-        r = admin_pem_read_pair(options->certificate_path, options->key_path, time(NULL),
-                                &files.server, err);
+        r = admin_pem_read_pair(options->certificate_path, options->key_path, &files.server, err);
         return r < 0 ? r : store_server(target, &files.server, err);
     }
     r = admin_certificate_load(target, &files, err);
@@ -199,33 +225,28 @@ int admin_certificate_enable(struct admin_change *change,
     return r < 0 ? r : admin_certificate_set(&target, options, err);
 }
 
-/* Returns 1 if this machine has the registry's VIP, 0 if not, or a negative errno. */
-static int has_vip(const struct admin_target *target, struct err *err)
+/* The addresses do not show this, because load balancing puts the VIP on every node. */
+static bool is_active(const struct admin_target *target)
 {
-    const struct address *vip = get_vip(target, 0);
-    char interface[IFNAMSIZ];
-    struct host *host;
-    const int r = host_new(&host, err);
+    char line[128];
+    struct err ignored_err;
 
-    if (r < 0)
-        return r;
-    const struct settings_host_ops ops = host_get_callbacks(host);
-    const bool is_local = !vip || ops.find_interface_by_address(ops.owner, vip, interface) == 0;
-    host_free(host);
-    return is_local;
+    snprintf(line, sizeof(line), "wait 10ms active %s", target->registry->router_name);
+    return target->registry->router_name[0] == '\0' ||
+           admin_daemon_command(target->settings, line, NULL, &ignored_err) == 0;
 }
 
 static int renew_if_due(struct admin_change *change, const char *name, bool only_if_active,
                         struct err *err)
 {
     CLEANUP(admin_target_close) struct admin_target target = {.change = NULL};
-    const struct admin_certificate_options options = {.renews_early = false};
-    int r = admin_target_open(change, name, &target, err);
+    const struct admin_certificate_options options = {.is_automatic = true};
+    const int r = admin_target_open(change, name, &target, err);
 
     if (r < 0 || !target.info.uses_tls || target.info.uses_letsencrypt)
         return r;
-    r = only_if_active ? has_vip(&target, err) : 1;
-    return r <= 0 ? r : admin_certificate_set(&target, &options, err);
+    return only_if_active && !is_active(&target) ? 0
+                                                 : admin_certificate_set(&target, &options, err);
 }
 
 int admin_certificate_renew_due(struct admin_change *change, bool only_if_active, struct err *err)
@@ -244,6 +265,63 @@ int admin_certificate_renew_due(struct admin_change *change, bool only_if_active
         is_changed |= r > 0;
     }
     return is_changed;
+}
+
+int admin_certificate_add_next_ca(struct admin_change *change, struct err *err)
+{
+    CLEANUP(admin_pem_free_pair) struct admin_pem_pair ca = {NULL, NULL};
+
+    if (!admin_change_get(change, ADMIN_CA_CERTIFICATE_PATH))
+        return err_set(err, EPERM, "this cluster has no CA of its own to replace");
+    if (admin_change_get(change, ADMIN_CA_NEXT_CERTIFICATE_PATH) && !change->call->is_forced)
+        return err_set(err, EPERM,
+                       "a replacement is in progress: add --finish to complete it, or --force to "
+                       "start again with another CA (necessary if a node was removed meanwhile)");
+    int r = admin_ca_create(&ca, time(NULL), err);
+    if (r == 0)
+        r = admin_change_put(change, ADMIN_CA_NEXT_KEY_PATH, ca.key, ADMIN_ACCESS_ROOT, err);
+    return r < 0 ? r
+                 : admin_change_put(change, ADMIN_CA_NEXT_CERTIFICATE_PATH, ca.certificate,
+                                    ADMIN_ACCESS_PUBLIC, err);
+}
+
+static int reissue(struct admin_change *change, const char *name,
+                   const struct admin_pem_pair *old_ca, struct err *err)
+{
+    CLEANUP(admin_target_close) struct admin_target target = {.change = NULL};
+    CLEANUP(admin_certificate_free)
+    struct admin_certificate_files files = {.is_from_own_ca = false};
+    int r = admin_target_open(change, name, &target, err);
+
+    if (r == 0)
+        r = admin_certificate_load(&target, &files, err);
+    if (r < 0 || !admin_ca_is_issuer(old_ca, &files.server))
+        return r;
+    return issue_from_own_ca(&target, &files,
+                             &(struct admin_certificate_options){.renews_early = true}, err);
+}
+
+int admin_certificate_use_next_ca(struct admin_change *change, struct err *err)
+{
+    const struct admin_file *old = admin_change_get(change, ADMIN_CA_CERTIFICATE_PATH);
+    const struct admin_file *certificate = admin_change_get(change, ADMIN_CA_NEXT_CERTIFICATE_PATH);
+    const struct admin_file *key = admin_change_get(change, ADMIN_CA_NEXT_KEY_PATH);
+
+    if (!old || !certificate || !key || !change->settings)
+        return err_set(err, EPERM,
+                       "no replacement is in progress: run the command without --finish first");
+    CLEANUP(admin_pem_free_pair) struct admin_pem_pair old_ca = {strdup(old->data), NULL};
+    int r = old_ca.certificate
+                ? admin_change_put(change, ADMIN_CA_KEY_PATH, key->data, ADMIN_ACCESS_ROOT, err)
+                : err_set(err, ENOMEM, "out of memory");
+    if (r == 0)
+        r = admin_change_put(change, ADMIN_CA_CERTIFICATE_PATH, certificate->data,
+                             ADMIN_ACCESS_PUBLIC, err);
+    admin_change_remove(change, ADMIN_CA_NEXT_CERTIFICATE_PATH);
+    admin_change_remove(change, ADMIN_CA_NEXT_KEY_PATH);
+    for (size_t i = 0; r >= 0 && i < change->settings->registry_count; i++)
+        r = reissue(change, change->settings->registries[i].params.name, &old_ca, err);
+    return r < 0 ? r : 0;
 }
 
 /* Finds the certificate's first DNS name that a remote client can use. */
@@ -283,6 +361,7 @@ int admin_certificate_print_instructions(const struct admin_target *target, cons
         .port = target->info.port,
         .uses_tls = target->info.uses_tls,
         .ca_certificate = files.is_from_own_ca ? files.ca.certificate : NULL,
+        .next_ca_certificate = files.next_ca,
         .requires_login = target->info.auth_backend[0] != '\0',
         .user = user};
     admin_client_print_instructions(&registry, out);

@@ -12,6 +12,7 @@
 /* A registry's certificate and the CA, as they are in a change. Initially all zero. */
 struct admin_certificate_files {
     struct admin_pem_pair ca, server;
+    const char *next_ca; /* The certificate of a replacement in progress, or NULL. */
     bool is_from_own_ca;
 };
 
@@ -25,6 +26,7 @@ struct admin_certificate_options {
     const char *const *dns_names; /* Additional names for the own CA's certificate. */
     size_t dns_name_count;
     bool renews_early;              /* Issue a certificate even if the present one is not due. */
+    bool is_automatic;              /* A wrong clock postpones the renewal, and is no error. */
     bool replaces_user_certificate; /* Otherwise the own CA leaves a user's certificate alone. */
 };
 
@@ -38,9 +40,16 @@ int admin_certificate_enable(struct admin_change *change,
 
 /*
  * Renews each certificate of the own CA that expires soon or lacks a VIP. With `only_if_active` it
- * skips the registries whose VIP is on another node.
+ * skips the registries for which reghad does not report this node as Active.
  */
 int admin_certificate_renew_due(struct admin_change *change, bool only_if_active, struct err *err);
+
+/*
+ * The two steps of replacing the own CA: create the next CA, which clients then trust too; and
+ * reissue all certificates of the old CA with it. Both return 0 or a negative errno.
+ */
+int admin_certificate_add_next_ca(struct admin_change *change, struct err *err);
+int admin_certificate_use_next_ca(struct admin_change *change, struct err *err);
 
 /* Prints admin_client_print_instructions() for the target. `user` may be NULL. */
 int admin_certificate_print_instructions(const struct admin_target *target, const char *user,

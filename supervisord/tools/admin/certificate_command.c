@@ -10,6 +10,7 @@
 #include <sodium.h>
 
 #include "base/cleanup.h"
+#include "base/net/certificate.h"
 #include "supervisord/tools/admin/certificate.h"
 #include "supervisord/tools/admin/client.h"
 
@@ -28,10 +29,10 @@ static void show_value(const struct admin_call *call, const char *key, const cha
 static void show_expiry(const struct admin_call *call, const char *key, const char *label,
                         const X509 *certificate)
 {
-    char text[ADMIN_PEM_TIME_BYTES];
+    char text[CERTIFICATE_TIME_BYTES];
 
     show_value(call, key, label,
-               admin_pem_format_time(admin_pem_get_time(X509_get0_notAfter(certificate)), text));
+               certificate_format_time(admin_pem_get_time(X509_get0_notAfter(certificate)), text));
 }
 
 static void show_fingerprint(const struct admin_call *call, const char *key, const char *label,
@@ -61,20 +62,25 @@ static void show_names(const struct admin_call *call, const X509 *certificate)
         json_object_object_add(call->json, "names", array);
 }
 
-static void show_own_ca(const struct admin_call *call, const struct admin_pem_pair *pair,
+static void show_own_ca(const struct admin_call *call, const struct admin_certificate_files *files,
                         const X509 *server)
 {
     CLEANUP(admin_pem_free_objects) struct admin_pem_objects ca = {.key = NULL};
-    char text[ADMIN_PEM_TIME_BYTES];
+    char text[CERTIFICATE_TIME_BYTES];
     struct err ignored_err;
 
     show_value(call, "renews", "Automatic renewal",
-               admin_pem_format_time(admin_ca_get_renewal_time(server), text));
-    (void)admin_pem_decode_pair(pair, &ca, &ignored_err);
+               certificate_format_time(admin_ca_get_renewal_time(server), text));
+    (void)admin_pem_decode_pair(&files->ca, &ca, &ignored_err);
     show_expiry(call, "ca_expires", "CA expires", ca.certificates[0]);
     if (ca.certificate_count > 1)
         show_expiry(call, "previous_ca_expires", "Previous CA expires", ca.certificates[1]);
     show_fingerprint(call, "ca_sha256", "CA SHA-256", ca.certificates[0]);
+    admin_pem_free_objects(&ca);
+    if (files->next_ca)
+        (void)admin_pem_decode(files->next_ca, strlen(files->next_ca), &ca, &ignored_err);
+    if (ca.certificate_count > 0)
+        show_fingerprint(call, "next_ca_sha256", "Next CA SHA-256", ca.certificates[0]);
 }
 
 static int show(struct admin_target *target, const void *unused, struct err *err)
@@ -112,12 +118,12 @@ static int show(struct admin_target *target, const void *unused, struct err *err
     show_fingerprint(call, "sha256", "SHA-256", certificate);
     show_expiry(call, "expires", "Expires", certificate);
     if (files.is_from_own_ca)
-        show_own_ca(call, &files.ca, certificate);
+        show_own_ca(call, &files, certificate);
     return 0;
 }
 
-static int add_ca_to_json(const struct admin_target *target, const char *ca_certificate,
-                          struct err *err)
+static int add_ca_to_json(const struct admin_target *target,
+                          const struct admin_certificate_files *files, struct err *err)
 {
     struct json_object *json = target->change->call->json;
     char *text = NULL;
@@ -126,7 +132,7 @@ static int add_ca_to_json(const struct admin_target *target, const char *ca_cert
 
     if (!out)
         return err_set(err, ENOMEM, "out of memory");
-    admin_client_print_ca(ca_certificate, out);
+    admin_client_print_ca(files->ca.certificate, files->next_ca, out);
     fputc('\0', out); /* Separates the two strings. */
     int r = admin_certificate_print_instructions(target, NULL, out, err);
     if (fclose(out) != 0)
@@ -157,10 +163,10 @@ static int print_ca(struct admin_target *target, const void *unused, struct err 
                        "regha's CA did not issue the registry's certificate; "
                        "`reghactl certificate show` names the issuer");
     if (call->json)
-        return add_ca_to_json(target, files.ca.certificate, err);
+        return add_ca_to_json(target, &files, err);
     if (isatty(STDOUT_FILENO))
         return admin_certificate_print_instructions(target, NULL, call->out, err);
-    admin_client_print_ca(files.ca.certificate, call->out);
+    admin_client_print_ca(files.ca.certificate, files.next_ca, call->out);
     return 0;
 }
 
@@ -192,6 +198,26 @@ static int renew_due(struct admin_call *call, bool only_if_active, struct err *e
     return r;
 }
 
+static int replace_ca(struct admin_call *call, bool finishes, struct err *err)
+{
+    struct admin_change *change;
+    int r = admin_change_begin(call, &change, err);
+
+    if (r < 0)
+        return r;
+    change->needs_current_files = true;
+    r = finishes ? admin_certificate_use_next_ca(change, err)
+                 : admin_certificate_add_next_ca(change, err);
+    if (r == 0)
+        r = admin_change_commit(change, err);
+    admin_change_free(change);
+    if (r == 0 && !call->is_dry_run)
+        fprintf(call->out, "Now install the output of `reghactl certificate ca` on all clients%s\n",
+                finishes ? " again,\nso that they stop trusting the old CA."
+                         : ".\nThen run `reghactl certificate replace-ca --finish`.");
+    return r;
+}
+
 int admin_certificate_command_run(struct admin_call *call, int argc, char **argv, struct err *err)
 {
     const char *registry = admin_target_take_option(&argc, argv);
@@ -205,6 +231,11 @@ int admin_certificate_command_run(struct admin_call *call, int argc, char **argv
     if (if_due)
         return options.renews_early && !registry ? renew_due(call, if_active, err)
                                                  : ADMIN_CALL_USAGE_ERROR;
+    if (strcmp(verb, "replace-ca") == 0) {
+        const bool finishes = admin_target_take_flag(&argc, argv, "--finish");
+
+        return argc == 1 && !registry ? replace_ca(call, finishes, err) : ADMIN_CALL_USAGE_ERROR;
+    }
     if (argc == 1 && strcmp(verb, "show") == 0)
         return admin_target_run(call, registry, show, NULL, err);
     if (argc == 1 && strcmp(verb, "ca") == 0)

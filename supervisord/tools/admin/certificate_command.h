@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* certificate_command - `reghactl certificate show|ca|renew|install`. */
+/* certificate_command - `reghactl certificate show|ca|renew|install|replace-ca`. */
 #ifndef SUPERVISORD_ADMIN_CERTIFICATE_COMMAND_H
 #define SUPERVISORD_ADMIN_CERTIFICATE_COMMAND_H
 

@@ -9,6 +9,7 @@
 #include "base/os/process.h"
 #include "base/string_list.h"
 #include "supervisord/cluster/retired.h"
+#include "supervisord/tools/admin/certificate_check.h"
 #include "supervisord/tools/admin/config/audit.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/report.h"
@@ -315,8 +316,12 @@ int admin_change_commit(struct admin_change *change, struct err *err)
 {
     CLEANUP(admin_stage_free_settings) struct settings *settings = NULL;
     struct admin_call *call = change->call;
+    const struct admin_certificate_check check = {call, &change->base, &change->files,
+                                                  change->arena};
     int r = admin_stage_validate(&change->files, call->out, &settings, err);
 
+    if (r == 0)
+        r = admin_certificate_check_run(&check, settings, err);
     if (r == 0)
         r = check_paths(change, settings, err);
     if (r < 0)

@@ -21,12 +21,14 @@ const char *admin_client_format_authority(const struct admin_client_registry *re
     return text;
 }
 
-void admin_client_print_ca(const char *ca_certificate, FILE *out)
+void admin_client_print_ca(const char *ca_certificate, const char *next_certificate, FILE *out)
 {
     const char *end = strstr(ca_certificate, PEM_END_LINE);
 
     if (end)
         fprintf(out, "%.*s" PEM_END_LINE "\n", (int)(end - ca_certificate), ca_certificate);
+    if (next_certificate)
+        admin_client_print_ca(next_certificate, NULL, out);
 }
 
 /* An operator who uses sudo on the node probably uses it on the clients too. */
@@ -36,14 +38,15 @@ static const char *get_sudo_prefix(void)
 }
 
 /* All three tools read certs.d for each pull, so none needs a restart. */
-static void print_ca_commands(const char *authority, const char *ca_certificate, FILE *out)
+static void print_ca_commands(const char *authority, const struct admin_client_registry *registry,
+                              FILE *out)
 {
     fprintf(out,
             "# Trust the CA in docker, podman, skopeo and containerd:\n"
             "for tool in docker containers containerd; do\n"
             "%sinstall -D -m 644 /dev/stdin \"/etc/$tool/certs.d/%s/ca.crt\" <<EOF\n",
             get_sudo_prefix(), authority);
-    admin_client_print_ca(ca_certificate, out);
+    admin_client_print_ca(registry->ca_certificate, registry->next_ca_certificate, out);
     fputs("EOF\ndone\n"
           "# If containerd used plain HTTP until now, also delete its hosts.toml there.\n",
           out);
@@ -95,7 +98,7 @@ void admin_client_print_instructions(const struct admin_client_registry *registr
     if (!registry->uses_tls)
         print_plain_http_commands(authority, out);
     else if (registry->ca_certificate)
-        print_ca_commands(authority, registry->ca_certificate, out);
+        print_ca_commands(authority, registry, out);
     else
         fprintf(out,
                 "# If a private CA issued the certificate, copy the CA certificate to\n"

@@ -12,6 +12,7 @@ struct admin_client_registry {
     bool uses_tls;
     /* Content of the CA's file if the cluster's own CA issued the certificate, or NULL. */
     const char *ca_certificate;
+    const char *next_ca_certificate; /* NULL unless the CA is being replaced. */
     bool requires_login;
     const char *user; /* The user to show in the login commands, or NULL. */
 };
@@ -22,8 +23,8 @@ struct admin_client_registry {
 const char *admin_client_format_authority(const struct admin_client_registry *registry,
                                           char text[ADMIN_CLIENT_AUTHORITY_BYTES]);
 
-/* Prints the current certificate of the CA's file as PEM. */
-void admin_client_print_ca(const char *ca_certificate, FILE *out);
+/* Prints the current certificate of the CA's file as PEM, and the next CA's unless that is NULL. */
+void admin_client_print_ca(const char *ca_certificate, const char *next_certificate, FILE *out);
 
 /*
  * Prints what to paste into a shell on each client: the trust in the CA or the permission for plain

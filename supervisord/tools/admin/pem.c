@@ -18,7 +18,6 @@
 #define END_MARKER       "-----END "
 #define DASHES           "-----"
 #define DER_TAG_SEQUENCE 0x30
-#define RSA_BITS_MIN     2048
 
 static bool add_certificate(struct admin_pem_objects *objects, X509 *certificate)
 {
@@ -224,15 +223,6 @@ time_t admin_pem_get_time(const ASN1_TIME *time)
     return ASN1_TIME_to_tm(time, &utc) ? timegm(&utc) : 0;
 }
 
-const char *admin_pem_format_time(time_t time, char text[ADMIN_PEM_TIME_BYTES])
-{
-    struct tm utc;
-
-    if (!gmtime_r(&time, &utc) || !strftime(text, ADMIN_PEM_TIME_BYTES, "%Y-%m-%dT%H:%M:%SZ", &utc))
-        text[0] = '\0';
-    return text;
-}
-
 /* Moves a certificate towards the front and keeps the order of the others. */
 static void move_certificate(struct admin_pem_objects *objects, size_t from, size_t to)
 {
@@ -280,65 +270,6 @@ static void sort_issuers(struct admin_pem_objects *objects)
     }
 }
 
-static bool is_nist_curve(X509 *leaf)
-{
-    X509_ALGOR *algorithm = NULL;
-    const void *curve = NULL;
-    int type = V_ASN1_UNDEF;
-
-    if (X509_PUBKEY_get0_param(NULL, NULL, NULL, &algorithm, X509_get_X509_PUBKEY(leaf)))
-        X509_ALGOR_get0(NULL, &type, &curve, algorithm);
-    const int nid = type == V_ASN1_OBJECT ? OBJ_obj2nid(curve) : NID_undef;
-    return nid == NID_X9_62_prime256v1 || nid == NID_secp384r1 || nid == NID_secp521r1;
-}
-
-/* The registry and its clients use Go's crypto/tls, which supports fewer keys than OpenSSL. */
-static bool is_key_supported(X509 *leaf, EVP_PKEY *key)
-{
-    switch (EVP_PKEY_base_id(key)) {
-    case EVP_PKEY_RSA:
-        return EVP_PKEY_bits(key) >= RSA_BITS_MIN;
-    case EVP_PKEY_EC:
-        return is_nist_curve(leaf);
-    case EVP_PKEY_ED25519:
-        return true;
-    default:
-        return false;
-    }
-}
-
-static int validate_leaf(const struct admin_pem_objects *objects, const char *path, time_t now,
-                         struct err *err)
-{
-    X509 *leaf = objects->certificates[0];
-    const time_t not_before = admin_pem_get_time(X509_get0_notBefore(leaf));
-    const time_t not_after = admin_pem_get_time(X509_get0_notAfter(leaf));
-    char text[ADMIN_PEM_TIME_BYTES];
-
-    if (not_after <= now)
-        return err_set(err, EINVAL, "the certificate in %s expired at %s", path,
-                       admin_pem_format_time(not_after, text));
-    if (not_before > now)
-        return err_set(err, EINVAL, "the certificate in %s is not valid before %s", path,
-                       admin_pem_format_time(not_before, text));
-    if (X509_get_ext_by_NID(leaf, NID_subject_alt_name, -1) < 0)
-        return err_set(err, EINVAL,
-                       "the certificate in %s has no subjectAltName, which docker, podman and "
-                       "containerd require",
-                       path);
-    if (!(X509_get_extended_key_usage(leaf) & (XKU_SSL_SERVER | XKU_ANYEKU)))
-        return err_set(err, EINVAL,
-                       "the certificate in %s is not for servers: its extendedKeyUsage lacks "
-                       "serverAuth",
-                       path);
-    if (!is_key_supported(leaf, objects->key))
-        return err_set(err, EINVAL,
-                       "the certificate in %.100s has an unsupported key: use RSA with at least %d "
-                       "bits, ECDSA with P-256, P-384 or P-521, or Ed25519",
-                       path, RSA_BITS_MIN);
-    return 0;
-}
-
 static int decode_file(const char *path, struct admin_pem_objects *objects, struct err *err)
 {
     CLEANUP(file_free)
@@ -353,7 +284,7 @@ static int decode_file(const char *path, struct admin_pem_objects *objects, stru
     return r < 0 ? err_set(err, -r, "%s %s", path, cause.text) : 0;
 }
 
-int admin_pem_read_pair(const char *certificate_path, const char *key_path, time_t now,
+int admin_pem_read_pair(const char *certificate_path, const char *key_path,
                         struct admin_pem_pair *ret_pair, struct err *err)
 {
     CLEANUP(admin_pem_free_objects)
@@ -375,6 +306,5 @@ int admin_pem_read_pair(const char *certificate_path, const char *key_path, time
                        "the private key in %.90s does not match a certificate in %.90s", key_path,
                        certificate_path);
     sort_issuers(&objects);
-    r = validate_leaf(&objects, certificate_path, now, err);
-    return r < 0 ? r : admin_pem_encode_pair(&objects, ret_pair, err);
+    return admin_pem_encode_pair(&objects, ret_pair, err);
 }

@@ -32,11 +32,8 @@ struct admin_pem_objects {
     EVP_PKEY *key; /* The last private key that was decoded, or NULL. */
 };
 
-/*
- * Reads, validates and normalizes a user's certificate and key. Both paths may name the same file.
- * Returns 0, or a negative errno with the reason why a registry or its clients would reject them.
- */
-int admin_pem_read_pair(const char *certificate_path, const char *key_path, time_t now,
+/* Reads and normalizes a user's certificate and key. Both paths may name the same file. */
+int admin_pem_read_pair(const char *certificate_path, const char *key_path,
                         struct admin_pem_pair *ret_pair, struct err *err);
 void admin_pem_free_pair(struct admin_pem_pair *pair);
 
@@ -55,10 +52,5 @@ void admin_pem_free_objects(struct admin_pem_objects *objects);
 
 /* Converts a certificate's notBefore or notAfter. Returns 0 if the value is malformed. */
 time_t admin_pem_get_time(const ASN1_TIME *time);
-
-#define ADMIN_PEM_TIME_BYTES 32
-
-/* Formats a time as RFC 3339, in UTC. */
-const char *admin_pem_format_time(time_t time, char text[ADMIN_PEM_TIME_BYTES]);
 
 #endif

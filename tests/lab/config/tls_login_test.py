@@ -6,6 +6,7 @@ import time
 
 import pytest
 
+import certificates
 import registry
 from bundles import bundle
 from cluster import REGISTRY
@@ -132,6 +133,48 @@ def test_users_change_without_restart(cluster):
         change(n3, "user", "remove", "bob")
         assert cluster.status("-u", f"bob:{second}") == "401"
     return f"{len(rounds)} pushes and pulls, none failed"
+
+
+def test_ca_replacement(cluster):
+    n1, n2, n3 = cluster.nodes
+    old = cluster.ca_file.read_text()
+    with without_restart(cluster):
+        change(n1, "certificate", "replace-ca")
+    cluster.ca_file.write_text(n2.ctl("certificate", "ca").stdout)
+    with undisturbed(cluster) as rounds:
+        change(n3, "certificate", "replace-ca", "--finish")
+    cluster.ca_file.write_text(old)
+    assert cluster.status() == "000"
+    cluster.ca_file.write_text(n1.ctl("certificate", "ca").stdout)
+    assert cluster.status() == "401" and old not in cluster.ca_file.read_text()
+    return f"no failover; {len(rounds)} pushes and pulls, none failed"
+
+
+def test_no_renewal_with_a_wrong_clock(cluster):
+    ahead = certificates.shifted_clock(cluster.build, cluster.shared, 3000, "/media")
+    before = cluster.curl("-w", "%{certs}")
+    active = cluster.primary()
+    for node in cluster.nodes:
+        done = node.run("reghactl", "certificate", "renew", "--if-due", "--if-active", environment=ahead)
+        assert ("clock disagrees" in done.stdout) == (node is active)
+    assert active.run("reghactl", "certificate", "renew", environment=ahead, check=False).returncode == 6
+    assert cluster.curl("-w", "%{certs}") == before
+
+
+def test_forced_unusable_certificate(cluster):
+    """Health reports it, the VIP stays, and other changes still work."""
+    n1, n2, _ = cluster.nodes
+    certificates.make(cluster.shared / "pki")
+    install = ("certificate", "install", "/media/pki/expired-issuer.pem", "/media/pki/leaf.key")
+    assert "has an issuer that expired" in run(n1, *install, status=1)
+    with without_failover(cluster):
+        change(n1, "user", "add", "erin")
+        change(n1, *install, "--force")
+        wait_for("the health issue", lambda: all("certificate-unusable" in node.health_codes() for node in cluster.nodes), 30)
+        assert n2.ctl("nagios", check=False).returncode == 1
+        assert change(n2, "user", "remove", "erin")["changed"]
+        change(n1, "certificate", "install", "--own-ca")
+    assert cluster.status() == "401"
 
 
 @pytest.mark.long

@@ -15,6 +15,7 @@ import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 sys.path.insert(0, str(ROOT / "tests/lab/kit"))
+import certificates
 import golang
 import images
 import lab
@@ -39,7 +40,7 @@ def expect(condition, message):
 
 class Stage:
     def __init__(self, directory, programs):
-        self.directory = directory
+        self.directory, self.build = directory, programs.parent
         subprocess.run(["cp", "-a", "/etc", directory / "etc"], check=True)
         lab.add_users(directory, ROOT / "etc/sysusers.d")
         (directory / "state").mkdir()
@@ -143,7 +144,7 @@ def renews_only_its_own_certificate(stage):
     expect(not stage.ctl("certificate renew --if-due --if-active")["changed"], "renewed on a Backup")
     expect(stage.ctl("certificate renew --if-due")["changed"], "the new VIP was ignored")
     expect(stage.ctl("certificate show")["names"] == ["192.0.2.101"], "the names after a change of the VIP")
-    stage.ctl("certificate install leaf.crt leaf.key")
+    stage.ctl("certificate install leaf.crt leaf.key --force")
     expect(not stage.ctl("certificate renew --if-due")["changed"], "a user's certificate was replaced")
     stage.refuses("certificate renew", "did not issue", 6)
     expect(stage.ctl("certificate install --own-ca")["ca_sha256"] == first["ca_sha256"], "the CA was replaced")
@@ -199,12 +200,84 @@ def refuses_broken_pairs(stage):
                         "rsa.crt leaf.key": "does not match", "leaf.crt pkcs1.key": "does not match",
                         "reversed.crt leaf.key": "does not match", "leaf.crt encrypted.key": "encrypted",
                         "leaf.crt legacy.key": "encrypted", "cut.crt leaf.key": "truncated",
+                        "curve.crt curve.key": "unsupported key",
                         "bom.crt leaf.key": "byte order mark", "rsa.crt pkcs1.key": "", "leaf.crt leaf.key": ""}.items():
         certificate, key = pair.split()
         done = stage.sh(f"cp {certificate} {DIRECTORY}/tls.crt; cp {key} {DIRECTORY}/tls.key; reghad -t", None)
         expect(cause in done.stderr and bool(done.returncode) == bool(cause), f"reghad -t, {pair}: {done.stderr}")
         if cause:
             stage.refuses("apply", cause)
+
+
+def refuses_what_clients_reject(stage):
+    def install(name):
+        return f"certificate install pki/{name}.pem pki/leaf.key"
+
+    stage.reset()
+    stage.ctl(install("good"))
+    incomplete = "not followed by its issuer"
+    seen_alone = {"expired-issuer": "has an issuer that expired", "issuer-is-no-ca": "invalid chain",
+                  "wrong-issuer": incomplete, "public-leaf-only": incomplete, "issuer-url-1": incomplete}
+    for name, cause in {**seen_alone, "leaf-only": incomplete, "other-host": f"nor {certificates.NAME}",
+                        "other-address": f"no subjectAltName for {VIP}"}.items():
+        stage.refuses(install(name), cause)
+        expect(cause in stage.sh(f"reghactl {install(name)} --force").stdout, f"{name}: no warning")
+        expect(not stage.ctl(f"{install(name)} --force")["changed"], f"{name}: changed again")
+        expect((cause in stage.sh("reghad -t").stderr) == (name in seen_alone), f"{name}: reghad -t")
+        if name == "expired-issuer":
+            expect(stage.ctl("user add alice")["changed"], "an unusable certificate blocks other changes")
+            with stage.serving():
+                expect(stage.status("-k") == "401", "the registry cannot read a forced file")
+        if name == "issuer-url-1":
+            expect(stage.ctl(install("issuer-url-2"))["changed"], "a renewal needs --force again")
+        stage.ctl(install("good"))
+    for name in ("wildcard", "good", "from-root"):
+        expect(stage.ctl(install(name))["changed"], name)
+    stage.reset(CONFIG + f"  host: https://{certificates.NAME}:5000\n")
+    stage.refuses(install("other-host"), f"no subjectAltName for {certificates.NAME}")
+
+
+def replaces_the_ca(stage):
+    def trusted():
+        return stage.ctl("certificate ca")["certificate"]
+
+    stage.reset()
+    stage.refuses("certificate replace-ca", "no CA", 6)
+    stage.ctl("certificate install pki/good.pem pki/leaf.key")
+    first, old = stage.ctl("certificate install --own-ca"), trusted()
+    expect(first["names"] == [VIP, certificates.NAME], first)
+    stage.refuses("certificate replace-ca --finish", "no replacement", 6)
+    stage.ctl("certificate replace-ca")
+    discarded = trusted().removeprefix(old)
+    stage.refuses("certificate replace-ca", "in progress", 6)
+    stage.ctl("certificate replace-ca --force")
+    both, pending = trusted(), stage.ctl("certificate show")
+    expect(both.startswith(old) and discarded not in both and pending["sha256"] == first["sha256"], both)
+    expect(both in stage.ctl("certificate ca")["instructions"], "the instructions lack a CA")
+    expect(stage.path("etc/regha/next-ca.key").stat().st_mode & 0o777 == 0o600, "the mode of the next CA's key")
+    stage.ctl("certificate replace-ca --finish")
+    last = stage.ctl("certificate show")
+    expect((last["names"], last["ca_sha256"]) == (first["names"], pending["next_ca_sha256"]), last)
+    expect(old + trusted() == both and not list(stage.path("etc/regha").glob("next-ca.*")), "the old CA is left")
+    stage.sh("rm /etc/regha/ca.crt /etc/regha/ca.key")
+    expect(stage.ctl("certificate install --own-ca")["names"] == first["names"], "a new CA dropped a name")
+
+
+def survives_a_wrong_clock(stage):
+    """No other node can outvote the clock."""
+    def renew(days):
+        variables = certificates.shifted_clock(stage.build, stage.directory, days)
+        return stage.machine.run("reghactl", "certificate", "renew", "--if-due", environment=variables).stdout
+
+    stage.reset()
+    first = stage.ctl("certificate install --own-ca")
+    stage.sh("reghactl certificate ca >first.crt")
+    expect("clock disagrees" in renew(-730) and stage.ctl("certificate show")["sha256"] == first["sha256"], "renewed in the past")
+    renew(3000)
+    expect(stage.ctl("certificate show")["ca_sha256"] != first["ca_sha256"], "the CA was not renewed")
+    stage.sh("reghactl certificate ca >second.crt")
+    with stage.serving():
+        expect([stage.status(f"--cacert {name}.crt") for name in ("first", "second")] == ["200", "200"], "not valid now")
 
 
 def last_user_leaves_the_registry_closed(stage):
@@ -261,7 +334,9 @@ def main():
             stage.issue("leaf", f"{EC} {SERVER}", "middle")
             stage.issue("rsa", f"-newkey rsa:2048 {SERVER}")
             stage.issue("ed25519", f"-newkey ed25519 {SERVER}")
+            certificates.make(stage.path("pki"))
             for case in (renews_only_its_own_certificate, accepts_ordinary_variants, refuses_broken_pairs,
+                         refuses_what_clients_reject, replaces_the_ca, survives_a_wrong_clock,
                          last_user_leaves_the_registry_closed, keeps_foreign_authentication,
                          clients_work_after_pasting_the_instructions):
                 case(stage)

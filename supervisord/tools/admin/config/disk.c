@@ -194,9 +194,10 @@ static bool is_named(const struct admin_snapshot *snapshot, const char *path)
 static int read_file_if_used(struct admin_snapshot *snapshot, struct arena *arena, const char *path,
                              struct err *err)
 {
-    static const char *const default_paths[] = {ADMIN_REGHA_DIR "/cluster.key",
-                                                PROCESS_HTTP_SECRET_PATH, ADMIN_REGHA_DIR "/ca.crt",
-                                                ADMIN_REGHA_DIR "/ca.key"};
+    static const char *const default_paths[] = {
+        ADMIN_REGHA_DIR "/cluster.key", PROCESS_HTTP_SECRET_PATH,
+        ADMIN_REGHA_DIR "/ca.crt",      ADMIN_REGHA_DIR "/ca.key",
+        ADMIN_REGHA_DIR "/next-ca.crt", ADMIN_REGHA_DIR "/next-ca.key"};
     bool is_used = admin_snapshot_is_below(path, ADMIN_CREDENTIALS_DIR) || is_named(snapshot, path);
 
     for (size_t i = 0; i < ARRAY_SIZE(default_paths); i++)
