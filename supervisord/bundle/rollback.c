@@ -75,7 +75,10 @@ void bundle_rollback_note_credentials(struct agreement *agreement)
     const struct probe_state *probe =
         world_readiness_find_probe(agreement->replication->world, registry);
 
+    /* An earlier attempt may have tested a bundle that was rolled back. */
     if (probe && probe->outcome == PROBE_OUTCOME_SUCCESS &&
+        probe->attempt_started_at.ns >
+            MAX(registry->status.started_ns, registry->bundle.users_replaced_at.ns) &&
         !bundle_trial_is_in_progress(&agreement->state.own_report) &&
         strcmp(registry->status.running_config_digest,
                agreement->state.own_report.current_version.digest) == 0) {
