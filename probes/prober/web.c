@@ -56,6 +56,7 @@ struct http_prober {
     char setup_error[PROBE_RESULT_TEXT_BYTES]; /* Why the probe cannot run, or "". */
     char url[PROBE_REQUEST_URL_BYTES];
     char pin[CERTIFICATE_PIN_BYTES];
+    char challenger_pin[CERTIFICATE_PIN_BYTES]; /* The key of the server that answered /v2/. */
 };
 
 static void wipe_token(struct token *token)
@@ -207,6 +208,9 @@ static void inspect_server(struct http_prober *http, const struct probe_reply *r
     http->observation.certificate_expiry_s = certificate_read_expiry(chain, strlen(chain));
     if (params->test_image_pull)
         check_certificate_name(http, chain);
+    if (params->pins_registry_key && http->step == PROBE_STEP_FIRST_REQUEST &&
+        !certificate_format_pin(chain, http->challenger_pin))
+        http->challenger_pin[0] = '\0';
     if (is_registry)
         verify_as_client(http, chain);
 }
@@ -353,13 +357,16 @@ static enum probe_http_method select_method(const struct http_prober *http)
 static const char *select_pin(struct http_prober *http, const struct probe_http_request *request)
 {
     if (!http->prober.params->pins_registry_key || http->step == PROBE_STEP_FIRST_REQUEST ||
-        request->force_tls_verify || request->is_third_party_server)
+        request->is_third_party_server)
         return NULL;
     const struct probe_registry_identity identity = get_identity(http);
     if (identity.certificate == NULL || !certificate_format_pin(identity.certificate, http->pin))
         return request->auth == PROBE_HTTP_AUTH_NONE ? NULL : UNMATCHABLE_PIN;
     http->observation.expects_pinned_key = !identity.is_changing;
-    return http->pin;
+    if (!request->force_tls_verify)
+        return http->pin;
+    /* A third-party token server has its own key, but only the registry may name that server. */
+    return strcmp(http->challenger_pin, http->pin) == 0 ? NULL : UNMATCHABLE_PIN;
 }
 
 static int load_credentials(struct http_prober *http, struct err *err)
@@ -430,10 +437,7 @@ static int http_prober_start(struct probe_prober *prober, unsigned step, struct 
         if (!probe_request_build_token_url(prober->params, &http->observation.auth_challenge,
                                            http->url))
             return -ENAMETOOLONG;
-        /*
-         * A disabled tls_verify applies only to the registry itself. The certificate of a separate
-         * token server is always verified.
-         */
+        /* A disabled tls_verify does not apply to a third-party token server. */
         request.force_tls_verify = !probe_request_is_same_server(prober->params, http->url) &&
                                    !probe_request_is_own_issuer(&http->observation.auth_challenge);
     } else if (step == PROBE_STEP_FOLLOW_BLOB_REDIRECT) {

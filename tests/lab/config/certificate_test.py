@@ -81,26 +81,38 @@ def wait_code(node, code):
     wait_for(f"{code} on {node.name}", lambda: code in node.health_codes(), 60, every=0.3)
 
 
-def vip_probe(node):
-    return next(row for row in node.ctl_json("show", "probes") if row["name"] == "registry-vip")
+def wait_for_vip_probe(node, text):
+    def result():
+        return next(row["last_result"] for row in node.ctl_json("show", "probes") if row["name"] == "registry-vip")
+
+    wait_for(f"{text!r} on {node.name}", lambda: text in (result() or ""), 60, every=0.3)
 
 
-def test_foreign_server_gets_no_login(cluster):
+@pytest.mark.parametrize(
+    "challenge",
+    [
+        'Basic realm="lab"',
+        f'Bearer realm="https://{VIP}:5009/token",service="regha-issuer"',
+        f'Bearer realm="https://{certificates.NAME}:5009/token",service="other"',
+    ],
+    ids=["basic", "issuer", "third-party"],
+)
+def test_foreign_server_gets_no_login(cluster, challenge):
+    """The nodes trust the server's CA and resolve its name, so only the key distinguishes it from the registry."""
     active = cluster.primary()
+    for node in cluster.nodes:
+        edit(node, "/etc/hosts", "", f"{VIP} {certificates.NAME}\n")
+        node.run("sh", "-c", 'cp "$0" /etc/ssl/certs/$(openssl x509 -noout -hash -in "$0").0', "/media/pki/root.crt")
     for node in backups(cluster):
-        wait_for(
-            "a probe with its login",
-            lambda node=node: "has no blob" in (vip_probe(node)["last_result"] or ""),
-            60,
-            every=0.3,
-        )
-    log = active.log("foreign")
+        wait_for_vip_probe(node, "has no blob")
+    log = active.log(f"foreign-{time.monotonic_ns()}")
     server = active.spawn(
         "/usr/bin/python3",
         FOLDER / "foreign_server_program.py",
         "5009",
         "/media/pki/good.pem",
         "/media/pki/leaf.key",
+        challenge,
         log=log,
     )
     wait_for("the server", log.read_text, 30)
@@ -113,12 +125,7 @@ def test_foreign_server_gets_no_login(cluster):
     )
     try:
         for node in backups(cluster):
-            wait_for(
-                "the finding",
-                lambda node=node: "does not have the registry's TLS key" in vip_probe(node)["last_result"],
-                60,
-                every=0.3,
-            )
+            wait_for_vip_probe(node, "does not have the registry's TLS key")
         wait_code(active, "registry-vip-pulls-failing")
         assert cluster.primary() is active
     finally:
@@ -156,6 +163,21 @@ def test_forced_renewal_with_a_wrong_clock_is_rolled_back(cluster):
     )
     assert "rolled back" in done.stderr and "is not valid before" in done.stderr
     assert cluster.verifies()
+    wait_healthy(cluster)
+
+
+def test_roles_with_anonymous_pull(cluster):
+    """The login counts as enforced, and the probes of the VIP get tokens before and after a new CA."""
+    node = cluster.nodes[0]
+    run(node, "user", "enable-roles")
+    edit(node, REGHA_CONF, "config = ", "anonymous_pull = true; config = ")
+    run(node, "apply")
+    run(node, "certificate", "replace-ca")
+    (cluster.shared / "ca.crt").write_text(run(node, "certificate", "ca"))
+    run(node, "certificate", "replace-ca", "--finish")
+    assert cluster.verifies()
+    for each in backups(cluster):
+        wait_for_vip_probe(each, "has no blob")
     wait_healthy(cluster)
 
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Demands a login as a registry does, and prints each request's path and Authorization header.
 
-Usage: foreign_server_program.py PORT CERTIFICATE KEY
+Usage: foreign_server_program.py PORT CERTIFICATE KEY CHALLENGE
 """
 
 import http.server
@@ -15,7 +15,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         self.send_response(401)
         self.send_header("Docker-Distribution-Api-Version", "registry/2.0")
-        self.send_header("WWW-Authenticate", 'Basic realm="lab"')
+        self.send_header("WWW-Authenticate", sys.argv[4])
         self.send_header("Content-Length", "0")
         self.end_headers()
 
@@ -24,7 +24,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-context.load_cert_chain(*sys.argv[2:])
+context.load_cert_chain(*sys.argv[2:4])
 server = http.server.ThreadingHTTPServer(("", int(sys.argv[1])), Handler)
 server.socket = context.wrap_socket(server.socket, server_side=True)
 print("listening", flush=True)
