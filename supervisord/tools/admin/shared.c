@@ -114,6 +114,20 @@ int admin_shared_list(const char *bytes, size_t length, struct admin_snapshot *r
     return r;
 }
 
+/* Votes from another node list can have the numbers of the cluster's generations. */
+static bool has_other_nodes(const struct admin_state *state, const struct admin_snapshot *files)
+{
+    CLEANUP(admin_stage_free_settings) struct settings *settings = NULL;
+    struct err ignored_err; /* The installation reports it. */
+
+    if (!state->settings || admin_stage_parse(files, state->out, &settings, &ignored_err) < 0)
+        return false;
+    for (size_t i = 0; i < settings->node_count; i++)
+        if (settings_find_node(state->settings, settings->nodes[i].name) == SETTINGS_NO_NODE)
+            return true;
+    return false;
+}
+
 int admin_shared_import(struct admin_call *call, const char *bytes, size_t length, struct err *err)
 {
     CLEANUP(cleanup_close) const int lock_fd = admin_disk_lock(err);
@@ -142,7 +156,7 @@ int admin_shared_import(struct admin_call *call, const char *bytes, size_t lengt
     /* This node may have the only copy of a change, or of another cluster's CA and storage keys. */
     if (relation == ADMIN_HISTORY_FORKED)
         r = admin_state_keep_replaced_files(state, &generation.files, err);
-    if (r == 0 && relation == ADMIN_HISTORY_FORKED)
+    if (r == 0 && (relation == ADMIN_HISTORY_FORKED || has_other_nodes(state, &generation.files)))
         r = admin_epoch_mark_votes_obsolete(err);
     return r < 0 ? r : admin_state_install(state, &generation, err);
 }

@@ -196,10 +196,35 @@ static void test_only_force_replaces_a_fork(void **unused)
     assert_int_equal(decide_after(0), ADMIN_STEP_OVERRULE);
 }
 
+static void show_forgery(void)
+{
+    static const struct err cause = {"it is not signed with this node's admin key"};
+
+    inputs.digest = "unknown";
+    inputs.forgery = &cause;
+}
+
+static void test_only_a_running_trial_replaces_a_generation_with_unknown_keys(void **unused)
+{
+    (void)unused;
+    begin(ADMIN_STEP_WRITER);
+    show_trial(0, ADMIN_HISTORY_SAME);
+    assert_int_equal(decide_after(0), ADMIN_STEP_WAIT);
+    show_forgery();
+    assert_int_equal(decide_after(1), ADMIN_STEP_RESTORE);
+
+    begin(ADMIN_STEP_WRITER);
+    inputs.flags = ADMIN_GENERATION_TRIAL;
+    show_forgery();
+    assert_int_equal(decide_after(0), ADMIN_STEP_WAIT);
+    assert_int_equal(step.install.status, BUNDLE_INSTALL_CONFLICT);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_full_disk_does_not_block_a_majority),
+        cmocka_unit_test(test_only_a_running_trial_replaces_a_generation_with_unknown_keys),
         cmocka_unit_test(test_a_silent_writer_delays_a_majority_only_for_a_while),
         cmocka_unit_test(test_a_change_of_keys_needs_every_node),
         cmocka_unit_test(test_a_change_that_breaks_a_node_is_rolled_back),

@@ -266,7 +266,8 @@ static struct admin_step decide_final(const struct admin_step_state *state,
 static struct admin_step decide_conflict(const struct admin_step_state *state,
                                          const struct admin_step_inputs *inputs)
 {
-    if (inputs->forgery && (state->may_overrule || (inputs->flags & ADMIN_GENERATION_TRIAL)))
+    /* A trial from a restored disk may be so old that the cluster has other keys by now. */
+    if (inputs->forgery && (state->may_overrule || state->has_seen_trial))
         return offer(inputs, ADMIN_STEP_RESTORE, inputs->forgery->text);
     if (state->may_overrule)
         return offer(inputs, ADMIN_STEP_OVERRULE, "");
@@ -397,9 +398,14 @@ static void observe(struct admin_step_state *state, const struct admin_step_inpu
                                            .started_at = state->started_at,
                                            .majority_at = state->majority_at,
                                            .progress_at = inputs->now,
-                                           .installed_at = state->installed_at};
+                                           .installed_at = state->installed_at,
+                                           .has_seen_trial = state->has_seen_trial};
         snprintf(state->digest, sizeof(state->digest), "%s", inputs->digest);
     }
+    if (!(inputs->flags & ADMIN_GENERATION_TRIAL))
+        state->has_seen_trial = false;
+    else if (is_decided(inputs) && !inputs->forgery && inputs->relation == ADMIN_HISTORY_SAME)
+        state->has_seen_trial = true;
     if (state->seen_at.ns == 0 && is_decided(inputs))
         state->seen_at = inputs->now;
     if (state->change.stage == ADMIN_STEP_STAGE_OFFERED && inputs->is_trial_of_change &&

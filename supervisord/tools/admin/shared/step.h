@@ -131,6 +131,8 @@ struct admin_step_state {
     struct monotime majority_at; /* When a majority was last reachable. */
     struct monotime progress_at; /* When the last wait began that is not part of a running trial. */
     struct monotime installed_at;
+    bool
+        has_seen_trial; /* The installed trial was the cluster's generation while this process ran. */
     /* The remaining members apply to the cluster's generation with this digest. */
     char digest[DIGEST_TEXT_BYTES];
     struct monotime seen_at; /* Since when it is stable; 0 if it is not. */
