@@ -17,3 +17,7 @@ set_tests_properties(supervisord/simulation/seeds PROPERTIES TIMEOUT 1800 LABELS
 add_test(NAME supervisord/simulation/commands COMMAND simulator --only --with node-addition
   --with node-removal --with key-rotation --with local-edit)
 set_tests_properties(supervisord/simulation/commands PROPERTIES TIMEOUT 120 LABELS unit)
+# tests/lab/long plants all bugs.
+add_test(NAME supervisord/simulation/mutants COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/mutants.py
+  ${CMAKE_BINARY_DIR} "no base check in a vote" "half is a majority" "a stale survivor wins")
+set_tests_properties(supervisord/simulation/mutants PROPERTIES TIMEOUT 1800 LABELS "slow;plain;computes")

@@ -173,11 +173,16 @@ int __wrap_admin_stage_validate(const struct admin_snapshot *snapshot, FILE *out
 
 /* Marks. */
 
+static unsigned last_mark;
+
+unsigned sim_marks_count_left(void)
+{
+    return SIM_MARKS_MAX - 1 - last_mark;
+}
+
 unsigned sim_marks_next(void)
 {
-    static unsigned last_mark;
-
-    assert(last_mark + 1 < SIM_MARKS_MAX);
+    assert(sim_marks_count_left() > 0);
     return ++last_mark;
 }
 

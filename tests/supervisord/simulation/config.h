@@ -33,12 +33,13 @@ const char *sim_config_get_text(const struct admin_snapshot *files, enum sim_fil
 unsigned sim_config_get_nodes(const struct admin_snapshot *files);
 unsigned sim_config_get_witnesses(const struct admin_snapshot *files);
 
-#define SIM_MARKS_MAX 1024
+#define SIM_MARKS_MAX 2048
 
 struct sim_marks {
     uint64_t words[SIM_MARKS_MAX / 64];
 };
 
+unsigned sim_marks_count_left(void);
 unsigned sim_marks_next(void); /* Returns a new mark, which is above 0. */
 
 /* The caller frees the result. */

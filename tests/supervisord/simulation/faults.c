@@ -3,6 +3,7 @@
 
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/macro.h"
 #include "tests/supervisord/simulation/daemon.h"
@@ -172,6 +173,8 @@ static bool suspend_command(struct sim_machine *machine)
 
 static bool freeze(struct sim_machine *machine)
 {
+    if (machine->frozen_until_ns > sim_now_ns())
+        return false;
     machine->frozen_until_ns = sim_now_ns() + choose_duration_ns();
     sim_trace_at(machine, "is frozen until %.3f", (double)machine->frozen_until_ns / 1e9);
     return true;
@@ -216,12 +219,21 @@ void sim_faults_handle_write(void)
 
 /* The network. */
 
+static bool is_partitioned(void)
+{
+    unsigned blocked = 0;
+
+    SIM_FOR_EACH_MACHINE (machine, SIM_ALL_MACHINES)
+        blocked |= sim_network.blocked[machine->index];
+    return blocked != 0;
+}
+
 static void heal(void *data)
 {
     (void)data;
-    sim_trace("the partition ends");
-    SIM_FOR_EACH_MACHINE (machine, SIM_ALL_MACHINES)
-        sim_network.blocked[machine->index] = 0;
+    if (is_partitioned())
+        sim_trace("the partition ends");
+    memset(sim_network.blocked, 0, sizeof(sim_network.blocked));
 }
 
 static unsigned choose_side(const struct sim_machine *machine)
@@ -233,6 +245,8 @@ static bool partition(struct sim_machine *machine)
 {
     const unsigned side = choose_side(machine);
 
+    if (is_partitioned())
+        return false;
     sim_trace("a partition cuts off %s", sim_machine_format_set(side));
     SIM_FOR_EACH_MACHINE (sender, SIM_ALL_MACHINES)
         sim_network.blocked[sender->index] = side & sim_machine_bit(sender) ? ~side : side;
@@ -240,16 +254,20 @@ static bool partition(struct sim_machine *machine)
     return true;
 }
 
+/* It can add to a partition, and then ends with that. */
 static bool partition_one_way(struct sim_machine *machine)
 {
     const unsigned senders = choose_side(machine);
     const unsigned receivers = sim_machine_pick_set(SIM_ALL_MACHINES & ~senders, 1 + sim_random(4));
 
+    if (!is_partitioned())
+        end_outage_later(heal, NULL);
+    else if (!sim_one_in(4))
+        return false;
     SIM_FOR_EACH_MACHINE (sender, senders) {
         sim_trace_at(sender, "cannot send to %s", sim_machine_format_set(receivers));
         sim_network.blocked[sender->index] |= receivers;
     }
-    end_outage_later(heal, NULL);
     return true;
 }
 
@@ -262,6 +280,8 @@ static bool set_for_a_while(const struct sim_machine *machine, bool *flag, const
 {
     const int64_t duration_ns = choose_duration_ns();
 
+    if (*flag)
+        return false;
     sim_trace_at(machine, "%s until %.3f", description, (double)(sim_now_ns() + duration_ns) / 1e9);
     *flag = true;
     sim_schedule(NULL, duration_ns, clear_flag, flag);

@@ -77,6 +77,9 @@ static bool parse_option(int option, struct options *options)
         return true;
     case 'k':
         return options->is_brief = options->keeps_going = true;
+    case 'h':
+        fputs(usage, stdout);
+        exit(EXIT_SUCCESS);
     case 'b':
         return options->is_brief = true;
     case 'l':
@@ -91,17 +94,13 @@ static bool parse_option(int option, struct options *options)
 
 static bool parse_options(int argc, char **argv, struct options *options)
 {
-    static const struct option table[] = {{"seed", required_argument, NULL, 's'},
-                                          {"count", required_argument, NULL, 'n'},
-                                          {"changes", required_argument, NULL, 'c'},
-                                          {"with", required_argument, NULL, 'w'},
-                                          {"without", required_argument, NULL, 'o'},
-                                          {"only", no_argument, NULL, 'l'},
-                                          {"brief", no_argument, NULL, 'b'},
-                                          {"trace", no_argument, NULL, 't'},
-                                          {"keep-going", no_argument, NULL, 'k'},
-                                          {"complete", no_argument, NULL, 'a'},
-                                          {NULL, 0, NULL, 0}};
+    static const struct option table[] = {
+        {"seed", required_argument, NULL, 's'},    {"count", required_argument, NULL, 'n'},
+        {"changes", required_argument, NULL, 'c'}, {"with", required_argument, NULL, 'w'},
+        {"without", required_argument, NULL, 'o'}, {"only", no_argument, NULL, 'l'},
+        {"brief", no_argument, NULL, 'b'},         {"help", no_argument, NULL, 'h'},
+        {"trace", no_argument, NULL, 't'},         {"keep-going", no_argument, NULL, 'k'},
+        {"complete", no_argument, NULL, 'a'},      {NULL, 0, NULL, 0}};
 
     for (int option; (option = getopt_long(argc, argv, "", table, NULL)) != -1;)
         if (!parse_option(option, options))

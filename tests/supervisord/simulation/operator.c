@@ -14,6 +14,8 @@
 #include "tests/supervisord/simulation/scheduler.h"
 #include "tests/supervisord/simulation/trace.h"
 
+#define RESERVED_MARKS 100 /* For the disasters and the calm phases. */
+
 static bool is_membership_held;
 static unsigned membership_command_count;
 static unsigned joining; /* The machines on which an operator is running a join. */
@@ -125,16 +127,13 @@ void sim_operator_create_cluster(unsigned nodes)
 
 /* What an operator does in a storm. */
 
+/* A change of the notes takes the least time, because nothing has to restart or be observed. */
 static void change_file(struct sim_machine *machine)
 {
-    static const enum sim_file files[] = {
-        SIM_FILE_NOTES,      SIM_FILE_NOTES,      SIM_FILE_NOTES,     SIM_FILE_NOTES,
-        SIM_FILE_CONFIG_YML, SIM_FILE_CONFIG_YML, SIM_FILE_REGHA_CONF};
-
-    if (sim_one_in(10))
+    if (sim_one_in(12))
         sim_commands_change_nothing(machine);
     else
-        sim_commands_change(machine, files[sim_random(ARRAY_SIZE(files))]);
+        sim_commands_change(machine, sim_one_in(4) ? sim_random(SIM_FILE_COUNT) : SIM_FILE_NOTES);
 }
 
 static void edit_file(struct sim_machine *machine)
@@ -189,6 +188,9 @@ static void remove_nodes(struct sim_machine *machine)
     if (leaving == 0)
         return;
     sim_count(SIM_NODE_REMOVAL);
+    /* They are removed one by one, and a removal does not wait for those that will follow. */
+    if (sim_machine_count(leaving) > 1)
+        sim_history.may_be_outdated |= leaving;
     sim_commands_run(machine, "node remove %s", sim_machine_format_set(leaving));
 }
 
@@ -215,9 +217,9 @@ static const struct action {
     enum sim_counter fault; /* The mix must have it, unless it is SIM_FAULT_COUNT. */
     bool affects_membership;
 } actions[] = {
-    {edit_file, 15, SIM_LOCAL_EDIT, false},    {break_registry, 3, SIM_BROKEN_CHANGE, false},
-    {rotate_keys, 3, SIM_KEY_ROTATION, false}, {add_node, 5, SIM_NODE_ADDITION, true},
-    {remove_nodes, 3, SIM_NODE_REMOVAL, true}, {change_role, 3, SIM_ROLE_CHANGE, true},
+    {edit_file, 10, SIM_LOCAL_EDIT, false},    {break_registry, 2, SIM_BROKEN_CHANGE, false},
+    {rotate_keys, 2, SIM_KEY_ROTATION, false}, {add_node, 5, SIM_NODE_ADDITION, true},
+    {remove_nodes, 3, SIM_NODE_REMOVAL, true}, {change_role, 2, SIM_ROLE_CHANGE, true},
     {rejoin_node, 15, SIM_FAULT_COUNT, true},
 };
 
@@ -243,19 +245,27 @@ static void act(struct sim_machine *machine)
     change_file(machine);
 }
 
+static void change_nothing(void *machine)
+{
+    sim_commands_change_nothing(machine);
+}
+
 void sim_operator_run(void *unused)
 {
     (void)unused;
-    for (; sim_faults_is_storm(); sim_sleep(sim_random_ms(10, sim_one_in(8) ? 4000 : 300))) {
+    for (; sim_faults_is_storm(); sim_sleep(sim_random_ms(10, sim_one_in(20) ? 4000 : 100))) {
         /* Sometimes the operator uses a machine that has been removed. */
         struct sim_machine *machine =
             sim_machine_pick((sim_one_in(10) ? SIM_ALL_MACHINES : sim_history.members) & ~joining);
 
-        if (!machine || !machine->is_on || sim_installed_get(machine)->serial == 0)
+        if (sim_marks_count_left() < RESERVED_MARKS || !machine || !machine->is_on ||
+            sim_installed_get(machine)->serial == 0)
             continue;
-        /* Otherwise all operators would soon wait for the same frozen machine. */
+        /* Nobody waits for a frozen machine, but a command may be the first thing that it runs. */
         if (machine->frozen_until_ns < sim_now_ns() + NS_PER_S)
             act(machine);
+        else if (!sim_process_find(machine, SIM_PROCESS_COMMAND))
+            sim_process_start(NULL, SIM_PROCESS_PERSON, change_nothing, machine);
     }
 }
 

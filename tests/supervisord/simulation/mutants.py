@@ -1,0 +1,216 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Plants one bug at a time in copies of the product's sources. The simulator must find each.
+
+Usage: mutants.py BUILD [NAME...]. With names it plants only those bugs, and verifies that the others still apply.
+"""
+
+import dataclasses
+import pathlib
+import re
+import shlex
+import subprocess
+import sys
+import tempfile
+
+SOURCES = pathlib.Path(__file__).resolve().parents[3] / "supervisord"
+SEED_COUNT = 300  # The search ends at the first violation, usually within 20 seeds.
+SHARED = "tools/admin/shared"
+
+
+@dataclasses.dataclass
+class Mutant:
+    name: str
+    faults: str  # The seeds have all of these, and no other.
+    edits: list[tuple[str, str, str]]  # File, text, replacement.
+
+
+MUTANTS = [
+    Mutant(
+        "no base check in a vote",
+        "concurrent-commands delay loss partition",
+        [("policy/bundle_consensus.c", "return base->generation > current->generation;", "return true;")],
+    ),
+    Mutant(
+        "no base check in an offer",
+        "concurrent-commands suspended-command",
+        [("bundle/shared.c", "|| strcmp(base_digest, digest) != 0)", ")")],
+    ),
+    Mutant(
+        "half is a majority",
+        "concurrent-commands partition",
+        [("policy/bundle_consensus.c", "return count / 2 + 1;", "return (count + 1) / 2;")],
+    ),
+    Mutant(
+        "two votes in one generation",
+        "concurrent-commands",
+        [("policy/bundle_consensus.c", ": BUNDLE_CONSENSUS_VOTE_CONFLICT;", ": BUNDLE_CONSENSUS_VOTE_YES;")],
+    ),
+    Mutant(
+        "a stale survivor wins",
+        "forced-removal concurrent-commands",
+        [
+            ("tools/admin/change.c", "!= ADMIN_HISTORY_NEWER)", "!= ADMIN_HISTORY_NEWER || true)"),
+            (
+                f"{SHARED}/descent.c",
+                "return admin_history_compare(&own_history, &other_history);",
+                "return ADMIN_HISTORY_SAME;",
+            ),
+            (
+                f"{SHARED}/successor.c",
+                "generation->serial += ADMIN_DESCENT_FORCED_SERIAL_STEP;",
+                "generation->serial = (generation->serial / 1000 + 2) * 1000 + settings->self_index;",
+            ),
+        ],
+    ),
+    Mutant(
+        "a rejoining node keeps its votes",
+        "forced-split",
+        [("tools/admin/shared.c", "r = admin_epoch_mark_votes_obsolete(err);", "r = 0;")],
+    ),
+    Mutant(
+        "a repaired machine returns into the same epoch",
+        "forced-removal node-addition concurrent-commands",
+        [(f"{SHARED}/successor.c", "history.epoch = derive_epoch(history.epoch, settings);", "")],
+    ),
+    Mutant(
+        "a join does nothing after a force",
+        "forced-split",
+        [
+            (
+                "tools/admin/shared.c",
+                "(relation == ADMIN_HISTORY_SAME || relation == ADMIN_HISTORY_OLDER)",
+                "generation.serial <= state->generation.serial",
+            )
+        ],
+    ),
+    Mutant(
+        "success without a majority",
+        "partition concurrent-commands",
+        [("tools/admin/change.c", "return change->may_be_unconfirmed ? 0 : check_cluster(change, err);", "return 0;")],
+    ),
+    Mutant(
+        "a role changes without its node",
+        "role-change power-failure partition",
+        [(f"{SHARED}/commit.c", "node->is_witness != new->nodes[i].is_witness", "false")],
+    ),
+    Mutant(
+        "a fork passes for a descendant",
+        "restored-majority concurrent-commands",
+        [
+            (
+                f"{SHARED}/history.c",
+                "ADMIN_HISTORY_NEWER : ADMIN_HISTORY_FORKED;",
+                "ADMIN_HISTORY_NEWER : ADMIN_HISTORY_NEWER;",
+            )
+        ],
+    ),
+    Mutant(
+        "a conflict is not reported",
+        "restored-majority concurrent-commands",
+        [(f"{SHARED}/step.c", "{BUNDLE_INSTALL_CONFLICT, 0}", "{BUNDLE_INSTALL_PENDING, 0}")],
+    ),
+    Mutant(
+        "an interrupted removal strands a pair",
+        "node-removal node-addition killed-command",
+        [(f"{SHARED}/commit.c", "? ADMIN_GENERATION_REMOVAL : 0", "? 0 : 0")],
+    ),
+    Mutant(
+        "a trial blocks the recovery",
+        "forced-removal wiped-majority concurrent-commands",
+        [("tools/admin/shared.c", "leave_trial_out(state);", 'return err_set(err, EAGAIN, "on trial");')],
+    ),
+    Mutant(
+        "the state is not synced",
+        "power-failure crash-after-write",
+        [
+            (
+                f"{SHARED}/state.c",
+                "(FILE_REPLACE_FSYNC_FILE | FILE_REPLACE_FSYNC_DIRECTORY)",
+                "FILE_REPLACE_FSYNC_DIRECTORY",
+            )
+        ],
+    ),
+    Mutant(
+        "a local edit is overwritten",
+        "local-edit",
+        [(f"{SHARED}/state.c", "r = keep_local_edit(state, file->path, err);", "")],
+    ),
+    Mutant(
+        "an edit is lost with a missed rollback",
+        "local-edit concurrent-commands killed-command",
+        [(f"{SHARED}/state.c", "admin_history_contains(&history, admin_descent_get_mark(&trial->files)) &&", "")],
+    ),
+    Mutant(
+        "a trial ignores the registry",
+        "broken-change",
+        [(f"{SHARED}/step.c", "change->registry_result = outcome->result;", "change->registry_result = 0;")],
+    ),
+]
+
+
+def mutate(edits):
+    """Returns the changed text of each file."""
+    texts = {}
+    for name, text, replacement in edits:
+        source = texts.get(name) or (SOURCES / name).read_text()
+        # A pattern does not depend on where clang-format has broken the lines.
+        pattern = r"\s+".join(map(re.escape, text.split()))
+        texts[name], count = re.subn(pattern, replacement, source)
+        assert count == 1, f"{name} contains {text!r} {count} times"
+    return texts
+
+
+def build_mutant(build, commands, texts, directory):
+    """Repeats the build's own commands. The changed objects are linked before the libraries."""
+    objects = []
+    for name, text in texts.items():
+        argv = shlex.split(next(command for command in commands if command.endswith(f"/supervisord/{name}")))
+        source = directory / name.replace("/", "_")
+        source.write_text(text)
+        objects.append(source.with_suffix(".o"))
+        argv = [*argv[: argv.index("-MD")], "-w", "-O1", "-g0", "-c", source, "-o", objects[-1]]
+        subprocess.run([word for word in argv if word != "ccache"], cwd=build, check=True)
+    argv = [word for word in shlex.split(commands[-1]) if word not in (":", "&&")]
+    argv[argv.index("-o") : argv.index("-o") + 2] = *objects, "-Wl,--strip-debug", "-o", directory / "simulator"
+    subprocess.run(argv, cwd=build, check=True)
+    return directory / "simulator"
+
+
+def simulate(simulator, faults, *options):
+    argv = [simulator, "--only", *(f"--with={fault}" for fault in faults.split()), *options]
+    return subprocess.run(argv, capture_output=True, text=True, errors="replace", check=False)
+
+
+def find_bug(mutant, simulator, original):
+    """Returns whether the bug was found, and a report."""
+    output = simulate(simulator, mutant.faults, f"--count={SEED_COUNT}", "--brief").stdout
+    found = re.search(r"^violation: (.*)\nseed (\d+) failed", output, re.MULTILINE)
+    if not found:
+        return False, f"NOT FOUND in {SEED_COUNT} seeds"
+    violation, seed = found.groups()
+    if violation.startswith(("simulator:", "crash:")):
+        return False, f"NO INVARIANT was violated in seed {seed}: {violation}"
+    if simulate(original, mutant.faults, f"--seed={seed}").returncode != 0:
+        return False, f"THE PRODUCT also fails in seed {seed} with only {mutant.faults}"
+    return True, f"seed {seed}: {violation}"
+
+
+def main():
+    build, names, missed = pathlib.Path(sys.argv[1]).resolve(), sys.argv[2:], 0
+    commands = subprocess.check_output(["ninja", "-C", build, "-t", "commands", "simulator"], text=True).splitlines()
+    mutants = [mutant for mutant in MUTANTS if not names or mutant.name in names]
+    assert not names or len(mutants) == len(names), f"unknown name in {names}"
+    texts = {mutant.name: mutate(mutant.edits) for mutant in MUTANTS}
+    for mutant in mutants:
+        with tempfile.TemporaryDirectory() as directory:
+            simulator = build_mutant(build, commands, texts[mutant.name], pathlib.Path(directory))
+            is_found, report = find_bug(mutant, simulator, build / "tests/simulator")
+        print(f"{mutant.name}: {report}", flush=True)
+        missed += not is_found
+    print(f"{len(mutants) - missed} of {len(mutants)} planted bugs were found")
+    return 1 if missed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
