@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Sets up a registry with TLS, a login and a shared configuration:
+# Sets up a registry with TLS, a login, roles and a shared configuration:
 #
 #   ansible-playbook -i inventory.yml [--check] regha.yml
+#
+# Clients need TCP ports 5000 and 5002 of the VIP. On a cluster without roles, open 5002 before the run.
 #
 # A second run changes nothing, and a run with other S3 keys or another password changes only those. The first
 # host creates the cluster, so it must stay a member. Later changes of the nodes need `reghactl node`.
@@ -48,10 +50,11 @@
     # Secrets go through standard input, because every user can read a command line.
     - name: Set up the cluster on the first node
       ansible.builtin.command:
-        argv: "{{ ['reghactl', '-j', 'setup', '--yes', '--open-firewall', '--shared-config', '--tls'] + options + dry_run }}"
+        argv: "{{ ['reghactl', '-j', 'setup', '--yes', '--open-firewall', '--recommended'] + options + dry_run }}"
         stdin: "{{ regha_secret_key }}"
       vars:
         options:
+          - --shared-config # prints a join token for the other hosts in every run
           - --nodes={{ nodes }}
           - --address={{ regha_address }}
           - --login={{ regha_user }}
@@ -82,6 +85,14 @@
       vars:
         result: "{{ cluster if inventory_hostname == first_node else join }}"
       when: result.rc | default(0) != 0
+
+    - name: Open the firewall of the other members
+      ansible.builtin.command:
+        argv: "{{ ['reghactl', '-j', 'setup', '--yes', '--open-firewall'] + dry_run }}"
+      register: firewall
+      check_mode: false
+      changed_when: firewall.rc == 0 and (firewall.stdout | from_json).changed
+      when: inventory_hostname != first_node and membership.stat.exists
 
     - name: Report a host that would join
       ansible.builtin.debug:

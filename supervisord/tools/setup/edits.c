@@ -13,6 +13,7 @@
 #include "base/strbuf.h"
 #include "supervisord/distribution/yaml_edit.h"
 #include "supervisord/settings/syntax/edit.h"
+#include "supervisord/tools/admin/access/roles.h"
 #include "supervisord/tools/admin/certificate.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/user.h"
@@ -363,8 +364,10 @@ static int stage_regha_config(const struct setup_machine *machine,
         r = setup_store_edit_config(&text, machine, answers, err);
     if (r >= 0)
         r = declare_directory_shared(&text, machine, answers, err);
-    if (r >= 0 && options->enables_undo)
+    if (r >= 0 && options->enables[SETUP_FEATURE_UNDO])
         r = settings_edit_set_string(&text, "registries[0].gc.keep_deleted", "72h", err);
+    if (r >= 0 && options->enables[SETUP_FEATURE_LOGIN_GUARD])
+        r = settings_edit_set(&text, "registries[0].require_login", "true", err);
     if (r >= 0 && options->storage_ca_path && !answers->skips_storage_verification)
         r = stage_storage_ca(machine, options->storage_ca_path, change, &text, err);
     return r < 0 ? r : put_if_different(change, ADMIN_REGHA_CONF, text, ADMIN_ACCESS_PUBLIC, err);
@@ -431,7 +434,7 @@ static int stage_certificate(const struct setup_machine *machine,
     const bool has_new_address =
         strcmp(options->answers.virtual_address, machine->configured_values.virtual_address) != 0;
 
-    if (options->enables_tls)
+    if (options->enables[SETUP_FEATURE_TLS])
         return admin_certificate_enable(change, &certificate, err);
     return has_new_address && machine->registry.uses_tls
                ? admin_certificate_renew_due(change, false, err)
@@ -453,7 +456,9 @@ int setup_edits_stage(const struct setup_machine *machine, const struct setup_op
         r = stage_cluster_key(machine, change, err);
     if (r >= 0)
         r = stage_certificate(machine, options, change, err);
-    if (r >= 0 && options->login_user[0] != '\0')
+    if (r >= 0 && options->enables[SETUP_FEATURE_LOGIN])
         r = admin_user_enable_login(change, options->login_user, ret_password, err);
+    if (r >= 0 && options->enables[SETUP_FEATURE_ROLES])
+        r = admin_roles_enable(change, err);
     return MIN(r, 0);
 }

@@ -4,11 +4,19 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "base/macro.h"
 #include "base/strbuf.h"
 #include "supervisord/settings/model/router_family.h"
 #include "supervisord/tools/setup/command.h"
 
 #define RULES_BYTES 65536
+#define PORT_BYTES  16
+
+/* As both firewalls write them, such as "5000/tcp". */
+struct client_ports {
+    char registry[PORT_BYTES];
+    char issuer[PORT_BYTES]; /* "" without roles. */
+};
 
 /* Returns true if `text` occurs in `rules` between blanks. */
 static bool has_rule(const char *rules, const char *text)
@@ -44,9 +52,11 @@ static bool uses_transport(const struct settings *settings, unsigned transport, 
 
 /* Most versions of ufw cannot match the VRRP protocol, so these rules match its addresses. */
 static void add_ufw_commands(struct setup_firewall *firewall, const char *rules,
-                             const struct settings *settings, const char *port)
+                             const struct settings *settings, const struct client_ports *ports)
 {
-    add_unless_listed(firewall, rules, "ufw allow %s/tcp", port);
+    add_unless_listed(firewall, rules, "ufw allow %s", ports->registry);
+    if (ports->issuer[0] != '\0')
+        add_unless_listed(firewall, rules, "ufw allow %s", ports->issuer);
     if (uses_transport(settings, VRRP_TRANSPORT_MULTICAST, AF_INET))
         add_unless_listed(firewall, rules, "ufw allow to 224.0.0.18");
     if (uses_transport(settings, VRRP_TRANSPORT_MULTICAST, AF_INET6))
@@ -77,40 +87,50 @@ static void add_firewalld_rule(struct setup_firewall *firewall, const char *opti
 }
 
 static void add_firewalld_commands(struct setup_firewall *firewall, const char *rules,
-                                   const struct settings *settings, const char *port)
+                                   const struct settings *settings,
+                                   const struct client_ports *client_ports)
 {
-    char ports[4][16] = {""}, options[SETUP_FIREWALL_COMMAND_BYTES];
+    char tcp[PORT_BYTES], udp[PORT_BYTES], metrics[PORT_BYTES] = "",
+                                           options[SETUP_FIREWALL_COMMAND_BYTES];
+    const char *const ports[] = {client_ports->registry, client_ports->issuer, tcp, udp, metrics};
     struct strbuf text = strbuf_from_buffer(options, sizeof(options));
 
-    snprintf(ports[0], sizeof(ports[0]), "%s/tcp", port);
-    snprintf(ports[1], sizeof(ports[1]), "%d/tcp", settings->cluster.port);
-    snprintf(ports[2], sizeof(ports[2]), "%d/udp", settings->cluster.port);
-    snprintf(ports[3], sizeof(ports[3]), "%d/tcp", settings->metrics.port);
+    snprintf(tcp, sizeof(tcp), "%d/tcp", settings->cluster.port);
+    snprintf(udp, sizeof(udp), "%d/udp", settings->cluster.port);
+    if (settings->metrics.port != 0)
+        snprintf(metrics, sizeof(metrics), "%d/tcp", settings->metrics.port);
     if (!has_rule(rules, "vrrp"))
         add_firewalld_rule(firewall, " --add-protocol=vrrp");
-    for (size_t i = 0; i < (settings->metrics.port != 0 ? 4 : 3); i++)
-        if (!has_rule(rules, ports[i]))
+    for (size_t i = 0; i < ARRAY_SIZE(ports); i++)
+        if (ports[i][0] != '\0' && !has_rule(rules, ports[i]))
             strbuf_format(&text, " --add-port=%s", ports[i]);
     if (text.length > 0)
         add_firewalld_rule(firewall, options);
 }
 
-void setup_firewall_inspect(const struct settings *settings, const char *port,
+void setup_firewall_inspect(const struct settings *settings, const char *port, uint16_t issuer_port,
                             struct setup_firewall *ret_firewall)
 {
+    struct client_ports ports = {.issuer = ""};
     char rules[RULES_BYTES];
 
+    snprintf(ports.registry, sizeof(ports.registry), "%s/tcp", port);
+    if (issuer_port != 0)
+        snprintf(ports.issuer, sizeof(ports.issuer), "%u/tcp", issuer_port);
     *ret_firewall = (struct setup_firewall){.name = NULL};
     if (setup_command_query("env LC_ALL=C ufw status", rules, sizeof(rules)) &&
         strstr(rules, "Status: active") &&
         setup_command_query("ufw show added", rules, sizeof(rules))) {
         ret_firewall->name = "ufw";
-        add_ufw_commands(ret_firewall, rules, settings, port);
+        add_ufw_commands(ret_firewall, rules, settings, &ports);
     } else if (setup_command_check_unit_state("is-active", "firewalld.service") &&
                setup_command_query("firewall-cmd --list-all", rules, sizeof(rules))) {
         ret_firewall->name = "firewalld";
-        add_firewalld_commands(ret_firewall, rules, settings, port);
+        add_firewalld_commands(ret_firewall, rules, settings, &ports);
     }
+    ret_firewall->admits_only_registry = ret_firewall->name && issuer_port != 0 &&
+                                         has_rule(rules, ports.registry) &&
+                                         !has_rule(rules, ports.issuer);
 }
 
 void setup_firewall_print(const struct setup_firewall *firewall, const char *prefix, FILE *out)

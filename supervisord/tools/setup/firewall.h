@@ -12,14 +12,15 @@
 #define SETUP_FIREWALL_COMMAND_BYTES 160
 
 struct setup_firewall {
-    const char *name; /* "ufw" or "firewalld"; NULL if neither is active. */
+    const char *name;          /* "ufw" or "firewalld"; NULL if neither is active. */
+    bool admits_only_registry; /* A rule names the registry's port, but none the token issuer's. */
     /* One command for each rule that is missing. */
     size_t command_count;
     char commands[SETUP_FIREWALL_COMMANDS_MAX][SETUP_FIREWALL_COMMAND_BYTES];
 };
 
-/* Compares the firewall's rules with what `settings` and the registry's `port` need. */
-void setup_firewall_inspect(const struct settings *settings, const char *port,
+/* Compares the firewall's rules with what `settings`, the registry's `port` and `issuer_port` (0 if none) need. */
+void setup_firewall_inspect(const struct settings *settings, const char *port, uint16_t issuer_port,
                             struct setup_firewall *ret_firewall);
 
 /* Prints one indented line per command. `prefix` is "sudo " or "". */

@@ -6,11 +6,13 @@
 #include <string.h>
 #include <time.h>
 
+#include <json.h>
 #include <sodium.h>
 
 #include "base/macro.h"
 #include "base/monotime.h"
 #include "base/net/curl_options.h"
+#include "base/net/issuer_names.h"
 #include "base/net/s3.h"
 #include "base/net/s3_response.h"
 #include "base/net/url.h"
@@ -35,6 +37,7 @@
 #define BLOB_CONTENT_TYPE_HEADER "Content-Type: application/octet-stream"
 #define OCI_MANIFEST_TYPE        "application/vnd.oci.image.manifest.v1+json"
 #define PROBE_MANIFEST_PATH      "v2/regha/any/manifests/latest"
+#define TOKEN_PATH               "token?service=" ISSUER_NAME "&scope=repository:regha/any:pull,push"
 #define OCI_INDEX_TYPE           "application/vnd.oci.image.index.v1+json"
 #define PROBE_IMAGE_MANIFEST                                                                       \
     "{\"schemaVersion\":2,\"mediaType\":\"" OCI_MANIFEST_TYPE                                      \
@@ -46,6 +49,11 @@
     "application/vnd.docker.distribution.manifest.list.v2+json, "                                  \
     "application/vnd.docker.distribution.manifest.v2+json"
 
+/* At most one is set. */
+struct login {
+    const char *user_password, *token;
+};
+
 struct request {
     const struct setup_answers *answers;
     const char *method, *path, *body; /* `body` is NULL if there is none. */
@@ -55,7 +63,7 @@ struct request {
      */
     const struct s3_request *s3_request;
     const char *extra_header; /* Extra header; set only for registry requests. */
-    const char *login;        /* "user:password" for the registry, or NULL. */
+    struct login login;       /* For the registry. */
     bool ignores_host_name;   /* Verify the certificate's issuer, but not its names. */
 };
 
@@ -145,7 +153,11 @@ static int prepare_unsigned_request(CURL *curl, const struct request *request,
         curl_easy_setopt(curl, CURLOPT_SSL_VERIFYPEER, 0L);
     if (request->answers->skips_storage_verification || request->ignores_host_name)
         curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 0L);
-    curl_easy_setopt(curl, CURLOPT_USERPWD, request->login);
+    curl_easy_setopt(curl, CURLOPT_USERPWD, request->login.user_password);
+    if (request->login.token) {
+        curl_easy_setopt(curl, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
+        curl_easy_setopt(curl, CURLOPT_XOAUTH2_BEARER, request->login.token);
+    }
     if (!request->extra_header)
         return 0;
     *headers = curl_slist_append(NULL, request->extra_header);
@@ -398,7 +410,7 @@ bool setup_http_is_registry_responding(const char *url)
                &reply) > 0;
 }
 
-static bool push_image_config_blob(const char *url, const char *login)
+static bool push_image_config_blob(const char *url, struct login login)
 {
     struct reply start_reply = {.status = 0}, finish_reply;
     const struct request start_request = {.method = "POST",
@@ -416,7 +428,7 @@ static bool push_image_config_blob(const char *url, const char *login)
            send_registry_request(url, finish_request, &finish_reply) == 201;
 }
 
-int setup_http_push_probe_image(const char *url, const char *login)
+static int push_probe_image(const char *url, struct login login)
 {
     const struct request get_request = {.method = "GET",
                                         .path = PROBE_MANIFEST_PATH,
@@ -435,4 +447,21 @@ int setup_http_push_probe_image(const char *url, const char *login)
                    send_registry_request(url, put_request, &reply) == 201
                ? 1
                : -EACCES;
+}
+
+int setup_http_push_probe_image(const char *url, const char *issuer_url, const char *user_password)
+{
+    const struct request token_request = {
+        .method = "GET", .path = TOKEN_PATH, .login.user_password = user_password};
+    struct reply reply;
+
+    if (!issuer_url)
+        return push_probe_image(url, token_request.login);
+    if (send_registry_request(issuer_url, token_request, &reply) != 200)
+        return -EACCES;
+    struct json_object *root = json_tokener_parse(reply.body);
+    const char *token = json_object_get_string(json_object_object_get(root, "token"));
+    const int r = push_probe_image(url, (struct login){.token = token});
+    json_object_put(root);
+    return r;
 }

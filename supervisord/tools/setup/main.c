@@ -29,6 +29,7 @@ static const char usage[] =
     "Prompts for missing values, lists the changes, and makes them after confirmation.\n"
     "\n"
     "Cluster:\n"
+    "      --recommended       turn on TLS, a login, roles, the shared configuration and undo\n"
     "  -a, --address ADDRESS   virtual IP for clients, unused and in the nodes' network\n"
     "  -n, --nodes LIST        all nodes, as \"10.0.0.11 10.0.0.12\" or NAME=ADDRESS\n"
     "  -p, --port PORT         the registry's port (5000)\n"
@@ -59,7 +60,7 @@ static const char usage[] =
     "  -h, --help              print this help\n"
     "  -V, --version           print the version\n"
     "\n"
-    "An interactive first setup offers --shared-config, --tls and --login; --yes implies none.\n"
+    "An interactive first setup offers what --recommended selects; --yes alone selects none of it.\n"
     "The secret key may also be in $" SECRET_KEY_ENV_VAR ", which is less safe.\n"
     "\n"
     "Example: reghactl setup --address 10.0.0.100 --nodes \"10.0.0.11 10.0.0.12 10.0.0.13\"\n";
@@ -125,8 +126,9 @@ static int parse_options(int argc, char **argv, struct setup_options *options)
         {"certificate-key", .value = &options->private_key_path},
         {"join", .value = &options->join_source},
         {"keep-join-file", .flag = &options->keeps_join_file},
-        {"shared-config", .flag = &options->enables_shared_config},
-        {"tls", .flag = &options->enables_tls},
+        {"recommended", .flag = &options->selects_recommended},
+        {"shared-config", .flag = &options->enables[SETUP_FEATURE_SHARED_CONFIG]},
+        {"tls", .flag = &options->enables[SETUP_FEATURE_TLS]},
         {"dns-name", .list = options->dns_names, &options->dns_name_count,
          SETUP_OPTIONS_DNS_NAMES_MAX},
         {"login", OPTIONS_BUFFER(options->login_user)},
@@ -153,7 +155,8 @@ static int parse_options(int argc, char **argv, struct setup_options *options)
          strbuf_format_exact(answers->storage_ca_path, sizeof(answers->storage_ca_path), "%s",
                              options->storage_ca_path) < 0))
         return report_usage_error("the value of --storage-ca is empty or too long");
-    options->enables_tls |= options->certificate_path || options->dns_name_count > 0;
+    options->enables[SETUP_FEATURE_TLS] |= options->certificate_path || options->dns_name_count > 0;
+    options->enables[SETUP_FEATURE_LOGIN] = options->login_user[0] != '\0';
     return secret_path ? read_secret_key(secret_path, answers) : 0;
 }
 

@@ -7,6 +7,16 @@
 
 #define SETUP_OPTIONS_DNS_NAMES_MAX 16
 
+enum setup_feature {
+    SETUP_FEATURE_SHARED_CONFIG,
+    SETUP_FEATURE_TLS,
+    SETUP_FEATURE_LOGIN,
+    SETUP_FEATURE_LOGIN_GUARD, /* `require_login` in regha.conf. */
+    SETUP_FEATURE_ROLES,
+    SETUP_FEATURE_UNDO,
+    SETUP_FEATURE_COUNT,
+};
+
 struct setup_options {
     struct setup_answers answers;
     const char *join_source; /* A join file, "-" for a token on standard input, or NULL. */
@@ -16,10 +26,9 @@ struct setup_options {
     const char *garage_config_path; /* NULL selects /etc/garage.toml. */
     const char *dns_names[SETUP_OPTIONS_DNS_NAMES_MAX];
     size_t dns_name_count;
-    char login_user[128]; /* The user to add; "" leaves the login as it is. */
-    /* False leaves the feature as it is. */
-    bool enables_tls, enables_shared_config;
-    bool enables_undo; /* Only interactive setup of a new cluster sets this. */
+    bool enables[SETUP_FEATURE_COUNT]; /* False leaves the feature as it is. */
+    char login_user[128];              /* The user to add with SETUP_FEATURE_LOGIN. */
+    bool selects_recommended;
     bool opens_firewall;
     bool keeps_join_file;
     bool assume_yes; /* Never prompt. */

@@ -185,9 +185,11 @@ int setup_plan_build(struct setup_plan *plan, bool has_bucket, struct err *err)
     plan->creates_bucket = !has_bucket;
     plan->tests_bucket = !has_bucket || (changes_storage && !plan->changes_directory);
     plan->lowers_port_limit = plan->registry.port != 0 && plan->registry.port < read_port_limit();
-    setup_firewall_inspect(plan->settings, options->answers.port, &plan->firewall);
+    setup_firewall_inspect(plan->settings, options->answers.port, plan->registry.issuer_port,
+                           &plan->firewall);
     plan->opens_firewall = options->opens_firewall && plan->firewall.command_count > 0;
-    plan->creates_shared_config = options->enables_shared_config && !admin_shared_is_enabled();
+    plan->creates_shared_config =
+        options->enables[SETUP_FEATURE_SHARED_CONFIG] && !admin_shared_is_enabled();
     plan_units(plan);
     return plan->creates_shared_config ? admin_living_cluster_check(plan->settings, err) : 0;
 }
@@ -263,6 +265,16 @@ static void print_directory(const struct setup_plan *plan, FILE *out)
                 plan->directory.path ? "write" : "remove");
 }
 
+static void print_roles(const struct setup_plan *plan, FILE *out)
+{
+    const struct setup_machine *machine = plan->machine;
+
+    fprintf(out, "  turn on roles: clients must also reach TCP port %u of the VIP, on every node\n",
+            plan->registry.issuer_port);
+    if (machine->has_login)
+        fputs("    (the existing users keep their passwords and become admins)\n", out);
+}
+
 void setup_plan_print(const struct setup_plan *plan, FILE *out)
 {
     const struct setup_answers *answers = &plan->options->answers;
@@ -276,6 +288,8 @@ void setup_plan_print(const struct setup_plan *plan, FILE *out)
                 answers->minio_url);
     print_directory(plan, out);
     print_files(plan, out);
+    if (plan->options->enables[SETUP_FEATURE_ROLES])
+        print_roles(plan, out);
     if (plan->lowers_port_limit)
         print_port_limit(plan, out);
     if (plan->opens_firewall) {

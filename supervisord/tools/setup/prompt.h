@@ -6,6 +6,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#define SETUP_PROMPT_NO_ANSWER "no input was given; nothing was changed"
+
 /* Returns true if standard input is a terminal. */
 bool setup_prompt_has_terminal(void);
 

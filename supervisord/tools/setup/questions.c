@@ -4,8 +4,8 @@
 #include <errno.h>
 #include <string.h>
 
-#include "supervisord/tools/admin/htpasswd.h"
 #include "supervisord/tools/setup/check.h"
+#include "supervisord/tools/setup/features.h"
 #include "supervisord/tools/setup/gateway.h"
 #include "supervisord/tools/setup/http.h"
 #include "supervisord/tools/setup/nodes.h"
@@ -16,7 +16,7 @@
 
 static int fail_no_answer(struct err *err)
 {
-    return err_set(err, ECANCELED, "no input was given; nothing was changed");
+    return err_set(err, ECANCELED, SETUP_PROMPT_NO_ANSWER);
 }
 
 static int fail_missing_option(const char *description, const char *option, struct err *err)
@@ -138,35 +138,6 @@ static int complete_s3_keys(struct setup_answers *answers, bool is_interactive, 
     }
 }
 
-static int prompt_login_user(struct setup_options *options, struct err *err)
-{
-    for (;;) {
-        snprintf(options->login_user, sizeof(options->login_user), "admin");
-        if (!setup_prompt_text("Name of the first user", options->login_user,
-                               sizeof(options->login_user)))
-            return fail_no_answer(err);
-        if (admin_htpasswd_validate_name(options->login_user, err) == 0)
-            return 0;
-        printf("  %s\n", err->text);
-    }
-}
-
-static int prompt_features(const struct setup_machine *machine, struct setup_options *options,
-                           struct err *err)
-{
-    options->enables_undo = true;
-    if (!options->enables_shared_config)
-        options->enables_shared_config = setup_prompt_confirm(
-            "Share the configuration, so that any node can change it for all?", true);
-    if (!options->enables_tls && !machine->registry.uses_tls)
-        options->enables_tls =
-            setup_prompt_confirm("Use TLS, with a new CA for this cluster?", true);
-    if (options->login_user[0] != '\0' || machine->has_login ||
-        !setup_prompt_confirm("Require a login?", true))
-        return 0;
-    return prompt_login_user(options, err);
-}
-
 /*
  * A running cluster may use any storage, so setup leaves it alone unless an option names it. Before
  * the first start, the check saves the operator from a registry that cannot work.
@@ -229,7 +200,8 @@ int setup_questions_complete(const struct setup_machine *machine, struct setup_o
     const int has_bucket =
         checks_storage ? complete_storage(machine, options, is_interactive, err) : 1;
     /* A configured cluster gets a feature only through its option. */
-    if (has_bucket >= 0 && is_interactive && !setup_machine_is_configured(machine))
-        r = prompt_features(machine, options, err);
+    if (has_bucket >= 0 &&
+        (options->selects_recommended || (is_interactive && !setup_machine_is_configured(machine))))
+        r = setup_features_select(machine, options, !options->selects_recommended, err);
     return r < 0 ? r : has_bucket;
 }

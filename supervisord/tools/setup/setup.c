@@ -29,11 +29,26 @@ static void offer_firewall_rules(struct setup_plan *plan)
     plan->opens_firewall = setup_prompt_confirm("Add them?", true);
 }
 
+/* Clients that work now would all fail, because they could not get a token. */
+static int check_issuer_reachable(const struct setup_plan *plan, struct err *err)
+{
+    if (!plan->options->enables[SETUP_FEATURE_ROLES] || !plan->machine->is_reghad_running ||
+        !plan->firewall.admits_only_registry || plan->opens_firewall || plan->options->dry_run)
+        return 0;
+    return err_set(err, EPERM,
+                   "%s has no rule for TCP port %u, which clients need with roles; open that port "
+                   "on every node first (--open-firewall opens it on this node)",
+                   plan->firewall.name, plan->registry.issuer_port);
+}
+
 static int confirm_and_apply(struct setup_plan *plan, struct admin_call *call, struct err *err)
 {
     const struct setup_options *options = plan->options;
 
     offer_firewall_rules(plan);
+    const int r = check_issuer_reachable(plan, err);
+    if (r < 0)
+        return r;
     if (!setup_plan_has_changes(plan)) {
         puts("Nothing to change.");
         return 0;
@@ -91,8 +106,10 @@ static int check_option_combination(const struct setup_options *options, struct 
         return err_set(err, EINVAL, "--certificate and --certificate-key must be used together");
     if (options->certificate_path && options->dns_name_count > 0)
         return err_set(err, EINVAL, "--dns-name cannot change the names in --certificate");
-    if (options->join_source && ((options->enables_tls && !options->certificate_path) ||
-                                 options->login_user[0] != '\0' || options->enables_shared_config))
+    if (options->join_source &&
+        ((options->enables[SETUP_FEATURE_TLS] && !options->certificate_path) ||
+         options->enables[SETUP_FEATURE_LOGIN] || options->enables[SETUP_FEATURE_SHARED_CONFIG] ||
+         options->selects_recommended))
         return err_set(
             err, EINVAL,
             "--join takes the TLS, login and shared-configuration settings from the cluster; "

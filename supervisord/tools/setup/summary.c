@@ -6,7 +6,6 @@
 
 #include <json.h>
 
-#include "base/cleanup.h"
 #include "base/file.h"
 #include "base/monotime.h"
 #include "base/net/tcp_probe.h"
@@ -20,6 +19,7 @@
 #define JOIN_PATH           "/run/regha/join" /* Holds secrets; /run is cleared at boot. */
 #define REGISTRY_TIMEOUT_NS (30 * NS_PER_S)
 #define PEER_TIMEOUT_NS     (15 * NS_PER_S)
+#define LOGIN_BYTES         1024
 #define URL_BYTES           (ADDRESS_TEXT_BYTES + REGISTRY_LISTEN_ADDRESS_BYTES + 32)
 
 static const char *get_sudo_prefix(void)
@@ -76,17 +76,25 @@ static const char *format_url(const struct setup_plan *plan, const char *host, c
     return url;
 }
 
+/* With roles, the probes' login only shows that the image exists. A new user can also push it. */
 static void push_probe_image(const struct setup_plan *plan)
 {
-    CLEANUP(file_free) struct file login = {.bytes = NULL};
-    struct err ignored_err;
-    char url[URL_BYTES], path[PATH_MAX];
+    const struct registry_config_info *registry = &plan->registry;
+    char url[URL_BYTES], issuer_url[URL_BYTES], path[PATH_MAX], login[LOGIN_BYTES] = "";
 
     snprintf(path, sizeof(path), ADMIN_CREDENTIALS_DIR "/" SETTINGS_PROBE_CREDENTIAL_FORMAT,
              plan->settings->registries[0].params.name);
-    if (file_read(path, ADMIN_SNAPSHOT_FILE_BYTES_MAX, &login, &ignored_err) == 0)
-        login.bytes[strcspn(login.bytes, "\r\n")] = '\0';
-    if (setup_http_push_probe_image(format_url(plan, "127.0.0.1", url), login.bytes) < 0)
+    if (plan->password.text[0] != '\0')
+        snprintf(login, sizeof(login), "%s:%s", plan->options->login_user, plan->password.text);
+    else if (file_read_start(path, login, sizeof(login)) > 0)
+        login[strcspn(login, "\r\n")] = '\0';
+    snprintf(issuer_url, sizeof(issuer_url), "%s://127.0.0.1:%u",
+             registry->uses_tls ? "https" : "http", registry->issuer_port);
+    const int r = setup_http_push_probe_image(format_url(plan, "127.0.0.1", url),
+                                              registry->has_roles ? issuer_url : NULL,
+                                              login[0] != '\0' ? login : NULL);
+    explicit_bzero(login, sizeof(login));
+    if (r < 0)
         puts("Setup could not push regha/any:latest, the empty image that the health probe reads.\n"
              "Push any small image with that name, or the registry logs an error for each probe.");
 }
@@ -142,7 +150,7 @@ static int invite_other_nodes(const struct setup_plan *plan, struct admin_call *
 
     if (settings->node_count < 2 || settings->self_index == SETTINGS_NO_NODE)
         return 0;
-    if (admin_shared_is_enabled() && !plan->options->enables_shared_config)
+    if (admin_shared_is_enabled() && !plan->options->enables[SETUP_FEATURE_SHARED_CONFIG])
         return 0;
     if (admin_shared_is_enabled())
         return admin_invite_nodes(call, NULL, err);
@@ -225,6 +233,5 @@ void setup_summary_warn(const struct setup_plan *plan)
         fprintf(
             stderr,
             "\nWarning: the registry is open: anyone who can reach it can pull, push and delete images.\n"
-            "To require a login, run `reghactl setup %s--login USER`.\n",
-            registry->uses_tls ? "" : "--tls ");
+            "To require a login, run `reghactl setup --recommended`.\n");
 }

@@ -7,7 +7,8 @@ import socket
 import ssl
 
 import garage
-from cluster import Cluster
+import images
+from cluster import REGISTRY, Cluster
 from lab import CLIENT, VIP
 from machine import wait_for
 from shared_config import COMMAND_S
@@ -20,6 +21,8 @@ USER = "alice"
 
 class DefaultCluster(Cluster):
     """The images are in a directory that all nodes mount."""
+
+    features = ("--shared-config", "--tls")
 
     def __init__(self, storage=False, **options):
         super().__init__(storage=storage, nodes=("n1", "n2", "n3"), **options)
@@ -36,7 +39,7 @@ class DefaultCluster(Cluster):
         first = self.nodes[0]
         options, environment = self.storage_options()
         addresses = " ".join(node.address for node in self.nodes)
-        result = json.loads(first.run("reghactl", "-j", "setup", "--yes", "--shared-config", "--tls", "--login", USER,
+        result = json.loads(first.run("reghactl", "-j", "setup", "--yes", *self.features, "--login", USER,
                                       "--address", VIP, "--nodes", addresses, *options,
                                       environment=environment, seconds=COMMAND_S).stdout)
         self.password = result["password"]
@@ -71,10 +74,21 @@ class DefaultCluster(Cluster):
     def login(self):
         return {"Authorization": "Basic " + base64.b64encode(f"{USER}:{self.password}".encode()).decode()}
 
+    def push_image(self, name):
+        image = images.make(self.shared, name, [100_000])
+        self.client.run(*images.push_words(image, REGISTRY), "--dest-creds", f"{USER}:{self.password}", seconds=120)
+        return image
+
     def node_of(self, connection):
         port = connection.sock.getsockname()[1]
         return next(node for node in self.nodes if node.is_running and
                     node.run("ss", "-Htn", "state", "established", "dst", f"{CLIENT}:{port}").stdout)
+
+
+class RecommendedCluster(DefaultCluster):
+    """Also has roles, so `login` is valid only at the token issuer."""
+
+    features = ("--recommended",)
 
 
 class DefaultGarageCluster(DefaultCluster):

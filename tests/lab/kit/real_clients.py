@@ -2,6 +2,7 @@
 """Six real clients of a `DefaultCluster`, each on a machine of its own, set up by the guide's client commands."""
 import itertools
 import json
+import re
 
 import client_programs
 import engines
@@ -14,6 +15,7 @@ CA_FILE = f"/etc/containers/certs.d/{REGISTRY}/ca.crt"
 AUTH_FILE = "/run/auth/config.json"
 CTR_OPTIONS = f"--hosts-dir /etc/containerd/certs.d --user {USER}:$PASSWORD"
 PODMAN = "podman --storage-driver=vfs --cgroup-manager=cgroupfs --events-backend=none"
+REFUSAL = re.compile(r"denied|authoriz|authentication required|invalid username|\b40[13]\b", re.I)
 BUILD = "buildctl build --frontend dockerfile.v0 --local context=$WORK --local dockerfile=$WORK --output"
 
 # The daemon, a command that works once it is up, the preparation of a push, the push and the pull.

@@ -20,6 +20,7 @@ from push_client import PushClient, digest, manifest
 MOUNT_POINT, REGHA_CONF = "/srv/nfs", "/etc/regha/regha.conf"
 EXPORTS_LINE, FSTAB_LINE = guide.blocks("Shared directory", "text")
 MOUNT_COMMANDS, SETUP_COMMAND = guide.blocks("Shared directory")
+SETUP_COMMAND = SETUP_COMMAND.replace(" --recommended", "")  # The clients here have neither TLS nor a login.
 DOCUMENTED = FSTAB_LINE.split()[3]
 JOIN_COMMAND = "reghactl setup --yes --join /media/join"
 
@@ -80,7 +81,7 @@ class NfsCluster:
                    for tag, layer in layers.items())
 
     def apply_grace(self, grace):
-        for node in self.nodes:  # The guide's command shares no configuration.
+        for node in self.nodes:  # The configuration is not shared.
             path = node.etc / "regha/regha.conf"
             text = re.sub(r"gc = \{[^}]*\};", "", path.read_text())
             path.write_text(text.replace("config = ", f'gc = {{ grace = "{grace}"; settle = "2s"; }}; config = ', 1))

@@ -12,9 +12,9 @@ import pytest
 import client_programs
 import guide
 from cluster import REGISTRY
-from default_cluster import DefaultCluster
+from default_cluster import RecommendedCluster
 from machine import PATH, LabError, wait_for
-from real_clients import AUTH_FILE, ClientMachine
+from real_clients import ClientMachine
 
 # The kubelet sets these unless they have these values. The worker sees them as private files.
 HOST_SYSCTLS = {"vm/overcommit_memory": 1, "vm/panic_on_oom": 0, "kernel/panic": 10, "kernel/panic_on_oops": 1,
@@ -41,7 +41,7 @@ KUBELET_CONFIG = {
     "evictionHard": {"memory.available": "1Mi"},
 }
 
-pytestmark = [pytest.mark.long, pytest.mark.steps, pytest.mark.cluster(make=DefaultCluster)]
+pytestmark = [pytest.mark.long, pytest.mark.steps, pytest.mark.cluster(make=RecommendedCluster)]
 
 
 class Worker(ClientMachine):
@@ -84,8 +84,13 @@ class Worker(ClientMachine):
         sandbox = re.search(r"registry\.k8s\.io/pause:[\d.]+", self.shell("containerd config dump").stdout)[0]
         self.build_image(sandbox, 0)
         self.shell("ctr --namespace k8s.io images import /opt/image.tar")
-        self.shell(f"mkdir /run/pods /var/lib/kubelet; cp {AUTH_FILE} /var/lib/kubelet; cat >/run/kubelet.json",
-                   text_in=json.dumps(KUBELET_CONFIG))
+        self.shell("mkdir /run/pods /var/lib/kubelet; cat >/run/kubelet.json", text_in=json.dumps(KUBELET_CONFIG))
+        output = self.cluster.nodes[0].run("sh", "-ec", guide.blocks("Kubernetes")[1], seconds=180).stdout
+        user, password = re.search(r"^Password of (\S+) .*: (\S+)$", output, re.M).groups()
+        login = "--authfile /var/lib/kubelet/config.json"
+        self.shell(f"skopeo login {login} --username {user} --password-stdin {REGISTRY}", text_in=password)
+        push = self.shell(f"skopeo copy {login} docker-archive:/opt/image.tar docker://{REGISTRY}/small", check=False)
+        assert "denied" in push.stderr, f"the pull secret can push: {push.stderr}"
         self.start_daemon("kubelet --config /run/kubelet.json", "curl -f http://127.0.0.1:10255/pods")
 
     def create_pod(self, name):

@@ -80,8 +80,8 @@ def two_machines(programs, scheme, region):
         yield first, second
 
 
-def expect(stage, status, text, *options):
-    done = stage.setup("--yes", *options)
+def expect(stage, status, text, *options, text_in=None):
+    done = stage.setup("--yes", *options, text_in=text_in)
     output = done.stdout + done.stderr
     assert done.returncode == status and text in output and SECRET not in output, (options, done.returncode, output)
     if "-v" in sys.argv:
@@ -96,6 +96,12 @@ def changed(stage, *options):
 def push_status(stage, url, *options):
     return stage.machine.run("curl", "-sk", "-m", "10", "-o", "/dev/null", "-w", "%{http_code}", "-X", "POST", *options,
                              f"{url}/v2/app/blobs/uploads/", check=False).stdout
+
+
+def with_token(stage, login, repository="app"):
+    """The options of curl for a registry with roles."""
+    url = f"https://{ADDRESS}:5002/token?service=regha-issuer&scope=repository:{repository}:pull,push"
+    return "--oauth2-bearer", json.loads(stage.machine.run("curl", "-skf", "-m", "10", "-u", login, url).stdout)["token"]
 
 
 def storage_with_tls(stage, options):
@@ -172,6 +178,24 @@ def changes_keep_the_rest(first, second):
     for stage in (first, second):
         assert len(list((stage.folder / "etc/docker/registry").glob("tls.key*"))) <= 2
     ok("a certificate keeps the login and the comments, and old keys do not accumulate")
+    return password
+
+
+def recommended_on_an_existing_cluster(first, second, password):
+    write(first, FILES[0], first.read(FILES[0]).replace('mode = ', 'gc = { keep_deleted = "1h"; }; mode = '))
+    before, certificate = first.files(), first.read("/etc/docker/registry/tls.crt")
+    done = expect(first, 0, "clients must also reach TCP port 5002", "--recommended", "--dry-run")
+    assert "ufw allow 5002/tcp" in done.stderr, done.stderr
+    expect(first, 1, "ufw has no rule for TCP port 5002", "--recommended")
+    assert first.files() == before
+    result = json.loads(expect(first, 0, "become admins", "-j", "--recommended", "--open-firewall").stdout)
+    assert "password" not in result and first.read("/etc/docker/registry/tls.crt") == certificate
+    expect(second, 0, "The registry answers", "--join", "-", text_in=result["token"])
+    for stage in (first, second):
+        assert 'keep_deleted = "1h"' in stage.read(FILES[0]) and not changed(stage, "--recommended")
+    wait_for("a push with a token", lambda: push_status(
+        second, f"https://{ADDRESS}", *with_token(second, f"me:{password}")) == "202", 60, every=0.5)
+    ok("--recommended needs the issuer's port, and keeps the users, the certificate and the undo period")
 
 
 def with_a_join_file(programs):
@@ -182,7 +206,7 @@ def with_a_join_file(programs):
         storage_with_tls(first, options)
         firewalld_commands(first, options)
         firewall_and_join(first, second, options)
-        changes_keep_the_rest(first, second)
+        recommended_on_an_existing_cluster(first, second, changes_keep_the_rest(first, second))
 
 
 def run_playbook(stages, *options, path=PATH):
@@ -216,10 +240,12 @@ def with_ansible(programs):
         assert run_playbook(stages) == [2, 1]
         url = f"https://{ADDRESS}:5000"
         assert push_status(stages[1], url) == "401"
-        assert push_status(stages[1], url, "-u", "admin:a long password") == "202"
+        assert push_status(stages[1], url, *with_token(stages[1], "admin:a long password")) == "202"
+        stages[1].machine.run("curl", "-skf", *with_token(stages[1], "admin:a long password", "regha/any"),
+                              f"{url}/v2/regha/any/tags/list")
         assert run_playbook(stages) == [0, 0]
         assert run_playbook(stages, "--check") == [0, 0]
-        ok("the playbook sets up TLS and a login, and then changes nothing")
+        ok("the playbook sets up TLS and roles, and then changes nothing")
         expect(stages[1], 1, "reghactl node", "--nodes", f"{NODE} {OTHER} 192.0.2.13")
         assert changed(stages[1], "--bucket", "other")
         assert all("bucket: 'other'" in stage.read(CONFIG) for stage in stages)

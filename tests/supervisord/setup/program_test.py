@@ -83,9 +83,10 @@ class Stage:
         wait_for("MinIO", lambda: self.machine.run(
             "curl", "-sf", "http://127.0.0.1:9000/minio/health/cluster", check=False).returncode == 0, 60, every=0.2)
 
-    def setup(self, *words, **environment):
+    def setup(self, *words, text_in=None, **environment):
         environment = {**node.SANITIZER, "PATH": f"{self.folder}/sbin:{PATH}", **environment}
-        done = self.machine.run(PROGRAM, "setup", *words, check=False, seconds=120, environment=environment)
+        done = self.machine.run(PROGRAM, "setup", *words, check=False, seconds=120, environment=environment,
+                                text_in=text_in)
         assert SECRET not in done.stdout + done.stderr, "the secret is shown"
         return done
 
@@ -223,7 +224,7 @@ def hear(terminal, heard, question):
     return heard
 
 
-def only_a_terminal_sets_an_undo_period(stage, words):
+def only_a_terminal_sets_an_undo_period(stage, words, choice="n"):
     config = stage.folder / "etc/docker/registry/config.yml"
     original = config.read_text()
     stage.machine.run("mv", "/run/systemd", "/run/no-systemd")
@@ -232,15 +233,19 @@ def only_a_terminal_sets_an_undo_period(stage, words):
                                     stderr=terminal, start_new_session=True, env={**ENVIRONMENT, "PATH": f"{stage.folder}/sbin:{PATH}"})
     os.close(terminal)
     heard = ""
-    for question, answer in (("Share the configuration", "n"), ("Use TLS", "n"), ("Require a login", "n"), ("Make these changes", "y")):
+    questions = ["Share the configuration", "Use TLS", "Require a login"] + (["first user"] if choice == "" else [])
+    for question, answer in (*((question, choice) for question in questions), ("Make these changes", "y")):
         heard = hear(master, heard, question)
         os.write(master, (answer + "\n").encode())
     assert conversation.wait(120) == 0, heard
     os.close(master)
     assert 'keep_deleted = "72h"' in stage.read(FILES[0]), stage.read(FILES[0])
-    stage.machine.run("sh", "-c", "mv /run/no-systemd /run/systemd && rm -r /etc/regha /etc/docker/registry/config.yml.before-setup")
+    assert ("regha-issuer" in config.read_text()) == ("TCP port 5002" in heard) == (choice == ""), heard
+    assert ("Nothing to change" in stage.setup("--yes", "--recommended", "--dry-run").stdout) == (choice == "")
+    stage.machine.run("sh", "-c", "mv /run/no-systemd /run/systemd && rm -r /etc/regha && "
+                      "find /etc/docker/registry -type f ! -name config.yml -delete")
     config.write_text(original)
-    print("  ok on a terminal, a new cluster gets an undo period", flush=True)
+    print(f"  ok on a terminal, a new cluster gets {'an undo period' if choice else 'what --recommended selects'}", flush=True)
 
 
 def by_hand(stage):
@@ -303,6 +308,7 @@ def main(programs):
             dry_run(stage, (*words, "--secret-file", stage.folder / "secret"))
             long_paths_survive_an_edit(stage)
             only_a_terminal_sets_an_undo_period(stage, (*words, "--secret-file", stage.folder / "secret"))
+            only_a_terminal_sets_an_undo_period(stage, (*words, "--secret-file", stage.folder / "secret"), choice="")
             first_pull(stage, words)
             assert "keep_deleted" not in stage.read(FILES[0])
             again(stage)
