@@ -10,18 +10,19 @@ from garage import from_conda_forge
 from lab import say
 from machine import LabError
 
-# module, version, programs below cmd/, build tags
+# module, version, programs, build tags, and the directory of the programs if it is not cmd
 CONTAINERD = ("github.com/containerd/containerd/v2", "v2.4.2", ("containerd", "containerd-shim-runc-v2", "ctr"),
               "no_btrfs,no_devmapper,no_zfs,no_tracing")
 BUILDKIT = ("github.com/moby/buildkit", "v0.35.1", ("buildkitd", "buildctl"), "")
+TOKEN_SERVER = ("github.com/docker/distribution", "v2.8.3+incompatible", ("token-server",), "", "contrib")
 
 
-def build(module, version, programs, tags):
+def build(module, version, programs, tags, parent="cmd"):
     """The directory of the programs. `go install` refuses modules that replace others, so one requires them."""
     directory = golang.FOLDER / f"{programs[0]}-{version}"
     if not all((directory / program).exists() for program in programs):
         say(f"building {module}@{version}: some minutes, once")
-        packages = [f"{module}/cmd/{program}" for program in programs]
+        packages = [f"{module}/{parent}/{program}" for program in programs]
         with tempfile.TemporaryDirectory() as work:
             for words in (("mod", "init", "clients"), ("get", f"{module}@{version}"),
                           ("build", "-mod=mod", "-tags", tags, "-ldflags", "-s -w", "-o", f"{directory}/", *packages)):
