@@ -125,6 +125,9 @@ struct agreement {
         proposal_base; /* The current version when our proposal began. */
     /* The registry's generation when the shared configuration last changed. */
     uint64_t generation_before_change;
+    bool was_ready_before_change[SETTINGS_NODES_MAX]; /* The registry, on each node. */
+    /* It failed here and worked elsewhere, so a failure here is no evidence against the change. */
+    bool was_failing_before_change;
     /* Before the trial, the registry accepted the credentials of its readiness probe. */
     bool were_credentials_accepted;
     bool has_view_before_trial;

@@ -9,6 +9,7 @@
 #include "supervisord/bundle/diff.h"
 #include "supervisord/bundle/overrides.h"
 #include "supervisord/bundle/status.h"
+#include "supervisord/world/readiness.h"
 
 /*
  * Number of bundle generations that the command "bundle forget" skips, so that a node that lost its
@@ -272,6 +273,41 @@ bool bundle_publish_write_outdated_node(const struct agreement *agreement, FILE 
                     agreement->registry->settings.params.name,
                     agreement->replication->world->nodes[node]->settings.name,
                     paused ? "; reghactl pause is in effect on " : "", paused ? paused : "");
+            return true;
+        }
+    return false;
+}
+
+/* Whether the registry should run on the node, and has not passed its probe since it started. */
+static bool has_failed_to_start(const struct agreement *agreement, size_t node)
+{
+    const struct world *world = agreement->replication->world;
+    const struct world_registry *registry = agreement->registry;
+    const struct peer_status_registry *peer =
+        peer_status_registry(&world->nodes[node]->status, registry->settings.params.name);
+
+    if (node == agreement->state.consensus.self_index)
+        return registry->should_run && (registry->status.state == REGISTRY_FAILED ||
+                                        !world_readiness_has_passed_probe(world, registry));
+    return peer && peer->state != REGISTRY_STOPPED && peer->state != REGISTRY_STOPPING &&
+           !(peer->flags & PEER_STATUS_REGISTRY_READY);
+}
+
+bool bundle_publish_write_broken_node(const struct agreement *agreement, FILE *out)
+{
+    const struct bundle_consensus *consensus = &agreement->state.consensus;
+
+    if (agreement->state.own_report.current_version.generation <=
+        agreement->generation_before_change)
+        return false;
+    for (size_t node = 0; node < consensus->node_count; node++)
+        if (agreement->was_ready_before_change[node] && consensus->reports[node].is_reachable &&
+            !consensus->reports[node].is_registry_ready &&
+            bundle_agreement_has_node_restarted(agreement, node) &&
+            has_failed_to_start(agreement, node)) {
+            fprintf(out, "failed: registry \"%s\" did not become ready on %s; see the log there\n",
+                    agreement->registry->settings.params.name,
+                    agreement->replication->world->nodes[node]->settings.name);
             return true;
         }
     return false;

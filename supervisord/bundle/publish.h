@@ -55,4 +55,7 @@ bool bundle_publish_write_trial_outcome(const struct agreement *agreement, const
 /* Writes a "pending" line and returns true if a reachable node still runs another bundle. */
 bool bundle_publish_write_outdated_node(const struct agreement *agreement, FILE *out);
 
+/* Writes a "failed" line and returns true if a change has broken the registry on some node. */
+bool bundle_publish_write_broken_node(const struct agreement *agreement, FILE *out);
+
 #endif

@@ -492,6 +492,8 @@ static void update_restart_report(struct agreement *agreement, struct monotime n
     const struct registry_status *status = &registry->status;
     const bool is_overdue = monotime_since((struct monotime){status->started_ns}, now) >
                             registry->settings.start_timeout_ns;
+    const bool may_roll_back = bundle_trial_is_in_progress(&agreement->state.own_report) &&
+                               !agreement->was_failing_before_change;
 
     report->is_registry_ready =
         status->pid != 0 && world_readiness_is_registry_alive(registry) &&
@@ -499,12 +501,10 @@ static void update_restart_report(struct agreement *agreement, struct monotime n
     if (status->pid != 0 && registry->should_run)
         report->has_registry_restarted =
             strcmp(status->running_config_digest, report->current_version.digest) == 0 &&
-            (report->is_registry_ready ||
-             (is_overdue && !bundle_trial_is_in_progress(&agreement->state.own_report)));
+            (report->is_registry_ready || (is_overdue && !may_roll_back));
     else
         report->has_registry_restarted =
-            !registry->should_run || (status->state == REGISTRY_FAILED &&
-                                      !bundle_trial_is_in_progress(&agreement->state.own_report));
+            !registry->should_run || (status->state == REGISTRY_FAILED && !may_roll_back);
 }
 
 /* Uses the current version, because the step that gets these inputs may only then make it active. */

@@ -125,6 +125,8 @@ struct bundle_trial_inputs bundle_rollback_gather_registry_health(const struct a
     }
     if (bucket_probe && inputs.has_registry_become_ready)
         add_bucket_probe_result(bucket_probe, status, &inputs);
+    if (agreement->was_failing_before_change && !inputs.has_registry_become_ready)
+        return (struct bundle_trial_inputs){.is_registry_state_known = false};
     return inputs;
 }
 

@@ -336,6 +336,8 @@ static bool write_unfinished_outcome(const struct agreement *agreement, FILE *ou
         fprintf(out, "pending: the bundle of registry \"%s\" is not published yet\n", name);
     else if (wanted && bundle_publish_write_trial_outcome(agreement, wanted->digest, out))
         return true;
+    else if (!is_final(agreement->replication) && bundle_publish_write_broken_node(agreement, out))
+        return true;
     else
         return bundle_publish_write_outdated_node(agreement, out);
     return true;
@@ -368,6 +370,22 @@ bool bundle_shared_is_serving(const struct bundle_replication *replication)
 
 /* The periodic evaluation. */
 
+static void note_registry_before_change(struct agreement *agreement)
+{
+    const struct bundle_consensus *consensus = &agreement->state.consensus;
+    bool is_ready_anywhere = false;
+
+    agreement->generation_before_change = agreement->state.own_report.current_version.generation;
+    for (size_t node = 0; node < consensus->node_count; node++) {
+        agreement->was_ready_before_change[node] =
+            consensus->reports[node].is_reachable && consensus->reports[node].is_registry_ready;
+        is_ready_anywhere |= agreement->was_ready_before_change[node];
+    }
+    agreement->was_failing_before_change =
+        is_ready_anywhere && agreement->registry->should_run &&
+        !agreement->was_ready_before_change[consensus->self_index];
+}
+
 static void note_new_generation(struct bundle_replication *replication, struct monotime now)
 {
     struct bundle_shared_state *shared = &replication->shared;
@@ -378,12 +396,8 @@ static void note_new_generation(struct bundle_replication *replication, struct m
     memcpy(shared->digest, digest, sizeof(shared->digest));
     shared->changed_at = shared->in_order_at = now;
     shared->wake_interval_ns = 0;
-    for (size_t i = 0; i < replication->world->registry_count; i++) {
-        struct agreement *agreement = replication->world->registries[i]->bundle_consensus;
-
-        agreement->generation_before_change =
-            agreement->state.own_report.current_version.generation;
-    }
+    for (size_t i = 0; i < replication->world->registry_count; i++)
+        note_registry_before_change(replication->world->registries[i]->bundle_consensus);
 }
 
 /*
