@@ -37,6 +37,7 @@ LIGHT_S = {
     "lab/storage/storage": 45,
     "lab/storage/s3": 35,
     "lab/network/networks": 30,
+    "lab/config/lagging_node": 25,
     "lab/health/hosts": 20,
     "lab/network/families": 15,
     "lab/storage/storage_settings": 15,
