@@ -87,6 +87,16 @@ def test_rotation_is_killed_at_every_step(cluster):
 
 
 @pytest.mark.long
+@members(2)
+def test_removal_in_a_pair_is_killed_during_its_trial(cluster):
+    n1, n2 = cluster.nodes
+    key = read(n2, CLUSTER_KEY)
+    kill_at(n1, ("node", "remove", "n2"), lambda _: '"n2"' not in read(n2, REGHA_CONF))
+    ctl(n1, "node", "remove", "n2")
+    check_key_is_gone(cluster, [n1], key)
+
+
+@pytest.mark.long
 @members(4)
 def test_nodes_leave_one_per_change(cluster):
     """The dead node leaves first. Each other one keeps the list that dropped it."""
@@ -109,6 +119,11 @@ def test_one_of_two_nodes_is_dead(cluster):
         done = ctl(n1, "node", "remove", "n2", check=False)
         assert done.returncode == 6, done
         assert "reghactl node remove n2 --force" in done.stderr and "setup" not in done.stderr, done
+    for words in (("node", "remove", "n9"), ("key", "rotate", "--resume")):
+        done = ctl(n1, *words, check=False)
+        assert done.returncode == 6 and "majority" in done.stderr, done
+    output = ctl(n1, "node", "add", "n2", n2.address).stdout
+    assert "no majority has confirmed" in output and "already" not in output and "regha1-" in output, output
     ctl(n1, "node", "remove", "n2", "--force")
     check_key_is_gone(cluster, [n1], key)
 
@@ -121,6 +136,7 @@ def test_move_to_another_subnet(cluster):
         block.replace("10.1.0.", "198.51.100.") for block in guide.blocks("Move to another subnet", page=page)
     )
     n1, n2, n3 = cluster.nodes
+    ctl(n2, "key", "rotate")
     ca = read(n1, "/etc/regha/ca.crt")
     for node in cluster.nodes:
         node.stop(60)
