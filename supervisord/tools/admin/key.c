@@ -11,6 +11,8 @@
 #include "base/cleanup.h"
 #include "base/os/process.h"
 #include "supervisord/settings/rotation_files.h"
+#include "supervisord/tools/admin/access/login.h"
+#include "supervisord/tools/admin/access/signing_key.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/secrets/steps.h"
 #include "supervisord/tools/admin/secrets/uploads.h"
@@ -41,6 +43,7 @@ struct rotation {
     char *reasons;        /* ROTATION_FILES_KEYS_PENDING after the first pass. */
     bool is_complete;     /* Also replace the secrets of the probes, the issuer and the uploads. */
     bool has_http_secret; /* regha supplies the http.secret of a registry. */
+    bool has_signing_key;
 };
 
 static void generate_key_text(char ret_text[KEY_TEXT_BYTES])
@@ -182,18 +185,37 @@ static int replace_http_secret(struct admin_change *change, struct err *err)
     return admin_change_put(change, PROCESS_HTTP_SECRET_PATH, secret, ADMIN_ACCESS_DAEMON, err);
 }
 
-static int edit_other_secrets(struct rotation *rotation, struct admin_change *change,
-                              enum pass pass, struct err *err)
+static int replace_http_secret_in_pause(struct admin_change *change, struct err *err)
 {
     struct err cause;
 
-    if (pass != PASS_REMAINING || !rotation->has_http_secret)
-        return 0;
     if (admin_uploads_wait_for_pause(change, PASS_PAUSE_TIMEOUT_NS, &cause) == 0)
         return replace_http_secret(change, err);
-    fprintf(rotation->call->out, "The upload secret stays for now: %s\n", cause.text);
+    fprintf(change->call->out, "The upload secret stays for now: %s\n", cause.text);
     return admin_change_put(change, ROTATION_FILES_HTTP_SECRET_PENDING, "", ADMIN_ACCESS_PUBLIC,
                             err);
+}
+
+/* A secret shares its pass with others that restart the same process. */
+static int edit_other_secrets(struct rotation *rotation, struct admin_change *change,
+                              enum pass pass, struct err *err)
+{
+    int r = 0;
+
+    if (pass == PASS_ACCEPT)
+        r = admin_signing_key_rotate_phase(change, ADMIN_SIGNING_KEY_ADD, err);
+    if (pass == PASS_SEND) {
+        r = admin_signing_key_rotate_phase(change, ADMIN_SIGNING_KEY_USE, err);
+        rotation->has_signing_key = r > 0;
+        if (r >= 0)
+            r = admin_login_replace_probe_password(change, err);
+    }
+    if (pass == PASS_REMAINING) {
+        r = admin_signing_key_rotate_phase(change, ADMIN_SIGNING_KEY_DROP, err);
+        if (r >= 0 && rotation->has_http_secret)
+            r = replace_http_secret_in_pause(change, err);
+    }
+    return r < 0 ? r : 0;
 }
 
 static int run_pass(struct rotation *rotation, enum pass pass, struct err *err)
@@ -215,7 +237,13 @@ static int run_pass(struct rotation *rotation, enum pass pass, struct err *err)
         r = admin_change_commit(change, err);
     if (r == 0 && rotation->is_complete && pass == get_last_pass(rotation))
         admin_steps_print(change);
+    /* The wait must not hold the lock. */
+    CLEANUP(admin_stage_free_settings) struct settings *settings = NULL;
+    if (r == 0 && pass == PASS_DROP && rotation->has_signing_key)
+        r = admin_stage_parse(&change->files, rotation->call->out, &settings, err);
     admin_change_free(change);
+    if (r == 0 && settings)
+        admin_signing_key_wait(settings, rotation->call->out);
     return r;
 }
 

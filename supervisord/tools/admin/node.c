@@ -368,17 +368,13 @@ static int replace_node(struct node_change *change, const char *address, struct 
 
 static void print_advice_for_removed_nodes(const struct node_change *change)
 {
-    for (size_t i = 0; i < change->settings->node_count; i++) {
-        const char *name = change->settings->nodes[i].name;
-
-        if (change->is_leaving[i] && change->is_reachable[i])
-            fprintf(change->call->out, "Afterwards, stop and disable reghad on %s.\n", name);
-        else if (change->is_leaving[i])
+    for (size_t i = 0; i < change->settings->node_count; i++)
+        if (change->is_leaving[i])
             fprintf(change->call->out,
-                    "%s is unreachable and still has the old node list. Do not start regha there "
-                    "again, because it would claim the virtual address.\n",
-                    name);
-    }
+                    change->is_reachable[i]
+                        ? "Stop and disable reghad on %s.\n"
+                        : "%s is unreachable. Do not start regha there again.\n",
+                    change->settings->nodes[i].name);
 }
 
 /* Runs after the new list is in effect, so that a removed node is never sent the new keys. */

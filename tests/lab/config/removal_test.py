@@ -7,7 +7,7 @@ import pytest
 
 import guide
 from machine import wait_for
-from members import CLUSTER_KEY, MemberCluster, admin, ctl, kill_at, listed, read
+from members import CLUSTER_KEY, PROBE_LOGIN, MemberCluster, admin, ctl, kill_at, listed, read
 from shared_config import REGHA_CONF, path_of
 
 PENDING, SECOND_KEY = "/etc/regha/rotation.pending", "/etc/regha/rotation.key"
@@ -45,13 +45,15 @@ def rotation_steps(node):
 @members(3)
 def test_interrupted_removal_is_reported_and_resumed(cluster):
     n1, n2, n3 = cluster.nodes
-    key = read(n3, CLUSTER_KEY)
+    key, probe_login = read(n3, CLUSTER_KEY), read(n3, PROBE_LOGIN).strip()
+    assert cluster.request("/v2/", probe_login)[0] == 200
     kill_at(n1, ("node", "remove", "n3"), lambda output: "Pass 1" in output)
     wait_reported([n1, n2])
     lines = ctl(n2, "node", "remove", "n3").stdout.splitlines()
     assert lines[-1].startswith("The cluster no longer has n3"), lines
     assert not any("generation" in line for line in lines), lines
     check_key_is_gone(cluster, [n1, n2], key)
+    assert [cluster.request("/v2/", probe_login, host=node.address)[0] for node in (n1, n2)] == [401, 401]
     assert admin(n1, "node", "remove", "n3")["changed"] is False
 
 

@@ -1,19 +1,22 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """What join tokens and the disk of a removed node still give access to."""
 
+import base64
 import hashlib
 import itertools
+import json
 import pathlib
 import re
 import socket
 import threading
+import time
 
 import pytest
 
 import garage
 from machine import wait_for
-from members import MemberCluster, admin, ctl, erase, read
-from shared_config import path_of
+from members import CLUSTER_KEY, PROBE_LOGIN, MemberCluster, admin, ctl, erase, read
+from shared_config import REGHA_CONF, edit, path_of
 
 HTTP_SECRET = "/etc/regha/http.secret"
 ETH_P_ALL = 3
@@ -141,3 +144,95 @@ def test_uploads_survive_the_removal(cluster, _store):
     ctl(n1, "key", "rotate", "--resume", "--force")
     assert [upload.append(), upload.append()] == [404, 404]
     return f"{len(statuses)} chunks during the removal"
+
+
+def encode(data):
+    return base64.urlsafe_b64encode(data).rstrip(b"=").decode()
+
+
+def sign_token(node):
+    """A token for the catalog, signed with the key on the node's disk."""
+    key = "/etc/docker/registry/token.key"
+    certificate = re.search(r"CERTIFICATE-----(.*?)-----", read(node, key), re.S)[1].replace("\n", "")
+    header = {"typ": "JWT", "alg": "ES256", "x5c": [certificate]}
+    claims = {"iss": "regha-issuer", "aud": "regha-issuer", "sub": "test", "nbf": 1, "exp": int(time.time()) + 600}
+    claims["access"] = [{"type": "registry", "name": "catalog", "actions": ["*"]}]
+    text = ".".join(encode(json.dumps(part).encode()) for part in (header, claims))
+    script = f"openssl dgst -sha256 -sign {key} | openssl asn1parse -inform DER"
+    numbers = re.findall(r"INTEGER +:(\w+)", node.run("sh", "-c", script, text_in=text).stdout)
+    return text + "." + encode(b"".join(int(number, 16).to_bytes(32, "big") for number in numbers))
+
+
+def access_of(cluster, node, member, password):
+    """The names of the things that the secrets on the disk of `node` achieve at `member`."""
+
+    def curl(*words):
+        return node.run("curl", "-fsk", "-m", "20", *words, check=False).returncode == 0
+
+    store, token_url = cluster.minio, f"https://{member.address}:5002/token?service=regha-issuer"
+    config = read(node, "/etc/docker/registry/config.yml")
+    s3_login = ":".join(re.search(rf"{name}: \W?(\w+)", config)[1] for name in ("accesskey", "secretkey"))
+    s3_options = ("--aws-sigv4", "aws:amz:garage:s3", "-u", s3_login, "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD")
+    server = member.run(store.program, "node", "id", "-q").stdout.strip()
+    verify = ("openssl", "verify", "-no-CApath", "-no-CAstore", "-CAfile", "/dev/stdin", "/etc/docker/registry/tls.crt")
+    attempts = {
+        "cluster key": read(node, CLUSTER_KEY) == read(member, CLUSTER_KEY),
+        "probe login": curl("-u", read(node, PROBE_LOGIN).strip(), token_url),
+        "password": curl("-u", password, token_url),
+        "token": curl("--oauth2-bearer", sign_token(node), f"https://{member.address}:5000/v2/_catalog"),
+        "certificate": node.run(*verify, text_in=ctl(member, "certificate", "ca").stdout, check=False).returncode == 0,
+        "S3": curl(*s3_options, f"http://{member.address}:{store.port}/{garage.BUCKET}"),
+        "Garage RPC": node.run(store.program, "-h", server, "status", check=False).returncode == 0,
+    }
+    return {name for name, works in attempts.items() if works}
+
+
+def change_rpc_secret(cluster, members):
+    store = cluster.minio
+    for node in cluster.nodes:
+        store.server(node).stop()
+    for node in members:
+        edit(node, "/etc/garage.toml", "9f" * 32, "a7" * 32)
+        node.spawn(store.program, "server", log=node.log("garage"))
+    connect = (store.program, "node", "connect", members[1].run(store.program, "node", "id", "-q").stdout.strip())
+    wait_for("the servers to connect", lambda: members[0].run(*connect, check=False).returncode == 0, 60, every=0.5)
+    for node in members:
+        wait_for(
+            "Garage", lambda node=node: garage.put(store, node, f"{garage.BUCKET}/written") == "200", 120, every=0.5
+        )
+
+
+@pytest.mark.long
+@pytest.mark.cluster(make=OnGarage, fresh=True)
+def test_printed_steps_end_all_access(cluster):
+    """With roles. The storage commands are those of Garage, and NAME, KEY and FILE are filled in."""
+    n1, n2, n3 = cluster.nodes
+    store, new_key = cluster.minio, ("GK" + "2c" * 12, "5e" * 32)
+    edit(n1, REGHA_CONF, "config = ", 'token_lifetime = "2s"; config = ')
+    ctl(n1, "apply")
+    ctl(n1, "user", "enable-roles")
+    unused_token = admin(n1, "node", "replace", "n3")["token"]
+    assert len(access_of(cluster, n3, n2, cluster.login)) == 7
+
+    output = ctl(n1, "node", "remove", "n3").stdout
+    assert access_of(cluster, n3, n2, cluster.login) == {"password", "certificate", "S3", "Garage RPC"}
+    assert read(n1, HTTP_SECRET).strip() not in n3.run("sh", "-c", "grep -rah . /etc/regha /var/lib/regha").stdout
+    for token in (cluster.token, unused_token):
+        assert "no longer valid" in ctl(n3, "setup", "--join", "-", text_in=token, check=False).stderr
+
+    n1.write("/etc/secret.txt", new_key[1], 0o600)
+    values = {"NAME": "alice", "KEY": new_key[0], "FILE": "/etc/secret.txt"}
+    for step in re.findall(r"^\d\. (.*)", output, re.M):
+        if step.startswith("Storage server"):
+            change_rpc_secret(cluster, [n1, n2])
+        if step.startswith("S3 key"):
+            n1.run(store.program, "key", "import", "--yes", "-n", "new", *new_key)
+            n1.run(store.program, "bucket", "allow", "--read", "--write", "--owner", garage.BUCKET, "--key", new_key[0])
+        for command in re.findall(r"`reghactl (.*?)`", step):
+            printed = ctl(n1, *(values.get(word, word) for word in command.split())).stdout
+            if password := re.search(r"only once\): (\S+)", printed):
+                new_login = f"alice:{password[1]}"
+    n1.run(store.program, "key", "delete", "--yes", garage.ACCESS_KEY)
+    wait_for("the end of all access", lambda: not access_of(cluster, n3, n2, cluster.login), 60, every=1)
+    assert len(access_of(cluster, n1, n2, new_login)) == 7
+    return output

@@ -10,6 +10,7 @@ from machine import wait_for
 from shared_config import COMMAND_S, REGHA_CONF, edit, path_of
 
 CLUSTER_KEY = "/etc/regha/cluster.key"
+PROBE_LOGIN = "/etc/regha/credentials/registry-probe"
 
 
 def ctl(node, *words, **options):

@@ -17,8 +17,8 @@ enum step {
     OWN_CA,
     CERTIFICATE,
     PASSWORDS,
+    S3_SERVER, /* Before S3_KEY, because a storage server receives every new key. */
     S3_KEY,
-    S3_SERVER,
     DIRECTORY,
     OTHER,
     STEP_COUNT
@@ -34,12 +34,13 @@ static const char *const texts[STEP_COUNT] = {
                     "the old certificate revoked. This interrupts nothing.",
     [PASSWORDS] = "Password hashes: run `reghactl user add NAME --force` for each of your users. A "
                   "user's clients fail until they have the new password.",
+    [S3_SERVER] =
+        "Storage server, if the machine ran one: take it out of the storage, and change the "
+        "servers' own secrets, such as Garage's rpc_secret or MinIO's root password. "
+        "Requests fail while all servers restart.",
     [S3_KEY] = "S3 key: create a new one, run `reghactl setup --yes --access-key KEY --secret-file "
                "FILE`, and delete the old one when `reghactl show registries` lists no draining "
                "process. This interrupts nothing.",
-    [S3_SERVER] = "If the machine ran a storage server: change the servers' own secrets, such as "
-                  "Garage's rpc_secret or MinIO's root password. Requests fail while all servers "
-                  "restart.",
     [DIRECTORY] = "Storage directory: end the machine's access on the file server. This interrupts "
                   "nothing.",
     [OTHER] = "Secrets that you added to config.yml or " ADMIN_CREDENTIALS_DIR ": change them and "
