@@ -286,11 +286,15 @@ static bool has_just_failed(const struct agreement *agreement, const char *diges
            report->config_trial.other_version.generation > agreement->generation_before_change;
 }
 
+/* After restored disks, another node can have another bundle under the current number. */
 static bool needs_publishing(const struct agreement *agreement, const struct bundle_buffer *wanted)
 {
+    const struct bundle_consensus *consensus = &agreement->state.consensus;
+    const struct bundle_consensus_version current = bundle_consensus_current_version(consensus);
+
     return wanted && !has_just_failed(agreement, wanted->digest) &&
-           strcmp(bundle_consensus_current_version(&agreement->state.consensus).digest,
-                  wanted->digest) != 0;
+           (strcmp(current.digest, wanted->digest) != 0 ||
+            bundle_consensus_has_version_conflict(consensus, &current));
 }
 
 /* Returns a paused node that would keep the trial from ending, or NULL. */
