@@ -11,7 +11,7 @@ endforeach()
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${sources})
 
 # The virtual clock makes the results independent of the machine's speed.
-add_test(NAME supervisord/simulation/seeds COMMAND simulator --count 30)
+add_test(NAME supervisord/simulation/seeds COMMAND simulator --count $<IF:$<BOOL:${REGHA_SANITIZE}>,12,40>)
 set_tests_properties(supervisord/simulation/seeds PROPERTIES TIMEOUT 1800 LABELS "slow;computes")
 # Fails early if a command calls a function that is not simulated.
 add_test(NAME supervisord/simulation/commands COMMAND simulator --only --with node-addition

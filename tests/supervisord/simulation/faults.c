@@ -342,9 +342,9 @@ void sim_faults_restore(struct sim_machine *machine, const struct sim_tree *snap
     sim_invariants_forget_state(machine);
     sim_invariants_forget_edits(machine);
     sim_history.may_be_outdated |= sim_machine_bit(machine);
-    /* With a shorter node list it could be a majority by itself. */
+    /* With a former node list it could have a majority, alone or with removed machines. */
     if (sim_installed_get(machine)->nodes != sim_history.members) {
-        sim_history.foreign |= sim_machine_bit(machine);
+        sim_history.foreign |= sim_machine_bit(machine) | (SIM_ALL_MACHINES & ~sim_history.members);
         sim_history.must_join |= sim_machine_bit(machine);
     }
 }
@@ -444,4 +444,6 @@ void sim_faults_stop(void)
         machine->disk->is_full = machine->disk->is_slow = false;
         sim_machine_boot(machine);
     }
+    SIM_FOR_EACH_MACHINE (machine, SIM_ALL_MACHINES)
+        sim_sleep(machine->frozen_until_ns - sim_now_ns());
 }

@@ -18,7 +18,7 @@ bool sim_faults_is_in_mix(enum sim_counter fault);
 void sim_faults_start(bool may_lose_disk);
 bool sim_faults_is_storm(void);
 
-/* Ends all faults, except that frozen machines and suspended commands continue only in time. */
+/* Ends all faults, and waits for the frozen machines. A suspended command continues in time. */
 void sim_faults_stop(void);
 
 /* Called after each write to a disk. It does not return if the machine or the process dies. */

@@ -14,6 +14,8 @@
 #define CONTENTS_MAX     8192
 #define ROOT_GENERATIONS SIM_AGREEMENT_COUNT /* The series after those of reghad's agreements. */
 
+static const char *const series_names[] = {"bundle", "vote generation", "generation"};
+
 /* What a machine had at the last check. */
 static struct observation {
     unsigned commit_count;
@@ -52,16 +54,13 @@ static bool is_foreign(const struct sim_machine *machine)
 static void check_one_content(const struct sim_machine *machine, size_t series, uint64_t number,
                               uint64_t hash)
 {
-    static const char *const names[] = {"the registry's bundle", "reghad's generation",
-                                        "root's generation"};
-
     if (sim_history.may_have_forked)
         return;
     for (size_t i = content_count; i-- > 0;) {
         if (contents[i].series != series || contents[i].number != number)
             continue;
         if (contents[i].hash != hash)
-            sim_fail("two contents", "%s %llu on %s differs from that on %s", names[series],
+            sim_fail("two contents", "%s %llu on %s differs from that on %s", series_names[series],
                      (unsigned long long)number, machine->name, contents[i].first_seen_on->name);
         return;
     }
@@ -238,9 +237,12 @@ static void check_votes(const struct sim_machine *machine, struct observation *l
         if (!votes)
             continue;
         const struct bundle_consensus_version *version = &votes->current_version;
-        if (version->generation > 0 && memcmp(version, &last->versions[i], sizeof(*version)) != 0)
+        if (version->generation > 0 && memcmp(version, &last->versions[i], sizeof(*version)) != 0) {
+            sim_trace("    reghad: has saved %s %llu (%.12s)", series_names[i],
+                      (unsigned long long)version->generation, version->digest);
             check_one_content(machine, i, version->generation,
                               fnv64_add(FNV64_INIT, version->digest, strlen(version->digest)));
+        }
         memcpy(&last->versions[i], version, sizeof(*version));
         if (i == 0 && last->lacks_vote_record && !votes->lacks_vote_record &&
             version->generation > 0)
