@@ -215,8 +215,9 @@ enum outdated_action membership_decide(const struct world *world, const struct w
 }
 
 /* A node that was reachable at its removal has installed a node list without itself. */
-static bool has_removed_address(const struct retired *retired)
+static bool has_removed_address(const struct world *world)
 {
+    const struct retired *retired = &world->retired;
     struct host *host;
     struct err ignored_err;
     char interface[IFNAMSIZ];
@@ -226,7 +227,8 @@ static bool has_removed_address(const struct retired *retired)
         return false;
     const struct settings_host_ops ops = host_get_callbacks(host);
     for (size_t i = 0; i < retired->node_count; i++)
-        is_found |= ops.find_interface_by_address(host, &retired->nodes[i].address, interface) == 0;
+        is_found |= !world_find_node(world, retired->nodes[i].name) &&
+                    ops.find_interface_by_address(host, &retired->nodes[i].address, interface) == 0;
     host_free(host);
     return is_found;
 }
@@ -239,8 +241,8 @@ void membership_apply_settings(struct core *core)
     (void)file_read_start(RETIRED_PATH, text, sizeof(text));
     retired_parse(text, &world->retired);
     if (world->is_waiting_for_node_address)
-        world->outdated = (struct outdated){
-            .state = has_removed_address(&world->retired) ? OUTDATED_REMOVED : OUTDATED_NO};
+        world->outdated =
+            (struct outdated){.state = has_removed_address(world) ? OUTDATED_REMOVED : OUTDATED_NO};
 }
 
 void membership_init(struct core *core)

@@ -586,7 +586,9 @@ static bool get_removed_server(const struct world *world, size_t index,
         ret_server->address = *address;
         is_found = true;
     }
+    /* A node that is still listed has moved, so its server is monitored at the new address. */
     return is_found && !world->is_waiting_for_node_address &&
+           !world_find_node(world, world->retired.nodes[index].name) &&
            !router_family_is_node_address(world->settings, address);
 }
 

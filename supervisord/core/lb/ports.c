@@ -124,6 +124,7 @@ static struct peer_status_lb_port build_local_port_report(const struct world *wo
             lb_port->status.state == NET_LB_RULES_INSTALLED && lb_port->router->link.is_up &&
             (net_process->is_connected || monotime_since(net_process->connection_changed_at, now) <
                                               REGHA_NET_RESTART_DURATION_MAX_NS) &&
+            lb_port->router->eligibility_cause != FAILOVER_REASON_OUTDATED &&
             world->overrides.mode == OPERATOR_MODE_READY && can_accept_connections(world, lb_port),
         .address = lb_port->status.state <= NET_LB_RULES_INSTALLED ? lb_port->status.address
                                                                    : (struct address){0},

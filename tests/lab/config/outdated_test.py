@@ -17,7 +17,7 @@ import registry
 import upgrade
 from lab import ADDRESSES, VIP
 from machine import wait_for
-from shared_config import REGISTRY_CONFIG, SharedCluster, path_of, run
+from shared_config import REGISTRY_CONFIG, SharedCluster, path_of, run, status_of
 
 USERS = "/etc/docker/registry/htpasswd"
 HASH = "$2b$04$hdK.BA1ZLbXPjtOrfX0EJ.TC8uTiXwDOboXH2N5mW1vNx8c6G2PWG"  # Of "secret".
@@ -58,6 +58,22 @@ def revert(node):
         subprocess.run(["cp", "-a", node.disk / f"snapshot{number}", directory], check=True)
 
 
+def lose(node, observer):
+    node.power_off()
+    wait_for(f"the loss of {node.name}", lambda: node.name not in status_of(observer)["nodes"], TIMEOUT_S, every=0.2)
+
+
+def start_older_release(cluster, node):
+    if not (cluster.shared / "former").exists():
+        build = upgrade.build(os.environ.get("REGHA_FORMER", "40a66469"), "regha-admin", "regha-setup")
+        shutil.copytree(build / "bin", cluster.shared / "former")
+    if node.is_running:
+        node.power_off()
+    cluster.revive(node, regha=False)
+    node.run("mount", "--bind", "/media/former", "/usr/local/sbin")
+    cluster.start([node])
+
+
 def wait_code(node, code):
     wait_for(f"{code} on {node.name}", lambda: code in node.health_codes(), TIMEOUT_S, every=0.2)
 
@@ -95,10 +111,8 @@ def rejoin(cluster, node, output):
 
 
 def test_removed_node_returns(cluster):
-    n1, n2, n3 = cluster.nodes
-    n1.power_off()
-    cluster.wait_primary(TIMEOUT_S)
-    wait_code(n2, "peer-unreachable")
+    n1, n2, _ = cluster.nodes
+    lose(n1, n2)
     run(n2, "node", "remove", "n1")
     cluster.revive(n1)
     wait_code(n1, "node-removed")
@@ -116,8 +130,7 @@ def test_removed_node_returns(cluster):
 @pytest.mark.long
 def test_removed_node_boots_first_and_is_added_again(cluster):
     n1, n2, n3 = cluster.nodes
-    n1.power_off()
-    wait_code(n2, "peer-unreachable")
+    lose(n1, n2)
     run(n2, "node", "remove", "n1")
     run(n2, "user", "remove", "former")
     n2.power_off()
@@ -201,6 +214,26 @@ def test_snapshot_before_rotations(cluster):
 
 
 @pytest.mark.long
+def test_node_was_cut_off_during_change(cluster):
+    """n1 is Active on its side of the partition, and returns to the election once it has caught up."""
+    n1, n2, _ = cluster.nodes
+    cluster.partition("n1")
+    wait_for("the loss of n1", lambda: "n1" not in status_of(n2)["nodes"], TIMEOUT_S, every=0.2)
+    run(n2, "user", "remove", "former")
+    slow_writer = n1.spawn("flock", "--no-fork", "/run/regha-admin.lock", "sleep", "600")
+    cluster.heal()
+    started = time.monotonic()
+    wait_code(n1, "node-outdated")
+    wait_current_nodes_serve(cluster, n1)
+    seconds = time.monotonic() - started
+    slow_writer.stop()
+    cluster.wait_in_sync()
+    cluster.move_to(n1)
+    assert cluster.statuses("former") == {"401"}
+    return f"n1 had left the VIP {seconds:.1f} s after the partition's end"
+
+
+@pytest.mark.long
 def test_retired_key_cannot_remove_current_node(cluster):
     """n1 keeps a retired key, and its own record lists the other nodes as removed."""
     n1, n2, n3 = cluster.nodes
@@ -208,8 +241,8 @@ def test_retired_key_cannot_remove_current_node(cluster):
     run(n2, "user", "remove", "former")
     run(n2, "key", "rotate")
     revert(n1)
-    cluster.revive(n1)
     cluster.partition("n1")
+    cluster.revive(n1)
     run(n1, "node", "remove", "n2", "n3", "--force")
     assert "node " + n2.address in path_of(n1, "/etc/regha/retired").read_text()
     cluster.heal()
@@ -244,17 +277,21 @@ def fill_disk(node):
 
 
 @pytest.mark.long
-def test_node_is_behind_and_cannot_install(cluster):
+@pytest.mark.parametrize("peers", ["current", "older"])
+def test_node_is_behind_and_cannot_install(cluster, peers):
     n1, n2, n3 = cluster.nodes
-    n1.power_off()
-    wait_code(n2, "peer-unreachable")
+    if peers == "older":
+        for node in (n2, n3):
+            start_older_release(cluster, node)
+        cluster.wait_in_sync()
+    lose(n1, n2)
     run(n2, "user", "remove", "former")
     cluster.revive(n1, regha=False)
     filler = fill_disk(n1)
     cluster.start([n1])
     wait_code(n1, "node-outdated")
     wait_current_nodes_serve(cluster, n1)
-    assert not n1.registry_pid(), "the outdated node could get load-balanced connections"
+    assert not n1.registry_pid()
     victim = cluster.primary()
     victim.power_off()
     wait_current_nodes_serve(cluster, n1)
@@ -274,36 +311,29 @@ def test_active_node_cannot_install(cluster):
     run(n2, "user", "remove", "former")
     started = time.monotonic()
     wait_current_nodes_serve(cluster, n1)
-    return f"n1 had left the VIP {time.monotonic() - started:.1f} s after the command"
+    seconds = time.monotonic() - started
+    wait_for("n1 to stop its registry", lambda: not n1.registry_pid(), TIMEOUT_S, every=0.2)
+    wait_for("the others to take all connections", lambda: cluster.statuses("alice") == {"200"}, TIMEOUT_S)
+    return f"n1 had left the VIP {seconds:.1f} s after the command"
 
 
 @pytest.mark.long
 def test_older_release(cluster):
     """n1 and n3 run 40a66469. Its regha-admin keeps the record, and its removed node is reported."""
     n1, n2, n3 = cluster.nodes
-    former = upgrade.build(os.environ.get("REGHA_FORMER", "40a66469"), "regha-admin", "regha-setup")
-    shutil.copytree(former / "bin", cluster.shared / "former")
-
-    def start_older(node):
-        cluster.revive(node, regha=False)
-        node.run("mount", "--bind", "/media/former", "/usr/local/sbin")
-        cluster.start([node])
-
     for node in (n1, n3):
-        node.power_off()
-        start_older(node)
+        start_older_release(cluster, node)
     cluster.wait_in_sync()
     cluster.move_to(n2)
     takeovers = count_takeovers(n2)
     run(n2, "key", "rotate")
     run(n3, "user", "remove", "former")
     assert count_takeovers(n2) == takeovers
-    n1.power_off()
-    wait_code(n2, "peer-unreachable")
+    lose(n1, n2)
     run(n2, "node", "remove", "n1")
     run(n3, "apply")
     assert path_of(n3, "/etc/regha/retired").read_text() == path_of(n2, "/etc/regha/retired").read_text()
-    start_older(n1)
+    start_older_release(cluster, n1)
     wait_for("the warning", lambda: "may claim a VIP" in n2.ctl("show", "health", check=False).stdout, TIMEOUT_S)
     n1.power_off()
     cluster.revive(n1)
