@@ -47,7 +47,8 @@ bool syn_hold_is_needed_for_handover(const struct core *core, const struct world
 
     for (size_t i = 0; i < world->registry_count; i++)
         if (world_sync_group_has_registry(router, world->registries[i]) &&
-            find_port_for_syn_dropping(world, world->registries[i], router) != 0)
+            (find_port_for_syn_dropping(world, world->registries[i], router) != 0 ||
+             world->registries[i]->settings.issuer_port != 0))
             return true;
     return false;
 }
@@ -85,6 +86,22 @@ static void add_endpoints_of_restarting_registry(const struct world *world,
                           parse_listen_port(&registry->settings));
 }
 
+/* The issuer's port is never load-balanced, so its connections always end with the handover. */
+static void add_endpoints_of_moving_router(const struct world *world,
+                                           const struct world_router *router,
+                                           struct net_syn_hold_desired_state *desired_state)
+{
+    for (size_t i = 0; i < world->registry_count; i++) {
+        const struct world_registry *registry = world->registries[i];
+
+        if (!is_registry_bound_to_router(registry, router))
+            continue;
+        add_endpoints(desired_state, &router->settings.params,
+                      find_port_for_syn_dropping(world, registry, router));
+        add_endpoints(desired_state, &router->settings.params, registry->settings.issuer_port);
+    }
+}
+
 void syn_hold_collect_endpoints(const struct world *world,
                                 struct net_syn_hold_desired_state *ret_desired_state)
 {
@@ -92,14 +109,9 @@ void syn_hold_collect_endpoints(const struct world *world,
     for (size_t i = 0; i < world->registry_count; i++)
         if (world->registries[i]->restart_hold.phase != WORLD_RESTART_HOLD_NONE)
             add_endpoints_of_restarting_registry(world, world->registries[i], ret_desired_state);
-    for (size_t router = 0; router < world->router_count; router++)
-        for (size_t i = 0;
-             i < world->registry_count && should_drop_syns_for_handover(world->routers[router]);
-             i++)
-            if (is_registry_bound_to_router(world->registries[i], world->routers[router]))
-                add_endpoints(ret_desired_state, &world->routers[router]->settings.params,
-                              find_port_for_syn_dropping(world, world->registries[i],
-                                                         world->routers[router]));
+    for (size_t i = 0; i < world->router_count; i++)
+        if (should_drop_syns_for_handover(world->routers[i]))
+            add_endpoints_of_moving_router(world, world->routers[i], ret_desired_state);
 }
 
 bool syn_hold_requests_have_same_endpoints(const struct net_syn_hold_desired_state *a,
