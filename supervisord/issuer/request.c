@@ -183,6 +183,15 @@ static enum MHD_Result handle_token_request(const struct issuer_request_context 
     return refuse(connection, MHD_HTTP_UNAUTHORIZED, "UNAUTHORIZED", "authentication required");
 }
 
+static enum MHD_Result report_health(const struct issuer_request_context *context,
+                                     struct MHD_Connection *connection)
+{
+    if (context->is_outdated)
+        return refuse(connection, MHD_HTTP_SERVICE_UNAVAILABLE, "UNAVAILABLE",
+                      "the current files are unusable; see the log of " ISSUER_NAME);
+    return respond(connection, ISSUER_HEALTH_STATUS, (char[]){""});
+}
+
 /* Called after the headers, for each part of the body, at its end, and after a suspension. */
 static enum MHD_Result handle_request(void *context, struct MHD_Connection *connection,
                                       const char *url, const char *method, const char *http_version,
@@ -203,7 +212,7 @@ static enum MHD_Result handle_request(void *context, struct MHD_Connection *conn
         return request->body_bytes <= REQUEST_BYTES_MAX ? MHD_YES : MHD_NO;
     }
     if (is_get && strcmp(url, ISSUER_HEALTH_PATH) == 0)
-        return respond(connection, ISSUER_HEALTH_STATUS, (char[]){""});
+        return report_health(context, connection);
     if (is_get && strcmp(url, ISSUER_TOKEN_PATH) == 0)
         return handle_token_request(context, connection, &request->login);
     /* containerd begins with OAuth's POST, and falls back to GET after a 404. */

@@ -17,6 +17,7 @@ struct issuer_request_context {
     const char *users;
     struct issuer_signer signer;
     struct issuer_logins *logins;
+    bool is_outdated; /* Newer files were unusable, so the users may be former ones. */
 };
 
 /* Returns the limits and callbacks of a listener, without TLS. */

@@ -96,6 +96,7 @@ int issuer_service_apply(struct issuer_service *service, const struct issuer_des
     free_files(r < 0 ? &next : service);
     if (r == 0)
         *service = next;
+    service->context.is_outdated = r < 0;
     return r;
 }
 

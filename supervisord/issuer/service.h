@@ -18,7 +18,7 @@ struct issuer_service {
 
 /*
  * Opens or updates the service. `socket_fd` listens on the desired port, or is -1. The caller keeps
- * both descriptors. After an error the service is unchanged.
+ * both descriptors. After an error the service keeps its former files, and fails its health check.
  */
 int issuer_service_apply(struct issuer_service *service, const struct issuer_desired_state *desired,
                          int files_fd, int socket_fd, struct err *err);

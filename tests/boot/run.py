@@ -22,7 +22,7 @@ VIP = "10.77.0.100"
 MARKER = "127.77.0.1"  # on loopback, of no use but to be told about
 UNITS = {"reghad": "regha", "regha-vrrp": "regha-vrrp", "regha-net": "regha-net",
          "regha-launcher": "regha-launcher"}
-SECURITY = {"reghad": 1.6, "regha-vrrp": 2.4, "regha-net": 2.4, "regha-launcher": 3.3}
+SECURITY = {"reghad": 1.6, "regha-vrrp": 2.4, "regha-net": 2.4, "regha-launcher": 3.3, "regha-issuer": 1.5}
 # Of CAP_*: KILL 5, SETGID 6, SETUID 7, NET_ADMIN 12, NET_RAW 13, IPC_LOCK 14, SYS_NICE 23.
 CAPABILITIES = {"reghad": (), "regha-vrrp": (13, 14, 23), "regha-net": (12,),
                 "regha-launcher": (5, 6, 7)}
@@ -132,7 +132,7 @@ def it_is_installed(machine):
 
 
 def units_are_well_formed(machine):
-    units = [f"/usr/lib/systemd/system/{unit}.service" for unit in (*UNITS, "regha-orphan", "regha-drain", "regha-renew", "regha-sync", "regha-store")]
+    units = [f"/usr/lib/systemd/system/{unit}.service" for unit in (*UNITS, "regha-issuer", "regha-orphan", "regha-drain", "regha-renew", "regha-sync", "regha-store")]
     status, out = machine.output("systemd-analyze", "verify", "--man=no", *units)
     expect(status == 0 and not out.strip(), out.strip())
 
@@ -452,7 +452,7 @@ def a_stop_without_reghad_stops_the_rest(machine):
 
 
 def left_processes(machine):
-    users = ",".join({*UNITS.values(), "docker-registry"})
+    users = ",".join({*UNITS.values(), "regha-issuer", "docker-registry"})
     return machine.output("ps", "-u", users, "-o", "pid=,user=,args=")[1].strip()
 
 

@@ -5,6 +5,8 @@ import contextlib
 import http.client
 import json
 import os
+import re
+import shutil
 import signal
 import threading
 import time
@@ -14,6 +16,7 @@ from unittest import mock
 import pytest
 
 import registry
+import upgrade
 from cluster import REGISTRY
 from lab import VIP
 from machine import wait_for
@@ -158,7 +161,7 @@ def wait_healthy(cluster):
 
 
 @contextlib.contextmanager
-def load(cluster, step, thread_count=2):
+def load(cluster, step, thread_count=2, may_move=False):
     """Repeats step(client) without a failover, and yields the list of its results."""
     results, done, before = [], threading.Event(), transitions(cluster)
 
@@ -178,7 +181,7 @@ def load(cluster, step, thread_count=2):
             done.set()
         for thread in threads:
             thread.result()
-    assert transitions(cluster) == before
+    assert may_move or transitions(cluster) == before
 
 
 def push_and_pull(client):
@@ -290,6 +293,67 @@ def test_rotation_of_the_signing_key(cluster):
     return f"{len(results)} pushes and pulls, none failed"
 
 
+@steps
+@pytest.mark.long
+@pytest.mark.default_repeat(4)
+def test_handover_fails_no_login(cluster, repeat):
+    with load(cluster, lambda client: client.ask().status, 6, may_move=True) as results:
+        for _ in range(repeat):
+            active = cluster.wait_primary(30)
+            run(active, "switchover")
+            cluster.wait_primary(30, other_than=active)
+            wait_healthy(cluster)
+    assert set(results) == {200}
+    return f"{len(results)} tokens during {repeat} handovers, none failed"
+
+
+@steps
+@pytest.mark.long
+def test_slow_hashes_delay_nobody_else(cluster):
+    """A check of this hash takes seconds. The issuer must also stop cleanly while requests wait for it."""
+
+    def guess(number):
+        client = cluster.user("slow", f"guess{number}")
+        client.machine = other
+        with contextlib.suppress(OSError, http.client.HTTPException):
+            return client.ask(address=node.address).status
+
+    node = cluster.primary()
+    other = next(other for other in cluster.nodes if other is not node)
+    edit(node, USERS, "", "slow:$2b$15$hdK.BA1ZLbXPjtOrfX0EJ.TC8uTiXwDOboXH2N5mW1vNx8c6G2PWG\n")
+    change(node, "apply")
+    add_user(node, "carol", "--role", "pull")
+    before = transitions(cluster)
+    with ThreadPoolExecutor(20) as pool:
+        guesses = [pool.submit(guess, number) for number in range(20)]
+        wait_for("a worker", lambda: len(node.pids(ISSUER)) > 1, 60)
+        carol, started_at = cluster.user("carol"), time.monotonic()
+        assert carol.ask().status == 200
+        seconds = time.monotonic() - started_at
+        assert sum(guess.done() for guess in guesses) < 10
+        assert transitions(cluster) == before
+        node.kill(ISSUER, signal.SIGTERM)
+    wait_for("the exit", lambda: re.search(f"program={ISSUER} pid=\\d+ status=0", node.log_text()), 60)
+    wait_healthy(cluster)
+    return f"a first login took {seconds * 1000:.0f} ms beside 20 guesses of cost 15"
+
+
+@steps
+@pytest.mark.long
+def test_occupied_port_rolls_back(cluster):
+    squatter = "import socket, time; s = socket.create_server(('', 5009)); time.sleep(600)"
+    processes = [node.spawn("/usr/bin/python3", "-c", squatter) for node in cluster.nodes]
+    node = cluster.nodes[0]
+    wait_for("the port", lambda: all(":5009" in node.run("ss", "-ltn").stdout for node in cluster.nodes), 30)
+    assert "in use" in run(node, "user", "enable-roles", "--port", "5009", status=1)
+    edit(node, registry.PATH, ":5002", ":5009")
+    assert "rolled back" in run(node, "apply", status=1)
+    for process in processes:
+        process.stop()
+    wait_for("logins", cluster.serves, 60)
+    wait_healthy(cluster)
+
+
 def push_slowly(cluster, seconds):
     def body():
         for _ in range(seconds * 2):
@@ -362,11 +426,12 @@ def test_long_push_outlives_its_token(cluster, repeat):
 
 @pytest.mark.long
 @pytest.mark.cluster(make=LoginCluster, fresh=True)
-def test_node_without_an_issuer_blocks_roles(cluster):
-    """An older release sends the same status."""
+def test_older_node_blocks_roles(cluster):
     n1, _, n3 = cluster.nodes
-    n3.run("mount", "--bind", "/bin/false", f"/usr/local/sbin/{ISSUER}")
-    n3.kill(ISSUER)
+    shutil.copy(upgrade.build("40a66469") / "bin/reghad", cluster.shared / "former-reghad")
+    n3.run("mount", "--bind", "/media/former-reghad", "/usr/local/sbin/reghad")
+    n3.write(REGHA_CONF, path_of(n3, REGHA_CONF).read_text().replace('token_lifetime = "2s"; ', ""))
+    n3.kill("reghad")
     wait_for("n3's status", lambda: n1.ctl("bundle", "admin", "no-issuer").stdout == "n3\n", 30)
     assert "node n3 runs an older release" in run(n1, "user", "enable-roles", status=6)
     assert not cluster.user("alice").realm

@@ -88,7 +88,7 @@ class Node(Machine):
 
     def pid_of(self, process):
         """A daemon's fork can outlive a killed daemon, and must not be taken for its successor."""
-        return next((pid for pid in self.pids(process) if process not in DAEMONS or not is_fork(pid)), None)
+        return next((pid for pid in self.pids(process) if process not in (*DAEMONS, "regha-issuer") or not is_fork(pid)), None)
 
     def regha_pids(self):
         """regha-init and the daemons, without their short-lived forks, which have the same names."""

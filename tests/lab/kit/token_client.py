@@ -37,6 +37,7 @@ class TokenClient:
         parts = urllib.parse.urlsplit(url)
         with self.machine.inside_network():
             stream = socket.create_connection((address or parts.hostname, parts.port), TIMEOUT_S)
+        stream.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         connection = http.client.HTTPConnection(parts.hostname, parts.port)
         connection.sock = (
             self.tls.wrap_socket(stream, server_hostname=parts.hostname) if parts.scheme == "https" else stream

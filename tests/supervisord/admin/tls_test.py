@@ -320,6 +320,35 @@ def keeps_foreign_authentication(stage):
     stage.refuses("user add alice", "token authentication", 6)
 
 
+def realm_follows_the_certificate(stage):
+    def realm():
+        return re.search("realm: '(.*)'", stage.path(YAML).read_text())[1]
+
+    stage.reset()
+    stage.refuses("user rotate-key", "no registry has roles", 6)
+    stage.ctl("user enable-roles")
+    expect(realm() == f"http://{VIP}:5002/token", realm())
+    stage.ctl("certificate install --own-ca --dns-name registry.test")
+    expect(realm() == f"https://{VIP}:5002/token", realm())
+    stage.refuses("user enable-roles --host other.test", "that the certificate names", 6)
+    stage.refuses("user enable-roles --port 5000", "in use")
+    stage.refuses("user enable-roles --port 443", "1024")
+    stage.ctl("user enable-roles --host Registry.test --port 6000")
+    stage.ctl("certificate renew")
+    expect(realm() == "https://registry.test:6000/token", realm())
+    stage.issue("named", f"{EC} -addext subjectAltName=DNS:*.wild.test,DNS:named.test")
+    stage.ctl("certificate install named.crt named.key --force")
+    expect(realm() == "https://named.test:6000/token", realm())
+    stage.refuses("user add bob --role root", "not pull, push or admin")
+    stage.refuses("user add bob --repository a", "needs --role")
+    stage.refuses("user add bob --role pull --repository a:latest", "omit the host and the tag")
+    expect("easy to guess" in stage.sh("reghactl user add bob --password-stdin", stdin="a").stdout, "no warning")
+    stage.reset(CONFIG + "auth: {token: {realm: 'https://a/t', service: s, issuer: i, rootcertbundle: /etc/a}}\n")
+    stage.refuses("user enable-roles", "manage its users on that server", 6)
+    stage.reset(CONFIG + "  host: https://proxy.test\n")
+    stage.refuses("user enable-roles", "names a proxy", 6)
+
+
 def main():
     if os.geteuid() != 0:
         print("skipped: needs root")
@@ -338,6 +367,7 @@ def main():
             for case in (renews_only_its_own_certificate, accepts_ordinary_variants, refuses_broken_pairs,
                          refuses_what_clients_reject, replaces_the_ca, survives_a_wrong_clock,
                          last_user_leaves_the_registry_closed, keeps_foreign_authentication,
+                         realm_follows_the_certificate,
                          clients_work_after_pasting_the_instructions):
                 case(stage)
                 print(f"ok {case.__name__}", flush=True)

@@ -1,0 +1,56 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""regha-issuer in the sandbox of its unit, which must allow TLS and the children that hash passwords."""
+
+import subprocess
+
+import run
+from machine import wait_for
+
+CONFIG = run.CONFIG.replace(',\n          { name = "n2"; address = "10.77.0.12"; }', "")
+
+
+def test_issuer():
+    def ask():
+        words = [
+            "curl",
+            "-sk",
+            "-m",
+            "30",
+            "-o",
+            "/dev/null",
+            "-w",
+            "%{http_code}",
+            "-u",
+            "alice:chosen password",
+            f"https://{run.VIP}:5002/token?scope=repository:team/app:push",
+        ]
+        return subprocess.run(["ip", "netns", "exec", machine.client, *words], capture_output=True, text=True).stdout
+
+    with run.booted(CONFIG) as machine:
+        run.it_is_installed(machine)
+        run.units_are_well_formed(machine)
+        run.sandboxes_are_tight(machine)
+        run.all_start(machine)
+        machine.run(
+            "sh",
+            "-ec",
+            "reghactl certificate install --own-ca; reghactl user enable-roles; "
+            "echo chosen password | reghactl user add alice --role push --password-stdin",
+            seconds=300,
+        )
+        wait_for("a token", lambda: ask() == "200", 60, 0.1)
+        before = machine.pid("regha-issuer")
+        machine.run("systemctl", "kill", "--signal=KILL", "regha-issuer")
+        assert "200" in (ask(), ask())
+        assert machine.pid("regha-issuer") != before
+        wait_for(
+            "the grant in the journal",
+            lambda: any(
+                (entry.get("REGHA_USER"), entry.get("REGHA_REPOSITORY")) == ("alice", "team/app")
+                for entry in machine.journal("-t", "regha-issuer")
+            ),
+            30,
+            0.1,
+        )
+        run.stop_leaves_nothing(machine)
+        return "; ".join(machine.notes)
