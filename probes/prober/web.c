@@ -74,6 +74,15 @@ static enum probe_http_token_state get_token_state(const struct token *token, st
                                                               : PROBE_HTTP_TOKEN_VALID;
 }
 
+/* A cached token would hide a change that breaks the logins at regha's own issuer from its trial. */
+static void parse_challenge(struct http_prober *http, const struct probe_reply *reply)
+{
+    probe_challenge_parse_www_authenticate(reply->www_authenticate,
+                                           &http->observation.auth_challenge);
+    if (probe_request_is_own_issuer(&http->observation.auth_challenge))
+        http->observation.token_state = PROBE_HTTP_TOKEN_NONE;
+}
+
 static void parse_token(struct http_prober *http, const struct probe_reply *reply)
 {
     struct token *const token = http->token;
@@ -264,8 +273,7 @@ static void inspect_response(struct http_prober *http, struct monotime now)
     if (params->type == PROBE_TYPE_HTTP && reply->body_buffer != NULL)
         http->observation.body_check = check_http_body(http, reply);
     if (params->type == PROBE_TYPE_REGISTRY && http->step == PROBE_STEP_FIRST_REQUEST)
-        probe_challenge_parse_www_authenticate(reply->www_authenticate,
-                                               &http->observation.auth_challenge);
+        parse_challenge(http, reply);
     if (http->step == PROBE_STEP_GET_TOKEN) {
         parse_token(http, reply);
         probe_http_wipe_body(http->current_client);

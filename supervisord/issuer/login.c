@@ -15,9 +15,9 @@
 #define ADDRESS_FAILURES_MAX        30
 #define ADDRESS_FAILURE_INTERVAL_NS (2 * NS_PER_S)
 
-#define CHEAP_COST      "04$" /* That of generated passwords; about as slow as a fork. */
-#define WORKER_NICENESS 10
-#define TIMEOUT_NS      (10 * NS_PER_S)
+#define CHEAP_COST              "04$" /* That of generated passwords; about as slow as a fork. */
+#define NICENESS_AFTER_FAILURES 10
+#define TIMEOUT_NS              (10 * NS_PER_S)
 
 static bool is_full(const struct monotime *bucket, int failures_max, int64_t interval_ns,
                     struct monotime now)
@@ -137,6 +137,11 @@ static void finish(struct issuer_logins *logins, struct issuer_login *login,
     login->on_done(login->owner);
 }
 
+static bool has_recent_failures(const struct issuer_login *login, struct monotime now)
+{
+    return !monotime_is_deadline_reached(*login->address_bucket, now);
+}
+
 static bool is_address_being_served(const struct issuer_logins *logins,
                                     const struct issuer_login *login)
 {
@@ -169,7 +174,7 @@ static void start_workers(struct issuer_logins *logins, struct monotime now)
         struct issuer_login *login =
             child_job_is_busy(&worker->job) ? NULL : select_login(logins, now);
 
-        if (!login || (i > 0 && !monotime_is_deadline_reached(*login->address_bucket, now)))
+        if (!login || (i > 0 && has_recent_failures(login, now)))
             continue;
         worker->login = *login;
         if (child_job_start(&worker->job, now) < 0)
@@ -183,7 +188,8 @@ static int run_worker(void *argument)
 
     /* The connections must end with the issuer, not with this child. */
     (void)close_range(STDERR_FILENO + 1, ~0U, 0);
-    (void)!nice(WORKER_NICENESS);
+    if (has_recent_failures(&worker->login, monotime_now()))
+        (void)!nice(NICENESS_AFTER_FAILURES);
     return (int)verify_password(&worker->login);
 }
 

@@ -3,7 +3,7 @@
  * login - checks passwords, without letting one client delay the others.
  *
  * A password that was correct before needs no bcrypt computation. Other ones are hashed in child
- * processes of low priority, one at a time for each address, unless the hash is cheap. Failures are
+ * processes, one at a time for each address, unless the hash is cheap. Failures are
  * limited for each pair of address and user, and more generously for each address, so that one
  * client with an outdated password does not lock out the other users behind its NAT.
  */

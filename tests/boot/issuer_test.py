@@ -3,12 +3,15 @@
 
 import subprocess
 
+import pytest
+
 import run
 from machine import wait_for
 
 CONFIG = run.CONFIG.replace(',\n          { name = "n2"; address = "10.77.0.12"; }', "")
 
 
+@pytest.mark.long
 def test_issuer():
     def ask():
         words = [
