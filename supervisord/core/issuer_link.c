@@ -93,14 +93,16 @@ static int pack_files(const struct bundle_buffer *buffer, const struct registry_
         [ISSUER_FILE_SIGNING_KEY] = info->signing_key_path,
         [ISSUER_FILE_TLS_CERTIFICATE] = info->certificate_path,
         [ISSUER_FILE_TLS_KEY] = info->key_path};
-    CLEANUP(cleanup_free_string) char *bytes = malloc(ISSUER_FILE_COUNT * buffer->length_bytes);
     struct bundle bundle;
     size_t length = 0;
 
-    if (!bytes || bundle_decode(buffer->bytes, buffer->length_bytes, &bundle) < 0)
-        return -ENOMEM;
+    if (bundle_decode(buffer->bytes, buffer->length_bytes, &bundle) < 0)
+        return -EPROTO;
     if (info->uses_tls && bundle_find_file(&bundle, info->certificate_path) == 0)
         return -ENOENT; /* The issuer would serve plain HTTP. */
+    char *bytes = malloc(ISSUER_FILE_COUNT * buffer->length_bytes);
+    if (!bytes)
+        return -ENOMEM;
     for (size_t i = 0; i < ISSUER_FILE_COUNT; i++) {
         const size_t item = bundle_find_file(&bundle, paths[i]);
         const char *text = item != 0 ? bundle.items[item].data : "";
@@ -110,6 +112,7 @@ static int pack_files(const struct bundle_buffer *buffer, const struct registry_
     }
     const int fd = sealed_memfd_new(bytes, length);
     explicit_bzero(bytes, length);
+    free(bytes);
     *ret_bytes = fd < 0 ? 0 : (uint32_t)length;
     return fd;
 }

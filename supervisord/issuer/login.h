@@ -50,6 +50,8 @@ struct issuer_login {
     TAILQ_ENTRY(issuer_login) link;
 };
 
+TAILQ_HEAD(issuer_login_queue, issuer_login);
+
 struct issuer_logins {
     struct loop *loop;
     struct loop_timer
@@ -58,7 +60,7 @@ struct issuer_logins {
     /* Leaky buckets of failures, each as the time at which it is empty. Collisions share one. */
     struct monotime address_buckets[ISSUER_LOGIN_BUCKETS], user_buckets[ISSUER_LOGIN_BUCKETS];
     uint8_t accepted_digests[ISSUER_LOGIN_CACHE_ENTRIES][ISSUER_LOGIN_DIGEST_BYTES];
-    TAILQ_HEAD(, issuer_login) pending;
+    struct issuer_login_queue pending;
     struct issuer_login_worker {
         struct issuer_logins *logins;
         struct child_job job;

@@ -27,7 +27,8 @@ def test_issuer():
             "alice:chosen password",
             f"https://{run.VIP}:5002/token?scope=repository:team/app:push",
         ]
-        return subprocess.run(["ip", "netns", "exec", machine.client, *words], capture_output=True, text=True).stdout
+        command = ["ip", "netns", "exec", machine.client, *words]
+        return subprocess.run(command, capture_output=True, text=True, check=False).stdout
 
     with run.booted(CONFIG) as machine:
         run.it_is_installed(machine)
