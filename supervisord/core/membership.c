@@ -173,7 +173,8 @@ struct monotime membership_evaluate(struct core *core, struct monotime now)
         world->outdated = (struct outdated){.state = OUTDATED_NO};
         return MONOTIME_NEVER;
     }
-    struct outdated_inputs inputs = {.self = {shared->generation, shared->is_installed},
+    struct outdated_inputs inputs = {.self.generation = shared->generation,
+                                     .self.is_installed = shared->is_installed,
                                      .has_majority = shared->has_majority,
                                      .is_stable = shared->is_stable,
                                      .is_on_trial = shared->is_on_trial,
