@@ -1,18 +1,36 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The login and the certificate's renewal under the systemd units."""
+import http.client
 import json
+import ssl
+import subprocess
 
 import pytest
 
 import run
 from machine import Machine, wait_for
 from run import expect
+from traffic import authorization, in_namespace
 
 CONFIG = f'nodes = ( {{ name = "n1"; address = "{Machine.ADDRESS}"; }} );\n' + run.CONFIG[run.CONFIG.index("virtual_routers"):]
 
 
 def reghactl(machine, *words):
     return json.loads(machine.run("sh", "-c", f"reghactl -j {' '.join(words)} 2>/dev/null"))
+
+
+def get_status(machine, connection, login=None):
+    """The status of /v2/ for a client, or None."""
+    def request():
+        try:
+            connection.request("GET", "/v2/", headers=authorization(login))
+            return connection.getresponse().status
+        except OSError:
+            return None
+        finally:
+            connection.close()
+
+    return in_namespace(machine.client, request)
 
 
 def probe_reads_with_its_login(machine):
@@ -24,8 +42,7 @@ def probe_reads_with_its_login(machine):
 
 def users_change_without_restart(machine):
     def status(password):
-        return machine.run("curl", "-s", "-o", "/dev/null", "-w", "%{http_code}", "-u", f"bob:{password}",
-                           "http://127.0.0.1:5000/v2/")
+        return str(get_status(machine, http.client.HTTPConnection(run.VIP, 5000, timeout=30), ("bob", password)))
 
     before = reghactl(machine, "show registries")[0]
     expect(before["backend"] == "systemd", f"the registry has no unit: {before}")
@@ -48,13 +65,15 @@ def service_renews_when_due(machine):
 
 def expired_certificate_is_renewed_at_boot(machine):
     machine.run("systemctl", "stop", "reghad")
-    path = "/etc/docker/registry/tls.crt"
-    machine.run("sh", "-c", f"openssl x509 -in {path} -CA /etc/regha/ca.crt -CAkey /etc/regha/ca.key -days -1 >/root/expired"
-                f" && cat /root/expired >{path} && rm -r /var/lib/regha/bundles")
+    subprocess.run(f"openssl req -new -key tls.key -subj /CN=r -addext subjectAltName=IP:{run.VIP} | openssl x509 -req "
+                   "-copy_extensions copy -CA ca.crt -CAkey ca.key -days -1 >tls.crt",
+                   shell=True, cwd=machine.root / "etc/regha", check=True)
+    ca = machine.root / "etc/regha/ca.crt"
+    machine.run("rm", "-r", "/var/lib/regha/bundles")
     expired = reghactl(machine, "certificate show")["sha256"]
     machine.run("systemctl", "start", "reghad")
-    wait_for("a certificate that verifies", lambda: machine.status(
-        "curl", "-s", "--cacert", "/etc/regha/ca.crt", f"https://{run.VIP}:5000/v2/") == 0, 60, 0.2)
+    connection = http.client.HTTPSConnection(run.VIP, 5000, timeout=5, context=ssl.create_default_context(cafile=ca))
+    wait_for("a certificate that verifies", lambda: get_status(machine, connection) == 401, 60, 0.2)
     expect(reghactl(machine, "certificate show")["sha256"] != expired, "not renewed")
     for name in ("CapabilityBoundingSet", "IPAddressDeny", "SystemCallErrorNumber"):
         expect(machine.show("regha-renew.service", name) == machine.show("regha-sync.service", name), name)
