@@ -117,37 +117,41 @@ def test_real_clients_during_the_change(cluster):
 
 
 def time_to_first_pull(cluster, image):
-    """Powers the Active node off, and starts a pull every 20 ms. Returns the seconds until one is complete."""
+    """Powers the Active node off. Returns the seconds until a client that keeps starting again has the image."""
 
-    def pull():
-        PullingClient(cluster, timeout_s=0.5).pull(image)
-        return time.monotonic()
+    def pulls():
+        with contextlib.suppress(OSError):
+            PullingClient(cluster, connect_timeout_s=0.02).pull(image)
+            return True
 
-    def finished():
-        return [job.result() for job in jobs if job.done() and not job.exception()]
-
-    victim, jobs = cluster.wait_primary(60), []
-    with concurrent.futures.ThreadPoolExecutor(64) as pool:
-        victim.power_off()
-        started = time.monotonic()
-        wait_for("a pull", lambda: jobs.append(pool.submit(pull)) or finished(), 60, every=0.02)
+    victim = cluster.wait_primary(60)
+    victim.power_off()
+    started = time.monotonic()
+    wait_for("a pull", pulls, 60, every=0.001)
+    span = time.monotonic() - started
     cluster.revive(victim)
     cluster.wait_all_serve()
-    return min(finished()) - started
+    return span
 
 
 @pytest.mark.long
-@pytest.mark.default_repeat(15)
+@pytest.mark.default_repeat(8)
 def test_power_off_takes_as_long_with_roles(cluster, repeat):
-    image = cluster.push_image("kept")
-    with_htpasswd = [time_to_first_pull(cluster, image) for _ in range(repeat)]
-    turn_on_roles(cluster.nodes[0])
-    assert "regha-issuer" in path_of(cluster.nodes[0], registry.PATH).read_text()
-    cluster.wait_all_serve()
-    with_roles = [time_to_first_pull(cluster, image) for _ in range(repeat)]
+    """The two logins alternate, so that a change of the machine's load affects both."""
+    node, image = cluster.nodes[0], cluster.push_image("kept")
+    config = path_of(node, registry.PATH)
+    texts = {"htpasswd": config.read_text()}
+    turn_on_roles(node)
+    texts["roles"] = config.read_text()
+    spans = {name: [] for name in texts}
+    for name in [*texts] * repeat:
+        config.write_text(texts[name])
+        run(node, "apply")
+        cluster.wait_all_serve()
+        spans[name] += [time_to_first_pull(cluster, image) for _ in range(2)]
+    medians = {name: statistics.median(values) for name, values in spans.items()}
     figure = "; ".join(
-        f"{name} {statistics.median(spans):.2f} s ({min(spans):.2f} to {max(spans):.2f})"
-        for name, spans in (("htpasswd", with_htpasswd), ("roles", with_roles))
+        f"{name} {medians[name]:.2f} s ({min(spans[name]):.2f} to {max(spans[name]):.2f})" for name in spans
     )
-    assert statistics.median(with_roles) <= 1.2 * statistics.median(with_htpasswd), figure
+    assert medians["roles"] <= 1.2 * medians["htpasswd"], figure
     return figure

@@ -11,6 +11,8 @@ import urllib.parse
 from cluster import REGISTRY
 from images import MEDIA
 
+TIMEOUT_S = 30
+
 
 class RequestError(Exception):
     pass
@@ -19,16 +21,18 @@ class RequestError(Exception):
 class PullingClient:
     """Starts without a token, as a new `docker pull` does. Each request has a connection of its own."""
 
-    def __init__(self, cluster, timeout_s=30):
-        self.cluster, self.timeout_s = cluster, timeout_s
+    def __init__(self, cluster, connect_timeout_s=TIMEOUT_S):
+        self.cluster, self.connect_timeout_s = cluster, connect_timeout_s
         self.authorization, self.schemes = {}, set()
 
     def _connect(self, url):
         with self.cluster.client.inside_network():
             plain = socket.socket()
         with plain:
-            plain.settimeout(self.timeout_s)
+            plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)  # as Go's clients do
+            plain.settimeout(self.connect_timeout_s)
             plain.connect((url.hostname, url.port))
+            plain.settimeout(TIMEOUT_S)
             connection = http.client.HTTPConnection(url.netloc)
             connection.sock = self.cluster.tls.wrap_socket(plain, server_hostname=url.hostname)
         return connection
