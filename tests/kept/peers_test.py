@@ -76,8 +76,8 @@ def is_understood(nodes, former):
 
     def same():
         there, said = speaker.news(former.frames.heard)
-        if REGISTRY in said:  # former releases ignore the flag that the registry has no cache
-            said[REGISTRY] = said[REGISTRY][:1] + bytes([said[REGISTRY][1] & ~0x10]) + said[REGISTRY][2:]
+        if REGISTRY in said:  # former releases ignore the flags for the cache and the issuer
+            said[REGISTRY] = said[REGISTRY][:1] + bytes([said[REGISTRY][1] & ~0x30]) + said[REGISTRY][2:]
         is_same = all(said.get(tag) == items[tag] for tag in (REGISTRY, SOURCES))
         is_same &= all(said.get(tag, b"")[:count] == items[tag][:count]
                        for tag, count in STABLE_BYTES.items() if tag in items)
