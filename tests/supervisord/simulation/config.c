@@ -201,11 +201,6 @@ void sim_marks_add(struct sim_marks *marks, unsigned mark)
     marks->words[mark / 64] |= UINT64_C(1) << (mark % 64);
 }
 
-bool sim_marks_contain(const struct sim_marks *marks, unsigned mark)
-{
-    return (marks->words[mark / 64] >> (mark % 64)) & 1;
-}
-
 struct sim_marks sim_marks_in_text(const char *text)
 {
     struct sim_marks marks = {{0}};

@@ -51,7 +51,6 @@ struct sim_marks sim_marks_union(struct sim_marks a, struct sim_marks b);
 struct sim_marks sim_marks_intersection(struct sim_marks a, struct sim_marks b);
 struct sim_marks sim_marks_difference(struct sim_marks a, struct sim_marks b);
 void sim_marks_add(struct sim_marks *marks, unsigned mark);
-bool sim_marks_contain(const struct sim_marks *marks, unsigned mark);
 unsigned sim_marks_last(struct sim_marks marks); /* Returns 0 if there is none. */
 
 #endif
