@@ -13,6 +13,7 @@ DEFAULT_S = 45
 HEAVY_S = {
     "boot/package": 220,
     "lab/failover/kill": 130,
+    "boot/own_garage": 130,
     "boot/units": 120,
     "boot/operate": 90,
     "lab/transfers/operations": 90,

@@ -331,6 +331,10 @@ static const struct config_key store_config_keys[] = {
      CONFIG_KEY_DEFAULT_DESCRIPTION("the default ports of store.kind"), CONFIG_KEY_OMIT_IF_UNSET,
      CONFIG_KEY_HELP(
          "the TCP ports that the storage nodes use among themselves, besides the S3 port")},
+    {"managed_directory", CONFIG_KEY_PATH(settings_store, managed_directory),
+     CONFIG_KEY_DEFAULT_DESCRIPTION("none"), CONFIG_KEY_OMIT_IF_UNSET,
+     CONFIG_KEY_HELP(
+         "the directory on each node of the Garage that regha has created and operates")},
     {"disks", CONFIG_KEY_PACKED_STRINGS(CONFIG_KEY_KIND_PATH, settings_store, disks, disks_bytes),
      CONFIG_KEY_LIST_LENGTH(0, SETTINGS_STORE_DISKS_MAX), CONFIG_KEY_RANGE(1, PROBE_PATH_BYTES - 1),
      CONFIG_KEY_DEFAULT_DESCRIPTION(

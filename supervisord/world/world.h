@@ -17,6 +17,7 @@
 #include "supervisord/keepalived/other_daemon.h"
 #include "supervisord/policy/breaker.h"
 #include "supervisord/policy/operator.h"
+#include "supervisord/settings/managed_store.h"
 #include "supervisord/settings/settings.h"
 #include "supervisord/world/boot_ruleset.h"
 #include "supervisord/world/bundle.h"
@@ -305,6 +306,8 @@ struct world {
     /* See settings/rotation_files.h. The time is that of the last reload, or 0 if no keys wait. */
     struct monotime key_rotation_step_at;
     bool is_http_secret_pending;
+    /* The line of MANAGED_STORE_PENDING, or "". */
+    char pending_store_work[MANAGED_STORE_PENDING_BYTES];
 };
 
 /*

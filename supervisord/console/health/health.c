@@ -235,6 +235,9 @@ static void check_local_node_health(struct health_report *report)
             display_format_local_time(world->reload_stats.last_attempt_wall_ns, text));
     check_for_missing_cluster_key(report);
     check_for_unfinished_rotation(report);
+    if (world->pending_store_work[0] != '\0')
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_STORE_UNFINISHED,
+                                "the storage %s", world->pending_store_work);
     check_for_outdated_shared_config(report);
     check_for_pending_edits(report);
     check_membership(report);

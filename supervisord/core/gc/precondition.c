@@ -151,6 +151,9 @@ int gc_precondition_check_replicas(const struct world *world, const struct world
         probe_set_run_probe_now(world->probes, garage->params.name, now);
     if (garage && garage->has_offline_storage_nodes)
         return err_set(err, EAGAIN, "%s", garage->text);
+    /* A server that is being filled can list an object again that the others have deleted. */
+    if (world->pending_store_work[0] != '\0')
+        return err_set(err, EAGAIN, "the storage %s", world->pending_store_work);
     for (size_t i = 0; i < world->node_count && store->is_on_nodes; i++) {
         const struct world_node *node = world->nodes[i];
 

@@ -11,6 +11,8 @@
 #define SETTINGS_STORE_DISKS_MAX   64
 
 /* The product that stores a registry's images. */
+#define SETTINGS_STORE_DIRECTORY_BYTES 200
+
 struct settings_store {
     unsigned kind; /* An enum store_kind. */
     bool is_consistent;
@@ -19,6 +21,7 @@ struct settings_store {
     char health_url[PROBE_URL_BYTES];
     size_t peer_port_count;
     uint16_t peer_ports[STORE_KIND_PEER_PORTS_MAX];
+    char managed_directory[SETTINGS_STORE_DIRECTORY_BYTES]; /* See settings/managed_store.h. */
     uint16_t disks_bytes;
     char disks[SETTINGS_STORE_DISKS_BYTES]; /* Consecutive NUL-terminated paths. */
     bool needs_disk_discovery; /* The disks are those of the server that runs on this node. */

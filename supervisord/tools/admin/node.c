@@ -17,6 +17,8 @@
 #include "supervisord/tools/admin/invite.h"
 #include "supervisord/tools/admin/key.h"
 #include "supervisord/tools/admin/shared.h"
+#include "supervisord/tools/admin/store/files.h"
+#include "supervisord/tools/admin/store/update.h"
 
 #define NAME_CHARACTERS        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
 #define VOTE_EXPIRY_TIMEOUT_NS (15 * NS_PER_S)
@@ -375,6 +377,9 @@ static void print_advice_for_removed_nodes(const struct node_change *change)
                         ? "Stop and disable reghad on %s.\n"
                         : "%s is unreachable. Do not start regha there again.\n",
                     change->settings->nodes[i].name);
+    if (admin_store_files_get_directory(change->settings) && !change->call->is_dry_run)
+        fputs("Also disable garage.service there. Its data directory is no longer needed.\n",
+              change->call->out);
 }
 
 /* Runs after the new list is in effect, so that a removed node is never sent the new keys. */
@@ -409,6 +414,32 @@ static int finish_removal(const struct node_change *change, const char *names, b
     return 0;
 }
 
+/* Runs before the nodes leave the list, so that regha watches their servers until they are empty. */
+static int move_images_away(const struct node_change *change, int count, char **names,
+                            struct err *err)
+{
+    const struct settings *settings = change->settings;
+
+    if (!admin_store_files_get_directory(settings))
+        return 0;
+    if (change->call->is_forced && change->confirmation_result < 0) {
+        fputs("Warning: the storage keeps the roles of these nodes; repeat this command when the "
+              "cluster has a majority.\n",
+              change->call->out);
+        return 0;
+    }
+    if (change->confirmation_result < 0)
+        return err_set(err, -change->confirmation_result,
+                       "%s; if nodes are lost for good, use `reghactl node replace`",
+                       change->confirmation_err.text);
+    if (settings->nodes[settings->self_index].is_witness)
+        return err_set(err, EPERM, "a witness has no storage server; run this on another node");
+    const int r = admin_store_update_run(change->call, names, (size_t)count, err);
+    if (r != 0)
+        return err_set(err, r < 0 ? -r : EPERM, "the node stays in the cluster: %s", err->text);
+    return 0;
+}
+
 static int remove_nodes(struct node_change *change, int count, char **names, struct err *err)
 {
     char text[LINE_BYTES];
@@ -431,7 +462,9 @@ static int remove_nodes(struct node_change *change, int count, char **names, str
     for (int i = 0; is_any_member && i < count; i++)
         if (settings_find_node(change->settings, names[i]) == SETTINGS_NO_NODE)
             fprintf(change->call->out, "%s is not in the node list\n", names[i]);
-    const int r = is_any_member ? change_node_list(change, err) : 0;
+    int r = move_images_away(change, count, names, err);
+    if (r == 0 && is_any_member)
+        r = change_node_list(change, err);
     return r < 0 ? r : finish_removal(change, text, is_any_member, err);
 }
 

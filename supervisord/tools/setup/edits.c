@@ -16,6 +16,7 @@
 #include "supervisord/tools/admin/access/roles.h"
 #include "supervisord/tools/admin/certificate.h"
 #include "supervisord/tools/admin/config/stage.h"
+#include "supervisord/tools/admin/store/files.h"
 #include "supervisord/tools/admin/user.h"
 #include "supervisord/tools/setup/config.h"
 #include "supervisord/tools/setup/store.h"
@@ -454,6 +455,9 @@ int setup_edits_stage(const struct setup_machine *machine, const struct setup_op
         r = check_values_take_effect(machine, &options->answers, change, err);
     if (r >= 0)
         r = stage_cluster_key(machine, change, err);
+    if (r >= 0 && !change->is_shared &&
+        (options->store_directory[0] != '\0' || admin_store_files_get_directory(machine->settings)))
+        r = admin_store_files_create(change, err);
     if (r >= 0)
         r = stage_certificate(machine, options, change, err);
     if (r >= 0 && options->enables[SETUP_FEATURE_LOGIN])

@@ -6,7 +6,9 @@
 
 #include "base/macro.h"
 #include "base/strbuf.h"
+#include "supervisord/settings/managed_store.h"
 #include "supervisord/settings/model/router_family.h"
+#include "supervisord/tools/admin/store/files.h"
 #include "supervisord/tools/setup/command.h"
 
 #define RULES_BYTES 65536
@@ -73,6 +75,9 @@ static void add_ufw_commands(struct setup_firewall *firewall, const char *rules,
         }
         add_unless_listed(firewall, rules, "ufw allow from %s to any port %d", host,
                           settings->cluster.port);
+        if (admin_store_files_get_directory(settings))
+            add_unless_listed(firewall, rules, "ufw allow from %s to any port %d:%d proto tcp",
+                              host, MANAGED_STORE_S3_PORT, MANAGED_STORE_RPC_PORT);
         if (settings->metrics.port != 0)
             add_unless_listed(firewall, rules, "ufw allow from %s to any port %d proto tcp", host,
                               settings->metrics.port);
@@ -90,15 +95,20 @@ static void add_firewalld_commands(struct setup_firewall *firewall, const char *
                                    const struct settings *settings,
                                    const struct client_ports *client_ports)
 {
+    char garage[PORT_BYTES] = "";
     char tcp[PORT_BYTES], udp[PORT_BYTES], metrics[PORT_BYTES] = "",
                                            options[SETUP_FIREWALL_COMMAND_BYTES];
-    const char *const ports[] = {client_ports->registry, client_ports->issuer, tcp, udp, metrics};
+    const char *const ports[] = {
+        client_ports->registry, client_ports->issuer, tcp, udp, metrics, garage};
     struct strbuf text = strbuf_from_buffer(options, sizeof(options));
 
     snprintf(tcp, sizeof(tcp), "%d/tcp", settings->cluster.port);
     snprintf(udp, sizeof(udp), "%d/udp", settings->cluster.port);
     if (settings->metrics.port != 0)
         snprintf(metrics, sizeof(metrics), "%d/tcp", settings->metrics.port);
+    if (admin_store_files_get_directory(settings))
+        snprintf(garage, sizeof(garage), "%d-%d/tcp", MANAGED_STORE_S3_PORT,
+                 MANAGED_STORE_RPC_PORT);
     if (!has_rule(rules, "vrrp"))
         add_firewalld_rule(firewall, " --add-protocol=vrrp");
     for (size_t i = 0; i < ARRAY_SIZE(ports); i++)

@@ -8,7 +8,7 @@
 #include "supervisord/settings/settings.h"
 #include "supervisord/tools/setup/answers.h"
 
-#define SETUP_FIREWALL_COMMANDS_MAX  (2 * SETUP_ANSWERS_NODES_MAX + 8)
+#define SETUP_FIREWALL_COMMANDS_MAX  (3 * SETUP_ANSWERS_NODES_MAX + 8)
 #define SETUP_FIREWALL_COMMAND_BYTES 160
 
 struct setup_firewall {

@@ -6,7 +6,6 @@
 #include <string.h>
 #include <time.h>
 
-#include <json.h>
 #include <sodium.h>
 
 #include "base/macro.h"
@@ -37,7 +36,6 @@
 #define BLOB_CONTENT_TYPE_HEADER "Content-Type: application/octet-stream"
 #define OCI_MANIFEST_TYPE        "application/vnd.oci.image.manifest.v1+json"
 #define PROBE_MANIFEST_PATH      "v2/regha/any/manifests/latest"
-#define TOKEN_PATH               "token?service=" ISSUER_NAME "&scope=repository:regha/any:pull,push"
 #define OCI_INDEX_TYPE           "application/vnd.oci.image.index.v1+json"
 #define PROBE_IMAGE_MANIFEST                                                                       \
     "{\"schemaVersion\":2,\"mediaType\":\"" OCI_MANIFEST_TYPE                                      \
@@ -428,8 +426,9 @@ static bool push_image_config_blob(const char *url, struct login login)
            send_registry_request(url, finish_request, &finish_reply) == 201;
 }
 
-static int push_probe_image(const char *url, struct login login)
+int setup_http_push_probe_image(const char *url, const char *token, const char *user_password)
 {
+    const struct login login = {.user_password = user_password, .token = token};
     const struct request get_request = {.method = "GET",
                                         .path = PROBE_MANIFEST_PATH,
                                         .extra_header = ACCEPT_HEADER,
@@ -447,21 +446,4 @@ static int push_probe_image(const char *url, struct login login)
                    send_registry_request(url, put_request, &reply) == 201
                ? 1
                : -EACCES;
-}
-
-int setup_http_push_probe_image(const char *url, const char *issuer_url, const char *user_password)
-{
-    const struct request token_request = {
-        .method = "GET", .path = TOKEN_PATH, .login.user_password = user_password};
-    struct reply reply;
-
-    if (!issuer_url)
-        return push_probe_image(url, token_request.login);
-    if (send_registry_request(issuer_url, token_request, &reply) != 200)
-        return -EACCES;
-    struct json_object *root = json_tokener_parse(reply.body);
-    const char *token = json_object_get_string(json_object_object_get(root, "token"));
-    const int r = push_probe_image(url, (struct login){.token = token});
-    json_object_put(root);
-    return r;
 }

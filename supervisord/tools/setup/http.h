@@ -47,8 +47,8 @@ bool setup_http_is_registry_responding(const char *url);
 /*
  * Pushes an empty image for regha's probe to read; without it the registry logs an error for every
  * probe. Returns 1 if pushed, 0 if the image already exists, or a negative errno if it was refused.
- * Both URLs must be loopback URLs. `issuer_url` is NULL without roles, and `user_password` without a login.
+ * `url` must be a loopback URL. `token` is NULL without roles, and `user_password` without Basic authentication.
  */
-int setup_http_push_probe_image(const char *url, const char *issuer_url, const char *user_password);
+int setup_http_push_probe_image(const char *url, const char *token, const char *user_password);
 
 #endif

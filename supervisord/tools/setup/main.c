@@ -39,6 +39,8 @@ static const char usage[] =
     "      --keep-join-file    do not remove FILE after the join\n"
     "      --open-firewall     add the missing rules to ufw or firewalld\n"
     "Storage:\n"
+    "      --create-store PATH create a Garage, with a copy of the images in PATH on each node\n"
+    "      --garage PROGRAM    that Garage (/usr/local/bin/garage or /usr/bin/garage)\n"
     "  -k, --access-key KEY    S3 access key\n"
     "  -f, --secret-file FILE  read the S3 secret key from FILE, or - for standard input\n"
     "  -m, --s3 URL            S3 endpoint (the local server); --minio is the same\n"
@@ -117,6 +119,8 @@ static int parse_options(int argc, char **argv, struct setup_options *options)
         {"s3", 'm', OPTIONS_BUFFER(answers->minio_url)},
         {"minio", OPTIONS_BUFFER(answers->minio_url)},
         {"folder", OPTIONS_BUFFER(answers->directory)},
+        {"create-store", OPTIONS_BUFFER(options->store_directory)},
+        {"garage", .value = &options->garage_program},
         {"garage-config", .value = &options->garage_config_path},
         {"bucket", 'b', OPTIONS_BUFFER(answers->bucket)},
         {"region", OPTIONS_BUFFER(answers->region)},

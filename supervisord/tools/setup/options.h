@@ -24,6 +24,9 @@ struct setup_options {
     const char *certificate_path, *private_key_path;
     const char *storage_ca_path;    /* The CA file to install for the storage; NULL if not given. */
     const char *garage_config_path; /* NULL selects /etc/garage.toml. */
+    /* The directory of the Garage to create, or ""; and that program, or NULL to search for it. */
+    char store_directory[SETTINGS_STORE_DIRECTORY_BYTES];
+    const char *garage_program;
     const char *dns_names[SETUP_OPTIONS_DNS_NAMES_MAX];
     size_t dns_name_count;
     bool enables[SETUP_FEATURE_COUNT]; /* False leaves the feature as it is. */

@@ -24,10 +24,32 @@
 #define PORT_LIMIT_PATH   "/proc/sys/net/ipv4/ip_unprivileged_port_start"
 #define PORT_LIMIT_CONFIG "/etc/sysctl.d/60-regha-port.conf"
 
+static bool is_witness(const struct settings *settings)
+{
+    return settings->self_index != SETTINGS_NO_NODE &&
+           settings->nodes[settings->self_index].is_witness;
+}
+
+static int plan_garage(struct setup_plan *plan, const struct admin_snapshot *files, struct err *err)
+{
+    if (!admin_store_files_get_directory(plan->settings) || is_witness(plan->settings) ||
+        plan->settings->self_index == SETTINGS_NO_NODE)
+        return 0;
+    plan->garage = (struct setup_garage_server){.settings = plan->settings,
+                                                .requested_program = plan->options->garage_program,
+                                                .may_be_empty = plan->machine->join ||
+                                                                !admin_shared_is_enabled()};
+    const int r = setup_garage_server_inspect(&plan->garage, files, err);
+    plan->changes_layout = r == 0 && setup_garage_store_needs_layout(&plan->garage);
+    return r;
+}
+
 static int read_result(struct setup_plan *plan, const struct admin_snapshot *files, struct err *err)
 {
-    const int r = admin_stage_parse(files, stderr, &plan->settings, err);
+    int r = admin_stage_parse(files, stderr, &plan->settings, err);
 
+    if (r == 0)
+        r = plan_garage(plan, files, err);
     if (r < 0 || plan->settings->registry_count == 0)
         return r;
     return admin_stage_parse_registry(files, &plan->settings->registries[0].params, &plan->registry,
@@ -95,12 +117,6 @@ static void plan_units(struct setup_plan *plan)
 static const struct setup_directory *get_directory(const struct setup_plan *plan)
 {
     return plan->directory.path ? &plan->directory : NULL;
-}
-
-static bool is_witness(const struct settings *settings)
-{
-    return settings->self_index != SETTINGS_NO_NODE &&
-           settings->nodes[settings->self_index].is_witness;
 }
 
 /*
@@ -183,7 +199,9 @@ int setup_plan_build(struct setup_plan *plan, bool has_bucket, struct err *err)
     if (r < 0)
         return r;
     plan->creates_bucket = !has_bucket;
-    plan->tests_bucket = !has_bucket || (changes_storage && !plan->changes_directory);
+    /* A Garage that regha creates has its bucket only after the last node has joined. */
+    plan->tests_bucket =
+        !has_bucket || (changes_storage && !plan->changes_directory && !plan->changes_layout);
     plan->lowers_port_limit = plan->registry.port != 0 && plan->registry.port < read_port_limit();
     setup_firewall_inspect(plan->settings, options->answers.port, plan->registry.issuer_port,
                            &plan->firewall);
@@ -203,10 +221,10 @@ void setup_plan_free(struct setup_plan *plan)
 
 bool setup_plan_has_changes(const struct setup_plan *plan)
 {
-    return plan->creates_bucket || plan->creates_directory || plan->updates_drop_ins ||
-           plan->changes_files || plan->lowers_port_limit || plan->opens_firewall ||
-           plan->creates_shared_config || plan->disables_registry_unit || plan->starts_reghad ||
-           plan->enables_drain_unit;
+    return plan->garage.starts || plan->changes_layout || plan->creates_bucket ||
+           plan->creates_directory || plan->updates_drop_ins || plan->changes_files ||
+           plan->lowers_port_limit || plan->opens_firewall || plan->creates_shared_config ||
+           plan->disables_registry_unit || plan->starts_reghad || plan->enables_drain_unit;
 }
 
 static bool replaces_registry_config(const struct setup_plan *plan)
@@ -235,7 +253,8 @@ static void print_files(const struct setup_plan *plan, FILE *out)
     }
     if (replaces_registry_config(plan))
         fprintf(out, "  keep a copy of the current %s\n", machine->registry_path);
-    if (strcmp(machine->registry.storage_driver, "filesystem") == 0 && plan->tests_bucket)
+    if (strcmp(machine->registry.storage_driver, "filesystem") == 0 &&
+        (plan->tests_bucket || (plan->changes_layout && !machine->join)))
         fputs(
             "  stop using the registry's local image directory; any images in it are not copied\n",
             out);
@@ -288,6 +307,11 @@ void setup_plan_print(const struct setup_plan *plan, FILE *out)
                 answers->minio_url);
     print_directory(plan, out);
     print_files(plan, out);
+    if (plan->garage.settings)
+        setup_garage_server_print_plan(&plan->garage, out);
+    if (plan->changes_layout)
+        fputs("  give the storage server its share of the images, once all nodes have joined\n",
+              out);
     if (plan->options->enables[SETUP_FEATURE_ROLES])
         print_roles(plan, out);
     if (plan->lowers_port_limit)
@@ -378,6 +402,8 @@ int setup_plan_apply(struct setup_plan *plan, struct admin_call *call, struct er
         r = setup_firewall_open(&plan->firewall, err);
     if (r == 0 && plan->changes_files)
         r = apply_files(plan, call, err);
+    if (r == 0 && plan->garage.settings)
+        r = setup_garage_store_start(&plan->garage, err);
     if (r == 0 && plan->creates_shared_config)
         r = admin_shared_create(call, err);
     return r < 0 ? r : apply_units(plan, err);

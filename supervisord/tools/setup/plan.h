@@ -6,6 +6,7 @@
 #include "supervisord/tools/setup/directory.h"
 #include "supervisord/tools/setup/edits.h"
 #include "supervisord/tools/setup/firewall.h"
+#include "supervisord/tools/setup/garage/store.h"
 
 struct setup_plan {
     const struct setup_machine *machine;
@@ -18,6 +19,8 @@ struct setup_plan {
     bool creates_bucket, tests_bucket;
     struct setup_directory directory; /* `path` is NULL unless setup manages a directory. */
     bool creates_directory, changes_directory, updates_drop_ins;
+    struct setup_garage_server garage; /* `settings` is NULL unless regha runs a Garage here. */
+    bool changes_layout;
     bool changes_files;
     char *file_changes;     /* Describes the changes of files, in lines. */
     bool lowers_port_limit; /* The registry, which is unprivileged, needs a port below the limit. */

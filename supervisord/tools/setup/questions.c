@@ -6,6 +6,7 @@
 
 #include "supervisord/tools/setup/check.h"
 #include "supervisord/tools/setup/features.h"
+#include "supervisord/tools/setup/garage/store.h"
 #include "supervisord/tools/setup/gateway.h"
 #include "supervisord/tools/setup/http.h"
 #include "supervisord/tools/setup/nodes.h"
@@ -178,7 +179,8 @@ int setup_questions_complete(const struct setup_machine *machine, struct setup_o
 {
     const struct setup_answers *guess = &machine->guessed_values;
     struct setup_answers *answers = &options->answers, defaults = {.node_count = 0};
-    const bool checks_storage = options->garage_config_path || concerns_storage(machine, answers);
+    const bool has_s3_setting = setup_answers_has_s3_setting(answers);
+    bool checks_storage = options->garage_config_path || concerns_storage(machine, answers);
 
     memcpy(defaults.vrid, guess->vrid, sizeof(defaults.vrid));
     memcpy(defaults.port, guess->port, sizeof(defaults.port));
@@ -195,7 +197,11 @@ int setup_questions_complete(const struct setup_machine *machine, struct setup_o
     if (r < 0)
         return r;
     detect_gateway(machine, answers);
-    if (!checks_storage)
+    const int is_managed = setup_garage_store_choose(machine, options, is_interactive, err);
+    if (is_managed < 0)
+        return is_managed;
+    checks_storage &= !is_managed || has_s3_setting;
+    if (!checks_storage && !is_managed)
         setup_store_warn_about_configured_garage(machine);
     const int has_bucket =
         checks_storage ? complete_storage(machine, options, is_interactive, err) : 1;

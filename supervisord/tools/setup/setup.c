@@ -102,6 +102,11 @@ static int check_option_combination(const struct setup_options *options, struct 
          options->join_source))
         return err_set(err, EINVAL,
                        "--folder cannot be combined with --join or with options for S3");
+    if (options->store_directory[0] != '\0' &&
+        (setup_answers_has_s3_setting(&options->answers) || options->garage_config_path ||
+         options->answers.directory[0] != '\0' || options->join_source))
+        return err_set(err, EINVAL,
+                       "--create-store cannot be combined with --join, --folder or options for S3");
     if (!options->certificate_path != !options->private_key_path)
         return err_set(err, EINVAL, "--certificate and --certificate-key must be used together");
     if (options->certificate_path && options->dns_name_count > 0)

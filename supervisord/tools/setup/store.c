@@ -267,6 +267,8 @@ static void format_group(const struct settings_store *store, struct strbuf *text
         strbuf_format(text, "health_url = \"%s\"; ", store->health_url);
     if (store->peer_port_count > 0)
         strbuf_format(text, "peer_ports = ( %u ); ", store->peer_ports[0]);
+    if (store->managed_directory[0] != '\0')
+        strbuf_format(text, "managed_directory = \"%s\"; ", store->managed_directory);
     strbuf_add(text, "}");
 }
 

@@ -6,21 +6,24 @@
 
 #include <json.h>
 
+#include "base/cleanup.h"
 #include "base/file.h"
 #include "base/monotime.h"
 #include "base/net/tcp_probe.h"
 #include "supervisord/distribution/registry_binary.h"
+#include "supervisord/issuer/token.h"
 #include "supervisord/tools/admin/certificate.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/invite.h"
 #include "supervisord/tools/admin/shared.h"
 #include "supervisord/tools/setup/http.h"
 
-#define JOIN_PATH           "/run/regha/join" /* Holds secrets; /run is cleared at boot. */
-#define REGISTRY_TIMEOUT_NS (30 * NS_PER_S)
-#define PEER_TIMEOUT_NS     (15 * NS_PER_S)
-#define LOGIN_BYTES         1024
-#define URL_BYTES           (ADDRESS_TEXT_BYTES + REGISTRY_LISTEN_ADDRESS_BYTES + 32)
+#define JOIN_PATH             "/run/regha/join" /* Holds secrets; /run is cleared at boot. */
+#define REGISTRY_TIMEOUT_NS   (30 * NS_PER_S)
+#define PEER_TIMEOUT_NS       (15 * NS_PER_S)
+#define PUSH_TOKEN_LIFETIME_S 60
+#define LOGIN_BYTES           1024
+#define URL_BYTES             (ADDRESS_TEXT_BYTES + REGISTRY_LISTEN_ADDRESS_BYTES + 32)
 
 static const char *get_sudo_prefix(void)
 {
@@ -76,22 +79,35 @@ static const char *format_url(const struct setup_plan *plan, const char *host, c
     return url;
 }
 
-/* With roles, the probes' login only shows that the image exists. A new user can also push it. */
+/* With roles, the probes' login cannot push, and a node that joins knows no other password. */
+static char *sign_push_token(const char *key_path)
+{
+    static const struct issuer_scopes scopes = {
+        1, {{"regha/any", ISSUER_ACTION_PULL | ISSUER_ACTION_PUSH}}};
+    CLEANUP(file_free) struct file key = {.bytes = NULL};
+    struct issuer_signer signer = {.key = NULL};
+    struct err ignored_err;
+    char *token = NULL;
+
+    if (file_read(key_path, ADMIN_SNAPSHOT_FILE_BYTES_MAX, &key, &ignored_err) == 0 &&
+        issuer_token_load_signer(key.bytes, &signer, &ignored_err) == 0)
+        token = issuer_token_sign(&signer, "regha-setup", &scopes, PUSH_TOKEN_LIFETIME_S);
+    issuer_token_free_signer(&signer);
+    return token;
+}
+
 static void push_probe_image(const struct setup_plan *plan)
 {
     const struct registry_config_info *registry = &plan->registry;
-    char url[URL_BYTES], issuer_url[URL_BYTES], path[PATH_MAX], login[LOGIN_BYTES] = "";
+    CLEANUP(cleanup_free_string)
+    char *token = registry->has_roles ? sign_push_token(registry->signing_key_path) : NULL;
+    char url[URL_BYTES], path[PATH_MAX], login[LOGIN_BYTES] = "";
 
     snprintf(path, sizeof(path), ADMIN_CREDENTIALS_DIR "/" SETTINGS_PROBE_CREDENTIAL_FORMAT,
              plan->settings->registries[0].params.name);
-    if (plan->password.text[0] != '\0')
-        snprintf(login, sizeof(login), "%s:%s", plan->options->login_user, plan->password.text);
-    else if (file_read_start(path, login, sizeof(login)) > 0)
+    if (!token && file_read_start(path, login, sizeof(login)) > 0)
         login[strcspn(login, "\r\n")] = '\0';
-    snprintf(issuer_url, sizeof(issuer_url), "%s://127.0.0.1:%u",
-             registry->uses_tls ? "https" : "http", registry->issuer_port);
-    const int r = setup_http_push_probe_image(format_url(plan, "127.0.0.1", url),
-                                              registry->has_roles ? issuer_url : NULL,
+    const int r = setup_http_push_probe_image(format_url(plan, "127.0.0.1", url), token,
                                               login[0] != '\0' ? login : NULL);
     explicit_bzero(login, sizeof(login));
     if (r < 0)
@@ -111,7 +127,7 @@ static void wait_for_registry(const struct setup_plan *plan, const char *url)
         admin_daemon_pause();
     }
     printf("\nThe registry answers at %s.\n", url);
-    if (plan->tests_bucket || plan->changes_directory ||
+    if (plan->changes_layout || plan->tests_bucket || plan->changes_directory ||
         (plan->starts_reghad && !plan->machine->join))
         push_probe_image(plan);
 }
@@ -178,7 +194,12 @@ int setup_summary_report(struct setup_plan *plan, struct admin_call *call, struc
         return r;
     if (has_registry)
         add_to_json(call, "url", format_url(plan, plan->options->answers.virtual_address, url));
-    if (has_registry && is_running)
+    const int has_storage = plan->changes_layout && is_running
+                                ? setup_garage_store_join_layout(&plan->garage, call, err)
+                                : 1;
+    if (has_storage < 0)
+        return has_storage;
+    if (has_registry && is_running && has_storage)
         wait_for_registry(plan, url);
     if (plan->machine->join)
         return 0;

@@ -84,6 +84,9 @@ static bool inject_node_fault(int code)
     case HEALTH_CODE_NODE_REMOVED:
         world->outdated.state = OUTDATED_REMOVED;
         return true;
+    case HEALTH_CODE_STORE_UNFINISHED:
+        snprintf(world->pending_store_work, sizeof(world->pending_store_work), "is being changed");
+        return true;
     case HEALTH_CODE_CLUSTER_KEY_MISSING:
         world->lacks_cluster_key = true;
         return true;

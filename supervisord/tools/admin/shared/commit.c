@@ -7,6 +7,7 @@
 #include <json.h>
 
 #include "base/string_list.h"
+#include "supervisord/settings/managed_store.h"
 #include "supervisord/tools/admin/config/trial.h"
 #include "supervisord/tools/admin/shared/descent.h"
 #include "supervisord/tools/admin/shared/seal.h"
@@ -129,12 +130,25 @@ int admin_commit_check(const struct admin_commit *commit, struct err *err)
     return 0;
 }
 
+/* Such a change must pass while the storage, and therefore every registry, does not work yet. */
+static bool changes_only_store_record(const struct admin_commit *commit)
+{
+    struct admin_snapshot old = commit->state->generation.files, new = *commit->files;
+
+    admin_snapshot_remove(&old, MANAGED_STORE_RECORD);
+    admin_snapshot_remove(&new, MANAGED_STORE_RECORD);
+    admin_snapshot_remove(&old, MANAGED_STORE_PENDING);
+    admin_snapshot_remove(&new, MANAGED_STORE_PENDING);
+    return !admin_snapshot_differs(&old, &new, "");
+}
+
 static struct admin_step_change plan_change(const struct admin_commit *commit)
 {
     struct admin_step_change change = {
         .needs_all_nodes = needs_all_nodes(commit),
         .may_lose_nodes = !admin_snapshot_differs(&commit->state->generation.files, commit->files,
                                                   ADMIN_REGHA_DIR "/"),
+        .skips_registries = changes_only_store_record(commit),
         .must_serve = commit->writer->cluster.is_serving && !commit->call->is_forced,
         .observation_ns = is_same_file(commit, ADMIN_REGHA_CONF) ? 0 : OBSERVATION_NS};
 
@@ -250,7 +264,7 @@ int admin_commit_run(const struct admin_commit *commit, struct err *err)
     if (r < 0 || !(generation.flags & ADMIN_GENERATION_TRIAL))
         return r;
     report_lacking_nodes(commit, members);
-    if (!commit->writer->cluster.is_serving)
+    if (!commit->writer->cluster.is_serving && !change.skips_registries)
         fputs("Warning: the registry is not ready on any node; see reghactl show health\n",
               commit->call->out);
     if (!commit->call->is_brief)

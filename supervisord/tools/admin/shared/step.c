@@ -188,7 +188,8 @@ static struct admin_step run_trial(struct admin_step_state *state,
     if (change->stage == ADMIN_STEP_STAGE_CONFIRMING)
         return offer(inputs, ADMIN_STEP_CONFIRM, "");
     /* A removed node has already left, so its removal is not undone because of a registry. */
-    if (is_serving_stage || (inputs->cluster_flags & ADMIN_GENERATION_REMOVAL)) {
+    if (is_serving_stage || change->skips_registries ||
+        (inputs->cluster_flags & ADMIN_GENERATION_REMOVAL)) {
         enter_stage(change, ADMIN_STEP_STAGE_CONFIRMING, inputs->now);
         return run_trial(state, inputs);
     }

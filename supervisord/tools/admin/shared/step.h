@@ -107,9 +107,10 @@ enum admin_step_stage {
 /* The proposer's change. Node masks are indexed like the new regha.conf. */
 struct admin_step_change {
     uint32_t awaited_nodes;
-    bool needs_all_nodes; /* Otherwise a majority suffices, unless the change breaks a node. */
-    bool may_lose_nodes;  /* reghad's files are unchanged, so the change cannot cut a node off. */
-    bool must_serve;      /* The registries were ready before, and --force was not given. */
+    bool needs_all_nodes;  /* Otherwise a majority suffices, unless the change breaks a node. */
+    bool may_lose_nodes;   /* reghad's files are unchanged, so the change cannot cut a node off. */
+    bool skips_registries; /* The change cannot affect them. */
+    bool must_serve;       /* The registries were ready before, and --force was not given. */
     int64_t observation_ns;
 
     /* Maintained by this module. */

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * managed_store - the shared files of a Garage that regha has created.
+ *
+ * regha changes that Garage only while regha.conf has the key store.managed_directory.
+ */
+#ifndef SUPERVISORD_SETTINGS_MANAGED_STORE_H
+#define SUPERVISORD_SETTINGS_MANAGED_STORE_H
+
+#define MANAGED_STORE_DIR         "/etc/regha/garage"
+#define MANAGED_STORE_RPC_SECRET  MANAGED_STORE_DIR "/rpc.secret"
+#define MANAGED_STORE_ADMIN_TOKEN MANAGED_STORE_DIR "/admin.token"
+/* Random, and also in the directory of each server, so that no other cluster's data is adopted. */
+#define MANAGED_STORE_ID     MANAGED_STORE_DIR "/id"
+#define MANAGED_STORE_RECORD MANAGED_STORE_DIR "/layout.json"
+/* Exists while the record is unfinished. Its one line completes the sentence "the storage ...". */
+#define MANAGED_STORE_PENDING       MANAGED_STORE_DIR "/pending"
+#define MANAGED_STORE_PENDING_BYTES 160
+
+#define MANAGED_STORE_COPIES     3
+#define MANAGED_STORE_S3_PORT    3900
+#define MANAGED_STORE_RPC_PORT   3901
+#define MANAGED_STORE_ADMIN_PORT 3903
+
+#endif

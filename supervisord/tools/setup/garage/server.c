@@ -1,0 +1,339 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/setup/garage/server.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <pwd.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "base/file.h"
+#include "base/macro.h"
+#include "base/net/tcp_probe.h"
+#include "base/os/privileges.h"
+#include "supervisord/settings/garage_toml.h"
+#include "supervisord/settings/managed_store.h"
+#include "supervisord/tools/admin/config/daemon.h"
+#include "supervisord/tools/admin/config/disk.h"
+#include "supervisord/tools/setup/command.h"
+#include "supervisord/tools/setup/garage/config.h"
+
+#define UNIT             "garage.service"
+#define UNIT_PATH        "/etc/systemd/system/" UNIT
+#define ID_FILE_NAME     "regha-store-id"
+#define START_TIMEOUT_NS (60 * NS_PER_S)
+#define COMMAND_BYTES    (PATH_MAX + 64)
+#define NOT_OURS         "regha changes only a Garage that it has created; "
+
+static const char *const subdirectories[] = {"meta", "data"};
+
+static const char *format_path(const struct setup_garage_server *server, const char *name,
+                               char path[PATH_MAX])
+{
+    snprintf(path, PATH_MAX, "%s/%s", admin_store_files_get_directory(server->settings), name);
+    return path;
+}
+
+/* Returns "" if the file cannot be read. */
+static const char *read_text(const char *path, struct file *file)
+{
+    struct err ignored_err;
+
+    return file_read(path, GARAGE_TOML_BYTES_MAX, file, &ignored_err) == 0 ? file->bytes : "";
+}
+
+static void format_peers(const struct setup_garage_server *server, struct strbuf *line)
+{
+    const struct admin_layout_record *record = &server->files.record;
+    char host[ADDRESS_TEXT_BYTES];
+
+    strbuf_add(line, SETUP_GARAGE_PEERS_KEY "[");
+    for (size_t i = 0; i < record->role_count; i++) {
+        const int node = settings_find_node(server->settings, record->roles[i].node);
+
+        if (node == SETTINGS_NO_NODE)
+            continue;
+        strbuf_format(line, "\"%s@", record->roles[i].id);
+        setup_garage_config_format_rpc_address(
+            address_format_host(&server->settings->nodes[node].address, host), line);
+        strbuf_add(line, "\", ");
+    }
+    strbuf_add(line, "]\n");
+}
+
+struct texts {
+    char toml[SETUP_GARAGE_TEXT_BYTES], unit[SETUP_GARAGE_TEXT_BYTES];
+};
+
+static void format_texts(const struct setup_garage_server *server, bool has_peers,
+                         struct texts *ret_texts)
+{
+    const struct settings *settings = server->settings;
+    char host[ADDRESS_TEXT_BYTES], peers_text[SETUP_GARAGE_TEXT_BYTES / 2] = "";
+    struct strbuf peers = strbuf_from_buffer(peers_text, sizeof(peers_text));
+    struct strbuf toml = strbuf_from_buffer(ret_texts->toml, sizeof(ret_texts->toml));
+    struct strbuf unit = strbuf_from_buffer(ret_texts->unit, sizeof(ret_texts->unit));
+    const struct setup_garage_config config = {
+        .program = server->program,
+        .directory = admin_store_files_get_directory(settings),
+        .host = address_format_host(&settings->nodes[settings->self_index].address, host),
+        .rpc_secret = server->files.rpc_secret,
+        .admin_token = server->files.api.token,
+        .peers = peers_text};
+
+    if (has_peers)
+        format_peers(server, &peers);
+    setup_garage_config_format_toml(&config, &toml);
+    setup_garage_config_format_unit(&config, &unit);
+}
+
+/* Inspection. */
+
+/* Some builds print a commit instead of a version, so the version of the admin API counts. */
+static int check_program(const char *program, struct err *err)
+{
+    const char *problem = setup_garage_config_validate_path(program);
+    char command[COMMAND_BYTES], schema[4096];
+
+    if (problem)
+        return err_set(err, EINVAL, "the path of Garage %s", problem);
+    if (access(program, X_OK) < 0)
+        return err_set(err, ENOENT,
+                       "%s is not a program; install Garage 2 (see regha-install(7)), or name it "
+                       "with --garage",
+                       program);
+    if (strcmp(strrchr(program, '/'), "/garage") != 0)
+        return err_set(err, EINVAL, "%s must be named garage, or regha cannot find its process",
+                       program);
+    snprintf(command, sizeof(command), "%s admin-api-schema", program);
+    return setup_command_query(command, schema, sizeof(schema)) &&
+                   strstr(schema, "\"version\": \"v2.")
+               ? 0
+               : err_set(err, ENOTSUP, "%s is not Garage 2, or cannot run on this machine",
+                         program);
+}
+
+static int choose_program(struct setup_garage_server *server, const char *unit, struct err *err)
+{
+    const char *in_use = strstr(unit, "\nExecStart=");
+    const char *program = server->requested_program;
+
+    if (!program && in_use)
+        program = in_use + strlen("\nExecStart=");
+    if (!program)
+        program = access("/usr/local/bin/garage", X_OK) == 0 ? "/usr/local/bin/garage"
+                                                             : "/usr/bin/garage";
+    snprintf(server->program, sizeof(server->program), "%.*s",
+             (int)(server->requested_program ? strlen(program) : strcspn(program, " \n")), program);
+    return check_program(server->program, err);
+}
+
+static int check_no_other_garage(const char *toml, const char *unit, struct err *err)
+{
+    static const uint16_t ports[] = {MANAGED_STORE_S3_PORT, MANAGED_STORE_RPC_PORT,
+                                     MANAGED_STORE_ADMIN_PORT};
+    const struct address loopback = address_from_ipv4((struct in_addr){htonl(INADDR_LOOPBACK)});
+    char ignored[1];
+
+    if (access(GARAGE_TOML_PATH, F_OK) == 0 &&
+        !setup_garage_config_has_lines(toml, SETUP_GARAGE_MARKER))
+        return err_set(err, EEXIST, NOT_OURS GARAGE_TOML_PATH " is not from setup");
+    if (setup_garage_config_has_lines(unit, SETUP_GARAGE_MARKER))
+        return 0;
+    if (setup_command_query("systemctl cat " UNIT, ignored, sizeof(ignored)))
+        return err_set(err, EEXIST, NOT_OURS "the unit " UNIT " is not from setup");
+    for (size_t i = 0; i < ARRAY_SIZE(ports); i++)
+        if (tcp_probe_connect(&loopback, ports[i]) == TCP_PROBE_CONNECTED)
+            return err_set(err, EEXIST, NOT_OURS "another program listens on port %u", ports[i]);
+    return 0;
+}
+
+/* The data of another cluster would merge its layout into this one. */
+static int inspect_directory(struct setup_garage_server *server, struct err *err)
+{
+    const char *directory = admin_store_files_get_directory(server->settings);
+    const char *problem = setup_garage_config_validate_path(directory);
+    CLEANUP(file_free) struct file file = {.bytes = NULL};
+    char path[PATH_MAX];
+    const bool is_ours =
+        strcmp(read_text(format_path(server, ID_FILE_NAME, path), &file), server->files.id) == 0;
+
+    if (problem)
+        return err_set(err, EINVAL, "the storage directory %s", problem);
+    for (size_t i = 0; i < ARRAY_SIZE(subdirectories); i++) {
+        const bool exists = access(format_path(server, subdirectories[i], path), F_OK) == 0;
+
+        if (exists && !is_ours)
+            return err_set(err, EEXIST, NOT_OURS "%s is not this cluster's, so move it away", path);
+        server->creates_directories |= !exists;
+    }
+    if (server->creates_directories && !server->may_be_empty)
+        return err_set(err, ENOENT,
+                       "%s lacks this node's storage; mount its disk, or for a new disk run "
+                       "`reghactl node replace %s` on another node",
+                       directory, settings_get_local_node_name(server->settings));
+    return 0;
+}
+
+int setup_garage_server_inspect(struct setup_garage_server *server,
+                                const struct admin_snapshot *files, struct err *err)
+{
+    CLEANUP(file_free) struct file toml_file = {.bytes = NULL};
+    CLEANUP(file_free) struct file unit_file = {.bytes = NULL};
+    const char *toml = read_text(GARAGE_TOML_PATH, &toml_file);
+    const char *unit = read_text(UNIT_PATH, &unit_file);
+    struct texts wanted;
+
+    if (!setup_command_has_systemd())
+        return err_set(err, ENOTSUP, "regha can run Garage only on a machine with systemd");
+    int r = admin_store_files_read(files, &server->files, err);
+    /* Before the first layout, no server has data. */
+    server->may_be_empty |= server->files.record.version == 0;
+    if (r == 0)
+        r = check_no_other_garage(toml, unit, err);
+    if (r == 0)
+        r = choose_program(server, unit, err);
+    if (r == 0)
+        r = inspect_directory(server, err);
+    if (r < 0)
+        return r;
+    format_texts(server, false, &wanted);
+    server->writes_config = !setup_garage_config_has_lines(toml, wanted.toml);
+    server->writes_unit = !setup_garage_config_has_lines(unit, wanted.unit);
+    struct admin_layout_status status;
+    struct err ignored_err;
+    server->starts = server->creates_directories || server->writes_config || server->writes_unit ||
+                     !setup_command_check_unit_state("is-enabled", UNIT) ||
+                     admin_api_get_status(&server->files.api, NULL, &status, &ignored_err) < 0;
+    return 0;
+}
+
+void setup_garage_server_print_plan(const struct setup_garage_server *server, FILE *out)
+{
+    if (server->creates_directories)
+        fprintf(out,
+                "  store this node's copy of the images in %s, as the user " SETUP_GARAGE_USER "\n",
+                admin_store_files_get_directory(server->settings));
+    if (server->writes_config)
+        fputs("  write " GARAGE_TOML_PATH "\n", out);
+    if (server->writes_unit)
+        fprintf(out, "  write " UNIT_PATH ", which runs %s\n", server->program);
+    if (server->starts)
+        fputs("  enable and (re)start " UNIT "\n", out);
+}
+
+/* Installation. */
+
+static int write_file(const char *path, const char *text, mode_t mode, struct err *err)
+{
+    struct file_replace_params params = {
+        .path = path,
+        .mode = mode,
+        .flags = FILE_REPLACE_FSYNC_FILE | FILE_REPLACE_FSYNC_DIRECTORY | FILE_REPLACE_SET_OWNER |
+                 FILE_REPLACE_IGNORE_UMASK};
+    uid_t ignored_uid;
+    int r = privileges_lookup_user(SETUP_GARAGE_USER, &ignored_uid, &params.group, err);
+
+    if (r < 0)
+        return r;
+    r = file_make_parent_dirs(path);
+    if (r == 0)
+        r = file_replace(AT_FDCWD, &params, text, strlen(text));
+    return r < 0 ? err_set(err, -r, "cannot write %s: %s", path, strerror(-r)) : 0;
+}
+
+/* After a reinstallation of the machine, the user may have another ID than its files. */
+static int prepare_directories(const struct setup_garage_server *server, struct err *err)
+{
+    char path[PATH_MAX], command[COMMAND_BYTES];
+    uid_t uid;
+    gid_t gid;
+    struct stat status;
+    int r = privileges_lookup_user(SETUP_GARAGE_USER, &uid, &gid, err);
+
+    if (r == 0 && server->creates_directories)
+        r = write_file(format_path(server, ID_FILE_NAME, path), server->files.id, 0644, err);
+    for (size_t i = 0; r == 0 && i < ARRAY_SIZE(subdirectories); i++) {
+        if (mkdir(format_path(server, subdirectories[i], path), 0700) < 0 && errno != EEXIST)
+            return err_set_from_errno(err, "cannot create %s", path);
+        snprintf(command, sizeof(command), "chown -R " SETUP_GARAGE_USER ": %s", path);
+        if (stat(path, &status) < 0 || status.st_uid != uid)
+            r = setup_command_run(command, err);
+    }
+    return r;
+}
+
+static int write_files(const struct setup_garage_server *server, struct err *err)
+{
+    struct texts texts;
+    int r = 0;
+
+    format_texts(server, true, &texts);
+    if (server->writes_config && access(GARAGE_TOML_PATH, F_OK) == 0)
+        r = admin_disk_keep_copy(GARAGE_TOML_PATH, stdout, err);
+    if (r == 0 && server->writes_config)
+        r = write_file(GARAGE_TOML_PATH, texts.toml, 0640, err);
+    if (r == 0 && server->writes_unit)
+        r = write_file(UNIT_PATH, texts.unit, 0644, err);
+    explicit_bzero(&texts, sizeof(texts));
+    return r;
+}
+
+static int start(const struct setup_garage_server *server, struct err *err)
+{
+    int r = getpwnam(SETUP_GARAGE_USER)
+                ? 0
+                : setup_command_run("useradd --system --user-group --home-dir /nonexistent --shell "
+                                    "/usr/sbin/nologin " SETUP_GARAGE_USER,
+                                    err);
+
+    if (r == 0)
+        r = prepare_directories(server, err);
+    if (r == 0)
+        r = write_files(server, err);
+    /* This also makes systemd read the unit. */
+    if (r == 0)
+        r = setup_command_run_systemctl("enable", UNIT, err);
+    return r < 0 ? r : setup_command_run_systemctl("restart", UNIT, err);
+}
+
+int setup_garage_server_install(const struct setup_garage_server *server,
+                                struct admin_layout_status *ret_status, struct err *err)
+{
+    int r = server->starts ? start(server, err) : 0;
+    const struct monotime deadline = monotime_add(monotime_now(), START_TIMEOUT_NS);
+
+    if (r < 0)
+        return r;
+    while ((r = admin_api_get_status(&server->files.api, NULL, ret_status, err)) == -ECONNREFUSED &&
+           !monotime_is_deadline_reached(deadline, monotime_now()))
+        admin_daemon_pause();
+    /* Garage does not flush the key that identifies the server. */
+    if (server->starts)
+        sync();
+    return r;
+}
+
+int setup_garage_server_save_peers(const struct setup_garage_server *server, struct err *err)
+{
+    CLEANUP(file_free) struct file file = {.bytes = NULL};
+    CLEANUP(cleanup_free_string) char *text = NULL;
+    const char *toml = read_text(GARAGE_TOML_PATH, &file);
+    const char *start_of_line = strstr(toml, "\n" SETUP_GARAGE_PEERS_KEY);
+    const char *rest = start_of_line ? strstr(start_of_line, "]\n") : NULL;
+    char line[SETUP_GARAGE_TEXT_BYTES / 2];
+    struct strbuf peers = strbuf_from_buffer(line, sizeof(line));
+
+    format_peers(server, &peers);
+    if (!rest || setup_garage_config_has_lines(toml, line))
+        return 0;
+    if (asprintf(&text, "%.*s\n%s%s", (int)(start_of_line - toml), toml, line, rest + 2) < 0)
+        return err_set(err, ENOMEM, "out of memory");
+    const int r = write_file(GARAGE_TOML_PATH, text, 0640, err);
+    /* The running server knows these peers, so a newer file must not suggest a restart. */
+    const struct timespec times[] = {file.stat.st_atim, file.stat.st_mtim};
+    if (r == 0)
+        (void)utimensat(AT_FDCWD, GARAGE_TOML_PATH, times, 0);
+    return r;
+}

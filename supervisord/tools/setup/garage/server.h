@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * server - installs and starts this node's server of the Garage that regha creates.
+ *
+ * It never touches a server, a file or a directory of a different origin, and deletes nothing.
+ */
+#ifndef SUPERVISORD_SETUP_GARAGE_SERVER_H
+#define SUPERVISORD_SETUP_GARAGE_SERVER_H
+
+#include <limits.h>
+
+#include "supervisord/tools/admin/store/files.h"
+
+struct setup_garage_server {
+    /* Set by the caller. */
+    const struct settings *settings;
+    const char *requested_program; /* NULL selects the program in use, or an installed one. */
+    bool may_be_empty;             /* This node founds or joins the cluster. */
+
+    struct admin_store_files files;
+    char program[PATH_MAX];
+    bool creates_directories, writes_config, writes_unit, starts;
+};
+
+/* Finds out what setup_garage_server_install() has to do. Changes nothing. */
+int setup_garage_server_inspect(struct setup_garage_server *server,
+                                const struct admin_snapshot *files, struct err *err);
+
+void setup_garage_server_print_plan(const struct setup_garage_server *server, FILE *out);
+
+/* Waits until the server answers, and returns its status. */
+int setup_garage_server_install(const struct setup_garage_server *server,
+                                struct admin_layout_status *ret_status, struct err *err);
+
+/* Saves the servers of `server->files.record` for the next start. */
+int setup_garage_server_save_peers(const struct setup_garage_server *server, struct err *err);
+
+#endif

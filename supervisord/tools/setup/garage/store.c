@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/setup/garage/store.h"
+
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <sodium.h>
+
+#include "base/net/tcp_probe.h"
+#include "base/net/url.h"
+#include "supervisord/settings/garage_toml.h"
+#include "supervisord/settings/managed_store.h"
+#include "supervisord/tools/admin/shared.h"
+#include "supervisord/tools/admin/store/update.h"
+#include "supervisord/tools/setup/garage/config.h"
+#include "supervisord/tools/setup/prompt.h"
+#include "supervisord/tools/setup/store.h"
+
+#define DEFAULT_DIRECTORY "/var/lib/garage"
+#define FEW_NODES_TEXT                                                                              \
+    "regha creates a storage only on three or more machines: with fewer, a failed machine stops "   \
+    "the pushes or loses images. With one machine, use --folder. With two, use --folder on a file " \
+    "server, or --s3, or add a third"
+
+static bool has_no_storage(const struct setup_machine *machine, const struct setup_options *options)
+{
+    const struct address loopback = address_from_ipv4((struct in_addr){htonl(INADDR_LOOPBACK)});
+
+    if (machine->join || setup_machine_is_configured(machine) ||
+        !machine->needs_new_registry_config || options->answers.directory[0] != '\0' ||
+        options->garage_config_path || setup_answers_has_s3_setting(&options->answers) ||
+        access(GARAGE_TOML_PATH, F_OK) == 0 || machine->guessed_values.node_count > 1)
+        return false;
+    for (enum store_kind kind = 0; kind < STORE_KIND_COUNT; kind++)
+        if (store_kind_get(kind)->s3_port != 0 &&
+            tcp_probe_connect(&loopback, store_kind_get(kind)->s3_port) == TCP_PROBE_CONNECTED)
+            return false;
+    return true;
+}
+
+static int prompt_directory(struct setup_options *options, struct err *err)
+{
+    const char *problem;
+
+    puts("No storage server runs on this machine, so regha will keep a copy of the images on each "
+         "node,\nwith Garage. To use another storage, start setup again with --s3 or --folder.");
+    do {
+        snprintf(options->store_directory, sizeof(options->store_directory), DEFAULT_DIRECTORY);
+        if (!setup_prompt_text("Directory for the images on each node", options->store_directory,
+                               sizeof(options->store_directory)))
+            return err_set(err, ECANCELED, SETUP_PROMPT_NO_ANSWER);
+        problem = setup_garage_config_validate_path(options->store_directory);
+        if (problem)
+            printf("  the directory %s\n", problem);
+    } while (problem);
+    return 0;
+}
+
+/* Garage accepts only keys of this form. */
+static void generate_s3_key(struct setup_answers *answers)
+{
+    uint8_t id[12], secret[32];
+
+    randombytes_buf(id, sizeof(id));
+    randombytes_buf(secret, sizeof(secret));
+    memcpy(answers->access_key, "GK", 2);
+    sodium_bin2hex(answers->access_key + 2, sizeof(answers->access_key) - 2, id, sizeof(id));
+    sodium_bin2hex(answers->secret_key, sizeof(answers->secret_key), secret, sizeof(secret));
+}
+
+static int create(const struct setup_machine *machine, struct setup_options *options,
+                  struct err *err)
+{
+    struct setup_answers *answers = &options->answers;
+    const char *problem = setup_garage_config_validate_path(options->store_directory);
+
+    if (problem)
+        return err_set(err, EINVAL, "the directory of --create-store %s", problem);
+    if (answers->node_count < MANAGED_STORE_COPIES)
+        return err_set(err, EINVAL, FEW_NODES_TEXT);
+    if (answers->secret_key[0] == '\0')
+        generate_s3_key(answers);
+    snprintf(answers->minio_url, sizeof(answers->minio_url), "http://127.0.0.1:%d",
+             MANAGED_STORE_S3_PORT);
+    snprintf(answers->region, sizeof(answers->region), SETUP_GARAGE_REGION);
+    setup_answers_fill_missing(answers, &machine->guessed_values);
+    answers->store = (struct settings_store){
+        .kind = STORE_KIND_GARAGE, .is_consistent = true, .spare_node_count = 1};
+    memcpy(answers->store.managed_directory, options->store_directory,
+           sizeof(answers->store.managed_directory));
+    return 0;
+}
+
+int setup_garage_store_choose(const struct setup_machine *machine, struct setup_options *options,
+                              bool is_interactive, struct err *err)
+{
+    const char *configured = admin_store_files_get_directory(machine->settings);
+    char *directory = options->store_directory;
+
+    if (is_interactive && directory[0] == '\0' && has_no_storage(machine, options)) {
+        const int r = options->answers.node_count < MANAGED_STORE_COPIES
+                          ? err_set(err, EINVAL, "no storage answers. " FEW_NODES_TEXT)
+                          : prompt_directory(options, err);
+        if (r < 0)
+            return r;
+    }
+    for (size_t length = strlen(directory); length > 1 && directory[length - 1] == '/';)
+        directory[--length] = '\0';
+    if (!configured && directory[0] == '\0')
+        return options->garage_program && !machine->join
+                   ? err_set(err, EINVAL, "--garage needs --create-store")
+                   : 0;
+    if (directory[0] != '\0' && setup_machine_is_configured(machine) &&
+        strcmp(directory, configured ? configured : "") != 0)
+        return err_set(
+            err, EEXIST,
+            "the registry already has a storage, and --create-store does not move images");
+    /* With this, a repeated setup also prints the join command again. */
+    if (!machine->join && (directory[0] != '\0' || !admin_shared_is_enabled()))
+        options->enables[SETUP_FEATURE_SHARED_CONFIG] = true;
+    /* An interrupted setup may have written only one of regha.conf and config.yml. */
+    if (configured && !machine->needs_new_registry_config)
+        return 1;
+    if (configured)
+        snprintf(directory, sizeof(options->store_directory), "%s", configured);
+    const int r = create(machine, options, err);
+    return r < 0 ? r : 1;
+}
+
+bool setup_garage_store_needs_layout(const struct setup_garage_server *server)
+{
+    const struct admin_layout_record *record = &server->files.record;
+    struct admin_layout_status status;
+    struct err ignored_err;
+
+    if (record->version == 0 || record->is_pending ||
+        admin_api_get_status(&server->files.api, NULL, &status, &ignored_err) < 0)
+        return true;
+    for (size_t i = 0; i < status.server_count; i++)
+        if (strcmp(status.servers[i].role.id, status.own_id) == 0)
+            return status.servers[i].role.node[0] == '\0';
+    return true;
+}
+
+/*
+ * Reads the files again, because a preview has other secrets. With a `status`, this node is about to
+ * found the cluster, whose files may come from a backup of servers that no longer exist.
+ */
+static int load_files(struct setup_garage_server *server, const struct admin_layout_status *status,
+                      struct err *err)
+{
+    struct admin_call call = {.is_brief = true, .is_dry_run = !status, .out = stdout};
+    struct admin_layout_record *record = &server->files.record;
+    struct admin_change *change;
+    int r = admin_change_begin(&call, &change, err);
+
+    if (r < 0)
+        return r;
+    admin_store_files_load(change);
+    r = admin_store_files_read(&change->files, &server->files, err);
+    if (r == 0 && status && status->version == 0) {
+        *record = (struct admin_layout_record){.needs_bucket = true, .role_count = 1};
+        snprintf(record->roles[0].node, sizeof(record->roles[0].node), "%s",
+                 settings_get_local_node_name(server->settings));
+        memcpy(record->roles[0].id, status->own_id, sizeof(status->own_id));
+        r = admin_store_files_write_record(change, record, err);
+    }
+    admin_change_free(change);
+    return r;
+}
+
+int setup_garage_store_start(struct setup_garage_server *server, struct err *err)
+{
+    struct admin_layout_status status;
+    int r = load_files(server, NULL, err);
+
+    if (r == 0)
+        r = setup_garage_server_install(server, &status, err);
+    if (r == 0 && !admin_shared_is_enabled())
+        r = load_files(server, &status, err);
+    return r < 0 ? r : setup_garage_server_save_peers(server, err);
+}
+
+int setup_garage_store_join_layout(struct setup_garage_server *server, struct admin_call *call,
+                                   struct err *err)
+{
+    int r = admin_store_update_run(call, NULL, 0, err);
+
+    if (r < 0)
+        return err_set(err, -r,
+                       "the storage is unfinished: %s. To continue, run `reghactl setup --yes` on "
+                       "this node",
+                       err->text);
+    if (r > 0) {
+        printf("Storage: %s\n", err->text);
+        return 0;
+    }
+    r = load_files(server, NULL, err);
+    if (r == 0)
+        r = setup_garage_server_save_peers(server, err);
+    return r < 0 ? r : 1;
+}
