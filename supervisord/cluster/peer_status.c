@@ -199,6 +199,7 @@ enum tag {
      * text, and stop reading at the NUL.
      */
     TLV_HEALTH_ISSUE = 33,
+    TLV_STORE_DISK = 34, /* Used and free bytes (8 each). */
 };
 
 #define DIGEST_BINARY_BYTES (PEER_STATUS_DIGEST_PREFIX_BYTES / 2)
@@ -499,6 +500,17 @@ static void encode_health_issue(struct writer *writer, const struct peer_status_
     append_tlv(writer, TLV_HEALTH_ISSUE, &tlv);
 }
 
+static void encode_store_disk(struct writer *writer, const struct peer_status_disk *disk)
+{
+    uint8_t bytes[16];
+    struct tlv tlv = {.write_buffer = bytes, .size_bytes = sizeof(bytes)};
+
+    tlv_put_number(&tlv, disk->used_bytes, 8);
+    tlv_put_number(&tlv, disk->free_bytes, 8);
+    if (disk->used_bytes > 0 || disk->free_bytes > 0)
+        append_tlv(writer, TLV_STORE_DISK, &tlv);
+}
+
 size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size_t size_bytes)
 {
     struct writer writer = {.bytes = bytes, .size_bytes = size_bytes};
@@ -533,6 +545,7 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
     for (size_t i = 0; i < status->lb_port_count; i++)
         encode_lb_quality(&writer, &status->lb_ports[i]);
     encode_health(&writer, &status->health);
+    encode_store_disk(&writer, &status->disk);
     /* The texts come last, so that they never displace an item that a decision depends on. */
     for (size_t i = 0; i < status->health.issue_count; i++)
         encode_health_issue(&writer, &status->health.issues[i]);
@@ -730,6 +743,13 @@ static void parse_health_issue(struct tlv *tlv, struct peer_status_health *healt
         memset(issue->code, 0, sizeof(issue->code));
 }
 
+static void parse_store_disk(struct tlv *tlv, struct peer_status_disk *disk)
+{
+    /* The fields of `show` are signed. */
+    disk->used_bytes = tlv_get_u64(tlv) & INT64_MAX;
+    disk->free_bytes = tlv_get_u64(tlv) & INT64_MAX;
+}
+
 static void parse_tlv(uint8_t tag, struct tlv *tlv, struct peer_status *status)
 {
     if (tag == TLV_NODE_STATUS)
@@ -770,6 +790,8 @@ static void parse_tlv(uint8_t tag, struct tlv *tlv, struct peer_status *status)
         parse_health(tlv, &status->health);
     else if (tag == TLV_HEALTH_ISSUE)
         parse_health_issue(tlv, &status->health);
+    else if (tag == TLV_STORE_DISK)
+        parse_store_disk(tlv, &status->disk);
     else if (tag == TLV_WALL_CLOCK)
         status->wall_clock_s = tlv_get_number(tlv, 4);
 }

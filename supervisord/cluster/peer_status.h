@@ -186,6 +186,11 @@ struct peer_status_gc_pause {
     uint32_t duration_ms; /* The whole duration of the pause, or 0 once it has expired. */
 };
 
+/* The store's disk with the least free space, for display. All zero if none is measured. */
+struct peer_status_disk {
+    uint64_t used_bytes, free_bytes;
+};
+
 struct peer_status {
     /*
      * Sequence number that changes with each update of the status. The *_age_ns fields are relative
@@ -221,6 +226,7 @@ struct peer_status {
     struct peer_status_gc_pause unrecovered_pause;
     uint32_t gc_removal_name_hash; /* The registry in which gc has begun to delete; 0 if none. */
     struct peer_status_health health;
+    struct peer_status_disk disk;
 };
 
 /* Whether the probe is UP and its last attempt succeeded. */

@@ -220,6 +220,24 @@ static void add_lb_ports_to_status(const struct core *core, struct peer_status *
     }
 }
 
+static void add_store_disk_to_status(const struct world *world, struct peer_status *status)
+{
+    uint64_t least_free = UINT64_MAX;
+
+    for (size_t i = 0; i < world->registry_count; i++) {
+        const struct world_space *space = &world->registries[i]->space;
+
+        for (size_t j = 0; j < space->disk_count; j++) {
+            const struct probe_disk_amount bytes = space->disks[j].usage.bytes;
+
+            if (bytes.total == 0 || space->disks[j].error[0] != '\0' || bytes.free >= least_free)
+                continue;
+            least_free = bytes.free;
+            status->disk = (struct peer_status_disk){bytes.total - bytes.free, bytes.free};
+        }
+    }
+}
+
 /* Builds this node's status for the heartbeats. The caller sets the serial number. */
 static void build_local_status(const struct core *core, struct peer_status *status,
                                struct monotime now)
@@ -236,6 +254,7 @@ static void build_local_status(const struct core *core, struct peer_status *stat
     advert_sources_add_to_node_status(&core->world, status);
     add_routers_to_status(&core->world, status);
     add_lb_ports_to_status(core, status);
+    add_store_disk_to_status(&core->world, status);
     status->unrecovered_pause = core->world.gc_pause.unrecovered;
     status->gc_removal_name_hash = core->world.gc_removal_name_hash;
     status->health = core->health_summary;
@@ -341,6 +360,7 @@ static bool is_status_resend_needed(const struct peer_status *status,
     }
     current_without_ages.sequence_number = previous_without_ages.sequence_number;
     current_without_ages.wall_clock_s = previous_without_ages.wall_clock_s;
+    current_without_ages.disk = previous_without_ages.disk; /* Changes with every write. */
     return memcmp(&current_without_ages, &previous_without_ages, sizeof(current_without_ages)) != 0;
 }
 

@@ -8,7 +8,7 @@
 struct cluster_row {
     const struct world_node *node;
     const char *role, *health, *registry, *storage;
-    int64_t traffic_percent;
+    int64_t traffic_percent, used_bytes, free_bytes;
 };
 
 static const char *get_role(const struct world *world, const struct world_node *node)
@@ -64,7 +64,8 @@ static struct cluster_row build_row(const struct field_context *ctx, const struc
     static const char *const level_names[PEER_STATUS_HEALTH_COUNT] = {"unknown", "well", "degraded",
                                                                       "down"};
     const bool is_reporting = node->is_local || world_node_has_recent_status(node, ctx->now);
-    struct cluster_row row = {node, "", "unreachable", "", "", FIELD_NO_VALUE};
+    struct cluster_row row = {
+        node, "", "unreachable", "", "", FIELD_NO_VALUE, FIELD_NO_VALUE, FIELD_NO_VALUE};
     struct peer_status_health health = {0};
 
     if (node->is_local)
@@ -79,6 +80,10 @@ static struct cluster_row build_row(const struct field_context *ctx, const struc
     row.traffic_percent = get_traffic_percent(ctx->world, node);
     if (is_reporting && node->status.registry_count > 0)
         row.registry = registry_message_state_name((enum registry_state)node->registry_state);
+    if (is_reporting && (node->status.disk.used_bytes > 0 || node->status.disk.free_bytes > 0)) {
+        row.used_bytes = (int64_t)node->status.disk.used_bytes;
+        row.free_bytes = (int64_t)node->status.disk.free_bytes;
+    }
     return row;
 }
 
@@ -100,6 +105,8 @@ static void write_status_page_url(const struct field_context *ctx, FILE *out)
 
 FIELD_DEFINE_STRUCT_GETTER(get_node, cluster_row, object->node)
 FIELD_DEFINE_NUMBER_GETTER(get_row_traffic_percent, cluster_row, object->traffic_percent)
+FIELD_DEFINE_NUMBER_GETTER(get_used_bytes, cluster_row, object->used_bytes)
+FIELD_DEFINE_NUMBER_GETTER(get_free_bytes, cluster_row, object->free_bytes)
 
 static const struct field cluster_fields[] = {
     {"name", "NODE", FIELD_FROM_MEMBER(STRING, world_node, settings.name),
@@ -123,6 +130,10 @@ static const struct field cluster_fields[] = {
              "load-balanced ports."},
     {"version", "VERSION", FIELD_FROM_MEMBER(OPTIONAL_STRING, world_node, version),
      .get_containing_struct = get_node, .help = "Version of regha that the node last reported."},
+    {"used_bytes", "USED", FIELD_FROM_GETTER(BYTES, get_used_bytes),
+     .help = "Used space on the node's storage disk that has the least free space."},
+    {"free_bytes", "FREE", FIELD_FROM_GETTER(BYTES, get_free_bytes),
+     .help = "Free space on that disk."},
     {.help = NULL},
 };
 

@@ -62,6 +62,7 @@ enum field_kind {
     FIELD_KIND_COUNTER_SUM,
     FIELD_KIND_NUMBER,
     FIELD_KIND_NONZERO_NUMBER, /* Number; 0 means no value. */
+    FIELD_KIND_BYTES,          /* Shown with a unit, such as "1.5 GiB". */
     FIELD_KIND_KIBIBYTES,      /* Shown in KiB, but stored and exported as a metric in bytes. */
 
     FIELD_KIND_FLAG,

@@ -96,6 +96,8 @@ static const char *format_value(const struct field *field, const struct field_va
                                           : display_format_local_time(value->number, text);
     else if (field->kind >= FIELD_KIND_DURATION)
         return display_format_duration(value->number, text);
+    else if (field->kind == FIELD_KIND_BYTES)
+        return world_gc_format_size((uint64_t)value->number, text);
     else
         snprintf(text, DISPLAY_TIME_TEXT_BYTES, "%lld",
                  (long long)value->number / (field->kind == FIELD_KIND_KIBIBYTES ? 1024 : 1));
@@ -280,6 +282,8 @@ static void write_json_value(const struct field *field, const struct field_value
         field_table_write_json_string(value->text, out);
     else if (field->kind == FIELD_KIND_FLAG)
         fputs(value->number ? "true" : "false", out);
+    else if (field->kind == FIELD_KIND_BYTES)
+        fprintf(out, "%lld", (long long)value->number);
     else if (is_number(field))
         fputs(format_value(field, value, text), out);
     else if (field->kind == FIELD_KIND_WALL_TIME && value->number != INT64_MAX)

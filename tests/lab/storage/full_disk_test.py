@@ -65,6 +65,9 @@ def test_layer_larger_than_one_nodes_free_space(cluster):
         wait_code(cluster.nodes, "storage-full")
         assert "10 minutes" in cluster.nodes[-1].ctl("show", "health", check=False).stdout
         assert cluster.nodes[-1].metric("regha_store_free_bytes", path="/srv/data") < RESERVE_MIB * MIB
+        wait_for("the free space in `show cluster`", lambda: [
+            row["free_bytes"] < RESERVE_MIB * MIB for row in cluster.nodes[0].ctl_json("show", "cluster")
+        ] == [False, False, True], 30)
         assert not client.lost()
     require_service(cluster, client)
     return f"the upload was cut with {left:.0f} of the {RESERVE_MIB} MiB reserve left"

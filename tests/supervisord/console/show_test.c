@@ -277,6 +277,9 @@ static void test_cluster_matches_golden_files(void **state)
     world_fixture_report_healthy_nodes(&fixture);
     world_fixture_add_peer_issue(&fixture, 0, 7, "disk full");
     fixture.peers[3].status.health = (struct peer_status_health){0};
+    fixture.peers[0].status.disk = (struct peer_status_disk){UINT64_C(41) << 30, UINT64_C(3) << 39};
+    fixture.peers[1].status.disk = (struct peer_status_disk){UINT64_C(41) << 30, 0};
+    fixture.peers[2].status.disk = fixture.peers[0].status.disk;
     check_golden(&(struct show_request){.world = &fixture.world, .now = fixture.now},
                  SHOW_TOPIC_CLUSTER, "cluster");
 }
