@@ -295,15 +295,17 @@ def test_opt_in(cluster):
 @pytest.mark.long
 @pytest.mark.cluster(make=Members, start=False, group="other clusters")
 def test_interrupted_removal(cluster):
-    """The command dies after n4 has left. The others roll back, and n4 rejoins as the guide describes."""
+    """The command dies after n4 has left. The others complete the removal, and n4 rejoins as the guide describes."""
     n1, n2, _, n4 = cluster.nodes
     command = n1.spawn("reghactl", "node", "remove", "n4")
     wait_for("n4 to leave", lambda: '"n4"' not in read(n4, CONF), 60, every=0.005)
     command.send(signal.SIGKILL)
-    wait_for("the rollback", lambda: "rolls back a change" in n2.log_text() and
+    wait_for("the removal", lambda: '"n4"' not in read(n2, CONF) and
              ctl(n2, "apply", "--dry-run", check=False).returncode == 0, 120, every=0.5)
-    require('"n4"' in read(n2, CONF), "the removal was not rolled back")
-    join(cluster, n4, token_of(ctl(n2, "node", "replace", "n4")))
+    require('"n4"' not in read(n2, CONF), "the removal was rolled back")
+    join(cluster, n4, token_of(ctl(n2, "node", "add", "n4", n4.address)))
+    n2.ctl("wait", "30s", "heard", "n4", seconds=40)
+    ctl(n2, "key", "rotate")  # The removal has left it unfinished.
     wait_healthy(cluster, cluster.nodes)
     can_commit(cluster, n4, cluster.nodes)
 
