@@ -378,7 +378,8 @@ static void print_advice_for_removed_nodes(const struct node_change *change)
                         : "%s is unreachable. Do not start regha there again.\n",
                     change->settings->nodes[i].name);
     if (admin_store_files_get_directory(change->settings) && !change->call->is_dry_run)
-        fputs("Also disable garage.service there. Its data directory is no longer needed.\n",
+        fputs("Also disable garage.service there. Keep its data directory until `reghactl verify "
+              "--deep` has passed without it.\n",
               change->call->out);
 }
 
