@@ -123,7 +123,7 @@ static struct address get_client_address(struct MHD_Connection *connection)
 
 static void resume(void *connection)
 {
-    MHD_resume_connection(connection);
+    http_listener_resume(connection);
 }
 
 /* A client without credentials, or with an empty name, is anonymous. */

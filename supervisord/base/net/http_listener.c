@@ -17,6 +17,7 @@
  * request.
  */
 struct client {
+    struct http_listener *listener;
     int fd; /* -1 if the slot is free. */
     struct monotime deadline;
 };
@@ -204,7 +205,7 @@ int http_listener_new(struct loop *loop, const struct http_listener_params *para
     listener->params = *params;
     loop_timer_init(&listener->timer, "http", handle_microhttpd_timer, listener);
     for (unsigned i = 0; i < params->connections_max; i++)
-        listener->clients[i].fd = -1;
+        listener->clients[i] = (struct client){.listener = listener, .fd = -1};
     listener->daemon = start_microhttpd(listener, fd);
     if (!listener->daemon)
         close(fd);
@@ -236,6 +237,17 @@ void http_listener_stop_accepting(struct http_listener *listener)
 
     if (fd >= 0)
         close(fd);
+}
+
+void http_listener_resume(struct MHD_Connection *connection)
+{
+    const union MHD_ConnectionInfo *info =
+        MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT);
+    const struct client *client = info ? info->socket_context : NULL;
+
+    MHD_resume_connection(connection);
+    if (client)
+        (void)loop_timer_set(client->listener->loop, &client->listener->timer, monotime_now());
 }
 
 void http_listener_set_timeout(struct http_listener *listener, int64_t request_timeout_ns)

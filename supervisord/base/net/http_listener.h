@@ -37,6 +37,9 @@ void http_listener_free(struct http_listener *listener);
 /* Closes the listening socket. The open connections are still served. */
 void http_listener_stop_accepting(struct http_listener *listener);
 
+/* Resumes a suspended connection. MHD_resume_connection() alone would not wake the event loop. */
+void http_listener_resume(struct MHD_Connection *connection);
+
 void http_listener_set_timeout(struct http_listener *listener, int64_t request_timeout_ns);
 
 #endif
