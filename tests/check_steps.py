@@ -147,8 +147,9 @@ KERNEL = "tests/boot/debian_kernel_test.py"
 
 def boot():
     """Machines with a real systemd."""
-    packaged = ("tests/boot/package_test.py", "tests/boot/first_pull_test.py")  # one process builds the package once
-    return [check_pytest.job(packaged[0], 1800, packaged[1], "-m", "not long"),
+    # One process builds the package once.
+    packaged = ("tests/boot/package_test.py", "tests/boot/first_pull_test.py", "tests/boot/first_pull_garage_test.py")
+    return [check_pytest.job(packaged[0], 1800, *packaged[1:], "-m", "not long"),
             ("boot/launcher", lambda summary: unit_tests(summary, "build", "unit", "-R", "^boot/")),
             *(check_pytest.job(path, 900, "-m", "not long")
               for path in check_pytest.files_with_short_tests("tests/boot") if path not in (KERNEL, *packaged))]

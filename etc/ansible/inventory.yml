@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# An example inventory for regha.yml. The hosts already run MinIO.
+# An example inventory for regha.yml.
 regha:
   hosts:
     n1: {ansible_host: 10.0.0.11}
@@ -8,9 +8,10 @@ regha:
   vars:
     ansible_become: true
     regha_package: regha.deb # the package file on the controller; omit it if regha is installed
+    regha_garage_package: garage.deb # from etc/garage-package; omit it if Garage is installed or not used
     regha_address: 10.0.0.100
-    regha_access_key: registry
+    # Setup creates the storage here. For existing S3 storage, set regha_access_key and regha_secret_key instead.
+    regha_store_directory: /var/lib/garage
     regha_user: admin
-    # Keep these two in ansible-vault.
-    regha_secret_key: "{{ vault_regha_secret_key }}"
+    # Keep secrets in ansible-vault.
     regha_password: "{{ vault_regha_password }}"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Sets up a registry with TLS, a login, roles and a shared configuration:
+# Sets up a registry with its storage, TLS, a login, roles and a shared configuration:
 #
 #   ansible-playbook -i inventory.yml [--check] regha.yml
 #
@@ -31,6 +31,20 @@
         deb: /var/cache/regha.deb
       when: regha_package is defined and not (ansible_check_mode and package_file is changed)
 
+    - name: Copy Garage's package
+      ansible.builtin.copy:
+        src: "{{ regha_garage_package }}"
+        dest: /var/cache/garage.deb
+        mode: "0644"
+      register: garage_file
+      when: regha_garage_package is defined
+
+    # A running server keeps its version until you restart it; see regha-operate(7).
+    - name: Install Garage
+      ansible.builtin.apt:
+        deb: /var/cache/garage.deb
+      when: regha_garage_package is defined and not (ansible_check_mode and garage_file is changed)
+
     - name: Look for reghactl
       ansible.builtin.shell: command -v reghactl
       register: reghactl
@@ -38,9 +52,9 @@
       changed_when: reghactl.rc != 0
       failed_when: reghactl.rc != 0 and not ansible_check_mode
 
-    - name: End the check on a host without regha
+    - name: End the check on a host that lacks a package
       ansible.builtin.meta: end_host
-      when: reghactl.rc != 0
+      when: reghactl.rc != 0 or (ansible_check_mode and garage_file is changed)
 
     - name: Find out whether the host is a member
       ansible.builtin.stat:
@@ -50,16 +64,17 @@
     # Secrets go through standard input, because every user can read a command line.
     - name: Set up the cluster on the first node
       ansible.builtin.command:
-        argv: "{{ ['reghactl', '-j', 'setup', '--yes', '--open-firewall', '--recommended'] + options + dry_run }}"
-        stdin: "{{ regha_secret_key }}"
+        argv: "{{ ['reghactl', '-j', 'setup', '--yes', '--open-firewall', '--recommended'] + options + store + dry_run }}"
+        stdin: "{{ regha_secret_key | default(omit) }}"
       vars:
+        store: >-
+          {{ ['--create-store=' + regha_store_directory] if regha_store_directory is defined
+             else ['--access-key=' + regha_access_key, '--secret-file=-'] }}
         options:
           - --shared-config # prints a join token for the other hosts in every run
           - --nodes={{ nodes }}
           - --address={{ regha_address }}
           - --login={{ regha_user }}
-          - --access-key={{ regha_access_key }}
-          - --secret-file=-
       register: cluster
       check_mode: false
       changed_when: cluster.rc == 0 and (cluster.stdout | from_json).changed

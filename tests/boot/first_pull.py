@@ -146,6 +146,8 @@ def prepare(machine, package, program):
 
 
 class Cluster:
+    has_storage = True  # the machines already run MinIO
+
     def __init__(self, release, package, folder):
         self.release, self.package, self.folder = release, package, folder
         self.load = os.getloadavg()[0]
@@ -223,6 +225,7 @@ def three_fresh_machines(cluster):
 def from_readme_to_the_first_pull(cluster):
     spans, hands = {}, cluster.hands
     install, setup, *docker = readme("The first pull")
+    install = install.replace(" ./garage_*.deb", "") if cluster.has_storage else install
     begun = time.monotonic()
 
     def lap(name):
@@ -231,7 +234,8 @@ def from_readme_to_the_first_pull(cluster):
     cluster.all(lambda terminal: terminal.run(hands.type(install)), cluster.terminals)
     lap("installed")
     told = cluster.terminals[0].run(hands.type(setup))
-    expect(f"The registry answers at https://{REGISTRY}" in told and "could not" not in told, told[-3000:])
+    outcome = f"The registry answers at https://{REGISTRY}" if cluster.has_storage else "when all nodes have joined"
+    expect(outcome in told and "could not" not in told, told[-3000:])
     lap("set up")
     join = re.search(r"^  (sudo reghactl setup --join .*)$", told, re.M)[1]
     cluster.all(lambda terminal: terminal.run(hands.paste(join)), cluster.terminals[1:])

@@ -1,53 +1,38 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""README's first pull on three fresh machines that run Garage instead of MinIO.
-
-The steps are those of first_pull.py, and Garage is
-started with the commands of regha-install(7).
-"""
+"""README's first pull on three fresh machines without storage, with the steps of first_pull.py."""
 import json
 import os
 import pathlib
-import re
-import secrets
 import shutil
 import unittest.mock
 
 import pytest
 
 import first_pull
+from created_store import DIRECTORY, make_garage_package
 from first_pull import ADDRESSES, PASSWORD, USER
-from machine import Lan, Machine, codename, fresh_root, in_root, run
+from machine import Lan, Machine, codename, fresh_root, in_root, run, wait_for
 from run import expect, from_lab, say
 
+ANSWERS = {"Addresses of all nodes": " ".join(ADDRESSES), "Directory for the images": ""}
 
-def prepare(machine, package, program):
-    machine.options += [f"--bind-ro={program}:/usr/local/bin/garage"]
+
+def prepare(machine, packages):
     machine.open()
     (machine.root / "etc/resolv.conf").unlink(missing_ok=True)
     machine.write("/etc/hosts", f"127.0.0.1 localhost\n127.0.1.1 {machine.name}\n")
     in_root(machine.root, "useradd", "--create-home", "--shell", "/bin/bash", "--groups", "sudo", USER)
     run("chroot", machine.root, "sh", "-c", f"echo {USER}:{PASSWORD} | chpasswd")
-    shutil.copy(package, machine.root / "home" / USER / pathlib.Path(package).name)
+    for package in packages:
+        shutil.copy(package, machine.root / "home" / USER / pathlib.Path(package).name)
     machine.boot()
 
 
-def start_garage(cluster):
-    """Returns the access key and the secret key."""
-    on_each_node, on_one_node, set_peers = from_lab("guide.blocks('Garage', network='10.0.0.')")
-    rpc_secret = secrets.token_hex(32)
-
-    def shell(node, script, *variables):
-        return node.run("env", "PATH=/usr/local/bin:/usr/sbin:/usr/bin", *variables, "bash", "-ec", script, seconds=180)
-
-    ids = cluster.all(lambda node: shell(node, on_each_node, f"ADDRESS={node.address}", f"RPC_SECRET={rpc_secret}"))
-    output = shell(cluster.nodes[0], on_one_node, "NODE_IDS=" + "".join(ids))
-    cluster.all(lambda node: shell(node, set_peers, "NODE_IDS=" + "".join(ids)))
-    return re.search(r"Key ID: +(\w+)", output)[1], re.search(r"Secret key: +(\w+)", output)[1]
-
-
 class Cluster(first_pull.Cluster):
+    has_storage = False
+
     def open(self):
-        program = from_lab("garage.find()")
+        packages = self.package, make_garage_package(self.folder)
         root = fresh_root(lambda text: say("   " + text), self.release)
         first_pull.fetch_dependencies(root, self.package)
         self.lan = Lan(self.undo, first_pull.CLIENT)
@@ -55,10 +40,7 @@ class Cluster(first_pull.Cluster):
             self.nodes.append(Machine(say, root, self.lan, address))
             self.undo.callback(self.nodes[-1].close)
         self.undo.callback(self.pool.shutdown)
-        self.all(lambda node: prepare(node, self.package, program))
-        key, secret = start_garage(self)
-        first_pull.ANSWERS.update({"Addresses of all nodes": " ".join(ADDRESSES), "Access key of": key,
-                                   "secret key (not shown)": secret})
+        self.all(lambda node: prepare(node, packages))
         self.terminals = [first_pull.Terminal(node, self.hands) for node in self.nodes]
         for terminal in self.terminals:
             self.undo.callback(terminal.close)
@@ -75,23 +57,47 @@ def disks_are_watched(cluster):
     for node in cluster.nodes:
         registry, = json.loads(node.run("reghactl", "-j", "show", "registries"))
         expect(registry["space"] in ("ok", "low"), registry)
+        wait_for("each node's space", lambda node=node: all(
+            row["used_bytes"] and row["free_bytes"] for row in json.loads(node.run("reghactl", "-j", "show", "cluster"))))
+
+
+def a_purge_keeps_the_images(cluster):
+    def blocks():
+        return {path for path in (node.root / DIRECTORY[1:]).glob("data/*/*/*") if ".tmp" not in path.name}
+
+    node = cluster.nodes[2]
+    (cluster.folder / "client/large").write_bytes(os.urandom(100_000))  # Garage keeps small objects in its metadata.
+    image = f"{first_pull.REGISTRY}/large"
+    cluster.client.run(f"tar -C /mnt -cf /mnt/large.tar large && docker import /mnt/large.tar {image} && docker push {image}")
+    before = wait_for("the blocks", blocks)
+    node.run("sh", "-c", "DEBIAN_FRONTEND=noninteractive apt-get purge -q -y regha", seconds=300)
+    expect(node.show("garage", "SubState") == "running", "the purge has stopped Garage")
+    node.run("sh", "-c", "DEBIAN_FRONTEND=noninteractive apt-get purge -q -y garage", seconds=300)
+    expect(before <= blocks() and (node.root / DIRECTORY[1:] / "meta/db.lmdb/data.mdb").exists(), "the purge has deleted data")
 
 
 CASES = (first_pull.three_fresh_machines, first_pull.from_readme_to_the_first_pull, first_pull.all_take_part,
-         first_pull.again_it_changes_nothing, garage_can_spare_a_node, disks_are_watched)
+         first_pull.again_it_changes_nothing, disks_are_watched, a_purge_keeps_the_images)
 
 
-@pytest.fixture(scope="module")
-def cluster(work):
+@pytest.fixture(scope="class")
+def cluster(package):
     if not from_lab("garage.find()"):
         pytest.skip("needs Garage in PATH, or micromamba")
-    package = os.environ.get("REGHA_PACKAGE") or first_pull.package_of(codename(), work)
-    with unittest.mock.patch.dict(first_pull.ANSWERS), first_pull.unopened(codename(), package, Cluster) as cluster:
+    with unittest.mock.patch.dict(first_pull.ANSWERS, ANSWERS), first_pull.unopened(codename(), package, Cluster) as cluster:
         yield cluster
+
+
+@pytest.mark.steps
+class TestUntimed:
+    @pytest.mark.parametrize("case", CASES)
+    def test_on_garage(self, cluster, case):
+        return first_pull.run_case(case, cluster)
 
 
 @pytest.mark.long
 @pytest.mark.steps
-@pytest.mark.parametrize("case", CASES)
-def test_on_garage(cluster, case):
-    return first_pull.run_case(case, cluster)
+class TestTimed:
+    @pytest.mark.parametrize("case", [*CASES[:2], first_pull.it_took_less_than_the_limit, garage_can_spare_a_node])
+    def test_on_garage(self, cluster, case):
+        return first_pull.run_case(case, cluster)

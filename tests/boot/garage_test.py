@@ -22,7 +22,7 @@ def wait_for_codes(machine, codes):
 
 @pytest.mark.long
 def test_upgraded_node_warns_until_garage_is_durable():
-    on_each_node, on_one_node, set_peers = from_lab("guide.blocks('Garage')")
+    on_each_node, on_one_node, set_peers = from_lab("recipe.garage_scripts()")
     with contextlib.closing(Machine(say)) as machine:
         def shell(script):
             return machine.run("env", "PATH=/usr/local/bin:/usr/sbin:/usr/bin", f"ADDRESS={machine.address}",

@@ -54,7 +54,7 @@ def make_build(folder, commit):
 def install(machine, package):
     """The machine has all that the package depends on."""
     shutil.copy(package, machine.root / "root/regha_1_all.deb")
-    command = f"cd /root && DEBIAN_FRONTEND=noninteractive {readme('apt install')} 2>&1"
+    command = f"cd /root && DEBIAN_FRONTEND=noninteractive {readme('apt install').partition(' ./garage')[0]} 2>&1"
     out = machine.run("sh", "-c", command, seconds=300)
     expect("regha: cannot restart" not in out, out[-500:])
     return out

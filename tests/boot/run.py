@@ -46,7 +46,7 @@ def say(text):
 
 def from_lab(expression):
     """Evaluates an expression in tests/lab/kit, whose module `machine` cannot be imported beside this directory's."""
-    done = subprocess.run([sys.executable, "-B", "-c", f"import garage, guide, json; print(json.dumps({expression}))"],
+    done = subprocess.run([sys.executable, "-B", "-c", f"import garage, guide, json, recipe; print(json.dumps({expression}))"],
                           cwd=ROOT / "tests/lab/kit", stdout=subprocess.PIPE, text=True, check=True)
     return json.loads(done.stdout)
 

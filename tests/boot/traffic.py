@@ -59,8 +59,11 @@ class Client:
             return http.client.HTTPSConnection(address, self.port, timeout=timeout, context=self.tls)
         return http.client.HTTPConnection(address, self.port, timeout=timeout)
 
+    def _authorization(self, path):
+        return authorization(self.login)
+
     def _request(self, method, path, expected, body=None, content_type="application/octet-stream"):
-        headers = {"Accept": MANIFEST_TYPE, "Content-Type": content_type, **authorization(self.login)}
+        headers = {"Accept": MANIFEST_TYPE, "Content-Type": content_type, **self._authorization(path)}
         connection = self._connect(self.address, TIMEOUT_S)
         try:
             connection.request(method, path, body, headers)

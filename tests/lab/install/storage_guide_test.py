@@ -80,9 +80,8 @@ def test_replace_a_garage_node(cluster):
 def test_make_garage_durable(cluster):
     images = push_images(cluster, "before")
     edit, convert = guide.blocks("Make Garage durable", page=OPERATE)
-    maint, node_id, ready, wait, verify = (inline("Make Garage durable", start, OPERATE) for start in (
-        "reghactl maint", "garage node id", "reghactl ready", "reghactl wait", "reghactl verify"))
-    cluster.ids = {node.name: node.shell(node_id).strip() for node in cluster.nodes}
+    maint, ready, wait, verify = (inline("Make Garage durable", start, OPERATE) for start in (
+        "reghactl maint", "reghactl ready", "reghactl wait", "reghactl verify"))
     for node in cluster.nodes:
         node.shell(f"{wait}\n{maint}\n{edit}{convert}")
         cluster.run_with_ids(node, cluster.set_peers)
@@ -96,19 +95,6 @@ def test_make_garage_durable(cluster):
     cluster.boot(cluster.nodes)
     cluster.wait_ready()
     cluster.nodes[0].shell(guide.blocks("Recover from a full outage", page=OPERATE)[0] + verify)
-    wait_pulls(cluster, images)
-
-
-@pytest.mark.cluster(make=GarageRecipe)
-def test_upgrade_the_storage(cluster):
-    images = push_images(cluster, "upgraded", 2)
-    script, count = re.subn("#.*", "systemctl restart garage", guide.blocks("Upgrade the storage", page=OPERATE)[0])
-    assert count == 1
-    cluster.nodes[0].ctl("wait", "2m", "redundant", seconds=150)
-    for node in cluster.nodes:
-        server = node.pid_of("garage")
-        node.shell(script)
-        assert node.pid_of("garage") != server
     wait_pulls(cluster, images)
 
 
@@ -140,9 +126,7 @@ def test_restore_a_lost_garage_cluster(cluster):
         node.replace_disks()
         node.power_on()
         cluster.install_server(node)
-    create, import_key = (inline("Restore a lost cluster", f"garage key {verb}", OPERATE)
-                          for verb in ("create", "import"))
-    assert create in cluster.on_one_node
+    create, import_key = "key create registry", 'key import --yes -n registry "$ACCESS_KEY" "$SECRET_KEY"'
     cluster.run_with_ids(first, cluster.on_one_node.replace(create, import_key),
                          ACCESS_KEY=cluster.keys[0], SECRET_KEY=cluster.keys[1])
     for node in cluster.nodes:

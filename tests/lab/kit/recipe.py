@@ -33,6 +33,53 @@ if [ "$1" != stop ]; then
     echo $! >/run/garage.pid
 fi
 """
+# A Garage that its operator has installed. {settings} stands for those of regha-install(7).
+INSTALL_SERVER = """useradd --system garage
+install -m 640 -g garage /dev/stdin /etc/garage.toml <<EOF
+metadata_dir = "/var/lib/garage/meta"
+data_dir = "/var/lib/garage/data"
+rpc_bind_addr = "0.0.0.0:3901"
+rpc_public_addr = "$ADDRESS:3901"
+rpc_secret = "$RPC_SECRET"
+{settings}[s3_api]
+s3_region = "garage"
+api_bind_addr = "0.0.0.0:3900"
+EOF
+cat >/etc/systemd/system/garage.service <<EOF
+[Service]
+User=garage
+StateDirectory=garage
+Environment=RUST_LOG=garage=warn
+ExecStart=/usr/local/bin/garage server
+Restart=always
+[Install]
+WantedBy=multi-user.target
+EOF
+systemctl enable --now garage
+until garage status >/dev/null 2>&1; do sleep 1; done
+garage node id --quiet
+"""
+CREATE_BUCKET = """for id in $NODE_IDS; do
+    garage node connect "$id"
+    garage layout assign --zone "${id#*@}" --capacity 100G "${id%@*}"
+done
+garage layout apply --version 1
+garage bucket create registry
+garage key create registry
+garage bucket allow --read --write registry --key registry
+"""
+SET_PEERS = """peers=$(printf '"%s", ' $NODE_IDS)
+sed -i -e "1i bootstrap_peers = [$peers]" -e '/^bootstrap_peers/d' /etc/garage.toml
+systemctl restart garage
+until garage status >/dev/null 2>&1; do sleep 1; done
+sync
+"""
+
+
+def garage_scripts():
+    """The scripts for each node, then for one node, and then for each node again."""
+    settings = re.sub("bootstrap_peers.*\n", "", guide.blocks("An existing Garage", "text")[0])
+    return INSTALL_SERVER.format(settings=settings), CREATE_BUCKET, SET_PEERS
 
 
 def inline(heading, start, page=guide.PAGE):
@@ -179,7 +226,7 @@ class GarageRecipe(RecipeCluster):
 
     def __init__(self, without=(), engine="lmdb", **options):
         super().__init__(**options)
-        on_each_node, self.on_one_node, self.set_peers = guide.blocks("Garage")
+        on_each_node, self.on_one_node, self.set_peers = garage_scripts()
         self.on_each_node = "".join(line for line in on_each_node.splitlines(True)
                                     if not line.startswith(without)).replace('"lmdb"', f'"{engine}"')
         self.without, self.ids = without, {}

@@ -184,7 +184,7 @@ def test_garage_at_random_moments(cluster, repeat, file_system):
 @on(GarageRecipe)
 def test_garage_with_synchronous_metadata(cluster, repeat):
     for node in cluster.nodes:
-        node.shell(inline("Garage", "chattr"))
+        node.shell(inline("An existing Garage", "chattr"))
     return check_rounds(cluster, [AT_ACKNOWLEDGEMENT] * repeat)
 
 

@@ -1,0 +1,287 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The Garage that setup creates: the example playbook, faults, and the manual's procedures as printed.
+
+The tests share one cluster, which the playbook builds. The last one ends regha's control of Garage.
+"""
+
+import contextlib
+import http.client
+import itertools
+import json
+import os
+import random
+import re
+import shlex
+import shutil
+import subprocess
+import threading
+import time
+
+import pytest
+
+from asker import newer
+from created_store import DIRECTORY, StoreCluster, make_garage_package
+from machine import run, wait_for
+from operate import blocks, guide
+from run import ROOT, from_lab
+from traffic import Traffic, UnexpectedResponse
+
+pytestmark = pytest.mark.long
+FAILURES = (OSError, http.client.HTTPException, UnexpectedResponse)
+PASSWORD = "a long password"
+MIB = 1 << 20
+
+
+@pytest.fixture(scope="module")
+def garage_package(work):
+    if not from_lab("garage.find()"):
+        pytest.skip("needs Garage in PATH, or micromamba")
+    return make_garage_package(work)
+
+
+@pytest.fixture(scope="module")
+def cluster(garage_package):
+    with contextlib.closing(StoreCluster()) as cluster:
+        cluster.open()
+        assert all(run_playbook(cluster, garage_package))
+        cluster.log_in(PASSWORD)
+        yield cluster
+
+
+def succeeds(action, *arguments):
+    with contextlib.suppress(*FAILURES):
+        action(*arguments)
+        return True
+    return False
+
+
+def push_images(cluster, repository, count=4):
+    images = [(repository, f"v{number}") for number in range(count)]
+    for image in images:
+        wait_for(f"a push of {image}", lambda image=image: succeeds(cluster.push, *image), 90, 0.5)
+    return images
+
+
+def check_images(cluster, images):
+    cluster.wait_healthy()
+    for image in images:
+        cluster.pull(*image)
+    cluster.nodes["n1"].shell("reghactl verify --deep")
+
+
+def follow(heading, node):
+    return "".join(node.shell(line) for line in guide(heading))
+
+
+def inline(heading, start):
+    return from_lab(f"recipe.inline({heading!r}, {start!r}, recipe.OPERATE)")
+
+
+@contextlib.contextmanager
+def no_failed_transfer(cluster):
+    traffic = Traffic(cluster.client)
+    try:
+        yield
+        assert traffic.take_failures() == []
+    finally:
+        traffic.stop()
+
+
+def run_playbook(cluster, garage_package):
+    """Returns the number of changed tasks for each host. The variables are those of the example inventory."""
+    directory = garage_package.parent
+    inventory = re.sub(r" +regha_package:.*\n", "", (ROOT / "etc/ansible/inventory.yml").read_text())
+    (directory / "inventory.yml").write_text(inventory.replace("garage.deb", str(garage_package)))
+    hosts = {}
+    for name, node in cluster.nodes.items():
+        (directory / name).write_text(
+            f'#!/bin/sh\nfor last; do :; done\nexec {shlex.join(node.enter("HOME=/root", "sh", "-c"))} "$last"\n'
+        )
+        (directory / name).chmod(0o755)
+        hosts[name] = {"ansible_ssh_executable": str(directory / name), "ansible_become": False}
+    variables = {"vault_regha_password": PASSWORD, "ansible_python_interpreter": "/usr/bin/python3"}
+    (directory / "lab.json").write_text(json.dumps({"regha": {"hosts": hosts, "vars": variables}}))
+    environment = {"PATH": os.environ["PATH"], "HOME": str(directory), "LC_ALL": "C.UTF-8"}
+    environment |= {"ANSIBLE_PIPELINING": "1", "ANSIBLE_SSH_TRANSFER_METHOD": "piped"}
+    words = ["ip", "netns", "exec", cluster.lan.name, "ansible-playbook", "-i", "inventory.yml", "-i", "lab.json"]
+    words.append(ROOT / "etc/ansible/regha.yml")
+    done = subprocess.run(
+        words, cwd=directory, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False
+    )
+    assert done.returncode == 0, done.stdout + done.stderr
+    return [int(count) for count in re.findall(r"^n\d +: ok=\d+ +changed=(\d+)", done.stdout, re.M)]
+
+
+def test_playbook_has_built_the_cluster(cluster):
+    check_images(cluster, push_images(cluster, "first"))
+
+
+def test_second_run_changes_nothing(cluster, garage_package):
+    servers = cluster.on_all(lambda node: node.pid("garage"))
+    assert run_playbook(cluster, garage_package) == [0, 0, 0]
+    assert cluster.on_all(lambda node: node.pid("garage")) == servers
+
+
+def test_settings_are_those_for_an_existing_garage(cluster):
+    """The scenarios in tests/lab/storage run with the guide's settings."""
+    (settings,) = from_lab("guide.blocks('An existing Garage', 'text')")
+    generated = cluster.nodes["n2"].read("/etc/garage.toml").splitlines()
+    assert [line for line in settings.splitlines() if line not in generated and "bootstrap_peers" not in line] == []
+
+
+def push_until_the_power_fails(cluster, repository):
+    """Returns the images that were acknowledged before the first disk stopped."""
+    acknowledged, is_cut = [], threading.Event()
+
+    def push(client):
+        for number in itertools.takewhile(lambda _: not is_cut.is_set(), itertools.count()):
+            image = (f"{repository}/client{client}", f"v{number}")
+            if succeeds(cluster.push, *image) and not is_cut.is_set():
+                acknowledged.append(image)
+
+    pushers = [threading.Thread(target=push, args=(client,), daemon=True) for client in range(3)]
+    for pusher in pushers:
+        pusher.start()
+    try:
+        wait_for("the first pushes", lambda: len(acknowledged) >= 6, 120)
+        time.sleep(random.uniform(0, 3))
+    finally:
+        is_cut.set()
+    cluster.on_all(lambda node: node.cut_disk())
+    cluster.on_all(lambda node: node.cut_power())
+    for pusher in pushers:
+        pusher.join()
+    return acknowledged
+
+
+@pytest.mark.default_repeat(3)
+def test_power_failures_lose_no_acknowledged_push(cluster, repeat):
+    images = []
+    for number in range(repeat):
+        images += push_until_the_power_fails(cluster, f"power{number}")
+        cluster.on_all(lambda node: node.power_on())
+        follow("Recover from a full outage", cluster.nodes["n2"])
+        check_images(cluster, images)
+    return f"{repeat} power failures, all {len(images)} acknowledged images pull whole"
+
+
+def test_full_disk_loses_no_acknowledged_push(cluster):
+    first, full = cluster.nodes["n1"], cluster.nodes["n3"]
+    reserve = sum(first.show_json("cluster")[2][key] for key in ("used_bytes", "free_bytes")) // 4
+    images, filler = [], full.disk / "filler"
+    run("fallocate", "--length", shutil.disk_usage(full.disk).free - reserve - 4 * MIB, filler)
+    for number in itertools.count():
+        assert number < 1000, "pushes are never refused"
+        if succeeds(cluster.push, "full", f"v{number}"):
+            images.append(("full", f"v{number}"))
+        elif "storage-full" in first.output("reghactl", "show", "health")[1]:
+            break
+    assert images
+    wait_for(
+        "the free space of n3",
+        lambda: [row["free_bytes"] < reserve + MIB for row in first.show_json("cluster")] == [False, False, True],
+    )
+    for image in images:
+        wait_for(f"a pull of {image}", lambda image=image: succeeds(cluster.pull, *image))
+    filler.unlink()
+    check_images(cluster, images + push_images(cluster, "resumed"))
+    return f"{len(images)} images acknowledged before pushes were refused, 0 lost"
+
+
+def test_upgrade_garage(cluster, garage_package, tmp_path):
+    """Only one release of Garage is at hand, so the newer package has the same program."""
+    package, images = newer(garage_package, tmp_path), push_images(cluster, "upgrade")
+    with no_failed_transfer(cluster):
+        for node in cluster.members:
+            server = node.pid("garage")
+            shutil.copy(package, node.root / "root/garage_NEW.deb")
+            follow("Upgrade the storage", node)
+            assert node.pid("garage") != server
+            assert node.run("dpkg-query", "--show", "--showformat=${Version}", "garage").startswith("1:")
+    check_images(cluster, images)
+
+
+def check_copy(cluster, node, images):
+    """The images can be pulled when `node` has the only copy of their blocks."""
+    hidden = [path for other in cluster.members if other is not node for path in other.disk.glob("data/??")]
+    for path in hidden:
+        path.rename(path.with_suffix(".hidden"))
+    try:
+        for image in images:
+            cluster.pull(*image)
+    finally:
+        for path in hidden:
+            run("cp", "-aT", path.with_suffix(".hidden"), path)
+            shutil.rmtree(path.with_suffix(".hidden"))
+
+
+def test_replace_a_disk(cluster):
+    images, node = push_images(cluster, "disk"), cluster.nodes["n3"]
+    node.shell(inline("Replace a disk", "systemctl"))
+    node.shell(f"find {DIRECTORY} -mindepth 1 -delete")
+    cluster.paste_join_line(follow("Replace a node", cluster.nodes["n1"]), "n3")
+    node.shell(inline("Replace a node", "reghactl wait"))
+    check_copy(cluster, node, images)
+    check_images(cluster, images)
+
+
+def count_objects(node):
+    return int(re.search(r"^ +object +(\d+)", node.shell("garage stats"), re.M)[1])
+
+
+def test_recover_the_metadata(cluster):
+    node, images = cluster.nodes["n2"], push_images(cluster, "in-snapshot")
+    node.shell("garage meta snapshot")
+    images += push_images(cluster, "after-snapshot")
+    node.shell(f"systemctl kill --signal=STOP garage; shred -n 1 {DIRECTORY}/meta/db.lmdb/data.mdb")
+    node.shell("systemctl kill --signal=KILL garage")
+    wait_for("Garage to fail at its start", lambda: int(node.show("garage", "NRestarts")) >= 2)
+    node.shell("".join(blocks("Recover Garage's metadata", "sh")))
+    wait_for("the newer objects", lambda: count_objects(node) == count_objects(cluster.nodes["n1"]), 120, 1)
+    check_images(cluster, images)
+
+
+def test_change_the_secrets(cluster):
+    def secrets(node):
+        return set(re.findall(r'^(?:rpc_secret|admin_token) = "(\w+)"', node.read("/etc/garage.toml"), re.M))
+
+    images, old = push_images(cluster, "secrets"), secrets(cluster.nodes["n1"])
+    restart, check = (inline("Change Garage's secrets", f"reghactl {verb}") for verb in ("setup", "wait"))
+    follow("Change Garage's secrets", cluster.nodes["n2"])
+    cluster.on_all(lambda node: node.shell(restart))
+    cluster.nodes["n2"].shell(check)
+    assert all(len(secrets(node) - old) == 2 for node in cluster.members)
+    check_images(cluster, images + push_images(cluster, "new-secrets"))
+
+
+def test_restore_a_lost_cluster(cluster, garage_package, tmp_path):
+    """Only /srv/backup and the client's CA and login survive."""
+    images, client = push_images(cluster, "saved"), cluster.client
+    cluster.install_rclone(cluster.nodes["n1"])
+    follow("Back up", cluster.nodes["n1"])
+    run("cp", "-a", cluster.nodes["n1"].root / "srv/backup", tmp_path)
+    cluster.close()
+    cluster.open()
+    cluster.on_all(lambda node: node.install_garage(garage_package))
+    node, client.namespace = cluster.nodes["n2"], cluster.lan.name
+    cluster.client, cluster.members = client, [node]
+    run("cp", "-a", tmp_path / "backup", node.root / "srv")
+    unpack, _, set_up, check = blocks("Restore a lost cluster", "sh")
+    cluster.paste_join_line(node.shell(unpack + set_up), "n1", "n3")
+    cluster.install_rclone(node)
+    node.shell(blocks("Restore the images", "sh")[0] + check)
+    check_images(cluster, images + push_images(cluster, "restored"))
+
+
+def test_take_over(cluster):
+    first = cluster.nodes["n1"]
+    images, servers = push_images(cluster, "kept"), cluster.on_all(lambda node: node.pid("garage"))
+    with no_failed_transfer(cluster):
+        follow("Take over Garage", first)
+    first.shell("sed -i s/10MiB/5MiB/ /etc/garage.toml; reghactl setup --yes; grep 5MiB /etc/garage.toml")
+    layout = first.shell("garage layout show")
+    first.shell("reghactl node remove n3")
+    assert first.shell("garage layout show") == layout
+    assert cluster.on_all(lambda node: node.pid("garage")) == servers
+    for image in images:
+        wait_for(f"a pull of {image}", lambda image=image: succeeds(cluster.pull, *image))
