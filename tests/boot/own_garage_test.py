@@ -59,6 +59,9 @@ def foreign_garage_is_left_alone(cluster):
         refuses(n1, cluster.setup_command(), reason)
         expect(n1.read(path) == "# the operator's\n" and not n1.has("/etc/regha/garage"), f"{path} was changed")
         n1.run("rm", path)
+    n1.write("/etc/garage.toml", '# Written by reghactl setup.\nmetadata_dir = "/srv/former/meta"\n')
+    refuses(n1, cluster.setup_command(), "names another directory")
+    n1.run("rm", "/etc/garage.toml")
 
 
 def setup_creates_the_store(cluster):

@@ -88,6 +88,7 @@ static void test_only_the_claimant_changes_the_layout(void **unused)
     (void)unused;
     begin(5, 1);
     assert_int_equal(decide_removal(n4), ADMIN_LAYOUT_CLAIM);
+    assert_true(step.claim.is_removal);
     record = step.claim;
     assert_int_equal(decide_removal(n4), ADMIN_LAYOUT_APPLY);
     inputs.self = "n3";

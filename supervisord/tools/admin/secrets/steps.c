@@ -7,6 +7,7 @@
 
 #include "base/cleanup.h"
 #include "base/strbuf.h"
+#include "supervisord/settings/managed_store.h"
 #include "supervisord/settings/rotation_files.h"
 #include "supervisord/tools/admin/certificate.h"
 #include "supervisord/tools/admin/config/stage.h"
@@ -18,6 +19,7 @@ enum step {
     CERTIFICATE,
     PASSWORDS,
     S3_SERVER, /* Before S3_KEY, because a storage server receives every new key. */
+    OWN_GARAGE,
     S3_KEY,
     DIRECTORY,
     OTHER,
@@ -38,6 +40,9 @@ static const char *const texts[STEP_COUNT] = {
         "Storage server, if the machine ran one: take it out of the storage, and change the "
         "servers' own secrets, such as Garage's rpc_secret or MinIO's root password. "
         "Requests fail while all servers restart.",
+    [OWN_GARAGE] = "Garage's secrets: replace rpc.secret and admin.token in " MANAGED_STORE_DIR
+                   " as in \"Change Garage's secrets\" in regha-operate(7). Requests fail while "
+                   "the servers restart. Use `garage key` for the next step.",
     [S3_KEY] = "S3 key: create a new one, run `reghactl setup --yes --access-key KEY --secret-file "
                "FILE`, and delete the old one when `reghactl show registries` lists no draining "
                "process. This interrupts nothing.",
@@ -72,7 +77,8 @@ static void find_steps(struct admin_change *change, bool is_needed[STEP_COUNT])
         is_needed[CERTIFICATE] |= info.uses_tls && !pair.is_from_own_ca;
         is_needed[PASSWORDS] |= info.htpasswd_path[0] != '\0';
         is_needed[S3_KEY] |= storage.driver == REGISTRY_STORAGE_S3;
-        is_needed[S3_SERVER] |= storage.driver == REGISTRY_STORAGE_S3 && info.s3_url[0] != '\0';
+        is_needed[registry->store.managed_directory[0] != '\0' ? OWN_GARAGE : S3_SERVER] |=
+            storage.driver == REGISTRY_STORAGE_S3 && info.s3_url[0] != '\0';
         is_needed[DIRECTORY] |= storage.driver == REGISTRY_STORAGE_FILESYSTEM;
         is_needed[OTHER] |= info.has_http_secret || info.is_pull_through_cache ||
                             storage.redis.password[0] != '\0' ||

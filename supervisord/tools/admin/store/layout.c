@@ -191,7 +191,8 @@ static void check_claim(const struct admin_layout_inputs *inputs, struct admin_l
                step->claim.role_count, MANAGED_STORE_COPIES);
     else if (dead_count > 1)
         choose(step, ADMIN_LAYOUT_WAIT,
-               "%zu storage servers are down, so some images may have no copy on the others",
+               "%zu storage servers are down, so some images may have no copy on the others; if "
+               "their disks are lost, restore a backup as in regha-operate(7)",
                dead_count);
     else if (!lacks_server(inputs->status, &step->claim, step) &&
              !lacks_space(inputs->status, step))
@@ -260,6 +261,7 @@ void admin_layout_decide(const struct admin_layout_inputs *inputs,
     claim->version = status->version + 1;
     claim->is_pending = true;
     claim->needs_bucket = record->needs_bucket;
+    claim->is_removal = inputs->leaving_count > 0;
     snprintf(claim->claimant, sizeof(claim->claimant), "%s", inputs->self);
     /* A claim that was never applied is void if one of its servers has been replaced since. */
     const bool is_void = record->is_pending && status->version == 0 && record->version == 1 &&

@@ -123,11 +123,11 @@ static int finish(struct update *update, struct err *err)
     if (r == 0 && update->status.version > 1)
         r = admin_resync_run(&update->files.api, &update->status, update->call->out, err);
     /* Only a server that is about to be switched off can still have such a block. */
-    if (r == -ENODATA && (update->inputs.leaving_count == 0 || update->call->is_forced)) {
+    if (r == -ENODATA && (!record.is_removal || update->call->is_forced)) {
         fprintf(update->call->out, "Warning: %s\n", err->text);
         r = 0;
     }
-    record.is_pending = record.needs_bucket = false;
+    record.is_pending = record.needs_bucket = record.is_removal = false;
     return r < 0 ? r : commit_record(update, &record, err);
 }
 

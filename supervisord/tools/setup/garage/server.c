@@ -199,6 +199,12 @@ int setup_garage_server_inspect(struct setup_garage_server *server,
     if (r < 0)
         return r;
     format_texts(server, false, &wanted);
+    /* The operator may have taken over the Garage of a former cluster. */
+    char line[PATH_MAX];
+    snprintf(line, sizeof(line), "metadata_dir = \"%s/meta\"",
+             admin_store_files_get_directory(server->settings));
+    if (toml[0] != '\0' && !setup_garage_config_has_lines(toml, line))
+        return err_set(err, EEXIST, NOT_OURS GARAGE_TOML_PATH " names another directory");
     server->writes_config = !setup_garage_config_has_lines(toml, wanted.toml);
     server->writes_unit = !setup_garage_config_has_lines(unit, wanted.unit);
     struct admin_layout_status status;
