@@ -20,8 +20,9 @@ static void add_nodes(struct json_object *status, const struct bundle_replicatio
 {
     const struct bundle_consensus *consensus = &replication->shared.agreement->state.consensus;
     struct json_object *nodes = json_object_new_object(), *failures = json_object_new_object();
+    struct json_object *silent = json_object_new_object();
 
-    for (size_t i = 0; nodes && failures && i < consensus->node_count; i++) {
+    for (size_t i = 0; nodes && failures && silent && i < consensus->node_count; i++) {
         const char *name = replication->world->nodes[i]->settings.name;
         const struct bundle_install install = bundle_shared_get_install(replication, i);
 
@@ -29,6 +30,8 @@ static void add_nodes(struct json_object *status, const struct bundle_replicatio
             continue;
         json_object_object_add(nodes, name,
                                json_object_new_boolean(install.status == BUNDLE_INSTALL_DONE));
+        if (i != consensus->self_index && !replication->world->nodes[i]->is_reachable)
+            json_object_object_add(silent, name, json_object_new_boolean(true));
         struct json_object *failure =
             bundle_install_has_failed(install) ? json_object_new_object() : NULL;
         if (!failure)
@@ -39,6 +42,7 @@ static void add_nodes(struct json_object *status, const struct bundle_replicatio
     }
     json_object_object_add(status, "nodes", nodes);
     json_object_object_add(status, "failures", failures);
+    json_object_object_add(status, "silent", silent);
 }
 
 static struct json_object *encode_generation(const struct bundle_buffer *buffer)

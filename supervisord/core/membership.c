@@ -173,15 +173,16 @@ struct monotime membership_evaluate(struct core *core, struct monotime now)
         world->outdated = (struct outdated){.state = OUTDATED_NO};
         return MONOTIME_NEVER;
     }
-    struct outdated_inputs inputs = {.self.generation = shared->generation,
-                                     .self.is_installed = shared->is_installed,
-                                     .has_majority = shared->has_majority,
-                                     .is_stable = shared->is_stable,
-                                     .is_on_trial = shared->is_on_trial,
-                                     .has_install_failed =
-                                         bundle_install_has_failed(shared->install),
-                                     .is_removed = check_removal(core, now),
-                                     .node_count = world->node_count};
+    struct outdated_inputs inputs = {
+        .self.generation = shared->generation,
+        .self.is_installed = shared->is_installed,
+        .has_majority = shared->has_majority,
+        .is_stable = shared->is_stable,
+        .is_on_trial = shared->is_on_trial,
+        .has_conflict = shared->install.status == BUNDLE_INSTALL_CONFLICT,
+        .has_install_failed = bundle_install_has_failed(shared->install),
+        .is_removed = check_removal(core, now),
+        .node_count = world->node_count};
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
 

@@ -28,6 +28,12 @@ static void compare_generations(struct outdated *outdated, const struct outdated
             ahead_mask |= UINT32_C(1) << i;
             outdated->is_behind |= has_missed_change(outdated, &inputs->peers[i]);
         }
+    /* Neither branch of a fork is newer, so only a majority makes this node yield. */
+    if (inputs->has_conflict && 2 * (size_t)__builtin_popcount(ahead_mask) <= inputs->node_count) {
+        outdated->is_behind = false;
+        outdated->ahead_mask = 0;
+        return;
+    }
     if (ahead_mask == 0 && inputs->self.is_installed) {
         outdated->was_current = true;
         outdated->was_cut_off = !inputs->has_majority;

@@ -33,6 +33,7 @@ struct outdated_inputs {
     bool has_majority;
     bool is_stable;          /* Root may install this node's generation. */
     bool is_on_trial;        /* This node's generation is on trial. */
+    bool has_conflict;       /* The cluster's generation is of another branch than this node's. */
     bool has_install_failed; /* Root or reghad has reported that, so waiting is useless. */
     bool is_removed;
     size_t node_count;

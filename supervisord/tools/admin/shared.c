@@ -147,6 +147,14 @@ int admin_shared_import(struct admin_call *call, const char *bytes, size_t lengt
     const bool was_rolled_back = state->settings &&
                                  state->settings->self_index == SETTINGS_NO_NODE &&
                                  generation.serial > state->generation.serial;
+    /* The ticket may be an old file, so only the operator knows whether to give up newer keys. */
+    if (!was_rolled_back && relation == ADMIN_HISTORY_OLDER &&
+        admin_snapshot_differs(admin_generation_get_proven(&state->generation), &generation.files,
+                               ADMIN_GENERATION_KEYS_ENTRY))
+        return err_set(err, EPERM,
+                       "this node has newer keys than the join offers; if the cluster has really "
+                       "gone back, stop reghad, delete " PROCESS_SHARED_CONFIG_DIR
+                       " and " PROCESS_STATE_DIR "/bundles, and join again");
     if (!was_rolled_back && (relation == ADMIN_HISTORY_SAME || relation == ADMIN_HISTORY_OLDER))
         return call->is_dry_run ? 0 : admin_state_finish_install(state, err);
     call->is_changed = true;

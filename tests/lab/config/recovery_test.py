@@ -212,3 +212,23 @@ def test_forced_apply_resolves_a_fork_with_the_nodes_files(cluster):
     run(reporter, "apply", "--force")
     cluster.check_recovered(cluster.nodes, "alice", "former", "first" if reporter.name == "n1" else "second")
     return f"{reporter.name} reported the conflict"
+
+
+def test_both_sides_of_a_partition_are_forced(cluster):
+    """Neither side lists the other, so only the claim to the VIP shows the conflict."""
+    n1, n2, n3 = cluster.nodes
+    cluster.partition("n3")
+    wait_sees(n1, n1, n2)
+    wait_sees(n3, n3)
+    run(n3, "node", "remove", "n1", "n2", "--force")
+    run(n1, "node", "remove", "n3", "--force")
+    run(n1, "user", "remove", "former")
+    cluster.heal()
+
+    def reports_conflict(node):
+        done = node.ctl("nagios", check=False)
+        return done.returncode == 2 and "address conflict" in done.stdout
+
+    wait_for("a lasting conflict", lambda: any(map(reports_conflict, cluster.nodes)), 60, every=0.5)
+    cluster.rejoin(n1, n3, "add", "n3", n3.address)
+    cluster.check_recovered(cluster.nodes, "alice")

@@ -113,6 +113,15 @@ static void test_a_change_that_breaks_a_node_is_rolled_back(void **unused)
     assert_int_equal(decide_after(26), ADMIN_STEP_ROLL_BACK);
 }
 
+static void test_a_node_that_failed_before_the_change_does_not_undo_it(void **unused)
+{
+    (void)unused;
+    begin_own_trial(false, (struct bundle_install){BUNDLE_INSTALL_PENDING, 0});
+    state.change.silent_nodes = 4;
+    inputs.nodes[2].is_reachable = false;
+    expect_confirmation(0);
+}
+
 static void test_a_node_vetoes_only_files_that_are_at_fault(void **unused)
 {
     (void)unused;
@@ -228,6 +237,7 @@ int main(void)
         cmocka_unit_test(test_a_silent_writer_delays_a_majority_only_for_a_while),
         cmocka_unit_test(test_a_change_of_keys_needs_every_node),
         cmocka_unit_test(test_a_change_that_breaks_a_node_is_rolled_back),
+        cmocka_unit_test(test_a_node_that_failed_before_the_change_does_not_undo_it),
         cmocka_unit_test(test_a_node_vetoes_only_files_that_are_at_fault),
         cmocka_unit_test(test_an_interrupted_trial_is_rolled_back_but_a_removal_is_completed),
         cmocka_unit_test(test_a_pair_completes_a_removal_without_the_node_that_has_left),

@@ -55,6 +55,16 @@ static int run_cluster(void **state)
     return 0;
 }
 
+static void one_node_of_a_fork_does_not_displace_the_others(void **state)
+{
+    (void)state;
+    inputs.self.is_installed = inputs.peers[2].is_installed = false;
+    inputs.has_install_failed = inputs.has_conflict = true;
+    assert_int_equal(decide_after(NS_PER_MINUTE, BOTH_PEERS), OUTDATED_SERVE);
+    inputs.peers[2].is_installed = true;
+    assert_int_equal(decide_after(NS_PER_MS, BOTH_PEERS), OUTDATED_YIELD);
+}
+
 static void start_waits_for_each_peer_but_not_forever(void **state)
 {
     (void)state;
@@ -201,6 +211,7 @@ static void removed_node_yields_even_alone(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(one_node_of_a_fork_does_not_displace_the_others, run_cluster),
         cmocka_unit_test_setup(start_waits_for_each_peer_but_not_forever, boot),
         cmocka_unit_test_setup(lone_node_serves_once_its_requests_have_failed, boot),
         cmocka_unit_test_setup(node_that_was_off_yields_until_it_has_installed, boot),

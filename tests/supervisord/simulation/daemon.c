@@ -337,6 +337,10 @@ int __wrap_admin_daemon_command(const struct settings *settings, const char *lin
     (void)settings;
     if (!daemon)
         return -ECONNREFUSED;
+    for (size_t i = 0; i < daemon->core.world.node_count; i++)
+        daemon->node_storage[i].is_reachable =
+            daemon->node_storage[i].is_local ||
+            sim_network_has_heartbeats(daemon->machines[i], daemon->machine);
     if (starts_with(line, "bundle "))
         r = run_real_command(daemon, line, &output, err);
     else if (strcmp(line, "-j show nodes") == 0)

@@ -114,6 +114,11 @@ bool admin_cluster_is_reachable(const struct admin_cluster *cluster, const char 
     return get_member(get_member(cluster->status, "nodes"), node);
 }
 
+bool admin_cluster_is_silent(const struct admin_cluster *cluster, const char *node)
+{
+    return get_member(get_member(cluster->status, "silent"), node);
+}
+
 struct bundle_install admin_cluster_get_install(const struct admin_cluster *cluster,
                                                 const char *node)
 {

@@ -33,6 +33,8 @@ int admin_cluster_query(const struct admin_state *state, struct admin_cluster *c
 void admin_cluster_free(struct admin_cluster *cluster);
 
 bool admin_cluster_is_reachable(const struct admin_cluster *cluster, const char *node);
+/* A node counts as reachable for some seconds after it has failed, but stops answering at once. */
+bool admin_cluster_is_silent(const struct admin_cluster *cluster, const char *node);
 struct bundle_install admin_cluster_get_install(const struct admin_cluster *cluster,
                                                 const char *node);
 

@@ -152,8 +152,13 @@ static struct admin_step_change plan_change(const struct admin_commit *commit)
         .must_serve = commit->writer->cluster.is_serving && !commit->call->is_forced,
         .observation_ns = is_same_file(commit, ADMIN_REGHA_CONF) ? 0 : OBSERVATION_NS};
 
-    for (size_t i = 0; i < commit->settings->node_count; i++)
-        change.awaited_nodes |= (uint32_t)is_awaited(commit, commit->settings->nodes[i].name) << i;
+    for (size_t i = 0; i < commit->settings->node_count; i++) {
+        const char *name = commit->settings->nodes[i].name;
+
+        change.awaited_nodes |= (uint32_t)is_awaited(commit, name) << i;
+        change.silent_nodes |= (uint32_t)admin_cluster_is_silent(&commit->writer->cluster, name)
+                               << i;
+    }
     return change;
 }
 

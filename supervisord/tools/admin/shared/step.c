@@ -112,7 +112,7 @@ static bool is_dispensable(const struct admin_step_change *change,
     if (change->needs_all_nodes || node->install.status == BUNDLE_INSTALL_REJECTED)
         return false;
     if (!node->is_reachable)
-        return change->may_lose_nodes;
+        return change->may_lose_nodes || ((change->silent_nodes >> index) & 1);
     /* It still works with the former files, so the change has not broken it. */
     return bundle_install_has_failed(node->install) ||
            monotime_since(change->trial_at, inputs->now) > INSTALL_TIMEOUT_NS;

@@ -107,6 +107,7 @@ enum admin_step_stage {
 /* The proposer's change. Node masks are indexed like the new regha.conf. */
 struct admin_step_change {
     uint32_t awaited_nodes;
+    uint32_t silent_nodes; /* Their heartbeats had stopped before the change. */
     bool needs_all_nodes;  /* Otherwise a majority suffices, unless the change breaks a node. */
     bool may_lose_nodes;   /* reghad's files are unchanged, so the change cannot cut a node off. */
     bool skips_registries; /* The change cannot affect them. */
