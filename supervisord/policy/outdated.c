@@ -21,15 +21,17 @@ static void compare_generations(struct outdated *outdated, const struct outdated
                                 struct monotime now)
 {
     uint32_t ahead_mask = 0;
+    size_t ahead_count = 0;
 
     outdated->was_cut_off |= !inputs->has_majority;
     for (size_t i = 0; i < inputs->node_count; i++)
         if (is_ahead(inputs, &inputs->peers[i])) {
             ahead_mask |= UINT32_C(1) << i;
+            ahead_count++;
             outdated->is_behind |= has_missed_change(outdated, &inputs->peers[i]);
         }
     /* Neither branch of a fork is newer, so only a majority makes this node yield. */
-    if (inputs->has_conflict && 2 * (size_t)__builtin_popcount(ahead_mask) <= inputs->node_count) {
+    if (inputs->has_conflict && 2 * ahead_count <= inputs->node_count) {
         outdated->is_behind = false;
         outdated->ahead_mask = 0;
         return;
