@@ -25,7 +25,7 @@ MUTANTS = {
     "rescan": ("sweep.c", "int r = gc_mark_rescan(&gc_run->mark, depth);", "int r = 0;", ()),
     "order": ("condemn.c", "#define LINK_ROUND    1", "#define LINK_ROUND 0", ()),
     "witnesses": ("sweep.c", "r = queue_witness_listing(&gc_run->mark, slice[i]);", "r = 0;", ()),
-    "eviction": ("sweep.c", "gc_redis_evict_entries(gc_run, sweep->journal->entries) == 0", "true", ("--redis",)),
+    "eviction": ("sweep.c", "r = gc_redis_evict_entries(gc_run, sweep->journal->entries);", "r = 0;", ("--redis",)),
 }
 
 
