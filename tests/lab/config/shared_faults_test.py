@@ -64,6 +64,9 @@ def lose_power_during_apply(cluster, is_installed):
     cluster.wait_in_sync(others)
     took = time.monotonic() - started
     cluster.revive(n1)
+    if not is_installed:  # n1 never had the trial, so its edit is still pending, and has no effect.
+        wait_for("n1 to catch up", lambda: status_of(others[0])["nodes"].get("n1"), 90, every=0.3)
+        run(n1, "apply", "--discard")
     cluster.wait_in_sync()
     require(files_of(n1) == before, "the files were not restored")
     require("9700" in take_saved_edit(n1, REGHA_CONF), "the rejected edit is lost")
