@@ -20,7 +20,9 @@ pytestmark = [pytest.mark.cluster(make=DefaultCluster), pytest.mark.steps]
 
 
 def has_pending_edits(node):
-    return "[config-not-applied]" in node.ctl("show", "health").stdout
+    """A node also lists the issues of its peers."""
+    issues = node.ctl_json("show", "health")
+    return any(issue["code"] == "config-not-applied" and not issue["from_peer"] for issue in issues)
 
 
 def effective_config(node):
@@ -82,7 +84,7 @@ def test_pending_edits_survive_other_changes_and_a_reboot(cluster):
         assert path_of(node, path).read_text() == text
         wait_for(f"the report of {node.name}", lambda node=node: has_pending_edits(node), 30, every=0.3)
     assert '"7m"' not in effective_config(n2)
-    assert not has_pending_edits(n1)
+    wait_for("n1 to report no edit", lambda: not has_pending_edits(n1), 30, every=0.3)
     n2.ctl("reload")
     assert '"7m"' in effective_config(n2)
     for node in (n2, n3):
