@@ -159,6 +159,10 @@ void init_admin_stop(struct init_admin *admin)
 {
     admin->is_stopped = true;
     loop_io_stop(admin->loop, &admin->trigger_watch);
+    if (admin->audit_fifo.watch) {
+        loop_io_stop(admin->loop, &admin->audit_fifo);
+        close(admin->audit_fifo.fd);
+    }
     if (admin->writer_pid != 0)
         (void)kill(admin->writer_pid, SIGTERM);
     if (admin->renewal_pid != 0)
