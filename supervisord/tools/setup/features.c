@@ -63,12 +63,13 @@ static const struct feature {
     bool is_implied_by_new_config;
 } features[SETUP_FEATURE_COUNT] = {
     [SETUP_FEATURE_SHARED_CONFIG] =
-        {lacks_shared_config, "Share the configuration, so that any node can change it for all?"},
-    [SETUP_FEATURE_TLS] = {lacks_tls, "Use TLS, with a new CA for this cluster?"},
-    [SETUP_FEATURE_LOGIN] = {lacks_login, "Require a login?"},
-    [SETUP_FEATURE_LOGIN_GUARD] = {lacks_login_guard, NULL},
+        {lacks_shared_config, "Share the configuration, so that any node can change it for all?",
+         false},
+    [SETUP_FEATURE_TLS] = {lacks_tls, "Use TLS, with a new CA for this cluster?", false},
+    [SETUP_FEATURE_LOGIN] = {lacks_login, "Require a login?", false},
+    [SETUP_FEATURE_LOGIN_GUARD] = {lacks_login_guard, NULL, false},
     [SETUP_FEATURE_ROLES] = {lacks_roles, "Use roles, for which clients need a second port?", true},
-    [SETUP_FEATURE_UNDO] = {lacks_undo, NULL},
+    [SETUP_FEATURE_UNDO] = {lacks_undo, NULL, false},
 };
 
 static int name_first_user(struct setup_options *options, bool should_prompt, struct err *err)

@@ -75,7 +75,7 @@ static struct admin_step decide(struct admin_writer *writer, const struct admin_
 {
     struct admin_cluster *cluster = &writer->cluster;
     struct admin_step_inputs inputs = {.origin = "", .failure = ""};
-    struct err query_error;
+    struct err query_error = {.text = ""};
 
     /* A proposal is based on the generation that the command has already seen. */
     if (!writer->proposal || writer->step.change.stage != ADMIN_STEP_STAGE_NEW)
