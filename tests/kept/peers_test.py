@@ -13,6 +13,7 @@ from machine import wait_for
 from stage import check
 
 YES, AGAIN = 0, 1
+DEGRADED, DOWN = 2, 3  # health levels
 REGISTRY, SOURCES = 4, 9  # tags of what reghad says in a frame: the same at each run of this stage
 LB_QUALITY, HEALTH, HEALTH_ISSUE = 20, 32, 33  # tags since 40a66469
 # The leading bytes that are the same in each run: port, transfers and MTU; level, storage and spare.
@@ -78,6 +79,9 @@ def is_understood(nodes, former):
         there, said = speaker.news(former.frames.heard)
         if REGISTRY in said:  # former releases ignore the flags for the cache and the issuer
             said[REGISTRY] = said[REGISTRY][:1] + bytes([said[REGISTRY][1] & ~0x30]) + said[REGISTRY][2:]
+        # The recorded node never leaves the Active state, so after some seconds this one is down, not degraded.
+        if said.get(HEALTH_ISSUE, b"").endswith(b"split-brain") and said[HEALTH][0] == DOWN:
+            said[HEALTH] = bytes([DEGRADED]) + said[HEALTH][1:]
         is_same = all(said.get(tag) == items[tag] for tag in (REGISTRY, SOURCES))
         is_same &= all(said.get(tag, b"")[:count] == items[tag][:count]
                        for tag, count in STABLE_BYTES.items() if tag in items)
