@@ -11,6 +11,7 @@
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/local.h"
+#include "supervisord/tools/admin/shared/cluster.h"
 #include "supervisord/tools/admin/shared/descent.h"
 #include "supervisord/tools/admin/shared/edits.h"
 #include "supervisord/tools/admin/shared/epoch.h"
@@ -128,6 +129,21 @@ static bool has_other_nodes(const struct admin_state *state, const struct admin_
     return false;
 }
 
+/*
+ * Whether the cluster may have gone back to the older keys of `ticket`. With a majority it has not, and
+ * the ticket is merely old. Without one, only the operator can know.
+ */
+static bool is_cut_off_by_keys(const struct admin_state *state,
+                               const struct admin_generation *ticket)
+{
+    CLEANUP(admin_cluster_free) struct admin_cluster cluster = {.status = NULL};
+    struct err ignored_err;
+
+    return admin_snapshot_differs(admin_generation_get_proven(&state->generation), &ticket->files,
+                                  ADMIN_GENERATION_KEYS_ENTRY) &&
+           (admin_cluster_query(state, &cluster, &ignored_err) < 0 || !cluster.has_majority);
+}
+
 int admin_shared_import(struct admin_call *call, const char *bytes, size_t length, struct err *err)
 {
     CLEANUP(cleanup_close) const int lock_fd = admin_disk_lock(err);
@@ -147,10 +163,8 @@ int admin_shared_import(struct admin_call *call, const char *bytes, size_t lengt
     const bool was_rolled_back = state->settings &&
                                  state->settings->self_index == SETTINGS_NO_NODE &&
                                  generation.serial > state->generation.serial;
-    /* The ticket may be an old file, so only the operator knows whether to give up newer keys. */
     if (!was_rolled_back && relation == ADMIN_HISTORY_OLDER &&
-        admin_snapshot_differs(admin_generation_get_proven(&state->generation), &generation.files,
-                               ADMIN_GENERATION_KEYS_ENTRY))
+        is_cut_off_by_keys(state, &generation))
         return err_set(err, EPERM,
                        "this node has newer keys than the join offers; if the cluster has really "
                        "gone back, stop reghad, delete " PROCESS_SHARED_CONFIG_DIR
