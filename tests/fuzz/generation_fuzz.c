@@ -22,7 +22,8 @@ static void check_history(const char *bytes, size_t size)
     admin_history_decode(bytes, size, &history);
     const size_t length = admin_history_encode(&history, encoded);
     assert(length > size || memcmp(encoded, bytes, length) == 0);
-    admin_history_decode(bytes + size / 2, size - size / 2, &other);
+    /* A merge takes quadratic time, so the other history has at most two marks. */
+    admin_history_decode(bytes + size / 2, size < 64 ? size / 2 : 32, &other);
     admin_history_merge(&history, &other);
     assert(admin_history_compare(&history, &history) == ADMIN_HISTORY_SAME);
 }
