@@ -27,7 +27,7 @@ struct peer_poll_state {
      */
     bool node_list_differs;
     bool has_shared_config;        /* According to its last reply. */
-    bool epoch_differs;            /* Likewise for its history; see epoch.h. */
+    bool epoch_differs;            /* The peer has another epoch; see epoch.h. */
     struct monotime last_reply_at; /* When the peer last replied to a poll; 0 means never. */
     /* When the last poll was sent, and when the last one was sent that the peer has answered. */
     struct monotime polled_at, answered_poll_at;

@@ -3,9 +3,10 @@
  * login - checks passwords, without letting one client delay the others.
  *
  * A password that was correct before needs no bcrypt computation. Other ones are hashed in child
- * processes, one at a time for each address, unless the hash is cheap. Failures are
- * limited for each pair of address and user, and more generously for each address, so that one
- * client with an outdated password does not lock out the other users behind its NAT.
+ * processes, one at a time for each address, unless the hash is cheap.
+ *
+ * Failed logins have a rate limit per address and user, and a higher one per address. One client
+ * with an outdated password therefore does not lock out the other users behind its NAT.
  */
 #ifndef SUPERVISORD_ISSUER_LOGIN_H
 #define SUPERVISORD_ISSUER_LOGIN_H

@@ -16,7 +16,7 @@ struct admin_call {
     bool is_read_only; /* The command only prints, so it waits for no other change. */
     bool is_changed;   /* Something changed, or would have without --dry-run. */
     bool is_brief;     /* A commit prints only its warnings. */
-    /* The command line without secrets, for the audit trail; "" if the command is not recorded. */
+    /* The redacted command line for the audit log; "" if the command is not logged. */
     char command[200];
     bool is_audited; /* A generation carries the record, so every node logs it. */
     FILE *out;       /* Text for the operator: stdout, or stderr with -j. */

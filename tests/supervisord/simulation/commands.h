@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * commands - runs the commands of regha-admin on a machine, for a person who waits for the result.
+ * commands - runs a regha-admin command on a simulated machine and waits for its result.
  *
  * Each returns the command's result, or -EINTR if it was killed or the machine is off.
  */
