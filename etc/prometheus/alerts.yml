@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Prometheus alert rules for regha. They expect the label job="regha" and, with several clusters, the
 # label "cluster"; scrape.yml sets both. Page on "critical"; "warning" can wait for working hours.
-# runbook_url is a path in regha's source tree; regha-troubleshoot(7) shows how to make it a link.
+# runbook is a command that works on any node. runbook_url is a path in regha's source tree; to make it a
+# link, put the URL of your copy of the repository before man/.
 groups:
   - name: regha
     rules:

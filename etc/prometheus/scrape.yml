@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Add these entries to the sections of the same name in prometheus.yml.
+# Add these entries to the sections of the same name in prometheus.yml; Prometheus refuses a repeated section.
 # Scrape each node at its own address, never at the VIP, because the Backups' metrics are needed too.
 # Give each cluster its own entry in static_configs, with its own "cluster" label; alerts.yml groups by
 # that label.
