@@ -113,6 +113,27 @@ static void test_a_change_that_breaks_a_node_is_rolled_back(void **unused)
     assert_int_equal(decide_after(26), ADMIN_STEP_ROLL_BACK);
 }
 
+static void test_a_quick_rollback_is_not_taken_for_a_concurrent_change(void **unused)
+{
+    (void)unused;
+    for (int has_other_trial = 0; has_other_trial <= 1; has_other_trial++) {
+        begin(ADMIN_STEP_PROPOSER);
+        assert_int_equal(decide_after(0), ADMIN_STEP_PROPOSE);
+        finish(0, false);
+        if (has_other_trial) {
+            show_trial(0, ADMIN_HISTORY_SAME);
+            assert_int_equal(decide_after(0), ADMIN_STEP_WAIT);
+        }
+        inputs.digest = "rollback";
+        inputs.flags = inputs.cluster_flags = 0;
+        inputs.failure = "n3: the cause";
+        inputs.is_next_rollback = true;
+        assert_int_equal(decide_after(0), ADMIN_STEP_END);
+        assert_int_equal(step.result, has_other_trial ? -EAGAIN : -ECANCELED);
+    }
+    assert_string_not_equal(step.reason.text, inputs.failure);
+}
+
 static void test_a_node_that_failed_before_the_change_does_not_undo_it(void **unused)
 {
     (void)unused;
@@ -237,6 +258,7 @@ int main(void)
         cmocka_unit_test(test_a_silent_writer_delays_a_majority_only_for_a_while),
         cmocka_unit_test(test_a_change_of_keys_needs_every_node),
         cmocka_unit_test(test_a_change_that_breaks_a_node_is_rolled_back),
+        cmocka_unit_test(test_a_quick_rollback_is_not_taken_for_a_concurrent_change),
         cmocka_unit_test(test_a_node_that_failed_before_the_change_does_not_undo_it),
         cmocka_unit_test(test_a_node_vetoes_only_files_that_are_at_fault),
         cmocka_unit_test(test_an_interrupted_trial_is_rolled_back_but_a_removal_is_completed),

@@ -252,7 +252,9 @@ static struct admin_step decide_final(const struct admin_step_state *state,
                                       const struct admin_step_inputs *inputs)
 {
     if (state->role == ADMIN_STEP_PROPOSER) {
-        if (state->change.stage == ADMIN_STEP_STAGE_OFFERED)
+        /* A node that rejects the files can roll the trial back before this one has seen it. */
+        if (state->change.stage == ADMIN_STEP_STAGE_OFFERED &&
+            (state->change.has_lost_offer || !inputs->is_next_rollback))
             return make_end(-EAGAIN, state->change.pending.text);
         return make_end(-ECANCELED, inputs->failure[0] != '\0' ? inputs->failure
                                                                : "another node has replaced it");
@@ -409,6 +411,8 @@ static void observe(struct admin_step_state *state, const struct admin_step_inpu
         state->has_seen_trial = true;
     if (state->seen_at.ns == 0 && is_decided(inputs))
         state->seen_at = inputs->now;
+    if (is_cluster_on_trial(inputs) && !inputs->is_trial_of_change)
+        state->change.has_lost_offer = true;
     if (state->change.stage == ADMIN_STEP_STAGE_OFFERED && inputs->is_trial_of_change &&
         is_decided(inputs)) {
         enter_stage(&state->change, ADMIN_STEP_STAGE_INSTALLING, inputs->now);
@@ -471,6 +475,7 @@ void admin_step_record(struct admin_step_state *state, enum admin_step_action ac
         change->registry_result = outcome->result;
     if (action == ADMIN_STEP_PROPOSE) {
         enter_stage(change, ADMIN_STEP_STAGE_OFFERED, outcome->ended_at);
+        change->has_lost_offer = outcome->result < 0;
         set_text(&change->pending, "another change was made at the same time");
     }
     if (outcome->result < 0)

@@ -93,6 +93,7 @@ struct admin_step_inputs {
     const char *origin, *failure;
     bool is_own;             /* This node is its origin. */
     bool is_trial_of_change; /* It is the trial of the proposer's change. */
+    bool is_next_rollback;   /* It rolls back a trial that had the serial of that change. */
     bool has_change;         /* Its proven files include that change. */
 };
 
@@ -116,6 +117,7 @@ struct admin_step_change {
 
     /* Maintained by this module. */
     enum admin_step_stage stage;
+    bool has_lost_offer; /* The offer has failed, or another change has gone on trial instead. */
     struct monotime trial_at, stage_at;
     uint32_t lacking_nodes; /* The nodes that have not installed the trial, and why. */
     struct bundle_install causes[BUNDLE_CONSENSUS_NODES_MAX];

@@ -69,6 +69,8 @@ static void describe_generation(const struct admin_writer *writer, const struct 
     inputs->has_change = admin_history_contains(&history, mark);
     inputs->is_trial_of_change =
         !inputs->has_change && admin_descent_get_mark(&generation->files).id == mark.id;
+    inputs->is_next_rollback =
+        generation->failure[0] != '\0' && generation->serial == writer->proposal->serial + 1;
 }
 
 static struct admin_step decide(struct admin_writer *writer, const struct admin_state *state)
