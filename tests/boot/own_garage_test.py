@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The Garage that regha creates: setup and the node commands, each killed at its steps and repeated."""
 
+import json
+
 import pytest
 
 from booted_cluster import ADDRESSES
@@ -127,8 +129,16 @@ def remove_a_node(cluster):
     n3.run("systemctl", "start", "garage")
     cluster.wait_healthy()
 
+    def mode_of_n2():
+        return {row["name"]: row["mode"] for row in json.loads(n1.shell("reghactl -j show nodes"))}["n2"]
+
+    expect(mode_of_n2() == "ready", "a refused removal has drained the node")
+
     def change():
-        killed_count = kill_at_each_step(n1, "reghactl node remove n2", layout_steps(n1, 3))[1]
+        claim, *later_steps = layout_steps(n1, 3)
+        killed_count = n1.kill_when("reghactl node remove n2", claim)
+        expect(mode_of_n2() != "ready", "n2 has clients while its server loses the bucket and its key")
+        killed_count += kill_at_each_step(n1, "reghactl node remove n2", later_steps)[1]
         n2.shell("systemctl disable --now reghad garage")
         return killed_count
 

@@ -67,6 +67,8 @@ static int query_node_states(struct node_change *change, struct err *err)
 
     if (r < 0)
         return r;
+    memset(change->is_reachable, 0, sizeof(change->is_reachable));
+    memset(change->is_in_service, 0, sizeof(change->is_in_service));
     struct json_object *rows = json_tokener_parse(output);
     const size_t count =
         json_object_is_type(rows, json_type_array) ? json_object_array_length(rows) : 0;
@@ -281,7 +283,6 @@ static int change_node_list(struct node_change *change, struct err *err)
         return 0;
     (void)command_leaving_nodes(change, "ready", "", &ignored_err);
     /* A node that has just failed counts as reachable for some seconds. */
-    memset(change->is_reachable, 0, sizeof(change->is_reachable));
     if (query_node_states(change, &ignored_err) == 0 && r == -EPERM)
         (void)check_reachable_nodes(change, err);
     return r;
@@ -415,9 +416,18 @@ static int finish_removal(const struct node_change *change, const char *names, b
     return 0;
 }
 
+static int drain_before_moving_images(void *owner, struct err *err)
+{
+    struct node_change *change = owner;
+    int r = query_node_states(change, err);
+
+    if (r == 0)
+        r = command_leaving_nodes(change, "drain", " --once", err);
+    return change->call->is_forced ? 0 : r;
+}
+
 /* Runs before the nodes leave the list, so that regha watches their servers until they are empty. */
-static int move_images_away(const struct node_change *change, int count, char **names,
-                            struct err *err)
+static int move_images_away(struct node_change *change, int count, char **names, struct err *err)
 {
     const struct settings *settings = change->settings;
 
@@ -435,7 +445,9 @@ static int move_images_away(const struct node_change *change, int count, char **
                        change->confirmation_err.text);
     if (settings->nodes[settings->self_index].is_witness)
         return err_set(err, EPERM, "a witness has no storage server; run this on another node");
-    const int r = admin_store_update_run(change->call, names, (size_t)count, err);
+    const struct admin_store_removal removal = {names, (size_t)count, drain_before_moving_images,
+                                                change};
+    const int r = admin_store_update_run(change->call, &removal, err);
     if (r != 0)
         return err_set(err, r < 0 ? -r : EPERM, "the node stays in the cluster: %s", err->text);
     return 0;

@@ -192,7 +192,8 @@ static int act(struct update *update, struct err *err)
 }
 
 /* Any failure is retried for a while, because servers and nodes may just be starting. */
-static int run_steps(struct update *update, struct err *err)
+static int run_steps(struct update *update, const struct admin_store_removal *undrained,
+                     struct err *err)
 {
     struct monotime progress_at = monotime_now();
 
@@ -212,6 +213,14 @@ static int run_steps(struct update *update, struct err *err)
             update->call->is_changed = true;
             return 0;
         }
+        if (r == 0 && action != ADMIN_LAYOUT_WAIT && undrained) {
+            r = undrained->drain_nodes(undrained->owner, err);
+            if (r < 0)
+                return r;
+            undrained = NULL;
+            progress_at = monotime_now();
+            continue; /* A drain can take long, so the step may be outdated. */
+        }
         if (r == 0)
             r = act(update, err);
         if (r == 0)
@@ -224,7 +233,7 @@ static int run_steps(struct update *update, struct err *err)
     }
 }
 
-int admin_store_update_run(struct admin_call *call, char *const *leaving, size_t leaving_count,
+int admin_store_update_run(struct admin_call *call, const struct admin_store_removal *removal,
                            struct err *err)
 {
     CLEANUP(cleanup_close) const int lock_fd = open(LOCK_PATH, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
@@ -237,11 +246,12 @@ int admin_store_update_run(struct admin_call *call, char *const *leaving, size_t
     if (!update)
         return err_set(err, ENOMEM, "out of memory");
     update->call = call;
-    update->inputs = (struct admin_layout_inputs){.record = &update->files.record,
-                                                  .status = &update->status,
-                                                  .leaving = leaving,
-                                                  .leaving_count = leaving_count};
-    const int r = run_steps(update, err);
+    update->inputs =
+        (struct admin_layout_inputs){.record = &update->files.record,
+                                     .status = &update->status,
+                                     .leaving = removal ? removal->nodes : NULL,
+                                     .leaving_count = removal ? removal->node_count : 0};
+    const int r = run_steps(update, removal, err);
     settings_free(update->settings);
     explicit_bzero(update, sizeof(*update));
     free(update);

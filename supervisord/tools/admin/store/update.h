@@ -5,14 +5,22 @@
 
 #include "supervisord/tools/admin/call.h"
 
+struct admin_store_removal {
+    char *const *nodes;
+    size_t node_count;
+    /* Runs before the first step that is not refused: a server without a role fails S3 requests. */
+    int (*drain_nodes)(void *owner, struct err *err);
+    void *owner;
+};
+
 /*
- * Takes the roles from the servers of the nodes `leaving`, or without any gives this node's server a
+ * Takes the roles from the servers of `removal`, or if that is NULL gives this node's server a
  * role. Also finishes a change that this node has begun. No change may be open.
  *
  * Returns 0 once every image has all its copies, or if regha does not manage the storage. Returns 1
  * if the storage waits for another node, with the reason in `err`.
  */
-int admin_store_update_run(struct admin_call *call, char *const *leaving, size_t leaving_count,
+int admin_store_update_run(struct admin_call *call, const struct admin_store_removal *removal,
                            struct err *err);
 
 #endif

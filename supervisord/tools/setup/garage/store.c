@@ -185,7 +185,7 @@ int setup_garage_store_start(struct setup_garage_server *server, struct err *err
 int setup_garage_store_join_layout(struct setup_garage_server *server, struct admin_call *call,
                                    struct err *err)
 {
-    int r = admin_store_update_run(call, NULL, 0, err);
+    int r = admin_store_update_run(call, NULL, err);
 
     if (r < 0)
         return err_set(err, -r,
