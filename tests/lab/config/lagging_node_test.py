@@ -71,8 +71,11 @@ def test_full_disk_does_not_keep_a_user(cluster, directories):
     n1, _, n3 = cluster.nodes
     with fill_disks(n3, directories):
         warning = warnings_of(run(n1, "user", "remove", "former"))
-        assert "n3" in warning and "disk is full" in warning
-        assert "disk is full" in wait_issue(n3, "config-outdated")
+        if directories == "var":  # The files are in /etc, so n3 has the change.
+            assert not warning and accepted_users(n3) == {"alice"}
+        else:
+            assert "n3" in warning and "disk is full" in warning
+            assert "disk is full" in wait_issue(n3, "config-outdated")
         wait_for(
             "the VIP to refuse the user",
             lambda: all(login_status(cluster.client, "former") == 401 for _ in range(30)),
@@ -106,6 +109,8 @@ def check_rolled_back(cluster, path, old, new):
     edit(n1, path, old, new)
     output = run(n1, "apply", status=1)
     assert "rolled back" in output and "n3" in output.splitlines()[-1]
+    if new in read(n1, path):  # n3 has rejected the change before n1 had installed it.
+        run(n1, "apply", "--discard")
     cluster.wait_in_sync()
     assert files_of(n1) == before
     cluster.check_recovered(cluster.nodes, "alice", "former")
@@ -124,6 +129,21 @@ def test_change_that_breaks_one_registry_is_rolled_back(cluster):
     for node in cluster.nodes[:2]:
         node.run("ip", "address", "add", "198.51.100.1/32", "dev", "lo")
     return check_rolled_back(cluster, registry.PATH, "http:\n", "http:\n  debug:\n    addr: 198.51.100.1:5001\n")
+
+
+@pytest.mark.long
+def test_user_that_one_node_lacks_is_rolled_back(cluster):
+    for node in cluster.nodes[:2]:
+        node.run("sh", "-c", "echo 'images:x:4321:4321::/:/usr/sbin/nologin' >>/etc/passwd")
+    return check_rolled_back(cluster, REGHA_CONF, "config = ", 'user = "images"; config = ')
+
+
+@pytest.mark.long
+def test_program_that_one_node_lacks_is_rolled_back(cluster):
+    for node in cluster.nodes[:2]:
+        node.run("ln", "-s", cluster.registry.path, "/etc/registry-program")
+    command = 'command = ("/etc/registry-program", "serve", "{bundle}/registry.yml"); '
+    return check_rolled_back(cluster, REGHA_CONF, "config = ", command + "config = ")
 
 
 @pytest.mark.long

@@ -4,8 +4,10 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/cleanup.h"
 #include "base/file.h"
@@ -393,6 +395,30 @@ static int validate(const struct admin_state *state, const struct admin_snapshot
     return r;
 }
 
+/* The trial would not notice a missing user or program, because only a later restart needs them. */
+static int check_new_user_and_program(const struct settings *former,
+                                      const struct settings *settings, struct err *err)
+{
+    if (settings->self_index == SETTINGS_NO_NODE ||
+        settings->nodes[settings->self_index].is_witness)
+        return 0;
+    for (size_t i = 0; i < settings->registry_count; i++) {
+        const struct settings_registry *registry = &settings->registries[i];
+        const char *program = registry->params.argv;
+        bool is_user_new = true, is_program_new = true;
+
+        for (size_t j = 0; j < former->registry_count; j++) {
+            is_user_new &= strcmp(former->registries[j].user, registry->user) != 0;
+            is_program_new &= strcmp(former->registries[j].params.argv, program) != 0;
+        }
+        if (is_user_new && !getpwnam(registry->user))
+            return err_set(err, EINVAL, "the registry's user %s does not exist", registry->user);
+        if (is_program_new && access(program, F_OK) < 0)
+            return err_set(err, EINVAL, "the registry's program %s does not exist", program);
+    }
+    return 0;
+}
+
 /* Whether `settings` no longer list this node. A wrong address does not count as a removal. */
 static bool is_removed(const struct admin_state *state, const struct settings *settings)
 {
@@ -442,6 +468,9 @@ int admin_state_install(struct admin_state *state, const struct admin_generation
     }
     const bool have_secrets_changed = admin_daemon_have_secrets_changed(&next.replaced, files);
     int r = validate(state, files, &settings, err);
+    if (r == 0 && !state->is_joining && (next.flags & ADMIN_GENERATION_TRIAL) &&
+        !(next.flags & ADMIN_GENERATION_REVERTED))
+        r = check_new_user_and_program(state->settings, settings, err);
     state->is_rejected = r < 0 && r != -ENOSPC && r != -EDQUOT && r != -EROFS && r != -ENOMEM;
     if (r == 0)
         r = keep_rejected_edits(state, files, err);
