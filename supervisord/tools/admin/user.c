@@ -300,12 +300,15 @@ static int run_enable_roles(struct admin_target *target, const void *argument, s
 {
     const struct admin_call *call = target->change->call;
     const struct registry_config_info *info = &target->info;
+    const bool replaces_login = !info->has_roles && info->auth_backend[0] != '\0';
     const int r = admin_roles_set(target, &((const struct user_arguments *)argument)->realm, err);
 
     if (r < 0)
         return r;
     fprintf(call->out, "Clients must reach TCP port %u, because they log in at %s\n",
             info->issuer_port, info->token_realm);
+    if (replaces_login)
+        fputs("Note: " ADMIN_ROLES_INTERRUPTION_TEXT "\n", call->out);
     if (call->json)
         json_object_object_add(call->json, "realm", json_object_new_string(info->token_realm));
     return admin_change_commit(target->change, err);

@@ -8,6 +8,7 @@
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/os/mount.h"
+#include "supervisord/tools/admin/access/roles.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/living_cluster.h"
@@ -291,7 +292,9 @@ static void print_roles(const struct setup_plan *plan, FILE *out)
     fprintf(out, "  turn on roles: clients must also reach TCP port %u of the VIP, on every node\n",
             plan->registry.issuer_port);
     if (machine->has_login)
-        fputs("    (the existing users keep their passwords and become admins)\n", out);
+        fputs("    (the existing users keep their passwords and become admins;\n"
+              "    " ADMIN_ROLES_INTERRUPTION_TEXT ")\n",
+              out);
 }
 
 void setup_plan_print(const struct setup_plan *plan, FILE *out)

@@ -202,7 +202,8 @@ def test_turning_roles_on(cluster):
 
     node = cluster.nodes[1]
     assert "enable-roles" in run(node, "user", "add", "bob", "--role", "pull", status=6)
-    assert "TCP port 5002" in run(node, "user", "enable-roles", "--dry-run")
+    preview = run(node, "user", "enable-roles", "--dry-run")
+    assert "TCP port 5002" in preview and "must be repeated" in preview
     assert cluster.user("alice").push("base") == 201
     wait_healthy(cluster)
     with load(cluster, pull) as results:

@@ -61,7 +61,7 @@ def test_existing_cluster(cluster):
     node, image = cluster.nodes[1], cluster.push_image("kept")
     with clients(cluster, image) as rounds:
         preview, output = turn_on_roles(node)
-    assert "clients must also reach TCP port 5002" in preview
+    assert "clients must also reach TCP port 5002" in preview and "must be repeated" in preview
     assert output.index("TCP port 5002") < output.index("Testing the change")
     assert "--join" not in output and "password of" not in output
 
@@ -76,6 +76,19 @@ def test_existing_cluster(cluster):
     before = [(files_of(each), each.registry_pid()) for each in cluster.nodes]
     assert not json.loads(cluster.nodes[2].ctl("-j", "setup", "--yes", "--recommended", seconds=120).stdout)["changed"]
     assert [(files_of(each), each.registry_pid()) for each in cluster.nodes] == before
+    return f"{sum(rounds)} pulls and uploads, without a failure"
+
+
+@pytest.mark.long
+@pytest.mark.cluster(make=RecommendedCluster, fresh=True)
+def test_removal_rotates_the_secrets_under_load(cluster):
+    node, image = cluster.nodes[0], cluster.push_image("kept")
+    paths = ("/etc/regha/cluster.key", "/etc/regha/credentials/registry-probe", "/etc/docker/registry/token.key")
+    with clients(cluster, image) as rounds:
+        output = node.ctl("node", "remove", cluster.nodes[2].name, seconds=600).stdout
+    assert "`reghactl key rotate --resume`" in output
+    for path in paths:
+        assert path_of(node, path).read_text() != path_of(cluster.nodes[2], path).read_text()
     return f"{sum(rounds)} pulls and uploads, without a failure"
 
 

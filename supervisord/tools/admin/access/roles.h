@@ -9,8 +9,12 @@
 
 #include "supervisord/tools/admin/target.h"
 
-#define ADMIN_ROLES_DEFAULT_PORT                                                                   \
-    5002 /* 5001 is the customary port of the registry's debug server. */
+/* 5001 is the customary port of the registry's debug server. */
+#define ADMIN_ROLES_DEFAULT_PORT 5002
+
+/* A registry accepts passwords or tokens, never both, and these clients choose once per command. */
+#define ADMIN_ROLES_INTERRUPTION_TEXT                                                              \
+    "a docker, podman or skopeo command that is running can fail and must be repeated"
 
 /* Where clients log in. NULL and 0 keep the present value, or select one. */
 struct admin_roles_realm {
