@@ -19,7 +19,7 @@ from shared_config import COMMAND_S, REGHA_CONF, edit, run, status_of
 
 HTPASSWD = "/etc/docker/registry/htpasswd"
 
-pytestmark = [pytest.mark.long, pytest.mark.cluster(make=LoginCluster, fresh=True)]
+pytestmark = pytest.mark.cluster(make=LoginCluster, fresh=True)
 
 
 def power_off(*nodes):
@@ -32,7 +32,10 @@ def revive(cluster, *nodes):
         cluster.revive(node)
 
 
-@pytest.mark.parametrize("order", ["n1 n2", "n2 n1"], ids=["current_first", "stale_first"])
+@pytest.mark.parametrize(
+    "order",
+    [pytest.param("n1 n2", id="current_first", marks=pytest.mark.long), pytest.param("n2 n1", id="stale_first")],
+)
 @pytest.mark.cluster(make=four_nodes, fresh=True)
 def test_forced_removal_keeps_the_newest_state(cluster, order):
     n1, n2, n3, n4 = cluster.nodes
@@ -49,6 +52,7 @@ def test_forced_removal_keeps_the_newest_state(cluster, order):
     cluster.check_recovered([n1, n2], "alice")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("reghad", ["stopped", "running"])
 def test_node_rejoins_after_forcing_the_others_out(cluster, reghad):
     n1, n2, n3 = cluster.nodes
@@ -65,6 +69,7 @@ def test_node_rejoins_after_forcing_the_others_out(cluster, reghad):
     cluster.check_recovered(cluster.nodes, "alice")
 
 
+@pytest.mark.long
 def test_repaired_machine_is_added_with_its_disk(cluster):
     """The disk has more changes than the survivor has made since."""
     n1, n2, n3 = cluster.nodes
@@ -83,6 +88,7 @@ def test_repaired_machine_is_added_with_its_disk(cluster):
     cluster.check_recovered([n1, n3], "alice")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("reghad", ["stopped", "running"])
 @pytest.mark.cluster(make=four_nodes, fresh=True)
 def test_node_rejoins_after_an_unfinished_forced_removal(cluster, reghad):
@@ -100,6 +106,7 @@ def test_node_rejoins_after_an_unfinished_forced_removal(cluster, reghad):
     cluster.check_recovered(cluster.nodes, "alice")
 
 
+@pytest.mark.long
 def test_becoming_a_witness_needs_the_node(cluster):
     n1, n2, n3 = cluster.nodes
     n3.power_off()
@@ -114,6 +121,7 @@ def test_becoming_a_witness_needs_the_node(cluster):
     wait_for("the witness to stop its registry", lambda: not n3.registry_pid(), 60, every=0.3)
 
 
+@pytest.mark.long
 @pytest.mark.cluster(make=four_nodes, fresh=True)
 def test_partition_during_the_removal_of_three_nodes(cluster):
     """n1 must not become a majority of the new list while the others are one of the old list."""
@@ -133,6 +141,7 @@ def test_partition_during_the_removal_of_three_nodes(cluster):
         assert add_user(node, "visitor", check=False).returncode != 0
 
 
+@pytest.mark.long
 @pytest.mark.cluster(make=two_nodes, fresh=True)
 def test_killed_removal_in_a_pair_is_completed(cluster):
     """n2 has left, so a rollback would leave n1 without a majority."""
@@ -163,6 +172,7 @@ def revert_majority_after_a_change(cluster):
         revert()
 
 
+@pytest.mark.long
 def test_reverted_majority_gets_the_change_back(cluster):
     n1, n2, n3 = cluster.nodes
     revert_majority_after_a_change(cluster)
@@ -190,6 +200,7 @@ def check_both_branches_exist(cluster, reporter):
     assert "first:" in read(n1, HTPASSWD) and "second:" in read(n2, HTPASSWD)
 
 
+@pytest.mark.long
 def test_join_resolves_a_fork_with_the_clusters_files(cluster):
     n1, n2, _ = cluster.nodes
     fork_history(cluster, "second", "visitor")
@@ -199,6 +210,7 @@ def test_join_resolves_a_fork_with_the_clusters_files(cluster):
     cluster.check_recovered(cluster.nodes, "alice", "former", "second", "visitor")
 
 
+@pytest.mark.long
 def test_forced_apply_resolves_a_fork_with_the_nodes_files(cluster):
     """Both branches have the same length, so either side may report the conflict."""
     fork_history(cluster, "second")
@@ -214,6 +226,7 @@ def test_forced_apply_resolves_a_fork_with_the_nodes_files(cluster):
     return f"{reporter.name} reported the conflict"
 
 
+@pytest.mark.long
 def test_both_sides_of_a_partition_are_forced(cluster):
     """Neither side lists the other, so only the claim to the VIP shows the conflict."""
     n1, n2, n3 = cluster.nodes
