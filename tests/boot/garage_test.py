@@ -17,7 +17,8 @@ def wait_for_codes(machine, codes):
     try:
         wait_for(f"the codes {codes}", lambda: set(re.findall(r"\[(garage-[a-z-]+)\]", health())) == codes, 90, 0.5)
     except MachineError as error:
-        pytest.fail(f"{error}: {health()}")
+        journal = machine.output("journalctl", "--no-pager", "-n", "20", "-u", "regha-store.*", "-u", "garage")[1]
+        pytest.fail(f"{error}: {health()}\n{journal}")
 
 
 @pytest.mark.long
