@@ -61,20 +61,7 @@ void bundle_sort(struct bundle *bundle)
 
 static bool has_no_nul_bytes(const struct bundle_item *item)
 {
-    for (size_t i = 0; i < item->data_bytes; i++)
-        if (item->data[i] == '\0')
-            return false;
-    return true;
-}
-
-static bool is_variable_name(const char *name)
-{
-    if (name[0] == '\0')
-        return false;
-    for (; *name != '\0'; name++)
-        if (*name == '=')
-            return false;
-    return true;
+    return item->data_bytes == 0 || !memchr(item->data, '\0', item->data_bytes);
 }
 
 static bool is_valid_item(const struct bundle_item *item)
@@ -94,7 +81,7 @@ static bool is_valid_item(const struct bundle_item *item)
     case BUNDLE_ITEM_ARGUMENT:
         return name_bytes == 0 && has_no_nul_bytes(item);
     case BUNDLE_ITEM_ENV_VARIABLE:
-        return is_variable_name(item->name) && has_no_nul_bytes(item);
+        return name_bytes > 0 && !strchr(item->name, '=') && has_no_nul_bytes(item);
     }
     return false;
 }

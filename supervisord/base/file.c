@@ -112,7 +112,7 @@ int file_read_boot_id(char *boot_id, size_t size_bytes, struct err *err)
     return length > 0 ? 0 : err_set(err, code, "cannot read " BOOT_ID_PATH ": %s", strerror(code));
 }
 
-static int write_all(int fd, const char *bytes, size_t length)
+int file_write_all(int fd, const char *bytes, size_t length)
 {
     while (length > 0) {
         const ssize_t written_bytes = write(fd, bytes, length);
@@ -134,7 +134,7 @@ static int write_contents(int fd, const struct file_replace_params *params, cons
         return -errno;
     if ((params->flags & FILE_REPLACE_IGNORE_UMASK) && fchmod(fd, params->mode) < 0)
         return -errno;
-    const int r = write_all(fd, bytes, length);
+    const int r = file_write_all(fd, bytes, length);
     return r == 0 && (params->flags & FILE_REPLACE_FSYNC_FILE) && fsync(fd) < 0 ? -errno : r;
 }
 
@@ -142,7 +142,8 @@ static int sync_parent_dir(int dir_fd, const char *path)
 {
     char path_copy[PATH_MAX];
 
-    snprintf(path_copy, sizeof(path_copy), "%s", path);
+    if (strbuf_format_exact(path_copy, sizeof(path_copy), "%s", path) < 0)
+        return -ENAMETOOLONG;
     CLEANUP(cleanup_close)
     int fd = openat(dir_fd, dirname(path_copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     return fd < 0 || fsync(fd) < 0 ? -errno : 0;

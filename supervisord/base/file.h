@@ -61,6 +61,9 @@ struct file_replace_params {
 int file_replace(int dir_fd, const struct file_replace_params *params, const void *bytes,
                  size_t length);
 
+/* Writes all bytes to a blocking descriptor. Returns 0 or a negative errno. */
+int file_write_all(int fd, const char *bytes, size_t length);
+
 /* Creates the missing directories above the absolute `path`. Returns 0 or a negative errno. */
 int file_make_parent_dirs(const char *path);
 

@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "base/histogram.h"
 
-#define MICROSECOND_NS INT64_C(1000)
-#define MILLISECOND_NS INT64_C(1000000)
-#define SECOND_NS      INT64_C(1000000000)
+#include "base/monotime.h"
 
 const int64_t histogram_bounds_ns[HISTOGRAM_BUCKET_COUNT] = {
-    50 * MICROSECOND_NS, 100 * MICROSECOND_NS,  250 * MICROSECOND_NS, 500 * MICROSECOND_NS,
-    1 * MILLISECOND_NS,  2500 * MICROSECOND_NS, 5 * MILLISECOND_NS,   10 * MILLISECOND_NS,
-    25 * MILLISECOND_NS, 50 * MILLISECOND_NS,   100 * MILLISECOND_NS, 250 * MILLISECOND_NS,
-    1 * SECOND_NS,       10 * SECOND_NS,
+    50 * NS_PER_US,   100 * NS_PER_US, 250 * NS_PER_US, 500 * NS_PER_US, 1 * NS_PER_MS,
+    2500 * NS_PER_US, 5 * NS_PER_MS,   10 * NS_PER_MS,  25 * NS_PER_MS,  50 * NS_PER_MS,
+    100 * NS_PER_MS,  250 * NS_PER_MS, 1 * NS_PER_S,    10 * NS_PER_S,
 };
 
 void histogram_add(struct histogram *histogram, int64_t duration_ns)

@@ -18,6 +18,8 @@
 
 #include "base/event_id.h"
 #include "base/journald_field.h"
+#include "base/strbuf.h"
+#include "base/text/ascii.h"
 
 /*
  * The journal's native protocol is implemented here because sd_journal_sendv(3) blocks while the
@@ -51,12 +53,6 @@ static struct {
     /* Number of dropped lines for which a warning has already been logged. */
     uint64_t reported_drop_count;
 } log_state = {.max_level = LOG_LEVEL_INFO, .sink = SINK_STDERR_INHERITED, .fd = STDERR_FILENO};
-
-/* A line being built; it is truncated if too long. */
-struct line {
-    char text[MESSAGE_BYTES + LINE_BYTES];
-    size_t length_bytes;
-};
 
 /*
  * Whether stderr is connected to the journal. $JOURNAL_STREAM holds the device and inode of the
@@ -156,55 +152,35 @@ static const char *const level_names[LOG_LEVEL_DEBUG + 1] = {
     [LOG_LEVEL_DEBUG] = "debug",
 };
 
-/* Appends to the line, truncating what does not fit. */
-__attribute__((format(printf, 2, 3))) static void append_to_line(struct line *line,
-                                                                 const char *format, ...)
-{
-    const size_t free_bytes = sizeof(line->text) - line->length_bytes;
-    va_list args;
-
-    va_start(args, format);
-    int formatted_bytes = vsnprintf(line->text + line->length_bytes, free_bytes, format, args);
-    va_end(args);
-    /* If the text was truncated, do not count the terminating NUL. */
-    if (formatted_bytes > 0)
-        line->length_bytes +=
-            (size_t)formatted_bytes < free_bytes ? (size_t)formatted_bytes : free_bytes - 1;
-}
-
 /* A line break in a field would let a peer inject log lines. */
 static void replace_control_chars(char *text)
 {
     for (; *text != '\0'; text++)
-        if ((unsigned char)*text < ' ' || *text == 0x7f)
+        if (ascii_is_control(*text))
             *text = ' ';
-}
-
-static struct iovec string_to_iovec(char *text)
-{
-    return (struct iovec){text, strlen(text)};
 }
 
 static bool send_to_journal(enum log_level level, const char *message, const char *pairs)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX, .sun_path = JOURNAL_SOCKET};
-    struct line standard_fields = {.length_bytes = 0};
+    char text[MESSAGE_BYTES + LINE_BYTES];
+    struct strbuf standard_fields = strbuf_from_buffer(text, sizeof(text));
     char fields[JOURNAL_FIELDS_MAX][JOURNALD_FIELD_BYTES];
     struct iovec parts[JOURNAL_FIELDS_MAX + 1];
     char message_id[EVENT_ID_BYTES];
     size_t count = 0;
 
     if (log_state.node[0] != '\0')
-        append_to_line(&standard_fields, "REGHA_NODE=%s\n", log_state.node);
-    append_to_line(
+        strbuf_format(&standard_fields, "REGHA_NODE=%s\n", log_state.node);
+    strbuf_format(
         &standard_fields, "PRIORITY=%d\nSYSLOG_IDENTIFIER=%s\nMESSAGE_ID=%s\nMESSAGE=%.*s%s%s\n",
         (int)level, get_program_name(), event_id_format(message, message_id),
         event_id_visible_message_length(message), message, *pairs == '\0' ? "" : " ", pairs);
     /* Terminate the line even if it was truncated. */
-    standard_fields.text[standard_fields.length_bytes - 1] = '\n';
-    parts[0] = (struct iovec){standard_fields.text, standard_fields.length_bytes};
+    text[standard_fields.length - 1] = '\n';
+    parts[0] = (struct iovec){text, standard_fields.length};
     while (count < JOURNAL_FIELDS_MAX && journald_field_convert_next_pair(&pairs, fields[count])) {
-        parts[count + 1] = string_to_iovec(fields[count]);
+        parts[count + 1] = (struct iovec){fields[count], strlen(fields[count])};
         count++;
     }
 
@@ -226,23 +202,22 @@ static bool is_writable(int fd)
 
 static bool write_line_to_stderr(enum log_level level, const char *message, const char *pairs)
 {
-    struct line line = {.length_bytes = 0};
+    char text[LINE_BYTES + 1];
+    struct strbuf line = strbuf_from_buffer(text, sizeof(text));
 
-    append_to_line(&line, "%s %s: %.*s%s%s\n", level_names[level], get_program_name(),
-                   event_id_visible_message_length(message), message, *pairs == '\0' ? "" : " ",
-                   pairs);
-    if (line.length_bytes > LINE_BYTES)
-        line.length_bytes = LINE_BYTES;
-    line.text[line.length_bytes - 1] = '\n'; /* Terminate the line even if it was truncated. */
+    strbuf_format(&line, "%s %s: %.*s%s%s\n", level_names[level], get_program_name(),
+                  event_id_visible_message_length(message), message, *pairs == '\0' ? "" : " ",
+                  pairs);
+    text[line.length - 1] = '\n'; /* Terminate the line even if it was truncated. */
 
     const enum sink sink = log_state.sink;
     if (sink == SINK_STDERR_SOCKET)
-        return send(log_state.fd, line.text, line.length_bytes, MSG_DONTWAIT | MSG_NOSIGNAL) >= 0;
+        return send(log_state.fd, text, line.length, MSG_DONTWAIT | MSG_NOSIGNAL) >= 0;
     /* A writable pipe accepts PIPE_BUF bytes without blocking; see pipe(7). */
     const int fd = sink == SINK_JOURNAL ? STDERR_FILENO : log_state.fd;
     if (sink != SINK_STDERR_REOPENED && !is_writable(fd))
         return false;
-    return write(fd, line.text, line.length_bytes) >= 0;
+    return write(fd, text, line.length) >= 0;
 }
 
 static bool write_to_sink(enum log_level level, const char *message, const char *pairs)

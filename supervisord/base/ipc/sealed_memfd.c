@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
+#include "base/file.h"
 
 /*
  * The seals that make a memfd immutable. The kernel may add F_SEAL_EXEC, depending on the sysctl
@@ -22,13 +23,9 @@ int sealed_memfd_new(const void *bytes, size_t length_bytes)
 
     if (fd < 0)
         return -errno;
-    for (size_t i = 0; i < length_bytes;) {
-        const ssize_t written_bytes = write(fd, (const char *)bytes + i, length_bytes - i);
-
-        if (written_bytes < 0 && errno != EINTR)
-            return -errno;
-        i += written_bytes > 0 ? (size_t)written_bytes : 0;
-    }
+    const int r = file_write_all(fd, bytes, length_bytes);
+    if (r < 0)
+        return r;
     return fcntl(fd, F_ADD_SEALS, IMMUTABLE_SEALS) < 0 ? -errno : cleanup_take_fd(&fd);
 }
 

@@ -92,6 +92,16 @@ static inline bool address_is_same(const struct address *a, const struct address
     return a->family == b->family && memcmp(a->bytes, b->bytes, address_size_bytes(a)) == 0;
 }
 
+/* Returns the first of the `count` addresses in `list` that is the same as `address`, or NULL. */
+static inline const struct address *address_find(const struct address *list, size_t count,
+                                                 const struct address *address)
+{
+    for (size_t i = 0; i < count; i++)
+        if (address_is_same(&list[i], address))
+            return &list[i];
+    return NULL;
+}
+
 /* Whether `address` is within the prefix `network`. */
 static inline bool address_network_contains(const struct address *network,
                                             const struct address *address)

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "base/net/url.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "base/macro.h"
+#include "base/strbuf.h"
+#include "base/text/ascii.h"
 
 #define PORT_MAX 65535
 
@@ -68,14 +71,9 @@ uint16_t url_parse_port(const char *text, size_t length_bytes)
 
 static bool is_host_char(char byte, bool is_ipv6)
 {
-    if ((byte >= '0' && byte <= '9') || byte == '.')
-        return true;
-    if ((byte >= 'a' && byte <= 'f') || (byte >= 'A' && byte <= 'F'))
-        return true;
     if (is_ipv6)
-        return byte == ':';
-    return (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') || byte == '-' ||
-           byte == '_';
+        return ascii_get_digit_value(byte) < 16 || byte == '.' || byte == ':';
+    return ascii_is_alnum_or(byte, ".-_");
 }
 
 static enum url_error parse_host(const char *text, size_t length_bytes, struct url *url)
@@ -138,4 +136,16 @@ enum url_error url_parse(const char *text, struct url *ret_url)
     url.has_path = strlen(parts.path_and_query) > 1;
     *ret_url = url;
     return URL_OK;
+}
+
+struct url_authority url_format_authority(const char *host, uint16_t port)
+{
+    struct url_authority authority = {""};
+    struct strbuf buf = strbuf_from_buffer(authority.text, sizeof(authority.text));
+
+    strbuf_format(&buf, strchr(host, ':') ? "[%s]" : "%s", host);
+    if (port != 0)
+        strbuf_format(&buf, ":%u", port);
+    assert(!buf.is_truncated);
+    return authority;
 }

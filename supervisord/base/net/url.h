@@ -68,6 +68,16 @@ enum url_error {
  */
 enum url_error url_parse(const char *text, struct url *ret_url);
 
+struct url_authority {
+    char text[URL_HOST_BYTES + sizeof("[]:65535")];
+};
+
+/*
+ * Formats "host:port", with brackets around an IPv6 address. Port 0 is omitted. `host` must be
+ * shorter than URL_HOST_BYTES.
+ */
+struct url_authority url_format_authority(const char *host, uint16_t port);
+
 /* Parses a decimal port from 1 to 65535. Returns 0 if it is invalid. */
 uint16_t url_parse_port(const char *text, size_t length_bytes);
 
