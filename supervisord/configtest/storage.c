@@ -134,11 +134,12 @@ void configtest_storage_check(const struct settings *settings, const struct sett
 {
     for (size_t i = 0; i < settings->registry_count; i++) {
         const struct settings_registry *registry = &settings->registries[i];
+        const struct probe_params *probe =
+            settings_find_probe(settings, registry->directory_probe_name);
 
         check_local_s3_storage(settings, registry, host, err);
-        for (size_t j = 0; j < settings->probe_count; j++)
-            if (strcmp(settings->probes[j].name, registry->directory_probe_name) == 0)
-                probe_directory_once(&settings->probes[j], err);
+        if (probe)
+            probe_directory_once(probe, err);
     }
 }
 

@@ -1,15 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/core/advert_sources.h"
 
-static bool status_has_source_address(const struct peer_status *status,
-                                      const struct address *source)
-{
-    for (size_t i = 0; i < status->advert_source_count; i++)
-        if (address_is_same(&status->advert_source_addresses[i], source))
-            return true;
-    return false;
-}
-
 void advert_sources_add_to_node_status(const struct world *world, struct peer_status *status)
 {
     bool is_complete = true;
@@ -18,7 +9,8 @@ void advert_sources_add_to_node_status(const struct world *world, struct peer_st
         const struct address *source = &world->routers[i]->status.source;
 
         is_complete &= world->routers[i]->has_vrrp_status;
-        if (source->family == 0 || status_has_source_address(status, source))
+        if (source->family == 0 ||
+            address_find(status->advert_source_addresses, status->advert_source_count, source))
             continue;
         is_complete &= status->advert_source_count < PEER_STATUS_ADVERT_SOURCES_MAX;
         if (is_complete)
@@ -26,14 +18,6 @@ void advert_sources_add_to_node_status(const struct world *world, struct peer_st
     }
     if (!is_complete)
         status->advert_source_count = 0;
-}
-
-static bool is_allowed_peer(const struct vrrp_params *params, const struct address *address)
-{
-    for (size_t i = 0; i < params->peer_count; i++)
-        if (address_is_same(&params->peers[i], address))
-            return true;
-    return false;
 }
 
 /*
@@ -46,13 +30,15 @@ static bool allow_node_source_addresses(struct vrrp_params *params,
     bool has_reported_source = false, are_all_sources_allowed = true;
 
     for (size_t i = 0; i < status->advert_source_count; i++) {
-        if (status->advert_source_addresses[i].family != params->family)
+        const struct address *source = &status->advert_source_addresses[i];
+
+        if (source->family != params->family)
             continue;
         if (params->peer_count < VRRP_PARAMS_PEERS_MAX &&
-            !is_allowed_peer(params, &status->advert_source_addresses[i]))
-            params->peers[params->peer_count++] = status->advert_source_addresses[i];
+            !address_find(params->peers, params->peer_count, source))
+            params->peers[params->peer_count++] = *source;
         has_reported_source = true;
-        are_all_sources_allowed &= is_allowed_peer(params, &status->advert_source_addresses[i]);
+        are_all_sources_allowed &= address_find(params->peers, params->peer_count, source) != NULL;
     }
     return has_reported_source && are_all_sources_allowed;
 }

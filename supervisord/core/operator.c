@@ -116,16 +116,12 @@ void core_operator_set_pause_deadline(struct core *core, int64_t until_wall_ns, 
 static struct operator_registry_override *
 get_or_add_registry_override(struct core *core, const char *name, uid_t uid, struct err *err)
 {
-    struct operator_registry_override *registry = NULL;
-    bool registry_exists = false;
-
-    for (size_t i = 0; i < core->world.registry_count; i++)
-        registry_exists |= strcmp(core->world.registries[i]->settings.params.name, name) == 0;
-    if (!registry_exists) {
+    if (!world_find_registry(&core->world, name)) {
         err_set(err, ENOENT, "there is no registry \"%s\"", name);
         return NULL;
     }
-    registry = operator_add_registry_override(&core->world.overrides, name);
+    struct operator_registry_override *registry =
+        operator_add_registry_override(&core->world.overrides, name);
     if (!registry) {
         err_set(err, ENOSPC, "too many registries have operator overrides (limit %d)",
                 OPERATOR_REGISTRY_OVERRIDES_MAX);

@@ -328,8 +328,7 @@ int runtime_state_rebuild_from_settings(struct core *core, struct settings *sett
     world->nodes = new_state.nodes;
     world->node_count = new_state.node_count;
     world->is_waiting_for_node_address = settings->self_index == SETTINGS_NO_NODE;
-    log_set_node(
-        settings->self_index == SETTINGS_NO_NODE ? "" : settings->nodes[settings->self_index].name);
+    log_set_node(settings_get_local_node_name(settings));
     return 0;
 }
 

@@ -85,9 +85,8 @@ struct targets {
 
 static void add_target(struct targets *targets, const struct address *address)
 {
-    for (size_t i = 0; i < targets->count; i++)
-        if (address_is_same(&targets->addresses[i], address))
-            return;
+    if (address_find(targets->addresses, targets->count, address))
+        return;
     targets->addresses[targets->count++] = *address;
     targets->hash = fnv32_add(targets->hash, address->bytes, address_size_bytes(address));
 }

@@ -56,8 +56,7 @@ size_t garage_server_count_nodes(const struct settings *settings)
                        settings->registries[i].store.is_on_nodes;
     for (size_t i = 0; i < settings->node_count; i++)
         count += !settings->nodes[i].is_witness;
-    if (settings->self_index != SETTINGS_NO_NODE &&
-        settings->nodes[settings->self_index].is_witness)
+    if (settings_is_local_node_witness(settings))
         return 0;
     return is_on_nodes ? MAX(count, 1U) : 0;
 }

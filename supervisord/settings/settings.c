@@ -228,6 +228,7 @@ static void write_registry_port(const struct settings *settings,
                                 const struct settings_registry *registry, FILE *out)
 {
     const char *colon = strrchr(registry->params.listen_address, ':');
+    const struct settings_router *router = settings_find_router(settings, registry->router_name);
     char text[ADDRESS_TEXT_BYTES];
     struct registry_endpoint endpoint;
 
@@ -236,13 +237,10 @@ static void write_registry_port(const struct settings *settings,
                    strcmp(endpoint.host, "0.0.0.0") != 0 && strcmp(endpoint.host, "::") != 0 &&
                    registry_endpoint_is_loopback(endpoint.host)))
         return;
-    for (size_t i = 0; i < settings->router_count; i++) {
-        const struct vrrp_params *params = &settings->routers[i].params;
-        if (strcmp(params->name, registry->router_name) == 0)
-            fprintf(out, "TCP %-6s from clients to %s: registry \"%s\"\n", colon + 1,
-                    address_format_host(vrrp_params_client_facing_address(params), text),
-                    registry->params.name);
-    }
+    if (router)
+        fprintf(out, "TCP %-6s from clients to %s: registry \"%s\"\n", colon + 1,
+                address_format_host(vrrp_params_client_facing_address(&router->params), text),
+                registry->params.name);
 }
 
 void settings_write_firewall_ports(const struct settings *settings, FILE *out)

@@ -82,8 +82,7 @@ struct monotime world_node_active_since(const struct world_node *node,
 
 bool world_node_has_source_address(const struct world_node *node, const struct address *source)
 {
-    for (size_t i = 0; i < node->status.advert_source_count; i++)
-        if (address_is_same(&node->status.advert_source_addresses[i], source))
-            return true;
-    return router_family_node_has_address(&node->settings, source);
+    return address_find(node->status.advert_source_addresses, node->status.advert_source_count,
+                        source) ||
+           router_family_node_has_address(&node->settings, source);
 }

@@ -83,8 +83,7 @@ struct storage_maintenance_check world_spare_nodes_check(const struct world *wor
     const struct settings *settings = world->settings;
     struct storage_maintenance_check check = {.kind = STORAGE_MAINTENANCE_NO_SERVER_CONFIGURED};
 
-    if (settings->self_index != SETTINGS_NO_NODE &&
-        settings->nodes[settings->self_index].is_witness)
+    if (settings_is_local_node_witness(settings))
         return check;
     for (size_t i = 0; i < settings->registry_count; i++) {
         const struct settings_store *store = &settings->registries[i].store;

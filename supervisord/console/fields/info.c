@@ -15,9 +15,7 @@ static void visit_local_node(struct field_iterator *iterator)
 
 FIELD_DEFINE_STRUCT_GETTER(get_settings, world, object->settings)
 FIELD_DEFINE_STRUCT_GETTER(get_local_node_settings, world,
-                           object->settings->self_index == SETTINGS_NO_NODE
-                               ? NULL
-                               : &object->settings->nodes[object->settings->self_index])
+                           settings_get_local_node(object->settings))
 FIELD_DEFINE_STRUCT_GETTER(get_request_counters, world, object->request_counters)
 FIELD_DEFINE_STRUCT_GETTER(get_probe_start_delay_histogram, world,
                            object->probes ? probe_set_get_start_delay_histogram(object->probes)

@@ -95,9 +95,8 @@ static void adopt_pause_of_node(struct gc_legacy_pause *pause, const struct worl
 void gc_legacy_pause_adopt(struct gc_legacy_pause *pause, struct monotime now)
 {
     const struct world *world = &pause->core->world;
-    const int self_index = world->settings->self_index;
 
-    if (self_index == SETTINGS_NO_NODE || world->nodes[self_index]->settings.is_witness)
+    if (!settings_may_local_node_serve(world->settings))
         return;
     for (size_t i = 0; i < world->node_count && !world->gc_pause.is_in_effect; i++)
         if (!world->nodes[i]->is_local && world_node_has_recent_status(world->nodes[i], now))

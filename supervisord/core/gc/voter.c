@@ -72,12 +72,6 @@ static enum gc_lease_vote check_registry(struct gc_voter *voter, const struct gc
     return GC_LEASE_VOTE_CACHE_IN_USE;
 }
 
-static bool is_witness(const struct settings *settings)
-{
-    return settings->self_index != SETTINGS_NO_NODE &&
-           settings->nodes[settings->self_index].is_witness;
-}
-
 enum gc_lease_vote gc_voter_vote(struct gc_voter *voter, const struct gc_request *request,
                                  size_t sender, struct monotime now, struct err *err)
 {
@@ -102,8 +96,9 @@ enum gc_lease_vote gc_voter_vote(struct gc_voter *voter, const struct gc_request
         snprintf(voter->holder_name, sizeof(voter->holder_name), "%s",
                  sender < world->node_count ? world->nodes[sender]->settings.name : "this one");
     }
-    const enum gc_lease_vote vote =
-        is_witness(world->settings) ? GC_LEASE_VOTE_GRANTED : check_registry(voter, request, err);
+    const enum gc_lease_vote vote = settings_is_local_node_witness(world->settings)
+                                        ? GC_LEASE_VOTE_GRANTED
+                                        : check_registry(voter, request, err);
     if (vote != GC_LEASE_VOTE_GRANTED)
         return vote;
     int r = has_vote ? 0
@@ -134,7 +129,7 @@ bool gc_voter_is_removal_interrupted(const struct gc_voter *voter, const char *r
     const struct world *world = &voter->core->world;
     const bool is_granted = gc_lease_is_granted(&voter->grant, now);
 
-    if (is_witness(world->settings))
+    if (settings_is_local_node_witness(world->settings))
         return false;
     if (has_marker_for(voter, registry))
         return !is_granted || voter->grant.job_id != voter->removal_marker.request_to_persist.id;

@@ -490,8 +490,7 @@ void policy_inputs_gather(const struct core *core, const struct world_router *ro
                 .priority = router->settings.params.priority,
                 .higher_priority_node_count =
                     count_higher_priority_nodes(settings, &router->settings),
-                .is_witness = settings->self_index != SETTINGS_NO_NODE &&
-                              settings->nodes[settings->self_index].is_witness,
+                .is_witness = settings_is_local_node_witness(settings),
                 .is_interface_guessed = router->settings.is_interface_guessed,
                 .interface_missing = router->settings.interface_missing,
                 .receives_adverts = router->status.active_address.family != 0,

@@ -479,9 +479,8 @@ void lb_ports_apply_settings(struct core *core, struct monotime now)
 {
     struct world *world = &core->world;
     const struct settings *settings = world->settings;
-    const bool can_load_balance = settings->self_index != SETTINGS_NO_NODE &&
-                                  core->heartbeat_key_count > 0 &&
-                                  !settings->nodes[settings->self_index].is_witness;
+    const bool can_load_balance =
+        settings_may_local_node_serve(settings) && core->heartbeat_key_count > 0;
     struct world_lb_port lb_ports[SETTINGS_LB_PORTS_MAX];
     size_t count = 0;
 

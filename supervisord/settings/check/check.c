@@ -382,11 +382,12 @@ static const struct address *find_node_address(const struct settings *settings,
 {
     for (size_t i = 0; address->family && i < settings->node_count; i++) {
         const struct settings_node *node = &settings->nodes[i];
-        if (address_is_same(&node->address, address))
-            return &node->address;
-        for (size_t j = 0; j < node->address_count; j++)
-            if (address_is_same(&node->addresses[j], address))
-                return &node->addresses[j];
+        const struct address *match =
+            address_is_same(&node->address, address)
+                ? &node->address
+                : address_find(node->addresses, node->address_count, address);
+        if (match)
+            return match;
     }
     return NULL;
 }
@@ -446,9 +447,9 @@ static const struct address *find_earlier_duplicate_vip(const struct settings *s
     for (size_t i = 0; address->family && i <= router_index; i++) {
         const struct vrrp_params *params = &settings->routers[i].params;
         const size_t count = i == router_index ? address_index : params->address_count;
-        for (size_t earlier_index = 0; earlier_index < count; earlier_index++)
-            if (address_is_same(&params->addresses[earlier_index], address))
-                return &params->addresses[earlier_index];
+        const struct address *match = address_find(params->addresses, count, address);
+        if (match)
+            return match;
     }
     return NULL;
 }
@@ -495,23 +496,14 @@ static void check_router_addresses(struct settings_checker *checker, size_t rout
     }
 }
 
-static const struct probe_params *find_probe_by_name(const struct settings *settings,
-                                                     const char *name)
-{
-    for (size_t i = 0; i < settings->probe_count; i++)
-        if (strcmp(settings->probes[i].name, name) == 0)
-            return &settings->probes[i];
-    return NULL;
-}
-
 /*
  * Checks that a probe with this name exists. No error is reported if some probe's name was rejected
  * and is empty, because that probe may be the intended one.
  */
 static void check_probe_exists(struct settings_checker *checker, const char *name)
 {
-    if (*name && !find_probe_by_name(checker->settings, name) &&
-        !find_probe_by_name(checker->settings, ""))
+    if (*name && !settings_find_probe(checker->settings, name) &&
+        !settings_find_probe(checker->settings, ""))
         settings_check_add_finding(checker, SETTINGS_FAULT_UNKNOWN_PROBE, name, NULL);
 }
 
@@ -520,7 +512,7 @@ static void check_required_probes(struct settings_checker *checker,
 {
     for (size_t i = 0; i < router->required_probe_count; i++) {
         const struct probe_params *probe =
-            find_probe_by_name(checker->settings, router->required_probes[i]);
+            settings_find_probe(checker->settings, router->required_probes[i]);
         check_probe_exists(checker, router->required_probes[i]);
         check_unique_name(checker, router->required_probes[0], sizeof(router->required_probes[0]),
                           i);
@@ -589,7 +581,7 @@ static void check_probe_dependency(struct settings_checker *checker,
 {
     const struct probe_params *dependency =
         probe->storage_probe_name[0]
-            ? find_probe_by_name(checker->settings, probe->storage_probe_name)
+            ? settings_find_probe(checker->settings, probe->storage_probe_name)
             : NULL;
 
     check_probe_exists(checker, probe->storage_probe_name);
@@ -640,11 +632,8 @@ static void check_probe_counts(struct settings_checker *checker)
 
 static bool is_router_name(const struct settings *settings, const char *name)
 {
-    for (size_t i = 0; i < settings->router_count; i++)
-        if (strcmp(settings->routers[i].params.name, name) == 0 ||
-            !settings->routers[i].params.name[0])
-            return true;
-    return false;
+    /* A router whose name was rejected may be the intended one. */
+    return settings_find_router(settings, name) || settings_find_router(settings, "");
 }
 
 static void check_registry_router(struct settings_checker *checker,
@@ -676,17 +665,13 @@ static void check_no_bundle_placeholder(struct settings_checker *checker,
  */
 static bool is_valid_allowlist_path(const char *text)
 {
-    for (const char *p = text; *p; p++)
-        if (*p == ' ' || *p == '#')
-            return false;
-    return text[0] == '/';
+    return text[0] == '/' && !strpbrk(text, " #");
 }
 
 static void check_environment(struct settings_checker *checker,
                               const struct settings_registry *registry)
 {
-    for (const char *text = registry->environment;
-         text < registry->environment + registry->environment_bytes; text += strlen(text) + 1) {
+    STRING_LIST_FOR_EACH (text, registry->environment, registry->environment_bytes) {
         const enum settings_fault fault = settings_check_environment_variable(registry, text);
         if (fault != SETTINGS_FAULT_NONE)
             settings_check_add_finding(checker, fault, text, NULL);

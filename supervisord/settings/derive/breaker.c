@@ -108,20 +108,13 @@ static bool parse_peer(const char *text, struct settings_breaker_peer *ret_peer)
     return true;
 }
 
-static bool is_name_of_node(const struct settings *settings, const char *host)
-{
-    for (size_t i = 0; i < settings->node_count; i++)
-        if (strcmp(settings->nodes[i].name, host) == 0)
-            return true;
-    return false;
-}
-
 bool settings_breaker_is_storage_on_nodes(const struct defaults_context *defaults, const char *host)
 {
     struct address address;
 
     if (address_parse(host, &address) < 0)
-        return registry_endpoint_is_loopback(host) || is_name_of_node(defaults->settings, host);
+        return registry_endpoint_is_loopback(host) ||
+               settings_find_node(defaults->settings, host) != SETTINGS_NO_NODE;
     return is_local_address(defaults, &address) ||
            router_family_is_node_address(defaults->settings, &address) ||
            defaults_find_router_by_vip(defaults, &address) != NULL;

@@ -35,12 +35,10 @@ bool defaults_is_field_set(const struct defaults_context *defaults, const void *
     return value_origin_find(defaults->settings->origins, field, VALUE_ORIGIN_OF_FIELD) != NULL;
 }
 
-bool defaults_has_probe(const struct defaults_context *defaults, const char *name)
+bool defaults_has_configured_probe(const struct defaults_context *defaults, enum probe_type type)
 {
-    const struct settings *settings = defaults->settings;
-
-    for (size_t i = 0; i < settings->probe_count; i++)
-        if (strcmp(settings->probes[i].name, name) == 0)
+    for (size_t i = 0; i < defaults->configured_probe_count; i++)
+        if (defaults->settings->probes[i].type == type)
             return true;
     return false;
 }
@@ -50,9 +48,8 @@ struct settings_router *defaults_find_router_by_vip(const struct defaults_contex
 {
     for (size_t i = 0; i < defaults->settings->router_count; i++) {
         struct settings_router *router = &defaults->settings->routers[i];
-        for (size_t j = 0; j < router->params.address_count; j++)
-            if (address_is_same(&router->params.addresses[j], address))
-                return router;
+        if (address_find(router->params.addresses, router->params.address_count, address))
+            return router;
     }
     return NULL;
 }

@@ -195,7 +195,8 @@ bool settings_probes_may_be_added_later(const struct settings *settings, const c
 /* Returns true if the setting at `field` already has a value, from regha.conf or as a default. */
 bool defaults_is_field_set(const struct defaults_context *defaults, const void *field);
 
-bool defaults_has_probe(const struct defaults_context *defaults, const char *name);
+/* Whether regha.conf has a probe of this type, so the operator has chosen how to monitor that. */
+bool defaults_has_configured_probe(const struct defaults_context *defaults, enum probe_type type);
 
 /* Returns the virtual router that has this address, or NULL. */
 struct settings_router *defaults_find_router_by_vip(const struct defaults_context *defaults,

@@ -8,6 +8,7 @@
 #include "supervisord/settings/derive/endpoint_rule.h"
 
 #define DISABLE_REDIRECT_VARIABLE "REGISTRY_STORAGE_REDIRECT_DISABLE=true"
+#define ADVICE_BYTES              (ADDRESS_TEXT_BYTES + 64)
 
 /* The registry whose configuration is being checked. */
 struct endpoint_check_context {
@@ -18,12 +19,8 @@ struct endpoint_check_context {
 
 static bool is_node_address(const struct settings_node *node, const struct address *address)
 {
-    if (address_is_same(&node->address, address))
-        return true;
-    for (size_t i = 0; i < node->address_count; i++)
-        if (address_is_same(&node->addresses[i], address))
-            return true;
-    return false;
+    return address_is_same(&node->address, address) ||
+           address_find(node->addresses, node->address_count, address);
 }
 
 /* Matches the node's name with or without a domain suffix. */
@@ -64,32 +61,21 @@ static enum endpoint_location classify_endpoint_location(const struct defaults_c
     return *ret_node ? ENDPOINT_AT_SINGLE_NODE : ENDPOINT_AT_EXTERNAL_HOST;
 }
 
-/* Formats the virtual address at which clients reach this registry. */
-static void format_registry_vip(const struct endpoint_check_context *context,
-                                char text[ADDRESS_TEXT_BYTES])
-{
-    const struct settings *settings = context->defaults->settings;
-
-    snprintf(text, ADDRESS_TEXT_BYTES, "the VIP");
-    for (size_t i = 0; i < settings->router_count; i++) {
-        const struct vrrp_params *params = &settings->routers[i].params;
-        if (strcmp(params->name, context->registry->router_name) == 0 && params->address_count > 0)
-            (void)address_format_host(vrrp_params_client_facing_address(params), text);
-    }
-}
-
 static void format_advice(const struct endpoint_check_context *context, enum endpoint_advice advice,
-                          char text[ADDRESS_TEXT_BYTES + 64])
+                          char text[ADVICE_BYTES])
 {
-    char address[ADDRESS_TEXT_BYTES];
+    const struct settings_router *router =
+        settings_find_router(context->defaults->settings, context->registry->router_name);
+    char vip[ADDRESS_TEXT_BYTES] = "";
 
-    format_registry_vip(context, address);
+    if (router && router->params.address_count > 0)
+        address_format_host(vrrp_params_client_facing_address(&router->params), vip);
     if (advice == ENDPOINT_ADVICE_USE_WILDCARD)
-        snprintf(text, ADDRESS_TEXT_BYTES + 64, "addr: :%u", context->info->port);
+        snprintf(text, ADVICE_BYTES, "addr: :%u", context->info->port);
     else if (advice == ENDPOINT_ADVICE_USE_VIP)
-        snprintf(text, ADDRESS_TEXT_BYTES + 64, "the VIP %s", address);
+        snprintf(text, ADVICE_BYTES, "the VIP%s%s", vip[0] ? " " : "", vip);
     else
-        snprintf(text, ADDRESS_TEXT_BYTES + 64,
+        snprintf(text, ADVICE_BYTES,
                  "127.0.0.1 if the service runs on every node, otherwise a VIP");
 }
 
@@ -116,7 +102,7 @@ static void check_endpoint(const struct endpoint_check_context *context,
     const struct settings_node *node;
     const enum endpoint_location location =
         classify_endpoint_location(context->defaults, endpoint, &node);
-    char advice[ADDRESS_TEXT_BYTES + 64], origin[24] = "environment";
+    char advice[ADVICE_BYTES], origin[24] = "environment";
 
     /* In a single-node cluster, depending on one node is not a problem. */
     if (!rule->warning_by_location[location] ||

@@ -61,10 +61,7 @@ void settings_files_check_readable(struct defaults_context *defaults,
                                    const struct settings_registry *registry,
                                    const struct registry_config_info *info)
 {
-    const struct settings *settings = defaults->settings;
-
-    if (!defaults->host->check_file_as_user || settings->self_index == SETTINGS_NO_NODE ||
-        settings->nodes[settings->self_index].is_witness)
+    if (!defaults->host->check_file_as_user || !settings_may_local_node_serve(defaults->settings))
         return;
     STRING_LIST_FOR_EACH (path, info->referenced_files, info->referenced_files_bytes)
         check_registry_file(defaults, registry, path);

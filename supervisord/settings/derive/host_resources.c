@@ -51,8 +51,7 @@ void settings_host_resources_check_exist(struct defaults_context *defaults)
 {
     const struct settings *settings = defaults->settings;
 
-    if (settings->self_index == SETTINGS_NO_NODE ||
-        settings->nodes[settings->self_index].is_witness)
+    if (!settings_may_local_node_serve(settings))
         return;
     check_interface(defaults, settings->nodes[settings->self_index].interface);
     check_hooks(defaults, settings->hooks.hook_paths, settings->hooks.hook_paths_bytes);

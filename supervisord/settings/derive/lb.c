@@ -64,13 +64,12 @@ static const char *find_load_balancing_problem(const struct registry_config_info
 static const char *add_registry_port(struct settings *settings,
                                      const struct settings_registry *registry, uint16_t port)
 {
+    const struct settings_router *router = settings_find_router(settings, registry->router_name);
     struct settings_lb_port lb_port = {.port = port};
 
     memcpy(lb_port.registry, registry->params.name, sizeof(lb_port.registry));
-    for (size_t i = 0; i < settings->router_count; i++)
-        if (strcmp(settings->routers[i].params.name, registry->router_name) == 0)
-            return add_lb_port(settings, &settings->routers[i], &lb_port);
-    return NULL; /* The registry's virtual router does not exist; validation reports that later. */
+    /* If the virtual router does not exist, validation reports that later. */
+    return router ? add_lb_port(settings, router, &lb_port) : NULL;
 }
 
 /*
@@ -123,13 +122,13 @@ void settings_lb_add_registry_port(struct defaults_context *defaults,
  */
 static const char *validate_lb_health_probe(const struct settings *settings, const char *name)
 {
-    for (size_t i = 0; i < settings->probe_count; i++)
-        if (strcmp(settings->probes[i].name, name) == 0)
-            return settings->probes[i].failure_scope == PROBE_FAILURE_SCOPE_LOCAL
-                       ? NULL
-                       : "must have scope = \"local\", because it decides whether this node gets "
-                         "connections";
-    return settings_probes_may_be_added_later(settings, name) ? NULL : "is not the name of a probe";
+    const struct probe_params *probe = settings_find_probe(settings, name);
+
+    if (probe && probe->failure_scope != PROBE_FAILURE_SCOPE_LOCAL)
+        return "must have scope = \"local\", because it decides whether this node gets connections";
+    return probe || settings_probes_may_be_added_later(settings, name)
+               ? NULL
+               : "is not the name of a probe";
 }
 
 static void add_configured_lb_port(struct defaults_context *defaults,

@@ -166,7 +166,7 @@ static void make_unique_name(const struct defaults_context *defaults, const char
                              char name[PROBE_NAME_BYTES])
 {
     snprintf(name, PROBE_NAME_BYTES, "%s", base_name);
-    for (unsigned number = 2; defaults_has_probe(defaults, name); number++)
+    for (unsigned number = 2; settings_find_probe(defaults->settings, name); number++)
         snprintf(name, PROBE_NAME_BYTES, "%.*s%u", PROBE_NAME_BYTES - NUMERIC_SUFFIX_BYTES,
                  base_name, number);
 }
@@ -307,15 +307,6 @@ static void add_minio_cluster_probe(const struct registry_probe_context *context
     (void)add_registry_probe(context, &probe);
 }
 
-/* If regha.conf has a redis probe, the operator has chosen how to monitor Redis. */
-static bool has_configured_redis_probe(const struct defaults_context *defaults)
-{
-    for (size_t i = 0; i < defaults->configured_probe_count; i++)
-        if (defaults->settings->probes[i].type == PROBE_TYPE_REDIS)
-            return true;
-    return false;
-}
-
 static const struct probe_params *find_probe_by_url(const struct settings *settings,
                                                     const char *url)
 {
@@ -366,7 +357,7 @@ static void add_redis_probes(const struct registry_probe_context *context)
     const struct registry_config_info *info = context->info;
     size_t count = 0;
 
-    if (has_configured_redis_probe(context->defaults))
+    if (defaults_has_configured_probe(context->defaults, PROBE_TYPE_REDIS))
         return;
     for (size_t i = 0; i < info->endpoint_count && count < REDIS_PROBES_MAX; i++) {
         if (info->endpoints[i].kind != REGISTRY_ENDPOINT_REDIS)
@@ -405,7 +396,8 @@ static void add_token_server_probe(const struct registry_probe_context *context,
 /* Clients log in at the VIP, so the probe is required even if regha.conf sets `requires`. */
 static void add_issuer_probe(const struct registry_probe_context *context)
 {
-    struct settings *settings = context->defaults->settings;
+    struct settings_router *router =
+        settings_find_router(context->defaults->settings, context->registry->router_name);
     struct probe_params probe = {.type = PROBE_TYPE_HTTP,
                                  .failure_scope = PROBE_FAILURE_SCOPE_LOCAL,
                                  .status_range_count = 1,
@@ -415,9 +407,8 @@ static void add_issuer_probe(const struct registry_probe_context *context)
              context->info->uses_tls ? "s" : "", context->registry->issuer_port);
     make_unique_name(context->defaults, TOKEN_PROBE_NAME, probe.name);
     (void)add_registry_probe(context, &probe);
-    for (size_t i = 0; i < settings->router_count; i++)
-        if (strcmp(settings->routers[i].params.name, context->registry->router_name) == 0)
-            append_required_probe(context->defaults, &settings->routers[i], probe.name);
+    if (router)
+        append_required_probe(context->defaults, router, probe.name);
 }
 
 /* Returns a minio probe with this check and URL. A NULL `url` matches any. */
@@ -431,16 +422,6 @@ static const struct probe_params *find_minio_probe(const struct settings *settin
             return probe;
     }
     return NULL;
-}
-
-/* If regha.conf has a minio or s3 probe, the operator has chosen how to monitor the storage. */
-static bool has_configured_storage_probe(const struct defaults_context *defaults)
-{
-    for (size_t i = 0; i < defaults->configured_probe_count; i++)
-        if (defaults->settings->probes[i].type == PROBE_TYPE_MINIO ||
-            defaults->settings->probes[i].type == PROBE_TYPE_S3)
-            return true;
-    return false;
 }
 
 static void warn_about_config(const struct registry_probe_context *context, const char *message)
@@ -457,7 +438,8 @@ static void add_minio_probes(const struct registry_probe_context *context)
     struct settings_router *router;
     struct url url;
 
-    if (*endpoint == '\0' || has_configured_storage_probe(context->defaults) ||
+    if (*endpoint == '\0' || defaults_has_configured_probe(context->defaults, PROBE_TYPE_MINIO) ||
+        defaults_has_configured_probe(context->defaults, PROBE_TYPE_S3) ||
         find_minio_probe(context->defaults->settings, PROBE_MINIO_CHECK_CLUSTER_READ, endpoint))
         return;
     if (url_parse(endpoint, &url) != URL_OK || url.has_path || url.scheme[0] != 'h') {
@@ -641,26 +623,23 @@ static void configure_read_probe(const struct registry_probe_context *context,
 /* Warns if the registry requires credentials but its configured readiness probe has none. */
 static void warn_missing_credentials(const struct registry_probe_context *context)
 {
-    const struct settings *settings = context->defaults->settings;
+    const struct probe_params *probe =
+        settings_find_probe(context->defaults->settings, context->registry->readiness_probe);
 
-    if (context->info->auth_backend[0] == '\0')
-        return;
-    for (size_t i = 0; i < settings->probe_count; i++) {
-        const struct probe_params *probe = &settings->probes[i];
-        if (strcmp(probe->name, context->registry->readiness_probe) == 0 &&
-            probe->type == PROBE_TYPE_REGISTRY && probe->credential_name[0] == '\0')
-            warn_about_config(
-                context,
-                "requires a login, but the probe named by the key ready has no credentials and "
-                "cannot test the storage: set that probe's credentials");
-    }
+    if (context->info->auth_backend[0] != '\0' && probe && probe->type == PROBE_TYPE_REGISTRY &&
+        probe->credential_name[0] == '\0')
+        warn_about_config(
+            context,
+            "requires a login, but the probe named by the key ready has no credentials and "
+            "cannot test the storage: set that probe's credentials");
 }
 
 static void add_read_probe(const struct registry_probe_context *context,
                            struct settings_registry *registry)
 {
     struct defaults_context *defaults = context->defaults;
-    struct settings *settings = defaults->settings;
+    struct settings_router *router =
+        settings_find_router(defaults->settings, registry->router_name);
     /*
      * With `tls_verify`, a bad certificate or an unknown CA would fail the probe and move the VIP.
      * link_readiness_probe() selects checks that only report.
@@ -672,33 +651,28 @@ static void add_read_probe(const struct registry_probe_context *context,
         return;
     }
     format_read_probe_name(registry, probe.name);
-    if (!defaults_has_probe(defaults, probe.name)) {
+    if (!settings_find_probe(defaults->settings, probe.name)) {
         configure_read_probe(context, &probe);
         (void)add_registry_probe(context, &probe);
     }
     memcpy(registry->readiness_probe, probe.name, sizeof(registry->readiness_probe));
     defaults_record_origin(defaults, registry, "ready", "the registry's read probe");
-    for (size_t i = 0; i < settings->router_count; i++)
-        if (strcmp(settings->routers[i].params.name, registry->router_name) == 0)
-            add_required_probe(defaults, &settings->routers[i], probe.name);
+    if (router)
+        add_required_probe(defaults, router, probe.name);
 }
 
 /* Has the readiness probe check as a client does, unless it addresses something else than /v2/. */
 static void link_readiness_probe(const struct registry_probe_context *context)
 {
-    const struct settings *settings = context->defaults->settings;
+    struct probe_params *probe =
+        settings_find_probe(context->defaults->settings, context->registry->readiness_probe);
     struct url url;
 
-    for (size_t i = 0; i < settings->probe_count; i++) {
-        struct probe_params *probe = &settings->probes[i];
-
-        if (strcmp(probe->name, context->registry->readiness_probe) == 0 &&
-            url_parse(probe->url, &url) == URL_OK && url.port == context->info->port &&
-            (probe->type == PROBE_TYPE_REGISTRY ||
-             (strstr(probe->url, "/v2/") && !probe->credential_name[0])))
-            snprintf(probe->registry_name, sizeof(probe->registry_name), "%s",
-                     context->registry->params.name);
-    }
+    if (probe && url_parse(probe->url, &url) == URL_OK && url.port == context->info->port &&
+        (probe->type == PROBE_TYPE_REGISTRY ||
+         (strstr(probe->url, "/v2/") && !probe->credential_name[0])))
+        snprintf(probe->registry_name, sizeof(probe->registry_name), "%s",
+                 context->registry->params.name);
 }
 
 void settings_probes_add_gateway_ping(struct defaults_context *defaults)
@@ -712,7 +686,8 @@ void settings_probes_add_gateway_ping(struct defaults_context *defaults)
                                  .failure_scope = PROBE_FAILURE_SCOPE_LOCAL,
                                  .tls_verify = true};
 
-    if (gateway->family == 0 || !origin || defaults_has_probe(defaults, GATEWAY_PROBE_NAME))
+    if (gateway->family == 0 || !origin ||
+        settings_find_probe(defaults->settings, GATEWAY_PROBE_NAME))
         return;
     format_url(probe.url, "ping", gateway, 0);
     const struct probe_params *added_probe =

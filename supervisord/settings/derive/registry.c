@@ -29,15 +29,6 @@ static const char *const default_users[] = {"docker-registry", "registry", NULL}
 static const char *const default_binaries[] = {"/usr/bin/docker-registry", "/usr/bin/registry",
                                                NULL};
 
-/* Missing users and programs are reported only on a node that may run the registry. */
-static bool may_run_registry(const struct defaults_context *defaults)
-{
-    const struct settings *settings = defaults->settings;
-
-    return settings->self_index != SETTINGS_NO_NODE &&
-           !settings->nodes[settings->self_index].is_witness;
-}
-
 static void set_default_name(struct defaults_context *defaults, struct settings_registry *registry,
                              size_t registry_index)
 {
@@ -100,13 +91,13 @@ static void set_default_user(struct defaults_context *defaults, struct settings_
         report_config_error(defaults, registry->user,
                             "is \"%s\", must be another user, because this one has UID 0 (root)",
                             user);
-    } else if (r < 0 && r != -EPERM && may_run_registry(defaults)) {
+    } else if (r < 0 && r != -EPERM && settings_may_local_node_serve(defaults->settings)) {
         report_config_warning(defaults, registry->user, "user \"%s\" does not exist on this host",
                               user);
     }
 }
 
-/* Returns true if the default command is used, false if the operator configured one. */
+/* A missing program, like a missing user, is reported only on a node that may run the registry. */
 static void set_default_command(struct defaults_context *defaults,
                                 struct settings_registry *registry)
 {
@@ -127,7 +118,7 @@ static void set_default_command(struct defaults_context *defaults,
                                r < 0 ? "the default of Debian's package"
                                      : "the registry programs that are installed on this host");
     }
-    if (r < 0 && may_run_registry(defaults))
+    if (r < 0 && settings_may_local_node_serve(defaults->settings))
         report_config_warning(defaults, params->argv, "program %s does not exist on this host",
                               binary);
 }
@@ -479,7 +470,7 @@ void settings_registry_fill_defaults(struct defaults_context *defaults, size_t r
 
 static bool is_probe_not_yet_generated(const struct defaults_context *defaults, const char *name)
 {
-    return *name && !defaults_has_probe(defaults, name) &&
+    return *name && !settings_find_probe(defaults->settings, name) &&
            settings_probes_may_be_added_later(defaults->settings, name);
 }
 

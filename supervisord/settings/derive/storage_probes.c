@@ -218,20 +218,11 @@ static const char *add_dir_probe(struct defaults_context *defaults,
     return added_probe->name;
 }
 
-/* If regha.conf has an s3 probe, the operator has chosen how to monitor the bucket. */
-static bool has_configured_s3_probe(const struct defaults_context *defaults)
-{
-    for (size_t i = 0; i < defaults->configured_probe_count; i++)
-        if (defaults->settings->probes[i].type == PROBE_TYPE_S3)
-            return true;
-    return false;
-}
-
 const char *settings_storage_probes_generate(struct defaults_context *defaults,
                                              const struct settings_registry *registry,
                                              const struct registry_config_info *info)
 {
-    if (has_configured_s3_probe(defaults))
+    if (defaults_has_configured_probe(defaults, PROBE_TYPE_S3))
         return "";
     if (strncmp(info->storage_driver, "s3", 2) == 0)
         return add_bucket_probes(defaults, registry, info);

@@ -101,9 +101,7 @@ static void set_space_defaults(const struct defaults_context *defaults,
                                const struct registry_config_info *info)
 {
     const enum store_health_api api = store_kind_get(store->kind)->health_api;
-    const int self_index = defaults->settings->self_index;
-    const bool is_witness =
-        self_index != SETTINGS_NO_NODE && defaults->settings->nodes[self_index].is_witness;
+    const bool is_witness = settings_is_local_node_witness(defaults->settings);
     const size_t root_bytes = strlen(info->root_directory) + 1;
 
     if (!defaults_is_field_set(defaults, &store->reserve_mib))

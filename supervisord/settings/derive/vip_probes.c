@@ -12,26 +12,6 @@
 #define VIP_PROBE_RISE_COUNT  1
 #define VIP_PROBE_FALL_COUNT  2
 
-static const struct vrrp_params *find_registry_router(const struct settings *settings,
-                                                      const struct settings_registry *registry)
-{
-    for (size_t i = 0; i < settings->router_count; i++)
-        if (strcmp(settings->routers[i].params.name, registry->router_name) == 0 &&
-            settings->routers[i].params.address_count > 0)
-            return &settings->routers[i].params;
-    return NULL;
-}
-
-static const struct probe_params *find_readiness_probe(const struct settings *settings,
-                                                       const struct settings_registry *registry)
-{
-    for (size_t i = 0; i < settings->probe_count; i++)
-        if (registry->readiness_probe[0] != '\0' &&
-            strcmp(settings->probes[i].name, registry->readiness_probe) == 0)
-            return &settings->probes[i];
-    return NULL;
-}
-
 /*
  * Records where each value of the VIP probe comes from, for the configuration dump. Most values are
  * inherited from the registry's readiness probe.
@@ -61,14 +41,16 @@ static void record_vip_probe_origins(struct defaults_context *defaults,
 static void add_vip_probe(struct defaults_context *defaults, struct settings_registry *registry)
 {
     struct settings *settings = defaults->settings;
-    const struct vrrp_params *router = find_registry_router(settings, registry);
-    const struct probe_params *readiness_probe = find_readiness_probe(settings, registry);
+    const struct settings_router *router = settings_find_router(settings, registry->router_name);
+    const struct probe_params *readiness_probe =
+        settings_find_probe(settings, registry->readiness_probe);
     const int max_name_length = (int)(PROBE_NAME_BYTES - sizeof(VIP_PROBE_SUFFIX));
     struct probe_params probe;
 
-    if (router)
-        registry->vip = *vrrp_params_client_facing_address(router);
-    if (!router || !readiness_probe || settings->node_count < 2 ||
+    if (!router || router->params.address_count == 0)
+        return;
+    registry->vip = *vrrp_params_client_facing_address(&router->params);
+    if (registry->readiness_probe[0] == '\0' || !readiness_probe || settings->node_count < 2 ||
         !probe_retarget_to_address(readiness_probe, &registry->vip, &probe))
         return;
     memset(probe.name, 0, sizeof(probe.name));
@@ -76,15 +58,12 @@ static void add_vip_probe(struct defaults_context *defaults, struct settings_reg
              VIP_PROBE_SUFFIX);
     memcpy(registry->vip_probe_name, probe.name, sizeof(registry->vip_probe_name));
     /* The output of `reghad -t --dump` defines this probe, and must protect the login as well. */
-    for (struct probe_params *own = settings->probes;
-         own < settings->probes + settings->probe_count; own++) {
-        if (strcmp(own->name, probe.name) != 0 || strcmp(own->url, probe.url) != 0 ||
-            own->type != probe.type)
-            continue;
+    struct probe_params *own = settings_find_probe(settings, probe.name);
+    if (own && strcmp(own->url, probe.url) == 0 && own->type == probe.type) {
         memcpy(own->registry_name, probe.registry_name, sizeof(own->registry_name));
         own->pins_registry_key = probe.pins_registry_key && !own->tls_verify;
     }
-    if (defaults_has_probe(defaults, probe.name))
+    if (own)
         return;
     /*
      * Inherit the TLS server name only if certificates are not verified, because clients may use a

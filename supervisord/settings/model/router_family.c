@@ -6,9 +6,9 @@ const uint8_t router_address_families[ROUTER_FAMILY_COUNT] = {AF_INET, AF_INET6}
 bool router_family_is_vip(const struct settings *settings, const struct address *address)
 {
     for (size_t i = 0; i < settings->router_count; i++)
-        for (size_t j = 0; j < settings->routers[i].params.address_count; j++)
-            if (address_is_same(&settings->routers[i].params.addresses[j], address))
-                return true;
+        if (address_find(settings->routers[i].params.addresses,
+                         settings->routers[i].params.address_count, address))
+            return true;
     return false;
 }
 
@@ -61,12 +61,9 @@ bool router_family_is_node_address(const struct settings *settings, const struct
 
 bool router_family_node_has_address(const struct settings_node *node, const struct address *address)
 {
-    bool is_known =
-        address_is_same(&node->address, address) || address_is_same(&node->link_local, address);
-
-    for (size_t i = 0; i < node->address_count; i++)
-        is_known |= address_is_same(&node->addresses[i], address);
-    return address->family != 0 && is_known;
+    return address->family != 0 && (address_is_same(&node->address, address) ||
+                                    address_is_same(&node->link_local, address) ||
+                                    address_find(node->addresses, node->address_count, address));
 }
 
 /*
@@ -90,10 +87,9 @@ find_address_in_network(const struct settings_node *node, const struct vrrp_para
 static const struct settings_node_address_info *
 find_own_source_address(const struct settings *settings, const struct vrrp_params *params)
 {
-    return settings->self_index == SETTINGS_NO_NODE
-               ? NULL
-               : find_address_in_network(&settings->nodes[settings->self_index], params,
-                                         params->interface);
+    const struct settings_node *node = settings_get_local_node(settings);
+
+    return node ? find_address_in_network(node, params, params->interface) : NULL;
 }
 
 /*
