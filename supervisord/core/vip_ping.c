@@ -7,6 +7,7 @@
 
 #include "base/fnv.h"
 #include "base/log.h"
+#include "base/net/url.h"
 
 #define PING_INTERVAL_NS (3 * NS_PER_S)
 #define PING_TIMEOUT_NS  NS_PER_S
@@ -93,12 +94,11 @@ static void add_target(struct targets *targets, const struct address *address)
 
 static void build_probe_params(const struct address *address, struct probe_params *params)
 {
-    const bool is_ipv6 = address->family == AF_INET6;
     char host[ADDRESS_TEXT_BYTES];
 
     format_probe_name(address, params->name);
-    snprintf(params->url, sizeof(params->url), "ping://%s%s%s", is_ipv6 ? "[" : "",
-             address_format_host(address, host), is_ipv6 ? "]" : "");
+    snprintf(params->url, sizeof(params->url), "ping://%s",
+             url_format_authority(address_format_host(address, host), 0).text);
     params->type = PROBE_TYPE_PING;
     params->tls_verify = true;
     params->interval_ns = PING_INTERVAL_NS;

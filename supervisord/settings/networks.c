@@ -36,14 +36,10 @@ static int compare_addresses(const void *a, const void *b)
 static bool parse_interface_address(const struct sockaddr *socket_address,
                                     struct address *ret_address)
 {
-    if (socket_address && socket_address->sa_family == AF_INET)
-        *ret_address = address_from_bytes(
-            AF_INET, &((const struct sockaddr_in *)(const void *)socket_address)->sin_addr);
-    else if (socket_address && socket_address->sa_family == AF_INET6)
-        *ret_address = address_from_bytes(
-            AF_INET6, &((const struct sockaddr_in6 *)(const void *)socket_address)->sin6_addr);
-    else
+    if (!socket_address ||
+        (socket_address->sa_family != AF_INET && socket_address->sa_family != AF_INET6))
         return false;
+    *ret_address = address_from_sockaddr((const void *)socket_address);
     return true;
 }
 
@@ -176,10 +172,6 @@ bool networks_has_interface(const struct networks *networks, const char *name)
     return false;
 }
 
-/*
- * The per-address hashes are summed, so the order in which the kernel lists the addresses does not
- * matter.
- */
 bool networks_is_reserved_address(const struct address *address)
 {
     const in_addr_t candidate = address_to_in_addr(address).s_addr;
@@ -202,6 +194,10 @@ bool networks_is_reserved_address(const struct address *address)
     return is_reserved;
 }
 
+/*
+ * The per-address hashes are summed, so the order in which the kernel lists the addresses does not
+ * matter.
+ */
 uint32_t networks_hash(const struct networks *networks)
 {
     uint32_t hash_sum = 1;

@@ -21,13 +21,10 @@ static FILE *open_list(int pid, const char *list)
 
 void server_process_read_arguments(int pid, struct strbuf *text)
 {
-    FILE *file = open_list(pid, "cmdline");
+    CLEANUP(cleanup_fclose) FILE *file = open_list(pid, "cmdline");
 
-    if (!file)
-        return;
-    for (int byte; (byte = getc(file)) != EOF;)
+    for (int byte; file && (byte = getc(file)) != EOF;)
         strbuf_format(text, "%c", byte != '\0' ? byte : ' ');
-    fclose(file);
 }
 
 bool server_process_find_word(int pid, const char *list, const char *prefix, struct strbuf *value)
@@ -36,7 +33,7 @@ bool server_process_find_word(int pid, const char *list, const char *prefix, str
     size_t size = 0;
     bool is_found = false;
 
-    FILE *file = open_list(pid, list);
+    CLEANUP(cleanup_fclose) FILE *file = open_list(pid, list);
     while (file && !is_found && getdelim(&word, &size, '\0', file) > 0)
         is_found = string_has_prefix(word, prefix);
     if (is_found && value) {
@@ -48,23 +45,19 @@ bool server_process_find_word(int pid, const char *list, const char *prefix, str
             strbuf_add(value, word);
     }
     free(word);
-    if (file)
-        fclose(file);
     return is_found;
 }
 
 /* Any user can start a setuid program under a server's name, so the effective UID is no evidence. */
 static uid_t read_real_uid(int pid)
 {
-    FILE *file = open_list(pid, "status");
+    CLEANUP(cleanup_fclose) FILE *file = open_list(pid, "status");
     uid_t uid = (uid_t)-1;
     char line[256];
 
     while (file && uid == (uid_t)-1 && fgets(line, sizeof(line), file))
         if (string_has_prefix(line, "Uid:"))
             uid = (uid_t)strtoul(line + strlen("Uid:"), NULL, 10);
-    if (file)
-        fclose(file);
     return uid;
 }
 

@@ -2,18 +2,18 @@
 #include "supervisord/console/fields/fields.h"
 
 #include "base/macro.h"
+#include "base/net/url.h"
 
 void fields_write_status_page_url(const struct world *world, const struct world_node *node,
                                   FILE *out)
 {
-    const bool is_ipv6 = node->settings.address.family == AF_INET6;
+    const uint16_t port = (uint16_t)world->settings->metrics.port; /* The same on all nodes. */
     char address[ADDRESS_TEXT_BYTES];
 
-    /* All nodes use the same port. */
-    if (world->settings->metrics.port != 0)
-        fprintf(out, "http://%s%s%s:%d/", is_ipv6 ? "[" : "",
-                address_format_host(&node->settings.address, address), is_ipv6 ? "]" : "",
-                world->settings->metrics.port);
+    if (port != 0)
+        fprintf(
+            out, "http://%s/",
+            url_format_authority(address_format_host(&node->settings.address, address), port).text);
 }
 
 const struct field_table *fields_get_table_by_index(size_t i)

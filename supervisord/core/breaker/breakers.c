@@ -7,6 +7,8 @@
 #include <string.h>
 
 #include "base/macro.h"
+#include "base/net/url.h"
+#include "base/strbuf.h"
 #include "supervisord/core/breaker/probe.h"
 #include "supervisord/core/inputs/storage_watch.h"
 #include "supervisord/policy/breaker.h"
@@ -667,14 +669,14 @@ static void rebuild_displayed_breaker_status(struct breakers *breakers)
     for (size_t i = 0; i < breakers->peer_count; i++) {
         struct breaker_view_peer *peer = &display_status->peers[i];
         char text[ADDRESS_TEXT_BYTES];
-        const bool is_ipv6 = breakers->peers[i]->probe.address.family == AF_INET6;
 
         peer->address = breakers->peers[i]->probe.address;
         peer->port = breakers->peers[i]->probe.port;
         memcpy(peer->other_ports, breakers->peers[i]->probe.other_ports, sizeof(peer->other_ports));
         peer->verdict.state = breakers->policy_state.peers[i].state;
-        snprintf(peer->label, sizeof(peer->label), "%s%s%s:%u", is_ipv6 ? "[" : "",
-                 address_format_host(&peer->address, text), is_ipv6 ? "]" : "", peer->port);
+        strbuf_format_message(
+            peer->label, sizeof(peer->label), "%s",
+            url_format_authority(address_format_host(&peer->address, text), peer->port).text);
         set_storage_peer_node_name(core->world.settings, peer);
         /*
          * The storage peer is not a regha node, so it sends no heartbeats that show whether its

@@ -19,19 +19,18 @@ static void check_port_not_used_by_regha(struct defaults_context *defaults,
                                          const struct registry_config_info *info)
 {
     const char *port_owner = find_config_key_using_port(defaults->settings, info->port);
+    const char *path = registry->params.config_path;
 
-    if (!port_owner)
-        return;
-    report_config_error(defaults, registry->params.config_path,
-                        "%s listens on port %u, must differ from %s", registry->params.config_path,
-                        info->port, port_owner);
+    if (port_owner)
+        report_config_error(defaults, path, "%s listens on port %u, must differ from %s", path,
+                            info->port, port_owner);
 }
 
 /*
  * Returns true if the two listen addresses use the same port, and `listen_address` is a wildcard
  * address or equals `other`.
  */
-static bool may_listeners_collide(const char *listen_address, const char *other)
+static bool covers_listener(const char *listen_address, const char *other)
 {
     const char *port = strrchr(listen_address, ':'), *other_port = strrchr(other, ':');
     const bool is_wildcard = listen_address[0] == ':' ||
@@ -42,6 +41,11 @@ static bool may_listeners_collide(const char *listen_address, const char *other)
            (is_wildcard || strcmp(listen_address, other) == 0);
 }
 
+static bool may_listeners_collide(const char *a, const char *b)
+{
+    return covers_listener(a, b) || covers_listener(b, a);
+}
+
 static void warn_port_conflict(struct defaults_context *defaults,
                                const struct settings_registry *registry)
 {
@@ -49,8 +53,7 @@ static void warn_port_conflict(struct defaults_context *defaults,
 
     for (const struct settings_registry *other = defaults->settings->registries; other < registry;
          other++) {
-        if (!may_listeners_collide(params->listen_address, other->params.listen_address) &&
-            !may_listeners_collide(other->params.listen_address, params->listen_address))
+        if (!may_listeners_collide(params->listen_address, other->params.listen_address))
             continue;
         report_config_warning(
             defaults, params->config_path,
@@ -72,14 +75,11 @@ static const char *find_debug_port_conflict(const struct settings *settings,
     for (const struct settings_registry *other = settings->registries;
          other < registry && !port_owner; other++)
         if (may_listeners_collide(debug_address, other->params.debug_address) ||
-            may_listeners_collide(other->params.debug_address, debug_address) ||
-            may_listeners_collide(debug_address, other->params.listen_address) ||
-            may_listeners_collide(other->params.listen_address, debug_address))
+            may_listeners_collide(debug_address, other->params.listen_address))
             port_owner = other->params.name;
     if (port_owner)
         return port_owner;
-    return may_listeners_collide(debug_address, registry->params.listen_address) ||
-                   may_listeners_collide(registry->params.listen_address, debug_address)
+    return may_listeners_collide(debug_address, registry->params.listen_address)
                ? "its own http.addr"
                : NULL;
 }

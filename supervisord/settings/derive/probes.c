@@ -7,6 +7,7 @@
 #include "base/macro.h"
 #include "base/net/issuer_names.h"
 #include "base/net/url.h"
+#include "base/strbuf.h"
 
 #define STORE_HEALTH_PROBE_NAME       "store"
 #define MINIO_LIVENESS_PROBE_NAME     "minio"
@@ -112,15 +113,22 @@ static struct probe_params *append_probe_with_defaults(struct defaults_context *
     return added_probe;
 }
 
-static struct probe_params *add_registry_probe(const struct registry_probe_context *context,
-                                               const struct probe_params *probe)
+#define NUMERIC_SUFFIX_BYTES 11 /* A decimal number, including the NUL. */
+
+struct probe_params *settings_probes_add_for_registry(struct defaults_context *defaults,
+                                                      const struct settings_registry *registry,
+                                                      const struct probe_params *probe)
 {
     static const char origin_description[] = "the registry's config.yml";
-    struct defaults_context *defaults = context->defaults;
-    const struct value_origin *registry =
-        value_origin_find(defaults->settings->origins, context->registry, VALUE_ORIGIN_OF_GROUP);
-    struct probe_params *added_probe = append_probe_with_defaults(
-        defaults, probe, registry, context->registry->params.config_path);
+    const struct value_origin *origin =
+        value_origin_find(defaults->settings->origins, registry, VALUE_ORIGIN_OF_GROUP);
+    struct probe_params renamed = *probe;
+
+    for (unsigned number = 2; settings_find_probe(defaults->settings, renamed.name); number++)
+        snprintf(renamed.name, sizeof(renamed.name), "%.*s%u",
+                 PROBE_NAME_BYTES - NUMERIC_SUFFIX_BYTES, probe->name, number);
+    struct probe_params *added_probe =
+        append_probe_with_defaults(defaults, &renamed, origin, registry->params.config_path);
 
     defaults_record_origin(defaults, added_probe, "name", "the probe's type");
     defaults_record_origin(defaults, added_probe, "type", origin_description);
@@ -141,6 +149,12 @@ static struct probe_params *add_registry_probe(const struct registry_probe_conte
     return added_probe;
 }
 
+static struct probe_params *add_registry_probe(const struct registry_probe_context *context,
+                                               const struct probe_params *probe)
+{
+    return settings_probes_add_for_registry(context->defaults, context->registry, probe);
+}
+
 static enum server_location classify_server_location(const struct defaults_context *defaults,
                                                      const char *host,
                                                      struct settings_router **ret_router)
@@ -157,18 +171,6 @@ static enum server_location classify_server_location(const struct defaults_conte
         defaults->host->find_interface_by_address(defaults->host->owner, &address, interface) == 0)
         return SERVER_ON_THIS_NODE;
     return SERVER_ON_OTHER_HOST;
-}
-
-#define NUMERIC_SUFFIX_BYTES 11 /* A decimal number, including the NUL. */
-
-/* Uses `base_name` as the name, with a number appended if that name is taken. */
-static void make_unique_name(const struct defaults_context *defaults, const char *base_name,
-                             char name[PROBE_NAME_BYTES])
-{
-    snprintf(name, PROBE_NAME_BYTES, "%s", base_name);
-    for (unsigned number = 2; settings_find_probe(defaults->settings, name); number++)
-        snprintf(name, PROBE_NAME_BYTES, "%.*s%u", PROBE_NAME_BYTES - NUMERIC_SUFFIX_BYTES,
-                 base_name, number);
 }
 
 static void append_required_probe(struct defaults_context *defaults, struct settings_router *router,
@@ -202,17 +204,10 @@ static void add_required_probe(struct defaults_context *defaults, struct setting
         append_required_probe(defaults, router, name);
 }
 
-/* Formats "scheme://address:port". An IPv6 address is put in brackets, and port 0 is omitted. */
-static void format_url(char url[PROBE_URL_BYTES], const char *scheme, const struct address *address,
-                       unsigned port)
+static void format_url(char url[PROBE_URL_BYTES], const char *scheme, const char *host,
+                       uint16_t port)
 {
-    const bool is_ipv6 = address->family == AF_INET6;
-    char text[ADDRESS_TEXT_BYTES], port_suffix[16] = "";
-
-    if (port != 0)
-        snprintf(port_suffix, sizeof(port_suffix), ":%u", port);
-    snprintf(url, PROBE_URL_BYTES, "%s://%s%s%s%s", scheme, is_ipv6 ? "[" : "",
-             address_format_host(address, text), is_ipv6 ? "]" : "", port_suffix);
+    snprintf(url, PROBE_URL_BYTES, "%s://%s", scheme, url_format_authority(host, port).text);
 }
 
 /*
@@ -222,22 +217,13 @@ static void format_url(char url[PROBE_URL_BYTES], const char *scheme, const stru
 static bool format_local_node_url(const struct settings *settings, const struct url *endpoint,
                                   char url[PROBE_URL_BYTES])
 {
-    if (settings->self_index == SETTINGS_NO_NODE)
-        return false;
-    format_url(url, endpoint->scheme, &settings->nodes[settings->self_index].address,
-               endpoint->port);
-    return true;
-}
+    const struct settings_node *node = settings_get_local_node(settings);
+    char host[ADDRESS_TEXT_BYTES];
 
-struct probe_params *settings_probes_add_for_registry(struct defaults_context *defaults,
-                                                      const struct settings_registry *registry,
-                                                      const struct probe_params *probe)
-{
-    const struct registry_probe_context context = {.defaults = defaults, .registry = registry};
-    struct probe_params renamed_probe = *probe;
-
-    make_unique_name(defaults, probe->name, renamed_probe.name);
-    return add_registry_probe(&context, &renamed_probe);
+    if (node)
+        format_url(url, endpoint->scheme, address_format_host(&node->address, host),
+                   endpoint->port);
+    return node != NULL;
 }
 
 /*
@@ -272,7 +258,8 @@ static void add_minio_liveness_probe(const struct registry_probe_context *contex
     struct settings_router *router = NULL;
     const enum server_location location =
         classify_server_location(defaults, endpoint->host, &router);
-    struct probe_params probe = {.type = PROBE_TYPE_MINIO,
+    struct probe_params probe = {.name = MINIO_LIVENESS_PROBE_NAME,
+                                 .type = PROBE_TYPE_MINIO,
                                  .minio_check = PROBE_MINIO_CHECK_LIVE,
                                  .failure_scope = location == SERVER_ON_OTHER_HOST
                                                       ? PROBE_FAILURE_SCOPE_SHARED
@@ -287,7 +274,6 @@ static void add_minio_liveness_probe(const struct registry_probe_context *contex
         probe.tls_verify = false;
     }
     use_registry_ca_file(context, &probe);
-    make_unique_name(defaults, MINIO_LIVENESS_PROBE_NAME, probe.name);
     const struct probe_params *added_probe = add_registry_probe(context, &probe);
     if (location == SERVER_AT_VIP)
         add_required_probe(defaults, router, added_probe->name);
@@ -303,7 +289,7 @@ static void add_minio_cluster_probe(const struct registry_probe_context *context
 
     snprintf(probe.url, sizeof(probe.url), "%s", context->info->s3_url);
     use_registry_ca_file(context, &probe);
-    make_unique_name(context->defaults, name, probe.name);
+    snprintf(probe.name, sizeof(probe.name), "%s", name);
     (void)add_registry_probe(context, &probe);
 }
 
@@ -327,7 +313,8 @@ static void add_redis_probe(const struct registry_probe_context *context,
     struct settings_router *router = NULL;
     const enum server_location location = classify_server_location(defaults, redis->host, &router);
     struct url endpoint = {.port = redis->port};
-    struct probe_params probe = {.type = PROBE_TYPE_REDIS,
+    struct probe_params probe = {.name = REDIS_PROBE_NAME,
+                                 .type = PROBE_TYPE_REDIS,
                                  .failure_scope = location == SERVER_ON_OTHER_HOST
                                                       ? PROBE_FAILURE_SCOPE_SHARED
                                                       : PROBE_FAILURE_SCOPE_LOCAL,
@@ -336,17 +323,14 @@ static void add_redis_probe(const struct registry_probe_context *context,
                                   * flag has no effect and keeps its default, true.
                                   */
                                  .tls_verify = !context->info->redis_uses_tls};
-    const bool is_ipv6 = strchr(redis->host, ':');
 
     snprintf(endpoint.scheme, sizeof(endpoint.scheme), "redis%s",
              context->info->redis_uses_tls ? "s" : "");
-    snprintf(probe.url, sizeof(probe.url), "%s://%s%s%s:%u", endpoint.scheme, is_ipv6 ? "[" : "",
-             redis->host, is_ipv6 ? "]" : "", redis->port);
+    format_url(probe.url, endpoint.scheme, redis->host, redis->port);
     if ((location == SERVER_AT_VIP &&
          !format_local_node_url(defaults->settings, &endpoint, probe.url)) ||
         redis->port == 0 || find_probe_by_url(defaults->settings, probe.url))
         return;
-    make_unique_name(defaults, REDIS_PROBE_NAME, probe.name);
     const struct probe_params *added_probe = add_registry_probe(context, &probe);
     if (location == SERVER_AT_VIP)
         add_required_probe(defaults, router, added_probe->name);
@@ -378,6 +362,7 @@ static void add_token_server_probe(const struct registry_probe_context *context,
     struct settings_router *router = NULL;
     struct url endpoint = {.port = server->port};
     struct probe_params probe = {
+        .name = TOKEN_PROBE_NAME,
         .type = PROBE_TYPE_HTTP,
         .failure_scope = PROBE_FAILURE_SCOPE_LOCAL,
         .status_range_count = 1,
@@ -389,7 +374,6 @@ static void add_token_server_probe(const struct registry_probe_context *context,
         !format_local_node_url(defaults->settings, &endpoint, probe.url) ||
         find_probe_by_url(defaults->settings, probe.url))
         return;
-    make_unique_name(defaults, TOKEN_PROBE_NAME, probe.name);
     add_required_probe(defaults, router, add_registry_probe(context, &probe)->name);
 }
 
@@ -398,17 +382,17 @@ static void add_issuer_probe(const struct registry_probe_context *context)
 {
     struct settings_router *router =
         settings_find_router(context->defaults->settings, context->registry->router_name);
-    struct probe_params probe = {.type = PROBE_TYPE_HTTP,
+    struct probe_params probe = {.name = TOKEN_PROBE_NAME,
+                                 .type = PROBE_TYPE_HTTP,
                                  .failure_scope = PROBE_FAILURE_SCOPE_LOCAL,
                                  .status_range_count = 1,
                                  .status_ranges = {{ISSUER_HEALTH_STATUS, ISSUER_HEALTH_STATUS}}};
 
     snprintf(probe.url, sizeof(probe.url), "http%s://127.0.0.1:%u" ISSUER_HEALTH_PATH,
              context->info->uses_tls ? "s" : "", context->registry->issuer_port);
-    make_unique_name(context->defaults, TOKEN_PROBE_NAME, probe.name);
-    (void)add_registry_probe(context, &probe);
+    const struct probe_params *added_probe = add_registry_probe(context, &probe);
     if (router)
-        append_required_probe(context->defaults, router, probe.name);
+        append_required_probe(context->defaults, router, added_probe->name);
 }
 
 /* Returns a minio probe with this check and URL. A NULL `url` matches any. */
@@ -466,16 +450,17 @@ static void add_health_url_probe(const struct registry_probe_context *context,
 {
     const struct settings_store *store = &context->registry->store;
     const bool is_garage = kind->health_api == STORE_HEALTH_API_GARAGE;
-    struct probe_params probe = {.type = is_garage ? PROBE_TYPE_GARAGE : PROBE_TYPE_HTTP,
+    struct probe_params probe = {.name = STORE_HEALTH_PROBE_NAME,
+                                 .type = is_garage ? PROBE_TYPE_GARAGE : PROBE_TYPE_HTTP,
                                  .failure_scope = PROBE_FAILURE_SCOPE_SHARED,
                                  .tls_verify = context->info->s3_tls_verify};
 
-    snprintf(probe.url, sizeof(probe.url), "%.200s%s", store->health_url,
-             is_garage ? "" : kind->health_path);
-    if (store->health_url[0] == '\0' || find_probe_by_url(context->defaults->settings, probe.url))
+    if (store->health_url[0] == '\0' ||
+        strbuf_format_exact(probe.url, sizeof(probe.url), "%s%s", store->health_url,
+                            is_garage ? "" : kind->health_path) < 0 ||
+        find_probe_by_url(context->defaults->settings, probe.url))
         return;
     use_registry_ca_file(context, &probe);
-    make_unique_name(context->defaults, STORE_HEALTH_PROBE_NAME, probe.name);
     (void)add_registry_probe(context, &probe);
 }
 
@@ -497,23 +482,21 @@ static void add_upstream_probe(const struct registry_probe_context *context,
 
     for (size_t i = 0; i < info->endpoint_count; i++) {
         const struct registry_endpoint *upstream = &info->endpoints[i];
-        const bool is_ipv6 = strchr(upstream->host, ':');
-        struct probe_params probe = {.type = PROBE_TYPE_TCP,
+        struct probe_params probe = {.name = UPSTREAM_PROBE_NAME,
+                                     .type = PROBE_TYPE_TCP,
                                      .failure_scope = PROBE_FAILURE_SCOPE_SHARED,
                                      .tls_verify = true,
                                      .interval_ns = UPSTREAM_PROBE_INTERVAL_NS,
                                      .timeout_ns = UPSTREAM_PROBE_TIMEOUT_NS};
 
-        snprintf(probe.url, sizeof(probe.url), "tcp://%s%.200s%s:%d", is_ipv6 ? "[" : "",
-                 upstream->host, is_ipv6 ? "]" : "",
-                 upstream->port != 0 ? upstream->port : upstream->default_port);
+        format_url(probe.url, "tcp", upstream->host,
+                   upstream->port != 0 ? upstream->port : upstream->default_port);
         if (upstream->kind != REGISTRY_ENDPOINT_UPSTREAM_REGISTRY ||
             probe_request_validate_url(&probe) != NULL)
             continue;
         const struct probe_params *found =
             find_probe_by_url(context->defaults->settings, probe.url);
         if (!found) {
-            make_unique_name(context->defaults, UPSTREAM_PROBE_NAME, probe.name);
             found = add_registry_probe(context, &probe);
             defaults_record_origin(context->defaults, found, "interval",
                                    "the default for a probe of a remote server");
@@ -580,7 +563,6 @@ static void configure_read_probe(const struct registry_probe_context *context,
     const char *scheme = info->uses_tls ? "https" : "http";
     const bool is_wildcard = info->host[0] == '\0' || strcmp(info->host, "0.0.0.0") == 0 ||
                              strcmp(info->host, "::") == 0;
-    const bool is_ipv6 = !is_wildcard && strchr(info->host, ':');
     const char *tls_problem = find_tls_probe_problem(info);
     const char *path = "";
 
@@ -615,8 +597,8 @@ static void configure_read_probe(const struct registry_probe_context *context,
                 "requires a login, but the registry's probe has no credentials and cannot test "
                 "the storage: set credentials for the registry in regha.conf");
     }
-    snprintf(probe->url, sizeof(probe->url), "%s://%s%s%s:%u%s%s", scheme, is_ipv6 ? "[" : "",
-             is_wildcard ? "127.0.0.1" : info->host, is_ipv6 ? "]" : "", info->port,
+    snprintf(probe->url, sizeof(probe->url), "%s://%s%s%s", scheme,
+             url_format_authority(is_wildcard ? "127.0.0.1" : info->host, info->port).text,
              tls_problem ? "" : info->url_prefix, path);
 }
 
@@ -685,11 +667,12 @@ void settings_probes_add_gateway_ping(struct defaults_context *defaults)
                                  .type = PROBE_TYPE_PING,
                                  .failure_scope = PROBE_FAILURE_SCOPE_LOCAL,
                                  .tls_verify = true};
+    char host[ADDRESS_TEXT_BYTES];
 
     if (gateway->family == 0 || !origin ||
         settings_find_probe(defaults->settings, GATEWAY_PROBE_NAME))
         return;
-    format_url(probe.url, "ping", gateway, 0);
+    format_url(probe.url, "ping", address_format_host(gateway, host), 0);
     const struct probe_params *added_probe =
         append_probe_with_defaults(defaults, &probe, origin, computed_from);
     defaults_record_origin(defaults, added_probe, "name", computed_from);

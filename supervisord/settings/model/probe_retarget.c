@@ -6,6 +6,7 @@
 
 #include "base/monotime.h"
 #include "base/net/url.h"
+#include "base/strbuf.h"
 #include "probes/params.h"
 
 /*
@@ -26,11 +27,10 @@ bool probe_retarget_to_address(const struct probe_params *source, const struct a
         url_parse(source->url, &url) != URL_OK || url.port == 0)
         return false;
     const char *path = url_split(source->url).path_and_query;
-    address_format_host(address, host);
-    const int length = snprintf(params.url, sizeof(params.url),
-                                address->family == AF_INET6 ? "%s://[%s]:%u%s" : "%s://%s:%u%s",
-                                url.scheme, host, url.port, path);
-    if (length < 0 || (size_t)length >= sizeof(params.url))
+    const struct url_authority authority =
+        url_format_authority(address_format_host(address, host), url.port);
+    if (strbuf_format_exact(params.url, sizeof(params.url), "%s://%s%s", url.scheme, authority.text,
+                            path) < 0)
         return false;
     if (strcmp(url.scheme, "https") == 0 && params.server_name[0] == '\0' && !url.is_ipv6 &&
         strspn(url.host, "0123456789.") != strlen(url.host))

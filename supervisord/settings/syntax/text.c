@@ -64,10 +64,9 @@ static const char *resolve_include(const struct include_expander *expander, cons
     const int dir_bytes =
         slash && name[0] != '/' ? (int)(slash + 1 - expander->main_config_path) : 0;
     char path[PATH_MAX];
-    const int length =
-        snprintf(path, sizeof(path), "%.*s%s", dir_bytes, expander->main_config_path, name);
 
-    if (length < 0 || (size_t)length >= sizeof(path))
+    if (strbuf_format_exact(path, sizeof(path), "%.*s%s", dir_bytes, expander->main_config_path,
+                            name) < 0)
         return NULL;
     return arena_strdup(expander->arena, path);
 }
