@@ -543,8 +543,7 @@ void core_close(struct core *core)
     loop_set_iteration_end_callback(core->loop, NULL, NULL);
     bundle_replication_free(core->bundles);
     breakers_free(core);
-    if (core->world.probes)
-        probe_set_free(core->world.probes);
+    probe_set_free(core->world.probes);
     core_operator_fini(core);
     membership_fini(core);
     maintenance_query_fini(&core->maintenance_query);

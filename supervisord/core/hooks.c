@@ -20,16 +20,6 @@ static void append_hook_programs(struct registry_hook_desired_state *message,
 }
 
 /*
- * Whether `router` is the second router of a dual-stack (IPv4 and IPv6) pair. Hooks treat the pair
- * as one router.
- */
-static bool is_second_of_dual_stack_pair(const struct world_router *router,
-                                         const struct world *world)
-{
-    return world_find_router(world, router->settings.params.name, AF_UNSPEC) != router;
-}
-
-/*
  * Appends the router's virtual addresses to `text`, separated by spaces. Stops at the first address
  * that does not fit.
  */
@@ -175,7 +165,7 @@ int hooks_send_states_to_launcher(struct core *core, bool resend_unchanged)
         struct world_hook_tracker *hooks = &router->hooks;
         struct registry_hook_desired_state message;
 
-        if (is_second_of_dual_stack_pair(router, &core->world))
+        if (world_find_router(&core->world, router->settings.params.name, AF_UNSPEC) != router)
             continue; /* A dual-stack pair runs its hooks only once, for its first router. */
         hook_state_update_router(&hooks->state, router->status.state,
                                  router->status.state_changed_ns, router->is_initial_state_known);

@@ -473,8 +473,7 @@ static void schedule_delayed_registry_stop(struct core *core, const struct world
     const struct monotime stop_at = monotime_add(router->left_active_at, REGISTRY_STOP_DELAY_NS);
 
     if (!monotime_is_deadline_reached(stop_at, now))
-        (void)loop_timer_set(core->loop, &core->evaluation_timer,
-                             monotime_min(core->evaluation_timer.deadline, stop_at));
+        core_schedule_evaluation(core, stop_at);
 }
 
 static void describe_vrrp_state_as_reason(const struct world_registry *registry, char *text,
@@ -559,9 +558,7 @@ static void update_registry_should_run(struct core *core, struct world_registry 
     if (decision.reason == RUN_REASON_RECENTLY_ACTIVE)
         schedule_delayed_registry_stop(core, registry->tracked_router->group_leader, now);
     if (decision.reason == RUN_REASON_WAITING_FOR_PEERS)
-        (void)loop_timer_set(core->loop, &core->evaluation_timer,
-                             monotime_min(core->evaluation_timer.deadline,
-                                          get_peer_status_deadline(&core->world, registry)));
+        core_schedule_evaluation(core, get_peer_status_deadline(&core->world, registry));
 }
 
 /*
@@ -598,8 +595,7 @@ static void update_upload_purging(struct core *core, struct world_registry *regi
         journal_add(&core->world, now, &entry, "%s now purges abandoned uploads",
                     is_active ? "the registry on this node" : "the registry on another node");
     }
-    (void)loop_timer_set(core->loop, &core->evaluation_timer,
-                         monotime_min(core->evaluation_timer.deadline, next_check_at));
+    core_schedule_evaluation(core, next_check_at);
 }
 
 /*
@@ -634,8 +630,7 @@ static void evaluate_router(struct core *core, struct world_router *router, stru
         failover_evaluate(&failover_inputs.inputs, &router->eligibility_history, now);
     record_failover_decision(core, router, &failover_inputs, &verdict, now);
     apply_failover_decision_to_registries(core, &failover_inputs, &verdict, now);
-    (void)loop_timer_set(core->loop, &core->evaluation_timer,
-                         monotime_min(core->evaluation_timer.deadline, verdict.next_check_at));
+    core_schedule_evaluation(core, verdict.next_check_at);
     for (size_t registry_index = 0; registry_index < failover_inputs.inputs.registry_count;
          registry_index++) {
         update_registry_should_run(core, failover_inputs.registries[registry_index], now);
@@ -722,9 +717,7 @@ void reconcile_run(struct core *core, struct monotime now)
 {
     core->needs_reconcile = false;
     core->may_send_desired_state = core->may_send_desired_state || is_startup_wait_over(core, now);
-    (void)loop_timer_set(
-        core->loop, &core->evaluation_timer,
-        monotime_min(core->evaluation_timer.deadline, membership_evaluate(core, now)));
+    core_schedule_evaluation(core, membership_evaluate(core, now));
     lb_ports_update_drain_state(core, now);
     space_watch_evaluate(core, now);
     for (size_t i = 0; i < core->world.router_count; i++)
@@ -735,8 +728,6 @@ void reconcile_run(struct core *core, struct monotime now)
     syn_hold_advance_restarts(core, now);
     syn_hold_send_request(core, now);
     issuer_link_reconcile(core, now);
-    (void)loop_timer_set(
-        core->loop, &core->evaluation_timer,
-        monotime_min(core->evaluation_timer.deadline, peers_check_config_drift(core, now)));
+    core_schedule_evaluation(core, peers_check_config_drift(core, now));
     send_desired_state_changes(core, now);
 }

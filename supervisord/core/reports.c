@@ -333,25 +333,20 @@ static bool has_registry_exited_unexpectedly(const struct registry_status *previ
 }
 
 /*
- * Describes why the registry changed its state. The last exit status is not mentioned for a
- * requested start or stop.
+ * Describes why the registry changed to a state other than RUNNING. The last exit status is not
+ * mentioned for a requested start or stop.
  */
-static void describe_registry_state_change(const struct world_registry *registry,
-                                           const struct registry_status *status, char *text,
-                                           size_t size_bytes)
+static const char *describe_registry_state_change(const struct world_registry *registry,
+                                                  const struct registry_status *status)
 {
     const bool is_normal_start = status->state == REGISTRY_STARTING &&
                                  !has_registry_exited_unexpectedly(&registry->status, status);
 
-    if (status->state == REGISTRY_RUNNING)
-        snprintf(text, size_bytes, "pid %lld", (long long)status->pid);
-    else if (status->state == REGISTRY_STOPPING && registry->should_run)
-        snprintf(text, size_bytes, "stopping for a restart");
-    else if (status->state == REGISTRY_STOPPING || is_normal_start)
-        snprintf(text, size_bytes, "%s", registry->run_decision_reason);
-    else
-        snprintf(text, size_bytes, "%s",
-                 status->detail[0] != '\0' ? status->detail : "as requested");
+    if (status->state == REGISTRY_STOPPING && registry->should_run)
+        return "stopping for a restart";
+    if (status->state == REGISTRY_STOPPING || is_normal_start)
+        return registry->run_decision_reason;
+    return status->detail[0] != '\0' ? status->detail : "as requested";
 }
 
 /* Logs a change of state. `registry` still holds the previous status. */
@@ -359,7 +354,6 @@ static void log_registry_change(struct world *world, const struct world_registry
                                 const struct registry_status *status, struct monotime now)
 {
     const struct registry_status *previous_status = &registry->status;
-    char text[sizeof(status->detail)];
     const struct journal_entry entry = {WORLD_EVENT_REGISTRY,
                                         log_level_for_registry_state(status->state), status->name,
                                         registry_message_state_name(previous_status->state),
@@ -368,8 +362,10 @@ static void log_registry_change(struct world *world, const struct world_registry
     if (previous_status->state == status->state && previous_status->pid == status->pid &&
         strcmp(previous_status->detail, status->detail) == 0)
         return;
-    describe_registry_state_change(registry, status, text, sizeof(text));
-    journal_add(world, now, &entry, "%s", text);
+    if (status->state == REGISTRY_RUNNING)
+        journal_add(world, now, &entry, "pid %lld", (long long)status->pid);
+    else
+        journal_add(world, now, &entry, "%s", describe_registry_state_change(registry, status));
 }
 
 /* The trial of a bundle that took effect without a restart needs a probe from after that moment. */
@@ -520,30 +516,23 @@ static void record_registry_startup_time(struct core *core, struct world_registr
                              is_duration_known);
 }
 
-/*
- * Copies the name of the probe's previous health state from the event history. The name is empty if
- * the history has no such event.
- */
-static void find_previous_probe_health(const struct world *world, const char *probe,
-                                       char *ret_health, size_t size_bytes)
+/* Returns the name of the probe's previous health state in the event history, or "". */
+static const char *find_previous_probe_health(const struct world *world, const char *probe)
 {
     const struct world_event *event;
 
-    ret_health[0] = '\0';
     for (uint64_t event_number = world->event_count;
          (event = world_event_find(world, event_number)); event_number = event->number - 1)
         if (event->kind == WORLD_EVENT_PROBE && strcmp(event->object_name, probe) == 0 &&
-            event->to_state[0] != '\0') {
-            snprintf(ret_health, size_bytes, "%s", event->to_state);
-            return;
-        }
+            event->to_state[0] != '\0')
+            return event->to_state;
+    return "";
 }
 
 void reports_handle_probe_result(void *owner, const struct probe_state *state, bool health_changed,
                                  struct monotime now)
 {
     struct core *core = owner;
-    char previous_health[48];
 
     for (size_t i = 0; i < core->world.registry_count; i++)
         record_registry_startup_time(core, core->world.registries[i], state);
@@ -559,12 +548,11 @@ void reports_handle_probe_result(void *owner, const struct probe_state *state, b
                                  state->reason != PROBE_REASON_BAD_CONTENT;
     if (!health_changed && !is_inconclusive)
         return;
-    find_previous_probe_health(&core->world, state->params.name, previous_health,
-                               sizeof(previous_health));
     const struct journal_entry entry = {
         WORLD_EVENT_PROBE,
         state->health == PROBE_HEALTH_DOWN || is_inconclusive ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
-        state->params.name, health_changed ? previous_health : "",
+        state->params.name,
+        health_changed ? find_previous_probe_health(&core->world, state->params.name) : "",
         health_changed ? probe_health_name(state->health) : ""};
     core->world.probe_health_change_count += health_changed;
     core->needs_reconcile |= health_changed;

@@ -76,9 +76,7 @@ void start_options_restart_if_outdated(struct core *core, struct world_registry 
         return;
     const char *purpose = find_restart_purpose(&core->world, registry, now);
     if (purpose == NULL) {
-        (void)loop_timer_set(
-            core->loop, &core->evaluation_timer,
-            monotime_min(core->evaluation_timer.deadline, monotime_add(now, NS_PER_S)));
+        core_schedule_evaluation(core, monotime_add(now, NS_PER_S));
         return;
     }
     registry->outdated_options_pid = registry->status.pid;

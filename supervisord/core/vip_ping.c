@@ -148,7 +148,6 @@ void vip_ping_update(struct core *core)
 
 void vip_ping_stop(struct core *core)
 {
-    if (core->vip_ping_probes)
-        probe_set_free(core->vip_ping_probes);
+    probe_set_free(core->vip_ping_probes);
     core->vip_ping_probes = NULL;
 }

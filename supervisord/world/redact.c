@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/macro.h"
+#include "base/text/ascii.h"
 
 /*
  * Start of the setting that lists a probe program's arguments. All of them are hidden, because a
@@ -13,16 +14,11 @@
  */
 #define PROBE_ARGUMENTS_PREFIX "arguments = "
 
-static bool is_name_char(char byte)
-{
-    return isalnum((unsigned char)byte) || byte == '_' || byte == '-' || byte == '.';
-}
-
 static size_t measure_name(const char *text)
 {
     size_t length = 0;
 
-    while (is_name_char(text[length]))
+    while (ascii_is_alnum_or(text[length], "_-."))
         length++;
     return length;
 }

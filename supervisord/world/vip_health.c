@@ -4,15 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/strbuf.h"
+
 #define NODE_NAMES_BYTES 128
-
-static void append_name(char names[NODE_NAMES_BYTES], const char *name)
-{
-    const size_t used_bytes = strlen(names);
-
-    snprintf(names + used_bytes, NODE_NAMES_BYTES - used_bytes, "%s%s", used_bytes > 0 ? ", " : "",
-             name);
-}
 
 enum world_vip_health world_vip_health_evaluate(const struct world *world,
                                                 const struct world_registry *registry,
@@ -20,6 +14,7 @@ enum world_vip_health world_vip_health_evaluate(const struct world *world,
                                                 char ret_node_names[NODE_NAMES_BYTES])
 {
     char names[NODE_NAMES_BYTES] = "";
+    struct strbuf list = strbuf_from_buffer(names, sizeof(names));
     size_t reachable_count = 0, unreachable_count = 0, pull_failure_count = 0;
 
     for (size_t i = 0; i < world->node_count && registry->settings.vip_probe_name[0] != '\0'; i++) {
@@ -33,7 +28,7 @@ enum world_vip_health world_vip_health_evaluate(const struct world *world,
         pull_failure_count += result && result->image_pull_error != PROBE_PULL_ERROR_NONE;
         unreachable_count += result && result->health == PROBE_HEALTH_DOWN;
         if (result && result->health == PROBE_HEALTH_DOWN)
-            append_name(names, node->settings.name);
+            strbuf_add_item(&list, ", ", "%s", node->settings.name);
     }
     if (ret_node_names)
         memcpy(ret_node_names, names, sizeof(names));

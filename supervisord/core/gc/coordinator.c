@@ -57,9 +57,7 @@ static void log_gc_progress(struct world *world, const struct world_registry *re
 static void disconnect_collector(struct gc_coordinator *coordinator)
 {
     gc_holder_end_job(&coordinator->holder, monotime_now());
-    loop_io_stop(coordinator->core->loop, &coordinator->io);
-    cleanup_close(&coordinator->io.fd);
-    coordinator->io.fd = -1;
+    loop_io_close(coordinator->core->loop, &coordinator->io);
 }
 
 static void record_collection(struct world *world, struct world_registry *registry,

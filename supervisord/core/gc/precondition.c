@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/fnv.h"
+#include "base/strbuf.h"
 #include "supervisord/world/storage_mount.h"
 
 /* A healthy storage peer is probed twice per second. */
@@ -20,17 +21,16 @@ static int compare_strings(const void *a, const void *b)
 static void compute_node_list_digest(const struct world *world, char ret_digest[DIGEST_TEXT_BYTES])
 {
     char addresses[SETTINGS_NODES_MAX][ADDRESS_TEXT_BYTES], text[sizeof(addresses) + 1];
-    size_t count = 0, used_bytes = 0;
+    struct strbuf list = strbuf_from_buffer(text, sizeof(text));
+    size_t count = 0;
 
     for (size_t i = 0; i < world->node_count; i++)
         if (!world->nodes[i]->settings.is_witness)
             address_format_host(&world->nodes[i]->settings.address, addresses[count++]);
     qsort(addresses, count, sizeof(addresses[0]), compare_strings);
-    text[0] = '\0';
     for (size_t i = 0; i < count; i++)
-        used_bytes +=
-            (size_t)snprintf(text + used_bytes, sizeof(text) - used_bytes, "%s\n", addresses[i]);
-    digest_compute(text, used_bytes, ret_digest);
+        strbuf_format(&list, "%s\n", addresses[i]);
+    digest_compute(text, list.length, ret_digest);
 }
 
 static uint64_t hash_retention_settings(const struct settings_gc *gc)

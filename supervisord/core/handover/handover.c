@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "base/macro.h"
 #include "supervisord/console/format/display.h"
 #include "supervisord/core/handover/syn_hold.h"
 #include "supervisord/core/handover/vip_probe.h"
@@ -111,12 +112,10 @@ static void start_handover(struct core *core, struct world_router *router, int n
 
         if (!world_sync_group_has_registry(router, registry))
             continue;
-        if (registry->settings.start_timeout_ns + REGISTRY_START_TIMEOUT_MARGIN_NS >
-            prepare_timeout_ns)
-            prepare_timeout_ns =
-                registry->settings.start_timeout_ns + REGISTRY_START_TIMEOUT_MARGIN_NS;
-        if (registry->settings.params.drain_timeout_ns + DRAIN_TIMEOUT_MARGIN_NS > drain_timeout_ns)
-            drain_timeout_ns = registry->settings.params.drain_timeout_ns + DRAIN_TIMEOUT_MARGIN_NS;
+        prepare_timeout_ns = MAX(prepare_timeout_ns, registry->settings.start_timeout_ns +
+                                                         REGISTRY_START_TIMEOUT_MARGIN_NS);
+        drain_timeout_ns = MAX(drain_timeout_ns, registry->settings.params.drain_timeout_ns +
+                                                     DRAIN_TIMEOUT_MARGIN_NS);
     }
     handover_begin(&router->handover, node, prepare_timeout_ns, drain_timeout_ns, now);
     vip_probe_start(core, router);
@@ -244,9 +243,7 @@ static void advance_handover(struct core *core, struct world_router *router, str
                handover->successor_node != previous_handover.successor_node) {
         log_handover_target_change(core, router, previous_handover.successor_node, now);
     }
-    (void)loop_timer_set(
-        core->loop, &core->evaluation_timer,
-        monotime_min(core->evaluation_timer.deadline, handover_next_check_time(handover, now)));
+    core_schedule_evaluation(core, handover_next_check_time(handover, now));
 }
 
 /*
@@ -318,19 +315,14 @@ static void pin_router_after_forced_handover(struct core *core, struct world_rou
                                              struct collected_failover_inputs *failover_inputs,
                                              struct monotime now)
 {
-    struct world_router *group_leader = router;
-
     if (failover_inputs->inputs.handover == HANDOVER_TO_THIS_NODE && is_forced)
-        group_leader->pinned_until =
-            monotime_add(now, core->world.settings->policy.failure_expiry_ns);
+        router->pinned_until = monotime_add(now, core->world.settings->policy.failure_expiry_ns);
     else if (failover_inputs->inputs.handover == HANDOVER_FROM_THIS_NODE)
-        group_leader->pinned_until = (struct monotime){0};
+        router->pinned_until = (struct monotime){0};
     failover_inputs->inputs.is_forced_active =
-        !monotime_is_deadline_reached(group_leader->pinned_until, now);
+        !monotime_is_deadline_reached(router->pinned_until, now);
     if (failover_inputs->inputs.is_forced_active)
-        (void)loop_timer_set(
-            core->loop, &core->evaluation_timer,
-            monotime_min(core->evaluation_timer.deadline, group_leader->pinned_until));
+        core_schedule_evaluation(core, router->pinned_until);
 }
 
 void core_handover_advance(struct core *core, struct world_router *router,

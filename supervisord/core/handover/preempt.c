@@ -130,6 +130,5 @@ void core_preempt_start_handover_if_due(struct core *core, struct world_router *
     if (monotime_is_deadline_reached(handover_due_at, now))
         start_handover(core, router, node, now);
     else
-        (void)loop_timer_set(core->loop, &core->evaluation_timer,
-                             monotime_min(core->evaluation_timer.deadline, handover_due_at));
+        core_schedule_evaluation(core, handover_due_at);
 }

@@ -171,9 +171,7 @@ void syn_hold_send_request(struct core *core, struct monotime now)
             syn_hold->answered_request_sent_at = (struct monotime){0};
     }
     if (desired_state.endpoint_count > 0)
-        (void)loop_timer_set(
-            core->loop, &core->evaluation_timer,
-            monotime_min(core->evaluation_timer.deadline, compute_next_send_time(core)));
+        core_schedule_evaluation(core, compute_next_send_time(core));
 }
 
 void syn_hold_handle_status(struct core *core, const struct net_syn_hold_status *status)

@@ -94,8 +94,7 @@ void vip_probe_start(struct core *core, struct world_router *router)
 
 void vip_probe_stop(struct world_router *router)
 {
-    if (router->handover_probes)
-        probe_set_free(router->handover_probes);
+    probe_set_free(router->handover_probes);
     router->handover_probes = NULL;
 }
 

@@ -6,10 +6,18 @@
 
 #define FAILED_BUCKET_PROBE_INTERVAL_NS (2 * NS_PER_S)
 
+/*
+ * Whether the nodes exchange and compare this probe's results. This applies to the storage probes
+ * and to the probes through the virtual address.
+ */
+static bool is_cluster_wide_probe(const struct probe_state *state)
+{
+    return state->params.failure_scope == PROBE_FAILURE_SCOPE_SHARED;
+}
+
 static bool is_cluster_wide_storage_probe(const struct probe_state *state)
 {
-    return state->params.failure_scope == PROBE_FAILURE_SCOPE_SHARED &&
-           probe_params_is_storage_probe(&state->params);
+    return is_cluster_wide_probe(state) && probe_params_is_storage_probe(&state->params);
 }
 
 static int find_s3_credentials(void *owner, const char *config_path, struct s3_config *ret_s3)
@@ -22,15 +30,6 @@ void storage_watch_init(struct core *core)
     probe_set_use_s3_config_source(
         core->world.probes, (struct probe_s3_config_source){.owner = &core->registry_cache,
                                                             .get_s3_config = find_s3_credentials});
-}
-
-/*
- * Whether the nodes exchange and compare this probe's results. This applies to the storage probes
- * and to the probes through the virtual address.
- */
-static bool is_cluster_wide_probe(const struct probe_state *state)
-{
-    return state->params.failure_scope == PROBE_FAILURE_SCOPE_SHARED;
 }
 
 void storage_watch_run_probes_now(struct core *core, struct monotime now)

@@ -560,12 +560,6 @@ void lb_ports_handle_forwarding_test_results(struct core *core, const struct vrr
 
 /* Draining this node's connections. */
 
-static void schedule_reevaluation(struct core *core, struct monotime evaluate_at)
-{
-    (void)loop_timer_set(core->loop, &core->evaluation_timer,
-                         monotime_min(core->evaluation_timer.deadline, evaluate_at));
-}
-
 /*
  * A registry exits when it has written its last response, of which the kernel may still hold
  * megabytes. A shutdown must wait for those too.
@@ -628,9 +622,9 @@ void lb_ports_update_drain_state(struct core *core, struct monotime now)
                                             !world->is_override_forced &&
                                             may_have_undelivered_responses(lb_port, now);
         if (lb_port->is_delivering_responses)
-            schedule_reevaluation(core, monotime_add(now, NS_PER_S));
+            core_schedule_evaluation(core, monotime_add(now, NS_PER_S));
         if (lb_port->is_finishing_connections)
-            schedule_reevaluation(core, lb_drain_deadline(&lb_port->drain_state));
+            core_schedule_evaluation(core, lb_drain_deadline(&lb_port->drain_state));
     }
 }
 
@@ -746,13 +740,13 @@ static void schedule_port_timeouts(struct core *core, const struct world_lb_port
                                    struct monotime now)
 {
     if (lb_port->startup_completed_at.ns == 0)
-        schedule_reevaluation(
+        core_schedule_evaluation(
             core, monotime_add(now, core->world.settings->cluster.heartbeat_interval_ns));
     if (lb_port->suspension.cause != LB_SUSPENSION_NONE)
-        schedule_reevaluation(core, lb_port->suspension.ends_at);
+        core_schedule_evaluation(core, lb_port->suspension.ends_at);
     for (size_t i = 0; i < lb_port->node_count; i++)
         if (!monotime_is_deadline_reached(lb_port->nodes[i].flap_damping.held_until, now))
-            schedule_reevaluation(core, lb_port->nodes[i].flap_damping.held_until);
+            core_schedule_evaluation(core, lb_port->nodes[i].flap_damping.held_until);
 }
 
 void lb_ports_reconcile(struct core *core, struct monotime now)

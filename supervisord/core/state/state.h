@@ -146,4 +146,11 @@ struct core {
     void *owner;
 };
 
+/* Makes sure that an evaluation runs no later than `deadline`, even if no event occurs. */
+static inline void core_schedule_evaluation(struct core *core, struct monotime deadline)
+{
+    (void)loop_timer_set(core->loop, &core->evaluation_timer,
+                         monotime_min(core->evaluation_timer.deadline, deadline));
+}
+
 #endif
