@@ -107,6 +107,7 @@ static int apply_settings(struct core *core, struct settings *settings, struct e
     core->settings_update_postponed_reason[0] = '\0';
     membership_apply_settings(core);
     peers_read_cluster_key(core);
+    storage_watch_read_pending_work(&core->world);
     lb_ports_apply_settings(core, monotime_now());
     breakers_apply_settings(core, monotime_now());
     garage_watch_poll(&core->world.garage, core->world.settings, monotime_now());
@@ -517,6 +518,7 @@ int core_open(struct core *core, struct loop *loop, const char *path, FILE *erro
     membership_init(core);
     membership_apply_settings(core);
     peers_read_cluster_key(core);
+    storage_watch_read_pending_work(&core->world);
     lb_ports_apply_settings(core, core->probes_started_at);
     breakers_apply_settings(core, core->probes_started_at);
     bundle_replication_apply_settings(core->bundles, core->heartbeat_key_count > 0,

@@ -73,17 +73,6 @@ static void derive_heartbeat_keys(struct core *core, const struct cluster_keys *
                                          HEARTBEAT_KDF_CONTEXT, keys->keys[i]);
 }
 
-static void read_pending_store_work(struct world *world)
-{
-    const struct settings *settings = world->settings;
-    char *line = world->pending_store_work;
-
-    line[0] = '\0';
-    if (settings->registry_count > 0 && settings->registries[0].store.managed_directory[0] != '\0')
-        (void)file_read_start(MANAGED_STORE_PENDING, line, sizeof(world->pending_store_work));
-    line[strcspn(line, "\n")] = '\0';
-}
-
 void peers_read_cluster_key(struct core *core)
 {
     const struct settings_cluster *cluster = &core->world.settings->cluster;
@@ -105,7 +94,6 @@ void peers_read_cluster_key(struct core *core)
                              access(PROCESS_ROTATION_KEY_PATH, F_OK) == 0;
     core->world.key_rotation_step_at = is_rotating ? monotime_now() : (struct monotime){0};
     core->world.is_http_secret_pending = access(ROTATION_FILES_HTTP_SECRET_PENDING, F_OK) == 0;
-    read_pending_store_work(&core->world);
     derive_heartbeat_keys(core, &keys);
     /* The last remaining node sends no heartbeats, but must still inform the removed ones. */
     if (core->world.settings->node_count == 1 && core->world.retired.node_count > 0)

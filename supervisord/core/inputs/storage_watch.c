@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/core/inputs/storage_watch.h"
 
+#include <string.h>
+
+#include "base/file.h"
 #include "supervisord/policy/storage_policy.h"
 #include "supervisord/world/readiness.h"
 
@@ -139,4 +142,15 @@ void storage_watch_rerun_due_probes(struct core *core, struct monotime now)
             (is_cluster_wide_storage_probe(state) && is_bucket_probe_retry_due(state, now)))
             probe_set_run_probe_now(probes, state->params.name, now);
     }
+}
+
+void storage_watch_read_pending_work(struct world *world)
+{
+    const struct settings *settings = world->settings;
+    char *line = world->pending_store_work;
+
+    line[0] = '\0';
+    if (settings->registry_count > 0 && settings->registries[0].store.managed_directory[0] != '\0')
+        (void)file_read_start(MANAGED_STORE_PENDING, line, sizeof(world->pending_store_work));
+    line[strcspn(line, "\n")] = '\0';
 }
