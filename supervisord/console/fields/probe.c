@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <string.h>
 
+#include "base/string_list.h"
 #include "supervisord/console/fields/fields.h"
 #include "supervisord/world/readiness.h"
 #include "supervisord/world/redact.h"
@@ -107,9 +108,8 @@ static void write_expected_response(const struct field_context *ctx, FILE *out)
         fprintf(out, ", body %s", expectation->body_pattern);
     if (expectation->json_pointer[0] != '\0')
         fprintf(out, ", json %s %s", expectation->json_pointer, expectation->json_value);
-    for (size_t i = 0; i < params->harbor_components_bytes;
-         i += strlen(params->harbor_components + i) + 1)
-        fprintf(out, "%s%s", i > 0 ? " " : "components ", params->harbor_components + i);
+    STRING_LIST_FOR_EACH (name, params->harbor_components, params->harbor_components_bytes)
+        fprintf(out, "%s%s", name > params->harbor_components ? " " : "components ", name);
 }
 
 static void write_routers_requiring_probe(const struct field_context *ctx, FILE *out)

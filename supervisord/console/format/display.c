@@ -57,35 +57,27 @@ const char *display_format_occurrence_count(uint64_t count, char text[DISPLAY_DU
     return count == 1 ? "once" : text;
 }
 
-static int get_millisecond_part(int64_t wall_ns)
+static const char *format_time(int64_t wall_ns, bool is_utc, char text[DISPLAY_TIME_TEXT_BYTES])
 {
-    return (int)(wall_ns % NS_PER_S / NS_PER_MS);
+    const time_t wall_s = (time_t)(wall_ns / NS_PER_S);
+    struct tm fields = {0};
+
+    (is_utc ? gmtime_r : localtime_r)(&wall_s, &fields);
+    const size_t used_bytes = strftime(text, DISPLAY_TIME_TEXT_BYTES,
+                                       is_utc ? "%Y-%m-%dT%H:%M:%S" : "%Y-%m-%d %H:%M:%S", &fields);
+    snprintf(text + used_bytes, DISPLAY_TIME_TEXT_BYTES - used_bytes, ".%03d%s",
+             (int)(wall_ns % NS_PER_S / NS_PER_MS), is_utc ? "Z" : "");
+    return text;
 }
 
 const char *display_format_local_time(int64_t wall_ns, char text[DISPLAY_TIME_TEXT_BYTES])
 {
-    const time_t wall_s = (time_t)(wall_ns / NS_PER_S);
-    struct tm broken_down_time = {0};
-    size_t used_bytes;
-
-    localtime_r(&wall_s, &broken_down_time);
-    used_bytes = strftime(text, DISPLAY_TIME_TEXT_BYTES, "%Y-%m-%d %H:%M:%S", &broken_down_time);
-    snprintf(text + used_bytes, DISPLAY_TIME_TEXT_BYTES - used_bytes, ".%03d",
-             get_millisecond_part(wall_ns));
-    return text;
+    return format_time(wall_ns, false, text);
 }
 
 const char *display_format_utc_time(int64_t wall_ns, char text[DISPLAY_TIME_TEXT_BYTES])
 {
-    const time_t wall_s = (time_t)(wall_ns / NS_PER_S);
-    struct tm broken_down_time = {0};
-    size_t used_bytes;
-
-    gmtime_r(&wall_s, &broken_down_time);
-    used_bytes = strftime(text, DISPLAY_TIME_TEXT_BYTES, "%Y-%m-%dT%H:%M:%S", &broken_down_time);
-    snprintf(text + used_bytes, DISPLAY_TIME_TEXT_BYTES - used_bytes, ".%03dZ",
-             get_millisecond_part(wall_ns));
-    return text;
+    return format_time(wall_ns, true, text);
 }
 
 /*

@@ -281,16 +281,14 @@ static void check_regha_processes_health(struct health_report *report)
         const struct world_process *process = &report->world->processes[kind];
         const char *name = world_process_name((enum world_process_kind)kind);
         const struct process_outage_impact impact = get_process_outage_impact(report, kind);
-        char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8],
-            count_text[DISPLAY_DURATION_TEXT_BYTES];
+        char duration_text[DISPLAY_DURATION_TEXT_BYTES], count_text[DISPLAY_DURATION_TEXT_BYTES];
 
         health_report_set_current_object(report, "process", name);
         if (!process->is_connected)
             health_report_add_issue(
                 report, impact.level, HEALTH_CODE_PROCESS_UNAVAILABLE,
                 "%s has been unavailable %s: %s", name,
-                health_report_format_time_since(process->connection_changed_at.ns, report->now,
-                                                duration_text),
+                health_report_format_since(report, process->connection_changed_at.ns).text,
                 impact.description);
         else if (process->restart_count > 0)
             health_report_add_issue(
@@ -377,7 +375,6 @@ static void report_unreachable_peer(struct health_report *report, const struct w
                                     const char *address)
 {
     const int port = report->world->settings->cluster.port;
-    char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8];
 
     health_report_set_hint_detail(report, "%d", port);
     if (receives_adverts_from(report->world, node)) {
@@ -388,10 +385,9 @@ static void report_unreachable_peer(struct health_report *report, const struct w
             node->settings.name, address, port);
         return;
     }
-    health_report_add_issue(
-        report, HEALTH_DEGRADED, HEALTH_CODE_PEER_UNREACHABLE,
-        "node %s (%s) has been unreachable %s", node->settings.name, address,
-        health_report_format_time_since(node->last_seen_at.ns, report->now, duration_text));
+    health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_PEER_UNREACHABLE,
+                            "node %s (%s) has been unreachable %s", node->settings.name, address,
+                            health_report_format_since(report, node->last_seen_at.ns).text);
 }
 
 /* Reports a peer whose regha-vrrp still sends heartbeats while its reghad supplies no status. */
@@ -409,7 +405,7 @@ static void check_peer_status_is_recent(struct health_report *report, const stru
 static void check_peer_health(struct health_report *report, const struct world_node *node)
 {
     const struct settings_cluster *cluster = &report->world->settings->cluster;
-    char address[ADDRESS_TEXT_BYTES], duration_text[DISPLAY_DURATION_TEXT_BYTES + 8];
+    char address[ADDRESS_TEXT_BYTES];
 
     health_report_set_current_object(report, "node", node->settings.name);
     if (node->is_local)
@@ -438,7 +434,7 @@ static void check_peer_health(struct health_report *report, const struct world_n
             report, HEALTH_DEGRADED, HEALTH_CODE_PEER_SHUT_DOWN,
             "regha on node %s (%s) was shut down cleanly and has been offline %s",
             node->settings.name, address,
-            health_report_format_time_since(node->last_seen_at.ns, report->now, duration_text));
+            health_report_format_since(report, node->last_seen_at.ns).text);
     else
         report_unreachable_peer(report, node, address);
 }

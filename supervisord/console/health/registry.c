@@ -108,16 +108,15 @@ static void report_offline_storage_nodes(struct health_report *report,
 
 static void report_failed_probe(struct health_report *report, const struct probe_state *probe)
 {
-    char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8];
-    const char *duration =
-        health_report_format_time_since(probe->health_changed_at.ns, report->now, duration_text);
+    const struct health_duration duration =
+        health_report_format_since(report, probe->health_changed_at.ns);
 
     if (is_storage_unreadable_on_all_nodes(report, probe))
         health_report_add_issue(
             report, HEALTH_DOWN, HEALTH_CODE_STORAGE_UNREADABLE,
             "no reachable node has been able to read the storage %s, so all pulls fail: probe "
             "\"%s\": %s",
-            duration, probe->params.name, probe->text);
+            duration.text, probe->params.name, probe->text);
     else if (probe->write_access == PROBE_STORAGE_ACCESS_FAILS &&
              probe->read_access == PROBE_STORAGE_ACCESS_WORKS)
         health_report_add_issue(
@@ -126,14 +125,14 @@ static void report_failed_probe(struct health_report *report, const struct probe
                                     : HEALTH_CODE_STORAGE_UNWRITABLE,
             "pushes fail: %s; probe \"%s\" can read the storage, but its writes have been "
             "failing %s",
-            probe->text + probe->cause_text_offset, probe->params.name, duration);
+            probe->text + probe->cause_text_offset, probe->params.name, duration.text);
     else
         health_report_add_issue(
             report, HEALTH_DEGRADED, HEALTH_CODE_PROBE_DOWN,
             "probe \"%s\" (type %s, scope %s) has been down %s: %s", probe->params.name,
             probe_params_type_name((enum probe_type)probe->params.type),
             probe_params_scope_name((enum probe_failure_scope)probe->params.failure_scope),
-            duration, probe->text);
+            duration.text, probe->text);
 }
 
 static void check_probe_health(struct health_report *report, const struct probe_state *probe)
@@ -322,7 +321,6 @@ static void check_registry_that_should_run(struct health_report *report,
     const struct registry_status *status = &registry->status;
     const struct probe_state *readiness_probe = world_readiness_find_probe(report->world, registry);
     const char *name = registry->settings.params.name;
-    char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8];
 
     if (is_registry_running(report->world, registry) && are_storage_reads_failing(readiness_probe))
         health_report_add_issue(
@@ -330,19 +328,17 @@ static void check_registry_that_should_run(struct health_report *report,
             "reads fail: %s; registry \"%s\" responds, but has been unable to read its storage "
             "%s",
             get_read_failure_cause(report, readiness_probe), name,
-            health_report_format_time_since(readiness_probe->first_failure_started_at.ns != 0
-                                                ? readiness_probe->first_failure_started_at.ns
-                                                : registry->status.started_ns,
-                                            report->now, duration_text));
+            health_report_format_since(report, readiness_probe->first_failure_started_at.ns != 0
+                                                   ? readiness_probe->first_failure_started_at.ns
+                                                   : registry->status.started_ns)
+                .text);
     else if (is_registry_running(report->world, registry) && readiness_probe &&
              readiness_probe->health == PROBE_HEALTH_DOWN)
         health_report_add_issue(
             report, HEALTH_DOWN, HEALTH_CODE_REGISTRY_UNHEALTHY,
             "registry \"%s\" is running, but has been failing its health check %s: probe \"%s\": "
             "%s",
-            name,
-            health_report_format_time_since(readiness_probe->health_changed_at.ns, report->now,
-                                            duration_text),
+            name, health_report_format_since(report, readiness_probe->health_changed_at.ns).text,
             readiness_probe->params.name, readiness_probe->text);
     else if (is_registry_running(report->world, registry) && readiness_probe &&
              !world_readiness_has_passed_probe(report->world, registry))
@@ -715,7 +711,6 @@ static void check_storage_peer_health(struct health_report *report,
                                       const struct breaker_view_peer *peer)
 {
     const struct breaker_view *breakers = &report->world->breakers;
-    char text[DISPLAY_DURATION_TEXT_BYTES + 8];
 
     health_report_set_current_object(report, "breaker", peer->label);
     if (peer->verdict.state == BREAKER_OPEN)
@@ -723,7 +718,7 @@ static void check_storage_peer_health(struct health_report *report,
             report, HEALTH_DEGRADED, HEALTH_CODE_BREAKER_OPEN,
             "storage server %s (%s) does not respond; its circuit breaker has been open %s",
             peer->label, peer->node_name,
-            health_report_format_time_since(peer->state_entered_at.ns, report->now, text));
+            health_report_format_since(report, peer->state_entered_at.ns).text);
     else if (peer->unanswered_since.ns != 0 && peer->verdict.is_suspect &&
              monotime_since(peer->unanswered_since, report->now) >= HEALTH_STATE_MISMATCH_GRACE_NS)
         health_report_add_issue(
@@ -731,7 +726,7 @@ static void check_storage_peer_health(struct health_report *report,
             "storage server %s (%s) has not responded %s, but its circuit breaker stays closed: "
             "%s",
             peer->label, peer->node_name,
-            health_report_format_time_since(peer->unanswered_since.ns, report->now, text),
+            health_report_format_since(report, peer->unanswered_since.ns).text,
             describe_why_breaker_is_closed(peer->verdict.reason));
     /* An idle storage may have no connections, so their absence matters only during an outage. */
     if (peer->verdict.state == BREAKER_OPEN && breakers->has_kernel_status &&

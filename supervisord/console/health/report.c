@@ -85,14 +85,15 @@ void health_report_add_issue(const struct health_report *report, enum health_lev
     report->on_issue(report->owner, &issue);
 }
 
-const char *health_report_format_time_since(int64_t start_ns, struct monotime now,
-                                            char text[DISPLAY_DURATION_TEXT_BYTES + 8])
+struct health_duration health_report_format_since(const struct health_report *report,
+                                                  int64_t start_ns)
 {
+    struct health_duration since = {"since reghad started"};
     char duration[DISPLAY_DURATION_TEXT_BYTES];
 
-    if (start_ns <= 0)
-        return "since reghad started";
-    snprintf(text, DISPLAY_DURATION_TEXT_BYTES + 8, "for %s",
-             display_format_duration(monotime_since((struct monotime){start_ns}, now), duration));
-    return text;
+    if (start_ns > 0)
+        snprintf(since.text, sizeof(since.text), "for %s",
+                 display_format_duration(monotime_since((struct monotime){start_ns}, report->now),
+                                         duration));
+    return since;
 }

@@ -85,11 +85,12 @@ __attribute__((format(printf, 4, 5))) void
 health_report_add_issue(const struct health_report *report, enum health_level level,
                         enum health_code code, const char *format, ...);
 
-/*
- * Formats the time since `start_ns` as "for 3 m 12 s", or returns "since reghad started" if
- * `start_ns` is not set.
- */
-const char *health_report_format_time_since(int64_t start_ns, struct monotime now,
-                                            char text[DISPLAY_DURATION_TEXT_BYTES + 8]);
+struct health_duration {
+    char text[sizeof("for ") + DISPLAY_DURATION_TEXT_BYTES];
+};
+
+/* Formats the time since `start_ns` as "for 3 m 12 s", or as "since reghad started" if it is 0. */
+struct health_duration health_report_format_since(const struct health_report *report,
+                                                  int64_t start_ns);
 
 #endif

@@ -68,7 +68,6 @@ static void check_split_brain(struct health_report *report, const struct world_r
     const struct monotime peer_active_since = world_node_active_since(node, params);
     const struct monotime own_active_since = {router->status.state_changed_ns};
     const struct monotime both_active_since = monotime_max(peer_active_since, own_active_since);
-    char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8];
 
     if (router->status.state != VRRP_ACTIVE || peer_active_since.ns == 0 ||
         monotime_since(both_active_since, report->now) < get_split_brain_grace_ns(report->world))
@@ -87,7 +86,7 @@ static void check_split_brain(struct health_report *report, const struct world_r
         "split brain: virtual router \"%s\" has been Active here and on node %s %s, because "
         "VRRP advertisements do not pass between them",
         params->name, node->settings.name,
-        health_report_format_time_since(both_active_since.ns, report->now, duration_text));
+        health_report_format_since(report, both_active_since.ns).text);
 }
 
 /*
@@ -334,7 +333,7 @@ void health_router_report_issues(struct health_report *report, const struct worl
 {
     const struct vrrp_status *status = &router->status;
     const char *name = router->settings.params.name;
-    char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8], reason_buffer[128];
+    char reason_buffer[128];
 
     health_report_set_current_object(report, "router", name);
     health_report_set_hint_detail(report, "%s", status->interface);
@@ -353,8 +352,7 @@ void health_router_report_issues(struct health_report *report, const struct worl
             report, peer_is_active ? HEALTH_DEGRADED : HEALTH_DOWN,
             HEALTH_CODE_ROUTER_OUT_OF_ELECTION,
             "virtual router \"%s\" has been out of the VRRP election on %s %s%s%s%s", name,
-            status->interface,
-            health_report_format_time_since(status->state_changed_ns, report->now, duration_text),
+            status->interface, health_report_format_since(report, status->state_changed_ns).text,
             peer_is_active ? "" : ", and no node has its VIP", link_issue ? ": " : "",
             link_issue ? link_issue : "");
     else if (status->is_missing_adverts)

@@ -8,6 +8,7 @@
 
 #include "base/net/http_listener.h"
 #include "base/net/listener.h"
+#include "base/wall_clock.h"
 #include "supervisord/console/http/page.h"
 
 /* Length of the accept queue of the HTTP server's listening socket. */
@@ -97,7 +98,6 @@ static enum MHD_Result handle_request(void *owner, struct MHD_Connection *connec
     struct http_page_response page_response;
     struct MHD_Response *response;
     enum MHD_Result result;
-    struct timespec wall_time;
 
     (void)http_version;
     (void)upload_data;
@@ -111,9 +111,7 @@ static enum MHD_Result handle_request(void *owner, struct MHD_Connection *connec
         *state = server;
         return MHD_YES;
     }
-    clock_gettime(CLOCK_REALTIME, &wall_time);
-    page_response = http_page_response(server->world, &request, monotime_now(),
-                                       wall_time.tv_sec * NS_PER_S + wall_time.tv_nsec);
+    page_response = http_page_response(server->world, &request, monotime_now(), wall_clock_ns());
     if (!page_response.body)
         return MHD_NO;
     response = make_microhttpd_response(&page_response);
@@ -175,64 +173,44 @@ static size_t get_listen_addresses(const struct settings *settings,
     return count + !address_is_same(&desired_addresses[0], &desired_addresses[1]);
 }
 
-/*
- * Removes an existing listener with this address and port from the server and returns it, or NULL.
- */
-static struct http_endpoint *detach_matching_listener(struct http_server *server,
-                                                      const struct address *address, uint16_t port)
+static struct http_endpoint *find_listener(struct http_endpoint *const listeners[LISTENER_COUNT],
+                                           const struct address *address, uint16_t port)
 {
-    for (size_t i = 0; i < LISTENER_COUNT; i++) {
-        struct http_endpoint *listener = server->listeners[i];
-
-        if (!listener || listener->port != port || !address_is_same(&listener->address, address))
-            continue;
-        server->listeners[i] = NULL;
-        return listener;
-    }
+    for (size_t i = 0; i < LISTENER_COUNT; i++)
+        if (listeners[i] && listeners[i]->port == port &&
+            address_is_same(&listeners[i]->address, address))
+            return listeners[i];
     return NULL;
 }
 
-/* Rolls back a failed update: restores the reused listeners and closes the new ones. */
-static void roll_back_listeners(struct http_server *server,
-                                struct http_endpoint *reused_listeners[LISTENER_COUNT],
-                                struct http_endpoint *new_listeners[LISTENER_COUNT])
+/* Closes each of `listeners` that is not in `kept`. */
+static void free_other_listeners(struct http_endpoint *const listeners[LISTENER_COUNT],
+                                 struct http_endpoint *const kept[LISTENER_COUNT])
 {
-    for (size_t i = 0; i < LISTENER_COUNT; i++) {
-        size_t slot = 0;
-
-        listener_free(new_listeners[i]);
-        if (!reused_listeners[i])
-            continue;
-        while (server->listeners[slot])
-            slot++;
-        server->listeners[slot] = reused_listeners[i];
-    }
+    for (size_t i = 0; i < LISTENER_COUNT; i++)
+        if (listeners[i] && !find_listener(kept, &listeners[i]->address, listeners[i]->port))
+            listener_free(listeners[i]);
 }
 
 int http_server_apply_settings(struct http_server *server, const struct settings *settings,
                                struct err *err)
 {
     const uint16_t port = (uint16_t)settings->metrics.port;
-    struct http_endpoint *new_listeners[LISTENER_COUNT] = {NULL},
-                         *reused_listeners[LISTENER_COUNT] = {NULL};
-    struct address desired_addresses[LISTENER_COUNT];
-    const size_t count = get_listen_addresses(settings, desired_addresses);
+    struct http_endpoint *listeners[LISTENER_COUNT] = {NULL};
+    struct address addresses[LISTENER_COUNT];
+    const size_t count = get_listen_addresses(settings, addresses);
 
     for (size_t i = 0; i < count; i++) {
-        int result = 0;
-
-        reused_listeners[i] = detach_matching_listener(server, &desired_addresses[i], port);
-        if (!reused_listeners[i])
-            result = listener_new(server, &desired_addresses[i], port, &new_listeners[i], err);
-        if (result < 0) {
-            roll_back_listeners(server, reused_listeners, new_listeners);
-            return result;
+        listeners[i] = find_listener(server->listeners, &addresses[i], port);
+        const int r =
+            listeners[i] ? 0 : listener_new(server, &addresses[i], port, &listeners[i], err);
+        if (r < 0) {
+            free_other_listeners(listeners, server->listeners);
+            return r;
         }
     }
-    for (size_t i = 0; i < LISTENER_COUNT; i++) {
-        listener_free(server->listeners[i]);
-        server->listeners[i] = reused_listeners[i] ? reused_listeners[i] : new_listeners[i];
-    }
+    free_other_listeners(server->listeners, listeners);
+    memcpy(server->listeners, listeners, sizeof(listeners));
     return 0;
 }
 
