@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/strbuf.h"
 #include "probes/message.h"
 #include "supervisord/core/state/launcher.h"
 #include "supervisord/core/state/state.h"
@@ -83,7 +84,7 @@ void exec_probes_handle_status(struct core *core, const struct registry_exec_pro
     struct probe_exec_result result = {.termination = termination_by_outcome[status->outcome],
                                        .status_or_signal = status->code};
 
-    snprintf(result.output, sizeof(result.output), "%.95s", status->output);
+    strbuf_format_message(result.output, sizeof(result.output), "%s", status->output);
     probe_set_deliver_exec_result(core->world.probes, status->name, status->attempt_id, &result,
                                   now);
 }

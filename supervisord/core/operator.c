@@ -184,7 +184,7 @@ int core_operator_set_probe_enabled(struct core *core, const char *name, bool en
     /* A disabled probe can be enabled even if it is no longer configured. */
     if (!probe_set_find_state(core->world.probes, name) &&
         (!enabled || !operator_probe_override(overrides, name)))
-        return err_set(err, ENOENT, "there is no probe \"%.60s\"; see reghactl show probes", name);
+        return err_set(err, ENOENT, "there is no probe \"%s\"; see reghactl show probes", name);
     snprintf(probe_override.name, sizeof(probe_override.name), "%s", name);
     if (enabled)
         operator_enable_probe(overrides, name);

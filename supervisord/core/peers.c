@@ -8,6 +8,7 @@
 
 #include <sodium.h>
 
+#include "base/strbuf.h"
 #include "supervisord/core/advert_sources.h"
 #include "supervisord/core/breaker/breakers.h"
 #include "supervisord/core/inputs/storage_watch.h"
@@ -500,17 +501,18 @@ static void describe_config_drift(const struct world *world, size_t i, char *des
     if (status->local_config_digest[0] == '\0')
         return;
     if (world->registries[i]->bundle.differs_from_local_files) {
-        snprintf(description, size_bytes,
-                 "the local files (digest %.*s) differ from generation %llu (digest %.*s)",
-                 SHORT_DIGEST_LENGTH, status->local_config_digest,
-                 (unsigned long long)world->registries[i]->bundle.generation, SHORT_DIGEST_LENGTH,
-                 world->registries[i]->bundle.digest);
+        strbuf_format_message(
+            description, size_bytes,
+            "the local files (digest %.*s) differ from generation %llu (digest %.*s)",
+            SHORT_DIGEST_LENGTH, status->local_config_digest,
+            (unsigned long long)world->registries[i]->bundle.generation, SHORT_DIGEST_LENGTH,
+            world->registries[i]->bundle.digest);
         return;
     }
     if (status->pid != 0 && status->running_config_digest[0] != '\0' &&
         strcmp(status->running_config_digest, status->local_config_digest) != 0) {
-        snprintf(description, size_bytes,
-                 "the configuration files changed after the registry started");
+        strbuf_format_message(description, size_bytes,
+                              "the configuration files changed after the registry started");
         return;
     }
     for (size_t node_index = 0; node_index < world->node_count; node_index++) {
@@ -521,10 +523,11 @@ static void describe_config_drift(const struct world *world, size_t i, char *des
         if (node->is_local || !node->is_reachable || !peer_registry ||
             !peer_status_config_digest_differs(peer_registry, status->local_config_digest))
             continue;
-        snprintf(description, size_bytes,
-                 "the configuration files differ: %s has digest %s, this node has %.*s",
-                 node->settings.name, peer_registry->digest, SHORT_DIGEST_LENGTH,
-                 status->local_config_digest);
+        strbuf_format_message(
+            description, size_bytes,
+            "the configuration files differ: %s has digest %s, this node has %.*s",
+            node->settings.name, peer_registry->digest, SHORT_DIGEST_LENGTH,
+            status->local_config_digest);
         return;
     }
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/macro.h"
+#include "base/strbuf.h"
 #include "supervisord/bundle/replication.h"
 #include "supervisord/console/format/display.h"
 #include "supervisord/core/advert_sources.h"
@@ -282,9 +283,9 @@ static void record_failover_decision(struct core *core, struct world_router *rou
 
     router->is_eligible = is_eligible_as_successor(verdict);
     router->eligibility_cause = verdict->cause;
-    snprintf(router->ineligible_reason, sizeof(router->ineligible_reason), "%s%s%s",
-             router->is_eligible ? "" : failover_reason_text(verdict->cause),
-             cause_name[0] ? ": " : "", cause_name);
+    strbuf_format_message(router->ineligible_reason, sizeof(router->ineligible_reason), "%s%s%s",
+                          router->is_eligible ? "" : failover_reason_text(verdict->cause),
+                          cause_name[0] ? ": " : "", cause_name);
     if (verdict->cause != previous_verdict->cause ||
         verdict->may_become_active != previous_verdict->may_become_active)
         log_failover_decision(core, router, failover_inputs, verdict, now);
@@ -484,15 +485,16 @@ static void describe_vrrp_state_as_reason(const struct world_registry *registry,
     const bool is_active_active = registry->settings.mode == RUN_MODE_ACTIVE_ACTIVE;
 
     if (is_active_active && !registry->should_run && !verdict->may_become_active)
-        snprintf(text, size_bytes, "this node cannot become Active: %s",
-                 failover_reason_text(verdict->cause));
+        strbuf_format_message(text, size_bytes, "this node cannot become Active: %s",
+                              failover_reason_text(verdict->cause));
     else
-        snprintf(text, size_bytes, "%s%s is %s on this node%s",
-                 is_active_active && registry->should_run ? "runs on every node; " : "",
-                 registry->settings.router_name, vrrp_message_state_name(router->status.state),
-                 verdict->is_stopped_for_storage ? "; the storage is down"
-                 : registry->config_error[0]     ? "; the registry's configuration is invalid"
-                                                 : "");
+        strbuf_format_message(
+            text, size_bytes, "%s%s is %s on this node%s",
+            is_active_active && registry->should_run ? "runs on every node; " : "",
+            registry->settings.router_name, vrrp_message_state_name(router->status.state),
+            verdict->is_stopped_for_storage ? "; the storage is down"
+            : registry->config_error[0]     ? "; the registry's configuration is invalid"
+                                            : "");
 }
 
 /*
@@ -510,34 +512,38 @@ static void describe_why_registry_runs_or_stops(const struct core *core,
 
     switch (reason) {
     case RUN_REASON_STOPPED_BY_OPERATOR:
-        snprintf(text, size_bytes, "stopped by uid %u; undo with reghactl registry %s start",
-                 (unsigned)operator_registry_override(&core->world.overrides, name)->set_by_uid,
-                 name);
+        strbuf_format_message(
+            text, size_bytes, "stopped by uid %u; undo with reghactl registry %s start",
+            (unsigned)operator_registry_override(&core->world.overrides, name)->set_by_uid, name);
         return;
     case RUN_REASON_STOPPED_FOR_HANDOVER:
-        snprintf(text, size_bytes, "virtual router %s is being handed over", router_name);
+        strbuf_format_message(text, size_bytes, "virtual router %s is being handed over",
+                              router_name);
         return;
     case RUN_REASON_UNCHANGED_DURING_STARTUP:
-        snprintf(text, size_bytes,
-                 "left unchanged until virtual router %s has elected an Active node", router_name);
+        strbuf_format_message(text, size_bytes,
+                              "left unchanged until virtual router %s has elected an Active node",
+                              router_name);
         return;
     case RUN_REASON_WAITING_FOR_CONFIG:
-        snprintf(text, size_bytes, "the registry's configuration is being read");
+        strbuf_format_message(text, size_bytes, "the registry's configuration is being read");
         return;
     case RUN_REASON_WAITING_FOR_ELECTION:
-        snprintf(text, size_bytes, "virtual router %s has not elected an Active node yet",
-                 router_name);
+        strbuf_format_message(text, size_bytes,
+                              "virtual router %s has not elected an Active node yet", router_name);
         return;
     case RUN_REASON_WAITING_FOR_BUNDLE:
-        snprintf(text, size_bytes,
-                 "waiting for a majority of the nodes to confirm the current configuration bundle");
+        strbuf_format_message(
+            text, size_bytes,
+            "waiting for a majority of the nodes to confirm the current configuration bundle");
         return;
     case RUN_REASON_WAITING_FOR_PEERS:
-        snprintf(text, size_bytes,
-                 "waiting for reghad on another node, to learn of an interrupted gc");
+        strbuf_format_message(text, size_bytes,
+                              "waiting for reghad on another node, to learn of an interrupted gc");
         return;
     case RUN_REASON_DRAINING_CONNECTIONS:
-        snprintf(text, size_bytes, "this node is draining its established connections");
+        strbuf_format_message(text, size_bytes,
+                              "this node is draining its established connections");
         return;
     case RUN_REASON_RECENTLY_ACTIVE:
         return; /* The registry is about to stop; keep the previous explanation until it does. */

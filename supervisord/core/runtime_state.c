@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "base/strbuf.h"
 #include "supervisord/bundle/agreement.h"
 #include "supervisord/core/handover/vip_probe.h"
 #include "supervisord/settings/model/router_family.h"
@@ -151,7 +152,8 @@ static void abort_handover(struct world_router *router, const char *reason)
         .started_at = handover->started_at,
     };
     if (in_progress)
-        snprintf(handover->failure_reason, sizeof(handover->failure_reason), "%s", reason);
+        strbuf_format_message(handover->failure_reason, sizeof(handover->failure_reason), "%s",
+                              reason);
     vip_probe_stop(router);
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/duration.h"
 #include "base/macro.h"
+#include "base/strbuf.h"
 
 #define VRRP_PRIORITY_RANGE 256
 
@@ -84,14 +85,9 @@ static void fail_handover(struct handover *handover, const char *reason, struct 
 static void fail_with_detail(struct handover *handover, const char *prefix, const char *detail,
                              struct monotime now)
 {
-    char message[HANDOVER_REASON_BYTES] = "";
-    size_t used_bytes = strlen(prefix);
-
-    memcpy(message, prefix, used_bytes);
-    for (const char *cursor = detail; cursor && *cursor && used_bytes < sizeof(message) - 1;
-         cursor++)
-        message[used_bytes++] = *cursor;
-    fail_handover(handover, message, now);
+    strbuf_format_message(handover->failure_reason, sizeof(handover->failure_reason), "%s%s",
+                          prefix, detail ? detail : "");
+    enter_phase(handover, HANDOVER_FAILED, now);
 }
 
 int handover_destination_node(const struct handover *handover)

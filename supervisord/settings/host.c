@@ -419,7 +419,8 @@ static int read_sysctl(void *owner, const char *name)
     int value;
 
     (void)owner;
-    snprintf(path, sizeof(path), "/proc/sys/%s", name);
+    if (strbuf_format_exact(path, sizeof(path), "/proc/sys/%s", name) < 0)
+        return -ENAMETOOLONG;
     CLEANUP(cleanup_fclose) FILE *in = fopen(path, "re");
     if (!in)
         return -errno;

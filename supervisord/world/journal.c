@@ -65,9 +65,9 @@ void journal_add(struct world *world, struct monotime occurred_at,
     };
     va_list args;
 
-    snprintf(event.object_name, sizeof(event.object_name), "%s", entry->object_name);
-    snprintf(event.from_state, sizeof(event.from_state), "%s", entry->from_state);
-    snprintf(event.to_state, sizeof(event.to_state), "%s", entry->to_state);
+    strbuf_format_message(event.object_name, sizeof(event.object_name), "%s", entry->object_name);
+    strbuf_format_message(event.from_state, sizeof(event.from_state), "%s", entry->from_state);
+    strbuf_format_message(event.to_state, sizeof(event.to_state), "%s", entry->to_state);
     va_start(args, format);
     strbuf_vformat_message(event.text, sizeof(event.text), format, args);
     va_end(args);

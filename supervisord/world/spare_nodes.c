@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/strbuf.h"
+
 static bool is_peer_unavailable(const struct breaker_view_peer *peer)
 {
     return peer->is_refusing_connections || peer->verdict.is_suspect;
@@ -64,15 +66,16 @@ static struct storage_maintenance_check check_store(const struct world *world,
                                               .store_kind = (enum store_kind)store->kind};
 
     if (spare_count == 0) {
-        snprintf(check.text, sizeof(check.text), "store.spare_nodes is 0");
+        strbuf_format_message(check.text, sizeof(check.text), "store.spare_nodes is 0");
     } else if (unavailable_count >= spare_count) {
-        snprintf(check.text, sizeof(check.text), "%s is down or in maintenance", name);
+        strbuf_format_message(check.text, sizeof(check.text), "%s is down or in maintenance", name);
     } else if (is_tolerance_unknown) {
         check.kind = STORAGE_MAINTENANCE_NO_SERVER_CONFIGURED;
     } else {
         check.kind = STORAGE_MAINTENANCE_ALLOWED;
-        snprintf(check.text, sizeof(check.text), "%d of %d spare nodes in use (store.spare_nodes)",
-                 unavailable_count, spare_count);
+        strbuf_format_message(check.text, sizeof(check.text),
+                              "%d of %d spare nodes in use (store.spare_nodes)", unavailable_count,
+                              spare_count);
     }
     return check;
 }

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/strbuf.h"
 
 #define TLS_PRIORITIES "NORMAL:-VERS-TLS1.1:-VERS-TLS1.0"
 
@@ -86,7 +87,7 @@ log_microhttpd_message(void *owner, const char *format, va_list args)
     char text[256], quoted_text[512];
 
     (void)owner;
-    vsnprintf(text, sizeof(text), format, args);
+    strbuf_vformat_message(text, sizeof(text), format, args);
     log_debug("message from libmicrohttpd" LOG_ID("the HTTP library says"), "text=\"%s\"",
               log_quote(text, quoted_text, sizeof(quoted_text)));
 }

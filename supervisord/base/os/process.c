@@ -19,6 +19,7 @@
 #include "base/file.h"
 #include "base/macro.h"
 #include "base/os/system.h"
+#include "base/strbuf.h"
 
 static const struct wire_field process_stall_fields[] = {
     WIRE_TEXT_FIELD(process_callback_stall_count, name),
@@ -189,10 +190,10 @@ int process_find_program(const char *dir, const char *name, char ret_path[PATH_M
         return r;
     dir = dir[0] == '\0' ? executable_dir : dir;
     for (size_t i = 0; i < ARRAY_SIZE(relative_search_dirs); i++) {
-        const int length =
-            snprintf(path, sizeof(path), "%s%s/%s", dir, relative_search_dirs[i], name);
-        if (length > 0 && length < PATH_MAX && access(path, X_OK) == 0) {
-            memcpy(ret_path, path, (size_t)length + 1);
+        if (strbuf_format_exact(path, sizeof(path), "%s%s/%s", dir, relative_search_dirs[i],
+                                name) == 0 &&
+            access(path, X_OK) == 0) {
+            memcpy(ret_path, path, strlen(path) + 1);
             return 0;
         }
     }

@@ -15,6 +15,7 @@
 #include <systemd/sd-daemon.h>
 
 #include "base/cleanup.h"
+#include "base/strbuf.h"
 
 #define NOTIFY_RETRY_DELAY_NS (100 * NS_PER_MS)
 
@@ -117,7 +118,7 @@ void systemd_notify_status(struct systemd_notifier *systemd_notifier, const char
     va_list args;
 
     va_start(args, format);
-    vsnprintf(status, sizeof(status), format, args);
+    strbuf_vformat_message(status, sizeof(status), format, args);
     va_end(args);
     if (strcmp(status, systemd_notifier->status) == 0)
         return;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/macro.h"
+#include "base/strbuf.h"
 #include "supervisord/console/fields/router.h"
 
 struct count {
@@ -136,22 +137,22 @@ static void collect_object_error_counts(struct field_iterator *iterator)
     struct count count = {.count = 0};
 
     snprintf(count.kind, sizeof(count.kind), "%s", collector->counter_group->object_kind);
-    snprintf(count.object, sizeof(count.object), "%s",
-             field_read_value(iterator, collector->counter_group->write_object_name
-                                            ? &name_field
-                                            : collector->counter_group->table->fields)
-                 .text);
+    strbuf_format_message(count.object, sizeof(count.object), "%s",
+                          field_read_value(iterator, collector->counter_group->write_object_name
+                                                         ? &name_field
+                                                         : collector->counter_group->table->fields)
+                              .text);
     for (const struct field *field = collector->counter_group->counters; field->json_key; field++) {
         for (int counter_index = field->enum_first; counter_index < field->enum_end;
              counter_index++) {
-            snprintf(count.description, sizeof(count.description), "%s %s", field->json_key,
-                     field->get_enum_name(counter_index));
+            strbuf_format_message(count.description, sizeof(count.description), "%s %s",
+                                  field->json_key, field->get_enum_name(counter_index));
             count.count = field_get_counter(&iterator->ctx, field, counter_index);
             append_error_count(collector->snapshot, &count);
         }
         if (field->kind != FIELD_KIND_NUMBER)
             continue;
-        snprintf(count.description, sizeof(count.description), "%s", field->json_key);
+        strbuf_format_message(count.description, sizeof(count.description), "%s", field->json_key);
         count.count = (uint64_t)field_read_value(iterator, field).number;
         append_error_count(collector->snapshot, &count);
     }

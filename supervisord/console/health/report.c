@@ -27,11 +27,10 @@ void health_report_set_peer_object(struct health_report *report, const char *kin
 
 void health_report_set_hint_detail(struct health_report *report, const char *format, ...)
 {
-    struct strbuf detail = strbuf_from_buffer(report->hint_detail, sizeof(report->hint_detail));
     va_list args;
 
     va_start(args, format);
-    strbuf_vformat(&detail, format, args);
+    strbuf_vformat_message(report->hint_detail, sizeof(report->hint_detail), format, args);
     va_end(args);
 }
 
@@ -76,10 +75,10 @@ void health_report_add_issue(const struct health_report *report, enum health_lev
     issue.is_cluster_wide = report->is_cluster_wide;
     issue.id = fnv32_add(fnv32_add(FNV32_INIT, format, strlen(format)), report->object_name,
                          strlen(report->object_name));
-    snprintf(issue.object_name, sizeof(issue.object_name), "%s", report->object_name);
+    strbuf_format_message(issue.object_name, sizeof(issue.object_name), "%s", report->object_name);
     expand_hint(report, &issue);
     va_start(args, format);
-    vsnprintf(issue.message, sizeof(issue.message), format, args);
+    strbuf_vformat_message(issue.message, sizeof(issue.message), format, args);
     va_end(args);
     display_sanitize_text(issue.message);
     report->on_issue(report->owner, &issue);

@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 
 #include "base/cleanup.h"
+#include "base/strbuf.h"
 #include "supervisord/console/format/display.h"
 #include "supervisord/core/gc/holder.h"
 #include "supervisord/core/gc/legacy_pause.h"
@@ -93,7 +94,7 @@ static void record_recovery_error(struct gc_coordinator *coordinator, const char
     if (pause->recovery_error[0] == '\0')
         journal_add(world, now, &entry,
                     "recovery from an interrupted gc failed and will be retried: %s", reason);
-    snprintf(pause->recovery_error, sizeof(pause->recovery_error), "%s", reason);
+    strbuf_format_message(pause->recovery_error, sizeof(pause->recovery_error), "%s", reason);
     coordinator->next_recovery_at = monotime_add(now, RECOVERY_RETRY_DELAY_NS);
 }
 
@@ -107,7 +108,8 @@ static void record_resume_error(struct gc_coordinator *coordinator, struct world
     if (registry->gc.resume_error[0] == '\0')
         journal_add(&coordinator->core->world, now, &entry,
                     "cannot finish an interrupted gc yet, and will retry: %s", reason);
-    snprintf(registry->gc.resume_error, sizeof(registry->gc.resume_error), "%s", reason);
+    strbuf_format_message(registry->gc.resume_error, sizeof(registry->gc.resume_error), "%s",
+                          reason);
     coordinator->lease_seen_at = now;
 }
 
@@ -142,7 +144,7 @@ static void finish_garbage_collection(struct gc_coordinator *coordinator, const 
     gc_result_sort(&coordinator->run.result);
     if (report->phase < GC_PHASE_DONE) {
         report->phase = GC_PHASE_FAILED;
-        snprintf(report->reason, sizeof(report->reason), "%s", reason);
+        strbuf_format_message(report->reason, sizeof(report->reason), "%s", reason);
     }
     if (job->task == GC_TASK_RECOVER && report->phase == GC_PHASE_DONE)
         gc_legacy_pause_end(&coordinator->legacy_pause, job->interrupted_pause_id, now);
@@ -206,7 +208,7 @@ static void reply_to_collector(void *owner, const char *error_text)
     struct gc_coordinator *coordinator = owner;
     struct gc_reply reply = {""};
 
-    snprintf(reply.refusal_reason, sizeof(reply.refusal_reason), "%s", error_text);
+    strbuf_format_message(reply.refusal_reason, sizeof(reply.refusal_reason), "%s", error_text);
     coordinator->last_message_at = monotime_now();
     /* A send error is ignored, because the collector aborts if it gets no reply. */
     (void)gc_message_send(coordinator->io.fd, &gc_message_reply_layout, &reply);

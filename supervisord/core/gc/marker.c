@@ -9,6 +9,7 @@
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/log.h"
+#include "base/strbuf.h"
 
 /* Writes or removes the marker file. Runs in a child process. Returns 0 or a positive errno. */
 static int write_or_remove_marker_file(void *argument)
@@ -75,8 +76,9 @@ void gc_marker_init(struct gc_marker *marker, struct loop *loop, const char *dir
     marker->writer_process.run = write_or_remove_marker_file;
     marker->writer_process.on_done = handle_write_result;
     marker->writer_process.argument = marker;
-    snprintf(path, sizeof(path), "%s/%s", dir, name);
-    int r = file_read(path, WIRE_MESSAGE_BYTES_MAX, &file, &ignored_error);
+    int r = strbuf_format_exact(path, sizeof(path), "%s/%s", dir, name);
+    if (r == 0)
+        r = file_read(path, WIRE_MESSAGE_BYTES_MAX, &file, &ignored_error);
     if (r == 0) {
         r = wire_decode(&gc_message_request_layout, (const uint8_t *)file.bytes, file.length_bytes,
                         &marker->request_on_disk, sizeof(marker->request_on_disk));

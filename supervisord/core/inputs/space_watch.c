@@ -28,9 +28,10 @@ static bool record_measurement(const struct settings_store *store, const struct 
     const bool is_filling = bytes.free < disk->usage.bytes.free;
 
     if (bytes.total == 0) {
-        snprintf(disk->error, sizeof(disk->error), "%s",
-                 probe->outcome == PROBE_OUTCOME_SUCCESS ? "the file system reports no size"
-                                                         : probe->text);
+        strbuf_format_message(disk->error, sizeof(disk->error), "%s",
+                              probe->outcome == PROBE_OUTCOME_SUCCESS
+                                  ? "the file system reports no size"
+                                  : probe->text);
         if (probe->streak_length >= FAILED_MEASUREMENTS_MAX)
             disk->verdict.level = FREE_SPACE_UNKNOWN;
         return false;
@@ -74,7 +75,8 @@ static void add_disk(struct world_space *space, const char *path)
     if (strcmp(disk->path, path) == 0)
         return;
     *disk = (struct world_disk){.verdict.level = FREE_SPACE_UNKNOWN};
-    snprintf(disk->path, sizeof(disk->path), "%s", path);
+    /* A shortened path is also too long for build_probe(), which reports it. */
+    strbuf_format_message(disk->path, sizeof(disk->path), "%s", path);
 }
 
 static void add_disks(struct world_space *space, const char *paths, size_t size_bytes)
@@ -120,8 +122,9 @@ static bool build_probe(struct world_disk *disk, size_t number, struct probe_par
     strbuf_add_strings(&url, FILE_URL_PREFIX, disk->path, NULL);
     if (!url.is_truncated && !probe_request_validate_params(ret_probe))
         return true;
-    snprintf(disk->error, sizeof(disk->error),
-             "the path is relative, too long, or has a space or a non-ASCII character");
+    strbuf_format_message(
+        disk->error, sizeof(disk->error),
+        "the path is relative, too long, or has a space or a non-ASCII character");
     return false;
 }
 

@@ -263,8 +263,7 @@ static void handle_write_result(void *argument, int status, struct monotime now)
 
 void override_file_init(struct override_file *writer, struct loop *loop, const char *path)
 {
-    *writer = (struct override_file){.loop = loop};
-    snprintf(writer->path, sizeof(writer->path), "%s", path);
+    *writer = (struct override_file){.loop = loop, .path = path};
     child_job_init(&writer->child_process, loop, "operator's file");
     writer->child_process.run = write_overrides_in_child;
     writer->child_process.on_done = handle_write_result;

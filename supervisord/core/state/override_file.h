@@ -12,11 +12,9 @@
 #include "base/os/child_job.h"
 #include "supervisord/policy/operator.h"
 
-#define OVERRIDE_FILE_PATH_BYTES 256
-
 struct override_file {
     struct loop *loop;
-    char path[OVERRIDE_FILE_PATH_BYTES];
+    const char *path; /* Not copied. */
     struct child_job child_process;
     /* `overrides` has changed since the writing child process started. */
     bool has_unwritten_changes;

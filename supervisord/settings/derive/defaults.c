@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/strbuf.h"
 #include "supervisord/settings/keys.h"
 
 #define CONFIG_KEY_PATH_TEXT_BYTES 160
@@ -17,7 +18,7 @@ void defaults_record_origin(struct defaults_context *defaults, const void *paren
 
     if (!key)
         return;
-    snprintf(path, sizeof(path), "%s.%s", group->path, name);
+    strbuf_format_message(path, sizeof(path), "%s.%s", group->path, name);
     value_origin_set(defaults->settings->origins,
                      &(struct value_origin){.field = (const char *)parent_struct + key->offset,
                                             .kind = VALUE_ORIGIN_OF_FIELD,
@@ -65,7 +66,7 @@ struct probe_params *defaults_append_probe(struct defaults_context *defaults,
     char path[64];
 
     *added_probe = *probe;
-    snprintf(path, sizeof(path), "probes[%zu]", probe_index);
+    strbuf_format_message(path, sizeof(path), "probes[%zu]", probe_index);
     value_origin_set(
         settings->origins,
         &(struct value_origin){.field = added_probe,

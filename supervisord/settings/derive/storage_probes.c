@@ -7,6 +7,7 @@
 
 #include "base/macro.h"
 #include "base/net/url.h"
+#include "base/strbuf.h"
 #include "supervisord/settings/derive/defaults.h"
 
 #define REGISTRY_OBJECT_KEY_PREFIX "docker/registry/v2/"
@@ -39,12 +40,16 @@ static bool format_storage_url(const struct registry_config_info *info, char url
     const bool is_aws_china_region = strncmp(info->region, "cn-", 3) == 0;
     struct url parsed_url;
 
-    if (info->s3_url[0] == '\0')
-        snprintf(url, PROBE_URL_BYTES, "https://s3.%.64s.amazonaws.com%s", info->region,
-                 is_aws_china_region ? ".cn" : "");
-    else
-        snprintf(url, PROBE_URL_BYTES, "%.*s", PROBE_URL_BYTES - 1, info->s3_url);
-    return url_parse(url, &parsed_url) == URL_OK && parsed_url.scheme[0] == 'h';
+    const int r = info->s3_url[0] == '\0'
+                      ? strbuf_format_exact(url, PROBE_URL_BYTES, "https://s3.%s.amazonaws.com%s",
+                                            info->region, is_aws_china_region ? ".cn" : "")
+                      : strbuf_format_exact(url, PROBE_URL_BYTES, "%s", info->s3_url);
+    return r == 0 && url_parse(url, &parsed_url) == URL_OK && parsed_url.scheme[0] == 'h';
+}
+
+static bool format_directory_url(const struct registry_config_info *info, char url[PROBE_URL_BYTES])
+{
+    return strbuf_format_exact(url, PROBE_URL_BYTES, "file://%s", info->root_directory) == 0;
 }
 
 /* Joins `root` and `key` with a single slash. A root of "" or "/" means the top of the bucket. */
@@ -55,9 +60,8 @@ static bool format_object_key(const char *root, const char *key, char text[PROBE
 
     while (root_bytes > 0 && root_start[root_bytes - 1] == '/')
         root_bytes--;
-    const int length = snprintf(text, PROBE_PARAM_VALUE_BYTES, "%.*s%s%s", (int)root_bytes,
-                                root_start, root_bytes > 0 ? "/" : "", key);
-    return length > 0 && length < PROBE_PARAM_VALUE_BYTES;
+    return strbuf_format_exact(text, PROBE_PARAM_VALUE_BYTES, "%.*s%s%s", (int)root_bytes,
+                               root_start, root_bytes > 0 ? "/" : "", key) == 0;
 }
 
 /* Another registry may use the same storage, so an equivalent probe may already exist. */
@@ -104,7 +108,8 @@ static bool is_region_set(const char *region)
     return region[0] != '\0' && strcmp(region, REGISTRY_STORAGE_GO_NIL_STRING) != 0;
 }
 
-static bool make_bucket_probe(const struct settings_registry *registry,
+static bool make_bucket_probe(struct defaults_context *defaults,
+                              const struct settings_registry *registry,
                               const struct registry_config_info *info,
                               struct probe_params *ret_probe)
 {
@@ -115,9 +120,13 @@ static bool make_bucket_probe(const struct settings_registry *registry,
                                  .timeout_ns = READ_PROBE_TIMEOUT_NS};
 
     snprintf(probe.bucket.name, sizeof(probe.bucket.name), "%s", info->bucket);
-    snprintf(probe.bucket.region, sizeof(probe.bucket.region), "%.*s",
-             (int)sizeof(probe.bucket.region) - 1,
-             is_region_set(info->region) ? info->region : "us-east-1");
+    if (strbuf_format_exact(probe.bucket.region, sizeof(probe.bucket.region), "%s",
+                            is_region_set(info->region) ? info->region : "us-east-1") < 0) {
+        report_config_warning(defaults, registry->params.config_path,
+                              "bucket %s is not probed: the region has more than %zu characters",
+                              info->bucket, sizeof(probe.bucket.region) - 1);
+        return false;
+    }
     snprintf(probe.registry_config_path, sizeof(probe.registry_config_path), "%s",
              registry->params.config_path);
     if (!info->is_storage_accessible || !format_storage_url(info, probe.url) ||
@@ -177,7 +186,7 @@ static const char *add_bucket_probes(struct defaults_context *defaults,
 {
     struct probe_params probe;
 
-    if (!make_bucket_probe(registry, info, &probe) ||
+    if (!make_bucket_probe(defaults, registry, info, &probe) ||
         !can_verify_certificate(defaults, registry, info))
         return "";
     const struct probe_params *existing_probe = find_equivalent_probe(defaults, &probe);
@@ -203,8 +212,8 @@ static const char *add_dir_probe(struct defaults_context *defaults,
                                  .interval_ns = WRITE_PROBE_INTERVAL_NS,
                                  .name = STORAGE_DIR_PROBE_NAME};
 
-    const int length = snprintf(probe.url, sizeof(probe.url), "file://%s", info->root_directory);
-    if (!info->is_storage_accessible || length >= (int)sizeof(probe.url) || !is_valid_probe(&probe))
+    if (!info->is_storage_accessible || !format_directory_url(info, probe.url) ||
+        !is_valid_probe(&probe))
         return "";
     const struct probe_params *existing_probe = find_equivalent_probe(defaults, &probe);
     if (existing_probe)
@@ -236,9 +245,7 @@ void settings_storage_probes_link_directory(const struct defaults_context *defau
 {
     struct probe_params wanted = {.type = PROBE_TYPE_FILE};
 
-    if (strcmp(info->storage_driver, "filesystem") != 0 ||
-        snprintf(wanted.url, sizeof(wanted.url), "file://%s", info->root_directory) >=
-            (int)sizeof(wanted.url))
+    if (strcmp(info->storage_driver, "filesystem") != 0 || !format_directory_url(info, wanted.url))
         return;
     const struct probe_params *probe = find_equivalent_probe(defaults, &wanted);
     if (probe)

@@ -7,6 +7,7 @@
 #include <libconfig.h>
 
 #include "base/duration.h"
+#include "base/strbuf.h"
 
 #define SETTING_PATH_BYTES      160
 #define NUMBER_TEXT_BYTES       40
@@ -61,7 +62,7 @@ static FILE *begin_error_message(const struct group_parse_context *context,
 {
     char path[SETTING_PATH_BYTES];
 
-    snprintf(path, sizeof(path), "%s%.64s", context->path, name);
+    strbuf_format_message(path, sizeof(path), "%s%s", context->path, name);
     return diagnostic_begin(context->parser->errors, get_setting_location(context, setting), path);
 }
 
@@ -76,7 +77,7 @@ static void record_origin(const struct group_parse_context *context, struct valu
     const struct source_location location = get_setting_location(context, setting);
     char path[SETTING_PATH_BYTES];
 
-    snprintf(path, sizeof(path), "%s%s", context->path, name);
+    strbuf_format_message(path, sizeof(path), "%s%s", context->path, name);
     origin.path = path;
     origin.file = location.file;
     origin.line = config_setting_is_root(setting) ? 0 : location.line;
@@ -224,7 +225,7 @@ static int parse_group_members(const struct group_parse_context *context,
         .target_struct = target_struct,
         .path = path};
 
-    snprintf(path, sizeof(path), "%s%s.", context->path, key->name);
+    strbuf_format_message(path, sizeof(path), "%s%s.", context->path, key->name);
     return parse_group(&member_context);
 }
 

@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/strbuf.h"
+
 __attribute__((format(printf, 3, 4))) static enum settings_scan_result
 set_syntax_error(struct settings_scanner *scanner, struct source_location location,
                  const char *format, ...)
@@ -15,7 +17,7 @@ set_syntax_error(struct settings_scanner *scanner, struct source_location locati
     va_list args;
 
     va_start(args, format);
-    vsnprintf(scanner->error, sizeof(scanner->error), format, args);
+    strbuf_vformat_message(scanner->error, sizeof(scanner->error), format, args);
     va_end(args);
     scanner->error_location = location;
     return SETTINGS_SCAN_ERROR;
