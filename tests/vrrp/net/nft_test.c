@@ -18,12 +18,6 @@
 #define HOUR_NS      (60 * 60 * NS_PER_S)
 #define INVALID_RULE "add rule netdev regha_test none accept"
 
-static void ignore_table_loss(void *owner, struct monotime now)
-{
-    (void)owner;
-    (void)now;
-}
-
 static int count_error_lines(FILE *log)
 {
     char line[512];
@@ -37,10 +31,8 @@ static int count_error_lines(FILE *log)
 
 static void logs_repeated_error_once(void **state)
 {
-    const struct net_nft_params params = {.family = NFPROTO_NETDEV,
-                                          .table = "regha_test",
-                                          .rejection_log_message = "it is refused",
-                                          .on_table_lost = ignore_table_loss};
+    const struct net_nft_params params = {
+        .family = NFPROTO_NETDEV, .table = "regha_test", .rejection_log_message = "it is refused"};
     struct monotime now = monotime_now();
     struct loop *loop;
     struct net_nft *nft;

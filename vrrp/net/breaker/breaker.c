@@ -6,8 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/cleanup.h"
 #include "base/log.h"
 #include "base/macro.h"
+#include "base/strbuf.h"
 #include "vrrp/net/breaker/rules.h"
 #include "vrrp/net/clients/challenge_ack.h"
 #include "vrrp/net/netlink/netlink.h"
@@ -163,6 +165,24 @@ static void count_and_destroy_peer_sockets(struct net_breaker *breaker, struct m
 }
 
 /*
+ * Returns the listing of the family's set, which is valid until the next nft command, or NULL.
+ * nft 1.0.6 can run only one list command at a time.
+ */
+static const char *list_set(struct net_breaker *breaker, const char *set, uint8_t family,
+                            struct monotime now)
+{
+    char command[64];
+
+    if (!breaker->has_table ||
+        strbuf_format_exact(command, sizeof(command),
+                            "list set inet " NET_BREAKER_NFT_TABLE_NAME " %s%d\n", set,
+                            family == AF_INET6 ? 6 : 4) < 0 ||
+        net_nft_run(breaker->nft, command, now) < 0)
+        return NULL;
+    return net_nft_get_output(breaker->nft);
+}
+
+/*
  * Resets the connections that other hosts have to the peer through this host. A waiting client
  * sends nothing, so it is sent a spoofed SYN-ACK. Its reply then hits the nftables rule that resets
  * the connection.
@@ -170,16 +190,16 @@ static void count_and_destroy_peer_sockets(struct net_breaker *breaker, struct m
 static void reset_forwarded_connections(struct net_breaker *breaker,
                                         const struct net_breaker_peer *peer, struct monotime now)
 {
-    const char *const nft_list_command =
-        net_breaker_rules_list_connections_command(peer->address.family);
+    const char *const set_listing =
+        list_set(breaker, NET_BREAKER_FORWARDED_CONNECTION_SET, peer->address.family, now);
     struct net_challenge_ack_connection connections[FORWARDED_CONNECTION_RESETS_MAX];
     char address_text[ADDRESS_TEXT_BYTES];
     int error;
 
-    if (!breaker->has_table || net_nft_run(breaker->nft, nft_list_command, now) < 0)
+    if (set_listing == NULL)
         return;
-    const size_t count = net_breaker_rules_parse_connections(
-        net_nft_get_output(breaker->nft), peer, connections, FORWARDED_CONNECTION_RESETS_MAX);
+    const size_t count = net_breaker_rules_parse_connections(set_listing, peer, connections,
+                                                             FORWARDED_CONNECTION_RESETS_MAX);
     const size_t sent_count =
         net_challenge_ack_send_spoofed_syn_acks(&breaker->raw_sockets, connections, count, &error);
     if (error != 0)
@@ -195,14 +215,6 @@ static void reset_forwarded_connections(struct net_breaker *breaker,
                  count);
 }
 
-static void reset_forwarded_flows_to_blocked_peers(struct net_breaker *breaker, struct monotime now)
-{
-    for (size_t i = 0; i < breaker->desired_state.peer_count; i++)
-        if (breaker->is_newly_blocked[i])
-            reset_forwarded_connections(breaker, &breaker->desired_state.peers[i], now);
-    memset(breaker->is_newly_blocked, 0, sizeof(breaker->is_newly_blocked));
-}
-
 /*
  * Finds out which peers other hosts reach through this host. The nftables set is listed once per
  * family, because nft's output can be read only once.
@@ -212,14 +224,13 @@ static void detect_forwarded_traffic(struct net_breaker *breaker, uint8_t family
 {
     const char *set_listing = NULL;
 
-    for (size_t i = 0; i < breaker->desired_state.peer_count && breaker->has_table; i++) {
+    for (size_t i = 0; i < breaker->desired_state.peer_count; i++) {
         if (breaker->desired_state.peers[i].address.family != family)
             continue;
-        if (set_listing == NULL &&
-            net_nft_run(breaker->nft, net_breaker_rules_list_peers_command(family), now) < 0)
-            return;
         if (set_listing == NULL)
-            set_listing = net_nft_get_output(breaker->nft);
+            set_listing = list_set(breaker, NET_BREAKER_FORWARDED_PEER_SET, family, now);
+        if (set_listing == NULL)
+            return;
         breaker->status.peers[i].has_forwarded_traffic =
             net_breaker_rules_is_peer_listed(set_listing, &breaker->desired_state.peers[i]);
     }
@@ -255,16 +266,13 @@ static int install_with_libnftables(struct net_breaker *breaker, struct monotime
                                                                 breaker->blocked_until, now);
 
     if (!breaker->has_table) {
+        CLEANUP(cleanup_free_string)
         char *table =
             net_breaker_rules_format_table(&breaker->desired_state, breaker->params.exempt_uid);
-        char *table_and_elements = net_string_builder_concat(table, nft_commands);
 
-        free(table);
-        free(nft_commands);
-        nft_commands = table_and_elements;
+        nft_commands = net_string_builder_prepend(table, nft_commands);
     }
-    const int r = nft_commands == NULL ? -ENOMEM : net_nft_run(breaker->nft, nft_commands, now);
-    free(nft_commands);
+    const int r = net_nft_run_and_free(breaker->nft, nft_commands, now);
     breaker->has_table = r == 0;
     return r;
 }
@@ -304,27 +312,25 @@ static void schedule_block_expiry(struct net_breaker *breaker, struct monotime n
     (void)loop_timer_set(breaker->loop, &breaker->block_expiry_timer, earliest_expiry);
 }
 
-static void scan_connections(struct net_breaker *breaker, struct monotime now)
+/* Counts the sockets, resets the connections to peers that were just blocked, and plans a scan. */
+static void reset_blocked_connections(struct net_breaker *breaker, int64_t scan_delay_ns,
+                                      struct monotime now)
 {
     count_and_destroy_peer_sockets(breaker, now);
-    reset_forwarded_flows_to_blocked_peers(breaker, now);
-    detect_forwarded_traffic(breaker, AF_INET, now);
-    detect_forwarded_traffic(breaker, AF_INET6, now);
+    for (size_t i = 0; i < breaker->desired_state.peer_count; i++)
+        if (breaker->is_newly_blocked[i])
+            reset_forwarded_connections(breaker, &breaker->desired_state.peers[i], now);
+    memset(breaker->is_newly_blocked, 0, sizeof(breaker->is_newly_blocked));
     /* If the timer cannot be set (-ENOMEM), the socket count resumes when the peers change. */
     (void)loop_timer_set(breaker->loop, &breaker->connection_scan_timer,
-                         monotime_add(now, CONNECTION_SCAN_INTERVAL_NS));
+                         monotime_add(now, scan_delay_ns));
 }
 
-/*
- * Resets the connections to peers that were just blocked. The rest of the periodic status refresh
- * is postponed, because storage reads are stalled until the connections are reset.
- */
-static void reset_newly_blocked_connections(struct net_breaker *breaker, struct monotime now)
+static void scan_connections(struct net_breaker *breaker, struct monotime now)
 {
-    count_and_destroy_peer_sockets(breaker, now);
-    reset_forwarded_flows_to_blocked_peers(breaker, now);
-    (void)loop_timer_set(breaker->loop, &breaker->connection_scan_timer,
-                         monotime_add(now, CONNECTION_SCAN_DELAY_AFTER_BLOCK_NS));
+    reset_blocked_connections(breaker, CONNECTION_SCAN_INTERVAL_NS, now);
+    detect_forwarded_traffic(breaker, AF_INET, now);
+    detect_forwarded_traffic(breaker, AF_INET6, now);
 }
 
 static bool are_same_peers(const struct net_breaker_desired_state *a,
@@ -398,11 +404,11 @@ static bool update_block_deadlines(struct net_breaker *breaker, struct monotime 
     return is_or_was_any_peer_blocked;
 }
 
-static void remove_table(struct net_breaker *breaker, struct monotime now)
+void net_breaker_remove_table(struct net_breaker *breaker, struct monotime now)
 {
     /* net_nft_run() logs a failure. */
     if (breaker->nft != NULL)
-        (void)net_nft_run(breaker->nft, net_breaker_rules_removal_commands(), now);
+        (void)net_nft_run(breaker->nft, NET_BREAKER_REMOVAL_COMMANDS, now);
     breaker->has_table = false;
     net_nft_close(breaker->nft);
     breaker->nft = NULL;
@@ -436,18 +442,13 @@ static int open_nft(struct net_breaker *breaker)
         .rejection_log_message =
             "cannot load the circuit breaker's nftables rules; no storage server is blocked" LOG_ID(
                 "the circuit breaker's rules were refused, nothing is cut"),
+        .open_failure_log_message =
+            "cannot set up the circuit breaker" LOG_ID("the circuit breaker does not work"),
         .owner = breaker,
         .on_table_lost = handle_table_lost,
     };
-    struct err err;
 
-    if (breaker->nft != NULL)
-        return 0;
-    const int r = net_nft_open(breaker->loop, &params, &breaker->nft, &err);
-    if (r < 0)
-        log_err("cannot set up the circuit breaker" LOG_ID("the circuit breaker does not work"),
-                "reason=\"%s\"", err.text);
-    return r;
+    return net_nft_ensure_open(breaker->loop, &params, &breaker->nft);
 }
 
 void net_breaker_set_desired_state(struct net_breaker *breaker,
@@ -460,7 +461,7 @@ void net_breaker_set_desired_state(struct net_breaker *breaker,
         reindex_peer_state(breaker, desired_state);
     breaker->desired_state = *desired_state;
     if (desired_state->peer_count == 0) {
-        remove_table(breaker, now);
+        net_breaker_remove_table(breaker, now);
         report_status(breaker, now);
         return;
     }
@@ -479,7 +480,7 @@ void net_breaker_set_desired_state(struct net_breaker *breaker,
     if (peers_changed)
         scan_connections(breaker, now);
     else if (is_any_newly_blocked)
-        reset_newly_blocked_connections(breaker, now);
+        reset_blocked_connections(breaker, CONNECTION_SCAN_DELAY_AFTER_BLOCK_NS, now);
     schedule_block_expiry(breaker, now);
     report_status(breaker, now);
 }
@@ -541,11 +542,6 @@ void net_breaker_close(struct net_breaker *breaker)
     free(breaker);
 }
 
-void net_breaker_remove_table(struct net_breaker *breaker, struct monotime now)
-{
-    remove_table(breaker, now);
-}
-
 void net_breaker_remove_stale_table(struct net_breaker *breaker, struct nl_sock *query_socket,
                                     struct monotime now)
 {
@@ -556,5 +552,5 @@ void net_breaker_remove_stale_table(struct net_breaker *breaker, struct nl_sock 
                  "rules of the circuit breaker that a former regha-net has left are removed"),
              "");
     if (open_nft(breaker) == 0)
-        remove_table(breaker, now);
+        net_breaker_remove_table(breaker, now);
 }

@@ -7,9 +7,6 @@
 #include "vrrp/net/netlink/string_builder.h"
 
 #define NFT_FAMILY_AND_TABLE "inet " NET_BREAKER_NFT_TABLE_NAME
-#define REMOVE_TABLE_COMMANDS                                                                      \
-    "add table " NFT_FAMILY_AND_TABLE "\n"                                                         \
-    "delete table " NFT_FAMILY_AND_TABLE "\n"
 
 /*
  * Size of the nftables set of connections that peers opened through this host while they were
@@ -23,23 +20,6 @@
  */
 #define FORWARDED_CONNECTION_SET_SIZE 4096
 #define SET_ELEMENT_TEXT_BYTES        160 /* Maximum length of one set element as text. */
-
-const char *net_breaker_rules_removal_commands(void)
-{
-    return REMOVE_TABLE_COMMANDS;
-}
-
-const char *net_breaker_rules_list_peers_command(uint8_t family)
-{
-    return family == AF_INET6 ? "list set " NFT_FAMILY_AND_TABLE " through_6\n"
-                              : "list set " NFT_FAMILY_AND_TABLE " through_4\n";
-}
-
-const char *net_breaker_rules_list_connections_command(uint8_t family)
-{
-    return family == AF_INET6 ? "list set " NFT_FAMILY_AND_TABLE " passing_6\n"
-                              : "list set " NFT_FAMILY_AND_TABLE " passing_4\n";
-}
 
 static bool can_block_ipv4(const uint8_t bytes[])
 {
@@ -208,7 +188,7 @@ char *net_breaker_rules_format_table(const struct net_breaker_desired_state *des
 
     if (!net_string_builder_begin(&text))
         return NULL;
-    fputs(REMOVE_TABLE_COMMANDS "add table " NFT_FAMILY_AND_TABLE "\n", text.file);
+    fputs(NET_BREAKER_REMOVAL_COMMANDS "add table " NFT_FAMILY_AND_TABLE "\n", text.file);
     write_sets(text.file, 4);
     write_sets(text.file, 6);
     write_rules(text.file, exempt_uid);

@@ -23,9 +23,18 @@
 #include "base/monotime.h"
 #include "vrrp/net/clients/challenge_ack.h"
 #include "vrrp/net/message.h"
+#include "vrrp/net/netlink/nft.h"
 #include "vrrp/net/netlink/nft_elements.h"
 
-#define NET_BREAKER_NFT_TABLE_NAME "regha_breaker"
+#define NET_BREAKER_NFT_TABLE_NAME   "regha_breaker"
+#define NET_BREAKER_REMOVAL_COMMANDS NET_NFT_REMOVAL_COMMANDS("inet " NET_BREAKER_NFT_TABLE_NAME)
+
+/*
+ * Names of two sets, without their IP version: the peers that other hosts reach through this host,
+ * and those forwarded connections.
+ */
+#define NET_BREAKER_FORWARDED_PEER_SET       "through_"
+#define NET_BREAKER_FORWARDED_CONNECTION_SET "passing_"
 
 /*
  * Whether the circuit breaker can block this peer. The peer needs a port and an address of another
@@ -59,30 +68,17 @@ net_breaker_rules_build_blocked_elements(const struct net_breaker_desired_state 
                                          struct net_nft_element *elements);
 extern const char *const net_breaker_rules_blocked_set_names[2];
 
-/*
- * The first function returns the nft command that lists the peers that other hosts reach through
- * this host. The second returns the command that lists those forwarded connections. nft 1.0.6 can
- * run only one list command at a time.
- */
-const char *net_breaker_rules_list_peers_command(uint8_t family);
-const char *net_breaker_rules_list_connections_command(uint8_t family);
-
-/*
- * Whether the peer appears in the output of the net_breaker_rules_list_peers_command() command.
- */
+/* Whether the peer appears in the listing of NET_BREAKER_FORWARDED_PEER_SET. */
 bool net_breaker_rules_is_peer_listed(const char *set_listing, const struct net_breaker_peer *peer);
 
 /*
- * Extracts the peer's connections from the output of the
- * net_breaker_rules_list_connections_command() command. These are connections to the peer's
- * port, and from the peer to that port number on another host. Returns their count, at most `size`.
+ * Extracts the peer's connections from the listing of NET_BREAKER_FORWARDED_CONNECTION_SET. These
+ * are connections to the peer's port, and from the peer to that port number on another host. Returns
+ * their count, at most `size`.
  */
 size_t net_breaker_rules_parse_connections(const char *set_listing,
                                            const struct net_breaker_peer *peer,
                                            struct net_challenge_ack_connection ret_connections[],
                                            size_t size);
-
-/* Returns commands that remove the table, whether or not it exists. */
-const char *net_breaker_rules_removal_commands(void);
 
 #endif

@@ -12,10 +12,9 @@
 #include "vrrp/net/netlink/sockets.h"
 #include "vrrp/net/netlink/string_builder.h"
 
-#define NFT_TABLE_NAME       "regha_hold"
-#define NFT_FAMILY_AND_TABLE "inet " NFT_TABLE_NAME
-#define REMOVE_TABLE_COMMANDS                                                                      \
-    "add table " NFT_FAMILY_AND_TABLE "\ndelete table " NFT_FAMILY_AND_TABLE "\n"
+#define NFT_TABLE_NAME        "regha_hold"
+#define NFT_FAMILY_AND_TABLE  "inet " NFT_TABLE_NAME
+#define REMOVE_TABLE_COMMANDS NET_NFT_REMOVAL_COMMANDS(NFT_FAMILY_AND_TABLE)
 
 struct net_syn_hold {
     struct loop *loop;
@@ -36,6 +35,20 @@ static const char syn_drop_rules[] =
     " arriving ip daddr . tcp dport @held_4 tcp flags & (syn | ack) == syn drop\n"
     "add rule " NFT_FAMILY_AND_TABLE
     " arriving ip6 daddr . tcp dport @held_6 tcp flags & (syn | ack) == syn drop\n";
+
+/*
+ * The removal of the rules by another program is ignored, because reghad's next request restores
+ * them within milliseconds.
+ */
+static const struct net_nft_params nft_params = {
+    .family = NFPROTO_INET,
+    .table = NFT_TABLE_NAME,
+    .rejection_log_message =
+        "cannot load the nftables rules for a switchover; requests in flight may be interrupted" LOG_ID(
+            "the rules of a hand-over were refused, what is under way may be cut"),
+    .open_failure_log_message = "cannot hold back new connections during a switchover" LOG_ID(
+        "connections cannot wait for a hand-over"),
+};
 
 char *net_syn_hold_format_rules(const struct net_syn_hold_desired_state *desired_state)
 {
@@ -63,17 +76,7 @@ char *net_syn_hold_format_rules(const struct net_syn_hold_desired_state *desired
     return net_string_builder_finish(&text);
 }
 
-/*
- * Ignores the removal of the rules by another program, because reghad's next request restores them
- * within milliseconds.
- */
-static void ignore_table_loss(void *owner, struct monotime now)
-{
-    (void)owner;
-    (void)now;
-}
-
-static void remove_table(struct net_syn_hold *syn_hold, struct monotime now)
+void net_syn_hold_remove_table(struct net_syn_hold *syn_hold, struct monotime now)
 {
     if (syn_hold->nft == NULL)
         return;
@@ -95,43 +98,19 @@ static void handle_expiry_timer(struct loop_timer *timer, struct monotime now)
         "no update from reghad during a switchover, accepting new connections again" LOG_ID(
             "reghad said no more of connections that wait for a hand-over, they are let in"),
         "");
-    remove_table(syn_hold, now);
-}
-
-static int open_nft(struct net_syn_hold *syn_hold)
-{
-    const struct net_nft_params params = {
-        .family = NFPROTO_INET,
-        .table = NFT_TABLE_NAME,
-        .rejection_log_message =
-            "cannot load the nftables rules for a switchover; requests in flight may be interrupted" LOG_ID(
-                "the rules of a hand-over were refused, what is under way may be cut"),
-        .owner = syn_hold,
-        .on_table_lost = ignore_table_loss,
-    };
-    struct err err;
-    const int r =
-        syn_hold->nft != NULL ? 0 : net_nft_open(syn_hold->loop, &params, &syn_hold->nft, &err);
-
-    if (r < 0)
-        log_err("cannot hold back new connections during a switchover" LOG_ID(
-                    "connections cannot wait for a hand-over"),
-                "reason=\"%s\"", err.text);
-    return r;
+    net_syn_hold_remove_table(syn_hold, now);
 }
 
 static int install_rules(struct net_syn_hold *syn_hold, struct monotime now)
 {
-    int r = open_nft(syn_hold);
+    const int r = net_nft_ensure_open(syn_hold->loop, &nft_params, &syn_hold->nft);
 
     if (r < 0)
         return r;
-    char *commands = net_syn_hold_format_rules(&syn_hold->desired_state);
-    r = commands == NULL ? -ENOMEM : net_nft_run(syn_hold->nft, commands, now);
-    free(commands);
     (void)loop_timer_set(syn_hold->loop, &syn_hold->expiry_timer,
                          monotime_add(now, NET_SYN_HOLD_LIFETIME_NS));
-    return r;
+    return net_nft_run_and_free(syn_hold->nft, net_syn_hold_format_rules(&syn_hold->desired_state),
+                                now);
 }
 
 static void count_unacked_connection(void *owner, const struct net_socket *socket)
@@ -157,7 +136,7 @@ void net_syn_hold_set_desired_state(struct net_syn_hold *syn_hold,
     syn_hold->desired_state = *desired_state;
     syn_hold->unacked_connection_count = 0;
     if (desired_state->endpoint_count == 0)
-        remove_table(syn_hold, now);
+        net_syn_hold_remove_table(syn_hold, now);
     else
         r = install_rules(syn_hold, now);
     ret_status->serial = desired_state->serial;
@@ -189,11 +168,6 @@ void net_syn_hold_close(struct net_syn_hold *syn_hold)
     free(syn_hold);
 }
 
-void net_syn_hold_remove_table(struct net_syn_hold *syn_hold, struct monotime now)
-{
-    remove_table(syn_hold, now);
-}
-
 void net_syn_hold_remove_stale_table(struct net_syn_hold *syn_hold, struct nl_sock *query_socket,
                                      struct monotime now)
 {
@@ -203,6 +177,6 @@ void net_syn_hold_remove_stale_table(struct net_syn_hold *syn_hold, struct nl_so
     log_info("removed stale switchover rules left by a previous regha-net process" LOG_ID(
                  "rules of a hand-over that a former regha-net has left are removed"),
              "");
-    if (open_nft(syn_hold) == 0)
-        remove_table(syn_hold, now);
+    if (net_nft_ensure_open(syn_hold->loop, &nft_params, &syn_hold->nft) == 0)
+        net_syn_hold_remove_table(syn_hold, now);
 }

@@ -19,15 +19,6 @@
  */
 #define NO_FWMARK_ADVERT_SET_TIMEOUT_S 10
 
-#define REMOVE_TABLE_COMMANDS                                                                      \
-    "add table netdev " NET_FENCING_NFT_TABLE "\n"                                                 \
-    "delete table netdev " NET_FENCING_NFT_TABLE "\n"
-
-const char *net_fencing_rules_removal_commands(void)
-{
-    return REMOVE_TABLE_COMMANDS;
-}
-
 /* Whether the name is safe inside a quoted nft string. */
 static bool is_safe_in_nft_string(const char *name)
 {
@@ -336,7 +327,7 @@ static bool write_all_router_rules(FILE *file, const struct net_desired_state *d
 char *net_fencing_rules_format_table(const struct net_desired_state *desired,
                                      const struct net_links *links)
 {
-    static const char table_preamble[] = REMOVE_TABLE_COMMANDS
+    static const char table_preamble[] = NET_FENCING_REMOVAL_COMMANDS
         "add table netdev " NET_FENCING_NFT_TABLE "\n"
         "add map netdev " NET_FENCING_NFT_TABLE
         " adverts { typeof meta oif . meta mark : verdict; }\n"

@@ -20,9 +20,11 @@
 
 #include "vrrp/net/address/desired.h"
 #include "vrrp/net/address/link.h"
+#include "vrrp/net/netlink/nft.h"
 #include "vrrp/net/netlink/nft_elements.h"
 
-#define NET_FENCING_NFT_TABLE "regha"
+#define NET_FENCING_NFT_TABLE        "regha"
+#define NET_FENCING_REMOVAL_COMMANDS NET_NFT_REMOVAL_COMMANDS("netdev " NET_FENCING_NFT_TABLE)
 
 /*
  * The self-fencing rules stay in effect this long after their last renewal. If regha dies, the
@@ -88,9 +90,6 @@ char *net_fencing_rules_format_renewal(const struct net_desired_state *desired,
 size_t net_fencing_rules_build_renewal_elements(const struct net_desired_state *desired,
                                                 const struct net_links *links,
                                                 struct net_nft_element *elements);
-
-/* Returns commands that remove the table, whether or not it exists. */
-const char *net_fencing_rules_removal_commands(void);
 
 /*
  * Whether self-fencing can be applied to this virtual router: it is enabled, the interface exists,

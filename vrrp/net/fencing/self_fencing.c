@@ -78,8 +78,8 @@ static int64_t query_ms_until_fenced(const struct net_self_fencing *fencing,
                                      uint32_t ifindex, int64_t *ret_advert_age_ms)
 {
     char name[NET_FENCING_NFT_SET_NAME_BYTES];
-    const struct net_nft_set_id set = {NET_FENCING_NFT_TABLE,
-                                       net_fencing_rules_advert_set_name(desired_state, name)};
+    const struct net_nft_object_id set = {NFPROTO_NETDEV, NET_FENCING_NFT_TABLE,
+                                          net_fencing_rules_advert_set_name(desired_state, name)};
 
     return net_nft_query_element_remaining_ms(fencing->query_socket, &set, ifindex,
                                               ret_advert_age_ms);
@@ -133,9 +133,10 @@ static int64_t longest_fencing_timeout_ns(const struct net_self_fencing *fencing
     int64_t longest_timeout_ms = 0;
 
     for (size_t i = 0; i < desired->router_count; i++)
-        if (desired->routers[i].desired_state.should_own_addresses &&
-            longest_timeout_ms < net_fencing_rules_timeout_ms(&desired->routers[i].desired_state))
-            longest_timeout_ms = net_fencing_rules_timeout_ms(&desired->routers[i].desired_state);
+        if (desired->routers[i].desired_state.should_own_addresses)
+            longest_timeout_ms =
+                MAX(longest_timeout_ms,
+                    net_fencing_rules_timeout_ms(&desired->routers[i].desired_state));
     return longest_timeout_ms * NS_PER_MS;
 }
 
@@ -165,8 +166,8 @@ static void reset_grace_periods_if_advertising(struct net_self_fencing *fencing,
  */
 static void warn_if_adverts_lack_fwmark(struct net_self_fencing *fencing, struct monotime now)
 {
-    static const struct net_nft_set_id set = {NET_FENCING_NFT_TABLE,
-                                              NET_FENCING_NO_FWMARK_ADVERT_SET};
+    static const struct net_nft_object_id set = {NFPROTO_NETDEV, NET_FENCING_NFT_TABLE,
+                                                 NET_FENCING_NO_FWMARK_ADVERT_SET};
     uint64_t suppressed_count;
 
     if (net_nft_query_element_remaining_ms(fencing->query_socket, &set, NET_NFT_QUERY_ANY_KEY,
@@ -215,11 +216,8 @@ static int renew_rules(struct net_self_fencing *fencing, struct monotime now)
 
     if (renew_rules_via_netlink(fencing))
         return 0;
-    char *commands = net_fencing_rules_format_renewal(&state->desired, &state->links);
-    const int r = commands == NULL ? -ENOMEM : net_nft_run(fencing->nft, commands, now);
-
-    free(commands);
-    return r;
+    return net_nft_run_and_free(
+        fencing->nft, net_fencing_rules_format_renewal(&state->desired, &state->links), now);
 }
 
 /*
@@ -235,12 +233,10 @@ static int install_table(struct net_self_fencing *fencing, const char *table, bo
         &grace_period_context, grace_period_remaining_ms};
     char *grace_period_commands = net_fencing_rules_format_grace_periods(
         &state->desired, &state->links, &grace_period_callback);
-    char *commands = net_string_builder_concat(table, grace_period_commands);
-    int r = commands == NULL ? -ENOMEM : net_nft_replace_table(fencing->nft, commands, now);
+    const int r = net_nft_replace_table(
+        fencing->nft, net_string_builder_prepend(table, grace_period_commands), now);
 
     fencing->may_have_table_in_kernel = true;
-    free(grace_period_commands);
-    free(commands);
     if (r == 0 && grace_period_context.was_grace_period_granted) {
         fencing->grace_period_count++;
         fencing->last_grace_period_at = now;
@@ -266,9 +262,8 @@ static int64_t next_renewal_delay_ns(const struct net_self_fencing *fencing)
     const int64_t advert_check_delay_ns =
         longest_fencing_timeout_ns(fencing) + ADVERT_CHECK_DELAY_NS;
 
-    return fencing->grace_period_count > 0 &&
-                   advert_check_delay_ns < NET_FENCING_RULES_RENEW_INTERVAL_NS
-               ? advert_check_delay_ns
+    return fencing->grace_period_count > 0
+               ? MIN(advert_check_delay_ns, NET_FENCING_RULES_RENEW_INTERVAL_NS)
                : NET_FENCING_RULES_RENEW_INTERVAL_NS;
 }
 
@@ -288,7 +283,7 @@ static void handle_table_rejected(struct net_self_fencing *fencing, bool was_tab
     }
     free_table_text(fencing);
     /* net_nft_run() logs a failure. */
-    (void)net_nft_run(fencing->nft, net_fencing_rules_removal_commands(), now);
+    (void)net_nft_run(fencing->nft, NET_FENCING_REMOVAL_COMMANDS, now);
     schedule_rule_renewal(fencing, fencing->retry_delay_ns, now);
     fencing->retry_delay_ns =
         duration_next_backoff_ns(fencing->retry_delay_ns, RETRY_DELAY_NS, RETRY_DELAY_MAX_NS);
@@ -308,7 +303,7 @@ static void install_or_remove_table(struct net_self_fencing *fencing, char *tabl
         free_table_text(fencing);
         if (fencing->may_have_table_in_kernel)
             fencing->may_have_table_in_kernel =
-                net_nft_run(fencing->nft, net_fencing_rules_removal_commands(), now) < 0;
+                net_nft_run(fencing->nft, NET_FENCING_REMOVAL_COMMANDS, now) < 0;
         loop_timer_cancel(fencing->loop, &fencing->renewal_timer);
     } else if (install_table(fencing, table, was_table_lost, now) == 0) {
         free_table_text(fencing);
@@ -509,7 +504,7 @@ void net_self_fencing_close(struct net_self_fencing *fencing)
 void net_self_fencing_remove_table(struct net_self_fencing *fencing)
 {
     if (fencing->may_have_table_in_kernel)
-        (void)net_nft_run(fencing->nft, net_fencing_rules_removal_commands(), (struct monotime){0});
+        (void)net_nft_run(fencing->nft, NET_FENCING_REMOVAL_COMMANDS, (struct monotime){0});
     free_table_text(fencing);
     loop_timer_cancel(fencing->loop, &fencing->renewal_timer);
 }

@@ -52,18 +52,12 @@ static int open_nft(struct net_lb_table *table)
         .table = net_lb_rules_table_name(&table->rules),
         .has_owner_flag = table->rules.kind != NET_LB_TABLE_PERSISTENT,
         .rejection_log_message = rejection_messages[table->rules.kind],
+        .open_failure_log_message = "cannot set up load balancing" LOG_ID("ports cannot be shared"),
         .owner = table->owner,
         .on_table_lost = table->on_table_lost,
     };
-    struct err err;
 
-    if (table->nft != NULL)
-        return 0;
-    const int r = net_nft_open(table->loop, &params, &table->nft, &err);
-    if (r < 0)
-        log_err("cannot set up load balancing" LOG_ID("ports cannot be shared"), "reason=\"%s\"",
-                err.text);
-    return r;
+    return net_nft_ensure_open(table->loop, &params, &table->nft);
 }
 
 static bool table_exists(const struct net_lb_table *table)
@@ -78,22 +72,21 @@ static bool table_exists(const struct net_lb_table *table)
  */
 static int replace_table(struct net_lb_table *table, const char *rules_text, struct monotime now)
 {
-    char flush_or_delete_command[64] = "";
-    int r = open_nft(table);
+    const char *const ip_family = table->rules.family == AF_INET6 ? "ip6" : "ip";
+    struct net_string_builder text;
+    const int r = open_nft(table);
 
     if (r < 0)
         return r;
+    if (!net_string_builder_begin(&text))
+        return -ENOMEM;
     if (table_exists(table))
-        snprintf(flush_or_delete_command, sizeof(flush_or_delete_command), "%s table %s %s\n",
-                 table->installed_hash != 0 && rules_text[0] != '\0' ? "flush" : "delete",
-                 nft_family(table) == NFPROTO_NETDEV ? "netdev"
-                 : nft_family(table) == NFPROTO_IPV6 ? "ip6"
-                                                     : "ip",
-                 net_lb_rules_table_name(&table->rules));
-    char *commands = net_string_builder_concat(flush_or_delete_command, rules_text);
-    r = commands == NULL ? -ENOMEM : net_nft_replace_table(table->nft, commands, now);
-    free(commands);
-    return r;
+        fprintf(text.file, "%s table %s %s\n",
+                table->installed_hash != 0 && rules_text[0] != '\0' ? "flush" : "delete",
+                nft_family(table) == NFPROTO_NETDEV ? "netdev" : ip_family,
+                net_lb_rules_table_name(&table->rules));
+    fputs(rules_text, text.file);
+    return net_nft_replace_table(table->nft, net_string_builder_finish(&text), now);
 }
 
 static void record_installed_rules(struct net_lb_table *table)

@@ -18,6 +18,7 @@
 #include <nftables/libnftables.h>
 
 #include "base/log.h"
+#include "base/strbuf.h"
 #include "vrrp/net/netlink/netlink.h"
 
 /*
@@ -168,7 +169,8 @@ static void log_rejection(struct net_nft *nft, struct monotime now)
     char first_line[120], quoted_line[240];
     uint64_t suppressed_count;
 
-    snprintf(first_line, sizeof(first_line), "%.*s", (int)strcspn(error_text, "\n"), error_text);
+    strbuf_format_message(first_line, sizeof(first_line), "%.*s", (int)strcspn(error_text, "\n"),
+                          error_text);
     if (nft->has_logged_rejection ||
         !log_limit_allows(&nft->failure_log_limit, LOG_INTERVAL_NS, now, &suppressed_count))
         return;
@@ -214,10 +216,18 @@ int net_nft_run(struct net_nft *nft, const char *commands, struct monotime now)
     return r;
 }
 
-int net_nft_replace_table(struct net_nft *nft, const char *commands, struct monotime now)
+int net_nft_run_and_free(struct net_nft *nft, char *commands, struct monotime now)
+{
+    const int r = commands == NULL ? -ENOMEM : net_nft_run(nft, commands, now);
+
+    free(commands);
+    return r;
+}
+
+int net_nft_replace_table(struct net_nft *nft, char *commands, struct monotime now)
 {
     nft->is_replacing_table = true;
-    const int r = net_nft_run(nft, commands, now);
+    const int r = net_nft_run_and_free(nft, commands, now);
     nft->is_replacing_table = false;
     return r;
 }
@@ -253,7 +263,7 @@ static void report_table_loss(struct loop_timer *timer, struct monotime now)
 {
     struct net_nft *nft = timer->owner;
 
-    if (nft->is_table_lost || nft->has_lost_events)
+    if ((nft->is_table_lost || nft->has_lost_events) && nft->params.on_table_lost != NULL)
         nft->params.on_table_lost(nft->params.owner, now);
 }
 
@@ -320,6 +330,17 @@ int net_nft_open(struct loop *loop, const struct net_nft_params *params, struct 
     }
     *ret_nft = nft;
     return 0;
+}
+
+int net_nft_ensure_open(struct loop *loop, const struct net_nft_params *params,
+                        struct net_nft **nft)
+{
+    struct err err;
+    const int r = *nft != NULL ? 0 : net_nft_open(loop, params, nft, &err);
+
+    if (r < 0)
+        log_err(params->open_failure_log_message, "reason=\"%s\"", err.text);
+    return r;
 }
 
 void net_nft_close(struct net_nft *nft)

@@ -26,14 +26,18 @@ struct net_nft_params {
      * program can remove it.
      */
     bool has_owner_flag;
-    const char *rejection_log_message; /* Log message for rejected commands. */
+    const char *rejection_log_message;    /* Log message for rejected commands. */
+    const char *open_failure_log_message; /* Only for net_nft_ensure_open(). */
     void *owner;
-    /* Called from the event loop when another program may have removed part of the table. */
+    /* Called from the event loop if another program may have removed part of the table; optional. */
     void (*on_table_lost)(void *owner, struct monotime now);
 };
 
 int net_nft_open(struct loop *loop, const struct net_nft_params *params, struct net_nft **ret_nft,
                  struct err *err);
+/* Opens `*nft` if it is NULL. Returns 0, or a negative errno, which it has logged. */
+int net_nft_ensure_open(struct loop *loop, const struct net_nft_params *params,
+                        struct net_nft **nft);
 void net_nft_close(struct net_nft *nft); /* Accepts NULL. Leaves the table installed. */
 
 /*
@@ -43,11 +47,18 @@ void net_nft_close(struct net_nft *nft); /* Accepts NULL. Leaves the table insta
  */
 int net_nft_run(struct net_nft *nft, const char *commands, struct monotime now);
 
+/* Like net_nft_run(), but frees `commands`. NULL means that building them ran out of memory. */
+int net_nft_run_and_free(struct net_nft *nft, char *commands, struct monotime now);
+
 /*
- * Like net_nft_run(), for commands that replace the whole table. Removals that another program
- * made earlier are no longer reported, because the new table repairs them.
+ * Like net_nft_run_and_free(), for commands that replace the whole table. Removals that another
+ * program made earlier are no longer reported, because the new table repairs them.
  */
-int net_nft_replace_table(struct net_nft *nft, const char *commands, struct monotime now);
+int net_nft_replace_table(struct net_nft *nft, char *commands, struct monotime now);
+
+/* Commands that remove a table, whether or not it exists. */
+#define NET_NFT_REMOVAL_COMMANDS(family_and_table)                                                 \
+    "add table " family_and_table "\ndelete table " family_and_table "\n"
 
 /*
  * Returns the netlink socket that owns a table with `flags owner`, because the kernel accepts

@@ -16,6 +16,7 @@
 #include <netlink/socket.h>
 
 #include "base/fnv.h"
+#include "base/macro.h"
 #include "vrrp/net/netlink/netlink.h"
 
 struct nl_sock *net_nft_query_open_socket(struct err *err)
@@ -193,18 +194,17 @@ int net_nft_query_counter(struct nl_sock *socket, const struct net_nft_object_id
     return r;
 }
 
-int64_t net_nft_query_element_remaining_ms(struct nl_sock *socket, const struct net_nft_set_id *set,
-                                           uint32_t key, int64_t *ret_age_ms)
+int64_t net_nft_query_element_remaining_ms(struct nl_sock *socket,
+                                           const struct net_nft_object_id *set, uint32_t key,
+                                           int64_t *ret_age_ms)
 {
-    const struct net_nft_object_id object_id = {NFPROTO_NETDEV, set->table, set->name};
     struct net_nft_query_state query = {.key = key};
-    const int r = dump_set(socket, &object_id, &query);
+    const int r = dump_set(socket, set, &query);
 
     if (r < 0)
         return r;
     if (ret_age_ms != NULL)
-        *ret_age_ms =
-            query.timeout_ms > query.remaining_ms ? query.timeout_ms - query.remaining_ms : 0;
+        *ret_age_ms = MAX(query.timeout_ms - query.remaining_ms, 0);
     return query.remaining_ms;
 }
 

@@ -23,9 +23,10 @@ struct nl_sock *net_nft_query_open_socket(struct err *err);
 
 #define NET_NFT_QUERY_ANY_KEY UINT32_MAX
 
-struct net_nft_set_id {
-    const char *table; /* A table of the netdev family. */
-    const char *name;
+/* Identifies an nftables set or counter. */
+struct net_nft_object_id {
+    uint8_t family; /* NFPROTO_* */
+    const char *table, *name;
 };
 
 /*
@@ -34,8 +35,9 @@ struct net_nft_set_id {
  * negative errno. If not NULL, `ret_age_ms` receives the time since the element was added or
  * updated.
  */
-int64_t net_nft_query_element_remaining_ms(struct nl_sock *socket, const struct net_nft_set_id *set,
-                                           uint32_t key, int64_t *ret_age_ms);
+int64_t net_nft_query_element_remaining_ms(struct nl_sock *socket,
+                                           const struct net_nft_object_id *set, uint32_t key,
+                                           int64_t *ret_age_ms);
 
 /* Whether the table exists in `family` (NFPROTO_*). Returns 1, 0 or a negative errno. */
 int net_nft_query_table_exists(struct nl_sock *socket, uint8_t family, const char *table);
@@ -46,12 +48,6 @@ int net_nft_query_table_exists(struct nl_sock *socket, uint8_t family, const cha
  */
 int net_nft_query_table_fingerprint(struct nl_sock *socket, const char *table,
                                     uint64_t *ret_fingerprint);
-
-/* Identifies an nftables set or counter. */
-struct net_nft_object_id {
-    uint8_t family; /* NFPROTO_* */
-    const char *table, *name;
-};
 
 typedef void net_nft_query_key_handler(void *owner, const uint8_t *key, size_t key_bytes);
 

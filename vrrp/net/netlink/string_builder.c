@@ -2,7 +2,6 @@
 #include "vrrp/net/netlink/string_builder.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 bool net_string_builder_begin(struct net_string_builder *builder)
 {
@@ -21,16 +20,12 @@ char *net_string_builder_finish(struct net_string_builder *builder)
     return NULL;
 }
 
-char *net_string_builder_concat(const char *first, const char *second)
+char *net_string_builder_prepend(const char *head, char *tail)
 {
-    if (first == NULL || second == NULL)
-        return NULL;
-    const size_t first_bytes = strlen(first), second_bytes = strlen(second);
-    char *joined_text = malloc(first_bytes + second_bytes + 1);
+    char *text;
 
-    if (joined_text == NULL)
-        return NULL;
-    memcpy(joined_text, first, first_bytes);
-    memcpy(joined_text + first_bytes, second, second_bytes + 1);
-    return joined_text;
+    if (head == NULL || tail == NULL || asprintf(&text, "%s%s", head, tail) < 0)
+        text = NULL;
+    free(tail);
+    return text;
 }

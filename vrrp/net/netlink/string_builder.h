@@ -21,9 +21,9 @@ bool net_string_builder_begin(struct net_string_builder *builder);
 char *net_string_builder_finish(struct net_string_builder *builder);
 
 /*
- * Returns the concatenation, which the caller frees, or NULL if out of memory or if either argument
- * is NULL.
+ * Frees `tail` and returns the concatenation, which the caller frees. Returns NULL if out of memory
+ * or if either argument is NULL.
  */
-char *net_string_builder_concat(const char *first, const char *second);
+char *net_string_builder_prepend(const char *head, char *tail);
 
 #endif
