@@ -39,62 +39,50 @@ struct net_observer {
     struct monotime now; /* Time of the current callback. */
 };
 
-/* State of a link or address dump in progress. */
-struct netlink_dump {
-    struct net_observer *observer;
-    bool is_done;
-    bool was_interrupted; /* The data changed during the dump. */
-    int error;
-};
-
-/* Reads the IPv6 `forwarding` sysctl, which every link event carries. */
-static bool read_ipv6_forwarding(struct nlattr *af_spec_attr)
+/* Returns 0 if the attribute is absent or too short. */
+static uint32_t read_u32(const struct nlattr *attribute)
 {
-    struct nlattr *attrs[AF_INET6 + 1], *ipv6_attrs[IFLA_INET6_CONF + 1];
-    const size_t needed_bytes = (DEVCONF_FORWARDING + 1) * sizeof(int32_t);
-    int32_t sysctl_values[DEVCONF_FORWARDING + 1];
-
-    if (af_spec_attr == NULL || nla_parse_nested(attrs, AF_INET6, af_spec_attr, NULL) < 0 ||
-        attrs[AF_INET6] == NULL ||
-        nla_parse_nested(ipv6_attrs, IFLA_INET6_CONF, attrs[AF_INET6], NULL) < 0 ||
-        ipv6_attrs[IFLA_INET6_CONF] == NULL ||
-        nla_len(ipv6_attrs[IFLA_INET6_CONF]) < (int)needed_bytes)
-        return false;
-    memcpy(sysctl_values, nla_data(ipv6_attrs[IFLA_INET6_CONF]), needed_bytes);
-    return sysctl_values[DEVCONF_FORWARDING] != 0;
+    return attribute != NULL && nla_len(attribute) >= (int)sizeof(uint32_t) ? nla_get_u32(attribute)
+                                                                            : 0;
 }
 
-/* The kernel sends the IPv4 sysctls as an array ordered by their numbers, starting at 1. */
-static void read_sysctls(struct nlattr *af_spec_attr, struct net_link_sysctls *sysctls)
+/* Returns the attribute `type` within `parent`; NULL if either is absent. */
+static struct nlattr *find_nested(const struct nlattr *parent, int type)
 {
-    struct nlattr *attrs[AF_INET6 + 1], *ipv4_attrs[IFLA_INET_CONF + 1];
-    uint32_t sysctl_values[IPV4_DEVCONF_ARP_IGNORE];
-
-    if (af_spec_attr == NULL || nla_parse_nested(attrs, AF_INET6, af_spec_attr, NULL) < 0 ||
-        attrs[AF_INET] == NULL ||
-        nla_parse_nested(ipv4_attrs, IFLA_INET_CONF, attrs[AF_INET], NULL) < 0 ||
-        ipv4_attrs[IFLA_INET_CONF] == NULL ||
-        nla_len(ipv4_attrs[IFLA_INET_CONF]) < (int)sizeof(sysctl_values))
-        return;
-    memcpy(sysctl_values, nla_data(ipv4_attrs[IFLA_INET_CONF]), sizeof(sysctl_values));
-    sysctls->arp_ignore = sysctl_values[IPV4_DEVCONF_ARP_IGNORE - 1];
-    sysctls->arp_announce = sysctl_values[IPV4_DEVCONF_ARP_ANNOUNCE - 1];
-    sysctls->rp_filter = sysctl_values[IPV4_DEVCONF_RP_FILTER - 1];
+    return parent != NULL ? nla_find(nla_data(parent), nla_len(parent), type) : NULL;
 }
 
-static uint32_t read_macvlan_mode(struct nlattr *link_info_attr)
+/* Returns one element of a family's array of sysctls, or 0 if the array lacks it. */
+static uint32_t read_sysctl(const struct nlattr *sysctls_attr, size_t index)
 {
-    struct nlattr *attrs[IFLA_INFO_DATA + 1], *macvlan_attrs[IFLA_MACVLAN_MODE + 1];
+    uint32_t value = 0;
 
-    if (link_info_attr == NULL ||
-        nla_parse_nested(attrs, IFLA_INFO_DATA, link_info_attr, NULL) < 0 ||
-        attrs[IFLA_INFO_KIND] == NULL || attrs[IFLA_INFO_DATA] == NULL ||
-        nla_strcmp(attrs[IFLA_INFO_KIND], "macvlan") != 0 ||
-        nla_parse_nested(macvlan_attrs, IFLA_MACVLAN_MODE, attrs[IFLA_INFO_DATA], NULL) < 0 ||
-        macvlan_attrs[IFLA_MACVLAN_MODE] == NULL ||
-        nla_len(macvlan_attrs[IFLA_MACVLAN_MODE]) < (int)sizeof(uint32_t))
+    if (sysctls_attr != NULL && (size_t)nla_len(sysctls_attr) >= (index + 1) * sizeof(value))
+        memcpy(&value, (const char *)nla_data(sysctls_attr) + index * sizeof(value), sizeof(value));
+    return value;
+}
+
+/* Every link event carries the sysctls, ordered by their numbers. Those of IPv4 start at 1. */
+static void read_sysctls(const struct nlattr *af_spec_attr, struct net_link_info *link)
+{
+    const struct nlattr *ipv4_attr =
+        find_nested(find_nested(af_spec_attr, AF_INET), IFLA_INET_CONF);
+    const struct nlattr *ipv6_attr =
+        find_nested(find_nested(af_spec_attr, AF_INET6), IFLA_INET6_CONF);
+
+    link->sysctls.arp_ignore = read_sysctl(ipv4_attr, IPV4_DEVCONF_ARP_IGNORE - 1);
+    link->sysctls.arp_announce = read_sysctl(ipv4_attr, IPV4_DEVCONF_ARP_ANNOUNCE - 1);
+    link->sysctls.rp_filter = read_sysctl(ipv4_attr, IPV4_DEVCONF_RP_FILTER - 1);
+    link->is_ipv6_router = read_sysctl(ipv6_attr, DEVCONF_FORWARDING) != 0;
+}
+
+static uint32_t read_macvlan_mode(const struct nlattr *link_info_attr)
+{
+    const struct nlattr *kind_attr = find_nested(link_info_attr, IFLA_INFO_KIND);
+
+    if (kind_attr == NULL || nla_strcmp(kind_attr, "macvlan") != 0)
         return 0;
-    return nla_get_u32(macvlan_attrs[IFLA_MACVLAN_MODE]);
+    return read_u32(find_nested(find_nested(link_info_attr, IFLA_INFO_DATA), IFLA_MACVLAN_MODE));
 }
 
 /* Handles RTM_NEWNETCONF, the event that reports a change of the `forwarding` sysctl. */
@@ -105,14 +93,10 @@ static void handle_forwarding_change(struct net_observer *observer, struct nlmsg
     if (nlmsg_parse(message, sizeof(struct netconfmsg), attributes, NETCONFA_FORWARDING, NULL) < 0)
         return;
     const struct netconfmsg *header = nlmsg_data(message);
-    if (header->ncm_family != AF_INET6 || attributes[NETCONFA_IFINDEX] == NULL ||
-        attributes[NETCONFA_FORWARDING] == NULL ||
-        nla_len(attributes[NETCONFA_IFINDEX]) < (int)sizeof(int32_t) ||
-        nla_len(attributes[NETCONFA_FORWARDING]) < (int)sizeof(int32_t))
-        return;
-    observer->params.on_ipv6_forwarding_change(observer->params.owner,
-                                               nla_get_u32(attributes[NETCONFA_IFINDEX]),
-                                               nla_get_u32(attributes[NETCONFA_FORWARDING]) != 0);
+    if (header->ncm_family == AF_INET6 && attributes[NETCONFA_FORWARDING] != NULL)
+        observer->params.on_ipv6_forwarding_change(observer->params.owner,
+                                                   read_u32(attributes[NETCONFA_IFINDEX]),
+                                                   read_u32(attributes[NETCONFA_FORWARDING]) != 0);
 }
 
 static void handle_link_message(struct net_observer *observer, struct nlmsghdr *message)
@@ -130,18 +114,15 @@ static void handle_link_message(struct net_observer *observer, struct nlmsghdr *
     link.is_oper_up = (header->ifi_flags & IFF_UP) != 0 && (header->ifi_flags & IFF_RUNNING) != 0;
     if (attributes[IFLA_IFNAME] != NULL)
         (void)nla_strlcpy(link.name, attributes[IFLA_IFNAME], sizeof(link.name));
-    if (attributes[IFLA_MTU] != NULL && nla_len(attributes[IFLA_MTU]) >= (int)sizeof(uint32_t))
-        link.mtu = nla_get_u32(attributes[IFLA_MTU]);
+    link.mtu = read_u32(attributes[IFLA_MTU]);
     if (attributes[IFLA_ADDRESS] != NULL && nla_len(attributes[IFLA_ADDRESS]) == sizeof(link.mac))
         memcpy(link.mac, nla_data(attributes[IFLA_ADDRESS]), sizeof(link.mac));
     link.is_admin_up = (header->ifi_flags & IFF_UP) != 0;
-    if (attributes[IFLA_LINK] != NULL && nla_len(attributes[IFLA_LINK]) >= (int)sizeof(uint32_t))
-        link.parent_ifindex = nla_get_u32(attributes[IFLA_LINK]);
+    link.parent_ifindex = read_u32(attributes[IFLA_LINK]);
     link.uses_arp = header->ifi_type == ARPHRD_ETHER && (header->ifi_flags & IFF_NOARP) == 0 &&
                     attributes[IFLA_MASTER] == NULL;
     link.macvlan_mode = read_macvlan_mode(attributes[IFLA_LINKINFO]);
-    read_sysctls(attributes[IFLA_AF_SPEC], &link.sysctls);
-    link.is_ipv6_router = read_ipv6_forwarding(attributes[IFLA_AF_SPEC]);
+    read_sysctls(attributes[IFLA_AF_SPEC], &link);
     observer->params.on_link_change(observer->params.owner, &link,
                                     message->nlmsg_type == RTM_DELLINK);
 }
@@ -160,11 +141,9 @@ static bool read_address(struct nlattr *const attributes[], struct address *addr
 
 static bool is_added_by_regha(struct nlattr *const attributes[IFA_PROTO + 1])
 {
-    const struct nlattr *metric_attr = attributes[IFA_RT_PRIORITY],
-                        *protocol_attr = attributes[IFA_PROTO];
+    const struct nlattr *protocol_attr = attributes[IFA_PROTO];
 
-    return (metric_attr != NULL && nla_len(metric_attr) >= (int)sizeof(uint32_t) &&
-            nla_get_u32(metric_attr) == NET_ADDRESS_TAG_METRIC) ||
+    return read_u32(attributes[IFA_RT_PRIORITY]) == NET_ADDRESS_TAG_METRIC ||
            (protocol_attr != NULL && nla_len(protocol_attr) >= 1 &&
             nla_get_u8(protocol_attr) == NET_ADDRESS_TAG_PROTOCOL);
 }
@@ -177,9 +156,8 @@ static void handle_address_message(struct net_observer *observer, struct nlmsghd
     if (nlmsg_parse(message, sizeof(struct ifaddrmsg), attributes, IFA_PROTO, NULL) < 0)
         return;
     const struct ifaddrmsg *header = nlmsg_data(message);
-    uint32_t flags = header->ifa_flags;
-    if (attributes[IFA_FLAGS] != NULL && nla_len(attributes[IFA_FLAGS]) >= (int)sizeof(flags))
-        flags = nla_get_u32(attributes[IFA_FLAGS]);
+    const uint32_t flags = header->ifa_flags | read_u32(attributes[IFA_FLAGS]);
+
     entry.ifindex = header->ifa_index;
     entry.address.family = header->ifa_family;
     entry.address.prefix_bits = header->ifa_prefixlen;
@@ -215,74 +193,23 @@ static void handle_event(void *owner, struct nlmsghdr *message)
     }
 }
 
-static void handle_dump_message(void *owner, struct nlmsghdr *message)
-{
-    struct netlink_dump *netlink_dump = owner;
-
-    netlink_dump->was_interrupted |= (message->nlmsg_flags & NLM_F_DUMP_INTR) != 0;
-    if (message->nlmsg_type == NLMSG_DONE) {
-        netlink_dump->is_done = true;
-    } else if (message->nlmsg_type == NLMSG_ERROR) {
-        netlink_dump->is_done = true;
-        netlink_dump->error = -EIO;
-    } else {
-        handle_event(netlink_dump->observer, message);
-    }
-}
-
-static int request_dump(struct nl_sock *socket, int type)
-{
-    struct nl_msg *message = nlmsg_alloc_simple(type, NLM_F_REQUEST | NLM_F_DUMP);
-    const struct ifinfomsg link_header = {.ifi_family = AF_UNSPEC};
-    const struct ifaddrmsg address_header = {.ifa_family = AF_UNSPEC};
-    int r;
-
-    if (message == NULL)
-        return -ENOMEM;
-    if (type == RTM_GETLINK) {
-        struct ifinfomsg header = link_header;
-        r = nlmsg_append(message, &header, sizeof(header), NLMSG_ALIGNTO);
-        if (r == 0)
-            r = nla_put_u32(message, IFLA_EXT_MASK, RTEXT_FILTER_SKIP_STATS);
-    } else {
-        struct ifaddrmsg header = address_header;
-        r = nlmsg_append(message, &header, sizeof(header), NLMSG_ALIGNTO);
-    }
-    if (r == 0)
-        r = nl_send_auto(socket, message);
-    nlmsg_free(message);
-    return r < 0 ? -EIO : 0;
-}
-
-/*
- * Requests and reads a complete netlink dump. It does not block, because the kernel produces the
- * next part as soon as the previous one is read.
- */
-static int read_dump(struct net_observer *observer, int type)
-{
-    struct netlink_dump netlink_dump = {.observer = observer};
-    struct err err;
-    struct nl_sock *socket = net_netlink_open(NETLINK_ROUTE, 4 * NET_NETLINK_DATAGRAM_BYTES, &err);
-
-    if (socket == NULL)
-        return -EIO;
-    int r = request_dump(socket, type);
-    while (r >= 0 && !netlink_dump.is_done)
-        r = net_netlink_receive(socket, handle_dump_message, &netlink_dump);
-    net_netlink_close(socket);
-    if (r < 0)
-        return r;
-    return netlink_dump.was_interrupted ? -EINTR : netlink_dump.error;
-}
-
 static int read_links_and_addresses(struct net_observer *observer)
 {
-    int r;
+    const struct ifinfomsg link_header = {.ifi_family = AF_UNSPEC};
+    const struct ifaddrmsg address_header = {.ifa_family = AF_UNSPEC};
+    struct nl_msg *message =
+        net_netlink_new_request(RTM_GETLINK, NLM_F_DUMP, &link_header, sizeof(link_header));
 
+    /* If this fails, the dump only includes needless statistics. */
+    if (message != NULL)
+        (void)nla_put_u32(message, IFLA_EXT_MASK, RTEXT_FILTER_SKIP_STATS);
     observer->params.on_dump_begin(observer->params.owner);
-    r = read_dump(observer, RTM_GETLINK);
-    if (r == 0)
-        r = read_dump(observer, RTM_GETADDR);
+    int r = net_netlink_dump(message, false, handle_event, observer);
+    if (r < 0)
+        return r;
+    message =
+        net_netlink_new_request(RTM_GETADDR, NLM_F_DUMP, &address_header, sizeof(address_header));
+    r = net_netlink_dump(message, false, handle_event, observer);
     if (r == 0)
         observer->params.on_dump_end(observer->params.owner);
     return r;
@@ -357,7 +284,7 @@ static int subscribe_to_events(struct net_observer *observer, struct err *err)
         return err_set(err, EIO, "cannot subscribe to netlink events");
     observer->io = (struct loop_io){
         .name = "netlink events",
-        .fd = net_netlink_fd(observer->socket),
+        .fd = nl_socket_get_fd(observer->socket),
         .handler = handle_readable,
         .owner = observer,
     };

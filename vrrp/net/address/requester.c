@@ -98,7 +98,7 @@ int net_address_requester_open(struct loop *loop, const struct net_address_reque
     }
     requester->io = (struct loop_io){
         .name = "netlink answers",
-        .fd = net_netlink_fd(requester->socket),
+        .fd = nl_socket_get_fd(requester->socket),
         .handler = handle_readable,
         .owner = requester,
     };
@@ -194,21 +194,14 @@ static int build_promote_secondaries_request(struct nl_msg *message,
                                              const struct net_address_change *change,
                                              uint32_t sequence, uint32_t netlink_port_id)
 {
+    static const struct net_netlink_sysctl sysctl = {IPV4_DEVCONF_PROMOTE_SECONDARIES, 1};
     const struct ifinfomsg header = {.ifi_family = AF_UNSPEC, .ifi_index = (int)change->ifindex};
 
     if (nlmsg_put(message, netlink_port_id, sequence, RTM_SETLINK, sizeof(header), NLM_F_REQUEST) ==
         NULL)
         return -EMSGSIZE;
     memcpy(nlmsg_data(nlmsg_hdr(message)), &header, sizeof(header));
-    struct nlattr *af_spec_attr = nla_nest_start(message, IFLA_AF_SPEC);
-    struct nlattr *ipv4_attr = af_spec_attr != NULL ? nla_nest_start(message, AF_INET) : NULL;
-    struct nlattr *values = ipv4_attr != NULL ? nla_nest_start(message, IFLA_INET_CONF) : NULL;
-    if (values == NULL || nla_put_u32(message, IPV4_DEVCONF_PROMOTE_SECONDARIES, 1) < 0)
-        return -EMSGSIZE;
-    nla_nest_end(message, values);
-    nla_nest_end(message, ipv4_attr);
-    nla_nest_end(message, af_spec_attr);
-    return 0;
+    return net_netlink_put_ipv4_sysctls(message, &sysctl, 1) ? 0 : -EMSGSIZE;
 }
 
 /* Builds one netlink message for a change; with `sequence` 0 no reply is requested. */
@@ -283,12 +276,10 @@ int net_address_requester_send(struct net_address_requester *requester,
 
     if (requester->pending_request_count > 0)
         return -EBUSY;
-    if (count > NET_ADDRESS_REQUEST_BATCH_SIZE)
-        count = NET_ADDRESS_REQUEST_BATCH_SIZE;
-    for (size_t i = 0; i < count && length >= 0; i++, used_bytes += (size_t)length) {
+    count = MIN(count, NET_ADDRESS_REQUEST_BATCH_SIZE);
+    for (size_t i = 0; i < count && length >= 0; i++) {
         length = write_request(requester, &changes[i], bytes + used_bytes);
-        if (length < 0)
-            break;
+        used_bytes += (size_t)MAX(length, 0);
     }
     if (length >= 0)
         length = nl_sendto(requester->socket, bytes, used_bytes);

@@ -57,7 +57,6 @@ struct route_dump {
     const struct net_route_filter *filter;
     void (*callback)(void *owner, struct nlmsghdr *message);
     void *owner;
-    bool is_done;
 };
 
 static void handle_dump_message(void *owner, struct nlmsghdr *message)
@@ -65,43 +64,26 @@ static void handle_dump_message(void *owner, struct nlmsghdr *message)
     struct route_dump *route_dump = owner;
     const struct rtmsg *route = nlmsg_data(message);
 
-    route_dump->is_done |= message->nlmsg_type == NLMSG_DONE || message->nlmsg_type == NLMSG_ERROR;
     if (message->nlmsg_type == RTM_NEWROUTE && nlmsg_datalen(message) >= (int)sizeof(*route) &&
         route->rtm_family == route_dump->filter->family &&
         route->rtm_protocol == route_dump->filter->protocol && route->rtm_type == RTN_LOCAL)
         route_dump->callback(route_dump->owner, message);
 }
 
-/* Requests a route dump that the kernel filters, because a host may have a million other routes. */
-static int request_dump(struct nl_sock *dump_socket, const struct net_route_filter *filter)
+/* The kernel filters the dump, because a host may have a million other routes. */
+void net_route_for_each(const struct net_route_filter *filter,
+                        void (*callback)(void *owner, struct nlmsghdr *message), void *owner)
 {
-    struct rtmsg filter_header = {
+    const struct rtmsg header = {
         .rtm_family = filter->family, .rtm_protocol = filter->protocol, .rtm_type = RTN_LOCAL};
     struct nl_msg *message =
-        net_netlink_new_request(RTM_GETROUTE, NLM_F_DUMP, &filter_header, sizeof(filter_header));
-    const int fd = nl_socket_get_fd(dump_socket), enable = 1;
-    const bool is_sent =
-        message != NULL && nla_put_u32(message, RTA_TABLE, filter->table) == 0 &&
-        setsockopt(fd, SOL_NETLINK, NETLINK_GET_STRICT_CHK, &enable, sizeof(enable)) == 0 &&
-        nl_send_auto(dump_socket, message) >= 0;
+        net_netlink_new_request(RTM_GETROUTE, NLM_F_DUMP, &header, sizeof(header));
+    struct route_dump route_dump = {filter, callback, owner};
 
-    nlmsg_free(message);
-    return is_sent ? 0 : -EIO;
-}
-
-int net_route_for_each(const struct net_route_filter *filter,
-                       void (*callback)(void *owner, struct nlmsghdr *message), void *owner)
-{
-    struct route_dump route_dump = {filter, callback, owner, false};
-    struct err err;
-    struct nl_sock *dump_socket =
-        net_netlink_open(NETLINK_ROUTE, 4 * NET_NETLINK_DATAGRAM_BYTES, &err);
-    int r = dump_socket == NULL ? -EIO : request_dump(dump_socket, filter);
-
-    while (r >= 0 && !route_dump.is_done)
-        r = net_netlink_receive(dump_socket, handle_dump_message, &route_dump);
-    net_netlink_close(dump_socket);
-    return r < 0 ? r : 0;
+    if (message != NULL && nla_put_u32(message, RTA_TABLE, filter->table) == 0)
+        (void)net_netlink_dump(message, true, handle_dump_message, &route_dump);
+    else
+        nlmsg_free(message);
 }
 
 struct route_removal_state {
@@ -121,31 +103,21 @@ static void remove_route(void *owner, struct nlmsghdr *message)
         nl_sendto(route_removal_state->removal_socket, message, message->nlmsg_len) > 0;
 }
 
-/* Returns the number of routes removed. */
-static int dump_and_remove_placeholder_routes(struct nl_sock *removal_socket)
-{
-    static const struct net_route_filter regha_route_filter = {AF_INET, NET_ADDRESS_TAG_PROTOCOL,
-                                                               RT_TABLE_LOCAL};
-    struct route_removal_state route_removal_state = {.removal_socket = removal_socket};
-    const int r = net_route_for_each(&regha_route_filter, remove_route, &route_removal_state);
-
-    return r < 0 ? r : route_removal_state.removed_count;
-}
-
 int net_route_remove_placeholder_routes(void)
 {
+    static const struct net_route_filter filter = {AF_INET, NET_ADDRESS_TAG_PROTOCOL,
+                                                   RT_TABLE_LOCAL};
     struct err err;
-    struct nl_sock *removal_socket =
-        net_netlink_open(NETLINK_ROUTE, NET_NETLINK_DATAGRAM_BYTES, &err);
-    int removed_count = 0;
-    int found_count = 1;
+    struct route_removal_state removal = {
+        .removal_socket = net_netlink_open(NETLINK_ROUTE, NET_NETLINK_DATAGRAM_BYTES, &err)};
+    int previous_count = -1;
 
-    if (removal_socket == NULL)
+    if (removal.removal_socket == NULL)
         return -EIO;
-    for (int attempt = 0; attempt < ROUTE_REMOVAL_ATTEMPTS_MAX && found_count > 0; attempt++) {
-        found_count = dump_and_remove_placeholder_routes(removal_socket);
-        removed_count += found_count > 0 ? found_count : 0;
+    for (int i = 0; i < ROUTE_REMOVAL_ATTEMPTS_MAX && removal.removed_count > previous_count; i++) {
+        previous_count = removal.removed_count;
+        net_route_for_each(&filter, remove_route, &removal);
     }
-    net_netlink_close(removal_socket);
-    return found_count < 0 ? found_count : removed_count;
+    net_netlink_close(removal.removal_socket);
+    return removal.removed_count;
 }

@@ -38,11 +38,11 @@ struct net_route_filter {
 };
 
 /*
- * Passes each matching local route to `callback`, as a message with a complete rtmsg. Returns 0 or
- * a negative errno.
+ * Passes each matching local route to `callback`, as a message with a complete rtmsg. After an
+ * error some are missing.
  */
-int net_route_for_each(const struct net_route_filter *filter,
-                       void (*callback)(void *owner, struct nlmsghdr *message), void *owner);
+void net_route_for_each(const struct net_route_filter *filter,
+                        void (*callback)(void *owner, struct nlmsghdr *message), void *owner);
 
 /*
  * Removes all temporary local routes that regha added in place of addresses. Returns their count,

@@ -136,7 +136,6 @@ struct cleanup {
     struct nl_sock *socket;
     const struct net_lb_port_binding *bindings;
     size_t count;
-    bool is_dump_done;
 };
 
 static void remove_route_if_unused(void *owner, struct nlmsghdr *message)
@@ -175,12 +174,10 @@ static bool does_port_need_rule(const struct net_lb_desired_state *desired_state
 /* The dump message of a rule is reused as the request that removes it. */
 static void remove_rule_if_unused(void *owner, struct nlmsghdr *message)
 {
-    struct cleanup *cleanup = owner;
+    const struct cleanup *cleanup = owner;
     const struct fib_rule_hdr *header = nlmsg_data(message);
     struct nlattr *attributes[FRA_MAX + 1];
 
-    cleanup->is_dump_done |=
-        message->nlmsg_type == NLMSG_DONE || message->nlmsg_type == NLMSG_ERROR;
     if (message->nlmsg_type != RTM_NEWRULE ||
         nlmsg_parse(message, sizeof(*header), attributes, FRA_MAX, NULL) < 0 ||
         attributes[FRA_TABLE] == NULL || nla_get_u32(attributes[FRA_TABLE]) != ROUTING_TABLE_ID)
@@ -194,21 +191,6 @@ static void remove_rule_if_unused(void *owner, struct nlmsghdr *message)
         net_netlink_new_request(RTM_DELRULE, 0, header, (size_t)nlmsg_datalen(message)), true);
 }
 
-static void remove_unused_rules(struct cleanup *cleanup)
-{
-    struct fib_rule_hdr header = {.family = AF_UNSPEC};
-    struct err err;
-    struct nl_sock *dump_socket =
-        net_netlink_open(NETLINK_ROUTE, 4 * NET_NETLINK_DATAGRAM_BYTES, &err);
-    int r = dump_socket == NULL
-                ? -EIO
-                : nl_send_simple(dump_socket, RTM_GETRULE, NLM_F_DUMP, &header, sizeof(header));
-
-    while (r >= 0 && !cleanup->is_dump_done)
-        r = net_netlink_receive(dump_socket, remove_rule_if_unused, cleanup);
-    net_netlink_close(dump_socket);
-}
-
 void net_lb_routes_remove_unused(struct nl_sock *socket, const struct net_lb_port_binding *bindings,
                                  size_t count)
 {
@@ -216,9 +198,12 @@ void net_lb_routes_remove_unused(struct nl_sock *socket, const struct net_lb_por
         {AF_INET, ROUTE_PROTOCOL, ROUTING_TABLE_ID},
         {AF_INET6, ROUTE_PROTOCOL, ROUTING_TABLE_ID},
     };
-    struct cleanup cleanup = {socket, bindings, count, false};
+    const struct fib_rule_hdr header = {.family = AF_UNSPEC};
+    struct cleanup cleanup = {socket, bindings, count};
 
     for (size_t i = 0; i < ARRAY_SIZE(filters); i++)
-        (void)net_route_for_each(&filters[i], remove_route_if_unused, &cleanup);
-    remove_unused_rules(&cleanup);
+        net_route_for_each(&filters[i], remove_route_if_unused, &cleanup);
+    (void)net_netlink_dump(
+        net_netlink_new_request(RTM_GETRULE, NLM_F_DUMP, &header, sizeof(header)), false,
+        remove_rule_if_unused, &cleanup);
 }

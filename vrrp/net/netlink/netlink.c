@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/if_link.h>
 #include <linux/netlink.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -70,11 +71,6 @@ void net_netlink_close(struct nl_sock *socket)
         nl_socket_free(socket);
 }
 
-int net_netlink_fd(const struct nl_sock *socket)
-{
-    return nl_socket_get_fd(socket);
-}
-
 int net_netlink_receive(struct nl_sock *socket,
                         void (*handle_message)(void *owner, struct nlmsghdr *message), void *owner)
 {
@@ -137,4 +133,62 @@ int net_netlink_send_and_wait(struct nl_sock *socket, struct nl_msg *message,
     while (count >= 0)
         count = net_netlink_receive(socket, handle_ack, &result);
     return result;
+}
+
+/* State of a dump in progress. */
+struct dump {
+    void (*handle_message)(void *owner, struct nlmsghdr *message);
+    void *owner;
+    bool is_done, was_interrupted;
+    int error;
+};
+
+static void handle_dump_message(void *owner, struct nlmsghdr *message)
+{
+    struct dump *dump = owner;
+
+    dump->was_interrupted |= (message->nlmsg_flags & NLM_F_DUMP_INTR) != 0;
+    if (message->nlmsg_type == NLMSG_ERROR)
+        dump->error = -EIO;
+    if (message->nlmsg_type == NLMSG_DONE || message->nlmsg_type == NLMSG_ERROR)
+        dump->is_done = true;
+    else
+        dump->handle_message(dump->owner, message);
+}
+
+int net_netlink_dump(struct nl_msg *message, bool is_filtered,
+                     void (*handle_message)(void *owner, struct nlmsghdr *message), void *owner)
+{
+    struct dump dump = {.handle_message = handle_message, .owner = owner};
+    struct err err;
+    const int enable = 1;
+    struct nl_sock *socket = net_netlink_open(NETLINK_ROUTE, 4 * NET_NETLINK_DATAGRAM_BYTES, &err);
+    const bool is_sent =
+        socket != NULL && message != NULL &&
+        (!is_filtered || setsockopt(nl_socket_get_fd(socket), SOL_NETLINK, NETLINK_GET_STRICT_CHK,
+                                    &enable, sizeof(enable)) == 0) &&
+        nl_send_auto(socket, message) >= 0;
+    int r = is_sent ? 0 : -EIO;
+
+    nlmsg_free(message);
+    while (r >= 0 && !dump.is_done)
+        r = net_netlink_receive(socket, handle_dump_message, &dump);
+    net_netlink_close(socket);
+    if (r < 0)
+        return r;
+    return dump.was_interrupted ? -EINTR : dump.error;
+}
+
+bool net_netlink_put_ipv4_sysctls(struct nl_msg *message, const struct net_netlink_sysctl *sysctls,
+                                  size_t count)
+{
+    struct nlattr *af_spec_attr = nla_nest_start(message, IFLA_AF_SPEC);
+    struct nlattr *ipv4_attr = af_spec_attr != NULL ? nla_nest_start(message, AF_INET) : NULL;
+    struct nlattr *values = ipv4_attr != NULL ? nla_nest_start(message, IFLA_INET_CONF) : NULL;
+    bool is_complete = values != NULL;
+
+    for (size_t i = 0; i < count && is_complete; i++)
+        is_complete = nla_put_u32(message, sysctls[i].id, sysctls[i].value) == 0;
+    return is_complete && nla_nest_end(message, values) == 0 &&
+           nla_nest_end(message, ipv4_attr) == 0 && nla_nest_end(message, af_spec_attr) == 0;
 }

@@ -27,8 +27,6 @@ struct nl_sock *net_netlink_open(int protocol, int receive_buffer_bytes, struct 
 struct nl_sock *net_netlink_duplicate(int fd, int protocol);
 void net_netlink_close(struct nl_sock *socket); /* Accepts NULL. */
 
-int net_netlink_fd(const struct nl_sock *socket);
-
 /*
  * Receives one datagram and passes each of its messages to `handle_message`. Returns their count (0
  * if the sender is not the kernel), -EAGAIN if nothing is queued, -ENOBUFS if messages were lost,
@@ -48,5 +46,23 @@ struct nl_msg *net_netlink_new_request(int type, int flags, const void *header,
  */
 int net_netlink_send_and_wait(struct nl_sock *socket, struct nl_msg *message,
                               bool is_message_complete);
+
+/*
+ * Sends the dump request `message` on a new routing socket, frees it, and passes each message of the
+ * dump to `handle_message`. With `is_filtered`, the kernel sends only what matches the request. It
+ * does not block, because the kernel produces the next part as soon as the previous one is read.
+ * Returns 0, -EINTR if the data changed during the dump, or another negative errno.
+ */
+int net_netlink_dump(struct nl_msg *message, bool is_filtered,
+                     void (*handle_message)(void *owner, struct nlmsghdr *message), void *owner);
+
+struct net_netlink_sysctl {
+    int id; /* IPV4_DEVCONF_* */
+    uint32_t value;
+};
+
+/* Appends IPv4 sysctls to an RTM_SETLINK request. Returns false if they do not fit. */
+bool net_netlink_put_ipv4_sysctls(struct nl_msg *message, const struct net_netlink_sysctl *sysctls,
+                                  size_t count);
 
 #endif

@@ -301,7 +301,7 @@ static int subscribe_to_events(struct net_nft *nft, struct err *err)
         return err_set(err, EIO, "cannot subscribe to nftables events");
     nft->io = (struct loop_io){
         .name = "nftables events",
-        .fd = net_netlink_fd(nft->event_socket),
+        .fd = nl_socket_get_fd(nft->event_socket),
         .handler = handle_readable,
         .owner = nft,
     };

@@ -117,7 +117,7 @@ static int run_request(struct sock_diag_query *sock_diag_query, struct nlmsghdr 
 
     sock_diag_query->sequence = nl_socket_use_seq(sock_diag_query->socket);
     request->nlmsg_seq = sock_diag_query->sequence;
-    if (send(net_netlink_fd(sock_diag_query->socket), request, request->nlmsg_len, 0) < 0)
+    if (send(nl_socket_get_fd(sock_diag_query->socket), request, request->nlmsg_len, 0) < 0)
         return -errno;
     while (!sock_diag_query->is_done && count >= 0) {
         count = net_netlink_receive(sock_diag_query->socket, handle_message, sock_diag_query);

@@ -6,13 +6,13 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "base/strbuf.h"
+
 bool net_vmac_device_format_name(uint8_t family, uint8_t vrid, uint32_t parent_ifindex,
                                  char name[IFNAMSIZ])
 {
-    const int length = snprintf(name, IFNAMSIZ, NET_MACVLAN_NAME_FORMAT,
-                                family == AF_INET6 ? 6U : 4U, vrid, parent_ifindex);
-
-    return length > 0 && length < IFNAMSIZ;
+    return strbuf_format_exact(name, IFNAMSIZ, NET_MACVLAN_NAME_FORMAT,
+                               family == AF_INET6 ? 6U : 4U, vrid, parent_ifindex) == 0;
 }
 
 bool net_vmac_device_is_ours(const struct net_link_info *link)

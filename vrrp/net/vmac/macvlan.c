@@ -18,6 +18,7 @@
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/log.h"
+#include "base/strbuf.h"
 #include "vrrp/net/address/observer.h"
 #include "vrrp/net/netlink/netlink.h"
 #include "vrrp/net/vmac/device.h"
@@ -30,49 +31,15 @@
  * linux/if_link.h, linux/ip.h.
  */
 
-struct link_request_socket;
-
-struct macvlan_spec {
-    uint32_t parent_ifindex;
-    char name[IFNAMSIZ];
-    uint8_t mac[NET_MAC_BYTES];
-};
-
 #define RECEIVE_BUFFER_BYTES (64 * 1024)
 /* Higher than the metric 256 of the kernel's own link-local routes, so that those are preferred. */
 #define LINK_LOCAL_ROUTE_METRIC 1024
 
-struct link_request_socket {
-    struct nl_sock *socket;
-};
-
-static int open_request_socket(struct link_request_socket **ret_requester, struct err *err)
+static struct nl_msg *new_link_message(int type, int flags, uint32_t ifindex)
 {
-    struct link_request_socket *requester = calloc(1, sizeof(*requester));
+    const struct ifinfomsg header = {.ifi_family = AF_UNSPEC, .ifi_index = (int)ifindex};
 
-    if (requester == NULL)
-        return err_set(err, ENOMEM, "out of memory for netlink requests");
-    requester->socket = net_netlink_open(NETLINK_ROUTE, RECEIVE_BUFFER_BYTES, err);
-    if (requester->socket == NULL) {
-        free(requester);
-        return -EIO;
-    }
-    *ret_requester = requester;
-    return 0;
-}
-
-/* Accepts NULL. */
-static void close_request_socket(struct link_request_socket *requester)
-{
-    if (requester == NULL)
-        return;
-    net_netlink_close(requester->socket);
-    free(requester);
-}
-
-static struct nl_msg *new_link_message(int type, int flags, const struct ifinfomsg *header)
-{
-    return net_netlink_new_request(type, flags, header, sizeof(*header));
+    return net_netlink_new_request(type, flags, &header, sizeof(header));
 }
 
 static bool append_macvlan_info(struct nl_msg *message)
@@ -82,119 +49,74 @@ static bool append_macvlan_info(struct nl_msg *message)
     if (link_info_attr == NULL || nla_put_string(message, IFLA_INFO_KIND, "macvlan") < 0)
         return false;
     struct nlattr *data = nla_nest_start(message, IFLA_INFO_DATA);
-    if (data == NULL || nla_put_u32(message, IFLA_MACVLAN_MODE, MACVLAN_MODE_VEPA) < 0)
-        return false;
-    nla_nest_end(message, data);
-    nla_nest_end(message, link_info_attr);
-    return true;
+    return data != NULL && nla_put_u32(message, IFLA_MACVLAN_MODE, MACVLAN_MODE_VEPA) == 0 &&
+           nla_nest_end(message, data) == 0 && nla_nest_end(message, link_info_attr) == 0;
 }
 
 /* Creates a macvlan in vepa mode; it is initially down. */
-static int create_macvlan_link(struct link_request_socket *requester,
-                               const struct macvlan_spec *device)
+static int create_macvlan_link(struct nl_sock *socket, const struct net_link_info *device)
 {
-    const struct ifinfomsg header = {.ifi_family = AF_UNSPEC};
-    struct nl_msg *message = new_link_message(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL, &header);
+    struct nl_msg *message = new_link_message(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL, 0);
     const bool is_complete =
         message != NULL && nla_put_string(message, IFLA_IFNAME, device->name) == 0 &&
         nla_put_u32(message, IFLA_LINK, device->parent_ifindex) == 0 &&
         nla_put(message, IFLA_ADDRESS, sizeof(device->mac), device->mac) == 0 &&
         append_macvlan_info(message);
 
-    return net_netlink_send_and_wait(requester->socket, message, is_complete);
+    return net_netlink_send_and_wait(socket, message, is_complete);
 }
 
-static int set_link_up(struct link_request_socket *requester, uint32_t ifindex)
+static int set_link_up(struct nl_sock *socket, uint32_t ifindex)
 {
     const struct ifinfomsg header = {.ifi_family = AF_UNSPEC,
                                      .ifi_index = (int)ifindex,
                                      .ifi_flags = IFF_UP,
                                      .ifi_change = IFF_UP};
 
-    return net_netlink_send_and_wait(requester->socket, new_link_message(RTM_SETLINK, 0, &header),
-                                     true);
-}
-
-static int remove_link(struct link_request_socket *requester, uint32_t ifindex)
-{
-    const struct ifinfomsg header = {.ifi_family = AF_UNSPEC, .ifi_index = (int)ifindex};
-
-    return net_netlink_send_and_wait(requester->socket, new_link_message(RTM_DELLINK, 0, &header),
-                                     true);
-}
-
-/* Starts a message that changes the settings of one address family. */
-static struct nl_msg *begin_af_spec_message(uint32_t ifindex, int family,
-                                            struct nlattr *nested_attrs[2])
-{
-    const struct ifinfomsg header = {.ifi_family = AF_UNSPEC, .ifi_index = (int)ifindex};
-    struct nl_msg *message = new_link_message(RTM_SETLINK, 0, &header);
-
-    if (message == NULL)
-        return NULL;
-    nested_attrs[0] = nla_nest_start(message, IFLA_AF_SPEC);
-    nested_attrs[1] = nested_attrs[0] != NULL ? nla_nest_start(message, family) : NULL;
-    if (nested_attrs[1] != NULL)
-        return message;
-    nlmsg_free(message);
-    return NULL;
-}
-
-static void end_af_spec_message(struct nl_msg *message, struct nlattr *nested_attrs[2])
-{
-    nla_nest_end(message, nested_attrs[1]);
-    nla_nest_end(message, nested_attrs[0]);
-}
-
-static bool append_sysctls(struct nl_msg *message, const struct net_link_sysctls *sysctls)
-{
-    struct nlattr *values = nla_nest_start(message, IFLA_INET_CONF);
-
-    if (values == NULL || nla_put_u32(message, IPV4_DEVCONF_ARP_IGNORE, sysctls->arp_ignore) < 0 ||
-        nla_put_u32(message, IPV4_DEVCONF_ARP_ANNOUNCE, sysctls->arp_announce) < 0)
-        return false;
-    if (sysctls->rp_filter != 0 &&
-        nla_put_u32(message, IPV4_DEVCONF_RP_FILTER, sysctls->rp_filter) < 0)
-        return false;
-    nla_nest_end(message, values);
-    return true;
+    return net_netlink_send_and_wait(
+        socket, net_netlink_new_request(RTM_SETLINK, 0, &header, sizeof(header)), true);
 }
 
 /* Sets arp_ignore and arp_announce on an interface, and rp_filter if its value is not 0. */
-static int set_link_sysctls(struct link_request_socket *requester, uint32_t ifindex,
+static int set_link_sysctls(struct nl_sock *socket, uint32_t ifindex,
                             const struct net_link_sysctls *sysctls)
 {
-    struct nlattr *nested_attrs[2];
-    struct nl_msg *message = begin_af_spec_message(ifindex, AF_INET, nested_attrs);
-    const bool is_complete = message != NULL && append_sysctls(message, sysctls);
+    const struct net_netlink_sysctl values[] = {
+        {IPV4_DEVCONF_ARP_IGNORE, sysctls->arp_ignore},
+        {IPV4_DEVCONF_ARP_ANNOUNCE, sysctls->arp_announce},
+        {IPV4_DEVCONF_RP_FILTER, sysctls->rp_filter},
+    };
+    struct nl_msg *message = new_link_message(RTM_SETLINK, 0, ifindex);
+    const bool is_complete =
+        message != NULL &&
+        net_netlink_put_ipv4_sysctls(message, values, sysctls->rp_filter != 0 ? 3 : 2);
 
-    if (is_complete)
-        end_af_spec_message(message, nested_attrs);
-    return net_netlink_send_and_wait(requester->socket, message, is_complete);
+    return net_netlink_send_and_wait(socket, message, is_complete);
 }
 
 /*
  * Disables automatic IPv6 addresses. The kernel then also omits the route to link-local neighbours.
  */
-static int disable_ipv6_address_generation(struct link_request_socket *requester, uint32_t ifindex)
+static int disable_ipv6_address_generation(struct nl_sock *socket, uint32_t ifindex)
 {
-    struct nlattr *nested_attrs[2];
-    struct nl_msg *message = begin_af_spec_message(ifindex, AF_INET6, nested_attrs);
-    const bool is_complete = message != NULL && nla_put_u8(message, IFLA_INET6_ADDR_GEN_MODE,
-                                                           IN6_ADDR_GEN_MODE_NONE) == 0;
+    struct nl_msg *message = new_link_message(RTM_SETLINK, 0, ifindex);
+    struct nlattr *af_spec_attr = message != NULL ? nla_nest_start(message, IFLA_AF_SPEC) : NULL;
+    struct nlattr *ipv6_attr = af_spec_attr != NULL ? nla_nest_start(message, AF_INET6) : NULL;
+    const bool is_complete =
+        ipv6_attr != NULL &&
+        nla_put_u8(message, IFLA_INET6_ADDR_GEN_MODE, IN6_ADDR_GEN_MODE_NONE) == 0 &&
+        nla_nest_end(message, ipv6_attr) == 0 && nla_nest_end(message, af_spec_attr) == 0;
 
-    if (is_complete)
-        end_af_spec_message(message, nested_attrs);
-    return net_netlink_send_and_wait(requester->socket, message, is_complete);
+    return net_netlink_send_and_wait(socket, message, is_complete);
 }
 
-/* Adds the route to link-local neighbours (RFC 4291 section 2.5.6) if it is missing. */
 /*
+ * Adds the route to link-local neighbours (RFC 4291 section 2.5.6) if it is missing.
  * Without this route the device could not reply to neighbours' link-local addresses. The kernel
  * removes it when the device is deleted or goes down. Its metric is higher than that of the parent
  * interface's route. NLM_F_REPLACE is not used, because it would replace another device's route.
  */
-static int add_link_local_route(struct link_request_socket *requester, uint32_t ifindex)
+static int add_link_local_route(struct nl_sock *socket, uint32_t ifindex)
 {
     static const uint8_t link_local_prefix[16] = {0xfe, 0x80};
     struct rtmsg header = {.rtm_family = AF_INET6,
@@ -204,13 +126,13 @@ static int add_link_local_route(struct link_request_socket *requester, uint32_t 
                            .rtm_scope = RT_SCOPE_UNIVERSE,
                            .rtm_type = RTN_UNICAST};
     struct nl_msg *message =
-        nlmsg_alloc_simple(RTM_NEWROUTE, NLM_F_REQUEST | NLM_F_ACK | NLM_F_CREATE);
+        net_netlink_new_request(RTM_NEWROUTE, NLM_F_CREATE, &header, sizeof(header));
     const bool is_complete =
-        message != NULL && nlmsg_append(message, &header, sizeof(header), NLMSG_ALIGNTO) == 0 &&
+        message != NULL &&
         nla_put(message, RTA_DST, sizeof(link_local_prefix), link_local_prefix) == 0 &&
         nla_put_u32(message, RTA_OIF, ifindex) == 0 &&
         nla_put_u32(message, RTA_PRIORITY, LINK_LOCAL_ROUTE_METRIC) == 0;
-    const int r = net_netlink_send_and_wait(requester->socket, message, is_complete);
+    const int r = net_netlink_send_and_wait(socket, message, is_complete);
 
     return r == -EEXIST ? 0 : r;
 }
@@ -223,7 +145,7 @@ static int add_link_local_route(struct link_request_socket *requester, uint32_t 
 
 struct net_macvlan_manager {
     struct net_macvlan_params params;
-    struct link_request_socket *requester;
+    struct nl_sock *socket;
     bool needs_reconcile; /* Virtual routers or links have changed since the last reconciliation. */
     /* The current reconciliation round has changed something in the kernel. */
     bool has_changed_kernel_state;
@@ -283,12 +205,12 @@ int net_macvlan_open(const struct net_macvlan_params *params,
         return err_set(err, ENOMEM, "out of memory for virtual MAC addresses");
     manager->params = *params;
     manager->retry_at = MONOTIME_NEVER;
-    int r = file_read_boot_id(manager->boot_id, sizeof(manager->boot_id), err);
+    const int r = file_read_boot_id(manager->boot_id, sizeof(manager->boot_id), err);
     if (r == 0)
-        r = open_request_socket(&manager->requester, err);
-    if (r < 0) {
-        net_macvlan_close(manager);
-        return r;
+        manager->socket = net_netlink_open(NETLINK_ROUTE, RECEIVE_BUFFER_BYTES, err);
+    if (manager->socket == NULL) {
+        free(manager);
+        return r < 0 ? r : -EIO;
     }
     manager->boot_id[strcspn(manager->boot_id, "\n")] = '\0';
     load_sysctls(manager);
@@ -300,7 +222,7 @@ void net_macvlan_close(struct net_macvlan_manager *manager)
 {
     if (manager == NULL)
         return;
-    close_request_socket(manager->requester);
+    net_netlink_close(manager->socket);
     free(manager);
 }
 
@@ -324,7 +246,7 @@ static int set_parent_arp_sysctls(struct net_macvlan_manager *manager,
             return r;
         }
     }
-    const int r = set_link_sysctls(manager->requester, link->ifindex, &required_sysctls);
+    const int r = set_link_sysctls(manager->socket, link->ifindex, &required_sysctls);
     if (r < 0)
         return err_set(err, -r, "cannot set arp_ignore and arp_announce of %s: %s", link->name,
                        strerror(-r));
@@ -352,7 +274,7 @@ static int restore_interface_sysctls(struct net_macvlan_manager *manager,
     if (entry != NULL) {
         const struct net_link_sysctls restored_sysctls = net_saved_sysctls_values_to_restore(
             &saved_entry->original_values, &entry->link.sysctls);
-        const int r = set_link_sysctls(manager->requester, saved_entry->ifindex, &restored_sysctls);
+        const int r = set_link_sysctls(manager->socket, saved_entry->ifindex, &restored_sysctls);
         if (r < 0 && r != -ENODEV)
             return err_set(err, -r, "cannot restore the sysctls of %s: %s", entry->link.name,
                            strerror(-r));
@@ -367,26 +289,22 @@ static int restore_interface_sysctls(struct net_macvlan_manager *manager,
 
 /* Creating, configuring and removing devices. */
 
-static void log_sysctl_failure(struct net_macvlan_manager *manager, const char *path)
-{
-    log_limited(LOG_LEVEL_WARNING, &manager->sysctl_failure_log_limit, NS_PER_S, manager->now,
-                "cannot set a sysctl of the macvlan device for a virtual MAC address" LOG_ID(
-                    "a sysctl of the virtual MAC address's device cannot be set"),
-                "sysctl=%s error=\"%s\"", path, strerror(errno));
-}
-
 static bool write_sysctl(struct net_macvlan_manager *manager, const char *device, const char *name,
                          const char *value)
 {
     char path[128];
 
-    snprintf(path, sizeof(path), "/proc/sys/net/ipv6/conf/%s/%s", device, name);
+    if (strbuf_format_exact(path, sizeof(path), "/proc/sys/net/ipv6/conf/%s/%s", device, name) < 0)
+        return false;
     CLEANUP(cleanup_close) int fd = open(path, O_WRONLY | O_CLOEXEC);
     if (fd < 0 && errno == ENOENT)
         return false; /* The kernel has no IPv6. */
     if (fd >= 0 && write(fd, value, strlen(value)) >= 0)
         return true;
-    log_sysctl_failure(manager, path);
+    log_limited(LOG_LEVEL_WARNING, &manager->sysctl_failure_log_limit, NS_PER_S, manager->now,
+                "cannot set a sysctl of the macvlan device for a virtual MAC address" LOG_ID(
+                    "a sysctl of the virtual MAC address's device cannot be set"),
+                "sysctl=%s error=\"%s\"", path, strerror(errno));
     return false;
 }
 
@@ -432,7 +350,7 @@ static int reconcile_ipv6_settings(struct net_macvlan_manager *manager,
             copy_ipv6_forwarding_from_parent(manager, &device->link, parent);
     if (device->has_link_local_route)
         return 0;
-    const int r = add_link_local_route(manager->requester, device->link.ifindex);
+    const int r = add_link_local_route(manager->socket, device->link.ifindex);
     if (r == 0)
         device->has_link_local_route = true;
     return r;
@@ -445,16 +363,16 @@ static int configure_device(struct net_macvlan_manager *manager,
     const struct net_link_sysctls sysctls = {.arp_ignore = NET_VMAC_DEVICE_ARP_IGNORE,
                                              .rp_filter = NET_VMAC_DEVICE_RP_FILTER};
     const bool is_down = net_vmac_device_state(device) == NET_VMAC_DEVICE_DOWN;
-    int r = set_link_sysctls(manager->requester, device->ifindex, &sysctls);
+    int r = set_link_sysctls(manager->socket, device->ifindex, &sysctls);
 
     if (r == 0 && is_down) {
         set_ipv6_sysctls(manager, desired_state, device, parent);
-        r = disable_ipv6_address_generation(manager->requester, device->ifindex);
+        r = disable_ipv6_address_generation(manager->socket, device->ifindex);
         if (r < 0 && desired_state->family != AF_INET6)
             r = 0; /* Ignore the error for an IPv4 device, because the kernel may have no IPv6. */
     }
     if (r == 0 && is_down)
-        r = set_link_up(manager->requester, device->ifindex);
+        r = set_link_up(manager->socket, device->ifindex);
     return r;
 }
 
@@ -462,14 +380,14 @@ static int create_device(struct net_macvlan_manager *manager,
                          const struct net_address_desired_state *desired_state,
                          const struct net_link_info *parent, struct err *err)
 {
-    struct macvlan_spec device = {.parent_ifindex = parent->ifindex};
+    struct net_link_info device = {.parent_ifindex = parent->ifindex};
 
     if (!net_vmac_device_format_name(desired_state->family, desired_state->vrid, parent->ifindex,
                                      device.name))
         return err_set(err, ENAMETOOLONG, "cannot derive a name for the macvlan device on %s",
                        parent->name);
     net_message_get_virtual_mac(desired_state->family, desired_state->vrid, device.mac);
-    const int r = create_macvlan_link(manager->requester, &device);
+    const int r = create_macvlan_link(manager->socket, &device);
     if (r < 0)
         return err_set(err, -r, "cannot create %s on %s: %s", device.name, parent->name,
                        strerror(-r));
@@ -525,7 +443,8 @@ static bool is_device_in_use(const struct net_state *state, const struct net_lin
 static int remove_device(struct net_macvlan_manager *manager, const struct net_link_info *link,
                          struct err *err)
 {
-    const int r = remove_link(manager->requester, link->ifindex);
+    const int r = net_netlink_send_and_wait(manager->socket,
+                                            new_link_message(RTM_DELLINK, 0, link->ifindex), true);
 
     if (r < 0 && r != -ENODEV)
         return err_set(err, -r, "cannot remove %s: %s", link->name, strerror(-r));
@@ -597,18 +516,13 @@ void net_macvlan_request_reconcile(struct net_macvlan_manager *manager)
     manager->needs_reconcile = true;
 }
 
-static void log_failure(struct net_macvlan_manager *manager, const struct err *err)
+static struct monotime log_and_get_retry_time(struct net_macvlan_manager *manager,
+                                              const struct err *err)
 {
     log_limited(LOG_LEVEL_ERR, &manager->failure_log_limit, NS_PER_S, manager->now,
                 "cannot configure a virtual MAC address, retrying" LOG_ID(
                     "a virtual MAC address is not as wanted, trying again"),
                 "reason=\"%s\"", err->text);
-}
-
-static struct monotime log_and_get_retry_time(struct net_macvlan_manager *manager,
-                                              const struct err *err)
-{
-    log_failure(manager, err);
     return monotime_add(manager->now, RETRY_DELAY_NS);
 }
 
