@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/utsname.h>
 
+#include "base/cleanup.h"
 #include "base/log.h"
 #include "base/os/process.h"
 #include "vrrp/net/address/announce.h"
@@ -24,6 +25,15 @@
 
 #define CHANGE_LOG_INTERVAL_NS      NS_PER_S
 #define MISSING_TAG_LOG_INTERVAL_NS (60 * 60 * NS_PER_S)
+
+struct net_status_reporter {
+    struct net_status_sink sink;
+    /* The MAC address list that was last sent, and the link table's change count at that time. */
+    struct net_macs last_sent_macs;
+    uint32_t links_change_count;
+    struct log_limit failure_log_limit, readded_log_limit, leftover_log_limit, send_error_log_limit,
+        missing_tag_log_limit;
+};
 
 static struct net_status build_status(const struct net_state *state,
                                       struct net_desired_router *router, struct monotime now)
@@ -150,20 +160,6 @@ static void send_changed_statuses(struct net_status_reporter *reporter, struct n
         send_status(reporter, state, &state->desired.routers[i], include_counters, now);
 }
 
-/* Sends the most recent status of every interface and virtual router to `status_sink`. */
-static void send_status_snapshot(const struct net_status_reporter *reporter,
-                                 const struct net_state *state,
-                                 const struct net_status_sink *status_sink)
-{
-    status_sink->send(status_sink->owner, &net_message_mac_addresses, &reporter->last_sent_macs);
-    for (size_t i = 0; i < state->desired.interface_count; i++)
-        status_sink->send(status_sink->owner, &net_message_link_status,
-                          &state->desired.interfaces[i].last_sent_status);
-    for (size_t i = 0; i < state->desired.router_count; i++)
-        status_sink->send(status_sink->owner, &net_message_address_status,
-                          &state->desired.routers[i].last_sent_status);
-}
-
 /*
  * Logs that an address was added repeatedly, but the kernel still reports it without the route
  * metric that identifies regha's addresses.
@@ -216,15 +212,6 @@ static void log_address_change(struct net_status_reporter *reporter,
                     "address=%s index=%u", text, change->ifindex);
 }
 
-/* Logs that a netlink request could not be sent. */
-static void log_send_error(struct net_status_reporter *reporter, int error, struct monotime now)
-{
-    log_limited(LOG_LEVEL_ERR, &reporter->send_error_log_limit, CHANGE_LOG_INTERVAL_NS, now,
-                "cannot send a netlink request, retrying" LOG_ID(
-                    "the kernel cannot be asked, trying again"),
-                "error=\"%s\"", strerror(error));
-}
-
 /*
  * File in which the original sysctl values are saved, so that a restarted regha-net can restore
  * them.
@@ -266,7 +253,7 @@ struct net_address_manager {
     struct log_limit memory_log_limit;
 };
 
-static void run_reconcile_pass(struct net_address_manager *addresses, struct monotime now);
+static void run_reconcile_pass(void *owner, struct monotime now);
 
 /* Handling of link and address events from the kernel. */
 
@@ -380,11 +367,6 @@ static void handle_dump_end(void *owner)
     addresses->has_unreported_changes = true;
 }
 
-static void handle_netlink_drained(void *owner, struct monotime now)
-{
-    run_reconcile_pass(owner, now);
-}
-
 static void read_netlink_events(void *owner)
 {
     struct net_address_manager *addresses = owner;
@@ -471,7 +453,11 @@ static bool apply_address_changes(struct net_address_manager *addresses,
                                                           count - i, addresses->now);
 
         if (sent_count < 0) {
-            log_send_error(&addresses->reporter, -sent_count, addresses->now);
+            log_limited(LOG_LEVEL_ERR, &addresses->reporter.send_error_log_limit,
+                        CHANGE_LOG_INTERVAL_NS, addresses->now,
+                        "cannot send a netlink request, retrying" LOG_ID(
+                            "the kernel cannot be asked, trying again"),
+                        "error=\"%s\"", strerror(-sent_count));
             return false;
         }
         i += (size_t)sent_count;
@@ -568,8 +554,9 @@ static void handle_self_fencing_change(void *owner, struct monotime now)
  * Brings addresses, announcements and self-fencing rules up to date. It runs after every event;
  * addresses.h lists the steps.
  */
-static void run_reconcile_pass(struct net_address_manager *addresses, struct monotime now)
+static void run_reconcile_pass(void *owner, struct monotime now)
 {
+    struct net_address_manager *addresses = owner;
     const bool had_change_backlog = addresses->has_change_backlog;
 
     if (addresses->is_shut_down)
@@ -606,7 +593,7 @@ static int open_submodules(struct net_address_manager *addresses, struct monotim
     const struct net_address_requester_params request_params = {.owner = addresses,
                                                                 .on_reply = handle_netlink_reply,
                                                                 .on_all_replies_received =
-                                                                    handle_netlink_drained};
+                                                                    run_reconcile_pass};
     const struct net_observer_params observer_params = {
         .owner = addresses,
         .on_link_change = handle_link_event,
@@ -614,7 +601,7 @@ static int open_submodules(struct net_address_manager *addresses, struct monotim
         .on_ipv6_forwarding_change = handle_ipv6_forwarding_event,
         .on_dump_begin = handle_dump_begin,
         .on_dump_end = handle_dump_end,
-        .on_all_events_read = handle_netlink_drained,
+        .on_all_events_read = run_reconcile_pass,
     };
     const struct net_self_fencing_params fencing_params = {.state = &addresses->state,
                                                            .owner = addresses,
@@ -680,7 +667,7 @@ void net_addresses_free(struct net_address_manager *addresses)
     net_macvlan_close(addresses->macvlan_manager);
     net_stale_clients_close(addresses->stale_client_tracker);
     net_address_requester_close(addresses->netlink_requester);
-    net_announce_close(&addresses->announcer);
+    cleanup_close(&addresses->announcer.fd);
     net_desired_fini(&addresses->state.desired);
     net_link_free_table(&addresses->state.links);
     free(addresses->state.observed_addresses.entries);
@@ -746,7 +733,16 @@ void net_addresses_handle_disconnect(struct net_address_manager *addresses, stru
 void net_addresses_send_snapshot(struct net_address_manager *addresses,
                                  const struct net_status_sink *status_sink)
 {
-    send_status_snapshot(&addresses->reporter, &addresses->state, status_sink);
+    const struct net_desired_state *desired = &addresses->state.desired;
+
+    status_sink->send(status_sink->owner, &net_message_mac_addresses,
+                      &addresses->reporter.last_sent_macs);
+    for (size_t i = 0; i < desired->interface_count; i++)
+        status_sink->send(status_sink->owner, &net_message_link_status,
+                          &desired->interfaces[i].last_sent_status);
+    for (size_t i = 0; i < desired->router_count; i++)
+        status_sink->send(status_sink->owner, &net_message_address_status,
+                          &desired->routers[i].last_sent_status);
 }
 
 void net_addresses_report_counters(struct net_address_manager *addresses, struct monotime now)

@@ -39,15 +39,6 @@ struct net_status_sink {
     void (*send)(void *owner, const struct wire_layout *layout, const void *state);
 };
 
-struct net_status_reporter {
-    struct net_status_sink sink;
-    /* The MAC address list that was last sent, and the link table's change count at that time. */
-    struct net_macs last_sent_macs;
-    uint32_t links_change_count;
-    struct log_limit failure_log_limit, readded_log_limit, leftover_log_limit, send_error_log_limit,
-        missing_tag_log_limit;
-};
-
 struct net_address_manager;
 
 /* Summary for the status line that systemctl shows. */

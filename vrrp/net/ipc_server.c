@@ -71,15 +71,7 @@ static void send_status_to_client(void *owner, const struct wire_layout *layout,
     (void)channel_send(owner, layout, state, -1);
 }
 
-static void send_breaker_status(void *owner, const struct net_breaker_status *status)
-{
-    const struct net_ipc_server *server = owner;
-
-    if (server->reghad_connection != NULL)
-        (void)channel_send(server->reghad_connection, &net_message_breaker_status, status, -1);
-}
-
-static void send_lb_message(void *owner, const struct wire_layout *layout, const void *message)
+static void send_to_reghad(void *owner, const struct wire_layout *layout, const void *message)
 {
     const struct net_ipc_server *server = owner;
 
@@ -98,18 +90,16 @@ static void handle_connected(void *owner, struct channel_peer *peer)
     net_addresses_send_snapshot(server->addresses, &client_sink);
     if (channel_peer_get_uid(peer) == server->params.reghad_uid) {
         server->reghad_connection = peer;
-        send_breaker_status(server, net_breaker_status(server->breaker));
+        send_to_reghad(server, &net_message_breaker_status, net_breaker_status(server->breaker));
     }
 }
 
-static bool may_set_addresses(const struct net_ipc_server *server, uid_t uid)
+/* Whether the client runs as `uid`, as root or as regha-net's own user. */
+static bool may_act_as(const struct channel_peer *peer, uid_t uid)
 {
-    return uid == server->params.vrrp_uid || uid == 0 || uid == geteuid();
-}
+    const uid_t peer_uid = channel_peer_get_uid(peer);
 
-static bool may_set_nftables_rules(const struct net_ipc_server *server, uid_t uid)
-{
-    return uid == server->params.reghad_uid || uid == 0 || uid == geteuid();
+    return peer_uid == uid || peer_uid == 0 || peer_uid == geteuid();
 }
 
 /*
@@ -135,56 +125,43 @@ static void log_rejected_desired_states(struct net_ipc_server *server,
  */
 static bool is_breaker_desired_state(const struct net_ipc_server *server,
                                      const struct channel_peer *peer,
-                                     const struct channel_desired_state *received_desired_states)
+                                     const struct channel_desired_state *received)
 {
-    if (received_desired_states->count == 0)
+    if (received->count == 0)
         return channel_peer_get_uid(peer) == server->params.reghad_uid;
-    return received_desired_states->messages[0].layout == &net_message_breaker_desired_state;
+    return received->messages[0].layout == &net_message_breaker_desired_state;
 }
 
-static void
-handle_breaker_desired_state(struct net_ipc_server *server, struct channel_peer *peer,
-                             const struct channel_desired_state *received_desired_states,
-                             struct monotime now)
+static void handle_breaker_desired_state(struct net_ipc_server *server, struct channel_peer *peer,
+                                         const struct channel_desired_state *received,
+                                         struct monotime now)
 {
     static const struct net_breaker_desired_state empty_desired_state;
 
-    if (!may_set_nftables_rules(server, channel_peer_get_uid(peer)) ||
-        received_desired_states->count > 1) {
+    if (!may_act_as(peer, server->params.reghad_uid) || received->count > 1) {
         log_rejected_desired_states(
             server, peer,
             "only reghad may configure the circuit breaker, with one message at a time", now);
         return;
     }
     server->reghad_connection = peer;
-    net_breaker_set_desired_state(server->breaker,
-                                  received_desired_states->count == 1
-                                      ? received_desired_states->messages[0].value
-                                      : &empty_desired_state,
-                                  now);
+    net_breaker_set_desired_state(
+        server->breaker, received->count == 1 ? received->messages[0].value : &empty_desired_state,
+        now);
 }
 
-static bool is_syn_hold_desired_state(const struct channel_desired_state *received_desired_states)
-{
-    return received_desired_states->count > 0 &&
-           received_desired_states->messages[0].layout == &net_message_syn_hold_desired_state;
-}
-
-static void
-handle_syn_hold_desired_state(struct net_ipc_server *server, struct channel_peer *peer,
-                              const struct channel_desired_state *received_desired_states,
-                              struct monotime now)
+static void handle_syn_hold_desired_state(struct net_ipc_server *server, struct channel_peer *peer,
+                                          const struct channel_desired_state *received,
+                                          struct monotime now)
 {
     struct net_syn_hold_status status;
 
-    if (!may_set_nftables_rules(server, channel_peer_get_uid(peer)) ||
-        received_desired_states->count > 1) {
+    if (!may_act_as(peer, server->params.reghad_uid) || received->count > 1) {
         log_rejected_desired_states(
             server, peer, "only reghad may hold back connections, with one message at a time", now);
         return;
     }
-    net_syn_hold_set_desired_state(server->syn_hold, received_desired_states->messages[0].value,
-                                   now, &status);
+    net_syn_hold_set_desired_state(server->syn_hold, received->messages[0].value, now, &status);
     (void)channel_send(peer, &net_message_syn_hold_status, &status, -1);
 }
 
@@ -192,7 +169,7 @@ static void handle_lb_desired_states(struct net_ipc_server *server, struct chann
                                      const struct net_lb_desired_states *lb_ports,
                                      struct monotime now)
 {
-    if (!may_set_nftables_rules(server, channel_peer_get_uid(peer))) {
+    if (!may_act_as(peer, server->params.reghad_uid)) {
         log_rejected_desired_states(server, peer, "only reghad may configure load-balanced ports",
                                     now);
         return;
@@ -201,54 +178,52 @@ static void handle_lb_desired_states(struct net_ipc_server *server, struct chann
     net_lb_set_desired_states(server->load_balancer, lb_ports, now);
 }
 
-static bool
-has_only_address_desired_states(const struct channel_desired_state *received_desired_states)
+static bool has_only_address_desired_states(const struct channel_desired_state *received)
 {
-    for (size_t i = 0; i < received_desired_states->count; i++)
-        if (received_desired_states->messages[i].layout != &net_message_address_desired_state)
+    for (size_t i = 0; i < received->count; i++)
+        if (received->messages[i].layout != &net_message_address_desired_state)
             return false;
-    return received_desired_states->count <= MESSAGES_PER_UPDATE_MAX;
+    return received->count <= MESSAGES_PER_UPDATE_MAX;
 }
 
 static void handle_desired_states(void *owner, struct channel_peer *peer,
-                                  const struct channel_desired_state *received_desired_states,
-                                  struct monotime now)
+                                  const struct channel_desired_state *received, struct monotime now)
 {
     struct net_ipc_server *server = owner;
     const struct net_address_desired_state *address_desired_states[MESSAGES_PER_UPDATE_MAX];
-    const struct net_desired_update update = {address_desired_states,
-                                              received_desired_states->count,
-                                              received_desired_states->is_partial};
+    const struct net_desired_update update = {address_desired_states, received->count,
+                                              received->is_partial};
     struct net_lb_desired_states lb_ports;
     struct err err;
 
-    if (net_message_extract_lb_desired_states(received_desired_states, &lb_ports)) {
+    if (net_message_extract_lb_desired_states(received, &lb_ports)) {
         handle_lb_desired_states(server, peer, &lb_ports, now);
         return;
     }
-    if (is_breaker_desired_state(server, peer, received_desired_states)) {
-        handle_breaker_desired_state(server, peer, received_desired_states, now);
+    if (is_breaker_desired_state(server, peer, received)) {
+        handle_breaker_desired_state(server, peer, received, now);
         return;
     }
-    if (is_syn_hold_desired_state(received_desired_states)) {
-        handle_syn_hold_desired_state(server, peer, received_desired_states, now);
+    if (received->count > 0 &&
+        received->messages[0].layout == &net_message_syn_hold_desired_state) {
+        handle_syn_hold_desired_state(server, peer, received, now);
         return;
     }
-    if (!may_set_addresses(server, channel_peer_get_uid(peer))) {
+    if (!may_act_as(peer, server->params.vrrp_uid)) {
         log_rejected_desired_states(server, peer, "this user has read-only access", now);
         return;
     }
-    if (received_desired_states->count == 0 && received_desired_states->is_partial) {
+    if (received->count == 0 && received->is_partial) {
         net_addresses_record_keepalive(server->addresses, now);
         return;
     }
-    if (!has_only_address_desired_states(received_desired_states)) {
+    if (!has_only_address_desired_states(received)) {
         log_rejected_desired_states(server, peer,
                                     "too many messages, or messages of different types", now);
         return;
     }
-    for (size_t i = 0; i < received_desired_states->count; i++)
-        address_desired_states[i] = received_desired_states->messages[i].value;
+    for (size_t i = 0; i < received->count; i++)
+        address_desired_states[i] = received->messages[i].value;
     if (net_addresses_set_desired_states(server->addresses, &update, now, &err) < 0) {
         log_rejected_desired_states(server, peer, err.text, now);
         return;
@@ -346,7 +321,7 @@ static int open_load_balancer(struct net_ipc_server *server, struct err *err)
         .state = net_addresses_get_state(server->addresses),
         .health_probe_uid = server->params.reghad_uid,
         .owner = server,
-        .send_message = send_lb_message,
+        .send_message = send_to_reghad,
     };
 
     return net_lb_open(server->loop, &params, &server->load_balancer, err);
@@ -363,7 +338,7 @@ int net_ipc_server_open(struct loop *loop, const struct net_ipc_server_params *p
     const struct net_breaker_params breaker_params = {
         .exempt_uid = params->reghad_uid,
         .owner = server,
-        .on_status_change = send_breaker_status,
+        .send_message = send_to_reghad,
     };
     server->params = *params;
     server->loop = loop;

@@ -49,13 +49,9 @@ int net_announce_open(struct net_announcer *announcer, struct err *err)
     return 0;
 }
 
-void net_announce_close(struct net_announcer *announcer)
-{
-    cleanup_close_and_reset(&announcer->fd);
-}
-
-void net_announce_restart_for_router(struct net_state *state,
-                                     const struct net_desired_router *router, struct monotime now)
+/* Restarts the schedule of each address of the virtual router that is present on this host. */
+static void restart_for_router(struct net_state *state, const struct net_desired_router *router,
+                               struct monotime now)
 {
     for (size_t i = router->first_address_index;
          i < router->first_address_index + router->desired_state.address_count; i++)
@@ -81,7 +77,7 @@ void net_announce_restart_on_interface(struct net_state *state, const char *inte
 {
     for (size_t i = 0; i < state->desired.router_count; i++)
         if (is_router_on_interface(state, &state->desired.routers[i].desired_state, interface))
-            net_announce_restart_for_router(state, &state->desired.routers[i], now);
+            restart_for_router(state, &state->desired.routers[i], now);
 }
 
 /*
@@ -96,7 +92,7 @@ void net_announce_restart_requested_schedules(struct net_state *state, struct mo
         if (router->needs_announce ||
             (router->desired_state.address_count > 0 &&
              !state->desired.announce_schedules[router->first_address_index].is_running))
-            net_announce_restart_for_router(state, router, now);
+            restart_for_router(state, router, now);
     }
 }
 

@@ -31,14 +31,6 @@ struct net_announcer {
 };
 
 int net_announce_open(struct net_announcer *announcer, struct err *err);
-void net_announce_close(struct net_announcer *announcer);
-
-/*
- * Restarts the announcement schedule of each address of one virtual router that is present on this
- * host.
- */
-void net_announce_restart_for_router(struct net_state *state,
-                                     const struct net_desired_router *router, struct monotime now);
 
 /* Restarts the announcement schedules of all virtual routers on an interface. */
 void net_announce_restart_on_interface(struct net_state *state, const char *interface,

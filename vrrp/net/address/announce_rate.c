@@ -3,21 +3,13 @@
 
 #include "base/macro.h"
 
-/* Returns the time from which the bucket has a token: `ns_per_token` after it was last empty. */
-static struct monotime compute_next_token_time(const struct net_announce_token_bucket *bucket,
-                                               int64_t ns_per_token)
-{
-    return monotime_add(bucket->empty_at, ns_per_token);
-}
-
 static void consume_token(struct net_announce_token_bucket *bucket, int64_t ns_per_token,
                           int64_t bucket_capacity, struct monotime now)
 {
     const struct monotime earliest_empty_at = monotime_add(now, -bucket_capacity * ns_per_token);
 
-    if (bucket->empty_at.ns < earliest_empty_at.ns)
-        bucket->empty_at = earliest_empty_at;
-    bucket->empty_at = monotime_add(bucket->empty_at, ns_per_token);
+    bucket->empty_at =
+        monotime_add(monotime_max(bucket->empty_at, earliest_empty_at), ns_per_token);
 }
 
 void net_announce_rate_start_schedule(struct net_announce_schedule *schedule,
@@ -96,11 +88,11 @@ struct monotime net_announce_rate_next_send_time(const struct net_announce_sched
     if (!schedule->is_running)
         return MONOTIME_NEVER;
 
+    /* A bucket has a token when the time per token has passed since it was last empty. */
     const struct monotime next_token_at =
-        schedule->sent_count == 0
-            ? compute_next_token_time(&limits->initial_bucket,
-                                      NS_PER_S / NET_ANNOUNCE_INITIAL_FRAMES_PER_S)
-            : compute_next_token_time(&limits->repeat_bucket,
-                                      NS_PER_S / NET_ANNOUNCE_REPEAT_FRAMES_PER_S);
+        schedule->sent_count == 0 ? monotime_add(limits->initial_bucket.empty_at,
+                                                 NS_PER_S / NET_ANNOUNCE_INITIAL_FRAMES_PER_S)
+                                  : monotime_add(limits->repeat_bucket.empty_at,
+                                                 NS_PER_S / NET_ANNOUNCE_REPEAT_FRAMES_PER_S);
     return monotime_max(next_token_at, schedule->due_at);
 }

@@ -62,7 +62,8 @@ static void report_status(struct net_breaker *breaker, struct monotime now)
     if (memcmp(&breaker->status, &breaker->last_sent_status, sizeof(breaker->status)) == 0)
         return;
     breaker->last_sent_status = breaker->status;
-    breaker->params.on_status_change(breaker->params.owner, &breaker->last_sent_status);
+    breaker->params.send_message(breaker->params.owner, &net_message_breaker_status,
+                                 &breaker->last_sent_status);
 }
 
 /* Matches a connection from this host to the peer, or from the peer to the same port here. */

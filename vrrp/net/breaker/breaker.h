@@ -36,7 +36,8 @@ struct nl_sock;
 struct net_breaker_params {
     uid_t exempt_uid; /* reghad's user, whose connections are never reset. */
     void *owner;
-    void (*on_status_change)(void *owner, const struct net_breaker_status *status);
+    /* Sends a changed net_breaker_status to reghad. */
+    void (*send_message)(void *owner, const struct wire_layout *layout, const void *message);
 };
 
 int net_breaker_open(struct loop *loop, const struct net_breaker_params *params,

@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "base/log.h"
+#include "base/macro.h"
 #include "vrrp/net/clients/challenge_ack.h"
 #include "vrrp/net/message.h"
 #include "vrrp/net/netlink/sockets.h"
@@ -62,7 +63,7 @@ struct net_stale_clients {
     struct address_move address_moves[ADDRESS_MOVES_MAX];
     size_t address_move_count;
     uint32_t sequence;
-    struct connection_list ipv4_connections, ipv6_connections;
+    struct connection_list connections[2]; /* IPv4 and IPv6. */
     /* Attempts to reset the stale connections since an address last moved. */
     unsigned reset_attempt_count;
     struct loop_timer reset_timer;
@@ -118,9 +119,8 @@ static bool has_address_moved(const struct net_stale_clients *clients,
 static void collect_stale_connection(void *owner, const struct net_socket *socket)
 {
     struct net_stale_clients *clients = owner;
-    struct connection_list *connections = socket->local_address.family == AF_INET6
-                                              ? &clients->ipv6_connections
-                                              : &clients->ipv4_connections;
+    struct connection_list *connections =
+        &clients->connections[socket->local_address.family == AF_INET6];
 
     if (connections->count == STALE_CONNECTIONS_MAX)
         return;
@@ -146,11 +146,10 @@ static bool trigger_connection_resets(struct net_stale_clients *clients)
     int error;
 
     sort_and_deduplicate_moves(clients);
-    clients->ipv4_connections.count = clients->ipv6_connections.count = 0;
+    clients->connections[0].count = clients->connections[1].count = 0;
     const int r =
         net_sockets_for_each(NET_SOCKETS_OPEN_OR_CLOSING, collect_stale_connection, clients);
-    const size_t connection_count =
-        clients->ipv4_connections.count + clients->ipv6_connections.count;
+    const size_t connection_count = clients->connections[0].count + clients->connections[1].count;
     if (r < 0)
         log_warning(
             "cannot reset local connections to a VIP that moved; they stay open until their TCP keepalive" LOG_ID(
@@ -162,12 +161,10 @@ static bool trigger_connection_resets(struct net_stale_clients *clients)
                  "connections=%zu", connection_count);
     clients->reset_attempt_count++;
     /* Errors are ignored: without a route to the clients nothing more can be done. */
-    (void)net_challenge_ack_send_spoofed_syn_acks(&clients->raw_sockets,
-                                                  clients->ipv4_connections.items,
-                                                  clients->ipv4_connections.count, &error);
-    (void)net_challenge_ack_send_spoofed_syn_acks(&clients->raw_sockets,
-                                                  clients->ipv6_connections.items,
-                                                  clients->ipv6_connections.count, &error);
+    for (size_t i = 0; i < ARRAY_SIZE(clients->connections); i++)
+        (void)net_challenge_ack_send_spoofed_syn_acks(&clients->raw_sockets,
+                                                      clients->connections[i].items,
+                                                      clients->connections[i].count, &error);
     return connection_count > 0;
 }
 

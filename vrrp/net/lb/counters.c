@@ -3,6 +3,8 @@
 
 #include <stdio.h>
 
+#include "base/strbuf.h"
+
 #define COUNTER_NAME_BYTES 48
 
 enum unit { PACKETS, BYTES };
@@ -17,7 +19,8 @@ static uint64_t read_increase(const struct net_lb_table *table, uint32_t port_id
     struct net_nft_query_counter counter;
     char name[COUNTER_NAME_BYTES];
 
-    snprintf(name, sizeof(name), "%s_%08x", name_prefix, port_id);
+    if (strbuf_format_exact(name, sizeof(name), "%s_%08x", name_prefix, port_id) < 0)
+        return 0;
     const struct net_nft_object_id counter_id = net_lb_table_object_id(table, name);
     if (net_nft_query_counter(table->query_socket, &counter_id, &counter) < 0)
         return 0;
