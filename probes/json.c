@@ -59,9 +59,9 @@ static const char *get_value_text(json_object *json)
     return json_object_to_json_string_ext(json, JSON_C_TO_STRING_PLAIN);
 }
 
-enum probe_json_result probe_json_check_value(const char *body, size_t bytes,
-                                              const struct probe_expected_response *expectation,
-                                              char ret_found_value[PROBE_JSON_VALUE_TEXT_BYTES])
+enum probe_http_body_check probe_json_check_value(const char *body, size_t bytes,
+                                                  const struct probe_expected_response *expectation,
+                                                  char ret_found_value[PROBE_JSON_VALUE_TEXT_BYTES])
 {
     json_object *found_value = NULL;
     const char *text;
@@ -70,14 +70,14 @@ enum probe_json_result probe_json_check_value(const char *body, size_t bytes,
     CLEANUP(cleanup_json)
     json_object *json = parse_body(body, bytes);
     if (json == NULL)
-        return PROBE_JSON_INVALID;
+        return PROBE_HTTP_BODY_INVALID_JSON;
     if (json_pointer_get(json, expectation->json_pointer, &found_value) < 0)
-        return PROBE_JSON_VALUE_MISSING;
+        return PROBE_HTTP_BODY_JSON_MEMBER_MISSING;
     text = get_value_text(found_value);
     copy_printable(text, ret_found_value);
     return expectation->json_value[0] == '\0' || strcmp(text, expectation->json_value) == 0
-               ? PROBE_JSON_MATCH
-               : PROBE_JSON_MISMATCH;
+               ? PROBE_HTTP_BODY_MATCHES
+               : PROBE_HTTP_BODY_JSON_VALUE_MISMATCH;
 }
 
 /* Returns the value of a string member, or "" if it is missing or not a string. */
@@ -140,7 +140,7 @@ static void append_unhealthy_component(char *text, json_object *component)
         (void)snprintf(text, free_bytes, "%.*s (%.40s)", name_length_max, name, error);
 }
 
-enum probe_json_result
+enum probe_http_body_check
 probe_json_check_harbor_health(const char *body, size_t bytes, const struct probe_params *params,
                                char ret_unhealthy_names[PROBE_JSON_VALUE_TEXT_BYTES])
 {
@@ -152,16 +152,16 @@ probe_json_check_harbor_health(const char *body, size_t bytes, const struct prob
     CLEANUP(cleanup_json)
     json_object *json = parse_body(body, bytes);
     if (json == NULL)
-        return PROBE_JSON_INVALID;
+        return PROBE_HTTP_BODY_INVALID_JSON;
     if (!json_object_is_type(json, json_type_object) ||
         !json_object_object_get_ex(json, "components", &components) ||
         !json_object_is_type(components, json_type_array) ||
         json_object_array_length(components) == 0)
-        return PROBE_JSON_VALUE_MISSING;
+        return PROBE_HTTP_BODY_JSON_MEMBER_MISSING;
     missing_component = find_missing_component(components, params);
     copy_printable(missing_component != NULL ? missing_component : "", ret_unhealthy_names);
     if (missing_component != NULL)
-        return PROBE_JSON_VALUE_MISSING;
+        return PROBE_HTTP_BODY_JSON_MEMBER_MISSING;
     for (size_t i = 0; i < json_object_array_length(components) && i < HARBOR_COMPONENTS_MAX; i++) {
         json_object *const component = json_object_array_get_idx(components, i);
 
@@ -170,7 +170,8 @@ probe_json_check_harbor_health(const char *body, size_t bytes, const struct prob
             append_unhealthy_component(unhealthy_names, component);
     }
     copy_printable(unhealthy_names, ret_unhealthy_names);
-    return unhealthy_names[0] == '\0' ? PROBE_JSON_MATCH : PROBE_JSON_MISMATCH;
+    return unhealthy_names[0] == '\0' ? PROBE_HTTP_BODY_MATCHES
+                                      : PROBE_HTTP_BODY_JSON_VALUE_MISMATCH;
 }
 
 /* Checks the b64token syntax of RFC 6750 section 2.1. */

@@ -18,12 +18,14 @@
 #define PROBE_JSON_DIGEST_BYTES       136   /* Large enough for a SHA-512 digest. */
 #define PROBE_JSON_INPUT_BYTES_MAX    65536 /* Longer input is not parsed. */
 
-/* Result of looking up a JSON pointer (RFC 6901). */
-enum probe_json_result {
-    PROBE_JSON_MATCH,
-    PROBE_JSON_INVALID,       /* The body is not valid JSON, or is nested too deeply. */
-    PROBE_JSON_VALUE_MISSING, /* The JSON pointer matches no value in the body. */
-    PROBE_JSON_MISMATCH,
+enum probe_http_body_check {
+    PROBE_HTTP_BODY_MATCHES,  /* The body matches, or there is no condition on it. */
+    PROBE_HTTP_BODY_TOO_LONG, /* The body is longer than the part that is checked. */
+    PROBE_HTTP_BODY_PATTERN_MISMATCH,
+    PROBE_HTTP_BODY_INVALID_JSON,        /* Not valid JSON, or nested too deeply. */
+    PROBE_HTTP_BODY_JSON_MEMBER_MISSING, /* The JSON pointer (RFC 6901) matches no value. */
+    PROBE_HTTP_BODY_JSON_VALUE_MISMATCH,
+    PROBE_HTTP_BODY_CHECK_NO_MEMORY, /* The body could not be checked for lack of memory. */
 };
 
 /*
@@ -32,19 +34,18 @@ enum probe_json_result {
  * `ret_found_value` receives the value, truncated and without control characters, or "" if there is
  * none.
  */
-enum probe_json_result probe_json_check_value(const char *body, size_t bytes,
-                                              const struct probe_expected_response *expectation,
-                                              char ret_found_value[PROBE_JSON_VALUE_TEXT_BYTES]);
+enum probe_http_body_check
+probe_json_check_value(const char *body, size_t bytes,
+                       const struct probe_expected_response *expectation,
+                       char ret_found_value[PROBE_JSON_VALUE_TEXT_BYTES]);
 
 /*
- * Evaluates Harbor's health response. Returns:
- * - PROBE_JSON_MATCH if all components selected by the probe's parameters are healthy.
- * - PROBE_JSON_MISMATCH if some are not; `ret_unhealthy_names` names them, with the error of the
- *   first one.
- * - PROBE_JSON_VALUE_MISSING if a component is not listed; `ret_unhealthy_names` names it, or is ""
- *   if there is no list.
+ * Evaluates Harbor's health response. The body matches if all components that the probe selects are
+ * healthy. `ret_unhealthy_names` receives:
+ * - for a value mismatch, the components that are not, with the error of the first one;
+ * - for a missing member, the component that is not listed, or "" if there is no list.
  */
-enum probe_json_result
+enum probe_http_body_check
 probe_json_check_harbor_health(const char *body, size_t bytes, const struct probe_params *params,
                                char ret_unhealthy_names[PROBE_JSON_VALUE_TEXT_BYTES]);
 

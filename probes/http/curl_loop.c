@@ -153,18 +153,6 @@ static int set_timer(CURLM *multi, long timeout_ms, void *owner)
     return 0;
 }
 
-static int ignore_sigpipe(void)
-{
-    struct sigaction action;
-
-    if (sigaction(SIGPIPE, NULL, &action) < 0)
-        return -errno;
-    if (action.sa_handler != SIG_DFL)
-        return 0;
-    action = (struct sigaction){.sa_handler = SIG_IGN};
-    return sigaction(SIGPIPE, &action, NULL) < 0 ? -errno : 0;
-}
-
 /*
  * libcurl keeps copies of passwords and tokens, so all of its memory is wiped before it is freed.
  */
@@ -192,7 +180,7 @@ int probe_curl_loop_new(struct loop *loop, struct probe_curl_loop **ret_curl_loo
 {
     struct probe_curl_loop *curl_loop;
 
-    if (ignore_sigpipe() < 0)
+    if (sigaction(SIGPIPE, &(struct sigaction){.sa_handler = SIG_IGN}, NULL) < 0)
         return err_set(err, EINVAL, "cannot ignore SIGPIPE");
     if (curl_global_init_mem(CURL_GLOBAL_DEFAULT, malloc, wipe_and_free, wipe_and_realloc, strdup,
                              calloc) != CURLE_OK)
@@ -292,34 +280,4 @@ void probe_curl_loop_remove_transfer(struct probe_curl_loop *curl_loop, void *ea
     curl_loop->now = now;
     multi_handle->transfer_count -=
         curl_multi_remove_handle(multi_handle->multi, easy_handle) == CURLM_OK;
-}
-
-int probe_curl_loop_get_socket(void *easy_handle)
-{
-    curl_socket_t fd = CURL_SOCKET_BAD;
-
-    return curl_easy_getinfo(easy_handle, CURLINFO_ACTIVESOCKET, &fd) == CURLE_OK ? fd : -1;
-}
-
-int probe_curl_loop_send(void *easy_handle, const char *bytes, size_t size)
-{
-    size_t sent_bytes = 0;
-
-    return curl_easy_send(easy_handle, bytes, size, &sent_bytes) == CURLE_OK && sent_bytes == size
-               ? 0
-               : -EIO;
-}
-
-ssize_t probe_curl_loop_receive(void *easy_handle, char *bytes, size_t size)
-{
-    size_t received_bytes = 0;
-
-    switch ((int)curl_easy_recv(easy_handle, bytes, size, &received_bytes)) {
-    case CURLE_OK:
-        return (ssize_t)received_bytes;
-    case CURLE_AGAIN:
-        return -EAGAIN;
-    default:
-        return -EIO;
-    }
 }

@@ -40,18 +40,6 @@ void probe_curl_loop_free(struct probe_curl_loop *curl_loop);
 int probe_curl_loop_add_transfer(struct probe_curl_loop *curl_loop, void *easy_handle,
                                  struct monotime now);
 
-/*
- * Raw I/O on a CURLOPT_CONNECT_ONLY connection. Valid only while the handle is added to the loop.
- */
-int probe_curl_loop_get_socket(void *easy_handle); /* Returns the socket to watch, or -1. */
-/*
- * Sends the whole buffer, which must be small and the first data on the connection. Returns 0 or
- * -EIO.
- */
-int probe_curl_loop_send(void *easy_handle, const char *bytes, size_t size);
-/* Returns the number of bytes received, 0 at end of stream, -EAGAIN or -EIO. */
-ssize_t probe_curl_loop_receive(void *easy_handle, char *bytes, size_t size);
-
 /* Cancels a running transfer, or releases a completed one. */
 void probe_curl_loop_remove_transfer(struct probe_curl_loop *curl_loop, void *easy_handle,
                                      struct monotime now);

@@ -8,6 +8,7 @@
 #include <sys/socket.h>
 
 #include "base/net/curl_options.h"
+#include "base/strbuf.h"
 #include "probes/http/result.h"
 #include "probes/http/tls.h"
 #include "probes/request.h"
@@ -44,9 +45,7 @@ struct probe_http_client {
     bool is_resolving;      /* A name lookup is in progress. */
     bool is_new_connection; /* This request opened a new connection instead of reusing one. */
     int fd;                 /* Most recently opened socket; owned by libcurl. */
-    bool body_truncated;    /* We stopped reading the body on purpose. */
-    bool headers_too_long;  /* The headers exceeded the size limit. */
-    bool out_of_sockets;    /* This process could not open a socket. */
+    struct probe_http_result result; /* What the callbacks have observed of this request. */
     struct probe_reply reply;
     char error_detail[CURL_ERROR_SIZE];
 };
@@ -56,8 +55,8 @@ static size_t receive_header(char *line, size_t item_size, size_t bytes, void *o
     struct probe_http_client *const http = owner;
 
     (void)item_size; /* libcurl always passes an item size of 1. */
-    http->headers_too_long = !probe_reply_add_header(&http->reply, line, bytes);
-    return http->headers_too_long ? 0 : bytes;
+    http->result.headers_too_long = !probe_reply_add_header(&http->reply, line, bytes);
+    return http->result.headers_too_long ? 0 : bytes;
 }
 
 static size_t receive_body(char *chunk, size_t item_size, size_t bytes, void *owner)
@@ -65,8 +64,8 @@ static size_t receive_body(char *chunk, size_t item_size, size_t bytes, void *ow
     struct probe_http_client *const http = owner;
 
     (void)item_size;
-    http->body_truncated = !probe_reply_add_body(&http->reply, chunk, bytes);
-    return http->body_truncated ? 0 : bytes;
+    http->result.body_truncated = !probe_reply_add_body(&http->reply, chunk, bytes);
+    return http->result.body_truncated ? 0 : bytes;
 }
 
 static int handle_dns_lookup_start(void *resolver, void *reserved, void *owner)
@@ -94,24 +93,19 @@ static curl_socket_t open_socket(void *owner, curlsocktype purpose, struct curl_
     if (http->has_abandoned_dns_lookup)
         return CURL_SOCKET_BAD;
     http->fd = socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
-    http->out_of_sockets = http->fd < 0 && errno != EAFNOSUPPORT;
+    http->result.out_of_sockets = http->fd < 0 && errno != EAFNOSUPPORT;
     return http->fd;
 }
 
-static enum probe_transfer_result classify_result(const struct probe_http_client *http, int code)
+static enum probe_transfer_result classify_result(struct probe_http_client *http, int code)
 {
     long error = 0;
 
     curl_easy_getinfo(http->easy, CURLINFO_OS_ERRNO, &error);
-    return probe_http_result_classify(&(struct probe_http_result){
-        .curl_code = code,
-        .connect_errno = (int)error,
-        .detail = http->error_detail,
-        .has_headers = http->reply.header_bytes > 0,
-        .headers_too_long = http->headers_too_long,
-        .body_truncated = http->body_truncated,
-        .out_of_sockets = http->out_of_sockets,
-    });
+    http->result.curl_code = code;
+    http->result.connect_errno = (int)error;
+    http->result.has_headers = http->reply.header_bytes > 0;
+    return probe_http_result_classify(&http->result);
 }
 
 /* Returns 0, or -ENOMEM with the list unchanged. */
@@ -129,7 +123,7 @@ static void set_method(struct probe_http_client *http)
 {
     /* CURLOPT_HTTPGET resets the options of a previous HEAD request. */
     curl_easy_setopt(http->easy, CURLOPT_HTTPGET, 1L);
-    if (http->request.method == PROBE_HTTP_HEAD)
+    if (http->request.method == PROBE_METHOD_HEAD)
         curl_easy_setopt(http->easy, CURLOPT_NOBODY, 1L);
 }
 
@@ -173,8 +167,8 @@ static int set_request_options(struct probe_http_client *http)
 {
     const struct probe_http_request *const request = &http->request;
     const bool is_anonymous_get = request->auth == PROBE_HTTP_AUTH_NONE &&
-                                  request->method == PROBE_HTTP_GET && !request->force_tls_verify &&
-                                  !request->is_third_party_server;
+                                  request->method == PROBE_METHOD_GET &&
+                                  !request->force_tls_verify && !request->is_third_party_server;
 
     if (http->connect_only || (is_anonymous_get && http->last_was_anonymous_get))
         return 0;
@@ -204,7 +198,7 @@ static int prepare_s3_request(struct probe_http_client *http)
     const int r =
         s3_prepare_request(http->easy, config, &http->request.s3_request, &http->s3_headers, &err);
     if (r < 0)
-        (void)snprintf(http->error_detail, sizeof(http->error_detail), "%s", err.text);
+        strbuf_format_message(http->error_detail, sizeof(http->error_detail), "%s", err.text);
     return r;
 }
 
@@ -225,8 +219,8 @@ static int start_transfer(struct probe_http_client *http, struct monotime now)
 {
     int r;
 
-    http->is_resolving = http->is_new_connection = http->body_truncated = http->headers_too_long =
-        http->out_of_sockets = false;
+    http->is_resolving = http->is_new_connection = false;
+    http->result = (struct probe_http_result){.detail = http->error_detail};
     http->error_detail[0] = '\0';
     r = prepare_request(http);
     if (r == 0)

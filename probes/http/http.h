@@ -30,10 +30,7 @@ enum probe_http_auth {
 /* The strings of a request must stay valid until the request has completed or been stopped. */
 struct probe_http_request {
     const char *url;
-    enum probe_http_method {
-        PROBE_HTTP_GET,
-        PROBE_HTTP_HEAD,
-    } method;
+    enum probe_method method;
     enum probe_http_auth auth;
     bool force_tls_verify; /* Verify the server certificate regardless of tls_verify. */
     /*
@@ -85,10 +82,7 @@ char *probe_http_copy_chain(const struct probe_http_client *http);
 /* Wipes a response body that contains a secret. */
 void probe_http_wipe_body(struct probe_http_client *http);
 
-/*
- * Returns the connection of a redis probe, for probe_curl_loop_send(). Valid until the request is
- * stopped.
- */
+/* Returns libcurl's handle for the raw I/O of a redis probe. Valid until the request is stopped. */
 void *probe_http_get_connection(struct probe_http_client *http);
 
 /* Returns libcurl's error message for a failed request, or "". */

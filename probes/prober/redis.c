@@ -6,10 +6,12 @@
  * makes the connection, so names are resolved as for all other probes. Since Redis 6 the unnamed
  * user is called "default". Source: the Redis commands AUTH and PING.
  */
+#include <curl/curl.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "base/strbuf.h"
 #include "probes/credential.h"
 #include "probes/http/http.h"
 #include "probes/prober/prober.h"
@@ -50,16 +52,17 @@ static void handle_reply(struct loop_io *io, unsigned events, struct monotime no
 
     (void)events;
     while (parse_status == PROBE_REDIS_PARSE_INCOMPLETE) {
-        const ssize_t bytes = probe_curl_loop_receive(
-            probe_http_get_connection(redis->connect_client), chunk, sizeof(chunk));
+        size_t bytes = 0;
+        const CURLcode code = curl_easy_recv(probe_http_get_connection(redis->connect_client),
+                                             chunk, sizeof(chunk), &bytes);
 
-        if (bytes == -EAGAIN)
+        if (code == CURLE_AGAIN)
             return;
-        if (bytes <= 0) {
+        if (code != CURLE_OK || bytes == 0) {
             finish_step(redis, PROBE_TRANSFER_CONNECTION_RESET, now);
             return;
         }
-        parse_status = probe_redis_reply_feed(&redis->reply, chunk, (size_t)bytes);
+        parse_status = probe_redis_reply_feed(&redis->reply, chunk, bytes);
     }
     finish_step(redis,
                 parse_status == PROBE_REDIS_PARSE_DONE ? PROBE_TRANSFER_DONE
@@ -73,32 +76,33 @@ static void handle_reply(struct loop_io *io, unsigned events, struct monotime no
  */
 static size_t format_request(const struct redis *redis, char request[REQUEST_BYTES])
 {
-    const struct probe_credential *const credential = &redis->credential;
-    int bytes = 0;
+    const char *const user = redis->credential.user, *const password = redis->credential.password;
+    struct strbuf text = strbuf_from_buffer(request, REQUEST_BYTES);
 
-    if (redis->has_credential && strcmp(credential->user, "default") == 0)
-        bytes = snprintf(request, REQUEST_BYTES, "*2\r\n$4\r\nAUTH\r\n$%zu\r\n%s\r\n",
-                         strlen(credential->password), credential->password);
+    if (redis->has_credential && strcmp(user, "default") == 0)
+        strbuf_add(&text, "*2\r\n$4\r\nAUTH\r\n");
     else if (redis->has_credential)
-        bytes = snprintf(request, REQUEST_BYTES, "*3\r\n$4\r\nAUTH\r\n$%zu\r\n%s\r\n$%zu\r\n%s\r\n",
-                         strlen(credential->user), credential->user, strlen(credential->password),
-                         credential->password);
-    bytes += snprintf(request + bytes, REQUEST_BYTES - (size_t)bytes, "*1\r\n$4\r\nPING\r\n");
-    return (size_t)bytes;
+        strbuf_format(&text, "*3\r\n$4\r\nAUTH\r\n$%zu\r\n%s\r\n", strlen(user), user);
+    if (redis->has_credential)
+        strbuf_format(&text, "$%zu\r\n%s\r\n", strlen(password), password);
+    strbuf_add(&text, "*1\r\n$4\r\nPING\r\n");
+    return text.length;
 }
 
+/* The request is small and the first data on the connection, so it is sent at once. */
 static int send_request(struct redis *redis)
 {
-    void *const connection = probe_http_get_connection(redis->connect_client);
+    CURL *const connection = probe_http_get_connection(redis->connect_client);
     char request[REQUEST_BYTES];
     const size_t bytes = format_request(redis, request);
-    int r = probe_curl_loop_send(connection, request, bytes);
+    size_t sent_bytes = 0;
+    const CURLcode code = curl_easy_send(connection, request, bytes, &sent_bytes);
 
     explicit_bzero(request, sizeof(request));
-    redis->io.fd = probe_curl_loop_get_socket(connection);
-    if (r == 0)
-        r = loop_io_start(redis->prober.loop, &redis->io, LOOP_READ);
-    return r;
+    if (code != CURLE_OK || sent_bytes != bytes ||
+        curl_easy_getinfo(connection, CURLINFO_ACTIVESOCKET, &redis->io.fd) != CURLE_OK)
+        return -EIO;
+    return loop_io_start(redis->prober.loop, &redis->io, LOOP_READ);
 }
 
 /* Called when the connect has succeeded or failed. */
@@ -174,8 +178,7 @@ static void redis_reload_credentials(struct probe_prober *prober)
     if (prober->params->credential_name[0] != '\0' &&
         probe_credential_read(prober->params->credential_name, &redis->credential, &err) == 0)
         redis->has_credential = true;
-    (void)snprintf(redis->credential_error, sizeof(redis->credential_error), "%.*s",
-                   (int)sizeof(redis->credential_error) - 1, err.text);
+    strbuf_format_message(redis->credential_error, sizeof(redis->credential_error), "%s", err.text);
 }
 
 static int redis_open(struct probe_prober *prober)

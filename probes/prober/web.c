@@ -119,18 +119,6 @@ static enum probe_http_body_check match_body_pattern(const struct http_prober *h
     }
 }
 
-static enum probe_http_body_check json_result_to_body_check(enum probe_json_result json)
-{
-    static const enum probe_http_body_check results[] = {
-        [PROBE_JSON_MATCH] = PROBE_HTTP_BODY_MATCHES,
-        [PROBE_JSON_INVALID] = PROBE_HTTP_BODY_INVALID_JSON,
-        [PROBE_JSON_VALUE_MISSING] = PROBE_HTTP_BODY_JSON_MEMBER_MISSING,
-        [PROBE_JSON_MISMATCH] = PROBE_HTTP_BODY_JSON_VALUE_MISMATCH,
-    };
-
-    return results[json];
-}
-
 static enum probe_http_body_check check_http_body(struct http_prober *http,
                                                   const struct probe_reply *reply)
 {
@@ -146,9 +134,8 @@ static enum probe_http_body_check check_http_body(struct http_prober *http,
         return PROBE_HTTP_BODY_TOO_LONG;
     if (body != PROBE_HTTP_BODY_MATCHES || expected->json_pointer[0] == '\0')
         return body;
-    return json_result_to_body_check(probe_json_check_value(reply->body_buffer,
-                                                            reply->body_buffer_used_bytes, expected,
-                                                            http->observation.found_json_value));
+    return probe_json_check_value(reply->body_buffer, reply->body_buffer_used_bytes, expected,
+                                  http->observation.found_json_value);
 }
 
 static enum probe_http_body_check check_harbor_body(struct http_prober *http,
@@ -156,9 +143,8 @@ static enum probe_http_body_check check_harbor_body(struct http_prober *http,
 {
     if (probe_reply_is_body_truncated(reply))
         return PROBE_HTTP_BODY_TOO_LONG;
-    return json_result_to_body_check(
-        probe_json_check_harbor_health(reply->body_buffer, reply->body_buffer_used_bytes,
-                                       http->prober.params, http->observation.found_json_value));
+    return probe_json_check_harbor_health(reply->body_buffer, reply->body_buffer_used_bytes,
+                                          http->prober.params, http->observation.found_json_value);
 }
 
 /*
@@ -346,15 +332,15 @@ static enum probe_http_auth select_auth(const struct http_prober *http)
     return scheme == PROBE_AUTH_SCHEME_BASIC ? PROBE_HTTP_AUTH_BASIC : PROBE_HTTP_AUTH_BEARER;
 }
 
-static enum probe_http_method select_method(const struct http_prober *http)
+static enum probe_method select_method(const struct http_prober *http)
 {
     const struct probe_params *const params = http->prober.params;
 
     if (params->type == PROBE_TYPE_HTTP)
-        return params->method == PROBE_METHOD_HEAD ? PROBE_HTTP_HEAD : PROBE_HTTP_GET;
+        return (enum probe_method)params->method;
     return http->step == PROBE_STEP_REGISTRY_READ && probe_request_reads_blob(params)
-               ? PROBE_HTTP_HEAD
-               : PROBE_HTTP_GET;
+               ? PROBE_METHOD_HEAD
+               : PROBE_METHOD_GET;
 }
 
 /*

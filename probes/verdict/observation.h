@@ -56,16 +56,6 @@ enum probe_http_token_state {
     PROBE_HTTP_TOKEN_VALID,
 };
 
-enum probe_http_body_check {
-    PROBE_HTTP_BODY_MATCHES,  /* The body matches, or there is no condition on it. */
-    PROBE_HTTP_BODY_TOO_LONG, /* The body is longer than the part that is checked. */
-    PROBE_HTTP_BODY_PATTERN_MISMATCH,
-    PROBE_HTTP_BODY_INVALID_JSON,
-    PROBE_HTTP_BODY_JSON_MEMBER_MISSING,
-    PROBE_HTTP_BODY_JSON_VALUE_MISMATCH,
-    PROBE_HTTP_BODY_CHECK_NO_MEMORY, /* The body could not be checked for lack of memory. */
-};
-
 /* The result of reading the test object that an s3 probe has just written. */
 enum probe_read_back {
     PROBE_READ_BACK_INCONCLUSIVE, /* Also if the attempt has not read the object. */

@@ -13,14 +13,14 @@
 #include "base/macro.h"
 #include "probes/json.h"
 
-#define MATCHES   PROBE_JSON_MATCH
-#define MALFORMED PROBE_JSON_INVALID
-#define MISSING   PROBE_JSON_VALUE_MISSING
-#define DIFFERS   PROBE_JSON_MISMATCH
+#define MATCHES   PROBE_HTTP_BODY_MATCHES
+#define MALFORMED PROBE_HTTP_BODY_INVALID_JSON
+#define MISSING   PROBE_HTTP_BODY_JSON_MEMBER_MISSING
+#define DIFFERS   PROBE_HTTP_BODY_JSON_VALUE_MISMATCH
 
 static const struct {
     const char *description, *body, *pointer, *value;
-    enum probe_json_result expected;
+    enum probe_http_body_check expected;
     const char *found;
 } pointer_cases[] = {
     {"a text", "{\"status\":\"up\"}", "/status", "up", MATCHES, "up"},
@@ -49,7 +49,7 @@ static void test_matches_json_pointer_values(void **unused)
     for (size_t i = 0; i < ARRAY_SIZE(pointer_cases); i++) {
         struct probe_expected_response criteria = {.header = ""};
         char found[PROBE_JSON_VALUE_TEXT_BYTES];
-        enum probe_json_result got;
+        enum probe_http_body_check got;
 
         memcpy(criteria.json_pointer, pointer_cases[i].pointer,
                strlen(pointer_cases[i].pointer) + 1);
@@ -67,7 +67,7 @@ static void test_matches_json_pointer_values(void **unused)
 
 static const struct {
     const char *description, *body, *component;
-    enum probe_json_result expected;
+    enum probe_http_body_check expected;
     const char *unhealthy;
 } harbor_cases[] = {
     {"all are well", HARBOR_PREFIX HEALTHY("core") "," HEALTHY("redis") "]}", "", MATCHES, ""},
@@ -92,7 +92,7 @@ static void test_lists_unhealthy_harbor_components(void **unused)
     for (size_t i = 0; i < ARRAY_SIZE(harbor_cases); i++) {
         struct probe_params params = {.type = PROBE_TYPE_HARBOR};
         char unhealthy[PROBE_JSON_VALUE_TEXT_BYTES];
-        enum probe_json_result got;
+        enum probe_http_body_check got;
 
         if (harbor_cases[i].component[0] != '\0') {
             params.harbor_components_bytes = strlen(harbor_cases[i].component) + 1;
