@@ -9,6 +9,7 @@
 #include <sodium.h>
 
 #include "base/net/url.h"
+#include "base/strbuf.h"
 #include "probes/credential.h"
 #include "probes/http/tls.h"
 #include "probes/request.h"
@@ -55,18 +56,18 @@ static void clear_s3_write_options(struct s3_config *config)
 }
 
 /* Points the S3 configuration at the probe's own URL, with path-style requests and no proxy. */
-static void set_s3_endpoint_from_probe_url(struct s3_config *config,
-                                           const struct probe_params *params)
+static int set_s3_endpoint_from_probe_url(struct s3_config *config,
+                                          const struct probe_params *params)
 {
     char url[PROBE_REQUEST_URL_BYTES];
 
     probe_request_build_url(params, PROBE_STEP_FIRST_REQUEST, url);
-    (void)snprintf(config->endpoint, sizeof(config->endpoint), "%.1000s", url);
     (void)snprintf(config->region, sizeof(config->region), "%s", params->bucket.region);
     (void)snprintf(config->bucket, sizeof(config->bucket), "%s", params->bucket.name);
     config->use_virtual_hosted_style = config->use_transfer_acceleration = false;
     config->http_proxy[0] = config->https_proxy[0] = '\0';
     config->ca_file[0] = config->ca_directory[0] = '\0';
+    return strbuf_format_exact(config->endpoint, sizeof(config->endpoint), "%s", url);
 }
 
 static int read_credentials(struct s3_config *config, const char *name, struct err *err)
@@ -94,12 +95,13 @@ int probe_bucket_load_s3_config(struct probe_bucket_state *state, const struct p
     else if (s3_config_source->get_s3_config == NULL ||
              s3_config_source->get_s3_config(s3_config_source->owner, params->registry_config_path,
                                              &config) < 0)
-        r = err_set(err, ENOENT, "%.80s contains no S3 access key and secret key",
+        r = err_set(err, ENOENT, "%s contains no S3 access key and secret key",
                     params->registry_config_path);
     if (strcmp(params->bucket.name, config.bucket) != 0)
         clear_s3_write_options(&config);
-    if (!uses_registry_s3_endpoint(params, &config))
-        set_s3_endpoint_from_probe_url(&config, params);
+    if (!uses_registry_s3_endpoint(params, &config) &&
+        set_s3_endpoint_from_probe_url(&config, params) < 0)
+        r = err_set(err, ENAMETOOLONG, "the URL of the S3 endpoint is too long");
     if (params->ca_file[0] != '\0')
         config.ca_file[0] = config.ca_directory[0] = '\0';
     if (probe_http_tls_is_ca_file_redundant(config.ca_file))

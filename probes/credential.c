@@ -31,7 +31,7 @@ void probe_credential_wipe(struct probe_credential *credential)
 static bool is_printable(const char *text, size_t bytes)
 {
     for (size_t i = 0; i < bytes; i++)
-        if ((unsigned char)text[i] < ' ' || text[i] == '\x7f')
+        if (ascii_is_control(text[i]))
             return false;
     return true;
 }
@@ -87,14 +87,12 @@ static bool find_credential_file(const char *name, char path[PATH_MAX])
     static const char *const file_name_prefixes[] = {"", "probe_"};
     const char *const dir = getenv("CREDENTIALS_DIRECTORY");
 
-    for (size_t i = 0; dir != NULL && i < ARRAY_SIZE(file_name_prefixes); i++) {
-        const int length = snprintf(path, PATH_MAX, "%s/%s%s", dir, file_name_prefixes[i], name);
-
-        if (length > 0 && length < PATH_MAX && access(path, F_OK) == 0)
+    for (size_t i = 0; dir != NULL && i < ARRAY_SIZE(file_name_prefixes); i++)
+        if (strbuf_format_exact(path, PATH_MAX, "%s/%s%s", dir, file_name_prefixes[i], name) == 0 &&
+            access(path, F_OK) == 0)
             return true;
-    }
-    (void)snprintf(path, PATH_MAX, "%s/%s", PROBE_CREDENTIAL_DIR, name);
-    return access(path, F_OK) == 0 || errno != ENOENT;
+    return strbuf_format_exact(path, PATH_MAX, "%s/%s", PROBE_CREDENTIAL_DIR, name) == 0 &&
+           (access(path, F_OK) == 0 || errno != ENOENT);
 }
 
 int probe_credential_read(const char *name, struct probe_credential *ret_credential,

@@ -7,6 +7,7 @@
 #include <json-c/json.h>
 
 #include "base/cleanup.h"
+#include "base/macro.h"
 #include "base/string_list.h"
 
 #define JSON_DEPTH_MAX           16
@@ -192,9 +193,7 @@ static int get_token_lifetime_s(json_object *json)
     if (json_object_object_get_ex(json, "expires_in", &member) &&
         json_object_is_type(member, json_type_int))
         lifetime_s = json_object_get_int64(member);
-    if (lifetime_s < 0)
-        return 0;
-    return lifetime_s > TOKEN_LIFETIME_MAX_S ? TOKEN_LIFETIME_MAX_S : (int)lifetime_s;
+    return (int)MIN(MAX(lifetime_s, 0), TOKEN_LIFETIME_MAX_S);
 }
 
 /*

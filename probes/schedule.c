@@ -42,14 +42,9 @@ static int64_t scale_randomly(int64_t duration_ns, int64_t min_factor, int64_t m
 
 static int64_t attempt_period_ns(const struct probe_params *params, bool health_change_pending)
 {
-    const int64_t half_interval_ns = params->interval_ns / 2;
-    int64_t min_period_ns = params->timeout_ns;
-
     if (!health_change_pending)
         return params->interval_ns;
-    if (min_period_ns > params->interval_ns)
-        min_period_ns = params->interval_ns;
-    return MAX(half_interval_ns, min_period_ns);
+    return MAX(params->interval_ns / 2, MIN(params->timeout_ns, params->interval_ns));
 }
 
 /*

@@ -5,16 +5,16 @@
 #include <string.h>
 
 #include "base/strbuf.h"
+#include "base/text/ascii.h"
 
 #define PING_SCHEME    "ping://"
 #define EXEC_SCHEME    "exec://"
 #define FILE_SCHEME    "file://"
 #define IPV4_DOT_COUNT 3 /* Number of dots in an IPv4 address. */
 
-static bool is_ip_address_char(char byte)
+static bool is_ip_address_char(char byte, bool is_ipv6)
 {
-    return (byte >= '0' && byte <= '9') || (byte >= 'a' && byte <= 'f') ||
-           (byte >= 'A' && byte <= 'F') || byte == '.' || byte == ':';
+    return ascii_get_digit_value(byte) < 16 || byte == '.' || (byte == ':' && is_ipv6);
 }
 
 /* Returns the address without its brackets, or NULL if they are unbalanced. */
@@ -45,7 +45,7 @@ static bool looks_like_ip_address(const char *text, size_t bytes, bool is_ipv6)
 {
     size_t i = 0, dot_count = 0;
 
-    for (; i < bytes && is_ip_address_char(text[i]) && (is_ipv6 || text[i] != ':'); i++)
+    for (; i < bytes && is_ip_address_char(text[i], is_ipv6); i++)
         dot_count += text[i] == '.';
     /*
      * Require all four parts of an IPv4 address, because getaddrinfo() would expand "10.1" to

@@ -21,10 +21,7 @@ struct header_item {
     bool is_quoted;
 };
 
-static bool is_blank(char c)
-{
-    return c == ' ' || c == '\t';
-}
+#define BLANKS " \t"
 
 /*
  * Accepts the token characters of RFC 9110 section 5.6.2, and those of token68 (section 11.2)
@@ -33,13 +30,6 @@ static bool is_blank(char c)
 static bool is_token_char(char c)
 {
     return ascii_is_alnum_or(c, "!#$%&'*+-.^_`|~/");
-}
-
-static const char *skip_blanks(const char *text)
-{
-    while (is_blank(*text))
-        text++;
-    return text;
 }
 
 static bool item_has_name(const struct header_item *header_item, const char *name)
@@ -76,13 +66,13 @@ static const char *parse_header_item(const char *text, struct header_item *heade
     while (is_token_char(*text))
         text++;
     header_item->name_length = (size_t)(text - header_item->name);
-    after_name = skip_blanks(text);
+    after_name = text + strspn(text, BLANKS);
     if (header_item->name_length == 0)
         return NULL;
     if (*after_name != '=')
         return text;
     header_item->has_value = true;
-    text = skip_blanks(after_name + 1);
+    text = after_name + 1 + strspn(after_name + 1, BLANKS);
     if (*text == '"')
         return read_quoted_value(text + 1, header_item);
     header_item->value = text;
@@ -153,8 +143,7 @@ void probe_challenge_parse_www_authenticate(const char *text,
     while (text != NULL) {
         struct header_item header_item;
 
-        while (is_blank(*text) || *text == ',')
-            text++;
+        text += strspn(text, BLANKS ",");
         text = parse_header_item(text, &header_item);
         if (text == NULL)
             break;

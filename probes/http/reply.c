@@ -51,8 +51,7 @@ static struct slice trim(struct slice slice)
 
 static void copy_value(struct slice slice, char dest[PROBE_REPLY_HEADER_VALUE_BYTES])
 {
-    if (slice.bytes > PROBE_REPLY_HEADER_VALUE_BYTES - 1)
-        slice.bytes = PROBE_REPLY_HEADER_VALUE_BYTES - 1;
+    slice.bytes = MIN(slice.bytes, PROBE_REPLY_HEADER_VALUE_BYTES - 1);
     memcpy(dest, slice.data, slice.bytes);
     dest[slice.bytes] = '\0';
 }
@@ -125,13 +124,12 @@ static bool is_same_header_name(struct slice a, struct slice b)
     return a.bytes == b.bytes && strncasecmp(a.data, b.data, a.bytes) == 0;
 }
 
+/* Returns the whole line if it has no colon. */
 static struct slice get_header_name(struct slice line)
 {
-    size_t colon = 0;
+    const char *const colon = line.bytes > 0 ? memchr(line.data, ':', line.bytes) : NULL;
 
-    while (colon < line.bytes && line.data[colon] != ':')
-        colon++;
-    return (struct slice){line.data, colon};
+    return (struct slice){line.data, colon != NULL ? (size_t)(colon - line.data) : line.bytes};
 }
 
 /*
@@ -219,7 +217,7 @@ static void store_header(struct probe_reply *reply, struct slice line, struct sl
 bool probe_reply_add_header(struct probe_reply *reply, const char *line, size_t bytes)
 {
     const struct slice header = {line, bytes};
-    size_t colon = 0;
+    const size_t colon = get_header_name(header).bytes;
 
     reply->header_bytes += bytes;
     if (reply->header_bytes > PROBE_REPLY_HEADERS_BYTES_MAX)
@@ -228,8 +226,6 @@ bool probe_reply_add_header(struct probe_reply *reply, const char *line, size_t 
         parse_status_line(reply, header);
         return true;
     }
-    while (colon < bytes && line[colon] != ':')
-        colon++;
     if (colon < bytes && reply->expected_header != NULL)
         match_expected_header(reply, header);
     if (colon < bytes)

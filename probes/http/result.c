@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/net/curl_options.h"
-#include "probes/transfer.h"
+#include "probes/verdict/verdict.h"
 
 /* CURLE_TOO_LARGE of libcurl 8.6, which older headers do not define. */
 #define CURL_CODE_TOO_LARGE 100
@@ -26,7 +26,7 @@ enum probe_transfer_result probe_http_result_classify(const struct probe_http_re
         return PROBE_TRANSFER_DONE;
     case CURLE_COULDNT_CONNECT:
         return result->out_of_sockets ? PROBE_TRANSFER_LOCAL_ERROR
-                                      : probe_transfer_from_errno(result->connect_errno);
+                                      : probe_verdict_classify_errno(result->connect_errno);
     case CURLE_COULDNT_RESOLVE_PROXY:
     case CURLE_COULDNT_RESOLVE_HOST:
         /*

@@ -51,7 +51,7 @@ struct file_prober {
     bool helper_busy;  /* The helper is working on a request, possibly from a previous attempt. */
     bool awaits_reply; /* An attempt is waiting for the reply to `request`. */
     struct probe_file_observation observation;
-    char detail[96];
+    struct err err; /* Why the attempt could not run, or "". */
 };
 
 /*
@@ -193,8 +193,6 @@ static int start_helper(void)
 
 static void disconnect_helper(struct file_prober *file_prober)
 {
-    if (file_prober->io.fd < 0)
-        return;
     loop_io_close(file_prober->prober.loop, &file_prober->io);
     file_prober->helper_busy = false;
 }
@@ -220,7 +218,7 @@ static void handle_helper_exit(struct file_prober *file_prober, struct monotime 
     disconnect_helper(file_prober);
     if (!file_prober->awaits_reply)
         return;
-    snprintf(file_prober->detail, sizeof(file_prober->detail), "the file check process exited");
+    (void)err_set(&file_prober->err, ECHILD, "the file check process exited");
     finish_step(file_prober, PROBE_TRANSFER_LOCAL_ERROR, now);
 }
 
@@ -253,15 +251,11 @@ static void handle_helper_reply(struct loop_io *io, unsigned events, struct mono
 static int start_and_watch_helper(struct file_prober *file_prober)
 {
     const int fd = start_helper();
-    int r;
 
     if (fd < 0)
         return fd;
     file_prober->io.fd = fd;
-    r = loop_io_start(file_prober->prober.loop, &file_prober->io, LOOP_READ);
-    if (r < 0)
-        disconnect_helper(file_prober);
-    return r;
+    return loop_io_start(file_prober->prober.loop, &file_prober->io, LOOP_READ);
 }
 
 static int file_prober_start(struct probe_prober *prober, unsigned step, struct monotime now)
@@ -271,7 +265,7 @@ static int file_prober_start(struct probe_prober *prober, unsigned step, struct 
 
     (void)step;
     (void)now;
-    file_prober->detail[0] = '\0';
+    file_prober->err.text[0] = '\0';
     file_prober->request.request_id++;
     snprintf(file_prober->request.path, sizeof(file_prober->request.path), "%s",
              probe_target_url_get_file_path(prober->params));
@@ -279,9 +273,8 @@ static int file_prober_start(struct probe_prober *prober, unsigned step, struct 
         r = send_request(file_prober);
     if (r < 0) {
         disconnect_helper(file_prober);
-        snprintf(file_prober->detail, sizeof(file_prober->detail),
-                 "cannot start the file check process: %s", strerror(-r));
-        return r;
+        return err_set(&file_prober->err, -r, "cannot start the file check process: %s",
+                       strerror(-r));
     }
     file_prober->awaits_reply = true;
     return 0;
@@ -293,7 +286,7 @@ static void file_prober_get_observation(const struct probe_prober *prober,
     const struct file_prober *const file_prober = (const struct file_prober *)prober;
 
     observation->stage = PROBE_STAGE_ACCESS_FILE;
-    observation->detail = file_prober->detail;
+    observation->detail = file_prober->err.text;
     observation->file = &file_prober->observation;
 }
 

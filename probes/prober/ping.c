@@ -27,7 +27,7 @@
 #include "probes/prober/echo.h"
 #include "probes/prober/prober.h"
 #include "probes/target_url.h"
-#include "probes/transfer.h"
+#include "probes/verdict/verdict.h"
 
 #define DATAGRAM_BYTES             512 /* Receive buffer size. A longer packet is not a reply to our request. */
 #define DATAGRAMS_PER_CALLBACK_MAX 16 /* Maximum number of packets read in one callback. */
@@ -50,7 +50,7 @@ struct ping_prober {
     struct probe_echo_request echo;
     /* Result to report if the attempt could not be started. */
     enum probe_transfer_result start_error;
-    char detail[128];
+    const char *detail; /* A static string. */
 };
 
 /* Late replies to previous requests are read and discarded. */
@@ -67,9 +67,9 @@ static void handle_socket(struct loop_io *io, unsigned events, struct monotime n
             return;
         if (bytes < 0) {
             /* A router sent an ICMP error, or there is no route. */
-            const enum probe_transfer_result transfer = probe_transfer_from_errno(errno);
+            const enum probe_transfer_result transfer = probe_verdict_classify_errno(errno);
 
-            snprintf(ping_prober->detail, sizeof(ping_prober->detail), "%s", strerror(errno));
+            ping_prober->detail = strerror(errno);
             loop_io_close(ping_prober->prober.loop, &ping_prober->io);
             ping_prober->prober.on_step_done(ping_prober->prober.owner, transfer, now);
             return;
@@ -104,17 +104,6 @@ static int parse_address(const struct probe_params *params, struct sockaddr_stor
     return 0;
 }
 
-/* Makes the socket report ICMP errors that routers send back. */
-static void enable_icmp_errors(int fd, bool is_ipv6)
-{
-    const int enable = 1;
-
-    if (is_ipv6)
-        (void)setsockopt(fd, IPPROTO_IPV6, IPV6_RECVERR, &enable, sizeof(enable));
-    else
-        (void)setsockopt(fd, IPPROTO_IP, IP_RECVERR, &enable, sizeof(enable));
-}
-
 /* Returns the socket, or a negative errno. */
 static int open_socket(bool is_ipv6)
 {
@@ -124,7 +113,9 @@ static int open_socket(bool is_ipv6)
 
     if (fd < 0)
         return -errno;
-    enable_icmp_errors(fd, is_ipv6);
+    /* Report the ICMP errors that routers send back. */
+    (void)setsockopt(fd, is_ipv6 ? IPPROTO_IPV6 : IPPROTO_IP, is_ipv6 ? IPV6_RECVERR : IP_RECVERR,
+                     &(int){1}, sizeof(int));
     return fd;
 }
 
@@ -132,12 +123,9 @@ static int open_socket(bool is_ipv6)
 static int set_error_detail(struct ping_prober *ping_prober, int code)
 {
     if (code == -EACCES || code == -EPERM)
-        snprintf(ping_prober->detail, sizeof(ping_prober->detail),
-                 "ping is not permitted; see net.ipv4.ping_group_range");
-    else if (code == -ENODEV)
-        snprintf(ping_prober->detail, sizeof(ping_prober->detail), "no such address or interface");
+        ping_prober->detail = "ping is not permitted; see net.ipv4.ping_group_range";
     else
-        snprintf(ping_prober->detail, sizeof(ping_prober->detail), "%s", strerror(-code));
+        ping_prober->detail = code == -ENODEV ? "no such address or interface" : strerror(-code);
     return code;
 }
 
@@ -163,7 +151,7 @@ static int ping_start(struct probe_prober *prober, unsigned step, struct monotim
 
     (void)step;
     ping_prober->started_at = now;
-    ping_prober->detail[0] = '\0';
+    ping_prober->detail = "";
     ping_prober->start_error = PROBE_TRANSFER_LOCAL_ERROR;
     if (r < 0)
         return set_error_detail(ping_prober, r);
@@ -181,17 +169,13 @@ static int ping_start(struct probe_prober *prober, unsigned step, struct monotim
          * A send error such as a missing route counts as a failure to reach the target, not as a
          * local error.
          */
-        ping_prober->start_error = probe_transfer_from_errno(-r);
+        ping_prober->start_error = probe_verdict_classify_errno(-r);
         return set_error_detail(ping_prober, r);
     }
-    ping_prober->io.fd = fd;
-    r = loop_io_start(ping_prober->prober.loop, &ping_prober->io, LOOP_READ);
-    if (r < 0) {
-        ping_prober->io.fd = -1;
-        return set_error_detail(ping_prober, r);
-    }
-    (void)cleanup_take_fd(&fd);
-    return 0;
+    ping_prober->io.fd = cleanup_take_fd(&fd);
+    r = loop_io_start(prober->loop, &ping_prober->io, LOOP_READ);
+    /* After an error, ping_stop() closes the socket. */
+    return r < 0 ? set_error_detail(ping_prober, r) : 0;
 }
 
 /*

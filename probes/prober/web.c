@@ -15,6 +15,7 @@
 
 #include "base/cleanup.h"
 #include "base/fnv.h"
+#include "base/strbuf.h"
 #include "base/wall_clock.h"
 #include "probes/bucket.h"
 #include "probes/credential.h"
@@ -392,8 +393,7 @@ static void http_prober_reload_credentials(struct probe_prober *prober)
     else if (http->observation.credential_state != PROBE_HTTP_CREDENTIALS_LOADED)
         http->observation.credential_state = PROBE_HTTP_CREDENTIALS_UNREADABLE;
     if (params->type != PROBE_TYPE_REGISTRY)
-        (void)snprintf(http->setup_error, sizeof(http->setup_error), "%.*s",
-                       (int)sizeof(http->setup_error) - 1, err.text);
+        strbuf_format_message(http->setup_error, sizeof(http->setup_error), "%s", err.text);
 }
 
 static int http_prober_start(struct probe_prober *prober, unsigned step, struct monotime now)

@@ -81,8 +81,7 @@ bool probe_verdict_http_evaluate(const struct probe_observation *observation,
     const struct probe_params *const params = observation->params;
     const struct probe_reply *const reply = observation->reply;
 
-    probe_outcome_append_message(verdict, "HTTP %d in %s", reply->status,
-                                 probe_outcome_format_duration(observation->elapsed_ns).text);
+    probe_outcome_append_status(verdict, observation);
     if (!is_status_accepted(params, reply->status))
         return fail_with_http_status(observation, verdict);
     if (params->expected.header[0] != '\0' && !reply->expected_header_matches)
@@ -107,8 +106,7 @@ bool probe_verdict_http_evaluate_harbor(const struct probe_observation *observat
                                                   observation->http->found_json_value[0] == '\0')))
         return probe_outcome_fail_as_wrong_server(verdict, observation->reply,
                                                   "Harbor's health API");
-    probe_outcome_append_message(verdict, "HTTP %d in %s", observation->reply->status,
-                                 probe_outcome_format_duration(observation->elapsed_ns).text);
+    probe_outcome_append_status(verdict, observation);
     if (!is_ok)
         return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_STATUS, "");
     if (body == PROBE_HTTP_BODY_JSON_VALUE_MISMATCH)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Evaluates the non-HTTP probes: tcp, ping, redis, file and exec. */
 #include <errno.h>
+#include <string.h>
 
 #include "probes/prober/redis_reply.h"
 #include "probes/verdict/observation.h"
@@ -29,14 +30,10 @@ bool probe_verdict_non_http_evaluate_ping(const struct probe_observation *observ
  */
 static void append_redis_reply(const struct probe_redis_reply *reply, struct probe_verdict *verdict)
 {
-    char name[PROBE_REDIS_REPLY_TEXT_BYTES];
-    size_t bytes = 0;
+    const size_t bytes = strcspn(reply->text, reply->is_auth_reply ? " " : "");
 
-    for (; reply->text[bytes] != '\0' && !(reply->is_auth_reply && reply->text[bytes] == ' ');
-         bytes++)
-        name[bytes] = reply->text[bytes];
-    name[bytes] = '\0';
-    probe_outcome_append_message(verdict, "\"%s\"", probe_outcome_sanitize_text(name).text);
+    probe_outcome_append_message(verdict, "\"%.*s\"", (int)bytes,
+                                 probe_outcome_sanitize_text(reply->text).text);
 }
 
 /*

@@ -82,6 +82,13 @@ bool probe_outcome_set_unknown(struct probe_verdict *verdict, enum probe_failure
     return true;
 }
 
+void probe_outcome_append_status(struct probe_verdict *verdict,
+                                 const struct probe_observation *observation)
+{
+    probe_outcome_append_message(verdict, "HTTP %d in %s", observation->reply->status,
+                                 probe_outcome_format_duration(observation->elapsed_ns).text);
+}
+
 void probe_outcome_append_wrong_server_text(struct probe_verdict *verdict,
                                             const struct probe_reply *reply,
                                             const char *expected_server)

@@ -40,6 +40,10 @@ probe_outcome_set_unknown(struct probe_verdict *verdict, enum probe_failure_reas
 __attribute__((format(printf, 2, 3))) void
 probe_outcome_append_message(struct probe_verdict *verdict, const char *format, ...);
 
+/* Appends the status and the duration of the response, such as "HTTP 200 in 2 ms". */
+void probe_outcome_append_status(struct probe_verdict *verdict,
+                                 const struct probe_observation *observation);
+
 /*
  * Appends a message that the response comes from the wrong kind of server. `expected_server`
  * describes the right kind.

@@ -194,8 +194,7 @@ static void append_response_summary(const struct probe_observation *observation,
 {
     char code[PROBE_REPLY_HEADER_VALUE_BYTES];
 
-    probe_outcome_append_message(verdict, "HTTP %d in %s", observation->reply->status,
-                                 probe_outcome_format_duration(observation->elapsed_ns).text);
+    probe_outcome_append_status(verdict, observation);
     if (observation->reply->status >= 400 &&
         probe_reply_get_registry_error(observation->reply, code))
         probe_outcome_append_message(verdict, ", %s", probe_outcome_sanitize_text(code).text);
@@ -231,9 +230,8 @@ static bool evaluate_bearer_challenge(const struct probe_observation *observatio
         return set_next_step(verdict, PROBE_STEP_REGISTRY_READ);
     if (error == NULL)
         return set_next_step(verdict, PROBE_STEP_GET_TOKEN);
-    probe_outcome_append_message(verdict, "HTTP %d in %s, but token realm \"%s\" ",
-                                 observation->reply->status,
-                                 probe_outcome_format_duration(observation->elapsed_ns).text,
+    probe_outcome_append_status(verdict, observation);
+    probe_outcome_append_message(verdict, ", but token realm \"%s\" ",
                                  probe_outcome_sanitize_text(http->auth_challenge.realm).text);
     return succeed_without_storage_test(verdict, error);
 }
@@ -253,8 +251,7 @@ static bool evaluate_auth_challenge(const struct probe_observation *observation,
     if (http->credential_state == PROBE_HTTP_CREDENTIALS_LOADED &&
         http->auth_challenge.scheme == PROBE_AUTH_SCHEME_BASIC)
         return set_next_step(verdict, PROBE_STEP_REGISTRY_READ);
-    probe_outcome_append_message(verdict, "HTTP %d in %s", observation->reply->status,
-                                 probe_outcome_format_duration(observation->elapsed_ns).text);
+    probe_outcome_append_status(verdict, observation);
     switch (http->credential_state) {
     case PROBE_HTTP_CREDENTIALS_NONE:
         return succeed_without_storage_test(verdict, ", authentication required");
@@ -343,8 +340,7 @@ static bool evaluate_auth_failure(const struct probe_observation *observation,
     if (http->credential_state == PROBE_HTTP_CREDENTIALS_LOADED &&
         http->auth_challenge.scheme == PROBE_AUTH_SCHEME_BEARER && !http->token_requested)
         return set_next_step(verdict, PROBE_STEP_GET_TOKEN);
-    probe_outcome_append_message(verdict, "HTTP %d in %s", observation->reply->status,
-                                 probe_outcome_format_duration(observation->elapsed_ns).text);
+    probe_outcome_append_status(verdict, observation);
     verdict->are_credentials_rejected = http->credential_state == PROBE_HTTP_CREDENTIALS_LOADED;
     return succeed_without_storage_test(verdict,
                                         http->credential_state == PROBE_HTTP_CREDENTIALS_LOADED

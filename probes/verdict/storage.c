@@ -155,8 +155,7 @@ static bool evaluate_s3_read(const struct probe_observation *observation,
     if (!is_ok && params->method == PROBE_METHOD_GET &&
         is_non_s3_response(observation->reply, code))
         return probe_outcome_fail_as_wrong_server(verdict, observation->reply, "an S3 response");
-    probe_outcome_append_message(verdict, "HTTP %d in %s", observation->reply->status,
-                                 probe_outcome_format_duration(observation->elapsed_ns).text);
+    probe_outcome_append_status(verdict, observation);
     append_error_code(verdict, observation->reply);
     verdict->read_access =
         is_ok ? PROBE_STORAGE_ACCESS_WORKS : evaluate_error_response(observation, code, verdict);
@@ -419,8 +418,7 @@ bool probe_verdict_storage_evaluate_minio(const struct probe_observation *observ
         verdict->write_access = access_result;
     if (minio_check == PROBE_MINIO_CHECK_CLUSTER_READ)
         verdict->read_access = access_result;
-    probe_outcome_append_message(verdict, "HTTP %d in %s", reply->status,
-                                 probe_outcome_format_duration(observation->elapsed_ns).text);
+    probe_outcome_append_status(verdict, observation);
     if (!is_ready)
         return probe_outcome_set_failure(
             verdict, is_ok ? PROBE_REASON_BAD_CONTENT : PROBE_REASON_BAD_STATUS,
@@ -447,8 +445,7 @@ bool probe_verdict_storage_evaluate_garage(const struct probe_observation *obser
         return probe_outcome_set_unknown(verdict, PROBE_REASON_BAD_CONTENT, "");
     }
     verdict->store_kind = STORE_KIND_GARAGE;
-    probe_outcome_append_message(verdict, "HTTP %d in %s", reply->status,
-                                 probe_outcome_format_duration(observation->elapsed_ns).text);
+    probe_outcome_append_status(verdict, observation);
     if (reply->status != 200)
         return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_STATUS, ", no write quorum");
     verdict->has_offline_storage_nodes =

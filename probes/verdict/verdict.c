@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "probes/verdict/verdict.h"
 
+#include <errno.h>
 #include <string.h>
 
 #include "probes/request.h"
@@ -156,6 +157,29 @@ bool probe_verdict_evaluate(const struct probe_observation *observation,
                sizeof(ret_verdict->minio_server_status));
     }
     return evaluators[observation->params->type](observation, ret_verdict);
+}
+
+enum probe_transfer_result probe_verdict_classify_errno(int error)
+{
+    switch (error) {
+    case ECONNREFUSED:
+        return PROBE_TRANSFER_CONNECTION_REFUSED;
+    case ENETUNREACH:
+    case EHOSTUNREACH:
+    case ENETDOWN:
+    case EHOSTDOWN:
+    case EADDRNOTAVAIL:
+    case EPERM: /* Blocked by a packet filter on this host. */
+    case EACCES:
+        return PROBE_TRANSFER_UNREACHABLE;
+    case ETIMEDOUT:
+        return PROBE_TRANSFER_TIMEOUT;
+    case ECONNRESET:
+    case EPIPE:
+        return PROBE_TRANSFER_CONNECTION_RESET;
+    default:
+        return PROBE_TRANSFER_OTHER_ERROR;
+    }
 }
 
 const char *probe_verdict_reason_name(enum probe_failure_reason reason)

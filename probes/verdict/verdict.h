@@ -32,4 +32,7 @@
 bool probe_verdict_evaluate(const struct probe_observation *observation,
                             struct probe_verdict *ret_verdict);
 
+/* Maps a socket's errno. One that the remote side did not cause is PROBE_TRANSFER_OTHER_ERROR. */
+enum probe_transfer_result probe_verdict_classify_errno(int error);
+
 #endif
