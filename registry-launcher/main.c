@@ -257,7 +257,7 @@ static int exec_registry(const char *instance)
     struct err err;
 
     if (!registry_unit_parse_instance_name(instance, name, &slot)) {
-        fprintf(stderr, "%s: invalid registry name \"%.64s\"\n", PROGRAM_NAME, instance);
+        fprintf(stderr, "%s: invalid registry name \"%s\"\n", PROGRAM_NAME, instance);
         return REGISTRY_UNIT_EXIT_STATUS_EXEC_FAILED;
     }
     CLEANUP(cleanup_close)

@@ -7,21 +7,12 @@
 #include "base/duration.h"
 #include "base/log.h"
 #include "base/os/system.h"
+#include "base/strbuf.h"
 
-#define EXIT_DESCRIPTION_BYTES  160
 #define START_CHECK_INTERVAL_NS (10 * NS_PER_S)
 
-static void describe_signal(int signal_number, char text[EXIT_DESCRIPTION_BYTES])
-{
-    const char *name = sigabbrev_np(signal_number);
-
-    snprintf(text, EXIT_DESCRIPTION_BYTES,
-             "was killed by signal %d%s%s%s, which regha did not send", signal_number,
-             name != NULL ? " (" : "", name != NULL ? name : "", name != NULL ? ")" : "");
-}
-
 static void describe_exit(const struct registry_backend_exit_info *exit_info,
-                          const struct registry_fsm *fsm, char text[EXIT_DESCRIPTION_BYTES])
+                          const struct registry_fsm *fsm, struct strbuf *text)
 {
     const struct duration drain_timeout = duration_from_ns(fsm->drain_timeout_ns);
 
@@ -31,36 +22,38 @@ static void describe_exit(const struct registry_backend_exit_info *exit_info,
          * docker-registry and Distribution exit with 1 if a client is still connected after
          * http.draintimeout.
          */
-        snprintf(text, EXIT_DESCRIPTION_BYTES, "stopped on request%s",
-                 exit_info->code == 1 ? ", with requests still open after http.draintimeout" : "");
+        strbuf_format(text, "stopped on request%s",
+                      exit_info->code == 1 ? ", with requests still open after http.draintimeout"
+                                           : "");
         return;
     case REGISTRY_EXIT_KILLED_BY_LAUNCHER:
         if (fsm->drains[fsm->slot].is_stalled)
-            snprintf(text, EXIT_DESCRIPTION_BYTES,
-                     "was killed after SIGTERM, because its connections had stalled");
+            strbuf_add(text, "was killed after SIGTERM, because its connections had stalled");
         else
-            snprintf(text, EXIT_DESCRIPTION_BYTES,
-                     "did not exit within %lld%s of SIGTERM and was killed",
-                     (long long)drain_timeout.count, drain_timeout.unit);
+            strbuf_format(text, "did not exit within %lld%s of SIGTERM and was killed",
+                          (long long)drain_timeout.count, drain_timeout.unit);
         return;
     case REGISTRY_EXIT_ON_ITS_OWN:
-        snprintf(text, EXIT_DESCRIPTION_BYTES, "exited with status %d", exit_info->code);
+        strbuf_format(text, "exited with status %d", exit_info->code);
         return;
     case REGISTRY_EXIT_SIGNALLED:
-        describe_signal(exit_info->code, text);
+        strbuf_format(text, "was killed by signal %d", exit_info->code);
+        if (sigabbrev_np(exit_info->code) != NULL)
+            strbuf_format(text, " (%s)", sigabbrev_np(exit_info->code));
+        strbuf_add(text, ", which regha did not send");
         return;
     case REGISTRY_EXIT_OOM:
-        snprintf(text, EXIT_DESCRIPTION_BYTES, "was killed by the kernel's OOM killer");
+        strbuf_add(text, "was killed by the kernel's OOM killer");
         return;
     case REGISTRY_EXIT_CAUSE_NONE:
     case REGISTRY_EXIT_EXEC_FAILED:
     case REGISTRY_EXIT_PORT_IN_USE:
     case REGISTRY_EXIT_START_REFUSED:
-        snprintf(text, EXIT_DESCRIPTION_BYTES, "cannot be started");
+        strbuf_add(text, "cannot be started");
         return;
     case REGISTRY_EXIT_CAUSE_UNKNOWN:
     case REGISTRY_EXIT_CAUSE_COUNT:
-        snprintf(text, EXIT_DESCRIPTION_BYTES, "exited with an unknown status");
+        strbuf_add(text, "exited with an unknown status");
         return;
     }
 }
@@ -74,24 +67,20 @@ void registry_report_format_exit(const struct registry_backend_exit_info *exit_i
     const bool has_crashed =
         exit_info->cause == REGISTRY_EXIT_ON_ITS_OWN || exit_info->cause == REGISTRY_EXIT_SIGNALLED;
     const struct duration restart_window = duration_from_ns(fsm->restart_policy.window_ns);
-    char description[EXIT_DESCRIPTION_BYTES], restart_limit_text[64] = "";
+    char full_text[3 * REGISTRY_REPORT_TEXT_BYTES];
+    struct strbuf full = strbuf_from_buffer(full_text, sizeof(full_text));
 
-    describe_exit(exit_info, fsm, description);
-    if (restart_limit_reached)
-        snprintf(restart_limit_text, sizeof(restart_limit_text),
-                 "; reached the limit of %u restarts in %lld%s", fsm->restart_policy.max_restarts,
-                 (long long)restart_window.count, restart_window.unit);
     if (exit_info->detail[0] != '\0')
-        snprintf(description, sizeof(description), "%.*s", REGISTRY_REPORT_TEXT_BYTES - 66,
-                 exit_info->detail);
-    const int space_left =
-        REGISTRY_REPORT_TEXT_BYTES - 3 - (int)(strlen(description) + strlen(restart_limit_text));
-    if (exit_info->detail[0] == '\0' && has_crashed && config_read_error[0] != '\0' &&
-        space_left > 0)
-        snprintf(text, REGISTRY_REPORT_TEXT_BYTES, "%.80s%.64s; %.*s", description,
-                 restart_limit_text, space_left, config_read_error);
+        strbuf_add(&full, exit_info->detail);
     else
-        snprintf(text, REGISTRY_REPORT_TEXT_BYTES, "%.126s%.64s", description, restart_limit_text);
+        describe_exit(exit_info, fsm, &full);
+    if (restart_limit_reached)
+        strbuf_format(&full, "; reached the limit of %u restarts in %lld%s",
+                      fsm->restart_policy.max_restarts, (long long)restart_window.count,
+                      restart_window.unit);
+    if (exit_info->detail[0] == '\0' && has_crashed && config_read_error[0] != '\0')
+        strbuf_format(&full, "; %s", config_read_error);
+    strbuf_format_message(text, REGISTRY_REPORT_TEXT_BYTES, "%s", full_text);
 }
 
 void registry_report_exit(struct registry_instance *instance,
@@ -272,7 +261,7 @@ void registry_report_check_start_preconditions(struct registry_instance *instanc
                             "the registry could not be started now"),
                         "registry=%s reason=\"%s\"", status->name, problem);
         status->exit_cause = (uint8_t)cause;
-        snprintf(status->detail, sizeof(status->detail), "%s", problem);
+        strbuf_format_message(status->detail, sizeof(status->detail), "%s", problem);
     } else if (status->exit_cause == REGISTRY_EXIT_PORT_IN_USE ||
                status->exit_cause == REGISTRY_EXIT_START_REFUSED) {
         status->exit_cause = REGISTRY_EXIT_CAUSE_NONE;

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/duration.h"
 #include "base/macro.h"
 
 static void drop_expired_restarts(struct registry_restart_history *history, int64_t window_ns,
@@ -18,22 +19,6 @@ static void drop_expired_restarts(struct registry_restart_history *history, int6
             history->count * sizeof(history->restart_times[0]));
 }
 
-/*
- * Returns the delay after `restart_count` earlier restarts: 0 at first, then initial_delay_ns,
- * doubling up to max_delay_ns.
- */
-static int64_t backoff_delay_ns(const struct registry_restart_policy *policy, size_t restart_count)
-{
-    int64_t wait_ns = policy->initial_delay_ns;
-
-    if (restart_count == 0)
-        return 0;
-    for (size_t i = 1; i < restart_count && wait_ns < policy->max_delay_ns; i++)
-        if (__builtin_mul_overflow(wait_ns, 2, &wait_ns))
-            return policy->max_delay_ns;
-    return MIN(wait_ns, policy->max_delay_ns);
-}
-
 int64_t registry_restart_record_crash(struct registry_restart_history *history,
                                       const struct registry_restart_policy *policy,
                                       struct monotime now)
@@ -42,7 +27,12 @@ int64_t registry_restart_record_crash(struct registry_restart_history *history,
     if (history->count >= policy->max_restarts || history->count >= REGISTRY_RESTART_LIMIT_MAX)
         return -1;
 
-    const int64_t wait_ns = backoff_delay_ns(policy, history->count);
+    const int64_t wait_ns =
+        history->count == 0
+            ? 0
+            : duration_nth_backoff_ns((unsigned)history->count - 1,
+                                      MIN(policy->initial_delay_ns, policy->max_delay_ns),
+                                      policy->max_delay_ns);
 
     history->restart_times[history->count++] = monotime_add(now, wait_ns);
     return wait_ns;

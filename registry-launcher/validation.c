@@ -19,7 +19,7 @@ bool registry_validation_is_valid_name(const char *name)
     if (!ascii_is_alnum_or(name[0], ""))
         return false;
     for (const char *cursor = name; *cursor != '\0'; cursor++)
-        if (!ascii_is_alnum_or(*cursor, "") && *cursor != '.' && *cursor != '_' && *cursor != '-')
+        if (!ascii_is_alnum_or(*cursor, "._-"))
             return false;
     return true;
 }
@@ -37,7 +37,8 @@ registry_validation_split_string_list(const char *list, size_t list_bytes,
     return count;
 }
 
-bool registry_validation_is_string_list(const char *list, size_t list_bytes, size_t max_count)
+/* Whether `list` has at most `max_count` non-empty strings, each terminated within the buffer. */
+static bool is_string_list(const char *list, size_t list_bytes, size_t max_count)
 {
     size_t count = 0;
 
@@ -55,7 +56,7 @@ bool registry_validation_is_string_list(const char *list, size_t list_bytes, siz
 
 static bool is_valid_environment(const char *list, size_t list_bytes)
 {
-    if (!registry_validation_is_string_list(list, list_bytes, REGISTRY_STRING_LIST_ITEMS_MAX))
+    if (!is_string_list(list, list_bytes, REGISTRY_STRING_LIST_ITEMS_MAX))
         return false;
     STRING_LIST_FOR_EACH (item, list, list_bytes)
         if (!registry_environment_is_valid_variable(item))
@@ -65,18 +66,14 @@ static bool is_valid_environment(const char *list, size_t list_bytes)
 
 static bool is_digest(const char *text)
 {
-    size_t length = 0;
+    const size_t length = strspn(text, "0123456789abcdef");
 
-    for (; text[length] != '\0'; length++)
-        if (!((text[length] >= '0' && text[length] <= '9') ||
-              (text[length] >= 'a' && text[length] <= 'f')))
-            return false;
-    return length == REGISTRY_DIGEST_BYTES - 1;
+    return length == REGISTRY_DIGEST_BYTES - 1 && text[length] == '\0';
 }
 
-bool registry_validation_is_path_list(const char *list, size_t list_bytes, size_t max_count)
+static bool is_path_list(const char *list, size_t list_bytes, size_t max_count)
 {
-    if (!registry_validation_is_string_list(list, list_bytes, max_count))
+    if (!is_string_list(list, list_bytes, max_count))
         return false;
     STRING_LIST_FOR_EACH (item, list, list_bytes)
         if (item[0] != '/')
@@ -100,8 +97,7 @@ registry_validation_check_registry_desired_state(const struct registry_desired_s
     if (params->config_path[0] != '/')
         return "the path of the configuration file must be absolute";
     if (params->argv_bytes == 0 ||
-        !registry_validation_is_string_list(params->argv, params->argv_bytes,
-                                            REGISTRY_STRING_LIST_ITEMS_MAX))
+        !is_string_list(params->argv, params->argv_bytes, REGISTRY_STRING_LIST_ITEMS_MAX))
         return "the command must be a list of strings";
     if (params->argv[0] != '/')
         return "the command must begin with an absolute path";
@@ -109,8 +105,7 @@ registry_validation_check_registry_desired_state(const struct registry_desired_s
         return "the environment must be a list of NAME=value without dynamic loader variables";
     if (params->environment_file[0] != '\0' && params->environment_file[0] != '/')
         return "the path of the environment file must be absolute";
-    if (!registry_validation_is_path_list(params->files, params->files_bytes,
-                                          REGISTRY_STRING_LIST_ITEMS_MAX))
+    if (!is_path_list(params->files, params->files_bytes, REGISTRY_STRING_LIST_ITEMS_MAX))
         return "the files must be a list of absolute paths";
     if (desired_state->bundle_digest[0] != '\0' && !is_digest(desired_state->bundle_digest))
         return "the digest of the configuration bundle is invalid";
@@ -162,8 +157,8 @@ const char *registry_validation_check_hook_desired_state(
     if (!is_printable(desired_state->node_name) || !is_printable(desired_state->interface) ||
         !is_printable(desired_state->reason) || !is_printable(desired_state->addresses))
         return "a hook variable contains control characters";
-    if (!registry_validation_is_path_list(desired_state->programs, desired_state->programs_bytes,
-                                          REGISTRY_HOOK_PROGRAMS_MAX))
+    if (!is_path_list(desired_state->programs, desired_state->programs_bytes,
+                      REGISTRY_HOOK_PROGRAMS_MAX))
         return "the hook programs must be a list of absolute paths";
     if (!is_valid_timeout(desired_state->timeout_ns))
         return "the timeout is out of range (at most 1 hour)";
@@ -176,8 +171,8 @@ const char *registry_validation_check_exec_probe_desired_state(
     if (!registry_validation_is_valid_name(desired_state->name))
         return "the name may contain only letters, digits, '.', '_' and '-'";
     if (desired_state->argv[0] != '/' ||
-        !registry_validation_is_string_list(desired_state->argv, desired_state->argv_bytes,
-                                            REGISTRY_STRING_LIST_ITEMS_MAX))
+        !is_string_list(desired_state->argv, desired_state->argv_bytes,
+                        REGISTRY_STRING_LIST_ITEMS_MAX))
         return "the command must be a list that begins with an absolute path";
     if (!is_valid_timeout(desired_state->timeout_ns))
         return "the timeout is out of range (at most 1 hour)";

@@ -41,13 +41,4 @@ size_t
 registry_validation_split_string_list(const char *list, size_t list_bytes,
                                       const char *strings[REGISTRY_STRING_LIST_ITEMS_MAX + 1]);
 
-/*
- * Returns true if `list` has at most `max_count` non-empty strings, each terminated within the
- * buffer.
- */
-bool registry_validation_is_string_list(const char *list, size_t list_bytes, size_t max_count);
-
-/* Like registry_validation_is_string_list(), and every string must be an absolute path. */
-bool registry_validation_is_path_list(const char *list, size_t list_bytes, size_t max_count);
-
 #endif

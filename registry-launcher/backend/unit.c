@@ -132,9 +132,9 @@ static void report_exit(struct registry_unit *unit, struct registry_backend_exit
     } else if (unit->phase == REGISTRY_UNIT_STARTING) {
         /* systemd reports "success" if it has not tried to run the program. */
         const char *result = unit->watch.properties.result;
-        snprintf(reason, sizeof(reason), "%s did not start: %s", unit->watch.unit_name,
-                 strcmp(result, "success") == 0 ? "a mount or another dependency is missing"
-                                                : result);
+        strbuf_format_message(
+            reason, sizeof(reason), "%s did not start: %s", unit->watch.unit_name,
+            strcmp(result, "success") == 0 ? "a mount or another dependency is missing" : result);
         fail_start(unit, reason, now);
         return;
     }

@@ -33,7 +33,7 @@ static int read_file(const struct registry_config_capture *capture, const char *
     const int r = file_read(path, max_bytes, ret_file, &read_err);
 
     if (r == -EACCES)
-        return err_set(err, EACCES, "%.100s cannot be read by %.32s", path, capture->user);
+        return err_set(err, EACCES, "%s cannot be read by %s", path, capture->user);
     return r < 0 ? err_set(err, -r, "%s %s", path, read_err.text) : 0;
 }
 

@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -52,20 +53,26 @@ static void free_stored_bundle(struct stored_bundle *stored)
     file_free(&stored->file);
 }
 
+static int read_file_in_dir(const char *dir, const char *name, struct file *ret_file,
+                            struct err *err)
+{
+    char path[PATH_MAX];
+
+    if (strbuf_format_exact(path, sizeof(path), "%s/%s", dir, name) < 0)
+        return err_set(err, ENAMETOOLONG, "has too long a path");
+    return file_read(path, BUNDLE_BYTES_MAX, ret_file, err);
+}
+
 static int read_stored_bundle(const char *path, const char *digest,
                               struct stored_bundle *ret_stored, struct err *err)
 {
-    char bundle_path[REGISTRY_BUNDLE_DIR_PATH_BYTES + sizeof(MODIFIED_BUNDLE_FILE)];
     char actual_digest[DIGEST_TEXT_BYTES];
     struct file *file = &ret_stored->file;
     struct err read_err;
 
-    snprintf(bundle_path, sizeof(bundle_path), "%s/" ENCODED_BUNDLE_FILE, path);
-    int r = file_read(bundle_path, BUNDLE_BYTES_MAX, file, &read_err);
-    if (r == -ENOENT) {
-        snprintf(bundle_path, sizeof(bundle_path), "%s/" MODIFIED_BUNDLE_FILE, path);
-        r = file_read(bundle_path, BUNDLE_BYTES_MAX, file, &read_err);
-    }
+    int r = read_file_in_dir(path, ENCODED_BUNDLE_FILE, file, &read_err);
+    if (r == -ENOENT)
+        r = read_file_in_dir(path, MODIFIED_BUNDLE_FILE, file, &read_err);
     if (r < 0)
         return err_set(err, -r, "%s/" ENCODED_BUNDLE_FILE " %s", path, read_err.text);
     digest_compute(file->bytes, file->length_bytes, actual_digest);
@@ -79,10 +86,8 @@ static int read_stored_bundle(const char *path, const char *digest,
 int registry_bundle_dir_build_path(const char *base_dir, const char *name, const char *digest,
                                    char ret_path[REGISTRY_BUNDLE_DIR_PATH_BYTES])
 {
-    const int length =
-        snprintf(ret_path, REGISTRY_BUNDLE_DIR_PATH_BYTES, "%s/%s/%s", base_dir, name, digest);
-
-    return length < 0 || length >= REGISTRY_BUNDLE_DIR_PATH_BYTES ? -ENAMETOOLONG : 0;
+    return strbuf_format_exact(ret_path, REGISTRY_BUNDLE_DIR_PATH_BYTES, "%s/%s/%s", base_dir, name,
+                               digest);
 }
 
 /*
@@ -188,8 +193,8 @@ static void move_dir_aside(int parent_fd, const char *name)
 {
     char new_name[REGISTRY_BUNDLE_DIR_PATH_BYTES];
 
-    snprintf(new_name, sizeof(new_name), ".gone.%d%s", (int)getpid(), name);
-    (void)renameat(parent_fd, name, parent_fd, new_name);
+    if (strbuf_format_exact(new_name, sizeof(new_name), ".gone.%d%s", (int)getpid(), name) == 0)
+        (void)renameat(parent_fd, name, parent_fd, new_name);
 }
 
 /* Removes all bundle directories except the new one and those in use. */
@@ -231,7 +236,9 @@ static int write_bundle_dir(const struct registry_bundle_dir_write_job *job, con
 {
     char parent_path[REGISTRY_BUNDLE_DIR_PATH_BYTES];
 
-    snprintf(parent_path, sizeof(parent_path), "%s/%s", job->base_dir, job->name);
+    if (strbuf_format_exact(parent_path, sizeof(parent_path), "%s/%s", job->base_dir, job->name) <
+        0)
+        return err_set(err, ENAMETOOLONG, "the path of the bundle directory is too long");
     CLEANUP(cleanup_close)
     int parent_fd = open(parent_path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     if (parent_fd < 0)
@@ -283,13 +290,11 @@ static int replace_users_file(const char *path, const struct bundle *bundle, siz
                               const struct bundle_item *users)
 {
     char name[REGISTRY_BUNDLE_FILE_NAME_BYTES];
-    char file_path[REGISTRY_BUNDLE_DIR_PATH_BYTES + sizeof(name)];
     CLEANUP(file_free) struct file old = {.bytes = NULL};
     struct err ignored_err;
 
     registry_bundle_paths_format_file_name(bundle, item_index, name);
-    snprintf(file_path, sizeof(file_path), "%s/%s", path, name);
-    int r = file_read(file_path, BUNDLE_BYTES_MAX, &old, &ignored_err);
+    int r = read_file_in_dir(path, name, &old, &ignored_err);
     if (r < 0 || (old.length_bytes == users->data_bytes &&
                   memcmp(old.bytes, users->data, users->data_bytes) == 0))
         return r;

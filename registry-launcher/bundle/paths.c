@@ -10,13 +10,12 @@
 /* Returns true for characters that are safe in a path and need no quoting in YAML. */
 static bool is_safe_file_name_char(char byte)
 {
-    return ascii_is_alnum_or(byte, "") || byte == '.' || byte == '_' || byte == '-';
+    return ascii_is_alnum_or(byte, "._-");
 }
 
 static bool is_path_char(char byte)
 {
-    return is_safe_file_name_char(byte) || byte == '/' || byte == '+' || byte == '~' ||
-           byte == '@' || byte == '%' || (unsigned char)byte >= 0x80;
+    return ascii_is_alnum_or(byte, "._-/+~@%") || (unsigned char)byte >= 0x80;
 }
 
 void registry_bundle_paths_format_file_name(const struct bundle *bundle, size_t item_index,
@@ -74,9 +73,7 @@ static size_t replace_path(const struct registry_bundle_rewrite_params *rewrite_
     if (item_index == BUNDLE_ITEMS_MAX)
         return 0;
     registry_bundle_paths_format_file_name(rewrite_params->bundle, item_index, name);
-    strbuf_add(output, rewrite_params->dir);
-    strbuf_add(output, "/");
-    strbuf_add(output, name);
+    strbuf_format(output, "%s/%s", rewrite_params->dir, name);
     return length;
 }
 

@@ -10,6 +10,7 @@
 #include "base/cleanup.h"
 #include "base/ipc/sealed_memfd.h"
 #include "base/log.h"
+#include "base/strbuf.h"
 #include "registry-launcher/spawn/allowlist.h"
 
 static void record_failure(struct registry_bundle_selector *selector, const char *digest,
@@ -21,7 +22,7 @@ static void record_failure(struct registry_bundle_selector *selector, const char
                     "registry=%s digest=%.12s reason=\"%s\"", selector->desired_state->params.name,
                     digest, error);
     snprintf(selector->failed_write_digest, sizeof(selector->failed_write_digest), "%s", digest);
-    snprintf(selector->error, sizeof(selector->error), "%s", error);
+    strbuf_format_message(selector->error, sizeof(selector->error), "%s", error);
 }
 
 /*

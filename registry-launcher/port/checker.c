@@ -20,6 +20,7 @@
 #include "base/file.h"
 #include "base/macro.h"
 #include "base/net/address.h"
+#include "base/strbuf.h"
 #include "registry-launcher/port/listen.h"
 #include "registry-launcher/port/sockets.h"
 #include "registry-launcher/spawn/allowlist.h"
@@ -79,8 +80,9 @@ static void find_cgroup_dir(struct port_owner *owner, char *cgroup_root)
     for (const FTSENT *entry = fts_read(tree); entry != NULL; entry = fts_read(tree)) {
         if (entry->fts_info != FTS_D || entry->fts_statp->st_ino != owner->socket.cgroup_id)
             continue;
-        snprintf(owner->cgroup_dir, sizeof(owner->cgroup_dir), "%s", entry->fts_path);
-        break;
+        if (strbuf_format_exact(owner->cgroup_dir, sizeof(owner->cgroup_dir), "%s",
+                                entry->fts_path) == 0)
+            break;
     }
     fts_close(tree);
 }
@@ -164,18 +166,19 @@ static void describe_port_owner(const struct port_owner *owner, uint16_t port, c
     const struct passwd *user = owner->is_socket_found ? getpwuid(owner->socket.uid) : NULL;
 
     if (owner->process_name[0] != '\0' && owner->systemd_unit[0] != '\0')
-        snprintf(description, size_bytes, "port %u is in use by %s (pid %d, %.110s)", port,
-                 owner->process_name, owner->pid, owner->systemd_unit);
+        strbuf_format_message(description, size_bytes, "port %u is in use by %s (pid %d, %s)", port,
+                              owner->process_name, owner->pid, owner->systemd_unit);
     else if (owner->process_name[0] != '\0')
-        snprintf(description, size_bytes, "port %u is in use by %s (pid %d)", port,
-                 owner->process_name, owner->pid);
+        strbuf_format_message(description, size_bytes, "port %u is in use by %s (pid %d)", port,
+                              owner->process_name, owner->pid);
     else if (owner->systemd_unit[0] != '\0')
-        snprintf(description, size_bytes, "port %u is in use by %s", port, owner->systemd_unit);
+        strbuf_format_message(description, size_bytes, "port %u is in use by %s", port,
+                              owner->systemd_unit);
     else if (user != NULL)
-        snprintf(description, size_bytes, "port %u is in use by a process of user %.32s", port,
-                 user->pw_name);
+        strbuf_format_message(description, size_bytes, "port %u is in use by a process of user %s",
+                              port, user->pw_name);
     else
-        snprintf(description, size_bytes, "port %u is in use", port);
+        strbuf_format_message(description, size_bytes, "port %u is in use", port);
 }
 
 /*
