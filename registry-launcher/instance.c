@@ -306,10 +306,8 @@ static void dispatch_event(struct registry_instance *instance,
     perform_actions(instance, actions, now);
     if (registry_fsm_is_fully_stopped(&instance->fsm))
         registry_state_file_remove(instance->context->state_dir, instance->status.name);
-    const struct monotime deadline = registry_fsm_get_deadline(&instance->fsm);
-    if (deadline.ns == MONOTIME_NEVER.ns)
-        loop_timer_cancel(instance->context->loop, &instance->timer);
-    else if (loop_timer_set(instance->context->loop, &instance->timer, deadline) < 0)
+    if (loop_timer_set(instance->context->loop, &instance->timer,
+                       registry_fsm_get_deadline(&instance->fsm)) < 0)
         log_err(
             "out of memory for a registry timer" LOG_ID("no memory for a deadline of the registry"),
             "registry=%s", instance->status.name);

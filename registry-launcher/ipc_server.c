@@ -49,9 +49,8 @@ static void handle_connected(void *owner, struct channel_peer *peer)
         *client_slot = (struct peer){.peer = peer};
     process_read_stats(ipc_server->loop, &stats);
     (void)channel_send(peer, &process_stats_layout, &stats, -1);
-    for (size_t i = 0; i < registry_supervisor_instance_count(ipc_server->supervisor); i++) {
-        const struct registry_instance *instance =
-            registry_supervisor_get_instance(ipc_server->supervisor, i);
+    for (size_t i = 0; i < ipc_server->supervisor->count; i++) {
+        const struct registry_instance *instance = ipc_server->supervisor->instances[i];
         const struct registry_config_capture *capture = &instance->config_capture;
 
         (void)channel_send(peer, &registry_message_status_layout, &instance->status, -1);

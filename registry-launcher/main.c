@@ -38,9 +38,9 @@
 struct launcher {
     struct registry_launcher_context context;
     struct systemd_notifier systemd_notifier;
-    struct registry_supervisor *supervisor;
-    struct registry_hooks *hooks;
-    struct registry_exec_probes *exec_probes;
+    struct registry_supervisor supervisor;
+    struct registry_hooks hooks;
+    struct registry_exec_probes exec_probes;
     /* The socket server for reghad; NULL during startup. */
     struct registry_ipc_server *ipc_server;
     /* Limits the wait for systemd to report whether it is restarting the launcher's unit. */
@@ -57,7 +57,7 @@ static void update_systemd_status(struct launcher *launcher)
 {
     char text[128];
 
-    registry_supervisor_format_summary(launcher->supervisor, text, sizeof(text));
+    registry_supervisor_format_summary(&launcher->supervisor, text, sizeof(text));
     systemd_notify_status(&launcher->systemd_notifier, "%s", text);
 }
 
@@ -67,7 +67,7 @@ static void update_systemd_status(struct launcher *launcher)
  */
 static void exit_if_done(struct launcher *launcher)
 {
-    if (launcher->registries_stopped && registry_hooks_are_idle(launcher->hooks))
+    if (launcher->registries_stopped && registry_hooks_are_idle(&launcher->hooks))
         loop_stop(launcher->context.loop, EXIT_SUCCESS);
 }
 
@@ -99,8 +99,8 @@ static void stop_all_registries(struct launcher *launcher, struct monotime now)
     log_info(
         "shutting down after stopping all registries" LOG_ID("stops every registry, then itself"),
         "");
-    registry_hooks_run_for_stop_state(launcher->hooks, now);
-    registry_supervisor_stop(launcher->supervisor, launcher, handle_registries_stopped, now);
+    registry_hooks_run_for_stop_state(&launcher->hooks, now);
+    registry_supervisor_stop(&launcher->supervisor, launcher, handle_registries_stopped, now);
 }
 
 static void exit_leaving_registries_running(struct launcher *launcher)
@@ -163,9 +163,9 @@ static int drop_privileges(struct err *err)
 static int open_ipc_server(struct launcher *launcher, struct err *err)
 {
     struct registry_ipc_server_params params = {.socket_path = PROCESS_LAUNCHER_SOCKET,
-                                                .supervisor = launcher->supervisor,
-                                                .hooks = launcher->hooks,
-                                                .exec_probes = launcher->exec_probes};
+                                                .supervisor = &launcher->supervisor,
+                                                .hooks = &launcher->hooks,
+                                                .exec_probes = &launcher->exec_probes};
     gid_t gid;
     int r = privileges_lookup_user(PROCESS_REGHAD_USER, &params.allowed_uid, &gid, err);
     const struct group *group = r < 0 ? NULL : getgrnam(PROCESS_SOCKET_GROUP);
@@ -205,20 +205,17 @@ static int start_launcher(struct launcher *launcher, struct err *err)
     context->owner = launcher;
     context->send_to_reghad = send_to_reghad;
     registry_cgroup_find_parent_dir(&context->cgroups);
-    r = registry_hooks_new(context, &launcher->hooks, err);
-    if (r == 0)
-        r = registry_exec_probes_new(context, &launcher->exec_probes, err);
-    if (r == 0)
-        r = registry_supervisor_new(context, &launcher->supervisor, err);
+    launcher->hooks.context = launcher->exec_probes.context = context;
+    r = registry_supervisor_init(&launcher->supervisor, context, err);
     return r < 0 ? r : open_ipc_server(launcher, err);
 }
 
 static void stop_launcher(struct launcher *launcher)
 {
     registry_ipc_server_close(launcher->ipc_server);
-    registry_exec_probes_free(launcher->exec_probes);
-    registry_hooks_free(launcher->hooks);
-    registry_supervisor_free(launcher->supervisor);
+    registry_exec_probes_fini(&launcher->exec_probes);
+    registry_hooks_fini(&launcher->hooks);
+    registry_supervisor_fini(&launcher->supervisor);
     registry_dbus_close(launcher->context.bus);
     loop_free(launcher->context.loop);
 }

@@ -12,15 +12,6 @@
 
 #define PERIODIC_CHECK_INTERVAL_NS (1 * NS_PER_S)
 
-struct registry_supervisor {
-    const struct registry_launcher_context *context;
-    struct registry_instance *instances[REGISTRY_INSTANCES_MAX];
-    size_t count;
-    struct loop_timer periodic_check_timer;
-    void *owner;
-    void (*on_stopped)(void *owner); /* NULL until a stop is requested. */
-};
-
 struct registry_instance *
 registry_supervisor_find_instance(const struct registry_supervisor *supervisor, const char *name)
 {
@@ -114,41 +105,34 @@ static void adopt_instance(struct registry_supervisor *supervisor, const char *n
         registry_instance_adopt(instance, &state, now);
 }
 
-int registry_supervisor_new(const struct registry_launcher_context *context,
-                            struct registry_supervisor **ret_supervisor, struct err *err)
+int registry_supervisor_init(struct registry_supervisor *supervisor,
+                             const struct registry_launcher_context *context, struct err *err)
 {
     char names[REGISTRY_INSTANCES_MAX][REGISTRY_NAME_BYTES];
-    struct registry_supervisor *supervisor = calloc(1, sizeof(*supervisor));
     const struct monotime now = monotime_now();
 
-    if (supervisor == NULL)
-        return err_set(err, ENOMEM, "out of memory for the registries");
-    supervisor->context = context;
+    *supervisor = (struct registry_supervisor){.context = context};
     loop_timer_init(&supervisor->periodic_check_timer, "registries", handle_periodic_check_timer,
                     supervisor);
     const int r = loop_timer_set(context->loop, &supervisor->periodic_check_timer,
                                  monotime_add(now, PERIODIC_CHECK_INTERVAL_NS));
-    if (r < 0) {
-        free(supervisor);
+    if (r < 0)
         return err_set(err, -r, "cannot set a timer");
-    }
     const size_t count = registry_state_file_list(context->state_dir, names);
     for (size_t i = 0; i < count; i++)
         adopt_instance(supervisor, names[i], now);
-    *ret_supervisor = supervisor;
     return 0;
 }
 
-void registry_supervisor_free(struct registry_supervisor *supervisor)
+void registry_supervisor_fini(struct registry_supervisor *supervisor)
 {
-    if (supervisor == NULL)
+    if (supervisor->context == NULL)
         return;
     for (size_t i = 0; i < supervisor->count; i++) {
         registry_instance_fini(supervisor->instances[i]);
         free(supervisor->instances[i]);
     }
     loop_timer_cancel(supervisor->context->loop, &supervisor->periodic_check_timer);
-    free(supervisor);
 }
 
 static bool
@@ -208,17 +192,6 @@ void registry_supervisor_stop(struct registry_supervisor *supervisor, void *owne
     for (size_t i = 0; i < supervisor->count; i++)
         registry_instance_stop_for_removal(supervisor->instances[i], now);
     (void)loop_timer_set(supervisor->context->loop, &supervisor->periodic_check_timer, now);
-}
-
-size_t registry_supervisor_instance_count(const struct registry_supervisor *supervisor)
-{
-    return supervisor->count;
-}
-
-const struct registry_instance *
-registry_supervisor_get_instance(const struct registry_supervisor *supervisor, size_t i)
-{
-    return supervisor->instances[i];
 }
 
 void registry_supervisor_format_summary(const struct registry_supervisor *supervisor, char *text,

@@ -10,12 +10,20 @@
 
 #include "registry-launcher/instance.h"
 
-struct registry_supervisor;
+struct registry_supervisor {
+    const struct registry_launcher_context *context;
+    struct registry_instance *instances[REGISTRY_INSTANCES_MAX];
+    size_t count;
+    struct loop_timer periodic_check_timer;
+    void *owner;
+    void (*on_stopped)(void *owner); /* NULL until a stop is requested. */
+};
 
-/* Creates the supervisor and adopts running registries. Returns 0 or a negative errno. */
-int registry_supervisor_new(const struct registry_launcher_context *context,
-                            struct registry_supervisor **ret_supervisor, struct err *err);
-void registry_supervisor_free(struct registry_supervisor *supervisor);
+/* Initializes the supervisor and adopts running registries. Returns 0 or a negative errno. */
+int registry_supervisor_init(struct registry_supervisor *supervisor,
+                             const struct registry_launcher_context *context, struct err *err);
+void registry_supervisor_fini(
+    struct registry_supervisor *supervisor); /* Accepts a zeroed struct. */
 
 /*
  * The desired state of several registries. If `is_partial` is set, registries that are not listed
@@ -43,10 +51,6 @@ registry_supervisor_find_instance(const struct registry_supervisor *supervisor, 
  */
 void registry_supervisor_stop(struct registry_supervisor *supervisor, void *owner,
                               void (*on_stopped)(void *owner), struct monotime now);
-
-size_t registry_supervisor_instance_count(const struct registry_supervisor *supervisor);
-const struct registry_instance *
-registry_supervisor_get_instance(const struct registry_supervisor *supervisor, size_t i);
 
 /* Formats a status line such as "2 running, 1 stopped". */
 void registry_supervisor_format_summary(const struct registry_supervisor *supervisor, char *text,

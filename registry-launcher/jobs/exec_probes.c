@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "base/strbuf.h"
 #include "registry-launcher/spawn/allowlist.h"
 #include "registry-launcher/spawn/program_runner.h"
 #include "registry-launcher/validation.h"
@@ -21,12 +22,6 @@ struct probe_command {
     struct registry_program_runner runner;
 };
 
-struct registry_exec_probes {
-    const struct registry_launcher_context *context;
-    struct probe_command *probe_commands[REGISTRY_EXEC_PROBES_MAX];
-    size_t count;
-};
-
 static void start_probe_command(struct probe_command *probe_command, struct monotime now);
 
 static void send_probe_status(const struct registry_exec_probes *probes, const char *name,
@@ -35,8 +30,7 @@ static void send_probe_status(const struct registry_exec_probes *probes, const c
     const size_t length = strcspn(output, "\n");
 
     snprintf(status->name, sizeof(status->name), "%s", name);
-    snprintf(status->output, sizeof(status->output), "%.*s",
-             (int)(length < sizeof(status->output) ? length : sizeof(status->output) - 1), output);
+    strbuf_format_message(status->output, sizeof(status->output), "%.*s", (int)length, output);
     probes->context->send_to_reghad(probes->context->owner,
                                     &registry_message_exec_probe_status_layout, status, -1);
 }
@@ -214,23 +208,8 @@ void registry_exec_probes_set_desired_states(
     }
 }
 
-int registry_exec_probes_new(const struct registry_launcher_context *context,
-                             struct registry_exec_probes **ret_probes, struct err *err)
+void registry_exec_probes_fini(struct registry_exec_probes *probes)
 {
-    struct registry_exec_probes *probes = calloc(1, sizeof(*probes));
-
-    if (probes == NULL)
-        return err_set(err, ENOMEM, "out of memory for exec probes");
-    probes->context = context;
-    *ret_probes = probes;
-    return 0;
-}
-
-void registry_exec_probes_free(struct registry_exec_probes *probes)
-{
-    if (probes == NULL)
-        return;
     for (size_t i = 0; i < probes->count; i++)
         free_probe_command(probes->probe_commands[i]);
-    free(probes);
 }

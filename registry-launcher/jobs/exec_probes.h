@@ -11,12 +11,14 @@
 
 #include "registry-launcher/context.h"
 
-struct registry_exec_probes;
+/* The owner zeroes the struct and sets `context`. */
+struct registry_exec_probes {
+    const struct registry_launcher_context *context;
+    struct probe_command *probe_commands[REGISTRY_EXEC_PROBES_MAX];
+    size_t count;
+};
 
-/* Creates an empty set of exec probes. Returns 0 or a negative errno. */
-int registry_exec_probes_new(const struct registry_launcher_context *context,
-                             struct registry_exec_probes **ret_probes, struct err *err);
-void registry_exec_probes_free(struct registry_exec_probes *probes);
+void registry_exec_probes_fini(struct registry_exec_probes *probes);
 
 /*
  * Runs the probe attempts that reghad requests. `desired_states` holds the desired state of each

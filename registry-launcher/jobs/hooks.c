@@ -41,12 +41,6 @@ struct hook {
     struct registry_hook_status status;
 };
 
-struct registry_hooks {
-    const struct registry_launcher_context *context;
-    struct hook *hooks[REGISTRY_HOOKS_MAX];
-    size_t count;
-};
-
 static void run_next_program(struct hook *hook, struct monotime now);
 
 static int build_marker_path(const struct hook *hook, char path[PATH_MAX])
@@ -138,7 +132,7 @@ static void log_hook_output(const struct hook *hook,
         const size_t length = strcspn(line, "\n");
         char text[200];
 
-        snprintf(text, sizeof(text), "%.*s", (int)MIN(length, 199), line);
+        strbuf_format_message(text, sizeof(text), "%.*s", (int)length, line);
         if (length > 0)
             log_info("output of a hook (notify script)" LOG_ID("a hook says"),
                      "vrouter=%s program=%s text=\"%s\"", hook->current_desired_state.name,
@@ -263,13 +257,11 @@ static int start_hook_program(struct hook *hook, struct monotime now, struct err
     return registry_program_runner_start(&hook->runner, &job, now, err);
 }
 
-static const char *const *
-split_program_list(const struct registry_hook_desired_state *desired_state,
-                   const char *programs[REGISTRY_STRING_LIST_ITEMS_MAX + 1], size_t *ret_count)
+static size_t split_program_list(const struct registry_hook_desired_state *desired_state,
+                                 const char *programs[REGISTRY_STRING_LIST_ITEMS_MAX + 1])
 {
-    *ret_count = registry_validation_split_string_list(desired_state->programs,
-                                                       desired_state->programs_bytes, programs);
-    return programs;
+    return registry_validation_split_string_list(desired_state->programs,
+                                                 desired_state->programs_bytes, programs);
 }
 
 static void run_next_program(struct hook *hook, struct monotime now)
@@ -278,9 +270,9 @@ static void run_next_program(struct hook *hook, struct monotime now)
     const bool had_all_programs_run = hook->queue.have_all_programs_run;
     const char *programs[REGISTRY_STRING_LIST_ITEMS_MAX + 1];
     struct err err;
-    size_t count, i;
+    size_t i;
 
-    split_program_list(&hook->latest_desired_state, programs, &count);
+    size_t count = split_program_list(&hook->latest_desired_state, programs);
     while (registry_hook_queue_next_program(&hook->queue, count, &i)) {
         if (i == 0) {
             hook->current_desired_state = hook->latest_desired_state;
@@ -288,7 +280,8 @@ static void run_next_program(struct hook *hook, struct monotime now)
                      "vrouter=%s state=%s programs=%zu", hook->latest_desired_state.name,
                      registry_message_hook_state_name(hook->queue.current_change.state), count);
         }
-        hook->program_path = split_program_list(&hook->current_desired_state, programs, &count)[i];
+        count = split_program_list(&hook->current_desired_state, programs);
+        hook->program_path = programs[i];
         hook->status.run_count++;
         if (start_hook_program(hook, now, &err) == 0)
             break;
@@ -443,23 +436,8 @@ const struct registry_hook_status *registry_hooks_get_status(const struct regist
     return i < hooks->count ? &hooks->hooks[i]->status : NULL;
 }
 
-int registry_hooks_new(const struct registry_launcher_context *context,
-                       struct registry_hooks **ret_hooks, struct err *err)
+void registry_hooks_fini(struct registry_hooks *hooks)
 {
-    struct registry_hooks *hooks = calloc(1, sizeof(*hooks));
-
-    if (hooks == NULL)
-        return err_set(err, ENOMEM, "out of memory for the hooks");
-    hooks->context = context;
-    *ret_hooks = hooks;
-    return 0;
-}
-
-void registry_hooks_free(struct registry_hooks *hooks)
-{
-    if (hooks == NULL)
-        return;
     for (size_t i = 0; i < hooks->count; i++)
         free_hook(hooks->hooks[i]);
-    free(hooks);
 }

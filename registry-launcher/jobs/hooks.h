@@ -13,12 +13,14 @@
 
 #include "registry-launcher/context.h"
 
-struct registry_hooks;
+/* The owner zeroes the struct and sets `context`. */
+struct registry_hooks {
+    const struct registry_launcher_context *context;
+    struct hook *hooks[REGISTRY_HOOKS_MAX];
+    size_t count;
+};
 
-/* Creates an empty set of hooks. Returns 0 or a negative errno. */
-int registry_hooks_new(const struct registry_launcher_context *context,
-                       struct registry_hooks **ret_hooks, struct err *err);
-void registry_hooks_free(struct registry_hooks *hooks);
+void registry_hooks_fini(struct registry_hooks *hooks);
 
 /*
  * Runs the hook programs for the states that reghad reports in `desired_states`, which has one

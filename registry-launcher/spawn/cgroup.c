@@ -48,7 +48,7 @@ void registry_cgroup_find_parent_dir(struct registry_cgroups *cgroups)
         return;
     if (!join_path(cgroups->parent_dir, sizeof(cgroups->parent_dir), mount.entry.mount_point,
                    own_cgroup))
-        cgroups->parent_dir[0] = '\0';
+        return;
     /*
      * To move a process into a child cgroup, the launcher also needs write access to cgroup.procs
      * of its own cgroup; see "Delegation" in the kernel's cgroup-v2.rst.

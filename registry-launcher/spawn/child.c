@@ -164,11 +164,6 @@ int registry_child_lookup_primary_group(const char *user, gid_t *ret_gid, struct
     return find_user(user, &uid, ret_gid, err);
 }
 
-void registry_child_close_fds_from(unsigned first_fd)
-{
-    (void)close_range(first_fd, ~0U, 0);
-}
-
 /*
  * Casts away const for execve(2), which declares its lists without const but does not modify them.
  */

@@ -30,9 +30,6 @@ int registry_child_switch_user(const char *user, struct err *err);
 /* Looks up the primary group of `user`, who must not be root. */
 int registry_child_lookup_primary_group(const char *user, gid_t *ret_gid, struct err *err);
 
-/* Closes all file descriptors from `first_fd` upward. */
-void registry_child_close_fds_from(unsigned first_fd);
-
 /*
  * Executes argv[0] with only stdin, stdout and stderr open. Both lists are NULL-terminated. Returns
  * only on failure, with a negative errno.

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
+#include "base/os/system.h"
 #include "registry-launcher/spawn/child.h"
 
 /* Message types, sent as the first byte of the helper's message. */
@@ -67,7 +68,7 @@ static int child_main(void *argument)
 
     if (dup2(child_args->socket, CHILD_SOCKET_FD) < 0)
         return 1;
-    registry_child_close_fds_from(CHILD_SOCKET_FD + 1);
+    (void)close_range(CHILD_SOCKET_FD + 1, ~0U, 0);
     const int r = registry_child_reset_inherited_state(&err);
     if (r == 0 && child_args->job->before_user_switch != NULL)
         child_args->job->before_user_switch(child_args->job->argument);
