@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # regha-vrrp: the protocol. message.c is also linked by reghad, which asks and listens.
 regha_pure(vrrp protocol/conditions protocol/conflict protocol/election filter protocol/fsm
-  validation net_desired_state protocol/liveness conflict/arp_packet protocol/address_failure lb/orphan
+  validation protocol/liveness conflict/arp_packet protocol/address_failure lb/orphan
   lb/test_loss
   protocol/packet protocol/heartbeat protocol/stall protocol/timers)
 target_link_libraries(vrrp_pure PUBLIC supervisord_base_pure)

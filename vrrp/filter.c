@@ -27,9 +27,16 @@ bool vrrp_filter_has_vrid(const struct vrrp_filter_vrid_set *vrids, uint8_t vrid
     return vrids->bitmap[vrid / VRRP_FILTER_WORD_BITS] >> vrid % VRRP_FILTER_WORD_BITS & 1;
 }
 
-static void emit_instruction(struct bpf_writer *bpf_writer, struct sock_filter instruction)
+static void emit_statement(struct bpf_writer *bpf_writer, uint16_t code, uint32_t operand)
 {
-    bpf_writer->program[bpf_writer->count++] = instruction;
+    bpf_writer->program[bpf_writer->count++] = (struct sock_filter)BPF_STMT(code, operand);
+}
+
+/* Emits a comparison of register A that skips the next instruction if its result is `skip_if`. */
+static void emit_skip(struct bpf_writer *bpf_writer, uint16_t test, uint32_t operand, bool skip_if)
+{
+    bpf_writer->program[bpf_writer->count++] =
+        (struct sock_filter)BPF_JUMP(BPF_JMP | test | BPF_K, operand, skip_if, !skip_if);
 }
 
 /*
@@ -48,14 +55,11 @@ struct search_branch {
 static void emit_range_test(struct bpf_writer *bpf_writer, const struct vrrp_filter_range *range,
                             size_t no_match_index)
 {
-    emit_instruction(bpf_writer,
-                     (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, range->first, 0, 1));
-    emit_instruction(bpf_writer,
-                     (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGT | BPF_K, range->last, 0, 1));
-    emit_instruction(bpf_writer,
-                     (struct sock_filter)BPF_STMT(
-                         BPF_JMP | BPF_JA, (uint32_t)(no_match_index - bpf_writer->count - 1)));
-    emit_instruction(bpf_writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, ACCEPT_PACKET));
+    emit_skip(bpf_writer, BPF_JGE, range->first, false);
+    emit_skip(bpf_writer, BPF_JGT, range->last, false);
+    emit_statement(bpf_writer, BPF_JMP | BPF_JA,
+                   (uint32_t)(no_match_index - bpf_writer->count - 1));
+    emit_statement(bpf_writer, BPF_RET | BPF_K, ACCEPT_PACKET);
 }
 
 /*
@@ -86,11 +90,10 @@ static void emit_binary_search(struct bpf_writer *bpf_writer,
             const size_t middle =
                 search_branch.first + (search_branch.end - search_branch.first) / 2;
 
-            emit_instruction(bpf_writer, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K,
-                                                                      ranges[middle].first, 0, 1));
+            emit_skip(bpf_writer, BPF_JGE, ranges[middle].first, false);
             pending_branches[stack_depth++] =
                 (struct search_branch){middle, search_branch.end, bpf_writer->count};
-            emit_instruction(bpf_writer, (struct sock_filter)BPF_STMT(BPF_JMP | BPF_JA, 0));
+            emit_statement(bpf_writer, BPF_JMP | BPF_JA, 0);
             search_branch.end = middle;
         }
         emit_range_test(bpf_writer, &ranges[search_branch.first], no_match_index);
@@ -104,34 +107,27 @@ static void emit_binary_search(struct bpf_writer *bpf_writer,
 static void emit_vrid_load(struct bpf_writer *bpf_writer, uint8_t family)
 {
     if (family == AF_INET6)
-        emit_instruction(bpf_writer, (struct sock_filter)BPF_STMT(BPF_LDX | BPF_IMM, 0));
+        emit_statement(bpf_writer, BPF_LDX | BPF_IMM, 0);
     else
-        emit_instruction(bpf_writer,
-                         (struct sock_filter)BPF_STMT(BPF_LDX | BPF_B | BPF_MSH, IP_HEADER_OFFSET));
-    emit_instruction(bpf_writer, (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_LEN, 0));
-    emit_instruction(bpf_writer, (struct sock_filter)BPF_STMT(BPF_ALU | BPF_SUB | BPF_X, 0));
+        emit_statement(bpf_writer, BPF_LDX | BPF_B | BPF_MSH, IP_HEADER_OFFSET);
+    emit_statement(bpf_writer, BPF_LD | BPF_W | BPF_LEN, 0);
+    emit_statement(bpf_writer, BPF_ALU | BPF_SUB | BPF_X, 0);
     /*
      * If the IP header is longer than the packet, the subtraction wraps around and the VRID load
      * drops the packet. This is harmless, because the kernel's IP layer has already discarded such
      * packets.
      */
-    emit_instruction(bpf_writer,
-                     (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGT | BPF_K, VRID_OFFSET, 1, 0));
-    emit_instruction(bpf_writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, ACCEPT_PACKET));
-    emit_instruction(bpf_writer,
-                     (struct sock_filter)BPF_STMT(BPF_LD | BPF_B | BPF_IND, VRID_OFFSET));
+    emit_skip(bpf_writer, BPF_JGT, VRID_OFFSET, true);
+    emit_statement(bpf_writer, BPF_RET | BPF_K, ACCEPT_PACKET);
+    emit_statement(bpf_writer, BPF_LD | BPF_B | BPF_IND, VRID_OFFSET);
 }
 
 static void emit_random_sampling(struct bpf_writer *bpf_writer)
 {
-    emit_instruction(bpf_writer,
-                     (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS,
-                                                  (uint32_t)SKF_AD_OFF + SKF_AD_RANDOM));
-    emit_instruction(bpf_writer,
-                     (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K,
-                                                  VRRP_FILTER_OTHER_VRID_SAMPLE_ONE_IN - 1, 1, 0));
-    emit_instruction(bpf_writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, ACCEPT_PACKET));
-    emit_instruction(bpf_writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, 0));
+    emit_statement(bpf_writer, BPF_LD | BPF_W | BPF_ABS, (uint32_t)SKF_AD_OFF + SKF_AD_RANDOM);
+    emit_skip(bpf_writer, BPF_JSET, VRRP_FILTER_OTHER_VRID_SAMPLE_ONE_IN - 1, true);
+    emit_statement(bpf_writer, BPF_RET | BPF_K, ACCEPT_PACKET);
+    emit_statement(bpf_writer, BPF_RET | BPF_K, 0);
 }
 
 unsigned short vrrp_filter_build_for_vrids(const struct vrrp_filter_vrid_set *vrids, uint8_t family,
@@ -187,8 +183,8 @@ vrrp_filter_build_for_ranges(const struct vrrp_filter_range *ranges, size_t coun
 {
     struct bpf_writer bpf_writer = {program, 0};
 
-    emit_instruction(&bpf_writer, (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offset));
+    emit_statement(&bpf_writer, BPF_LD | BPF_W | BPF_ABS, offset);
     emit_binary_search(&bpf_writer, ranges, count);
-    emit_instruction(&bpf_writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, 0));
+    emit_statement(&bpf_writer, BPF_RET | BPF_K, 0);
     return bpf_writer.count;
 }

@@ -47,10 +47,7 @@ static struct vrrp_election_conditions merge_election_inputs(const struct vrrp_g
 
 static void update_election_timer(struct vrrp_group *group)
 {
-    if (group->election.fsm.deadline.ns == MONOTIME_NEVER.ns)
-        loop_timer_cancel(group->context->loop, &group->timer);
-    else
-        (void)loop_timer_set(group->context->loop, &group->timer, group->election.fsm.deadline);
+    (void)loop_timer_set(group->context->loop, &group->timer, group->election.fsm.deadline);
 }
 
 static void mark_status_dirty(const struct vrrp_group *group)

@@ -80,7 +80,7 @@ static void send_peer_state(struct vrrp_ipc_server *server, struct channel_peer 
 
 static void send_peer_states(struct vrrp_ipc_server *server, struct channel_peer *peer)
 {
-    for (size_t i = 0; i < vrrp_peers_node_count(server->peers); i++)
+    for (size_t i = 0; i < server->peers->desired_state.node_count; i++)
         send_peer_state(server, peer, i);
 }
 
@@ -247,7 +247,7 @@ void vrrp_ipc_server_report_changes(struct vrrp_ipc_server *server)
         router->reported_transition_count = router->transition_count;
         send_status(server, NULL, router);
     }
-    for (size_t i = 0; i < vrrp_peers_node_count(server->peers); i++) {
+    for (size_t i = 0; i < server->peers->desired_state.node_count; i++) {
         if (server->peers->nodes[i].needs_report_to_reghad)
             send_peer_state(server, NULL, i);
         server->peers->nodes[i].needs_report_to_reghad = false;

@@ -91,7 +91,7 @@ static void handle_loop_iteration_end(void *owner, struct monotime now)
 {
     struct program *program = owner;
 
-    vrrp_routers_flush_adverts(&program->routers);
+    vrrp_outbox_flush(&program->routers.transmitter.outbox);
     vrrp_peers_send_pending_resignations(&program->peers, now);
     if (!program->routers.context.has_pending_messages)
         return;

@@ -110,7 +110,8 @@ int vrrp_net_client_open(struct vrrp_net_client *client, struct vrrp_routers *ro
     client->routers = routers;
     loop_timer_init(&client->keepalive_timer, "sign of life to regha-net", handle_keepalive_timer,
                     client);
-    int r = vrrp_conflicts_open(&client->conflicts, routers, err);
+    client->conflicts = (struct vrrp_conflict_monitor){.routers = routers};
+    int r = vrrp_arp_socket_open(&client->conflicts.socket, err);
     if (r == 0)
         r = channel_client_open(routers->context.loop, &params, &client->channel, err);
     if (r == 0)
@@ -122,7 +123,7 @@ void vrrp_net_client_close(struct vrrp_net_client *client)
 {
     loop_timer_cancel(client->routers->context.loop, &client->keepalive_timer);
     channel_client_close(client->channel);
-    vrrp_conflicts_close(&client->conflicts);
+    vrrp_arp_socket_close(&client->conflicts.socket);
 }
 
 void vrrp_net_client_flush(struct vrrp_net_client *client)

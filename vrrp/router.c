@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "vrrp/router.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 
 #include "base/macro.h"
-#include "vrrp/net_desired_state.h"
 
 static void mark_address_desired_state_dirty(struct vrrp_router *router)
 {
@@ -245,11 +245,26 @@ enum vrrp_drop_reason vrrp_router_receive_packet(struct vrrp_router *router,
 static void update_address_desired_state(struct vrrp_router *router)
 {
     const bool can_mark_packets = !router->sender.is_open || router->sender.can_set_mark;
+    const struct vrrp_params *params = &router->params;
+    struct net_address_desired_state *desired_state = &router->address_desired_state;
 
+    static_assert(sizeof(desired_state->name) == sizeof(params->name), "names of one length");
+    static_assert(sizeof(desired_state->addresses) == sizeof(params->addresses),
+                  "as many addresses");
     /* If the addresses changed, restart the address conflict detection with the new ones. */
-    if (vrrp_net_desired_state_fill(&router->address_desired_state, &router->params,
-                                    can_mark_packets ? router->params.fencing_timeout_ns : 0))
+    if (desired_state->address_count != params->address_count ||
+        memcmp(desired_state->addresses, params->addresses, sizeof(params->addresses)) != 0)
         router->conflict_detector.ownership.is_detection_enabled = false;
+    memcpy(desired_state->name, params->name, sizeof(desired_state->name));
+    memcpy(desired_state->interface, params->interface, sizeof(desired_state->interface));
+    memcpy(desired_state->addresses, params->addresses, sizeof(desired_state->addresses));
+    desired_state->vrid = params->vrid;
+    desired_state->family = params->family;
+    desired_state->address_count = params->address_count;
+    desired_state->announce_repeat_count = params->announce_repeat_count;
+    desired_state->announce_interval_ns = params->announce_interval_ns;
+    desired_state->fencing_timeout_ns = can_mark_packets ? params->fencing_timeout_ns : 0;
+    desired_state->virtual_mac = params->virtual_mac;
     mark_address_desired_state_dirty(router);
 }
 

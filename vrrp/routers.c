@@ -3,6 +3,7 @@
 
 #include <assert.h>
 
+#include "base/macro.h"
 #include "vrrp/validation.h"
 
 #define SOCKET_RETRY_INTERVAL_NS (1 * NS_PER_S)
@@ -43,8 +44,7 @@ static int64_t min_reghad_loss_grace_ns(const struct vrrp_routers *routers)
     int64_t min_ns = INT64_MAX;
 
     for (const struct vrrp_router *router = routers->first_router; router; router = router->next)
-        if (router->desired_state.reghad_loss_grace_ns < min_ns)
-            min_ns = router->desired_state.reghad_loss_grace_ns;
+        min_ns = MIN(min_ns, router->desired_state.reghad_loss_grace_ns);
     return min_ns;
 }
 
@@ -396,11 +396,6 @@ void vrrp_routers_handle_address_status(struct vrrp_routers *routers,
             (void)vrrp_group_reconcile(router->group, now);
 }
 
-void vrrp_routers_flush_adverts(struct vrrp_routers *routers)
-{
-    vrrp_outbox_flush(&routers->transmitter.outbox);
-}
-
 void vrrp_routers_stop(struct vrrp_routers *routers, struct monotime now)
 {
     routers->context.is_stopping = true;
@@ -421,8 +416,7 @@ int64_t vrrp_routers_min_interval_ns(const struct vrrp_routers *routers)
     int64_t interval_ns = INT64_MAX;
 
     for (const struct vrrp_router *router = routers->first_router; router; router = router->next)
-        if (router->params.advert_interval_ns < interval_ns)
-            interval_ns = router->params.advert_interval_ns;
+        interval_ns = MIN(interval_ns, router->params.advert_interval_ns);
     return interval_ns;
 }
 

@@ -62,9 +62,6 @@ void vrrp_routers_check_addresses(struct vrrp_routers *routers, struct monotime 
 void vrrp_routers_handle_address_status(struct vrrp_routers *routers,
                                         const struct net_status *status, struct monotime now);
 
-/* Sends the adverts queued during this event loop iteration. */
-void vrrp_routers_flush_adverts(struct vrrp_routers *routers);
-
 /* Resigns on all routers for shutdown; no router starts afterwards. */
 void vrrp_routers_stop(struct vrrp_routers *routers, struct monotime now);
 

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "vrrp/state_file.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/mman.h>
 
 #include "base/cleanup.h"
 #include "base/file.h"
+#include "base/strbuf.h"
 
 #define BOOT_ID_BYTES    40
 #define VRID_COUNT       256
@@ -57,8 +59,9 @@ int vrrp_state_file_open(struct vrrp_state_file *file, const char *dir,
 
     file->mapping = NULL;
     file->vrid = params->vrid;
-    snprintf(file->path, sizeof(file->path), "%s/%s-ipv%d", dir, params->interface,
-             params->family == AF_INET6 ? 6 : 4);
+    if (strbuf_format_exact(file->path, sizeof(file->path), "%s/%s-ipv%d", dir, params->interface,
+                            params->family == AF_INET6 ? 6 : 4) < 0)
+        return err_set(err, ENAMETOOLONG, "the path of the state file in %s is too long", dir);
     const int r = file_read_boot_id(boot_id, sizeof(boot_id), err);
     if (r < 0)
         return r;

@@ -37,8 +37,8 @@ bool vrrp_arp_packet_parse_arp(const uint8_t *packet, size_t length_bytes,
         packet[ARP_OPCODE_LOW_BYTE_OFFSET] == 0 || packet[ARP_OPCODE_LOW_BYTE_OFFSET] > ARP_REPLY ||
         memcmp(packet + ARP_SENDER_ADDRESS_OFFSET, zero_address, sizeof(zero_address)) == 0)
         return false;
-    *ret_claim = (struct vrrp_address_claim){.address = {AF_INET, 32, {0}}};
-    memcpy(ret_claim->address.bytes, packet + ARP_SENDER_ADDRESS_OFFSET, ADDRESS_IPV4_BYTES);
+    *ret_claim = (struct vrrp_address_claim){
+        .address = address_from_bytes(AF_INET, packet + ARP_SENDER_ADDRESS_OFFSET)};
     memcpy(ret_claim->mac, packet + ARP_SENDER_MAC_OFFSET, NET_MAC_BYTES);
     return true;
 }

@@ -187,20 +187,18 @@ static void log_conflict(struct vrrp_conflict_monitor *monitor, const struct vrr
     const struct vrrp_address_claim *claim = &conflict->claim;
     const uint8_t *mac = claim->mac;
     char address[ADDRESS_TEXT_BYTES], source[ADDRESS_TEXT_BYTES] = "none";
-    uint64_t suppressed_count;
 
-    if (!log_limit_allows(&monitor->conflict_log_limit, LOG_INTERVAL_NS, now, &suppressed_count))
-        return;
     if (claim->source.family != 0)
         (void)address_format_host(&claim->source, source);
-    log_warning("address conflict: another host is using a VIP" LOG_ID(
+    log_limited(LOG_LEVEL_WARNING, &monitor->conflict_log_limit, LOG_INTERVAL_NS, now,
+                "address conflict: another host is using a VIP" LOG_ID(
                     "another host has a virtual address of ours"),
                 "vrouter=%s interface=%s address=%s mac=%02x:%02x:%02x:%02x:%02x:%02x "
-                "source=%s held=%d times=%llu suppressed=%llu",
+                "source=%s held=%d times=%llu",
                 router->params.name, router->params.interface,
                 address_format_host(&claim->address, address), mac[0], mac[1], mac[2], mac[3],
                 mac[4], mac[5], source, conflict->was_owned_by_this_node,
-                (unsigned long long)conflict->count, (unsigned long long)suppressed_count);
+                (unsigned long long)conflict->count);
 }
 
 /*
@@ -360,16 +358,4 @@ void vrrp_conflicts_check(struct vrrp_conflict_monitor *monitor, struct monotime
         update_filter(monitor, now);
     monitor->is_filter_outdated |= has_watch_list_changed;
     monitor->last_read_at = now;
-}
-
-int vrrp_conflicts_open(struct vrrp_conflict_monitor *monitor, struct vrrp_routers *routers,
-                        struct err *err)
-{
-    *monitor = (struct vrrp_conflict_monitor){.routers = routers};
-    return vrrp_arp_socket_open(&monitor->socket, err);
-}
-
-void vrrp_conflicts_close(struct vrrp_conflict_monitor *monitor)
-{
-    vrrp_arp_socket_close(&monitor->socket);
 }

@@ -24,6 +24,7 @@
 #include "vrrp/conflict/arp_socket.h"
 #include "vrrp/routers.h"
 
+/* The owner zeroes the struct, sets `routers`, and opens and closes `socket`. */
 struct vrrp_conflict_monitor {
     struct vrrp_routers *routers;
     struct vrrp_arp_socket socket;
@@ -36,14 +37,6 @@ struct vrrp_conflict_monitor {
     unsigned remaining_probe_budget;
     struct log_limit failure_log_limit, conflict_log_limit;
 };
-
-/*
- * Opens the sockets for address conflict detection. Returns 0, or a negative errno with the reason
- * in `err`.
- */
-int vrrp_conflicts_open(struct vrrp_conflict_monitor *monitor, struct vrrp_routers *routers,
-                        struct err *err);
-void vrrp_conflicts_close(struct vrrp_conflict_monitor *monitor);
 
 /* Checks for address conflicts. Call once a second. */
 void vrrp_conflicts_check(struct vrrp_conflict_monitor *monitor, struct monotime now);

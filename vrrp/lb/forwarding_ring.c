@@ -96,7 +96,7 @@ static void terminate_orphan_connection(struct vrrp_forwarding_ring *ring,
  */
 static bool is_cluster_membership_stable(const struct vrrp_peers *peers, struct monotime now)
 {
-    for (size_t i = 0; i < vrrp_peers_node_count(peers); i++) {
+    for (size_t i = 0; i < peers->desired_state.node_count; i++) {
         const struct vrrp_peers_node *node = &peers->nodes[i];
         const struct monotime last_advert_at = node->peer.liveness.last_advert_at;
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/macro.h"
 #include "vrrp/protocol/crypto.h"
 #include "vrrp/protocol/timers.h"
 
@@ -121,8 +122,6 @@ static struct vrrp_router *find_local_router(const struct vrrp_routers *routers,
 /*
  * Handles a resignation in a heartbeat. `previous_entry` is the router's last Active entry from
  * that node. The local router is notified only if that node was its Active router.
- */
-/*
  * The Active router is identified by its priority, because a node may use different addresses for
  * heartbeats and adverts.
  */
@@ -252,10 +251,9 @@ static void send_heartbeat(struct vrrp_peers *peers, size_t node_index,
         abort(); /* Cannot happen, because the buffer is sized for the largest heartbeat. */
     const size_t ciphertext_bytes = vrrp_crypto_encrypt(&desired_state->keys[0], &endpoints,
                                                         plaintext, (size_t)length, ciphertext);
-    /* The error is only counted; the other node will report the missing heartbeats. */
-    if (sendto(peers->io.fd, ciphertext, ciphertext_bytes, MSG_DONTWAIT | MSG_NOSIGNAL,
-               (const struct sockaddr *)&destination, destination_bytes) < 0)
-        peers->send_error_count++;
+    /* An error is ignored, because the other node reports the missing heartbeats. */
+    (void)sendto(peers->io.fd, ciphertext, ciphertext_bytes, MSG_DONTWAIT | MSG_NOSIGNAL,
+                 (const struct sockaddr *)&destination, destination_bytes);
 }
 
 static void send_heartbeat_to_all(struct vrrp_peers *peers, struct monotime now)
@@ -323,10 +321,7 @@ static void check_liveness(struct vrrp_peers *peers, struct monotime now)
         schedule_node_report(peers, i);
         log_reachability_change(peers, i);
     }
-    if (next_deadline.ns == MONOTIME_NEVER.ns)
-        loop_timer_cancel(peers->routers->context.loop, &peers->liveness_timer);
-    else
-        (void)loop_timer_set(peers->routers->context.loop, &peers->liveness_timer, next_deadline);
+    (void)loop_timer_set(peers->routers->context.loop, &peers->liveness_timer, next_deadline);
 }
 
 static void handle_liveness_timer(struct loop_timer *timer, struct monotime now)
@@ -437,8 +432,7 @@ void vrrp_peers_handle_heartbeat(struct vrrp_peers *peers, size_t node_index,
     const struct monotime received_at = monotime_now();
     const int64_t clock_paused_ns =
         vrrp_stall_measure_clock_pause_ns(&heartbeat->timestamps, received_at);
-    if (clock_paused_ns > node->local_clock_paused_ns)
-        node->local_clock_paused_ns = clock_paused_ns;
+    node->local_clock_paused_ns = MAX(node->local_clock_paused_ns, clock_paused_ns);
     vrrp_stall_record_peer_clock(&node->stall_detector, heartbeat->sender_instance_id,
                                  heartbeat->timestamps.sender_clock_ns, received_at);
     if (heartbeat->sender_instance_id == node->last_heartbeat.sender_instance_id)
@@ -590,10 +584,8 @@ static void open_socket(struct vrrp_peers *peers, struct monotime now)
     }
     peers->io = (struct loop_io){
         .name = "peer frames", .fd = fd, .handler = handle_readable, .owner = peers};
-    if (loop_io_start(peers->routers->context.loop, &peers->io, LOOP_READ) == 0)
-        return;
-    close(fd);
-    peers->io.fd = -1;
+    if (loop_io_start(peers->routers->context.loop, &peers->io, LOOP_READ) < 0)
+        loop_io_close(peers->routers->context.loop, &peers->io);
 }
 
 static void handle_heartbeat_timer(struct loop_timer *timer, struct monotime now)
@@ -632,7 +624,7 @@ void vrrp_peers_fini(struct vrrp_peers *peers)
     loop_io_close(peers->routers->context.loop, &peers->io);
     loop_timer_cancel(peers->routers->context.loop, &peers->heartbeat_timer);
     loop_timer_cancel(peers->routers->context.loop, &peers->liveness_timer);
-    vrrp_crypto_wipe_secret(&peers->desired_state, sizeof(peers->desired_state));
+    explicit_bzero(&peers->desired_state, sizeof(peers->desired_state));
 }
 
 /* Moves the state of each node that is still configured to its index in the new node list. */
@@ -701,11 +693,6 @@ void vrrp_peers_announce_shutdown(struct vrrp_peers *peers, struct monotime now)
     peers->is_shutting_down = true;
     if (peers->io.fd >= 0)
         send_heartbeat_to_all(peers, now);
-}
-
-size_t vrrp_peers_node_count(const struct vrrp_peers *peers)
-{
-    return peers->desired_state.node_count;
 }
 
 void vrrp_peers_get_node_state(const struct vrrp_peers *peers, size_t node_index,

@@ -76,7 +76,6 @@ struct vrrp_peers {
     struct monotime unconfigured_node_seen_at;
     /* Earliest time for the next attempt to decrypt a heartbeat from an unknown sender. */
     struct monotime next_unknown_sender_check_at;
-    uint64_t send_error_count;
     bool is_shutting_down;
 };
 
@@ -108,8 +107,6 @@ void vrrp_peers_send_pending_resignations(struct vrrp_peers *peers, struct monot
  */
 void vrrp_peers_announce_shutdown(struct vrrp_peers *peers, struct monotime now);
 
-/* Returns the number of nodes, including this one. */
-size_t vrrp_peers_node_count(const struct vrrp_peers *peers);
 void vrrp_peers_get_node_state(const struct vrrp_peers *peers, size_t node_index,
                                struct vrrp_peer_state *ret_state);
 

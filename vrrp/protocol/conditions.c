@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "vrrp/protocol/conditions.h"
 
+#include "base/macro.h"
+
 bool vrrp_conditions_equal(const struct vrrp_election_conditions *a,
                            const struct vrrp_election_conditions *b)
 {
@@ -21,16 +23,11 @@ struct vrrp_election_conditions vrrp_conditions_merge(const struct vrrp_election
 {
     struct vrrp_election_conditions merged_conditions = *a;
 
-    if (b->version < merged_conditions.version)
-        merged_conditions.version = b->version;
-    if (b->advert_interval_ns < merged_conditions.advert_interval_ns)
-        merged_conditions.advert_interval_ns = b->advert_interval_ns;
-    if (b->preempt_delay_ns > merged_conditions.preempt_delay_ns)
-        merged_conditions.preempt_delay_ns = b->preempt_delay_ns;
-    if (b->link_up_delay_ns > merged_conditions.link_up_delay_ns)
-        merged_conditions.link_up_delay_ns = b->link_up_delay_ns;
-    if (b->priority < merged_conditions.priority)
-        merged_conditions.priority = b->priority;
+    merged_conditions.version = MIN(a->version, b->version);
+    merged_conditions.advert_interval_ns = MIN(a->advert_interval_ns, b->advert_interval_ns);
+    merged_conditions.preempt_delay_ns = MAX(a->preempt_delay_ns, b->preempt_delay_ns);
+    merged_conditions.link_up_delay_ns = MAX(a->link_up_delay_ns, b->link_up_delay_ns);
+    merged_conditions.priority = MIN(a->priority, b->priority);
     merged_conditions.preempt_mode = a->preempt_mode && b->preempt_mode;
     merged_conditions.is_allowed_to_be_active =
         a->is_allowed_to_be_active && b->is_allowed_to_be_active;

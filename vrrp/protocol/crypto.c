@@ -79,8 +79,3 @@ int vrrp_crypto_decrypt(const struct vrrp_ciphertext *ciphertext,
             return (int)length;
     return -EBADMSG;
 }
-
-void vrrp_crypto_wipe_secret(void *secret, size_t length_bytes)
-{
-    sodium_memzero(secret, length_bytes);
-}

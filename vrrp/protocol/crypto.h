@@ -50,7 +50,4 @@ struct vrrp_ciphertext {
 int vrrp_crypto_decrypt(const struct vrrp_ciphertext *ciphertext,
                         const struct vrrp_crypto_endpoints *endpoints, uint8_t *plaintext);
 
-/* Zeroes a secret in a way that the compiler cannot optimise away. */
-void vrrp_crypto_wipe_secret(void *secret, size_t length_bytes);
-
 #endif
