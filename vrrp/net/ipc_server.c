@@ -37,7 +37,7 @@ struct net_ipc_server {
     struct channel_server *channel;
     struct net_address_manager *addresses;
     struct net_breaker *breaker;
-    struct net_syn_hold *syn_hold;
+    struct net_syn_hold syn_hold;
     struct net_load_balancer *load_balancer;
     /* The client that last requested addresses; NULL if it has disconnected. */
     const struct channel_peer *address_requesting_client;
@@ -161,7 +161,7 @@ static void handle_syn_hold_desired_state(struct net_ipc_server *server, struct 
             server, peer, "only reghad may hold back connections, with one message at a time", now);
         return;
     }
-    net_syn_hold_set_desired_state(server->syn_hold, received->messages[0].value, now, &status);
+    net_syn_hold_set_desired_state(&server->syn_hold, received->messages[0].value, now, &status);
     (void)channel_send(peer, &net_message_syn_hold_status, &status, -1);
 }
 
@@ -293,7 +293,7 @@ static void remove_stale_rules(struct loop_timer *timer, struct monotime now)
             "reason=\"%s\"", err.text);
         return;
     }
-    net_syn_hold_remove_stale_table(server->syn_hold, query_socket, now);
+    net_syn_hold_remove_stale_table(&server->syn_hold, query_socket, now);
     net_breaker_remove_stale_table(server->breaker, query_socket, now);
     net_netlink_close(query_socket);
 }
@@ -344,11 +344,10 @@ int net_ipc_server_open(struct loop *loop, const struct net_ipc_server_params *p
     server->loop = loop;
     loop_timer_init(&server->report_timer, "tick", handle_report_timer, server);
     loop_timer_init(&server->stale_rules_timer, "leftovers", remove_stale_rules, server);
+    net_syn_hold_init(&server->syn_hold, loop);
     int r = net_addresses_new(loop, &broadcast_sink, now, &server->addresses, err);
     if (r == 0)
         r = net_breaker_open(loop, &breaker_params, &server->breaker, err);
-    if (r == 0)
-        r = net_syn_hold_open(loop, &server->syn_hold, err);
     if (r == 0)
         r = open_load_balancer(server, err);
     if (r == 0)
@@ -370,7 +369,7 @@ void net_ipc_server_stop(struct net_ipc_server *server, struct monotime now)
     const size_t unremoved_count = net_addresses_remove_all(server->addresses, now);
 
     net_breaker_remove_table(server->breaker, now);
-    net_syn_hold_remove_table(server->syn_hold, now);
+    net_syn_hold_remove_table(&server->syn_hold, now);
     net_lb_set_desired_states(server->load_balancer, &(struct net_lb_desired_states){0}, now);
     if (unremoved_count > 0)
         log_err("cannot remove some VIPs; they remain until their lifetime expires" LOG_ID(
@@ -391,7 +390,7 @@ void net_ipc_server_close(struct net_ipc_server *server)
     server->address_requesting_client = NULL;
     channel_server_close(server->channel);
     net_breaker_close(server->breaker);
-    net_syn_hold_close(server->syn_hold);
+    net_syn_hold_fini(&server->syn_hold);
     net_lb_close(server->load_balancer);
     net_addresses_free(server->addresses);
     free(server);

@@ -16,14 +16,6 @@
 #define NFT_FAMILY_AND_TABLE  "inet " NFT_TABLE_NAME
 #define REMOVE_TABLE_COMMANDS NET_NFT_REMOVAL_COMMANDS(NFT_FAMILY_AND_TABLE)
 
-struct net_syn_hold {
-    struct loop *loop;
-    struct net_nft *nft; /* NULL while no connections are being delayed. */
-    struct net_syn_hold_desired_state desired_state;
-    uint32_t unacked_connection_count;
-    struct loop_timer expiry_timer;
-};
-
 /*
  * The chain runs before NAT, because a container port mapping would rewrite the destination that
  * the rules match.
@@ -147,25 +139,16 @@ void net_syn_hold_set_desired_state(struct net_syn_hold *syn_hold,
     ret_status->unacked_connections = syn_hold->unacked_connection_count;
 }
 
-int net_syn_hold_open(struct loop *loop, struct net_syn_hold **ret_syn_hold, struct err *err)
+void net_syn_hold_init(struct net_syn_hold *syn_hold, struct loop *loop)
 {
-    struct net_syn_hold *syn_hold = calloc(1, sizeof(*syn_hold));
-
-    if (syn_hold == NULL)
-        return err_set(err, ENOMEM, "out of memory for switchovers");
-    syn_hold->loop = loop;
+    *syn_hold = (struct net_syn_hold){.loop = loop};
     loop_timer_init(&syn_hold->expiry_timer, "hold lapse", handle_expiry_timer, syn_hold);
-    *ret_syn_hold = syn_hold;
-    return 0;
 }
 
-void net_syn_hold_close(struct net_syn_hold *syn_hold)
+void net_syn_hold_fini(struct net_syn_hold *syn_hold)
 {
-    if (syn_hold == NULL)
-        return;
     loop_timer_cancel(syn_hold->loop, &syn_hold->expiry_timer);
     net_nft_close(syn_hold->nft);
-    free(syn_hold);
 }
 
 void net_syn_hold_remove_stale_table(struct net_syn_hold *syn_hold, struct nl_sock *query_socket,

@@ -19,12 +19,18 @@
 #include "base/loop.h"
 #include "vrrp/net/message.h"
 
-struct net_syn_hold;
 struct nl_sock;
 
-int net_syn_hold_open(struct loop *loop, struct net_syn_hold **ret_syn_hold, struct err *err);
-/* Accepts NULL. The rules expire by themselves. */
-void net_syn_hold_close(struct net_syn_hold *syn_hold);
+struct net_syn_hold {
+    struct loop *loop;
+    struct net_nft *nft; /* NULL while no connections are being delayed. */
+    struct net_syn_hold_desired_state desired_state;
+    uint32_t unacked_connection_count;
+    struct loop_timer expiry_timer;
+};
+
+void net_syn_hold_init(struct net_syn_hold *syn_hold, struct loop *loop);
+void net_syn_hold_fini(struct net_syn_hold *syn_hold); /* The rules expire by themselves. */
 
 /*
  * Starts, continues or stops dropping the SYNs of new connections, as reghad requests. `ret_status`
