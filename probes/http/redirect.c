@@ -39,8 +39,8 @@ struct probe_redirect probe_redirect_classify(const struct probe_params *params,
         strspn(authority.start, HOST_PORT_CHARS) != authority.length ||
         strlen(url) >= PROBE_REDIRECT_URL_BYTES)
         return target;
-    snprintf(target.host_and_port, sizeof(target.host_and_port), "%.*s", (int)authority.length,
-             authority.start);
+    strbuf_format_message(target.host_and_port, sizeof(target.host_and_port), "%.*s",
+                          (int)authority.length, authority.start);
     if (url_split(url).scheme.length == url_split(params->url).scheme.length &&
         probe_request_is_same_server(params, url))
         target.kind = PROBE_REDIRECT_SAME_ORIGIN;

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "registry-launcher/jobs/hooks.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdarg.h>
@@ -12,7 +11,6 @@
 
 #include "base/cleanup.h"
 #include "base/log.h"
-#include "base/macro.h"
 #include "base/strbuf.h"
 #include "registry-launcher/jobs/hook_queue.h"
 #include "registry-launcher/spawn/allowlist.h"

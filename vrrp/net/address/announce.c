@@ -9,7 +9,6 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#include "base/cleanup.h"
 #include "vrrp/net/address/announce_frame.h"
 
 #define FRAMES_PER_BATCH_MAX 64 /* Ethernet frames per sendmmsg() call. */

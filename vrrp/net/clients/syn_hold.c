@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "vrrp/net/clients/syn_hold.h"
 
-#include <errno.h>
 #include <linux/netfilter.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/log.h"

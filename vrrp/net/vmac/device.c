@@ -2,7 +2,6 @@
 #include "vrrp/net/vmac/device.h"
 
 #include <linux/if_link.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 
