@@ -151,10 +151,9 @@ static int check_clock(const struct admin_target *target, const struct admin_pem
                        struct err *err)
 {
     const time_t now = time(NULL);
-    char line[64];
 
-    snprintf(line, sizeof(line), "bundle admin outvoted %lld", (long long)now);
-    if (!admin_ca_is_from_the_future(ca, now) && !admin_daemon_is_true(target->settings, line))
+    if (!admin_ca_is_from_the_future(ca, now) &&
+        !admin_daemon_is_true(target->settings, "bundle admin outvoted %lld", (long long)now))
         return 0;
     return err_set(
         err, EPERM,
@@ -228,12 +227,11 @@ int admin_certificate_enable(struct admin_change *change,
 /* The addresses do not show this, because load balancing puts the VIP on every node. */
 static bool is_active(const struct admin_target *target)
 {
-    char line[128];
     struct err ignored_err;
 
-    snprintf(line, sizeof(line), "wait 10ms active %s", target->registry->router_name);
     return target->registry->router_name[0] == '\0' ||
-           admin_daemon_command(target->settings, line, NULL, &ignored_err) == 0;
+           admin_daemon_command(target->settings, NULL, &ignored_err, "wait 10ms active %s",
+                                target->registry->router_name) == 0;
 }
 
 static int renew_if_due(struct admin_change *change, const char *name, bool only_if_active,

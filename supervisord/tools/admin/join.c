@@ -274,7 +274,7 @@ static int install_shared(const struct admin_join *join, struct admin_call *call
     if (r == 0)
         r = admin_shared_import(call, join->shared, join->shared_length, err);
     if (r == 0 && was_removed && !call->is_dry_run)
-        (void)admin_daemon_command(join->settings, "ready", NULL, &ignored_err);
+        (void)admin_daemon_command(join->settings, NULL, &ignored_err, "ready");
     return r;
 }
 

@@ -25,11 +25,10 @@ enum peer_state {
 static enum peer_state query_peer(const struct settings *settings, const struct settings_node *node)
 {
     CLEANUP(cleanup_free_string) char *output = NULL;
-    char line[SETTINGS_NAME_BYTES + 32];
     struct err ignored_err;
 
-    snprintf(line, sizeof(line), "bundle admin shared %s", node->name);
-    const int r = admin_daemon_command(settings, line, &output, &ignored_err);
+    const int r =
+        admin_daemon_command(settings, &output, &ignored_err, "bundle admin shared %s", node->name);
     if (r == 0 && strcmp(output, "unknown\n") != 0)
         return strcmp(output, "yes\n") == 0 ? PEER_SHARED : PEER_HARMLESS;
     /* The peer logs this connection as a rejected request, so it is the second choice. */

@@ -24,13 +24,11 @@ int admin_local_check_current(const struct settings *settings, struct err *err)
 
 int admin_local_check_stays_closed(const struct settings *settings, struct err *err)
 {
-    char line[64];
-
     for (size_t i = 0; i < settings->registry_count; i++) {
         const struct settings_registry *registry = &settings->registries[i];
 
-        snprintf(line, sizeof(line), "bundle admin closed %s", registry->params.name);
-        if (registry->is_open && admin_daemon_is_true(settings, line))
+        if (registry->is_open &&
+            admin_daemon_is_true(settings, "bundle admin closed %s", registry->params.name))
             return err_set(
                 err, EPERM,
                 "registry %s requires a login, but this node's files would turn the login off; "
@@ -73,14 +71,13 @@ static void wait_for_quorum(const struct settings *settings)
 static int publish_bundles(const struct admin_local_change *change, struct err *err)
 {
     const struct settings *settings = change->settings;
-    char line[64];
 
     wait_for_quorum(settings);
     for (size_t i = 0; i < settings->registry_count; i++) {
         char *output = NULL;
 
-        snprintf(line, sizeof(line), "bundle retry %s", settings->registries[i].params.name);
-        const int r = admin_daemon_command(settings, line, &output, err);
+        const int r = admin_daemon_command(settings, &output, err, "bundle retry %s",
+                                           settings->registries[i].params.name);
         if (r < 0)
             return r;
         change->call->is_changed |= !strstr(output, "nothing to publish");
@@ -145,32 +142,23 @@ int admin_local_commit(const struct admin_local_change *change, struct err *err)
 static void print_bundle_differences(const struct admin_local_change *change)
 {
     struct err ignored_err; /* The publication reports a registry whose files are unreadable. */
-    char line[64];
 
     for (size_t i = 0; i < change->settings->registry_count; i++) {
         char *output = NULL;
 
-        snprintf(line, sizeof(line), "bundle diff %s", change->settings->registries[i].params.name);
-        if (admin_daemon_command(change->settings, line, &output, &ignored_err) == 0)
+        if (admin_daemon_command(change->settings, &output, &ignored_err, "bundle diff %s",
+                                 change->settings->registries[i].params.name) == 0)
             fputs(output, change->call->out);
         free(output);
     }
 }
 
-/* Whether reghad or a registry runs with other files than those on disk. */
-static bool has_edits(const struct admin_local_change *change)
-{
-    char line[64];
-
-    snprintf(line, sizeof(line), "bundle admin outdated %u",
-             (unsigned)change->settings->config_text_hash);
-    return admin_daemon_is_true(change->settings, line);
-}
-
 int admin_local_apply_edits(const struct admin_local_change *change, struct err *err)
 {
     print_bundle_differences(change);
-    change->call->is_changed |= has_edits(change);
+    /* reghad or a registry may run with other files than those on disk. */
+    change->call->is_changed |= admin_daemon_is_true(change->settings, "bundle admin outdated %u",
+                                                     (unsigned)change->settings->config_text_hash);
     if (change->call->is_dry_run)
         return 0;
     int r = admin_daemon_reload(change->settings, false, err);

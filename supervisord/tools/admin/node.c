@@ -63,7 +63,7 @@ static const char *get_string(struct json_object *row, const char *key)
 static int query_node_states(struct node_change *change, struct err *err)
 {
     char *output;
-    const int r = admin_daemon_command(change->settings, "-j show nodes", &output, err);
+    const int r = admin_daemon_command(change->settings, &output, err, "-j show nodes");
 
     if (r < 0)
         return r;
@@ -91,7 +91,7 @@ static bool lacks_majority(const struct settings *settings)
     char *output = NULL;
     struct err ignored_err;
 
-    if (admin_daemon_command(settings, "bundle admin status", &output, &ignored_err) < 0)
+    if (admin_daemon_command(settings, &output, &ignored_err, "bundle admin status") < 0)
         return false;
     struct json_object *status = json_tokener_parse(output);
     const bool is_lacking = strcmp(get_string(status, "majority"), "false") == 0;
@@ -154,14 +154,13 @@ static int command_leaving_nodes(const struct node_change *change, const char *c
 
     for (size_t i = 0; i < change->settings->node_count && !change->call->is_dry_run; i++) {
         const char *name = change->settings->nodes[i].name;
-        char line[LINE_BYTES];
         struct err cause;
 
         if (!change->is_leaving[i] || !change->is_in_service[i])
             continue;
         fprintf(change->call->out, "%s %s\n", command, name);
-        snprintf(line, sizeof(line), "%s %s%s", command, name, option);
-        if (admin_daemon_command(change->settings, line, NULL, &cause) < 0)
+        if (admin_daemon_command(change->settings, NULL, &cause, "%s %s%s", command, name, option) <
+            0)
             result = err_set(err, EPERM, "cannot %s %s: %s", command, name, cause.text);
     }
     return result;

@@ -39,14 +39,13 @@ static void add_to_json(struct admin_call *call, const char *name, const char *v
 /* Heartbeats use UDP, which a firewall may pass as replies, so TCP is tested too. */
 static bool reaches_another_node(const struct settings *settings)
 {
-    char command[SETTINGS_NAME_BYTES + 32];
     struct err ignored_err;
 
     for (size_t i = 0; i < settings->node_count; i++) {
         const struct settings_node *node = &settings->nodes[i];
-        snprintf(command, sizeof(command), "wait 0s heard %s", node->name);
         if ((int)i != settings->self_index &&
-            admin_daemon_command(settings, command, NULL, &ignored_err) == 0 &&
+            admin_daemon_command(settings, NULL, &ignored_err, "wait 0s heard %s", node->name) ==
+                0 &&
             tcp_probe_connect(&node->address, (uint16_t)settings->cluster.port) ==
                 TCP_PROBE_CONNECTED)
             return true;

@@ -327,16 +327,16 @@ static bool starts_with(const char *line, const char *words)
     return strncmp(line, words, strlen(words)) == 0;
 }
 
-int __wrap_admin_daemon_command(const struct settings *settings, const char *line,
-                                char **ret_output, struct err *err)
+__attribute__((format(printf, 3, 0))) static int run_command(char **ret_output, struct err *err,
+                                                             const char *format, va_list args)
 {
     struct sim_daemon *daemon = connect_to_daemon(err);
-    char *output = NULL;
+    char line[256], *output = NULL;
     int r = 0;
 
-    (void)settings;
     if (!daemon)
         return -ECONNREFUSED;
+    strbuf_vformat_message(line, sizeof(line), format, args);
     for (size_t i = 0; i < daemon->core.world.node_count; i++)
         daemon->node_storage[i].is_reachable =
             daemon->node_storage[i].is_local ||
@@ -356,6 +356,19 @@ int __wrap_admin_daemon_command(const struct settings *settings, const char *lin
     return r;
 }
 
+__attribute__((format(printf, 4, 5))) int
+__wrap_admin_daemon_command(const struct settings *settings, char **ret_output, struct err *err,
+                            const char *format, ...)
+{
+    va_list args;
+
+    (void)settings;
+    va_start(args, format);
+    const int r = run_command(ret_output, err, format, args);
+    va_end(args);
+    return r;
+}
+
 bool __wrap_admin_daemon_is_running(const struct settings *settings)
 {
     struct err ignored_err;
@@ -364,13 +377,18 @@ bool __wrap_admin_daemon_is_running(const struct settings *settings)
     return connect_to_daemon(&ignored_err);
 }
 
-bool __wrap_admin_daemon_is_true(const struct settings *settings, const char *line)
+__attribute__((format(printf, 2, 3))) bool
+__wrap_admin_daemon_is_true(const struct settings *settings, const char *format, ...)
 {
     struct err ignored_err;
     char *output = NULL;
-    const bool is_true = __wrap_admin_daemon_command(settings, line, &output, &ignored_err) == 0 &&
-                         strcmp(output, "yes\n") == 0;
+    va_list args;
 
+    (void)settings;
+    va_start(args, format);
+    const bool is_true =
+        run_command(&output, &ignored_err, format, args) == 0 && strcmp(output, "yes\n") == 0;
+    va_end(args);
     free(output);
     return is_true;
 }

@@ -138,7 +138,7 @@ static int check_nodes(const struct settings *settings, struct err *err)
 
     for (;; admin_daemon_pause()) {
         CLEANUP(cleanup_free_string) char *node = NULL;
-        const int r = admin_daemon_command(settings, "bundle admin no-issuer", &node, err);
+        const int r = admin_daemon_command(settings, &node, err, "bundle admin no-issuer");
 
         if (r == -ECONNREFUSED || (r == 0 && strcmp(node, "-\n") == 0))
             return 0;

@@ -6,7 +6,6 @@
 
 #include "base/cleanup.h"
 #include "base/net/tcp_probe.h"
-#include "base/strbuf.h"
 #include "supervisord/settings/model/router_family.h"
 #include "supervisord/settings/networks.h"
 #include "supervisord/tools/admin/config/daemon.h"
@@ -19,14 +18,6 @@ struct edit {
     const struct admin_snapshot *files, *shared;
     const struct settings *settings; /* Parsed from `files`. */
 };
-
-static bool query_daemon(const struct edit *edit, const char *action, const char *argument)
-{
-    char line[256];
-
-    strbuf_format_message(line, sizeof(line), "bundle admin %s %s", action, argument);
-    return admin_daemon_is_true(edit->settings, line);
-}
 
 /* A closed port answers with a reset unless a firewall blocks it. */
 static int check_firewalls(const struct settings *settings, uint16_t open_port, uint16_t new_port,
@@ -50,7 +41,8 @@ static int check_listener(const struct edit *edit, const struct registry_config_
     const bool is_wildcard = strcmp(info->host, "0.0.0.0") == 0 || strcmp(info->host, "::") == 0;
     struct address host;
 
-    if (edit->call->is_forced || !query_daemon(edit, "new", info->listen_address))
+    if (edit->call->is_forced ||
+        !admin_daemon_is_true(edit->settings, "bundle admin new %s", info->listen_address))
         return 0;
     if (address_parse(info->host, &host) == 0
             ? !is_wildcard && !router_family_is_vip(edit->settings, &host)
@@ -71,7 +63,9 @@ static int check_registry(const struct edit *edit, const struct registry_params 
 
     if (admin_stage_parse_registry(edit->files, params, &info, err) < 0)
         return -EINVAL;
-    if (info.is_open && (has_old ? !old.is_open : query_daemon(edit, "closed", params->name))) {
+    if (info.is_open &&
+        (has_old ? !old.is_open
+                 : admin_daemon_is_true(edit->settings, "bundle admin closed %s", params->name))) {
         if (info.has_ignored_login)
             return err_set(err, EPERM, "%.100s " REGISTRY_YAML_IGNORED_LOGIN_TEXT,
                            params->config_path);
@@ -111,7 +105,8 @@ static int check_vips(const struct edit *edit, struct err *err)
         const struct vrrp_params *router = &edit->settings->routers[i].params;
         const struct address *vip = vrrp_params_client_facing_address(router);
         const bool is_new = !address_is_link_local(vip) &&
-                            query_daemon(edit, "new", address_format_host(vip, text));
+                            admin_daemon_is_true(edit->settings, "bundle admin new %s",
+                                                 address_format_host(vip, text));
         const char *problem = is_new ? find_vip_problem(edit, networks, router, vip) : NULL;
 
         if (problem)

@@ -11,6 +11,7 @@
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/os/process.h"
+#include "base/strbuf.h"
 #include "supervisord/settings/applied.h"
 
 #define OUTPUT_BYTES_MAX  (4 * 1024 * 1024)
@@ -45,42 +46,59 @@ static int run_program(const char *const *arguments, char **ret_output, struct e
     for (char *c = output.bytes; *c != '\0'; c++)
         if (*c == '\n')
             *c = c[1] == '\0' ? '\0' : ' ';
-    const int code = status == EXIT_NO_DAEMON      ? ECONNREFUSED
-                     : status == EXIT_PRECONDITION ? EPERM
-                                                   : EIO;
-    return err_set(err, code, "%s", output.bytes);
+    if (status == EXIT_NO_DAEMON)
+        return err_set(err, ECONNREFUSED, "%s", output.bytes);
+    return err_set(err, status == EXIT_PRECONDITION ? EPERM : EIO, "%s", output.bytes);
 }
 
-int admin_daemon_command(const struct settings *settings, const char *line, char **ret_output,
-                         struct err *err)
+__attribute__((format(printf, 4, 0))) static int run_reghactl(const struct settings *settings,
+                                                              char **ret_output, struct err *err,
+                                                              const char *format, va_list args)
 {
     char program[PATH_MAX], words[256], *rest = words;
+    struct strbuf line = strbuf_from_buffer(words, sizeof(words));
     const char *arguments[ARGUMENTS_MAX + 1] = {program, "-s",
                                                 settings ? settings->control.socket_path
                                                          : PROCESS_RUNTIME_DIR "/control.sock"};
 
     if (process_find_program("", "reghactl", program, err) < 0)
         return -EIO;
-    snprintf(words, sizeof(words), "%s", line);
+    strbuf_vformat(&line, format, args);
+    if (line.is_truncated)
+        return err_set(err, EIO, "the command for reghad is too long: %s", words);
     for (size_t i = 3; i < ARGUMENTS_MAX; i++)
         arguments[i] = strsep(&rest, " ");
     return run_program(arguments, ret_output, err);
+}
+
+int admin_daemon_command(const struct settings *settings, char **ret_output, struct err *err,
+                         const char *format, ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    const int r = run_reghactl(settings, ret_output, err, format, args);
+    va_end(args);
+    return r;
 }
 
 bool admin_daemon_is_running(const struct settings *settings)
 {
     struct err ignored_err;
 
-    return admin_daemon_command(settings, "show version", NULL, &ignored_err) != -ECONNREFUSED;
+    return admin_daemon_command(settings, NULL, &ignored_err, "show version") != -ECONNREFUSED;
 }
 
-bool admin_daemon_is_true(const struct settings *settings, const char *line)
+bool admin_daemon_is_true(const struct settings *settings, const char *format, ...)
 {
     CLEANUP(cleanup_free_string) char *output = NULL;
     struct err ignored_err;
+    va_list args;
 
-    return admin_daemon_command(settings, line, &output, &ignored_err) == 0 &&
-           strcmp(output, "yes\n") == 0;
+    va_start(args, format);
+    const int r = run_reghactl(settings, &output, &ignored_err, format, args);
+    va_end(args);
+    return r == 0 && strcmp(output, "yes\n") == 0;
 }
 
 bool admin_daemon_have_secrets_changed(const struct admin_snapshot *a,
@@ -118,8 +136,8 @@ int admin_daemon_reload(const struct settings *settings, bool have_secrets_chang
     if (process_find_program("", "regha-init", init, err) < 0 ||
         run_program(write_policy, NULL, err) < 0)
         return admin_daemon_is_running(settings) ? -EIO : -ECONNREFUSED;
-    return admin_daemon_command(
-        settings, settings_applied_has_edits() ? "bundle admin reload" : "reload", NULL, err);
+    return admin_daemon_command(settings, NULL, err,
+                                settings_applied_has_edits() ? "bundle admin reload" : "reload");
 }
 
 void admin_daemon_pause(void)

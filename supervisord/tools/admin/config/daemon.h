@@ -11,13 +11,15 @@
  * successful command, which the caller frees. Returns 0, -ECONNREFUSED if reghad is not running,
  * -EPERM if a precondition is not met, or -EIO. `settings` supplies the socket and may be NULL.
  */
-int admin_daemon_command(const struct settings *settings, const char *line, char **ret_output,
-                         struct err *err);
+__attribute__((format(printf, 4, 5))) int admin_daemon_command(const struct settings *settings,
+                                                               char **ret_output, struct err *err,
+                                                               const char *format, ...);
 
 bool admin_daemon_is_running(const struct settings *settings);
 
 /* Runs a command that prints "yes" or "no". Returns false if reghad does not answer. */
-bool admin_daemon_is_true(const struct settings *settings, const char *line);
+__attribute__((format(printf, 2, 3))) bool admin_daemon_is_true(const struct settings *settings,
+                                                                const char *format, ...);
 
 /* Whether keys or credentials differ, which systemd passes to reghad only when it starts. */
 bool admin_daemon_have_secrets_changed(const struct admin_snapshot *a,

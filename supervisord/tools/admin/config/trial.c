@@ -23,7 +23,7 @@ int64_t admin_trial_get_timeout_ns(const struct settings *settings)
 int admin_trial_check(const struct settings *settings, const char *command, struct err *err)
 {
     char *output = NULL;
-    int r = admin_daemon_command(settings, command, &output, err);
+    int r = admin_daemon_command(settings, &output, err, "%s", command);
 
     if (r < 0)
         return r == -ECONNREFUSED ? -EINPROGRESS : r;

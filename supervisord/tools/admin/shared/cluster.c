@@ -15,8 +15,6 @@
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/shared/seal.h"
 
-#define LINE_BYTES (48 + DIGEST_TEXT_BYTES)
-
 static void forget_status(struct admin_cluster *cluster)
 {
     json_object_put(cluster->status);
@@ -38,14 +36,6 @@ void admin_cluster_free(struct admin_cluster *cluster)
 {
     forget_status(cluster);
     forget_generation(cluster);
-}
-
-static struct json_object *get_member(struct json_object *object, const char *name)
-{
-    struct json_object *member = NULL;
-
-    (void)json_object_object_get_ex(object, name, &member);
-    return member;
 }
 
 /* `hex` is NULL if the cluster has no generation. */
@@ -84,68 +74,76 @@ int admin_cluster_query(const struct admin_state *state, struct admin_cluster *c
                         struct err *err)
 {
     const struct monotime queried_at = monotime_now();
-    char line[LINE_BYTES], *output = NULL;
+    char *output = NULL;
 
     forget_status(cluster);
     if (!cluster->sealed.bytes)
         forget_generation(cluster);
-    snprintf(line, sizeof(line), "bundle admin status %s", cluster->digest);
-    const int r = admin_daemon_command(state->settings, line, &output, err);
+    const int r = admin_daemon_command(state->settings, &output, err, "bundle admin status %s",
+                                       cluster->digest);
     if (r < 0)
         return r;
     struct json_object *status = cluster->status = json_tokener_parse(output);
     free(output);
-    if (!status ||
-        (!get_member(status, "unchanged") &&
-         !take_generation(cluster, json_object_get_string(get_member(status, "generation")))))
+    if (!status || (!json_object_object_get(status, "unchanged") &&
+                    !take_generation(cluster, json_object_get_string(
+                                                  json_object_object_get(status, "generation")))))
         return err_set(err, EPROTO, "reghad sent a malformed status");
     if (cluster->sealed.bytes && !cluster->plain.bytes)
         open_generation(&state->generation, cluster);
-    cluster->has_majority = json_object_get_boolean(get_member(status, "majority"));
+    cluster->has_majority = json_object_get_boolean(json_object_object_get(status, "majority"));
     cluster->majority_at = monotime_add(
-        queried_at, -NS_PER_MS * json_object_get_int(get_member(status, "majority_age_ms")));
-    cluster->is_stable = json_object_get_boolean(get_member(status, "stable"));
-    cluster->is_serving = json_object_get_boolean(get_member(status, "serving"));
+        queried_at,
+        -NS_PER_MS * json_object_get_int(json_object_object_get(status, "majority_age_ms")));
+    cluster->is_stable = json_object_get_boolean(json_object_object_get(status, "stable"));
+    cluster->is_serving = json_object_get_boolean(json_object_object_get(status, "serving"));
     return 0;
+}
+
+static struct json_object *get_node_entry(const struct admin_cluster *cluster, const char *list,
+                                          const char *node)
+{
+    return json_object_object_get(json_object_object_get(cluster->status, list), node);
 }
 
 bool admin_cluster_is_reachable(const struct admin_cluster *cluster, const char *node)
 {
-    return get_member(get_member(cluster->status, "nodes"), node);
+    return get_node_entry(cluster, "nodes", node);
 }
 
 bool admin_cluster_is_silent(const struct admin_cluster *cluster, const char *node)
 {
-    return get_member(get_member(cluster->status, "silent"), node);
+    return get_node_entry(cluster, "silent", node);
 }
 
 struct bundle_install admin_cluster_get_install(const struct admin_cluster *cluster,
                                                 const char *node)
 {
-    struct json_object *failure = get_member(get_member(cluster->status, "failures"), node);
+    struct json_object *failure = get_node_entry(cluster, "failures", node);
 
-    if (json_object_get_boolean(get_member(get_member(cluster->status, "nodes"), node)))
+    if (json_object_get_boolean(get_node_entry(cluster, "nodes", node)))
         return (struct bundle_install){BUNDLE_INSTALL_DONE, 0};
-    return (struct bundle_install){(uint8_t)json_object_get_int(get_member(failure, "status")),
-                                   (uint8_t)json_object_get_int(get_member(failure, "errno"))};
+    return (struct bundle_install){
+        (uint8_t)json_object_get_int(json_object_object_get(failure, "status")),
+        (uint8_t)json_object_get_int(json_object_object_get(failure, "errno"))};
 }
 
 void admin_cluster_report(const struct admin_state *state, const struct admin_cluster *cluster,
                           struct bundle_install install)
 {
     const char *node = settings_get_local_node_name(state->settings);
-    char line[LINE_BYTES];
     struct err ignored_err; /* The next step repeats the attempt. */
 
     if (install.status == BUNDLE_INSTALL_PENDING ||
         install.status == admin_cluster_get_install(cluster, node).status)
         return;
     if (install.status == BUNDLE_INSTALL_DONE)
-        snprintf(line, sizeof(line), "bundle admin installed %s", cluster->digest);
+        (void)admin_daemon_command(state->settings, NULL, &ignored_err, "bundle admin installed %s",
+                                   cluster->digest);
     else
-        snprintf(line, sizeof(line), "bundle admin failed %s,%u,%u", cluster->digest,
-                 install.status, install.error);
-    (void)admin_daemon_command(state->settings, line, NULL, &ignored_err);
+        (void)admin_daemon_command(state->settings, NULL, &ignored_err,
+                                   "bundle admin failed %s,%u,%u", cluster->digest, install.status,
+                                   install.error);
 }
 
 int admin_cluster_offer(const struct admin_state *state, const struct admin_cluster *cluster,
@@ -154,7 +152,6 @@ int admin_cluster_offer(const struct admin_state *state, const struct admin_clus
     CLEANUP(file_free) struct file sealed = {.bytes = NULL};
     struct file_replace_params params = {
         .path = BUNDLE_SHARED_OFFER_PATH, .mode = 0400, .flags = FILE_REPLACE_SET_OWNER};
-    char line[LINE_BYTES];
     int r =
         admin_seal_close(generation, admin_generation_get_active(&state->generation), &sealed, err);
 
@@ -165,8 +162,7 @@ int admin_cluster_offer(const struct admin_state *state, const struct admin_clus
     r = file_replace(AT_FDCWD, &params, sealed.bytes, sealed.length_bytes);
     if (r < 0)
         return err_set(err, -r, "cannot write " BUNDLE_SHARED_OFFER_PATH ": %s", strerror(-r));
-    snprintf(line, sizeof(line), "bundle admin offer %s", cluster->digest);
-    r = admin_daemon_command(state->settings, line, NULL, err);
+    r = admin_daemon_command(state->settings, NULL, err, "bundle admin offer %s", cluster->digest);
     (void)unlink(BUNDLE_SHARED_OFFER_PATH);
     return r == 0 ? 0 : -EAGAIN;
 }

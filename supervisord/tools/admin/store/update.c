@@ -58,12 +58,11 @@ static int load_files(struct update *update, struct err *err)
 
 static bool is_running(const struct settings *settings, size_t node)
 {
-    char command[SETTINGS_NAME_BYTES + 32];
     struct err ignored_err;
 
-    snprintf(command, sizeof(command), "wait 1s heard %s", settings->nodes[node].name);
     return (int)node == settings->self_index ||
-           admin_daemon_command(settings, command, NULL, &ignored_err) == 0;
+           admin_daemon_command(settings, NULL, &ignored_err, "wait 1s heard %s",
+                                settings->nodes[node].name) == 0;
 }
 
 static void list_nodes(struct update *update)
