@@ -4,19 +4,17 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/bundle.h"
 #include "base/cleanup.h"
 #include "base/digest.h"
 #include "base/file.h"
+#include "base/ipc/bundle_builder.h"
 #include "base/ipc/sealed_memfd.h"
 #include "base/net/certificate.h"
-#include "base/registry_environment_file.h"
 #include "base/strbuf.h"
 #include "base/string_list.h"
 #include "registry-launcher/spawn/allowlist.h"
@@ -37,15 +35,6 @@ static int read_file(const struct registry_config_capture *capture, const char *
     return r < 0 ? err_set(err, -r, "%s %s", path, read_err.text) : 0;
 }
 
-static int add_bundle_item(struct bundle *bundle, const struct bundle_item *item, struct err *err)
-{
-    return bundle_add(bundle, item)
-               ? 0
-               : err_set(err, E2BIG,
-                         "the registry's configuration has more than %d files and settings",
-                         BUNDLE_ITEMS_MAX);
-}
-
 static int add_config_to_bundle(const struct registry_config_capture *capture,
                                 struct bundle *bundle, struct err *err)
 {
@@ -56,7 +45,7 @@ static int add_config_to_bundle(const struct registry_config_capture *capture,
     if (r < 0)
         return r;
     const struct bundle_item item = {BUNDLE_ITEM_CONFIG_FILE, "", file.bytes, file.length_bytes};
-    return add_bundle_item(bundle, &item, err);
+    return bundle_builder_add(bundle, &item, err);
 }
 
 /*
@@ -77,7 +66,7 @@ static int add_file_to_bundle(const struct registry_config_capture *capture, str
     } else if (r < 0) {
         return r;
     }
-    return add_bundle_item(bundle, &item, err);
+    return bundle_builder_add(bundle, &item, err);
 }
 
 /*
@@ -94,55 +83,12 @@ static int add_files_to_bundle(const struct registry_config_capture *capture, st
         if (r < 0 && (is_named || capture->last_result.has_named_unreadable_file))
             result->has_named_unreadable_file = true;
         if (r < 0 && !is_named && result->has_named_unreadable_file)
-            r = add_bundle_item(bundle,
-                                &(struct bundle_item){BUNDLE_ITEM_MISSING_FILE, path, "", 0}, err);
+            r = bundle_builder_add(
+                bundle, &(struct bundle_item){BUNDLE_ITEM_MISSING_FILE, path, "", 0}, err);
         if (r < 0)
             return r;
     }
     return 0;
-}
-
-static int add_arguments_to_bundle(const struct registry_config_capture *capture,
-                                   struct bundle *bundle, struct err *err)
-{
-    STRING_LIST_FOR_EACH (argument, capture->params->argv, capture->params->argv_bytes) {
-        const struct bundle_item item = {BUNDLE_ITEM_ARGUMENT, "", argument, strlen(argument)};
-        const int r = add_bundle_item(bundle, &item, err);
-
-        if (r < 0)
-            return r;
-    }
-    return 0;
-}
-
-/*
- * Adds the variable `text`, of the form NAME=value, to the bundle. Earlier validation guarantees
- * the '='.
- */
-static int add_variable_to_bundle(struct bundle *bundle, const char *text, struct err *err)
-{
-    const char *value = strchr(text, '=');
-    char *name = value == NULL ? NULL : strndup(text, (size_t)(value - text));
-
-    if (name == NULL)
-        return err_set(err, EINVAL, "the registry's environment must be a list of NAME=value");
-    const struct bundle_item item = {BUNDLE_ITEM_ENV_VARIABLE, name, value + 1, strlen(value + 1)};
-    /* `name` is not freed because the child exits soon. */
-    return add_bundle_item(bundle, &item, err);
-}
-
-static int add_environment_to_bundle(const struct registry_config_capture *capture,
-                                     struct bundle *bundle, struct err *err)
-{
-    static char environment_file_text[REGISTRY_ENVIRONMENT_FILE_BYTES_MAX + 1];
-    struct registry_environment environment;
-    int r = registry_environment_file_load_and_merge(
-        REGISTRY_PARAMS_ENVIRONMENT_SOURCE(capture->params), environment_file_text, &environment,
-        err);
-
-    for (size_t i = 0; r == 0 && i < environment.count; i++)
-        r = add_variable_to_bundle(bundle, environment.variables[i], err);
-    return r;
 }
 
 /*
@@ -152,6 +98,10 @@ static int add_environment_to_bundle(const struct registry_config_capture *captu
 static int build_bundle(const struct registry_config_capture *capture,
                         struct registry_config_capture_result *result, struct err *err)
 {
+    const struct registry_params *params = capture->params;
+    const struct bundle_builder_command command = {params->argv, params->argv_bytes,
+                                                   REGISTRY_PARAMS_ENVIRONMENT_SOURCE(params)};
+    CLEANUP(file_free) struct file encoded = {.bytes = NULL};
     struct bundle bundle = {.count = 0};
     int r = add_config_to_bundle(capture, &bundle, err);
 
@@ -160,23 +110,12 @@ static int build_bundle(const struct registry_config_capture *capture,
     if (r == 0)
         r = add_files_to_bundle(capture, &bundle, result, err);
     if (r == 0)
-        r = add_arguments_to_bundle(capture, &bundle, err);
-    if (r == 0)
-        r = add_environment_to_bundle(capture, &bundle, err);
+        r = bundle_builder_encode(&bundle, &command, &encoded, err);
     if (r < 0)
         return r;
-    bundle_sort(&bundle);
-    const size_t size_bytes = bundle_get_encoded_size(&bundle);
-    if (size_bytes > BUNDLE_BYTES_MAX)
-        return err_set(err, EFBIG, "the registry's configuration files exceed %d KiB in total",
-                       BUNDLE_BYTES_MAX / 1024);
-    uint8_t *bytes = malloc(size_bytes);
-    if (bytes == NULL || bundle_encode(&bundle, bytes, size_bytes) < 0)
-        return err_set(err, EINVAL,
-                       "a file or environment variable of the registry is listed twice");
-    digest_compute(bytes, size_bytes, result->digest);
-    result->bundle_bytes = (uint32_t)size_bytes;
-    const int sealed_fd = sealed_memfd_new(bytes, size_bytes);
+    digest_compute(encoded.bytes, encoded.length_bytes, result->digest);
+    result->bundle_bytes = (uint32_t)encoded.length_bytes;
+    const int sealed_fd = sealed_memfd_new(encoded.bytes, encoded.length_bytes);
     return sealed_fd < 0 ? err_set(err, -sealed_fd, "cannot create an in-memory file: %s",
                                    strerror(-sealed_fd))
                          : sealed_fd;

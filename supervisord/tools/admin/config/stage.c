@@ -9,11 +9,10 @@
 #include <string.h>
 #include <sys/mman.h>
 
-#include "base/bundle.h"
 #include "base/cleanup.h"
 #include "base/file.h"
+#include "base/ipc/bundle_builder.h"
 #include "base/net/certificate.h"
-#include "base/registry_environment_file.h"
 #include "base/string_list.h"
 #include "supervisord/issuer/token.h"
 #include "supervisord/settings/host.h"
@@ -319,7 +318,7 @@ int admin_stage_validate(const struct admin_snapshot *snapshot, FILE *out,
     return r;
 }
 
-/* Building a registry's bundle. The counterpart is registry-launcher/bundle/config_capture.c. */
+/* Building a registry's bundle. registry-launcher/bundle/config_capture.c lists the same files. */
 
 static void add_files(const struct admin_snapshot *snapshot, const struct registry_params *params,
                       struct bundle *bundle)
@@ -337,59 +336,32 @@ static void add_files(const struct admin_snapshot *snapshot, const struct regist
     }
 }
 
-static int add_command_line(const struct admin_snapshot *snapshot, struct arena *arena,
-                            const struct registry_params *params, struct bundle *bundle,
-                            struct err *err)
-{
-    char *lines = arena_allocate(arena, 1, REGISTRY_ENVIRONMENT_FILE_BYTES_MAX + 1);
-    struct registry_params staged = *params;
-    CLEANUP(cleanup_close)
-    __attribute__((unused)) int fd = stage_environment_file(snapshot, &staged);
-    struct registry_environment environment;
-
-    if (!lines)
-        return err_set(err, ENOMEM, "out of memory");
-    const int r = registry_environment_file_load_and_merge(
-        REGISTRY_PARAMS_ENVIRONMENT_SOURCE(&staged), lines, &environment, err);
-    if (r < 0)
-        return r;
-    STRING_LIST_FOR_EACH (argument, params->argv, params->argv_bytes)
-        (void)bundle_add(
-            bundle, &(struct bundle_item){BUNDLE_ITEM_ARGUMENT, "", argument, strlen(argument)});
-    for (size_t i = 0; i < environment.count; i++) {
-        char *value = arena_strdup(arena, environment.variables[i]);
-        const char *name = strsep(&value, "=");
-
-        if (!value)
-            return err_set(err, ENOMEM, "out of memory");
-        (void)bundle_add(
-            bundle, &(struct bundle_item){BUNDLE_ITEM_ENV_VARIABLE, name, value, strlen(value)});
-    }
-    return 0;
-}
-
 int admin_stage_add_bundle(struct admin_snapshot *snapshot, struct arena *arena,
                            const struct registry_params *params, struct err *err)
 {
     const struct admin_file *config = admin_snapshot_find(snapshot, params->config_path);
     char name[sizeof(ADMIN_STAGE_BUNDLE_PREFIX) + REGISTRY_NAME_BYTES];
     struct bundle bundle = {.count = 0};
+    struct registry_params staged = *params;
+    CLEANUP(cleanup_close)
+    __attribute__((unused)) int fd = stage_environment_file(snapshot, &staged);
+    const struct bundle_builder_command command = {staged.argv, staged.argv_bytes,
+                                                   REGISTRY_PARAMS_ENVIRONMENT_SOURCE(&staged)};
+    CLEANUP(file_free) struct file encoded = {.bytes = NULL};
 
     if (!config)
         return err_set(err, ENOENT, "%s does not exist", params->config_path);
     (void)bundle_add(
         &bundle, &(struct bundle_item){BUNDLE_ITEM_CONFIG_FILE, "", config->data, config->length});
     add_files(snapshot, params, &bundle);
-    const int r = add_command_line(snapshot, arena, params, &bundle, err);
-    if (r < 0)
-        return r;
-    bundle_sort(&bundle);
-    const size_t size_bytes = bundle_get_encoded_size(&bundle);
-    uint8_t *bytes = arena_allocate(arena, 1, size_bytes);
-    if (!bytes || bundle_encode(&bundle, bytes, size_bytes) < 0)
+    const int r = bundle_builder_encode(&bundle, &command, &encoded, err);
+    if (r == -EFBIG)
         return err_set(err, EFBIG, "the files of registry %s are larger than %d KiB together",
                        params->name, BUNDLE_BYTES_MAX / 1024);
+    if (r < 0)
+        return r;
     snprintf(name, sizeof(name), ADMIN_STAGE_BUNDLE_PREFIX "%s", params->name);
-    const struct admin_file entry = {.path = name, .data = (char *)bytes, .length = size_bytes};
+    const struct admin_file entry = {
+        .path = name, .data = encoded.bytes, .length = encoded.length_bytes};
     return admin_snapshot_put(snapshot, arena, &entry, err);
 }
