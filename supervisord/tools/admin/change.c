@@ -189,17 +189,14 @@ int admin_change_accept_minority(struct admin_change *change, struct err *err)
 static int check_paths(const struct admin_change *change, const struct settings *settings,
                        struct err *err)
 {
-    for (size_t i = 0; i < change->files.count; i++) {
-        const struct admin_file *file = &change->files.files[i];
-
+    ADMIN_SNAPSHOT_FOR_EACH (file, &change->files)
         if (file->path[0] == '/' && !admin_disk_is_writable_path(settings, file->path) &&
-            !admin_snapshot_is_same_data(file, admin_snapshot_find(&change->base, file->path)))
+            !admin_snapshot_has_file(&change->base, file))
             return err_set(
                 err, EPERM,
                 "%.120s cannot be shared: it is in local_files, or is outside " ADMIN_REGHA_DIR
                 " and the directory of the registry's configuration",
                 file->path);
-    }
     return 0;
 }
 

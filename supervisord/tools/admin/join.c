@@ -122,13 +122,11 @@ static bool is_named_by_registry(const struct admin_join *join, const char *path
 
 static int check_paths(const struct admin_join *join, struct err *err)
 {
-    for (size_t i = 0; i < join->files.count; i++) {
-        const char *path = join->files.files[i].path;
-
-        if (path[0] == '/' && !admin_disk_is_writable_path(join->settings, path) &&
-            !is_named_by_registry(join, path))
-            return err_set(err, EINVAL, "%s is not part of the cluster's configuration", path);
-    }
+    ADMIN_SNAPSHOT_FOR_EACH (file, &join->files)
+        if (file->path[0] == '/' && !admin_disk_is_writable_path(join->settings, file->path) &&
+            !is_named_by_registry(join, file->path))
+            return err_set(err, EINVAL, "%s is not part of the cluster's configuration",
+                           file->path);
     return 0;
 }
 
@@ -196,21 +194,15 @@ enum file_action {
 
 static enum file_action choose_action(const struct admin_join *join, const struct admin_file *file)
 {
-    CLEANUP(file_free) struct file local = {.bytes = NULL};
-    struct err ignored_err;
-
-    if (file->path[0] != '/')
+    if (file->path[0] != '/' || admin_disk_has_file(file))
         return FILE_UNCHANGED;
-    const int r = file_read(file->path, ADMIN_SNAPSHOT_FILE_BYTES_MAX, &local, &ignored_err);
-    if (r == 0 && local.length_bytes == file->length &&
-        memcmp(local.bytes, file->data, file->length) == 0)
-        return FILE_UNCHANGED;
+    const bool is_missing = access(file->path, F_OK) < 0 && errno == ENOENT;
     if (admin_disk_is_writable_path(join->settings, file->path))
-        return r == -ENOENT ? FILE_WRITE : FILE_REPLACE;
+        return is_missing ? FILE_WRITE : FILE_REPLACE;
     /* A shared configuration passes such a file to the registry only in the bundle. */
     if (join->shared)
         return FILE_UNCHANGED;
-    return r == -ENOENT ? FILE_WRITE : FILE_KEEP_FOREIGN;
+    return is_missing ? FILE_WRITE : FILE_KEEP_FOREIGN;
 }
 
 size_t admin_join_print_plan(const struct admin_join *join, FILE *out)
@@ -243,8 +235,7 @@ static int install_files(const struct admin_join *join, struct admin_call *call,
 {
     bool is_changed = false;
 
-    for (size_t i = 0; i < join->files.count; i++) {
-        const struct admin_file *file = &join->files.files[i];
+    ADMIN_SNAPSHOT_FOR_EACH (file, &join->files) {
         const enum file_action action = choose_action(join, file);
 
         if (action != FILE_WRITE && action != FILE_REPLACE)

@@ -62,7 +62,7 @@ void admin_join_file_format(const struct admin_snapshot *files, FILE *out)
         return;
     }
     fputs(MAGIC_2, out);
-    for (const struct admin_file *file = files->files; file < files->files + files->count; file++) {
+    ADMIN_SNAPSHOT_FOR_EACH (file, files) {
         fprintf(out, "%o %s %s %zu %s\n", file->mode, file->user, file->group, file->length,
                 file->path);
         fwrite(file->data, 1, file->length, out);

@@ -45,8 +45,7 @@ static int write_differences(const struct settings *settings, const struct admin
 
     for (const struct admin_file *file = new->files; r == 0 && file < new->files + new->count;
          file++)
-        if (!admin_snapshot_is_same_data(file, admin_snapshot_find(old, file->path)) &&
-            !admin_disk_has_file(file))
+        if (!admin_snapshot_has_file(old, file) && !admin_disk_has_file(file))
             r = admin_disk_write_file(settings, file, err);
     for (const struct admin_file *file = old->files; r == 0 && file < old->files + old->count;
          file++)
@@ -96,8 +95,8 @@ static void print_files_to_copy(const struct admin_local_change *change)
     fputs("This cluster has no shared configuration. Copy these files to the other nodes, with\n"
           "their owners and modes, and run `systemctl restart reghad` there:\n",
           out);
-    for (const struct admin_file *file = files->files; file < files->files + files->count; file++)
-        if (!admin_snapshot_is_same_data(file, admin_snapshot_find(change->base, file->path)))
+    ADMIN_SNAPSHOT_FOR_EACH (file, files)
+        if (!admin_snapshot_has_file(change->base, file))
             fprintf(out, "  %s\n", file->path);
 }
 

@@ -58,11 +58,10 @@ int admin_audit_add(const struct admin_audit_change *change, struct admin_snapsh
 
     if (change->call->command[0] == '\0')
         return 0;
-    for (const struct admin_file *file = files->files; file < files->files + files->count; file++)
-        if (file->path[0] == '/' &&
-            !admin_snapshot_is_same_data(file, admin_snapshot_find(base, file->path)))
+    ADMIN_SNAPSHOT_FOR_EACH (file, files)
+        if (file->path[0] == '/' && !admin_snapshot_has_file(base, file))
             strbuf_add_item(&list, " ", "%s", file->path);
-    for (const struct admin_file *file = base->files; file < base->files + base->count; file++)
+    ADMIN_SNAPSHOT_FOR_EACH (file, base)
         if (file->path[0] == '/' && !admin_snapshot_find(files, file->path))
             strbuf_add_item(&list, " ", "%s", file->path);
     format_record(change->call, change->node, paths, record);

@@ -285,8 +285,9 @@ static int read_registry(struct admin_snapshot *snapshot, struct arena *arena,
 
     if (r == 0)
         r = read_registry_file(snapshot, arena, params->environment_file, err);
-    for (size_t i = 0; r == 0 && i < params->files_bytes; i += strlen(params->files + i) + 1)
-        r = read_registry_file(snapshot, arena, params->files + i, err);
+    STRING_LIST_FOR_EACH (path, params->files, params->files_bytes)
+        if (r == 0)
+            r = read_registry_file(snapshot, arena, path, err);
     /* An invalid config.yml is reported by the validation, unless the change corrects it. */
     if (admin_stage_parse_registry(snapshot, params, &info, &ignored_err) < 0)
         info = (struct registry_config_info){.referenced_files_bytes = 0};
@@ -296,11 +297,10 @@ static int read_registry(struct admin_snapshot *snapshot, struct arena *arena,
     else if (r == 0 && admin_snapshot_is_below(info.ca_file, ADMIN_REGHA_DIR) &&
              !is_ignored(info.ca_file))
         r = admin_disk_read_file(snapshot, arena, info.ca_file, err);
-    for (size_t i = 0; r == 0 && i < info.referenced_files_bytes;
-         i += strlen(info.referenced_files + i) + 1)
-        if (!string_list_contains(registry->local_files, registry->local_files_bytes,
-                                  info.referenced_files + i))
-            r = read_registry_file(snapshot, arena, info.referenced_files + i, err);
+    STRING_LIST_FOR_EACH (path, info.referenced_files, info.referenced_files_bytes)
+        if (r == 0 &&
+            !string_list_contains(registry->local_files, registry->local_files_bytes, path))
+            r = read_registry_file(snapshot, arena, path, err);
     STRING_LIST_FOR_EACH (path, registry->local_files, registry->local_files_bytes)
         admin_snapshot_remove(snapshot, path);
     return r;
@@ -431,7 +431,7 @@ int admin_disk_record_applied(const struct admin_snapshot *files, FILE *out, str
 
     if (!stream)
         return r < 0 ? r : err_set(err, ENOMEM, "out of memory");
-    for (const struct admin_file *file = files->files; file < files->files + files->count; file++) {
+    ADMIN_SNAPSHOT_FOR_EACH (file, files) {
         digest_compute(file->data, file->length, digest);
         if (file->path[0] == '/' && can_daemon_read(file) && !strchr(file->path, '\n'))
             fprintf(stream, SETTINGS_APPLIED_FILE_FORMAT, digest, file->path);
@@ -449,8 +449,10 @@ int admin_disk_keep_copy(const char *path, FILE *out, struct err *err)
     char copy_path[PATH_MAX];
 
     for (int number = 1; number < COPIES_MAX; number++) {
-        snprintf(copy_path, sizeof(copy_path), "%s.before-setup%.0d", path,
-                 number > 1 ? number : 0);
+        if (strbuf_format_exact(copy_path, sizeof(copy_path), "%s.before-setup%.0d", path,
+                                number > 1 ? number : 0) < 0)
+            return err_set(err, ENAMETOOLONG, "cannot keep a copy of %s: the name is too long",
+                           path);
         if (is_key)
             (void)unlink(copy_path);
         if (link(path, copy_path) == 0) {

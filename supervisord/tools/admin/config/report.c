@@ -16,7 +16,7 @@ static bool is_config_file(const struct settings *settings, const char *path)
 void admin_report_differences(const struct admin_snapshot *old, const struct admin_snapshot *new,
                               const struct settings *settings, FILE *out)
 {
-    for (const struct admin_file *file = new->files; file < new->files + new->count; file++) {
+    ADMIN_SNAPSHOT_FOR_EACH (file, new) {
         const struct admin_file *old_file = admin_snapshot_find(old, file->path);
 
         if (file->path[0] != '/' || admin_snapshot_is_same_data(file, old_file))
@@ -26,7 +26,7 @@ void admin_report_differences(const struct admin_snapshot *old, const struct adm
             bundle_diff_write_lines(old_file->data, file->data,
                                     strcmp(file->path, ADMIN_REGHA_CONF) == 0, out);
     }
-    for (const struct admin_file *file = old->files; file < old->files + old->count; file++)
+    ADMIN_SNAPSHOT_FOR_EACH (file, old)
         if (file->path[0] == '/' && !admin_snapshot_find(new, file->path))
             fprintf(out, "remove %s\n", file->path);
 }

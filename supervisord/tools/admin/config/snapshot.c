@@ -70,13 +70,18 @@ bool admin_snapshot_is_same_data(const struct admin_file *a, const struct admin_
     return a->length == b->length && memcmp(a->data, b->data, a->length) == 0;
 }
 
+bool admin_snapshot_has_file(const struct admin_snapshot *snapshot, const struct admin_file *file)
+{
+    return admin_snapshot_is_same_data(file, admin_snapshot_find(snapshot, file->path));
+}
+
 static bool has_other_entry(const struct admin_snapshot *a, const struct admin_snapshot *b,
                             const char *prefix)
 {
-    for (const struct admin_file *file = a->files; file < a->files + a->count; file++)
+    ADMIN_SNAPSHOT_FOR_EACH (file, a)
         if (strncmp(file->path, prefix, strlen(prefix)) == 0 &&
             strcmp(file->path, ADMIN_SNAPSHOT_AUDIT_ENTRY) != 0 &&
-            !admin_snapshot_is_same_data(file, admin_snapshot_find(b, file->path)))
+            !admin_snapshot_has_file(b, file))
             return true;
     return false;
 }

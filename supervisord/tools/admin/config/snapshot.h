@@ -39,6 +39,10 @@ struct admin_snapshot {
     struct admin_file files[ADMIN_SNAPSHOT_FILES_MAX];
 };
 
+#define ADMIN_SNAPSHOT_FOR_EACH(file, snapshot)                                                    \
+    for (const struct admin_file *file = (snapshot)->files;                                        \
+         file < (snapshot)->files + (snapshot)->count; file++)
+
 const struct admin_file *admin_snapshot_find(const struct admin_snapshot *snapshot,
                                              const char *path);
 struct admin_file *admin_snapshot_find_mutable(struct admin_snapshot *snapshot, const char *path);
@@ -50,6 +54,8 @@ void admin_snapshot_remove(struct admin_snapshot *snapshot, const char *path);
 
 /* Whether both files have the same data. NULL stands for a missing file. */
 bool admin_snapshot_is_same_data(const struct admin_file *a, const struct admin_file *b);
+/* Whether `snapshot` has the data of `file` at its path. */
+bool admin_snapshot_has_file(const struct admin_snapshot *snapshot, const struct admin_file *file);
 
 /* Whether an entry whose path starts with `prefix` was added, removed or changed. */
 bool admin_snapshot_differs(const struct admin_snapshot *a, const struct admin_snapshot *b,

@@ -13,6 +13,7 @@
 #include "base/file.h"
 #include "base/ipc/bundle_builder.h"
 #include "base/net/certificate.h"
+#include "base/strbuf.h"
 #include "base/string_list.h"
 #include "supervisord/issuer/token.h"
 #include "supervisord/settings/host.h"
@@ -98,8 +99,7 @@ static const char *map_path(const struct stage *stage, const char *path, char bu
     if (!admin_snapshot_is_below(path, ADMIN_REGHA_DIR) ||
         !admin_snapshot_find(stage->snapshot, path))
         return path;
-    snprintf(buffer, PATH_MAX, "%s%s", stage->dir, path);
-    return buffer;
+    return strbuf_format_exact(buffer, PATH_MAX, "%s%s", stage->dir, path) < 0 ? path : buffer;
 }
 
 static int read_cluster_key(void *owner, const char *path, uint8_t key[HOST_CLUSTER_KEY_BYTES])
@@ -123,7 +123,8 @@ static int check_credential_file(void *owner, const char *name, struct err *err)
     const struct stage *stage = host_get_user_data(owner);
     char path[PATH_MAX];
 
-    snprintf(path, sizeof(path), ADMIN_CREDENTIALS_DIR "/%s", name);
+    if (strbuf_format_exact(path, sizeof(path), ADMIN_CREDENTIALS_DIR "/%s", name) < 0)
+        return err_set(err, ENAMETOOLONG, "the name %s is too long", name);
     const struct admin_file *file = admin_snapshot_find(stage->snapshot, path);
     if (!file)
         return err_set(err, ENOENT, "%s does not exist", path);
@@ -176,24 +177,21 @@ static struct settings_host_ops get_callbacks(const struct stage *stage, bool is
 
 /* The private copy. */
 
-static int copy_file(const struct stage *stage, const struct admin_file *file)
-{
-    char path[PATH_MAX];
-    const struct file_replace_params params = {
-        .path = path, .mode = file->mode, .flags = FILE_REPLACE_IGNORE_UMASK};
-
-    snprintf(path, sizeof(path), "%s%s", stage->dir, file->path);
-    const int r = file_make_parent_dirs(path);
-    return r < 0 ? r : file_replace(AT_FDCWD, &params, file->data, file->length);
-}
-
 static int copy_files(const struct stage *stage, struct err *err)
 {
-    for (size_t i = 0; i < stage->snapshot->count; i++) {
-        const struct admin_file *file = &stage->snapshot->files[i];
-        const int r =
-            admin_snapshot_is_below(file->path, ADMIN_REGHA_DIR) ? copy_file(stage, file) : 0;
+    char path[PATH_MAX];
 
+    ADMIN_SNAPSHOT_FOR_EACH (file, stage->snapshot) {
+        const struct file_replace_params params = {
+            .path = path, .mode = file->mode, .flags = FILE_REPLACE_IGNORE_UMASK};
+
+        if (!admin_snapshot_is_below(file->path, ADMIN_REGHA_DIR))
+            continue;
+        int r = strbuf_format_exact(path, sizeof(path), "%s%s", stage->dir, file->path);
+        if (r == 0)
+            r = file_make_parent_dirs(path);
+        if (r == 0)
+            r = file_replace(AT_FDCWD, &params, file->data, file->length);
         if (r < 0)
             return err_set(err, -r, "cannot write to %s: %s", stage->dir, strerror(-r));
     }
@@ -273,14 +271,10 @@ int admin_stage_parse(const struct admin_snapshot *snapshot, FILE *out,
 }
 
 static int check_tls_pair(const struct admin_snapshot *snapshot,
-                          const struct registry_params *params, struct err *err)
+                          const struct registry_config_info *info, struct err *err)
 {
-    struct registry_config_info info;
-
-    if (admin_stage_parse_registry(snapshot, params, &info, err) < 0)
-        return 0;
-    const struct admin_file *certificate = admin_snapshot_find(snapshot, info.certificate_path);
-    const struct admin_file *key = admin_snapshot_find(snapshot, info.key_path);
+    const struct admin_file *certificate = admin_snapshot_find(snapshot, info->certificate_path);
+    const struct admin_file *key = admin_snapshot_find(snapshot, info->key_path);
     const char *problem =
         certificate && key ? certificate_find_pair_problem(certificate->data, key->data) : NULL;
     return problem ? err_set(err, EINVAL, "the registry cannot start with %.70s and %.70s: %s",
@@ -290,15 +284,12 @@ static int check_tls_pair(const struct admin_snapshot *snapshot,
 
 /* A running issuer would keep its former files, so the trial would not show this fault. */
 static int check_issuer_files(const struct admin_snapshot *snapshot,
-                              const struct registry_params *params, struct err *err)
+                              const struct registry_config_info *info, struct err *err)
 {
     CLEANUP(issuer_token_free_signer) struct issuer_signer signer = {NULL, NULL};
-    struct registry_config_info info;
+    const struct admin_file *key = admin_snapshot_find(snapshot, info->signing_key_path);
 
-    if (admin_stage_parse_registry(snapshot, params, &info, err) < 0 || !info.has_roles)
-        return 0;
-    const struct admin_file *key = admin_snapshot_find(snapshot, info.signing_key_path);
-    return issuer_token_load_signer(key ? key->data : "", &signer, err);
+    return info->has_roles ? issuer_token_load_signer(key ? key->data : "", &signer, err) : 0;
 }
 
 int admin_stage_validate(const struct admin_snapshot *snapshot, FILE *out,
@@ -307,10 +298,15 @@ int admin_stage_validate(const struct admin_snapshot *snapshot, FILE *out,
     CLEANUP(admin_stage_free_settings) struct settings *settings = NULL;
     int r = read_settings(snapshot, true, out, &settings, err);
 
-    for (size_t i = 0; r == 0 && settings && i < settings->registry_count; i++)
-        r = check_tls_pair(snapshot, &settings->registries[i].params, err);
-    for (size_t i = 0; r == 0 && settings && i < settings->registry_count; i++)
-        r = check_issuer_files(snapshot, &settings->registries[i].params, err);
+    for (size_t i = 0; r == 0 && settings && i < settings->registry_count; i++) {
+        struct registry_config_info info;
+
+        if (admin_stage_parse_registry(snapshot, &settings->registries[i].params, &info, err) < 0)
+            continue;
+        r = check_tls_pair(snapshot, &info, err);
+        if (r == 0)
+            r = check_issuer_files(snapshot, &info, err);
+    }
     if (r == 0) {
         *ret_settings = settings;
         settings = NULL;

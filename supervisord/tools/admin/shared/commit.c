@@ -18,10 +18,9 @@
 
 static const struct settings_node *find_node(const struct settings *settings, const char *name)
 {
-    for (size_t i = 0; i < settings->node_count; i++)
-        if (strcmp(settings->nodes[i].name, name) == 0)
-            return &settings->nodes[i];
-    return NULL;
+    const int i = settings_find_node(settings, name);
+
+    return i == SETTINGS_NO_NODE ? NULL : &settings->nodes[i];
 }
 
 static bool is_same_file(const struct admin_commit *commit, const char *path)

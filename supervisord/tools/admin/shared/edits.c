@@ -14,6 +14,7 @@
 #include "base/string_list.h"
 #include "base/text/ascii.h"
 #include "supervisord/bundle/diff.h"
+#include "supervisord/distribution/text_splice.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/shared/permissions.h"
@@ -64,13 +65,14 @@ static int copy_in(struct admin_snapshot *files, struct arena *arena,
     char target[PATH_MAX];
     const char *const paths[2] = {file.path, target};
 
-    snprintf(target, sizeof(target), "%.*s%s", (int)(strrchr(config_path, '/') - config_path),
-             config_path, strrchr(file.path, '/'));
-    int count = config && !find_path(config->data, target) && strcmp(target, config_path) != 0 &&
-                        admin_disk_is_writable_path(settings, target)
-                    ? replace_path(files, arena, ADMIN_REGHA_CONF, paths, err)
-                    : -EEXIST;
-    for (size_t i = 0; count >= 0 && i < settings->registry_count; i++) {
+    const bool has_free_target = strbuf_format_exact(target, sizeof(target), "%.*s%s",
+                                                     (int)(strrchr(config_path, '/') - config_path),
+                                                     config_path, strrchr(file.path, '/')) == 0 &&
+                                 config && !find_path(config->data, target) &&
+                                 strcmp(target, config_path) != 0 &&
+                                 admin_disk_is_writable_path(settings, target);
+    int count = has_free_target ? replace_path(files, arena, ADMIN_REGHA_CONF, paths, err) : 0;
+    for (size_t i = 0; has_free_target && count >= 0 && i < settings->registry_count; i++) {
         const int r =
             replace_path(files, arena, settings->registries[i].params.config_path, paths, err);
 
@@ -90,7 +92,7 @@ static int copy_in(struct admin_snapshot *files, struct arena *arena,
 static const struct admin_file *find_outside_file(const struct admin_snapshot *files,
                                                   const struct settings *settings)
 {
-    for (const struct admin_file *file = files->files; file < files->files + files->count; file++)
+    ADMIN_SNAPSHOT_FOR_EACH (file, files)
         if (file->path[0] == '/' && !admin_disk_is_writable_path(settings, file->path))
             return file;
     return NULL;
@@ -99,7 +101,7 @@ static const struct admin_file *find_outside_file(const struct admin_snapshot *f
 /* certbot renews a certificate by pointing the links in live/ at new files in archive/. */
 static int refuse_renewed_files(const struct admin_snapshot *files, struct err *err)
 {
-    for (const struct admin_file *file = files->files; file < files->files + files->count; file++) {
+    ADMIN_SNAPSHOT_FOR_EACH (file, files) {
         CLEANUP(cleanup_free_string)
         char *target = file->path[0] == '/' ? realpath(file->path, NULL) : NULL;
 
@@ -151,8 +153,7 @@ int admin_edits_build_bundles(struct admin_snapshot *files, struct arena *arena,
     int r = 0;
 
     for (size_t i = files->count; i-- > 0;)
-        if (strncmp(files->files[i].path, ADMIN_STAGE_BUNDLE_PREFIX,
-                    strlen(ADMIN_STAGE_BUNDLE_PREFIX)) == 0)
+        if (string_has_prefix(files->files[i].path, ADMIN_STAGE_BUNDLE_PREFIX))
             admin_snapshot_remove(files, files->files[i].path);
     for (size_t i = 0; r == 0 && i < settings->registry_count; i++)
         r = admin_stage_add_bundle(files, arena, &settings->registries[i].params, err);
@@ -174,7 +175,7 @@ int admin_edits_check_vanished(const struct admin_snapshot *files,
                                const struct admin_snapshot *base, const struct settings *settings,
                                struct err *err)
 {
-    for (const struct admin_file *file = base->files; file < base->files + base->count; file++)
+    ADMIN_SNAPSHOT_FOR_EACH (file, base)
         if (!admin_snapshot_find(files, file->path) && is_named(settings, file->path))
             return err_set(err, EPERM, "%s is missing on this node, but the configuration names it",
                            file->path);
@@ -207,12 +208,6 @@ static size_t get_line_length(const char *line)
     return strcspn(line, "\r\n");
 }
 
-static const char *skip_line(const char *line)
-{
-    line += strcspn(line, "\n");
-    return line + (*line == '\n');
-}
-
 /* Returns the line that stands for a removed one. Its hash is too short to confirm a guessed secret. */
 static const char *mask_line(const char *line, char mask[MASK_BYTES])
 {
@@ -228,7 +223,7 @@ static bool has_line(const char *text, const char *line)
     const size_t length = get_line_length(line);
     char mask[MASK_BYTES];
 
-    for (; *text != '\0'; text = skip_line(text)) {
+    for (; *text != '\0'; text += text_splice_next_line(text, 0)) {
         const char *other = string_has_prefix(line, MASK_PREFIX) ? mask_line(text, mask) : text;
 
         if (get_line_length(other) == length && memcmp(other, line, length) == 0)
@@ -242,7 +237,7 @@ static const char *mask_removed_lines(const char *former, const char *text, stru
     char masked[2 * FORMER_TEXT_BYTES_MAX], mask[MASK_BYTES];
     struct strbuf buffer = strbuf_from_buffer(masked, sizeof(masked));
 
-    for (const char *line = former; *line != '\0'; line = skip_line(line)) {
+    for (const char *line = former; *line != '\0'; line += text_splice_next_line(line, 0)) {
         const bool is_kept = get_line_length(line) == 0 || string_has_prefix(line, MASK_PREFIX) ||
                              has_line(text, line);
         const char *kept = is_kept ? line : mask_line(line, mask);
@@ -256,7 +251,7 @@ static const char *mask_removed_lines(const char *former, const char *text, stru
 /* Counts the lines that are in `a` but not in `b`: in counts[1] if `edit` has them, else in [0]. */
 static void count_own_lines(const char *a, const char *b, const char *edit, size_t counts[2])
 {
-    for (const char *line = a; *line != '\0'; line = skip_line(line))
+    for (const char *line = a; *line != '\0'; line += text_splice_next_line(line, 0))
         if (get_line_length(line) > 0 && !has_line(b, line))
             counts[has_line(edit, line)]++;
 }
@@ -276,7 +271,7 @@ int admin_edits_check_undo(const struct admin_snapshot *files, const struct admi
 {
     int r = 0;
 
-    for (const struct admin_file *file = base->files; file < base->files + base->count; file++) {
+    ADMIN_SNAPSHOT_FOR_EACH (file, base) {
         const struct admin_file *edit = admin_snapshot_find(files, file->path);
 
         if (!edit || file->former_text[0] == '\0' || strcmp(file->changed_by, node) == 0 ||

@@ -76,7 +76,7 @@ int admin_permissions_check(const struct admin_snapshot *files, const struct adm
         const struct admin_file *file = &files->files[i];
 
         if (!admin_disk_is_writable_path(settings, file->path) ||
-            admin_snapshot_is_same_data(file, admin_snapshot_find(base, file->path)))
+            admin_snapshot_has_file(base, file))
             continue;
         r = check_directories(file->path, err);
         if (r == 0)

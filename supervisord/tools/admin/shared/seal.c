@@ -9,6 +9,7 @@
 
 #include "base/bundle.h"
 #include "base/cleanup.h"
+#include "base/strbuf.h"
 #include "supervisord/bundle/shared.h"
 #include "supervisord/tools/admin/config/stage.h"
 
@@ -39,16 +40,13 @@ static int encrypt_generation(const struct admin_generation *generation, const u
 
 static void add_clear_items(const struct admin_generation *generation, struct bundle *bundle)
 {
-    const size_t prefix_length = strlen(ADMIN_STAGE_BUNDLE_PREFIX);
     const char *kind =
         generation->flags & ADMIN_GENERATION_TRIAL ? BUNDLE_SHARED_TRIAL : BUNDLE_SHARED_FINAL;
 
     /* A bundle has room for more items than a snapshot has files. */
     (void)bundle_add(bundle, &(struct bundle_item){BUNDLE_ITEM_ARGUMENT, "", kind, strlen(kind)});
-    for (size_t i = 0; i < generation->files.count; i++) {
-        const struct admin_file *file = &generation->files.files[i];
-
-        if (strncmp(file->path, ADMIN_STAGE_BUNDLE_PREFIX, prefix_length) == 0)
+    ADMIN_SNAPSHOT_FOR_EACH (file, &generation->files) {
+        if (string_has_prefix(file->path, ADMIN_STAGE_BUNDLE_PREFIX))
             (void)bundle_add(bundle,
                              &(struct bundle_item){BUNDLE_ITEM_FILE, strchr(file->path, '/'),
                                                    file->data, file->length});

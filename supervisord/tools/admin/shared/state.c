@@ -12,6 +12,7 @@
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/os/process.h"
+#include "base/strbuf.h"
 #include "supervisord/cluster/join_server.h"
 #include "supervisord/tools/admin/config/audit.h"
 #include "supervisord/tools/admin/config/daemon.h"
@@ -181,8 +182,9 @@ static int save_aside(struct admin_state *state, const char *path, const struct 
     int r = -EEXIST;
 
     for (int number = 0; r == -EEXIST && number < SAVED_COPIES_MAX; number++) {
-        snprintf(copy, sizeof(copy), "%s.unpublished%.0d", path, number);
-        if (access(copy, F_OK) < 0)
+        if (strbuf_format_exact(copy, sizeof(copy), "%s.unpublished%.0d", path, number) < 0)
+            r = -ENAMETOOLONG;
+        else if (access(copy, F_OK) < 0)
             r = write_copy(path, edit, copy);
         else if (edit->bytes && admin_disk_has_file(&file))
             r = 0;
@@ -238,8 +240,7 @@ static int keep_files_that_differ(struct admin_state *state, const struct admin_
         const struct admin_file *file = &files->files[i];
         CLEANUP(file_free) struct file on_disk = {.bytes = NULL};
 
-        if (file->path[0] == '/' &&
-            !admin_snapshot_is_same_data(file, admin_snapshot_find(next, file->path)) &&
+        if (file->path[0] == '/' && !admin_snapshot_has_file(next, file) &&
             file_read(file->path, ADMIN_SNAPSHOT_FILE_BYTES_MAX, &on_disk, err) == 0)
             r = save_aside(state, file->path, &on_disk, err);
     }
@@ -279,9 +280,7 @@ int admin_state_keep_replaced_files(struct admin_state *state, const struct admi
  */
 static bool may_keep_edit(const struct admin_state *state, const struct admin_file *file)
 {
-    return !state->is_joining &&
-           admin_snapshot_is_same_data(
-               file, admin_snapshot_find(&state->generation.replaced, file->path)) &&
+    return !state->is_joining && admin_snapshot_has_file(&state->generation.replaced, file) &&
            strcmp(file->user, PROCESS_REGHAD_USER) != 0 &&
            strcmp(file->path, state->settings->cluster.key_file) != 0 &&
            !admin_snapshot_is_below(file->path, ADMIN_CREDENTIALS_DIR) &&
@@ -301,9 +300,7 @@ static int write_files(struct admin_state *state, bool keeps_edits, struct err *
             continue;
         r = keep_local_edit(state, file->path, err);
         /* A changed file is written even if the disk has it, to set its owner and mode. */
-        if (r == 0 &&
-            (!admin_disk_has_file(file) ||
-             !admin_snapshot_is_same_data(file, admin_snapshot_find(replaced, file->path))))
+        if (r == 0 && (!admin_disk_has_file(file) || !admin_snapshot_has_file(replaced, file)))
             r = admin_disk_write_file(state->settings, file, err);
     }
     for (size_t i = 0; r == 0 && i < replaced->count; i++) {
