@@ -229,7 +229,7 @@ static int load_ca(struct admin_pem_pair *pair, time_t now, struct admin_pem_obj
 {
     struct err cause;
 
-    if (admin_pem_decode_pair(pair, ca, &cause) < 0)
+    if (admin_pem_decode_pair(pair->certificate, pair->key, ca, &cause) < 0)
         return err_set(err, EINVAL, ADMIN_CA_CERTIFICATE_PATH " or its key %s", cause.text);
     if (!pair->certificate && !pair->key)
         ca->key = generate_key();
@@ -306,14 +306,10 @@ static bool is_signed_by(const struct admin_pem_objects *server, const struct ad
 bool admin_ca_is_issuer(const struct admin_pem_pair *ca, const struct admin_pem_pair *server)
 {
     CLEANUP(admin_pem_free_objects)
-    struct admin_pem_objects issuer = {.key = NULL};
+    struct admin_pem_objects issuer = admin_pem_decode_leniently(ca->certificate, NULL);
     CLEANUP(admin_pem_free_objects)
-    struct admin_pem_objects subject = {.key = NULL};
-    struct err ignored_err;
+    struct admin_pem_objects subject = admin_pem_decode_leniently(server->certificate, NULL);
 
-    /* Only the certificates matter, and they are decoded before a key can fail. */
-    (void)admin_pem_decode_pair(ca, &issuer, &ignored_err);
-    (void)admin_pem_decode_pair(server, &subject, &ignored_err);
     return is_signed_by(&subject, &issuer);
 }
 
@@ -343,16 +339,14 @@ int admin_ca_renew(struct admin_pem_pair *ca, struct admin_pem_pair *server,
 {
     CLEANUP(admin_pem_free_objects)
     struct admin_pem_objects issuer = {.key = NULL};
+    /* A damaged certificate or key is replaced. */
     CLEANUP(admin_pem_free_objects)
-    struct admin_pem_objects current = {.key = NULL};
+    struct admin_pem_objects current = admin_pem_decode_leniently(server->certificate, server->key);
     struct admin_ca_names names = *request->names;
-    struct err ignored_err;
     const int is_ca_changed = load_ca(ca, request->now, &issuer, err);
 
     if (is_ca_changed < 0)
         return is_ca_changed;
-    /* A damaged certificate or key is replaced. */
-    (void)admin_pem_decode_pair(server, &current, &ignored_err);
     if (request->only_if_due && is_signed_by(&current, &issuer) && !is_due(&current, request))
         return is_ca_changed;
     const X509 *previous = current.certificates[0];
@@ -375,10 +369,9 @@ int admin_ca_create(struct admin_pem_pair *ret_ca, time_t now, struct err *err)
 
 bool admin_ca_is_from_the_future(const struct admin_pem_pair *ca, time_t now)
 {
-    CLEANUP(admin_pem_free_objects) struct admin_pem_objects objects = {.key = NULL};
-    struct err ignored_err;
+    CLEANUP(admin_pem_free_objects)
+    struct admin_pem_objects objects = admin_pem_decode_leniently(ca->certificate, NULL);
 
-    (void)admin_pem_decode_pair(ca, &objects, &ignored_err);
     for (size_t i = 0; i < objects.certificate_count; i++)
         if (get_start(objects.certificates[i]) <= now)
             return false;

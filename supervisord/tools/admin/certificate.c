@@ -283,19 +283,15 @@ int admin_certificate_add_next_ca(struct admin_change *change, struct err *err)
                                     ADMIN_ACCESS_PUBLIC, err);
 }
 
-static int reissue(struct admin_change *change, const char *name,
-                   const struct admin_pem_pair *old_ca, struct err *err)
+static int reissue(struct admin_target *target, const void *old_ca, struct err *err)
 {
-    CLEANUP(admin_target_close) struct admin_target target = {.change = NULL};
     CLEANUP(admin_certificate_free)
     struct admin_certificate_files files = {.is_from_own_ca = false};
-    int r = admin_target_open(change, name, &target, err);
+    const int r = admin_certificate_load(target, &files, err);
 
-    if (r == 0)
-        r = admin_certificate_load(&target, &files, err);
     if (r < 0 || !admin_ca_is_issuer(old_ca, &files.server))
         return r;
-    return issue_from_own_ca(&target, &files,
+    return issue_from_own_ca(target, &files,
                              &(struct admin_certificate_options){.renews_early = true}, err);
 }
 
@@ -317,19 +313,18 @@ int admin_certificate_use_next_ca(struct admin_change *change, struct err *err)
                              ADMIN_ACCESS_PUBLIC, err);
     admin_change_remove(change, ADMIN_CA_NEXT_CERTIFICATE_PATH);
     admin_change_remove(change, ADMIN_CA_NEXT_KEY_PATH);
-    for (size_t i = 0; r >= 0 && i < change->settings->registry_count; i++)
-        r = reissue(change, change->settings->registries[i].params.name, &old_ca, err);
+    if (r == 0)
+        r = admin_target_for_each(change, reissue, &old_ca, err);
     return r < 0 ? r : 0;
 }
 
 /* Finds the certificate's first DNS name that a remote client can use. */
 static bool find_dns_name(const struct admin_pem_pair *server, char ret_name[ADMIN_CA_NAME_BYTES])
 {
-    CLEANUP(admin_pem_free_objects) struct admin_pem_objects objects = {.key = NULL};
+    CLEANUP(admin_pem_free_objects)
+    struct admin_pem_objects objects = admin_pem_decode_leniently(server->certificate, NULL);
     struct admin_ca_names names = {.count = 0};
-    struct err ignored_err;
 
-    (void)admin_pem_decode_pair(server, &objects, &ignored_err);
     if (objects.certificate_count > 0)
         admin_ca_add_certificate_names(&names, objects.certificates[0], false);
     for (size_t i = 0; i < names.count; i++) {

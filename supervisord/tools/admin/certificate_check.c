@@ -45,7 +45,7 @@ static void load_chain(const struct admin_snapshot *files, const struct settings
         host = (struct certificate_host){.name = chain->info.tls_server_name};
     chain->report =
         certificate_verify(chain->text, time(NULL), host.name || vip->family ? &host : NULL);
-    (void)admin_pem_decode(chain->text, strlen(chain->text), &chain->objects, &ignored_err);
+    chain->objects = admin_pem_decode_leniently(chain->text, NULL);
     if (chain->objects.certificate_count > 0)
         admin_ca_add_certificate_names(&chain->names, chain->objects.certificates[0], true);
 }

@@ -65,20 +65,18 @@ static void show_names(const struct admin_call *call, const X509 *certificate)
 static void show_own_ca(const struct admin_call *call, const struct admin_certificate_files *files,
                         const X509 *server)
 {
-    CLEANUP(admin_pem_free_objects) struct admin_pem_objects ca = {.key = NULL};
+    CLEANUP(admin_pem_free_objects)
+    struct admin_pem_objects ca = admin_pem_decode_leniently(files->ca.certificate, NULL);
     char text[CERTIFICATE_TIME_BYTES];
-    struct err ignored_err;
 
     show_value(call, "renews", "Automatic renewal",
                certificate_format_time(admin_ca_get_renewal_time(server), text));
-    (void)admin_pem_decode_pair(&files->ca, &ca, &ignored_err);
     show_expiry(call, "ca_expires", "CA expires", ca.certificates[0]);
     if (ca.certificate_count > 1)
         show_expiry(call, "previous_ca_expires", "Previous CA expires", ca.certificates[1]);
     show_fingerprint(call, "ca_sha256", "CA SHA-256", ca.certificates[0]);
     admin_pem_free_objects(&ca);
-    if (files->next_ca)
-        (void)admin_pem_decode(files->next_ca, strlen(files->next_ca), &ca, &ignored_err);
+    ca = admin_pem_decode_leniently(files->next_ca, NULL);
     if (ca.certificate_count > 0)
         show_fingerprint(call, "next_ca_sha256", "Next CA SHA-256", ca.certificates[0]);
 }
@@ -104,7 +102,7 @@ static int show(struct admin_target *target, const void *unused, struct err *err
                                       : NO_TLS_MESSAGE);
         return 0;
     }
-    (void)admin_pem_decode_pair(&files.server, &server, err);
+    server = admin_pem_decode_leniently(files.server.certificate, NULL);
     if (server.certificate_count == 0)
         return err_set(err, EINVAL,
                        "%s is damaged, missing, or not part of the cluster's "

@@ -4,21 +4,19 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/strbuf.h"
+#include "supervisord/tools/admin/ca.h"
+
 #define HTTPS_PORT       443
 #define PEM_END_LINE     "-----END CERTIFICATE-----"
 #define SHELL_SAFE_CHARS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789@.:_-"
 
-const char *admin_client_format_authority(const struct admin_client_registry *registry,
-                                          char text[ADMIN_CLIENT_AUTHORITY_BYTES])
+/* Formats host and port as they appear in an image name. */
+static void format_authority(const struct admin_client_registry *registry, struct strbuf *text)
 {
-    const bool is_ipv6 = strchr(registry->host, ':') != NULL;
-    char port[16] = "";
-
+    strbuf_format(text, strchr(registry->host, ':') ? "[%s]" : "%s", registry->host);
     if (!registry->uses_tls || registry->port != HTTPS_PORT)
-        snprintf(port, sizeof(port), ":%u", registry->port);
-    snprintf(text, ADMIN_CLIENT_AUTHORITY_BYTES, "%s%.253s%s%s", is_ipv6 ? "[" : "", registry->host,
-             is_ipv6 ? "]" : "", port);
-    return text;
+        strbuf_format(text, ":%u", registry->port);
 }
 
 void admin_client_print_ca(const char *ca_certificate, const char *next_certificate, FILE *out)
@@ -92,9 +90,10 @@ static void print_login_commands(const char *authority, const char *user, FILE *
 
 void admin_client_print_instructions(const struct admin_client_registry *registry, FILE *out)
 {
-    char authority[ADMIN_CLIENT_AUTHORITY_BYTES];
+    char authority[ADMIN_CA_NAME_BYTES + sizeof("[]:65535")];
+    struct strbuf text = strbuf_from_buffer(authority, sizeof(authority));
 
-    admin_client_format_authority(registry, authority);
+    format_authority(registry, &text);
     if (!registry->uses_tls)
         print_plain_http_commands(authority, out);
     else if (registry->ca_certificate)

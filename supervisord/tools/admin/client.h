@@ -17,12 +17,6 @@ struct admin_client_registry {
     const char *user; /* The user to show in the login commands, or NULL. */
 };
 
-#define ADMIN_CLIENT_AUTHORITY_BYTES 272
-
-/* Formats host and port as they appear in an image name. */
-const char *admin_client_format_authority(const struct admin_client_registry *registry,
-                                          char text[ADMIN_CLIENT_AUTHORITY_BYTES]);
-
 /* Prints the current certificate of the CA's file as PEM, and the next CA's unless that is NULL. */
 void admin_client_print_ca(const char *ca_certificate, const char *next_certificate, FILE *out);
 

@@ -19,22 +19,6 @@
 #define DASHES           "-----"
 #define DER_TAG_SEQUENCE 0x30
 
-static bool add_certificate(struct admin_pem_objects *objects, X509 *certificate)
-{
-    for (size_t i = 0; i < objects->certificate_count; i++) {
-        if (X509_cmp(objects->certificates[i], certificate) == 0) {
-            X509_free(certificate);
-            return true;
-        }
-    }
-    if (objects->certificate_count == ADMIN_PEM_CERTIFICATES_MAX) {
-        X509_free(certificate);
-        return false;
-    }
-    objects->certificates[objects->certificate_count++] = certificate;
-    return true;
-}
-
 static int decode_der_certificate(const unsigned char *der, size_t length,
                                   struct admin_pem_objects *objects, struct err *err)
 {
@@ -42,7 +26,14 @@ static int decode_der_certificate(const unsigned char *der, size_t length,
 
     if (!certificate)
         return err_set(err, EINVAL, "contains a damaged certificate");
-    if (!add_certificate(objects, certificate))
+    size_t i = 0;
+    while (i < objects->certificate_count && X509_cmp(objects->certificates[i], certificate) != 0)
+        i++;
+    if (i == objects->certificate_count && i < ADMIN_PEM_CERTIFICATES_MAX)
+        objects->certificates[objects->certificate_count++] = certificate;
+    else
+        X509_free(certificate);
+    if (i == ADMIN_PEM_CERTIFICATES_MAX)
         return err_set(err, E2BIG, "contains more than %d certificates",
                        ADMIN_PEM_CERTIFICATES_MAX);
     return 0;
@@ -147,14 +138,22 @@ int admin_pem_decode(const char *bytes, size_t length, struct admin_pem_objects 
     return r;
 }
 
-int admin_pem_decode_pair(const struct admin_pem_pair *pair, struct admin_pem_objects *objects,
-                          struct err *err)
+int admin_pem_decode_pair(const char *certificate, const char *key,
+                          struct admin_pem_objects *objects, struct err *err)
 {
-    const int r = pair->certificate
-                      ? admin_pem_decode(pair->certificate, strlen(pair->certificate), objects, err)
-                      : 0;
+    const int r =
+        certificate ? admin_pem_decode(certificate, strlen(certificate), objects, err) : 0;
 
-    return r == 0 && pair->key ? admin_pem_decode(pair->key, strlen(pair->key), objects, err) : r;
+    return r == 0 && key ? admin_pem_decode(key, strlen(key), objects, err) : r;
+}
+
+struct admin_pem_objects admin_pem_decode_leniently(const char *certificate, const char *key)
+{
+    struct admin_pem_objects objects = {.key = NULL};
+    struct err ignored_err;
+
+    (void)admin_pem_decode_pair(certificate, key, &objects, &ignored_err);
+    return objects;
 }
 
 void admin_pem_free_objects(struct admin_pem_objects *objects)

@@ -41,10 +41,12 @@ void admin_pem_free_pair(struct admin_pem_pair *pair);
 int admin_pem_decode(const char *bytes, size_t length, struct admin_pem_objects *objects,
                      struct err *err);
 
-/* Decodes the strings of `pair` that are not NULL. */
-int admin_pem_decode_pair(const struct admin_pem_pair *pair, struct admin_pem_objects *objects,
-                          struct err *err);
+/* Decodes the strings that are not NULL. */
+int admin_pem_decode_pair(const char *certificate, const char *key,
+                          struct admin_pem_objects *objects, struct err *err);
 
+/* Decodes up to the first error. The certificates come first, so a damaged key cannot hide them. */
+struct admin_pem_objects admin_pem_decode_leniently(const char *certificate, const char *key);
 /* Replaces the strings of `pair`. After an error `pair` is unchanged. */
 int admin_pem_encode_pair(const struct admin_pem_objects *objects, struct admin_pem_pair *pair,
                           struct err *err);

@@ -47,7 +47,7 @@ static bool client_accepts(const char *trusted, const char *host, time_t now)
     X509_STORE_CTX *context = X509_STORE_CTX_new();
 
     assert_int_equal(admin_pem_decode(trusted, strlen(trusted), &anchors, &err), 0);
-    assert_int_equal(admin_pem_decode_pair(&server, &chain, &err), 0);
+    assert_int_equal(admin_pem_decode_pair(server.certificate, server.key, &chain, &err), 0);
     assert_true(X509_STORE_add_cert(store, anchors.certificates[0]));
     assert_true(X509_STORE_CTX_init(context, store, chain.certificates[0], NULL));
     X509_VERIFY_PARAM *params = X509_STORE_CTX_get0_param(context);
