@@ -166,7 +166,7 @@ int admin_change_accept_minority(struct admin_change *change, struct err *err)
     const struct settings *own_settings = change->state->settings;
     int r = 0;
 
-    change->without_majority = change->catch_up_result == -EPERM;
+    change->without_majority = change->writer.blocker == ADMIN_STEP_NO_MAJORITY;
     /* reghad takes the newest generation from any node, but root has waited for a majority. */
     if (!change->without_majority || !own_settings || newest->serial == 0 ||
         admin_descent_compare(&change->state->generation, newest) != ADMIN_HISTORY_NEWER)
@@ -271,12 +271,12 @@ int admin_change_check_confirmed(const struct admin_change *change, struct err *
 {
     const char *text = change->catch_up_err.text;
 
-    if (change->catch_up_result == -EPERM)
+    if (change->writer.blocker == ADMIN_STEP_NO_MAJORITY)
         return err_set(
             err, EPERM,
             "%s (each node must have joined or have run reghactl setup --shared-config once)",
             text);
-    if (change->catch_up_result == -EBADMSG)
+    if (change->writer.blocker == ADMIN_STEP_CONFLICT)
         return err_set(err, EPERM,
                        "%s; run reghactl apply --force to give all nodes this node's files, or see "
                        "config-conflict in regha-troubleshoot(7)",
@@ -289,7 +289,8 @@ static int check_cluster(struct admin_change *change, struct err *err)
 {
     struct admin_call *call = change->call;
 
-    if (change->catch_up_result != -EBADMSG || !call->is_forced || !change->has_local_edits)
+    if (change->writer.blocker != ADMIN_STEP_CONFLICT || !call->is_forced ||
+        !change->has_local_edits)
         return admin_change_check_confirmed(change, err);
     fprintf(call->out, "Replacing the cluster's configuration, because %s\n",
             change->catch_up_err.text);

@@ -229,8 +229,9 @@ static int explain_failure(const struct admin_commit *commit, int result, struct
 }
 
 /*
- * Local edits are on the disk before this node has recorded their trial. After a power failure in
- * between, reghad would start with them, and could stay cut off while the others roll back.
+ * Local edits are on the disk before this node has recorded their trial. reghad loads no unapplied
+ * regha.conf, but it reads keys and credentials from the disk. After a power failure in between, it
+ * would start with the edited ones, and could stay cut off while the others roll back.
  */
 static int propose(const struct admin_commit *commit, const struct admin_step_change *change,
                    const struct admin_generation *generation, struct err *err)

@@ -6,6 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/strbuf.h"
+
 #define NO_MAJORITY_TEXT "no majority of the nodes is reachable"
 
 /* The time in which every node must install a generation and be reachable again. */
@@ -27,7 +29,7 @@ __attribute__((format(printf, 2, 3))) static void set_text(struct err *err, cons
     va_list args;
 
     va_start(args, format);
-    vsnprintf(err->text, sizeof(err->text), format, args);
+    strbuf_vformat_message(err->text, sizeof(err->text), format, args);
     va_end(args);
 }
 
@@ -44,6 +46,14 @@ static struct admin_step make_end(int result, const char *reason)
     struct admin_step step = make_step(ADMIN_STEP_END, reason);
 
     step.result = result;
+    return step;
+}
+
+static struct admin_step make_blocked_end(enum admin_step_blocker blocker, const char *reason)
+{
+    struct admin_step step = make_end(blocker == ADMIN_STEP_CONFLICT ? -EBADMSG : -EPERM, reason);
+
+    step.blocker = blocker;
     return step;
 }
 
@@ -274,9 +284,9 @@ static struct admin_step decide_conflict(const struct admin_step_state *state,
         return offer(inputs, ADMIN_STEP_RESTORE, inputs->forgery->text);
     if (state->may_overrule)
         return offer(inputs, ADMIN_STEP_OVERRULE, "");
-    return make_end(-EBADMSG,
-                    inputs->forgery
-                        ? inputs->forgery->text
+    return make_blocked_end(
+        ADMIN_STEP_CONFLICT,
+        inputs->forgery ? inputs->forgery->text
                         : "this node and the cluster each have a change that the other lacks");
 }
 
@@ -363,7 +373,7 @@ static struct admin_step limit_command(const struct admin_step_state *state,
                             has_failure(state) ? state->failure.text : NO_MAJORITY_TEXT);
         return inputs->query_result == -ECONNREFUSED
                    ? make_end(-ECONNREFUSED, inputs->query_error->text)
-                   : make_end(-EPERM, NO_MAJORITY_TEXT);
+                   : make_blocked_end(ADMIN_STEP_NO_MAJORITY, NO_MAJORITY_TEXT);
     }
     if (monotime_since(state->progress_at, inputs->now) <= PROGRESS_TIMEOUT_NS)
         return step;

@@ -53,8 +53,16 @@ static inline bool admin_step_is_install(enum admin_step_action action)
     return action >= ADMIN_STEP_INSTALL && action <= ADMIN_STEP_SWITCH_FILES;
 }
 
+/* The causes of a failed ADMIN_STEP_END that --force can overrule. */
+enum admin_step_blocker {
+    ADMIN_STEP_NOT_BLOCKED,
+    ADMIN_STEP_NO_MAJORITY,
+    ADMIN_STEP_CONFLICT, /* The cluster's generation is forked or forged. */
+};
+
 struct admin_step {
     enum admin_step_action action;
+    enum admin_step_blocker blocker;
     int result;        /* Of ADMIN_STEP_END: 0 or a negative errno. */
     struct err reason; /* What the step waits for, why it rolls back, or why it has failed. */
     struct bundle_install install; /* What reghad must know about this node. */

@@ -214,6 +214,7 @@ static enum progress run_step(struct admin_writer *writer, struct admin_state *s
 
     admin_cluster_report(state, &writer->cluster, step.install);
     if (step.action == ADMIN_STEP_END) {
+        writer->blocker = step.blocker;
         *ret_result = step.result < 0 ? err_set(err, -step.result, "%s", step.reason.text) : 0;
         return HAS_ENDED;
     }

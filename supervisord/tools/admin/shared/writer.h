@@ -13,6 +13,7 @@
 struct admin_writer {
     struct admin_cluster cluster; /* The result of the last query. */
     struct admin_step_state step;
+    enum admin_step_blocker blocker; /* Of the step that has ended the last run. */
     /* In the role ADMIN_STEP_PROPOSER, the change; otherwise NULL. */
     const struct admin_generation *proposal;
     bool is_brief; /* The proposer does not announce its trial. */
@@ -28,9 +29,8 @@ void admin_writer_free(struct admin_writer *writer);
 int admin_writer_run_steps(struct admin_writer *writer, struct admin_state *state, struct err *err);
 
 /*
- * Runs until this node has the final generation that a majority confirms. Returns -EPERM without a
- * majority, -ECONNREFUSED without reghad, and -EBADMSG after a fork or a forgery. With
- * `may_overrule`, this node's files replace such a generation instead.
+ * Runs until this node has the final generation that a majority confirms. With `may_overrule`,
+ * this node's files replace a generation that is forked or forged.
  */
 int admin_writer_catch_up(struct admin_writer *writer, struct admin_state *state, bool may_overrule,
                           struct err *err);

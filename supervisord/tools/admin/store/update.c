@@ -287,8 +287,10 @@ static int run_steps(struct update *update, const struct admin_store_removal *un
             return 0;
         if (r == 0 && action == ADMIN_LAYOUT_REFUSE)
             return err_set(err, EPERM, "%s", reason);
-        if (r == 0 && action == ADMIN_LAYOUT_LATER)
-            return err_set(err, EAGAIN, "%s", reason) < 0;
+        if (r == 0 && action == ADMIN_LAYOUT_LATER) {
+            *err = update->step.reason;
+            return 1;
+        }
         if (r == 0 && action != ADMIN_LAYOUT_WAIT && update->call->is_dry_run) {
             announce(update);
             update->call->is_changed = true;
