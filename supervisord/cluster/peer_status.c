@@ -8,62 +8,69 @@
 #include "base/integer.h"
 #include "base/monotime.h"
 #include "base/net/address.h"
+#include "base/text/ascii.h"
 #include "probes/message.h"
 #include "registry-launcher/message.h"
 #include "supervisord/policy/free_space.h"
 
 /*
- * A cursor for reading or writing the value of one tag-length-value (TLV) item in a peer status.
- *
- * Pure: no I/O, clock or global state. Reading past the end yields zeros, and writing past the end
- * is ignored. Numbers are little-endian.
+ * A cursor for reading the value of one tag-length-value (TLV) item in a peer status. Reading past
+ * the end yields zeros. Numbers are little-endian.
  */
 
 struct tlv {
-    uint8_t *write_buffer;
     const uint8_t *read_buffer;
     size_t used_bytes, size_bytes;
 };
 
+/* The value of an item is collected in `value`, and append_tlv() then moves it to `bytes`. */
+struct writer {
+    uint8_t *bytes;
+    size_t used_bytes, size_bytes;
+    uint8_t value[5 + PEER_STATUS_VRID_COUNT]; /* TLV_HANDOVER_TARGET has the longest value. */
+    size_t value_bytes;
+};
+
 #define ENCODED_AGE_NEVER UINT32_MAX
 
-static void tlv_put_bytes(struct tlv *tlv, const void *bytes, size_t length_bytes)
+static void tlv_put_bytes(struct writer *writer, const void *bytes, size_t length_bytes)
 {
-    if (length_bytes <= tlv->size_bytes - tlv->used_bytes)
-        memcpy(tlv->write_buffer + tlv->used_bytes, bytes, length_bytes);
-    tlv->used_bytes += length_bytes <= tlv->size_bytes - tlv->used_bytes ? length_bytes : 0;
+    if (length_bytes > sizeof(writer->value) - writer->value_bytes)
+        return;
+    memcpy(writer->value + writer->value_bytes, bytes, length_bytes);
+    writer->value_bytes += length_bytes;
 }
 
-static void tlv_put_number(struct tlv *tlv, uint64_t number, size_t length_bytes)
+static void tlv_put_number(struct writer *writer, uint64_t number, size_t length_bytes)
 {
     uint8_t bytes[8];
 
     integer_put_le(bytes, sizeof(bytes), number);
-    tlv_put_bytes(tlv, bytes, length_bytes);
+    tlv_put_bytes(writer, bytes, length_bytes);
 }
 
 /*
  * Writes the time since an event as 32-bit milliseconds, capped at 49 days. A negative `age_ns`
  * means that the event never happened.
  */
-static void tlv_put_age(struct tlv *tlv, int64_t age_ns)
+static void tlv_put_age(struct writer *writer, int64_t age_ns)
 {
     const int64_t age_ms = age_ns / NS_PER_MS;
 
     if (age_ns < 0)
-        tlv_put_number(tlv, ENCODED_AGE_NEVER, 4);
+        tlv_put_number(writer, ENCODED_AGE_NEVER, 4);
     else
-        tlv_put_number(tlv, age_ms < ENCODED_AGE_NEVER ? (uint32_t)age_ms : ENCODED_AGE_NEVER - 1,
-                       4);
+        tlv_put_number(writer,
+                       age_ms < ENCODED_AGE_NEVER ? (uint32_t)age_ms : ENCODED_AGE_NEVER - 1, 4);
 }
 
 /*
  * A string ends at a NUL or at the end of the item. tlv_get_text() truncates it to fit, and needs a
  * zeroed `text` buffer.
  */
-static void tlv_put_text(struct tlv *tlv, const char *text)
+static void tlv_put_text(struct writer *writer, const char *text)
 {
-    tlv_put_bytes(tlv, text, strlen(text));
+    tlv_put_bytes(writer, text, strlen(text));
 }
 
 /* Reads a little-endian number of up to 4 bytes. */
@@ -105,10 +112,10 @@ static uint64_t tlv_get_u64(struct tlv *tlv)
  * reads the family byte first. The result has family 0 if the family is unknown or the item is
  * truncated.
  */
-static void tlv_put_address(struct tlv *tlv, const struct address *address)
+static void tlv_put_address(struct writer *writer, const struct address *address)
 {
-    tlv_put_number(tlv, address->family, 1);
-    tlv_put_bytes(tlv, address->bytes, address_size_bytes(address));
+    tlv_put_number(writer, address->family, 1);
+    tlv_put_bytes(writer, address->bytes, address_size_bytes(address));
 }
 
 static struct address tlv_get_address(struct tlv *tlv, uint8_t family)
@@ -204,22 +211,14 @@ enum tag {
 
 #define DIGEST_BINARY_BYTES (PEER_STATUS_DIGEST_PREFIX_BYTES / 2)
 
-/* Returns the value of a hexadecimal digit, or 0. Digests are sent in binary. */
-
-static int decode_hex_digit(char digit)
-{
-    if (digit >= '0' && digit <= '9')
-        return digit - '0';
-    return digit >= 'a' && digit <= 'f' ? digit - 'a' + 10 : 0;
-}
-
-static void tlv_put_digest(struct tlv *tlv, const char *digest)
+/* Digests are sent in binary. */
+static void tlv_put_digest(struct writer *writer, const char *digest)
 {
     uint8_t binary_digest[DIGEST_BINARY_BYTES] = {0};
 
     for (size_t i = 0; i < 2 * sizeof(binary_digest) && digest[i] != '\0'; i++)
-        binary_digest[i / 2] |= (uint8_t)(decode_hex_digit(digest[i]) << (i % 2 ? 0 : 4));
-    tlv_put_bytes(tlv, binary_digest, sizeof(binary_digest));
+        binary_digest[i / 2] |= (uint8_t)(ascii_get_digit_value(digest[i]) << (i % 2 ? 0 : 4));
+    tlv_put_bytes(writer, binary_digest, sizeof(binary_digest));
 }
 
 static void tlv_get_digest(struct tlv *tlv, char digest[PEER_STATUS_DIGEST_PREFIX_BYTES])
@@ -239,23 +238,26 @@ static void tlv_get_digest(struct tlv *tlv, char digest[PEER_STATUS_DIGEST_PREFI
 
 /* Encoding a peer status. */
 
-struct writer {
-    uint8_t *bytes;
-    size_t used_bytes, size_bytes;
-};
-
 /* Appends a prepared item completely, or not at all if it does not fit. */
-static void append_tlv(struct writer *writer, enum tag tag, const struct tlv *tlv)
+static void append_tlv(struct writer *writer, enum tag tag)
 {
     uint8_t *destination = writer->bytes + writer->used_bytes;
 
-    if (TLV_HEADER_BYTES + tlv->used_bytes > writer->size_bytes - writer->used_bytes)
-        return;
-    destination[0] = (uint8_t)tag;
-    destination[1] = (uint8_t)tlv->used_bytes;
-    destination[2] = (uint8_t)(tlv->used_bytes >> 8);
-    memcpy(destination + TLV_HEADER_BYTES, tlv->write_buffer, tlv->used_bytes);
-    writer->used_bytes += TLV_HEADER_BYTES + tlv->used_bytes;
+    if (TLV_HEADER_BYTES + writer->value_bytes <= writer->size_bytes - writer->used_bytes) {
+        destination[0] = (uint8_t)tag;
+        integer_put_le(destination + 1, 2, writer->value_bytes);
+        memcpy(destination + TLV_HEADER_BYTES, writer->value, writer->value_bytes);
+        writer->used_bytes += TLV_HEADER_BYTES + writer->value_bytes;
+    }
+    writer->value_bytes = 0;
+}
+
+/* Drops the value unless `is_needed`. */
+static void append_tlv_if(struct writer *writer, enum tag tag, bool is_needed)
+{
+    if (is_needed)
+        append_tlv(writer, tag);
+    writer->value_bytes = 0;
 }
 
 /*
@@ -266,13 +268,12 @@ static void encode_router_flag_bitmap(struct writer *writer, enum tag tag,
                                       const struct peer_status *status, uint8_t flag)
 {
     uint8_t bits[PEER_STATUS_VRID_COUNT / 8] = {0}, nonzero_bits = 0;
-    const struct tlv tlv = {.write_buffer = bits, .used_bytes = sizeof(bits)};
 
     for (size_t vrid = 0; vrid < PEER_STATUS_VRID_COUNT; vrid++)
         if (status->routers[vrid].flags & flag)
             nonzero_bits = bits[vrid / 8] |= (uint8_t)(1 << vrid % 8);
-    if (nonzero_bits != 0)
-        append_tlv(writer, tag, &tlv);
+    tlv_put_bytes(writer, bits, sizeof(bits));
+    append_tlv_if(writer, tag, nonzero_bits != 0);
 }
 
 /*
@@ -283,18 +284,16 @@ static void encode_handover_target(struct writer *writer, const struct peer_stat
                                    size_t first_vrid)
 {
     const uint32_t hash = status->routers[first_vrid].handover_target_hash;
-    uint8_t bytes[5 + PEER_STATUS_VRID_COUNT], count = 0;
-    struct tlv tlv = {.write_buffer = bytes, .size_bytes = sizeof(bytes)};
 
-    tlv_put_number(&tlv, hash, 4);
-    tlv_put_number(&tlv, 0, 1);
+    tlv_put_number(writer, hash, 4);
+    tlv_put_number(writer, 0, 1);
     for (size_t vrid = first_vrid; vrid < PEER_STATUS_VRID_COUNT; vrid++) {
         if (status->routers[vrid].handover_target_hash != hash)
             continue;
-        tlv_put_number(&tlv, (uint32_t)vrid, 1);
-        bytes[4] = ++count;
+        tlv_put_number(writer, (uint32_t)vrid, 1);
+        writer->value[4]++;
     }
-    append_tlv(writer, TLV_HANDOVER_TARGET, &tlv);
+    append_tlv(writer, TLV_HANDOVER_TARGET);
 }
 
 static void encode_handover_targets(struct writer *writer, const struct peer_status *status)
@@ -313,202 +312,137 @@ static void encode_handover_targets(struct writer *writer, const struct peer_sta
 static void encode_registry_status(struct writer *writer,
                                    const struct peer_status_registry *registry)
 {
-    uint8_t bytes[32];
-    struct tlv tlv = {.write_buffer = bytes, .size_bytes = sizeof(bytes)};
-
-    tlv_put_number(&tlv, registry->state, 1);
-    tlv_put_number(&tlv, registry->flags, 1);
-    tlv_put_age(&tlv, registry->last_failure_age_ns);
-    tlv_put_digest(&tlv, registry->digest);
-    tlv_put_number(&tlv, registry->name_hash, 4);
-    append_tlv(writer, TLV_REGISTRY_STATUS, &tlv);
+    tlv_put_number(writer, registry->state, 1);
+    tlv_put_number(writer, registry->flags, 1);
+    tlv_put_age(writer, registry->last_failure_age_ns);
+    tlv_put_digest(writer, registry->digest);
+    tlv_put_number(writer, registry->name_hash, 4);
+    append_tlv(writer, TLV_REGISTRY_STATUS);
 }
 
 static void encode_storage_mount(struct writer *writer, const struct peer_status_registry *registry)
 {
-    uint8_t bytes[8];
-    struct tlv tlv = {.write_buffer = bytes, .size_bytes = sizeof(bytes)};
-
-    tlv_put_number(&tlv, registry->name_hash, 4);
-    tlv_put_number(&tlv, registry->mount.is_checked, 1);
-    tlv_put_number(&tlv, registry->mount.is_nfs, 1);
-    tlv_put_number(&tlv, registry->mount.faults, 1);
-    tlv_put_number(&tlv, registry->mount.is_sole_server, 1);
-    if (registry->mount.is_checked || registry->mount.is_nfs)
-        append_tlv(writer, TLV_STORAGE_MOUNT, &tlv);
+    tlv_put_number(writer, registry->name_hash, 4);
+    tlv_put_number(writer, registry->mount.is_checked, 1);
+    tlv_put_number(writer, registry->mount.is_nfs, 1);
+    tlv_put_number(writer, registry->mount.faults, 1);
+    tlv_put_number(writer, registry->mount.is_sole_server, 1);
+    append_tlv_if(writer, TLV_STORAGE_MOUNT, registry->mount.is_checked || registry->mount.is_nfs);
 }
 
 static void encode_space_levels(struct writer *writer, const struct peer_status *status)
 {
     uint8_t levels[PEER_STATUS_REGISTRIES_MAX], nonzero_bits = 0;
-    const struct tlv tlv = {.write_buffer = levels, .used_bytes = status->registry_count};
 
     for (size_t i = 0; i < status->registry_count; i++)
         nonzero_bits |= levels[i] = status->registries[i].space_level;
-    if (nonzero_bits != 0)
-        append_tlv(writer, TLV_SPACE_LEVELS, &tlv);
+    tlv_put_bytes(writer, levels, status->registry_count);
+    append_tlv_if(writer, TLV_SPACE_LEVELS, nonzero_bits != 0);
 }
 
 static void encode_gc_pause(struct writer *writer, const struct peer_status_gc_pause *pause)
 {
-    uint8_t bytes[sizeof(*pause)];
-    struct tlv tlv = {.write_buffer = bytes, .size_bytes = sizeof(bytes)};
-
-    tlv_put_number(&tlv, pause->pause_id, 8);
-    tlv_put_number(&tlv, pause->registry_name_hash, 4);
-    tlv_put_number(&tlv, pause->duration_ms, 4);
-    if (pause->pause_id != 0)
-        append_tlv(writer, TLV_UNRECOVERED_GC_PAUSE, &tlv);
+    tlv_put_number(writer, pause->pause_id, 8);
+    tlv_put_number(writer, pause->registry_name_hash, 4);
+    tlv_put_number(writer, pause->duration_ms, 4);
+    append_tlv_if(writer, TLV_UNRECOVERED_GC_PAUSE, pause->pause_id != 0);
 }
 
 static void encode_probe_result(struct writer *writer, const struct peer_status_probe *probe)
 {
-    uint8_t bytes[16];
-    struct tlv tlv = {.write_buffer = bytes, .size_bytes = sizeof(bytes)};
-
-    tlv_put_number(&tlv, probe->name_hash, 4);
-    tlv_put_number(&tlv, probe->health, 1);
-    tlv_put_age(&tlv, probe->last_success_age_ns);
-    tlv_put_age(&tlv, probe->failure_streak_age_ns);
-    append_tlv(writer, TLV_PROBE_RESULT, &tlv);
-}
-
-/*
- * Appends the settings hash. It is among the last items, so it is omitted if the heartbeat is full.
- */
-static void encode_settings_hash(struct writer *writer, const struct peer_status *status)
-{
-    uint8_t bytes[4];
-    struct tlv tlv = {.write_buffer = bytes, .size_bytes = sizeof(bytes)};
-
-    tlv_put_number(&tlv, status->settings_hash, 4);
-    append_tlv(writer, TLV_SETTINGS_HASH, &tlv);
+    tlv_put_number(writer, probe->name_hash, 4);
+    tlv_put_number(writer, probe->health, 1);
+    tlv_put_age(writer, probe->last_success_age_ns);
+    tlv_put_age(writer, probe->failure_streak_age_ns);
+    append_tlv(writer, TLV_PROBE_RESULT);
 }
 
 static void encode_node_status(struct writer *writer, const struct peer_status *status)
 {
-    uint8_t bytes[64];
-    struct tlv tlv = {.write_buffer = bytes, .size_bytes = sizeof(bytes)};
-
-    tlv_put_number(&tlv, status->sequence_number, 4);
-    tlv_put_number(&tlv, status->operator_mode, 1);
-    tlv_put_number(&tlv, status->is_paused, 1);
-    append_tlv(writer, TLV_NODE_STATUS, &tlv);
-    tlv.used_bytes = 0;
-    tlv_put_text(&tlv, status->version);
-    append_tlv(writer, TLV_REGHA_VERSION, &tlv);
+    tlv_put_number(writer, status->sequence_number, 4);
+    tlv_put_number(writer, status->operator_mode, 1);
+    tlv_put_number(writer, status->is_paused, 1);
+    append_tlv(writer, TLV_NODE_STATUS);
+    tlv_put_text(writer, status->version);
+    append_tlv(writer, TLV_REGHA_VERSION);
 }
 
 static void encode_advert_sources(struct writer *writer, const struct peer_status *status)
 {
-    uint8_t bytes[PEER_STATUS_ADVERT_SOURCES_MAX * (1 + ADDRESS_IPV6_BYTES)];
-    struct tlv tlv = {.write_buffer = bytes, .size_bytes = sizeof(bytes)};
-
     for (size_t i = 0; i < status->advert_source_count; i++)
-        tlv_put_address(&tlv, &status->advert_source_addresses[i]);
-    if (status->advert_source_count > 0)
-        append_tlv(writer, TLV_ADVERT_SOURCES, &tlv);
-}
-
-static void encode_nonzero_u32(struct writer *writer, enum tag tag, uint32_t value)
-{
-    uint8_t bytes[4];
-    struct tlv tlv = {.write_buffer = bytes, .size_bytes = sizeof(bytes)};
-
-    tlv_put_number(&tlv, value, 4);
-    if (value != 0)
-        append_tlv(writer, tag, &tlv);
+        tlv_put_address(writer, &status->advert_source_addresses[i]);
+    append_tlv_if(writer, TLV_ADVERT_SOURCES, status->advert_source_count > 0);
 }
 
 static void encode_lb_port(struct writer *writer, const struct peer_status_lb_port *lb_port)
 {
-    uint8_t bytes[64];
-    struct tlv tlv = {.write_buffer = bytes, .size_bytes = sizeof(bytes)};
-
-    tlv_put_number(&tlv, lb_port->id, 4);
-    tlv_put_number(&tlv, lb_port->is_serving, 1);
-    tlv_put_number(&tlv, lb_port->is_fallback_only, 1);
-    tlv_put_address(&tlv, &lb_port->address);
-    tlv_put_number(&tlv, lb_port->vips_hash, 4);
-    tlv_put_number(&tlv, lb_port->orphaned_connection_reset_count, 4);
-    tlv_put_number(&tlv, lb_port->connection_count, 8);
-    tlv_put_number(&tlv, lb_port->sent_bytes, 8);
-    tlv_put_number(&tlv, lb_port->received_bytes, 8);
-    append_tlv(writer, TLV_LB_PORT_STATUS, &tlv);
+    tlv_put_number(writer, lb_port->id, 4);
+    tlv_put_number(writer, lb_port->is_serving, 1);
+    tlv_put_number(writer, lb_port->is_fallback_only, 1);
+    tlv_put_address(writer, &lb_port->address);
+    tlv_put_number(writer, lb_port->vips_hash, 4);
+    tlv_put_number(writer, lb_port->orphaned_connection_reset_count, 4);
+    tlv_put_number(writer, lb_port->connection_count, 8);
+    tlv_put_number(writer, lb_port->sent_bytes, 8);
+    tlv_put_number(writer, lb_port->received_bytes, 8);
+    append_tlv(writer, TLV_LB_PORT_STATUS);
 }
 
 static void encode_lb_quality(struct writer *writer, const struct peer_status_lb_port *lb_port)
 {
     const struct peer_status_lb_quality *quality = &lb_port->quality;
-    uint8_t bytes[32 + 6 * PEER_STATUS_LB_OUTLIERS_MAX];
-    struct tlv tlv = {.write_buffer = bytes, .size_bytes = sizeof(bytes)};
 
     if (quality->mtu == 0)
         return;
-    tlv_put_number(&tlv, lb_port->id, 4);
-    tlv_put_number(&tlv, quality->transfer_count, 4);
-    tlv_put_number(&tlv, quality->slow_transfer_count, 4);
-    tlv_put_number(&tlv, quality->retransmitting_transfer_count, 4);
-    tlv_put_number(&tlv, quality->refused_count, 4);
-    tlv_put_number(&tlv, quality->mtu, 2);
-    tlv_put_number(&tlv, quality->handover_blocked_s, 2);
-    tlv_put_number(&tlv, quality->test_loss_percent, 1);
-    tlv_put_number(&tlv, quality->suspension_cause, 1);
-    tlv_put_number(&tlv, quality->outlier_count, 1);
+    tlv_put_number(writer, lb_port->id, 4);
+    tlv_put_number(writer, quality->transfer_count, 4);
+    tlv_put_number(writer, quality->slow_transfer_count, 4);
+    tlv_put_number(writer, quality->retransmitting_transfer_count, 4);
+    tlv_put_number(writer, quality->refused_count, 4);
+    tlv_put_number(writer, quality->mtu, 2);
+    tlv_put_number(writer, quality->handover_blocked_s, 2);
+    tlv_put_number(writer, quality->test_loss_percent, 1);
+    tlv_put_number(writer, quality->suspension_cause, 1);
+    tlv_put_number(writer, quality->outlier_count, 1);
     for (size_t i = 0; i < quality->outlier_count; i++) {
-        tlv_put_number(&tlv, quality->outliers[i].node_id, 4);
-        tlv_put_number(&tlv, quality->outliers[i].cause, 1);
-        tlv_put_number(&tlv, quality->outliers[i].is_on_trial, 1);
+        tlv_put_number(writer, quality->outliers[i].node_id, 4);
+        tlv_put_number(writer, quality->outliers[i].cause, 1);
+        tlv_put_number(writer, quality->outliers[i].is_on_trial, 1);
     }
-    append_tlv(writer, TLV_LB_PORT_QUALITY, &tlv);
+    append_tlv(writer, TLV_LB_PORT_QUALITY);
 }
 
 static void encode_image_pull_error(struct writer *writer, const struct peer_status_probe *probe)
 {
-    uint8_t bytes[5];
-    struct tlv tlv = {.write_buffer = bytes, .size_bytes = sizeof(bytes)};
-
-    tlv_put_number(&tlv, probe->name_hash, 4);
-    tlv_put_number(&tlv, probe->image_pull_error, 1);
-    if (probe->image_pull_error != PROBE_PULL_ERROR_NONE)
-        append_tlv(writer, TLV_IMAGE_PULL_ERROR, &tlv);
+    tlv_put_number(writer, probe->name_hash, 4);
+    tlv_put_number(writer, probe->image_pull_error, 1);
+    append_tlv_if(writer, TLV_IMAGE_PULL_ERROR, probe->image_pull_error != PROBE_PULL_ERROR_NONE);
 }
 
 static void encode_health(struct writer *writer, const struct peer_status_health *health)
 {
-    uint8_t bytes[6];
-    struct tlv tlv = {.write_buffer = bytes, .size_bytes = sizeof(bytes)};
-
-    tlv_put_number(&tlv, health->level, 1);
-    tlv_put_number(&tlv, health->storage, 1);
-    tlv_put_number(&tlv, health->spare, 1);
-    tlv_put_number(&tlv, health->requests_spare_check, 1);
-    tlv_put_number(&tlv, health->total_issue_count, 2);
-    if (health->level != PEER_STATUS_HEALTH_UNKNOWN)
-        append_tlv(writer, TLV_HEALTH, &tlv);
+    tlv_put_number(writer, health->level, 1);
+    tlv_put_number(writer, health->storage, 1);
+    tlv_put_number(writer, health->spare, 1);
+    tlv_put_number(writer, health->requests_spare_check, 1);
+    tlv_put_number(writer, health->total_issue_count, 2);
+    append_tlv_if(writer, TLV_HEALTH, health->level != PEER_STATUS_HEALTH_UNKNOWN);
 }
 
 static void encode_health_issue(struct writer *writer, const struct peer_status_issue *issue)
 {
-    uint8_t bytes[sizeof(*issue)];
-    struct tlv tlv = {.write_buffer = bytes, .size_bytes = sizeof(bytes)};
-
-    tlv_put_number(&tlv, issue->id, 4);
-    tlv_put_text(&tlv, issue->text);
-    tlv_put_number(&tlv, '\0', 1);
-    tlv_put_text(&tlv, issue->code);
-    append_tlv(writer, TLV_HEALTH_ISSUE, &tlv);
+    tlv_put_number(writer, issue->id, 4);
+    tlv_put_text(writer, issue->text);
+    tlv_put_number(writer, '\0', 1);
+    tlv_put_text(writer, issue->code);
+    append_tlv(writer, TLV_HEALTH_ISSUE);
 }
 
 static void encode_store_disk(struct writer *writer, const struct peer_status_disk *disk)
 {
-    uint8_t bytes[16];
-    struct tlv tlv = {.write_buffer = bytes, .size_bytes = sizeof(bytes)};
-
-    tlv_put_number(&tlv, disk->used_bytes, 8);
-    tlv_put_number(&tlv, disk->free_bytes, 8);
-    if (disk->used_bytes > 0 || disk->free_bytes > 0)
-        append_tlv(writer, TLV_STORE_DISK, &tlv);
+    tlv_put_number(writer, disk->used_bytes, 8);
+    tlv_put_number(writer, disk->free_bytes, 8);
+    append_tlv_if(writer, TLV_STORE_DISK, disk->used_bytes > 0 || disk->free_bytes > 0);
 }
 
 size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size_t size_bytes)
@@ -529,17 +463,20 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
         encode_registry_status(&writer, &status->registries[i]);
     encode_space_levels(&writer, status);
     if (status->lb_ports_not_ready)
-        append_tlv(&writer, TLV_LB_PORTS_NOT_READY, &(struct tlv){.write_buffer = bytes});
+        append_tlv(&writer, TLV_LB_PORTS_NOT_READY);
     for (size_t i = 0; i < status->lb_port_count; i++)
         encode_lb_port(&writer, &status->lb_ports[i]);
     for (size_t i = 0; i < status->probe_count; i++)
         encode_probe_result(&writer, &status->probes[i]);
     for (size_t i = 0; i < status->registry_count; i++)
         encode_storage_mount(&writer, &status->registries[i]);
-    encode_settings_hash(&writer, status);
+    tlv_put_number(&writer, status->settings_hash, 4);
+    append_tlv(&writer, TLV_SETTINGS_HASH);
     encode_advert_sources(&writer, status);
-    encode_nonzero_u32(&writer, TLV_WALL_CLOCK, status->wall_clock_s);
-    encode_nonzero_u32(&writer, TLV_GC_REMOVAL, status->gc_removal_name_hash);
+    tlv_put_number(&writer, status->wall_clock_s, 4);
+    append_tlv_if(&writer, TLV_WALL_CLOCK, status->wall_clock_s != 0);
+    tlv_put_number(&writer, status->gc_removal_name_hash, 4);
+    append_tlv_if(&writer, TLV_GC_REMOVAL, status->gc_removal_name_hash != 0);
     for (size_t i = 0; i < status->probe_count; i++)
         encode_image_pull_error(&writer, &status->probes[i]);
     for (size_t i = 0; i < status->lb_port_count; i++)
