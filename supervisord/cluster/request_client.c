@@ -4,7 +4,12 @@
 #include <errno.h>
 #include <netinet/tcp.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
+
+#include <sodium.h>
+
+#include "base/macro.h"
 
 /* An outgoing request that has not completed yet. */
 struct pending_request {
@@ -52,8 +57,9 @@ static void free_pending_request(struct pending_request *pending)
 static void count_request_outcome(const struct pending_request *pending,
                                   enum request_outcome outcome)
 {
-    pending->client->context->counters.outgoing_counts[request_context_counter_index_for_type(
-        (uint8_t)pending->request.type)][outcome]++;
+    const size_t type = MIN(pending->request.type, REQUEST_TYPE_COUNT);
+
+    pending->client->context->counters.outgoing_counts[type][outcome]++;
 }
 
 static void complete_with_error(struct pending_request *pending, int result, struct monotime now)
@@ -124,8 +130,7 @@ static struct request_frame_header build_request_header(const struct pending_req
         .type = (uint8_t)pending->request.type,
         .uid = pending->request.uid,
         .body_bytes = (uint32_t)pending->request.body_bytes,
-        .timeout_ms = remaining_ns / NS_PER_MS < UINT32_MAX ? (uint32_t)(remaining_ns / NS_PER_MS)
-                                                            : UINT32_MAX,
+        .timeout_ms = (uint32_t)MIN(remaining_ns / NS_PER_MS, UINT32_MAX),
     };
 
     memcpy(header.id, pending->id, sizeof(header.id));
@@ -251,20 +256,14 @@ int request_client_send(struct request_client *client, const struct outgoing_req
     pending->client = client;
     pending->request = *request;
     pending->destination = client->context->node_addresses[request->node];
-    request_crypto_fill_random(pending->id, sizeof(pending->id));
+    randombytes_buf(pending->id, sizeof(pending->id));
     loop_timer_init(&pending->timer, "request to a node", handle_request_timer, pending);
-    if (request->body_bytes > 0) {
-        pending->body = malloc(request->body_bytes);
-        if (!pending->body) {
-            free(pending);
-            return -ENOMEM;
-        }
+    if (request->body_bytes > 0 && (pending->body = malloc(request->body_bytes)))
         memcpy(pending->body, request->body, request->body_bytes);
-    }
     /* Start from a timer, because the callback must not run inside this function. */
-    if (loop_timer_set(client->context->loop, &pending->timer, now) < 0) {
-        request_crypto_wipe_and_free(pending->body, request->body_bytes);
-        free(pending);
+    if ((request->body_bytes > 0 && !pending->body) ||
+        loop_timer_set(client->context->loop, &pending->timer, now) < 0) {
+        free_pending_request(pending);
         return -ENOMEM;
     }
     client->pending_requests[i] = pending;
@@ -288,11 +287,10 @@ void request_client_reconfigure(struct request_client *client,
 {
     for (size_t i = 0; i < REQUEST_CLIENT_PENDING_REQUESTS_MAX; i++) {
         struct pending_request *pending = client->pending_requests[i];
-        const size_t node =
-            pending ? request_context_find_node(next_context, &pending->destination) : 0;
 
         if (!pending)
             continue;
+        const size_t node = request_context_find_node(next_context, &pending->destination);
         pending->request.node = node;
         if (node < next_context->node_count && next_context->keys.count > 0)
             continue;

@@ -26,10 +26,14 @@ struct request_context {
 };
 
 /* Returns the index of the node with this address, or node_count if there is none. */
-size_t request_context_find_node(const struct request_context *context,
-                                 const struct address *address);
+static inline size_t request_context_find_node(const struct request_context *context,
+                                               const struct address *address)
+{
+    size_t i = 0;
 
-/* Maps a request type to its index in the counters. */
-size_t request_context_counter_index_for_type(uint8_t type);
+    while (i < context->node_count && !address_is_same(&context->node_addresses[i], address))
+        i++;
+    return i;
+}
 
 #endif

@@ -36,19 +36,10 @@ request_crypto_derive_subkey(const uint8_t cluster_key[REQUEST_CRYPTO_KEY_BYTES]
 {
     struct request_crypto_key subkey;
 
+    /* The derivation fails only for invalid lengths. */
     (void)crypto_kdf_derive_from_key(subkey.bytes, sizeof(subkey.bytes), REQUEST_SUBKEY_ID,
-                                     KDF_CONTEXT,
-                                     /*
-                                      * The result is ignored, because the key derivation fails only
-                                      * for invalid lengths.
-                                      */
-                                     cluster_key);
+                                     KDF_CONTEXT, cluster_key);
     return subkey;
-}
-
-void request_crypto_fill_random(uint8_t *bytes, size_t length_bytes)
-{
-    randombytes_buf(bytes, length_bytes);
 }
 
 struct request_crypto_keypair request_crypto_keypair(void)
@@ -133,11 +124,6 @@ bool request_crypto_decrypt(const struct request_crypto_key *key, uint64_t seque
     return crypto_aead_chacha20poly1305_ietf_decrypt(
                plaintext, NULL, NULL, ciphertext, plaintext_bytes + REQUEST_CRYPTO_AUTH_TAG_BYTES,
                NULL, 0, nonce, key->bytes) == 0;
-}
-
-void request_crypto_wipe(void *secret, size_t length_bytes)
-{
-    sodium_memzero(secret, length_bytes);
 }
 
 void request_crypto_wipe_and_free(void *secret, size_t length_bytes)

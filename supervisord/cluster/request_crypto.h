@@ -50,8 +50,6 @@ int request_crypto_init(void);
 struct request_crypto_key
 request_crypto_derive_subkey(const uint8_t cluster_key[REQUEST_CRYPTO_KEY_BYTES]);
 
-void request_crypto_fill_random(uint8_t *bytes, size_t length_bytes);
-
 struct request_crypto_keypair request_crypto_keypair(void);
 
 /* Computes the shared secret. Returns 0, or -EBADMSG if the public key is invalid. */
@@ -74,8 +72,6 @@ void request_crypto_encrypt(const struct request_crypto_key *key, uint64_t seque
 /* Decrypts a record into `plaintext`. Returns false if authentication fails. */
 bool request_crypto_decrypt(const struct request_crypto_key *key, uint64_t sequence,
                             const uint8_t *ciphertext, size_t plaintext_bytes, uint8_t *plaintext);
-
-void request_crypto_wipe(void *secret, size_t length_bytes);
 
 /*
  * Zeroes and frees a buffer, because a request body may contain keys and passwords. Accepts NULL.

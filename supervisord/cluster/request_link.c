@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "base/cleanup.h"
@@ -67,7 +68,7 @@ void request_link_fini(struct request_link *link)
 {
     cleanup_close(&link->fd);
     request_crypto_wipe_and_free(link->input.body, link->input.body_received_bytes);
-    request_crypto_wipe(link, sizeof(*link));
+    explicit_bzero(link, sizeof(*link));
     link->fd = -1;
 }
 
@@ -81,19 +82,16 @@ void request_link_send(struct request_link *link, const struct request_frame_hea
 
 /* Encryption and sending of the outgoing message. */
 
-static const struct request_crypto_key *get_send_key(const struct request_link *link)
-{
-    return link->is_client ? &link->session_keys.client_to_server_key
-                           : &link->session_keys.server_to_client_key;
-}
-
 static void encrypt_and_queue_record(struct request_link *link, const uint8_t *plaintext,
                                      size_t plaintext_bytes)
 {
     struct request_link_output *output = &link->output;
+    const struct request_crypto_key *key = link->is_client
+                                               ? &link->session_keys.client_to_server_key
+                                               : &link->session_keys.server_to_client_key;
 
     request_frame_encode_length(plaintext_bytes, output->bytes);
-    request_crypto_encrypt(get_send_key(link), output->sequence++, plaintext, plaintext_bytes,
+    request_crypto_encrypt(key, output->sequence++, plaintext, plaintext_bytes,
                            output->bytes + REQUEST_FRAME_LENGTH_PREFIX_BYTES);
     output->length_bytes =
         REQUEST_FRAME_LENGTH_PREFIX_BYTES + plaintext_bytes + REQUEST_CRYPTO_AUTH_TAG_BYTES;
@@ -338,8 +336,8 @@ enum request_link_event request_link_process_io(struct request_link *link)
 
 unsigned request_link_get_poll_events(const struct request_link *link)
 {
-    const bool has_output = link->output.sent_bytes < link->output.length_bytes ||
-                            (can_send_message(link) && link->output.has_message_to_send);
+    const bool has_output =
+        link->output.sent_bytes < link->output.length_bytes || can_send_message(link);
 
     return (has_output ? LOOP_WRITE : 0) | (link->input.is_message_received ? 0 : LOOP_READ);
 }

@@ -9,6 +9,7 @@
 
 #include "base/cleanup.h"
 #include "base/log.h"
+#include "base/macro.h"
 #include "supervisord/cluster/request_crypto.h"
 
 /*
@@ -23,12 +24,6 @@ static void clear_cache_entry(struct request_cache_entry *entry)
 {
     request_crypto_wipe_and_free(entry->reply_body, entry->reply_body_bytes);
     *entry = (struct request_cache_entry){0};
-}
-
-static void request_cache_fini(struct request_cache *cache)
-{
-    for (size_t i = 0; i < REQUEST_CACHE_MAX_ENTRIES; i++)
-        clear_cache_entry(&cache->entries[i]);
 }
 
 static bool is_cache_entry_expired(const struct request_cache_entry *entry, struct monotime now)
@@ -161,9 +156,9 @@ struct request_connection {
     uint8_t *reply_body; /* The reply body being sent. */
 };
 
-static struct loop *get_event_loop(const struct request_server *server)
+static void count_outcome(struct request_server *server, uint8_t type, enum request_outcome outcome)
 {
-    return server->context->loop;
+    server->context->counters.incoming_counts[MIN(type, REQUEST_TYPE_COUNT)][outcome]++;
 }
 
 /* Closing incoming connections, and counting the rejected ones. */
@@ -175,11 +170,9 @@ static void connection_free(struct request_connection *connection)
     for (size_t i = 0; i < REQUEST_SERVER_CONNECTIONS_MAX; i++)
         if (server->connections[i] == connection)
             server->connections[i] = NULL;
-    loop_timer_cancel(get_event_loop(server), &connection->timer);
-    loop_io_stop(get_event_loop(server), &connection->io);
-    request_crypto_wipe_and_free(connection->reply_body,
-                                 connection->reply_body ? connection->link.output.header.body_bytes
-                                                        : 0);
+    loop_timer_cancel(server->context->loop, &connection->timer);
+    loop_io_stop(server->context->loop, &connection->io);
+    request_crypto_wipe_and_free(connection->reply_body, connection->link.output.header.body_bytes);
     request_link_fini(&connection->link);
     free(connection);
 }
@@ -210,9 +203,14 @@ static void drop_connection(struct request_connection *connection,
     if (connection->call_id == 0)
         record_rejected_connection(server, drop_reason, &connection->link.endpoints.client);
     else
-        server->context->counters.incoming_counts[request_context_counter_index_for_type(
-            connection->link.input.header.type)][REQUEST_OUTCOME_FAILED]++;
+        count_outcome(server, connection->link.input.header.type, REQUEST_OUTCOME_FAILED);
     connection_free(connection);
+}
+
+/* Cannot fail, because the timer runs from the start of the connection. */
+static void set_deadline(struct request_connection *connection, struct monotime deadline)
+{
+    (void)loop_timer_set(connection->server->context->loop, &connection->timer, deadline);
 }
 
 /* Sending replies to other nodes' requests. */
@@ -236,9 +234,8 @@ static bool send_reply(struct request_connection *connection, int32_t result, co
     header.body_bytes = (uint32_t)body_bytes;
     header.timeout_ms = 0;
     request_link_send(&connection->link, &header, connection->reply_body);
-    (void)loop_timer_set(get_event_loop(connection->server), &connection->timer,
-                         monotime_add(monotime_now(), REQUEST_SERVER_BODY_TIMEOUT_NS));
-    if (loop_io_start(get_event_loop(connection->server), &connection->io,
+    set_deadline(connection, monotime_add(monotime_now(), REQUEST_SERVER_BODY_TIMEOUT_NS));
+    if (loop_io_start(connection->server->context->loop, &connection->io,
                       request_link_get_poll_events(&connection->link)) == 0)
         return true;
     drop_connection(connection, REQUEST_FRAME_SERVER_BUSY);
@@ -262,8 +259,8 @@ void request_server_send_reply(struct request_server *server, uint64_t call_id, 
 
     if (!entry || entry->is_answered)
         return;
-    server->context->counters.incoming_counts[request_context_counter_index_for_type(
-        entry->request_type)][result < 0 ? REQUEST_OUTCOME_REFUSED : REQUEST_OUTCOME_SUCCEEDED]++;
+    count_outcome(server, entry->request_type,
+                  result < 0 ? REQUEST_OUTCOME_REFUSED : REQUEST_OUTCOME_SUCCEEDED);
     request_cache_store_reply(entry, result, body, body_bytes, monotime_now());
     if (connection)
         (void)send_reply(connection, result, body, body_bytes);
@@ -292,12 +289,10 @@ static bool handle_retransmitted_request(struct request_connection *connection,
                                          const struct request_cache_entry *entry)
 {
     replace_previous_connection(connection, entry->call_id);
-    (void)loop_timer_set(get_event_loop(connection->server), &connection->timer,
-                         monotime_add(entry->deadline, WAIT_AFTER_REQUEST_DEADLINE_NS));
+    set_deadline(connection, monotime_add(entry->deadline, WAIT_AFTER_REQUEST_DEADLINE_NS));
     if (!entry->is_answered)
         return true; /* The reply is still pending. */
-    connection->server->context->counters.incoming_counts[request_context_counter_index_for_type(
-        entry->request_type)][REQUEST_OUTCOME_ANSWERED_FROM_CACHE]++;
+    count_outcome(connection->server, entry->request_type, REQUEST_OUTCOME_ANSWERED_FROM_CACHE);
     return send_reply(connection, entry->result, entry->reply_body, entry->reply_body_bytes);
 }
 
@@ -336,8 +331,7 @@ static bool start_new_request(struct request_connection *connection,
     memcpy(request.id, input->header.id, sizeof(request.id));
     input->body = NULL;
     connection->call_id = entry->call_id;
-    (void)loop_timer_set(get_event_loop(server), &connection->timer,
-                         monotime_add(entry->deadline, WAIT_AFTER_REQUEST_DEADLINE_NS));
+    set_deadline(connection, monotime_add(entry->deadline, WAIT_AFTER_REQUEST_DEADLINE_NS));
     dispatch_request(server, &request, now);
     request_crypto_wipe_and_free(body, request.body_bytes);
     return find_connection(server, request.call_id) == connection;
@@ -437,10 +431,8 @@ static bool handle_request_header(struct request_connection *connection, struct 
         drop_connection(connection, REQUEST_FRAME_SERVER_BUSY);
         return false;
     }
-    if (header->timeout_ms > REQUEST_SERVER_MAX_REQUEST_TIMEOUT_MS)
-        header->timeout_ms = REQUEST_SERVER_MAX_REQUEST_TIMEOUT_MS;
-    (void)loop_timer_set(get_event_loop(connection->server), &connection->timer,
-                         monotime_add(now, REQUEST_SERVER_BODY_TIMEOUT_NS));
+    header->timeout_ms = MIN(header->timeout_ms, REQUEST_SERVER_MAX_REQUEST_TIMEOUT_MS);
+    set_deadline(connection, monotime_add(now, REQUEST_SERVER_BODY_TIMEOUT_NS));
     return true;
 }
 
@@ -455,7 +447,7 @@ static void handle_link_failure(struct request_connection *connection, struct mo
         drop_connection(connection, link->drop_reason);
         return;
     }
-    loop_io_stop(get_event_loop(connection->server), &connection->io);
+    loop_io_stop(connection->server->context->loop, &connection->io);
     join_server_accept(&connection->server->join_server, cleanup_take_fd(&link->fd),
                        &link->endpoints.client, link->input.bytes, now);
     connection_free(connection);
@@ -480,7 +472,7 @@ static void process_connection_io(struct request_connection *connection, struct 
         if (event == REQUEST_LINK_WOULD_BLOCK)
             break;
     }
-    if (loop_io_start(get_event_loop(connection->server), &connection->io,
+    if (loop_io_start(connection->server->context->loop, &connection->io,
                       request_link_get_poll_events(&connection->link)) < 0)
         drop_connection(connection, REQUEST_FRAME_SERVER_BUSY);
 }
@@ -639,7 +631,8 @@ void request_server_fini(struct request_server *server)
         if (server->connections[i])
             connection_free(server->connections[i]);
     listener_stop(&server->listener);
-    loop_timer_cancel(get_event_loop(server), &server->listen_retry_timer);
-    request_cache_fini(&server->cache);
+    loop_timer_cancel(server->context->loop, &server->listen_retry_timer);
+    for (size_t i = 0; i < REQUEST_CACHE_MAX_ENTRIES; i++)
+        clear_cache_entry(&server->cache.entries[i]);
     join_server_fini(&server->join_server);
 }

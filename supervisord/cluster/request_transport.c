@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/macro.h"
 #include "supervisord/cluster/request_client.h"
@@ -37,7 +38,7 @@ void request_transport_free(struct request_transport *transport)
         return;
     request_client_fini(&transport->client);
     request_server_fini(&transport->server);
-    request_crypto_wipe(&transport->context.keys, sizeof(transport->context.keys));
+    explicit_bzero(&transport->context.keys, sizeof(transport->context.keys));
     free(transport);
 }
 
@@ -49,7 +50,7 @@ static void fill_context_from_settings(const struct settings *settings, const ui
     for (size_t i = 0; i < context->node_count; i++)
         context->node_addresses[i] = settings->nodes[i].address;
     /* Wipe all keys first, so that a key removed from the configuration does not stay in memory. */
-    request_crypto_wipe(&context->keys, sizeof(context->keys));
+    explicit_bzero(&context->keys, sizeof(context->keys));
     if (settings->self_index == SETTINGS_NO_NODE)
         return;
     context->self_index = (size_t)settings->self_index;
@@ -75,7 +76,7 @@ void request_transport_apply_settings(struct request_transport *transport,
                                listener_is_started(&transport->server.listener);
     request_client_reconfigure(&transport->client, &new_context);
     transport->context = new_context;
-    request_crypto_wipe(&new_context.keys, sizeof(new_context.keys));
+    explicit_bzero(&new_context.keys, sizeof(new_context.keys));
     if (!keep_listener)
         request_server_reopen_listener(&transport->server, monotime_now());
 }

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include <sodium.h>
+#include <string.h>
 
 #include "base/cleanup.h"
 #include "base/file.h"
@@ -92,12 +93,12 @@ int admin_ticket_issue(const struct admin_ticket_params *params, const uint8_t *
                                       .port = params->port,
                                       .expires_at_s = header.expires_at_s,
                                       .is_sealed = true};
-    request_crypto_fill_random(ret_token->secret, sizeof(ret_token->secret));
+    randombytes_buf(ret_token->secret, sizeof(ret_token->secret));
     struct request_crypto_key key = admin_token_derive_key(ret_token);
     const size_t header_bytes = join_frame_encode_header(&header, bytes);
     /* The nonce is constant because the key encrypts only this message. */
     request_crypto_encrypt(&key, 0, payload, payload_bytes, bytes + header_bytes);
-    request_crypto_wipe(&key, sizeof(key));
+    explicit_bzero(&key, sizeof(key));
     const int r =
         write_ticket(params, ret_token, bytes, header_bytes + header.ciphertext_bytes, err);
     free(bytes);
@@ -303,7 +304,7 @@ static int decrypt_payload(const struct fetch *fetch, uint8_t **ret_payload,
         return err_set(err, ENOMEM, "out of memory");
     struct request_crypto_key key = admin_token_derive_key(fetch->token);
     const bool is_authentic = request_crypto_decrypt(&key, 0, fetch->ciphertext, length, payload);
-    request_crypto_wipe(&key, sizeof(key));
+    explicit_bzero(&key, sizeof(key));
     if (!is_authentic) {
         free(payload);
         return err_set(err, EBADMSG, "the reply from %s was not encrypted with this token",
@@ -329,7 +330,7 @@ int admin_ticket_fetch(const struct admin_token *token, uint8_t **ret_payload,
         r = exchange(&fetch, err);
     if (r == 0 && fetch.header.status == JOIN_FRAME_GRANTED && token->is_sealed)
         r = unseal_reply(&fetch, err);
-    request_crypto_wipe(&fetch.keys, sizeof(fetch.keys));
+    explicit_bzero(&fetch.keys, sizeof(fetch.keys));
     if (r == 0)
         r = fetch.header.status == JOIN_FRAME_GRANTED
                 ? decrypt_payload(&fetch, ret_payload, ret_payload_bytes, err)
