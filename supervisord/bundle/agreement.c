@@ -391,7 +391,7 @@ void bundle_agreement_end_proposal(struct agreement *agreement, bool succeeded, 
     agreement->needs_evaluation = true;
     attempt->is_running = false;
     attempt->succeeded = succeeded;
-    snprintf(attempt->message, sizeof(attempt->message), "%s", message);
+    strbuf_format_message(attempt->message, sizeof(attempt->message), "%s", message);
     if (!succeeded && !is_repeated_message)
         bundle_agreement_log(agreement, LOG_LEVEL_WARNING, now,
                              "generation %llu was not published: %s",

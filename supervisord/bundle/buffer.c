@@ -17,6 +17,12 @@ struct bundle_buffer *bundle_buffer_new(const void *bytes, size_t length_bytes)
     return bundle_data;
 }
 
+bool bundle_buffer_decode(const struct bundle_buffer *bundle_data, struct bundle *ret_bundle)
+{
+    return bundle_data &&
+           bundle_decode(bundle_data->bytes, bundle_data->length_bytes, ret_bundle) == 0;
+}
+
 void bundle_buffer_unref(struct bundle_buffer *bundle_data)
 {
     if (!bundle_data || --bundle_data->refcount > 0)

@@ -10,6 +10,7 @@
 
 #include <stdint.h>
 
+#include "base/bundle.h"
 #include "base/digest.h"
 
 struct bundle_buffer {
@@ -21,6 +22,9 @@ struct bundle_buffer {
 
 /* Returns a copy of the bytes with one reference, or NULL if out of memory. */
 struct bundle_buffer *bundle_buffer_new(const void *bytes, size_t length_bytes);
+
+/* The items point into the buffer. Returns false for NULL and for a malformed bundle. */
+bool bundle_buffer_decode(const struct bundle_buffer *bundle_data, struct bundle *ret_bundle);
 
 /* Drops a reference. Frees the buffer if that was the last reference. */
 void bundle_buffer_unref(struct bundle_buffer *bundle_data);

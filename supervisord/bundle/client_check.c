@@ -14,7 +14,7 @@ static const char *find_certificate(const struct agreement *agreement)
         agreement->current_bundle ? agreement->current_bundle : agreement->local_bundle;
     struct bundle bundle;
 
-    if (!buffer || bundle_decode(buffer->bytes, buffer->length_bytes, &bundle) < 0)
+    if (!bundle_buffer_decode(buffer, &bundle))
         return NULL;
     const size_t index =
         bundle_find_file(&bundle, agreement->registry->settings.params.certificate_path);

@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "base/macro.h"
+#include "base/strbuf.h"
+#include "supervisord/distribution/text_splice.h"
 #include "supervisord/world/redact.h"
 
 #define SHOWN_DIFF_LINES_MAX     20
@@ -12,19 +14,11 @@
 
 static const char *get_item_kind_name(enum bundle_item_kind kind)
 {
-    switch (kind) {
-    case BUNDLE_ITEM_CONFIG_FILE:
-        return "configuration";
-    case BUNDLE_ITEM_FILE:
-    case BUNDLE_ITEM_MISSING_FILE:
-    case BUNDLE_ITEM_DIRECTORY:
+    if (bundle_is_file_kind(kind))
         return "file";
-    case BUNDLE_ITEM_ARGUMENT:
-        return "argument";
-    case BUNDLE_ITEM_ENV_VARIABLE:
-        return "variable";
-    }
-    return "";
+    if (kind == BUNDLE_ITEM_CONFIG_FILE)
+        return "configuration";
+    return kind == BUNDLE_ITEM_ARGUMENT ? "argument" : "variable";
 }
 
 static bool is_same_name(const struct bundle_item *a, const struct bundle_item *b)
@@ -63,19 +57,13 @@ static size_t get_line_length(const char *line)
     return strcspn(line, "\n");
 }
 
-static const char *find_next_line(const char *line)
-{
-    line += get_line_length(line);
-    return line + (*line == '\n');
-}
-
 /* Returns how often `line` occurs in `text`. */
 static size_t count_line_occurrences(const char *text, const char *line)
 {
     const size_t length = get_line_length(line);
     size_t count = 0;
 
-    for (; *text != '\0'; text = find_next_line(text))
+    for (; *text != '\0'; text += text_splice_next_line(text, 0))
         count += get_line_length(text) == length && memcmp(text, line, length) == 0;
     return count;
 }
@@ -153,7 +141,9 @@ static size_t measure_visible_part(const char *text, const char *line)
             value = NULL;
         }
     }
-    return !value ? length : value > line ? (size_t)(value - line) : 0;
+    if (!value)
+        return length;
+    return value > line ? (size_t)(value - line) : 0;
 }
 
 static void write_regha_conf_line(char diff_marker, size_t line_number, const char *text,
@@ -174,7 +164,7 @@ static size_t write_lines_missing_in_other(char diff_marker, const char *text, c
 {
     size_t line_number = 0, count = 0;
 
-    for (const char *line = text; *line != '\0'; line = find_next_line(line)) {
+    for (const char *line = text; *line != '\0'; line += text_splice_next_line(line, 0)) {
         line_number++;
         if (count_line_occurrences(text, line) <= count_line_occurrences(other, line))
             continue;
@@ -206,83 +196,68 @@ void bundle_diff_write_lines(const char *old_text, const char *new_text, bool is
         fprintf(out, "  the same lines in a different order\n");
 }
 
-static size_t write_differing_items(const struct bundle *from, const struct bundle *to,
-                                    bool only_missing, FILE *out)
+struct difference {
+    const struct bundle_item *item;
+    const struct bundle_item *former; /* NULL unless `marker` is '~'. */
+    char marker;
+};
+
+/* Lists the added and changed items, and then the removed ones. Returns their number. */
+static size_t list_differences(const struct bundle *new, const struct bundle *old,
+                               struct difference ret_list[2 * BUNDLE_ITEMS_MAX])
 {
     size_t count = 0;
 
-    for (size_t i = 0; i < from->count; i++) {
-        const struct bundle_item *item = &from->items[i];
-        const struct bundle_item *other = find_matching_item(from, i, to);
+    for (size_t i = 0; i < new->count; i++) {
+        const struct bundle_item *former = find_matching_item(new, i, old);
 
-        if (other && (only_missing || is_same_item(item, other)))
-            continue;
-        fprintf(out, "%s %s%s%s: %zu bytes",
-                only_missing ? "-"
-                : other      ? "~"
-                             : "+",
-                get_item_kind_name(item->kind), item->name[0] ? " " : "", item->name,
-                item->data_bytes);
-        if (other)
-            fprintf(out, ", previously %zu", other->data_bytes);
-        fprintf(out, "\n");
-        if (other && item->kind == BUNDLE_ITEM_CONFIG_FILE)
-            bundle_diff_write_lines(other->data, item->data, false, out);
-        count++;
+        if (!former || !is_same_item(&new->items[i], former))
+            ret_list[count++] = (struct difference){&new->items[i], former, former ? '~' : '+'};
     }
+    for (size_t i = 0; i < old->count; i++)
+        if (!find_matching_item(old, i, new))
+            ret_list[count++] = (struct difference){&old->items[i], NULL, '-'};
     return count;
 }
 
 size_t bundle_diff_write(const struct bundle *local_bundle, const struct bundle *current_bundle,
                          FILE *out)
 {
-    return write_differing_items(local_bundle, current_bundle, false, out) +
-           write_differing_items(current_bundle, local_bundle, true, out);
-}
+    struct difference list[2 * BUNDLE_ITEMS_MAX];
+    const size_t count = list_differences(local_bundle, current_bundle, list);
 
-/*
- * Returns the first item of `from` that is missing or different in `to`, and adds the number of
- * these items to `count`. With `only_missing`, different items are ignored.
- */
-static const struct bundle_item *find_differing_item(const struct bundle *from,
-                                                     const struct bundle *to, bool only_missing,
-                                                     size_t *count)
-{
-    const struct bundle_item *first_item = NULL;
+    for (size_t i = 0; i < count; i++) {
+        const struct bundle_item *item = list[i].item, *former = list[i].former;
 
-    for (size_t i = 0; i < from->count; i++) {
-        const struct bundle_item *other = find_matching_item(from, i, to);
-
-        if (other && (only_missing || is_same_item(&from->items[i], other)))
-            continue;
-        first_item = first_item ? first_item : &from->items[i];
-        ++*count;
+        fprintf(out, "%c %s%s%s: %zu bytes", list[i].marker, get_item_kind_name(item->kind),
+                item->name[0] ? " " : "", item->name, item->data_bytes);
+        if (former)
+            fprintf(out, ", previously %zu", former->data_bytes);
+        fputc('\n', out);
+        if (former && item->kind == BUNDLE_ITEM_CONFIG_FILE)
+            bundle_diff_write_lines(former->data, item->data, false, out);
     }
-    return first_item;
+    return count;
 }
 
 void bundle_diff_summarize(const struct bundle *local_bundle, const struct bundle *current_bundle,
                            const char *config_path, char *summary, size_t size_bytes)
 {
-    size_t count = 0;
-    const struct bundle_item *first_item =
-        find_differing_item(local_bundle, current_bundle, false, &count);
-    const struct bundle_item *missing_item =
-        find_differing_item(current_bundle, local_bundle, true, &count);
-    const struct bundle_item *item = first_item ? first_item : missing_item;
-    char remaining_count_text[32] = "";
+    struct difference list[2 * BUNDLE_ITEMS_MAX];
+    const size_t count = list_differences(local_bundle, current_bundle, list);
 
-    if (count > 1)
-        snprintf(remaining_count_text, sizeof(remaining_count_text), " and %zu more", count - 1);
-    if (!item)
-        summary[0] = '\0';
-    else if (item->kind == BUNDLE_ITEM_CONFIG_FILE || bundle_is_file_kind(item->kind))
-        snprintf(summary, size_bytes, "%.70s%s",
-                 item->kind == BUNDLE_ITEM_CONFIG_FILE ? config_path : item->name,
-                 remaining_count_text);
+    summary[0] = '\0';
+    if (count == 0)
+        return;
+    const struct bundle_item *item = list[0].item;
+    if (item->kind == BUNDLE_ITEM_CONFIG_FILE || bundle_is_file_kind(item->kind))
+        strbuf_format_message(summary, size_bytes, "%s",
+                              item->kind == BUNDLE_ITEM_CONFIG_FILE ? config_path : item->name);
     else
-        snprintf(summary, size_bytes, "%s%s%.40s%s", get_item_kind_name(item->kind),
-                 item->name[0] != '\0' ? " " : "", item->name, remaining_count_text);
+        strbuf_format_message(summary, size_bytes, "%s%s%s", get_item_kind_name(item->kind),
+                              item->name[0] != '\0' ? " " : "", item->name);
+    if (count > 1)
+        strbuf_format_message(summary, size_bytes, "%s and %zu more", summary, count - 1);
 }
 
 const char *bundle_diff_find_vanished_file(const struct bundle *local_bundle,

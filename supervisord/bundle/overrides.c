@@ -52,8 +52,7 @@ const char *bundle_overrides_find_blocking_node(const struct agreement *agreemen
     const char *name = bundle_overrides_find(agreement).paused_node;
     struct bundle old, new;
 
-    if (!name || !current || bundle_decode(current->bytes, current->length_bytes, &old) < 0 ||
-        bundle_decode(next->bytes, next->length_bytes, &new) < 0)
+    if (!name || !bundle_buffer_decode(current, &old) || !bundle_buffer_decode(next, &new))
         return NULL;
     /* A running registry takes new users without a restart. */
     const size_t users_item = bundle_status_find_users_item(agreement, current->digest);

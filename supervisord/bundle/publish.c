@@ -136,13 +136,10 @@ int bundle_publish_buffer(struct agreement *agreement, struct bundle_buffer *bun
 /* Refuses local files that still name a file of the current bundle, but do not have it. */
 static int check_no_file_vanished(const struct agreement *agreement, struct err *err)
 {
-    const struct bundle_buffer *local_data = agreement->local_bundle,
-                               *current_data = agreement->current_bundle;
     struct bundle local, current;
 
-    if (!local_data || !current_data ||
-        bundle_decode(local_data->bytes, local_data->length_bytes, &local) < 0 ||
-        bundle_decode(current_data->bytes, current_data->length_bytes, &current) < 0)
+    if (!bundle_buffer_decode(agreement->local_bundle, &local) ||
+        !bundle_buffer_decode(agreement->current_bundle, &current))
         return 0;
     const char *path = bundle_diff_find_vanished_file(&local, &current);
     return path ? err_set(err, ENOENT,
@@ -228,8 +225,8 @@ int bundle_publish_write_diff(const struct world_registry *registry, FILE *out, 
         return err_set(err, ENOENT, "no configuration bundle has been published for this registry");
     if (!files)
         return err_set(err, ENOENT, "cannot read the registry's configuration files on this node");
-    if (bundle_decode(bundle_data->bytes, bundle_data->length_bytes, &current_bundle) < 0 ||
-        bundle_decode(files->bytes, files->length_bytes, &local_bundle) < 0)
+    if (!bundle_buffer_decode(bundle_data, &current_bundle) ||
+        !bundle_buffer_decode(files, &local_bundle))
         return err_set(err, EPROTO, "cannot decode the configuration bundle");
     if (bundle_diff_write(&local_bundle, &current_bundle, out) == 0)
         fprintf(out, "the local files match the current bundle\n");

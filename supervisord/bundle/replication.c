@@ -242,12 +242,10 @@ static void handle_vote_reply(void *owner, const struct request_reply *reply, st
         return;
     struct bundle_consensus_node_report *report = &agreement->state.consensus.reports[reply->node];
     if (!is_yes_vote)
-        snprintf(agreement->last_refusal_reason, sizeof(agreement->last_refusal_reason), "%s: %s",
-                 agreement->replication->world->nodes[reply->node]->settings.name,
-                 reply->result < 0 ? strerror(-reply->result)
-                 : reply->result < BUNDLE_CONSENSUS_VOTE_COUNT
-                     ? bundle_consensus_vote_description((enum bundle_consensus_vote)reply->result)
-                     : "rejected the bundle");
+        strbuf_format_message(agreement->last_refusal_reason,
+                              sizeof(agreement->last_refusal_reason), "%s: %s",
+                              agreement->replication->world->nodes[reply->node]->settings.name,
+                              bundle_server_describe_vote(reply->result));
     else if (version.generation > report->last_voted_version.generation)
         report->last_voted_version = version;
     bundle_consensus_record_vote(&agreement->state.proposal_ballot, reply->node, is_yes_vote);
@@ -322,7 +320,7 @@ static void handle_fetch_reply(void *owner, const struct request_reply *reply, s
         return; /* The fetch is retried with another node after the next poll. */
     struct bundle_buffer *bundle_data = bundle_buffer_new(reply->body, reply->body_bytes);
     if (bundle_data && strcmp(bundle_data->digest, version.digest) == 0 &&
-        bundle_decode(bundle_data->bytes, bundle_data->length_bytes, &bundle) == 0)
+        bundle_buffer_decode(bundle_data, &bundle))
         bundle_agreement_commit_version(agreement, &version, bundle_data, now);
     else
         agreement->registry->bundle.corrupt_bundle_counts[WORLD_BUNDLE_CORRUPT_IN_FETCH]++;
@@ -392,11 +390,9 @@ static bool lacks_referenced_file(const struct agreement *agreement)
     const struct settings_registry *settings = &agreement->registry->settings;
     const struct registry_cache_entry *entry =
         registry_cache_find(agreement->replication->registry_cache, settings->params.config_path);
-    const struct bundle_buffer *local_bundle = agreement->local_bundle;
     struct bundle bundle;
 
-    if (!entry || !local_bundle ||
-        bundle_decode(local_bundle->bytes, local_bundle->length_bytes, &bundle) < 0)
+    if (!entry || !bundle_buffer_decode(agreement->local_bundle, &bundle))
         return false;
     STRING_LIST_FOR_EACH (path, entry->local_file_info.referenced_files,
                           entry->local_file_info.referenced_files_bytes)
@@ -423,11 +419,9 @@ static bool lacks_derived_variable(const struct agreement *agreement)
 {
     const struct world_registry *registry = agreement->registry;
     const struct registry_params *params = &registry->settings.params;
-    const struct bundle_buffer *local_bundle = agreement->local_bundle;
     struct bundle bundle;
 
-    if (!registry->is_config_read || !local_bundle ||
-        bundle_decode(local_bundle->bytes, local_bundle->length_bytes, &bundle) < 0)
+    if (!registry->is_config_read || !bundle_buffer_decode(agreement->local_bundle, &bundle))
         return false;
     STRING_LIST_FOR_EACH (variable, params->environment, params->environment_bytes)
         if (!bundle_has_variable(&bundle, variable))
@@ -565,16 +559,15 @@ static void commit_proposal(struct agreement *agreement, struct monotime now)
 
 static void abort_proposal(struct agreement *agreement, struct monotime now)
 {
-    const struct bundle_step_state *state = &agreement->state;
+    const char *reason = "too few nodes acknowledged the bundle";
 
-    bundle_agreement_end_proposal(agreement, false,
-                                  state->has_save_failed ? agreement->save_error_message
-                                  : monotime_is_deadline_reached(state->proposal_deadline, now)
-                                      ? "too few nodes acknowledged the bundle before the timeout"
-                                  : agreement->last_refusal_reason[0] != '\0'
-                                      ? agreement->last_refusal_reason
-                                      : "too few nodes acknowledged the bundle",
-                                  now);
+    if (agreement->state.has_save_failed)
+        reason = agreement->save_error_message;
+    else if (monotime_is_deadline_reached(agreement->state.proposal_deadline, now))
+        reason = "too few nodes acknowledged the bundle before the timeout";
+    else if (agreement->last_refusal_reason[0] != '\0')
+        reason = agreement->last_refusal_reason;
+    bundle_agreement_end_proposal(agreement, false, reason, now);
 }
 
 static void adopt_cluster_bundle(struct agreement *agreement, struct monotime now)
@@ -858,10 +851,9 @@ void bundle_replication_apply_settings(struct bundle_replication *replication, b
     const bool is_cluster_member = world->settings->self_index != SETTINGS_NO_NODE;
     const size_t self_index = is_cluster_member ? (size_t)world->settings->self_index : 0;
 
-    replication->disabled_reason = world->node_count > 1 && !has_cluster_key
-                                       ? "configuration replication needs a cluster key"
-                                   : !is_cluster_member ? "this host is not in the node list"
-                                                        : NULL;
+    replication->disabled_reason = is_cluster_member ? NULL : "this host is not in the node list";
+    if (world->node_count > 1 && !has_cluster_key)
+        replication->disabled_reason = "configuration replication needs a cluster key";
     bundle_shared_apply_settings(replication);
     const bool has_epoch_changed = bundle_epoch_apply(replication, now);
     const bool nodes_changed = update_node_list_digests(replication) || has_epoch_changed;

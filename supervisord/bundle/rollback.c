@@ -6,6 +6,7 @@
 
 #include "base/bundle.h"
 #include "base/macro.h"
+#include "base/strbuf.h"
 #include "supervisord/bundle/client_check.h"
 #include "supervisord/bundle/diff.h"
 #include "supervisord/world/readiness.h"
@@ -154,14 +155,12 @@ static void describe_rollback_reason(const struct agreement *agreement,
     const struct world_registry *registry = agreement->registry;
     const struct registry_status *status = &registry->status;
     const struct probe_state *probe = find_failing_probe(agreement->replication->world, registry);
-    const struct bundle_buffer *bundle_data = agreement->current_bundle;
     struct bundle current_bundle, previous_bundle;
     char name[96] = "";
     struct err regression;
 
-    if (bundle_data &&
-        bundle_decode(bundle_data->bytes, bundle_data->length_bytes, &current_bundle) == 0 &&
-        bundle_decode(previous_buffer->bytes, previous_buffer->length_bytes, &previous_bundle) == 0)
+    if (bundle_buffer_decode(agreement->current_bundle, &current_bundle) &&
+        bundle_buffer_decode(previous_buffer, &previous_bundle))
         bundle_diff_summarize(&current_bundle, &previous_bundle,
                               registry->settings.params.config_path, name, sizeof(name));
     const char *cause =
@@ -170,7 +169,7 @@ static void describe_rollback_reason(const struct agreement *agreement,
         cause = status->detail;
     else if (bundle_client_check_has_regressed(agreement, monotime_now(), &regression))
         cause = regression.text;
-    snprintf(reason, size_bytes, "%s%s%.90s", name, name[0] != '\0' ? ": " : "", cause);
+    strbuf_format_message(reason, size_bytes, "%s%s%s", name, name[0] != '\0' ? ": " : "", cause);
 }
 
 void bundle_rollback_begin(struct agreement *agreement,

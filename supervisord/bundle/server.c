@@ -47,6 +47,15 @@ static void send_bundle_state_reply(const struct bundle_replication *replication
                                  length < 0 ? length : 0, bytes, length < 0 ? 0 : (size_t)length);
 }
 
+const char *bundle_server_describe_vote(int result)
+{
+    if (result < 0)
+        return strerror(-result);
+    return result < BUNDLE_CONSENSUS_VOTE_COUNT
+               ? bundle_consensus_vote_description((enum bundle_consensus_vote)result)
+               : "rejected the bundle";
+}
+
 /*
  * Counts a peer's proposal of a configuration bundle and logs our vote. Repeats are not logged,
  * because the peer retries a refused proposal.
@@ -71,9 +80,7 @@ static void log_bundle_offer(struct agreement *agreement, const struct incoming_
         "vote on generation %llu (%.12s), proposed by %s for uid %u: %s",
         (unsigned long long)offered_version->generation, offered_version->digest,
         request->node < world->node_count ? world->nodes[request->node]->settings.name : "?",
-        (unsigned)request->uid,
-        result < 0 ? strerror(-result)
-                   : bundle_consensus_vote_description((enum bundle_consensus_vote)result));
+        (unsigned)request->uid, bundle_server_describe_vote(result));
 }
 
 static bool is_from_same_cluster(const struct agreement *agreement,
@@ -97,7 +104,7 @@ static int validate_bundle_offer(struct agreement *agreement, size_t node,
     if (!bundle_data)
         return -ENOMEM;
     if (strcmp(bundle_data->digest, offered_version->version.digest) != 0 ||
-        bundle_decode(bundle_data->bytes, bundle_data->length_bytes, &bundle) < 0) {
+        !bundle_buffer_decode(bundle_data, &bundle)) {
         agreement->registry->bundle.corrupt_bundle_counts[WORLD_BUNDLE_CORRUPT_IN_OFFER]++;
         return -EPROTO;
     }
@@ -155,13 +162,12 @@ void bundle_server_reply_to_offer(struct agreement *agreement, struct monotime n
     struct bundle_step_state *state = &agreement->state;
     const struct bundle_consensus_node_report *saved_report =
         &state->consensus.reports[state->consensus.self_index];
-    const int result =
-        bundle_consensus_is_same_version(&saved_report->last_voted_version, &state->pending_offer)
-            ? BUNDLE_CONSENSUS_VOTE_YES
-        : agreement->save_error < 0 ? agreement->save_error
-                                    : BUNDLE_CONSENSUS_VOTE_GENERATION_TOO_OLD;
+    int result = agreement->save_error < 0 ? agreement->save_error
+                                           : BUNDLE_CONSENSUS_VOTE_GENERATION_TOO_OLD;
 
     (void)now;
+    if (bundle_consensus_is_same_version(&saved_report->last_voted_version, &state->pending_offer))
+        result = BUNDLE_CONSENSUS_VOTE_YES;
     request_transport_send_reply(agreement->replication->request_transport,
                                  agreement->peer_proposal_request_id, result, NULL, 0);
     agreement->peer_proposal_request_id = 0;

@@ -14,6 +14,9 @@
 void bundle_server_handle_request(void *owner, const struct incoming_request *request,
                                   struct monotime now);
 
+/* Describes the result of an offer: an enum bundle_consensus_vote or a negative errno. */
+const char *bundle_server_describe_vote(int result);
+
 /*
  * Sends our vote to the peer that proposed a bundle, once the vote has been saved to disk or the
  * save has failed.

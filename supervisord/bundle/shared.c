@@ -182,7 +182,7 @@ int bundle_shared_offer(struct bundle_replication *replication, const char *base
         return r;
     CLEANUP(unref_buffer)
     struct bundle_buffer *buffer = bundle_buffer_new(file.bytes, file.length_bytes);
-    if (!buffer || bundle_decode(buffer->bytes, buffer->length_bytes, &bundle) < 0)
+    if (!bundle_buffer_decode(buffer, &bundle))
         return err_set(err, EPROTO,
                        BUNDLE_SHARED_OFFER_PATH " is not a valid configuration bundle");
     propose(agreement, buffer, uid);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/bundle.h"
+#include "base/strbuf.h"
 
 /*
  * Counts the nodes with a different registry binary. This is only informational, because packages
@@ -44,10 +45,11 @@ bool bundle_status_describe_lost_votes(const struct agreement *agreement, char *
         if (i == consensus->self_index || !consensus->reports[i].is_reachable ||
             !consensus->reports[i].lacks_vote_record)
             continue;
-        snprintf(message, size_bytes,
-                 "node %s has no record of its votes on configuration changes; it needs all nodes "
-                 "reachable, or run reghactl bundle forget there",
-                 agreement->replication->world->nodes[i]->settings.name);
+        strbuf_format_message(
+            message, size_bytes,
+            "node %s has no record of its votes on configuration changes; it needs all nodes "
+            "reachable, or run reghactl bundle forget there",
+            agreement->replication->world->nodes[i]->settings.name);
         return true;
     }
     return false;
@@ -68,19 +70,21 @@ static void describe_replication_problem(const struct agreement *agreement, char
            !replication->peers[differing_node_index].node_list_differs)
         differing_node_index++;
     if (agreement->save_error_message[0] != '\0')
-        snprintf(message, size_bytes, "%s", agreement->save_error_message);
+        strbuf_format_message(message, size_bytes, "%s", agreement->save_error_message);
     else if (replication->disabled_reason)
-        snprintf(message, size_bytes, "%s", replication->disabled_reason);
+        strbuf_format_message(message, size_bytes, "%s", replication->disabled_reason);
     else if (agreement->delay_reason)
-        snprintf(message, size_bytes, "%s", agreement->delay_reason);
+        strbuf_format_message(message, size_bytes, "%s", agreement->delay_reason);
     else if (differing_node_index < agreement->state.consensus.node_count)
-        snprintf(message, size_bytes,
-                 "node %s has a different node list and does not count towards the quorum",
-                 replication->world->nodes[differing_node_index]->settings.name);
+        strbuf_format_message(
+            message, size_bytes,
+            "node %s has a different node list and does not count towards the quorum",
+            replication->world->nodes[differing_node_index]->settings.name);
     else if (agreement->state.own_report.lacks_vote_record)
-        snprintf(message, size_bytes,
-                 "this node has no record of its votes on configuration changes and cannot vote "
-                 "until it has reached all other nodes");
+        strbuf_format_message(
+            message, size_bytes,
+            "this node has no record of its votes on configuration changes and cannot vote "
+            "until it has reached all other nodes");
     else
         (void)bundle_status_describe_lost_votes(agreement, message, size_bytes);
 }
@@ -92,7 +96,7 @@ uint16_t bundle_status_find_users_item(const struct agreement *agreement, const 
     const struct bundle_buffer *buffer = bundle_agreement_find_by_digest(agreement, digest);
     struct bundle bundle;
 
-    if (!entry || !buffer || bundle_decode(buffer->bytes, buffer->length_bytes, &bundle) < 0)
+    if (!entry || !bundle_buffer_decode(buffer, &bundle))
         return 0;
     const struct registry_config_info *info =
         entry->has_bundle_info ? &entry->bundle_info : &entry->local_file_info;
