@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "supervisord/bundle/publish.h"
 #include "supervisord/bundle/shared.h"
@@ -19,11 +20,6 @@ static struct world_registry *find_registry_from_argument(struct command_call *c
     return command_call_find_registry(call, call->argument_count > 0 ? call->arguments[0] : NULL);
 }
 
-static const char *get_registry_name(const struct world_registry *registry)
-{
-    return registry->settings.params.name;
-}
-
 static int request_config_file_read(struct command_call *call, command_handler *on_files_read)
 {
     struct world_registry *registry = find_registry_from_argument(call);
@@ -36,7 +32,7 @@ static int request_config_file_read(struct command_call *call, command_handler *
         return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET, "%s", err.text);
     return command_call_set_pending(call, on_files_read, CONFIG_FILE_READ_TIMEOUT_NS,
                                     "reading the configuration files of registry \"%s\"",
-                                    get_registry_name(registry));
+                                    registry->settings.params.name);
 }
 
 /*
@@ -56,7 +52,7 @@ static struct world_registry *get_registry_if_config_read_done(struct command_ca
     *ret_result =
         command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
                             "cannot read the configuration files of registry \"%s\": %s",
-                            get_registry_name(registry), registry->status.config_read_error);
+                            registry->settings.params.name, registry->status.config_read_error);
     return NULL;
 }
 
@@ -99,10 +95,12 @@ static int start_publishing_config(struct command_call *call, struct world_regis
                                    uint64_t generation)
 {
     struct err err;
-    const enum bundle_publish_cause cause = generation > 0 ? BUNDLE_PUBLISH_CAUSE_MANUAL_ROLLBACK
-                                            : call->definition->handler == command_bundle_retry
-                                                ? BUNDLE_PUBLISH_CAUSE_RETRY
-                                                : BUNDLE_PUBLISH_CAUSE_MANUAL;
+    enum bundle_publish_cause cause = BUNDLE_PUBLISH_CAUSE_MANUAL;
+
+    if (generation > 0)
+        cause = BUNDLE_PUBLISH_CAUSE_MANUAL_ROLLBACK;
+    else if (strcmp(call->definition->name, "bundle retry") == 0)
+        cause = BUNDLE_PUBLISH_CAUSE_RETRY;
 
     if (bundle_shared_is_in_force(call->context->core->bundles))
         return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
@@ -161,11 +159,6 @@ int command_bundle_diff(struct command_call *call)
 int command_bundle_publish(struct command_call *call)
 {
     return request_config_file_read(call, reread_config_files_then_publish);
-}
-
-int command_bundle_retry(struct command_call *call)
-{
-    return command_bundle_publish(call);
 }
 
 int command_bundle_rollback(struct command_call *call)

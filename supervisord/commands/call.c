@@ -71,22 +71,23 @@ const char *command_call_format_elapsed(const struct command_call *call,
 struct world_registry *command_call_find_registry(struct command_call *call, const char *name)
 {
     const struct world *world = &call->context->core->world;
-    struct world_registry *registry = name ? world_find_registry(world, name)
-                                      : world->registry_count == 1 ? world->registries[0]
-                                                                   : NULL;
+    struct world_registry *registry = name ? world_find_registry(world, name) : NULL;
     const char *nearest_name = NULL;
 
     if (registry)
         return registry;
-    for (size_t i = 0; name && i < world->registry_count; i++)
+    if (!name && world->registry_count == 1)
+        return world->registries[0];
+    if (!name) {
+        fputs("specify the name of a registry; see reghactl show registries\n", call->out);
+        return NULL;
+    }
+    for (size_t i = 0; i < world->registry_count; i++)
         nearest_name = edit_distance_pick_closer(name, nearest_name,
                                                  world->registries[i]->settings.params.name);
-    if (!name)
-        fputs("specify the name of a registry; see reghactl show registries\n", call->out);
-    else
-        fprintf(call->out, "there is no registry \"%.60s\"%s%s\n", name,
-                nearest_name ? "; the closest match is " : "; see reghactl show registries",
-                nearest_name ? nearest_name : "");
+    fprintf(call->out, "there is no registry \"%.60s\"%s%s\n", name,
+            nearest_name ? "; the closest match is " : "; see reghactl show registries",
+            nearest_name ? nearest_name : "");
     return NULL;
 }
 

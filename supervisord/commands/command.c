@@ -165,7 +165,7 @@ static int extract_node_argument(struct command_call *call)
     const struct world *world = &call->context->core->world;
 
     for (size_t i = 0; i < call->argument_count; i++) {
-        const int node = command_remote_find_node(world, call->arguments[i]);
+        const int node = settings_find_node(world->settings, call->arguments[i]);
 
         if (node < 0)
             continue;

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/duration.h"
+#include "base/strbuf.h"
 #include "supervisord/commands/table.h"
 #include "supervisord/core/spare_check.h"
 #include "supervisord/world/readiness.h"
@@ -123,8 +124,8 @@ static int poll_wait_condition(struct command_call *call)
         return command_call_finish(call, WORLD_COMMAND_DONE, "%s \"%s\" is %s after %s",
                                    condition->object_kind, name, keyword,
                                    command_call_format_elapsed(call, duration));
-    return command_call_set_progress(call, "%s \"%.40s\" is %s, not %s", condition->object_kind,
-                                     name, current_state, keyword);
+    return command_call_set_progress(call, "%s \"%s\" is %s, not %s", condition->object_kind, name,
+                                     current_state, keyword);
 }
 
 /* Lists the nodes for which a successful wait proves nothing about the storage. */
@@ -146,13 +147,12 @@ static void write_unchecked_storage(const struct world *world, FILE *out)
 /* Progress is shown only on a terminal, so each new reason is also added to the output. */
 static void record_wait_reason(struct command_call *call, const char *reason)
 {
-    char *const description = call->pending_state.description;
-    const size_t max_length = sizeof(call->pending_state.description) - 1;
+    char text[sizeof(call->pending_state.description)];
 
-    if (strncmp(description, reason, max_length) == 0)
-        return;
-    snprintf(description, max_length + 1, "%.*s", (int)max_length, reason);
-    fprintf(call->out, "waiting: %s\n", description);
+    strbuf_format_message(text, sizeof(text), "%s", reason);
+    if (strcmp(text, call->pending_state.description) != 0)
+        fprintf(call->out, "waiting: %s\n", text);
+    (void)command_call_set_progress(call, "%s", text);
 }
 
 static int poll_redundancy(struct command_call *call)

@@ -65,14 +65,6 @@ static int resolve_socket_path(const char *path, char resolved_path[CONTROL_SOCK
     return 0;
 }
 
-static struct sockaddr_un make_unix_address(const char *resolved_path)
-{
-    struct sockaddr_un address = {.sun_family = AF_UNIX};
-
-    memcpy(address.sun_path, resolved_path, strlen(resolved_path) + 1);
-    return address;
-}
-
 /* Whether a process listens at the address. A full backlog counts as listening. */
 static bool is_socket_in_use(const struct sockaddr_un *address)
 {
@@ -129,13 +121,13 @@ static int control_socket_open(const char *path, gid_t group, struct control_soc
                                struct err *err)
 {
     struct control_socket new_socket = {.fd = -1};
-    struct sockaddr_un address;
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
     struct stat file_status = {0};
     int result = resolve_socket_path(path, new_socket.path, err);
 
     if (result < 0)
         return result;
-    address = make_unix_address(new_socket.path);
+    memcpy(address.sun_path, new_socket.path, sizeof(address.sun_path));
     result = remove_stale_socket(new_socket.path, &address, err);
     if (result < 0)
         return result;
@@ -313,7 +305,6 @@ int control_server_open(struct loop *loop, const struct control_params *params,
                         struct control_server **ret_control, struct err *err)
 {
     struct control_server *control = calloc(1, sizeof(*control));
-    int result;
 
     if (!control)
         return err_set(err, ENOMEM, "cannot create the control socket: out of memory");
@@ -324,12 +315,7 @@ int control_server_open(struct loop *loop, const struct control_params *params,
     control->socket.fd = -1;
     control->listener = (struct listener){loop, "control socket", accept_client, .owner = control};
     control->groups = control_socket_groups();
-    result = control_socket_open(params->path, control->groups.user_gid, &control->socket, err);
-    if (result == 0) {
-        result = listener_start(&control->listener, control->socket.fd);
-        if (result < 0)
-            err_set(err, -result, "cannot add the control socket to the event loop");
-    }
+    const int result = control_apply_socket_path(control, params->path, err);
     if (result < 0) {
         control_server_close(control);
         return result;

@@ -3,6 +3,7 @@
 #include <time.h>
 
 #include "base/duration.h"
+#include "base/strbuf.h"
 #include "supervisord/commands/gc_output.h"
 #include "supervisord/commands/table.h"
 #include "supervisord/console/format/display.h"
@@ -127,8 +128,8 @@ static bool parse_option_with_value(struct gc_options *options, const char *name
 
     if (strcmp(name, "--repository") == 0 && job->task != GC_TASK_VERIFY)
         return job->report_pattern[0] == '\0' && !strchr("-", value[0]) &&
-               (size_t)snprintf(job->report_pattern, sizeof(job->report_pattern), "%s", value) <
-                   sizeof(job->report_pattern);
+               strbuf_format_exact(job->report_pattern, sizeof(job->report_pattern), "%s", value) ==
+                   0;
     if (strcmp(name, "--run") == 0 && job->task == GC_TASK_UNDELETE)
         return job->restore.run_s == 0 && parse_run(value, &job->restore.run_s);
     if (job->task != GC_TASK_COLLECT)
@@ -252,9 +253,9 @@ static int start_job(struct command_call *call, struct world_registry *registry,
     if (options->grace_ns > 0)
         job->settings.min_blob_age_ns = options->grace_ns;
     if (gc_coordinator_start_collection(call->context->core, registry, *job, call->now, &err) < 0) {
-        snprintf(text, sizeof(text), "%s: %s",
-                 job->task == GC_TASK_COLLECT ? "nothing was deleted" : "not started",
-                 display_sanitize_text(err.text));
+        strbuf_format_message(text, sizeof(text), "%s: %s",
+                              job->task == GC_TASK_COLLECT ? "nothing was deleted" : "not started",
+                              display_sanitize_text(err.text));
         return write_refusal(call, text);
     }
     call->gc_run_serial = gc_coordinator_get_run(call->context->core)->serial;

@@ -76,7 +76,7 @@ void gc_output_format_summary(const struct gc_coordinator_run *run,
     char done[WORLD_GC_SIZE_BYTES], total[WORLD_GC_SIZE_BYTES];
 
     if (report->phase == GC_PHASE_FAILED)
-        snprintf(text, WORLD_GC_SUMMARY_BYTES, "not completed: %s", report->reason);
+        strbuf_format_message(text, WORLD_GC_SUMMARY_BYTES, "not completed: %s", report->reason);
     else if (run->job.task == GC_TASK_RECOVER || run->job.task == GC_TASK_RESUME)
         snprintf(text, WORLD_GC_SUMMARY_BYTES,
                  "recovering from an interrupted garbage collection: %s",

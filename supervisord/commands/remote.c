@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/strbuf.h"
+
 struct forwarded_command {
     struct command_context *context;
     struct command_call *call; /* NULL if the client's connection has closed. */
@@ -13,38 +15,16 @@ struct forwarded_command {
     int result; /* An enum world_command_result, or a negative errno if there was no reply. */
 };
 
-int command_remote_find_node(const struct world *world, const char *name)
+/* Quotes the arguments, so that the other node parses them unchanged. */
+static void format_command_line(const struct command_call *call, struct strbuf *line)
 {
-    for (size_t i = 0; i < world->node_count; i++)
-        if (strcmp(world->nodes[i]->settings.name, name) == 0)
-            return (int)i;
-    return -1;
-}
-
-/* Writes an argument with quoting, so that the other node parses it unchanged. */
-static void write_quoted_argument(FILE *line, const char *argument)
-{
-    fputs(" \"", line);
-    for (; *argument != '\0'; argument++) {
-        if (*argument == '"' || *argument == '\\')
-            fputc('\\', line);
-        fputc(*argument, line);
+    strbuf_add(line, call->definition->name);
+    for (size_t i = 0; i < call->argument_count; i++) {
+        strbuf_add(line, " \"");
+        for (const char *c = call->arguments[i]; *c != '\0'; c++)
+            strbuf_format(line, strchr("\"\\", *c) ? "\\%c" : "%c", *c);
+        strbuf_add(line, "\"");
     }
-    fputc('"', line);
-}
-
-static void format_command_line(const struct command_call *call, char text[CONTROL_LINE_MAX_BYTES])
-{
-    FILE *line = fmemopen(text, CONTROL_LINE_MAX_BYTES, "w");
-
-    text[0] = '\0';
-    if (!line)
-        return;
-    fputs(call->definition->name, line);
-    for (size_t i = 0; i < call->argument_count; i++)
-        write_quoted_argument(line, call->arguments[i]);
-    fclose(line);
-    text[CONTROL_LINE_MAX_BYTES - 1] = '\0';
 }
 
 /* Copies the reply, replacing control characters because it is shown on terminals. */
@@ -126,17 +106,20 @@ static int poll_forwarded_command_reply(struct command_call *call)
 static int send_command_line(struct forwarded_command *forwarded, int node)
 {
     struct command_call *call = forwarded->call;
-    char line[CONTROL_LINE_MAX_BYTES];
+    char text[CONTROL_LINE_MAX_BYTES];
+    struct strbuf line = strbuf_from_buffer(text, sizeof(text));
 
     if (call->context->forwarded_command_count == COMMAND_REMOTE_MAX_PENDING_COMMANDS)
         return -EBUSY;
-    format_command_line(call, line);
+    format_command_line(call, &line);
+    if (line.is_truncated)
+        return -EMSGSIZE;
     const struct outgoing_request request = {
         .node = (size_t)node,
         .type = REQUEST_TYPE_COMMAND,
         .uid = call->uid,
-        .body = (const uint8_t *)line,
-        .body_bytes = strlen(line),
+        .body = (const uint8_t *)text,
+        .body_bytes = line.length,
         .deadline = monotime_add(call->now, COMMAND_REMOTE_TIMEOUT_NS),
         .on_reply = handle_forwarded_command_reply,
         .owner = forwarded,

@@ -30,7 +30,4 @@ int command_remote_forward(struct command_call *call, int node);
  */
 void command_remote_discard_reply(struct command_call *call);
 
-/* Returns the index of the named node, or -1. */
-int command_remote_find_node(const struct world *world, const char *name);
-
 #endif

@@ -7,6 +7,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/strbuf.h"
+
 enum phase {
     SESSION_PHASE_NONE,
     SESSION_PHASE_READING,
@@ -124,10 +126,10 @@ static void queue_reply(struct session *session, char *text, size_t bytes, int r
 static void queue_error_reply(struct session *session, const char *message)
 {
     char text[128];
-    const int bytes = snprintf(text, sizeof(text), "%s\n", message);
 
+    strbuf_format_message(text, sizeof(text), "%s\n", message);
     command_count_invalid_input(session->call.context);
-    queue_reply(session, text, (size_t)bytes, WORLD_COMMAND_USAGE_ERROR);
+    queue_reply(session, text, strlen(text), WORLD_COMMAND_USAGE_ERROR);
 }
 
 /*
@@ -188,11 +190,7 @@ static void throttle_session(struct session *session, struct monotime started_at
  */
 static struct monotime get_earliest_next_command_time(const struct session *session)
 {
-    const struct monotime global_next_command_at = session->params.rate_limiter->next_command_at;
-
-    return monotime_is_deadline_reached(session->throttled_until, global_next_command_at)
-               ? global_next_command_at
-               : session->throttled_until;
+    return monotime_max(session->throttled_until, session->params.rate_limiter->next_command_at);
 }
 
 static void run_next_command(struct session *session, struct monotime now)

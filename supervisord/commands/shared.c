@@ -140,13 +140,9 @@ static bool has_outdated_files(const struct world *world, const char *text_hash)
 
 static bool requires_login(const struct world *world, const char *name)
 {
-    for (size_t i = 0; i < world->registry_count; i++) {
-        const struct settings_registry *registry = &world->registries[i]->settings;
+    const struct world_registry *registry = world_find_registry(world, name);
 
-        if (strcmp(registry->params.name, name) == 0)
-            return registry->is_config_parsed && !registry->is_open;
-    }
-    return false;
+    return registry && registry->settings.is_config_parsed && !registry->settings.is_open;
 }
 
 /* Whether `text` is neither a VIP nor the listen address of a registry. */
@@ -203,6 +199,11 @@ static bool is_outvoted(const struct world *world, const char *seconds)
     return world_client_view_is_clock_outvoted(world, time_s * NS_PER_S, monotime_now());
 }
 
+static int answer(struct command_call *call, bool is_true)
+{
+    return command_call_finish(call, WORLD_COMMAND_DONE, is_true ? "yes" : "no");
+}
+
 int command_shared_run(struct command_call *call)
 {
     struct bundle_replication *replication = call->context->core->bundles;
@@ -216,28 +217,21 @@ int command_shared_run(struct command_call *call)
     if (strcmp(action, "reload") == 0)
         return reload_applied_files(call);
     if (strcmp(action, "outdated") == 0)
-        return command_call_finish(call, WORLD_COMMAND_DONE,
-                                   has_outdated_files(replication->world, argument) ? "yes" : "no");
+        return answer(call, has_outdated_files(replication->world, argument));
     if (strcmp(action, "waiting") == 0)
-        return command_call_finish(call, WORLD_COMMAND_DONE,
-                                   bundle_publish_is_waiting_for_nodes(replication->world) ? "yes"
-                                                                                           : "no");
+        return answer(call, bundle_publish_is_waiting_for_nodes(replication->world));
     if (strcmp(action, "new") == 0)
-        return command_call_finish(call, WORLD_COMMAND_DONE,
-                                   is_new_address(replication->world->settings, argument) ? "yes"
-                                                                                          : "no");
+        return answer(call, is_new_address(replication->world->settings, argument));
     if (strcmp(action, "no-issuer") == 0)
         return command_call_finish(call, WORLD_COMMAND_DONE, "%s",
                                    find_node_without_issuer(call->context->core));
     if (strcmp(action, "closed") == 0)
-        return command_call_finish(call, WORLD_COMMAND_DONE,
-                                   requires_login(replication->world, argument) ? "yes" : "no");
+        return answer(call, requires_login(replication->world, argument));
     if (strcmp(action, "shared") == 0)
         return command_call_finish(call, WORLD_COMMAND_DONE, "%s",
                                    describe_peer(replication, argument));
     if (strcmp(action, "outvoted") == 0)
-        return command_call_finish(call, WORLD_COMMAND_DONE,
-                                   is_outvoted(replication->world, argument) ? "yes" : "no");
+        return answer(call, is_outvoted(replication->world, argument));
     if (!replication->shared.agreement)
         return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
                                    "reghad has not loaded a shared configuration");

@@ -40,16 +40,16 @@ static void write_show_output_with_details(const struct command_call *call,
         write_show_command_output(call, command, probe_set_get_state(probes, i)->params.name, out);
 }
 
-static void write_support_dump(const struct command_call *call,
-                               const struct command_definition *commands, size_t count, FILE *out)
+static void write_support_dump(const struct command_call *call, FILE *out)
 {
+    const struct command_definition *commands = command_table_entries;
     const struct world *world = &call->context->core->world;
     struct metrics_input input = {.world = world, .now = call->now};
     bool is_topic_written[SHOW_TOPIC_COUNT] = {false};
     char time[DISPLAY_TIME_TEXT_BYTES];
 
     fprintf(out, "regha " REGHA_VERSION ", %s\n", display_format_local_time(world->wall_ns, time));
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < command_table_entry_count; i++) {
         /*
          * Skip commands other than `show`, and aliases of a `show` command that was already
          * written.
@@ -67,15 +67,14 @@ static void write_support_dump(const struct command_call *call,
     metrics_write(&input, false, out);
 }
 
-int command_support_dump(struct command_call *call, const struct command_definition *commands,
-                         size_t count)
+int command_support_dump(struct command_call *call)
 {
     char *text = NULL;
     size_t bytes = 0;
     FILE *out = open_memstream(&text, &bytes);
 
     if (out)
-        write_support_dump(call, commands, count, out);
+        write_support_dump(call, out);
     if (!out || fclose(out) != 0) {
         free(text);
         return command_call_finish(call, WORLD_COMMAND_FAILED, "out of memory");

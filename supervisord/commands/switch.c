@@ -60,7 +60,7 @@ static int parse_switchover_options(struct command_call *call, struct switchover
             options->force_reason_args = call->arguments + i + 1;
             return WORLD_COMMAND_DONE; /* All remaining arguments are the reason. */
         } else if (strcmp(argument, "to") == 0 && has_next_argument) {
-            options->target_node = command_remote_find_node(world, call->arguments[++i]);
+            options->target_node = settings_find_node(world->settings, call->arguments[++i]);
             if (options->target_node < 0)
                 return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
                                            "there is no node \"%.40s\"; see reghactl show nodes",

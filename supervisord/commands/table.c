@@ -149,11 +149,6 @@ static int run_reload(struct command_call *call)
                                "reload refused; the previous configuration stays active");
 }
 
-static int run_support_dump(struct command_call *call)
-{
-    return command_support_dump(call, command_table_entries, command_table_entry_count);
-}
-
 /*
  * Each macro fills in the members of a struct command_definition after its name, for one kind
  * of command. The synopsis and the help text are in base/text/command_help.c.
@@ -190,7 +185,7 @@ const struct command_definition command_table_entries[] = {
     {"bundle history", SHOW_COMMAND_ENTRY(SHOW_TOPIC_BUNDLE_HISTORY)},
     {"bundle diff", READ_ONLY_COMMAND(0, 1, COMMAND_PERMISSION_OPERATOR, command_bundle_diff)},
     {"bundle publish", MUTATING_COMMAND(0, 1, COMMAND_PERMISSION_ADMIN, command_bundle_publish)},
-    {"bundle retry", MUTATING_COMMAND(0, 1, COMMAND_PERMISSION_ADMIN, command_bundle_retry)},
+    {"bundle retry", MUTATING_COMMAND(0, 1, COMMAND_PERMISSION_ADMIN, command_bundle_publish)},
     {"bundle rollback", MUTATING_COMMAND(1, 2, COMMAND_PERMISSION_ADMIN, command_bundle_rollback)},
     {"bundle forget",
      MUTATING_COMMAND(0, 1, COMMAND_PERMISSION_ADMIN, command_bundle_resume_voting)},
@@ -206,7 +201,7 @@ const struct command_definition command_table_entries[] = {
      SHOW_TOPIC_ENVIRONMENT},
     {"show version", SHOW_COMMAND_ENTRY(SHOW_TOPIC_VERSION)},
     {"reload", MUTATING_COMMAND(0, 0, COMMAND_PERMISSION_ADMIN, run_reload)},
-    {"dump support", READ_ONLY_COMMAND(0, 0, COMMAND_PERMISSION_OPERATOR, run_support_dump)},
+    {"dump support", READ_ONLY_COMMAND(0, 0, COMMAND_PERMISSION_OPERATOR, command_support_dump)},
     {"configcheck", READ_ONLY_COMMAND(0, 0, COMMAND_PERMISSION_OPERATOR, run_config_check)},
     {"registry", MUTATING_COMMAND(1, 2, COMMAND_PERMISSION_OPERATOR, command_registry_run_action)},
     {"gc", MUTATING_COMMAND(0, 15, COMMAND_PERMISSION_ADMIN, command_gc_run)},

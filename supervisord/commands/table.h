@@ -25,13 +25,12 @@ command_handler command_node_drain, command_node_enter_maintenance, command_node
     command_node_pause, command_node_resume, command_node_enable_probe, command_node_disable_probe;
 command_handler command_registry_run_action, command_registry_clear_failures;
 command_handler command_switch_run_switchover, command_switch_force_failover;
-command_handler command_bundle_diff, command_bundle_publish, command_bundle_retry,
-    command_bundle_rollback, command_bundle_resume_voting;
+command_handler command_bundle_diff, command_bundle_publish, command_bundle_rollback,
+    command_bundle_resume_voting;
 command_handler command_shared_run;
 command_handler command_gc_run, command_gc_usage, command_gc_verify, command_gc_undelete;
 command_handler command_condition_wait;
-int command_support_dump(struct command_call *call, const struct command_definition *commands,
-                         size_t count);
+command_handler command_support_dump;
 
 /* All commands of the control socket. */
 
