@@ -11,6 +11,7 @@
 
 #include "base/cleanup.h"
 #include "base/macro.h"
+#include "base/strbuf.h"
 
 #define BUILDINFO_SECTION ".go.buildinfo"
 #define ELF_SECTIONS_MAX  256
@@ -95,9 +96,10 @@ bool registry_binary_has_storage_driver(const char *path, const char *driver)
      * If the binary includes the storage driver, its symbol names contain the driver's Go package
      * path. The package s3-aws provides both s3 and s3aws.
      */
-    const int length = snprintf(package, sizeof(package), "registry/storage/driver/%s",
-                                strncmp(driver, "s3", 2) == 0 ? "s3-aws" : driver);
-    const bool has_driver = memmem(bytes, size_bytes, package, (size_t)length) != NULL;
+    const bool has_driver =
+        strbuf_format_exact(package, sizeof(package), "registry/storage/driver/%s",
+                            string_has_prefix(driver, "s3") ? "s3-aws" : driver) == 0 &&
+        memmem(bytes, size_bytes, package, strlen(package));
     (void)munmap(bytes, size_bytes);
     return has_driver;
 }

@@ -28,17 +28,12 @@ bool registry_endpoint_parse(const char *text, struct registry_endpoint *ret_end
     if (!is_valid_host(url.unbracketed_host.start, length))
         return false;
     ret_endpoint->port = is_bare_ipv6 ? 0 : url_parse_port(url.port.start, url.port.length);
-    ret_endpoint->default_port = string_has_prefix(text, "https://")  ? 443
-                                 : string_has_prefix(text, "http://") ? 80
-                                                                      : 0;
+    ret_endpoint->default_port = string_has_prefix(text, "https://") ? 443 : 0;
+    if (string_has_prefix(text, "http://"))
+        ret_endpoint->default_port = 80;
     memset(ret_endpoint->host, 0, sizeof(ret_endpoint->host));
     memcpy(ret_endpoint->host, url.unbracketed_host.start, length);
     return true;
-}
-
-static bool is_ipv4_address_starting_with(const char *host, const char *prefix)
-{
-    return strncmp(host, prefix, strlen(prefix)) == 0 && host[strspn(host, "0123456789.")] == '\0';
 }
 
 bool registry_endpoint_is_loopback(const char *host)
@@ -51,6 +46,6 @@ bool registry_endpoint_is_loopback(const char *host)
     for (size_t i = 0; i < ARRAY_SIZE(local_host_names); i++)
         if (strcmp(host, local_host_names[i]) == 0)
             return true;
-    return is_ipv4_address_starting_with(host, "127.") ||
+    return (string_has_prefix(host, "127.") && host[strspn(host, "0123456789.")] == '\0') ||
            (length > 10 && strcmp(host + length - 10, ".localhost") == 0);
 }

@@ -36,10 +36,6 @@ struct plugin {
     const struct option *options;
 };
 
-#define END_OF_OPTIONS                                                                             \
-    {                                                                                              \
-        NULL, 0, 0, 0, 0, 0, NULL                                                                  \
-    }
 #define REQUIRED_OPTION(versions, name, kind)                                                      \
     {                                                                                              \
         name, kind, REGISTRY_##versions, REGISTRY_##versions, 0, 0, NULL                           \
@@ -82,24 +78,24 @@ static const struct option s3_options[] = {
     ENUM_OPTION(ANY, "objectacl",
                 "private public-read public-read-write authenticated-read aws-exec-read "
                 "bucket-owner-read bucket-owner-full-control"),
-    END_OF_OPTIONS,
+    {.name = NULL},
 };
 
 static const struct option filesystem_options[] = {
     INTEGER_OPTION(ANY, "maxthreads", INT64_MIN, INT64_MAX),
-    END_OF_OPTIONS,
+    {.name = NULL},
 };
 
-static const struct option inmemory_driver_options[] = {END_OF_OPTIONS};
+static const struct option inmemory_driver_options[] = {{.name = NULL}};
 
 static const struct option gcs_options[] = {REQUIRED_OPTION(ANY, "bucket", OPTION_TYPE_ANY),
-                                            END_OF_OPTIONS};
+                                            {.name = NULL}};
 
 static const struct option azure_options[] = {
     REQUIRED_OPTION(ANY, "accountname", OPTION_TYPE_ANY),
     REQUIRED_OPTION(2, "accountkey", OPTION_TYPE_ANY),
     REQUIRED_OPTION(ANY, "container", OPTION_TYPE_ANY),
-    END_OF_OPTIONS,
+    {.name = NULL},
 };
 
 static const struct option swift_driver_options[] = {
@@ -107,7 +103,7 @@ static const struct option swift_driver_options[] = {
     REQUIRED_OPTION(2, "password", OPTION_TYPE_ANY),
     REQUIRED_OPTION(2, "authurl", OPTION_TYPE_ANY),
     REQUIRED_OPTION(2, "container", OPTION_TYPE_ANY),
-    END_OF_OPTIONS,
+    {.name = NULL},
 };
 
 static const struct option alibaba_oss_options[] = {
@@ -115,19 +111,19 @@ static const struct option alibaba_oss_options[] = {
     REQUIRED_OPTION(2, "accesskeysecret", OPTION_TYPE_ANY),
     REQUIRED_OPTION(2, "region", OPTION_TYPE_ANY),
     REQUIRED_OPTION(2, "bucket", OPTION_TYPE_ANY),
-    END_OF_OPTIONS,
+    {.name = NULL},
 };
 
 static const struct option htpasswd_options[] = {
     REQUIRED_OPTION(ANY, "realm", OPTION_TYPE_STRING),
     REQUIRED_OPTION(ANY, "path", OPTION_TYPE_STRING),
-    END_OF_OPTIONS,
+    {.name = NULL},
 };
 
 static const struct option silly_auth_options[] = {
     REQUIRED_OPTION(ANY, "realm", OPTION_TYPE_STRING),
     REQUIRED_OPTION(ANY, "service", OPTION_TYPE_STRING),
-    END_OF_OPTIONS,
+    {.name = NULL},
 };
 
 static const struct option token_auth_options[] = {
@@ -138,24 +134,24 @@ static const struct option token_auth_options[] = {
     OPTIONAL_OPTION(ANY, "autoredirect", OPTION_TYPE_BOOL),
     OPTIONAL_OPTION(3, "autoredirectpath", OPTION_TYPE_STRING),
     OPTIONAL_OPTION(3, "signingalgorithms", OPTION_TYPE_LIST),
-    END_OF_OPTIONS,
+    {.name = NULL},
 };
 
 static const struct option cloudfront_options[] = {
     REQUIRED_OPTION(ANY, "baseurl", OPTION_TYPE_STRING),
     REQUIRED_OPTION(ANY, "privatekey", OPTION_TYPE_STRING),
     REQUIRED_OPTION(ANY, "keypairid", OPTION_TYPE_STRING),
-    END_OF_OPTIONS,
+    {.name = NULL},
 };
 
 static const struct option redirect_middleware_options[] = {
-    REQUIRED_OPTION(ANY, "baseurl", OPTION_TYPE_STRING), END_OF_OPTIONS};
+    REQUIRED_OPTION(ANY, "baseurl", OPTION_TYPE_STRING), {.name = NULL}};
 
 static const struct option rewrite_middleware_options[] = {
     OPTIONAL_OPTION(3, "scheme", OPTION_TYPE_STRING),
     OPTIONAL_OPTION(3, "host", OPTION_TYPE_STRING),
     OPTIONAL_OPTION(3, "trimpathprefix", OPTION_TYPE_STRING),
-    END_OF_OPTIONS,
+    {.name = NULL},
 };
 
 static const struct plugin known_plugins[] = {
@@ -201,18 +197,6 @@ static bool is_in_range(const struct option *option, const struct yaml_tree_node
            value.integer <= option->max;
 }
 
-static bool is_allowed_value(const char *choices, const char *text)
-{
-    const size_t length = strlen(text);
-    /* An empty string would match at every position, even beyond the end of `choices`. */
-    const char *found = length > 0 ? strcasestr(choices, text) : NULL;
-
-    while (found && ((found > choices && found[-1] != ' ') ||
-                     (found[length] != ' ' && found[length] != '\0')))
-        found = strcasestr(found + 1, text);
-    return found;
-}
-
 /* Returns NULL if the value is valid, otherwise a description of what it must be. */
 static const char *describe_expected_value_if_invalid(const struct option *option,
                                                       const struct yaml_tree_node *node)
@@ -233,7 +217,9 @@ static const char *describe_expected_value_if_invalid(const struct option *optio
     case OPTION_TYPE_INTEGER:
         return is_scalar && is_in_range(option, node) ? NULL : "a number";
     case OPTION_TYPE_ENUM:
-        return is_scalar && is_allowed_value(option->choices, node->text) ? NULL : option->choices;
+        return is_scalar && yaml_value_is_choice(option->choices, node->text, false)
+                   ? NULL
+                   : option->choices;
     case OPTION_TYPE_LIST:
         break;
     }
@@ -253,7 +239,7 @@ static void validate_option(struct registry_validator *validator,
                                   option->kind == OPTION_TYPE_LIST;
     char path[REGISTRY_VALIDATOR_PATH_BYTES];
 
-    snprintf(path, sizeof(path), "%s.%s", plugin->path, option->name);
+    strbuf_format_message(path, sizeof(path), "%s.%s", plugin->path, option->name);
     if (is_null && option->required_by_versions) {
         registry_validator_reject(validator, option->required_by_versions,
                                   node ? node : plugin->node, "%s: is missing", path);

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/distribution/registry_section.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "base/macro.h"
+#include "base/strbuf.h"
 #include "supervisord/distribution/registry_option.h"
 #include "supervisord/distribution/yaml_value.h"
 
@@ -38,8 +38,7 @@ static bool parse_bool(const struct yaml_tree_node *node, bool *ret_value)
 
 /* The first two plugin names found in a YAML mapping that must name exactly one plugin. */
 struct found_plugin_names {
-    /* NULL-terminated list of the keys that are not plugin names. */
-    const char *const *non_plugin_keys;
+    const char *non_plugin_keys; /* The space-separated keys that are not plugin names. */
     const struct yaml_tree_item *first_plugin;
     const struct yaml_tree_item *second_plugin;
 };
@@ -48,10 +47,8 @@ static void record_plugin_name(void *owner, const struct yaml_tree_item *item)
 {
     struct found_plugin_names *found_plugins = owner;
 
-    for (const char *const *non_plugin_key = found_plugins->non_plugin_keys; *non_plugin_key;
-         non_plugin_key++)
-        if (strcmp(*non_plugin_key, item->key->text) == 0)
-            return;
+    if (yaml_value_is_choice(found_plugins->non_plugin_keys, item->key->text, true))
+        return;
     if (!found_plugins->first_plugin ||
         strcmp(found_plugins->first_plugin->key->text, item->key->text) == 0)
         found_plugins->first_plugin = item;
@@ -60,7 +57,7 @@ static void record_plugin_name(void *owner, const struct yaml_tree_item *item)
 }
 
 static struct found_plugin_names collect_plugin_names(const struct yaml_tree_node *map,
-                                                      const char *const *non_plugin_keys)
+                                                      const char *non_plugin_keys)
 {
     struct found_plugin_names found_plugins = {.non_plugin_keys = non_plugin_keys};
 
@@ -69,13 +66,11 @@ static struct found_plugin_names collect_plugin_names(const struct yaml_tree_nod
     return found_plugins;
 }
 
-static const char *const storage_non_plugin_keys[] = {"cache",    "delete", "maintenance",
-                                                      "redirect", "tag",    NULL};
-static const char *const empty_key_list[] = {NULL};
+static const char storage_non_plugin_keys[] = "cache delete maintenance redirect tag";
 
 static const char *find_selected_plugin(const struct registry_validator *validator,
                                         enum registry_setting_id setting_id,
-                                        const char *const *non_plugin_keys,
+                                        const char *non_plugin_keys,
                                         const struct yaml_tree_node **ret_options)
 {
     const struct yaml_tree_node *node = registry_validator_next_value(validator, setting_id, NULL);
@@ -100,8 +95,7 @@ const char *registry_section_get_storage_driver(const struct registry_validator 
 const char *registry_section_get_auth_backend(const struct registry_validator *validator,
                                               const struct yaml_tree_node **ret_options)
 {
-    const char *name =
-        find_selected_plugin(validator, REGISTRY_SETTING_AUTH, empty_key_list, ret_options);
+    const char *name = find_selected_plugin(validator, REGISTRY_SETTING_AUTH, "", ret_options);
 
     return strcasecmp(name, "none") == 0 ? "" : name;
 }
@@ -122,12 +116,10 @@ struct section {
 static void validate_section_entry(void *owner, const struct yaml_tree_item *item)
 {
     const struct section *section = owner;
-    char path[REGISTRY_VALIDATOR_PATH_BYTES];
 
-    snprintf(path, sizeof(path), "%s.%s", section->name, item->key->text);
     if (item->value->kind != YAML_TREE_MAP && !yaml_tree_is_null(item->value))
         registry_validator_reject(section->validator, REGISTRY_ANY, item->value,
-                                  "%s: must be a mapping", path);
+                                  "%s.%s: must be a mapping", section->name, item->key->text);
 }
 
 /* Validates a section that selects one plugin, either as a mapping or by its bare name. */
@@ -156,7 +148,7 @@ static void validate_plugin(struct registry_validator *validator, enum registry_
     const struct registry_plugin plugin = {kind, name, path, name_and_options[0],
                                            name_and_options[1]};
 
-    snprintf(path, sizeof(path), "%s.%s", section, name);
+    strbuf_format_message(path, sizeof(path), "%s.%s", section, name);
     registry_option_validate(validator, &plugin);
 }
 
@@ -262,18 +254,16 @@ static void validate_s3(struct registry_validator *validator, const struct yaml_
 {
     const char *endpoint = registry_option_get_string(options, "regionendpoint");
     const struct yaml_tree_node *region = yaml_tree_find(options, "region");
-    char path[REGISTRY_VALIDATOR_PATH_BYTES];
 
-    snprintf(path, sizeof(path), "storage.%s.region", driver);
     if (!*endpoint && (!region || !is_aws_region(region->text)))
         registry_validator_reject(
             validator, REGISTRY_ANY, region ? region : options,
-            "%s: must be an AWS region such as us-east-1, because regionendpoint is not set", path);
-    snprintf(path, sizeof(path), "storage.%s.v4auth", driver);
+            "storage.%s.region: must be an AWS region such as us-east-1, because regionendpoint is not set",
+            driver);
     if (!registry_option_get_bool(options, "v4auth", true) &&
         (!*endpoint || strstr(endpoint, "s3.amazonaws.com")))
         registry_validator_reject(validator, REGISTRY_ANY, options,
-                                  "%s: must be true for Amazon S3", path);
+                                  "storage.%s.v4auth: must be true for Amazon S3", driver);
 }
 
 static void validate_storage(struct registry_validator *validator)
@@ -312,7 +302,7 @@ static void validate_auth(struct registry_validator *validator)
 {
     const struct yaml_tree_node *node =
         registry_validator_next_value(validator, REGISTRY_SETTING_AUTH, NULL);
-    const struct found_plugin_names found_plugins = collect_plugin_names(node, empty_key_list);
+    const struct found_plugin_names found_plugins = collect_plugin_names(node, "");
     const struct yaml_tree_node *options;
     const char *name = registry_section_get_auth_backend(validator, &options);
 
@@ -344,16 +334,6 @@ static void validate_middleware(struct registry_validator *validator)
     }
 }
 
-static bool is_in_word_list(const char *choices, const char *text)
-{
-    const size_t length = strlen(text);
-
-    for (const char *p = strstr(choices, text); p && length > 0; p = strstr(p + 1, text))
-        if ((p == choices || p[-1] == ' ') && (p[length] == ' ' || p[length] == '\0'))
-            return true;
-    return false;
-}
-
 static void validate_tls_version(struct registry_validator *validator)
 {
     const struct yaml_tree_node *minimum_version =
@@ -361,10 +341,10 @@ static void validate_tls_version(struct registry_validator *validator)
 
     if (!minimum_version || !*minimum_version->text)
         return;
-    if (!is_in_word_list(V2_TLS_VERSIONS, minimum_version->text))
+    if (!yaml_value_is_choice(V2_TLS_VERSIONS, minimum_version->text, true))
         registry_validator_reject(validator, REGISTRY_2, minimum_version,
                                   "http.tls.minimumtls: must be one of " V2_TLS_VERSIONS);
-    if (!is_in_word_list(V3_TLS_VERSIONS, minimum_version->text))
+    if (!yaml_value_is_choice(V3_TLS_VERSIONS, minimum_version->text, true))
         registry_validator_reject(validator, REGISTRY_3, minimum_version,
                                   "http.tls.minimumtls: must be one of " V3_TLS_VERSIONS);
 }
@@ -380,8 +360,10 @@ static void validate_ciphers(struct registry_validator *validator)
     while ((cipher =
                 registry_validator_next_value(validator, REGISTRY_SETTING_CIPHER_SUITE, cipher))) {
         const unsigned versions =
-            (is_in_word_list(V2_CIPHER_SUITES, cipher->text) ? 0 : REGISTRY_2) |
-            (is_tls13_only || is_in_word_list(V3_CIPHER_SUITES, cipher->text) ? 0 : REGISTRY_3);
+            (yaml_value_is_choice(V2_CIPHER_SUITES, cipher->text, true) ? 0 : REGISTRY_2) |
+            (is_tls13_only || yaml_value_is_choice(V3_CIPHER_SUITES, cipher->text, true)
+                 ? 0
+                 : REGISTRY_3);
         if (versions != 0)
             registry_validator_reject(
                 validator, versions, cipher,
@@ -427,7 +409,8 @@ static void validate_enum_settings(struct registry_validator *validator)
     for (size_t i = 0; i < ARRAY_SIZE(enum_settings); i++) {
         const struct yaml_tree_node *node =
             registry_validator_next_value(validator, enum_settings[i].setting_id, NULL);
-        if (node && *node->text && !is_in_word_list(enum_settings[i].choices, node->text))
+        if (node && *node->text &&
+            !yaml_value_is_choice(enum_settings[i].choices, node->text, true))
             registry_validator_reject(validator, REGISTRY_ANY, node, "%s: must be one of %s",
                                       enum_settings[i].path, enum_settings[i].choices);
     }

@@ -2,9 +2,10 @@
 #include "supervisord/distribution/registry_validator.h"
 
 #include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
+#include "base/strbuf.h"
+#include "base/text/ascii.h"
 #include "supervisord/distribution/yaml_value.h"
 
 #define NS_PER_MS 1000000
@@ -17,31 +18,33 @@ struct map_validation_context {
     const struct registry_schema_key *value_schema;
 };
 
-static void format_message(char *message, size_t size_bytes, const struct yaml_tree_node *node,
-                           const char *detail)
+__attribute__((format(printf, 3, 0))) static void
+format_message(char message[REGISTRY_VALIDATOR_MESSAGE_BYTES], const struct yaml_tree_node *node,
+               const char *format, va_list args)
 {
-    const int length =
-        node && node->env_variable_name
-            ? snprintf(message, size_bytes, "%.60s: %s", node->env_variable_name, detail)
-            : snprintf(message, size_bytes, "line %u: %s", node ? node->line : 1, detail);
+    const size_t size_bytes = REGISTRY_VALIDATOR_MESSAGE_BYTES;
 
-    for (int i = 0; i < length && (size_t)i < size_bytes && message[i]; i++)
-        message[i] = (unsigned char)message[i] < ' ' || message[i] == '\x7f' ? '?' : message[i];
+    strbuf_vformat_message(message, size_bytes, format, args);
+    if (node && node->env_variable_name)
+        strbuf_format_message(message, size_bytes, "%s: %s", node->env_variable_name, message);
+    else
+        strbuf_format_message(message, size_bytes, "line %u: %s", node ? node->line : 1, message);
+    for (char *c = message; *c != '\0'; c++)
+        *c = ascii_is_control(*c) ? '?' : *c;
 }
 
 void registry_validator_reject(struct registry_validator *validator, unsigned versions,
                                const struct yaml_tree_node *node, const char *format, ...)
 {
-    char detail[REGISTRY_VALIDATOR_MESSAGE_BYTES];
+    char message[REGISTRY_VALIDATOR_MESSAGE_BYTES];
     va_list args;
 
     va_start(args, format);
-    vsnprintf(detail, sizeof(detail), format, args);
+    format_message(message, node, format, args);
     va_end(args);
     for (unsigned version = REGISTRY_2; version <= REGISTRY_3; version <<= 1)
         if (versions & version & ~validator->rejecting_version_mask)
-            format_message(validator->first_error_per_version[version - 1],
-                           sizeof(validator->first_error_per_version[0]), node, detail);
+            memcpy(validator->first_error_per_version[version - 1], message, strlen(message) + 1);
     validator->rejecting_version_mask |= versions;
 }
 
@@ -49,27 +52,23 @@ void registry_validator_add_unknown_plugin(struct registry_validator *validator,
                                            const struct yaml_tree_node *node, const char *format,
                                            ...)
 {
-    char detail[REGISTRY_VALIDATOR_MESSAGE_BYTES];
     va_list args;
 
     va_start(args, format);
-    vsnprintf(detail, sizeof(detail), format, args);
-    va_end(args);
     if (validator->unknown_plugin_message[0] == '\0')
-        format_message(validator->unknown_plugin_message, sizeof(validator->unknown_plugin_message),
-                       node, detail);
+        format_message(validator->unknown_plugin_message, node, format, args);
+    va_end(args);
 }
 
 void registry_validator_warn(struct registry_validator *validator,
                              const struct yaml_tree_node *node, const char *format, ...)
 {
-    char detail[REGISTRY_VALIDATOR_MESSAGE_BYTES], message[REGISTRY_VALIDATOR_MESSAGE_BYTES];
+    char message[REGISTRY_VALIDATOR_MESSAGE_BYTES];
     va_list args;
 
     va_start(args, format);
-    vsnprintf(detail, sizeof(detail), format, args);
+    format_message(message, node, format, args);
     va_end(args);
-    format_message(message, sizeof(message), node, detail);
     if (strlen(message) + 1 > sizeof(validator->warnings) - validator->warnings_bytes)
         return;
     memcpy(validator->warnings + validator->warnings_bytes, message, strlen(message) + 1);
@@ -144,20 +143,6 @@ static void record_extracted_value(struct registry_validator *validator,
             (struct registry_extracted_value){key->setting_id, node};
 }
 
-static bool is_allowed_value(const char *choices, const char *text, bool is_case_sensitive)
-{
-    const size_t length = strlen(text);
-
-    for (size_t choice_bytes; *choices; choices += choice_bytes + (choices[choice_bytes] == ' ')) {
-        choice_bytes = strcspn(choices, " ");
-        if (choice_bytes == length &&
-            (is_case_sensitive ? memcmp(choices, text, choice_bytes) == 0
-                               : strncasecmp(choices, text, choice_bytes) == 0))
-            return true;
-    }
-    return false;
-}
-
 /*
  * Validates a duration. Warns about a small bare number, which means nanoseconds and is hardly ever
  * intended.
@@ -193,8 +178,8 @@ static const char *describe_expected_scalar_if_invalid(struct registry_validator
         return validate_duration(validator, node, value) ? NULL : "a duration such as \"30s\"";
     case REGISTRY_TYPE_ENUM:
     case REGISTRY_TYPE_CASE_SENSITIVE_ENUM:
-        return is_allowed_value(key->allowed_values, node->text,
-                                key->type == REGISTRY_TYPE_CASE_SENSITIVE_ENUM)
+        return yaml_value_is_choice(key->allowed_values, node->text,
+                                    key->type == REGISTRY_TYPE_CASE_SENSITIVE_ENUM)
                    ? NULL
                    : key->allowed_values;
     case REGISTRY_TYPE_STRING:
@@ -271,8 +256,8 @@ static void validate_map_entry(void *owner, const struct yaml_tree_item *item)
 
     if (!key)
         return;
-    snprintf(validator->key_path + length, sizeof(validator->key_path) - length, "%s%s",
-             length > 0 ? "." : "", item->key->text);
+    strbuf_format_message(validator->key_path + length, sizeof(validator->key_path) - length,
+                          "%s%s", length > 0 ? "." : "", item->key->text);
     /*
      * A repeated key replaces the earlier value, except that repeated sections with fixed keys are
      * merged.
@@ -318,11 +303,10 @@ static void validate_value(struct registry_validator *validator,
         validate_list(validator, key, node);
     else if (node->kind == YAML_TREE_MAP && is_map)
         validate_map(validator, key, node);
+    else if (is_list)
+        reject_value(validator, key, node, "a list");
     else
-        reject_value(validator, key, node,
-                     is_list  ? "a list"
-                     : is_map ? "a mapping"
-                              : "a single value");
+        reject_value(validator, key, node, is_map ? "a mapping" : "a single value");
 }
 
 void registry_validator_run(struct registry_validator *validator, const struct yaml_tree_node *root)

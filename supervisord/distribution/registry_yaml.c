@@ -11,7 +11,9 @@
 #include "base/net/issuer_names.h"
 #include "base/net/proxy.h"
 #include "base/net/url.h"
+#include "base/strbuf.h"
 #include "base/string_list.h"
+#include "base/text/ascii.h"
 #include "supervisord/distribution/registry_env_override.h"
 #include "supervisord/distribution/registry_option.h"
 #include "supervisord/distribution/registry_section.h"
@@ -63,6 +65,13 @@ static void add_referenced_file(struct extractor *extractor, const struct yaml_t
                       name);
 }
 
+/* A value that is too long is left empty, so that it cannot name another file or host. */
+static void copy_path(char ret_path[REGISTRY_PATH_BYTES], const char *path)
+{
+    if (strlen(path) < REGISTRY_PATH_BYTES)
+        memcpy(ret_path, path, strlen(path) + 1);
+}
+
 static void add_referenced_files(struct extractor *extractor, enum registry_setting_id setting_id,
                                  const char *name)
 {
@@ -77,13 +86,9 @@ static void copy_value(struct extractor *extractor, const struct yaml_tree_node 
 {
     const size_t length = strlen(node->text);
 
-    for (size_t i = 0; i < length; i++) {
-        if ((unsigned char)node->text[i] >= ' ' && node->text[i] != '\x7f')
-            continue;
+    if (ascii_has_control(node->text))
         reject_config(extractor, node, "%s: contains a control character", name);
-        return;
-    }
-    if (length < capacity_bytes)
+    else if (length < capacity_bytes)
         memcpy(field, node->text, length);
     else
         reject_config(extractor, node, "%s: has %zu characters, must have at most %zu", name,
@@ -273,11 +278,10 @@ static void extract_tls(struct extractor *extractor)
                   &url) == URL_OK &&
         (info->uses_letsencrypt || url.port == info->port))
         extract_server_name(extractor, url.host);
-    snprintf(
-        info->certificate_path, sizeof(info->certificate_path), "%.255s",
-        registry_validator_get_string(&extractor->validator, REGISTRY_SETTING_TLS_CERTIFICATE));
-    snprintf(info->key_path, sizeof(info->key_path), "%.255s",
-             registry_validator_get_string(&extractor->validator, REGISTRY_SETTING_TLS_KEY));
+    copy_path(info->certificate_path, registry_validator_get_string(
+                                          &extractor->validator, REGISTRY_SETTING_TLS_CERTIFICATE));
+    copy_path(info->key_path,
+              registry_validator_get_string(&extractor->validator, REGISTRY_SETTING_TLS_KEY));
     add_referenced_files(extractor, REGISTRY_SETTING_TLS_CERTIFICATE, "http.tls.certificate");
     add_referenced_files(extractor, REGISTRY_SETTING_TLS_KEY, "http.tls.key");
     add_referenced_files(extractor, REGISTRY_SETTING_CLIENT_CA, "http.tls.clientcas");
@@ -335,8 +339,9 @@ static void extract_option(struct extractor *extractor, const char *option, cons
     const struct yaml_tree_node *options;
     char path[REGISTRY_VALIDATOR_PATH_BYTES];
 
-    snprintf(path, sizeof(path), "storage.%s.%s",
-             registry_section_get_storage_driver(&extractor->validator, &options), option);
+    strbuf_format_message(path, sizeof(path), "storage.%s.%s",
+                          registry_section_get_storage_driver(&extractor->validator, &options),
+                          option);
     const struct yaml_tree_node *node = yaml_tree_find(options, option);
     if (!node)
         return;
@@ -470,7 +475,7 @@ static void extract_roles_file(struct extractor *extractor, const struct yaml_tr
     const char *name = key + strlen("auth.token.");
 
     add_referenced_file(extractor, yaml_tree_find(options, name), key);
-    snprintf(ret_path, REGISTRY_PATH_BYTES, "%.255s", registry_option_get_string(options, name));
+    copy_path(ret_path, registry_option_get_string(options, name));
 }
 
 /* The registry ignores the options `htpasswd` and `signingkey`. */
@@ -480,8 +485,7 @@ static void extract_roles(struct extractor *extractor, const struct yaml_tree_no
     struct url realm;
 
     info->has_roles = true;
-    snprintf(info->token_realm, sizeof(info->token_realm), "%.255s",
-             registry_option_get_string(options, "realm"));
+    copy_path(info->token_realm, registry_option_get_string(options, "realm"));
     if (url_parse(info->token_realm, &realm) == URL_OK &&
         strcmp(url_split(info->token_realm).path_and_query, ISSUER_TOKEN_PATH) == 0 &&
         strcmp(registry_option_get_string(options, "service"), ISSUER_NAME) == 0 &&
@@ -502,12 +506,11 @@ static void extract_auth(struct extractor *extractor)
 
     snprintf(extractor->info.auth_backend, sizeof(extractor->info.auth_backend), "%s", name);
     for (size_t i = 0; i < ARRAY_SIZE(file_option_names); i++) {
-        snprintf(path, sizeof(path), "auth.%s.%s", name, file_option_names[i]);
+        strbuf_format_message(path, sizeof(path), "auth.%s.%s", name, file_option_names[i]);
         add_referenced_file(extractor, yaml_tree_find(options, file_option_names[i]), path);
     }
     if (strcmp(name, "htpasswd") == 0)
-        snprintf(extractor->info.htpasswd_path, sizeof(extractor->info.htpasswd_path), "%.255s",
-                 registry_option_get_string(options, "path"));
+        copy_path(extractor->info.htpasswd_path, registry_option_get_string(options, "path"));
     if (strcmp(name, "token") == 0 &&
         strcmp(registry_option_get_string(options, "issuer"), ISSUER_NAME) == 0)
         extract_roles(extractor, options);
@@ -617,6 +620,13 @@ static void extract_settings_without_environment(struct extractor *extractor,
     info->has_redirect_endpoint = file_only_extractor->info.has_redirect_endpoint;
 }
 
+static unsigned get_version_mask(int major_version)
+{
+    if (major_version == 2)
+        return REGISTRY_2;
+    return major_version == 3 ? REGISTRY_3 : REGISTRY_ANY;
+}
+
 /*
  * Parses, validates and extracts the registry's configuration. The array of extractors must be
  * zeroed; its second element is used for config.yml without the environment.
@@ -625,9 +635,7 @@ static int parse_and_extract_config(const struct registry_config_source *source,
                                     bool should_extract_info, struct arena *arena,
                                     struct extractor extractors[2], struct err *err)
 {
-    const unsigned versions = source->major_version == 2   ? REGISTRY_2
-                              : source->major_version == 3 ? REGISTRY_3
-                                                           : REGISTRY_ANY;
+    const unsigned versions = get_version_mask(source->major_version);
     struct registry_validator *validator = &extractors->validator;
     const struct yaml_tree_node *file_only_root = NULL;
     int r = yaml_tree_parse(source->yaml, source->yaml_bytes, arena, &file_only_root, err);

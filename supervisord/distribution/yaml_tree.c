@@ -9,6 +9,8 @@
 #include <yaml.h>
 
 #include "base/macro.h"
+#include "base/strbuf.h"
+#include "base/text/ascii.h"
 #include "supervisord/distribution/yaml_value.h"
 
 #define PARSER_ERROR_BYTES_MAX 64
@@ -47,10 +49,10 @@ __attribute__((format(printf, 2, 3))) static int fail_at_line(struct builder *bu
     va_list args;
 
     va_start(args, format);
-    vsnprintf(message, sizeof(message), format, args);
+    strbuf_vformat_message(message, sizeof(message), format, args);
     va_end(args);
     for (char *p = message; *p; p++)
-        *p = (unsigned char)*p < ' ' || *p == '\x7f' ? '?' : *p;
+        *p = ascii_is_control(*p) ? '?' : *p;
     return err_set(builder->err, EINVAL, "line %u: %s", builder->line, message);
 }
 

@@ -11,25 +11,30 @@
 
 #define NUMBER_TEXT_BYTES_MAX 48 /* A longer YAML scalar is treated as a string, not as a number. */
 
-static bool is_one_of(const char *text, const char *const *names)
+bool yaml_value_is_choice(const char *choices, const char *text, bool is_case_sensitive)
 {
-    while (*names && strcmp(text, *names) != 0)
-        names++;
-    return *names;
+    const size_t length = strlen(text);
+
+    for (size_t choice_bytes; *choices; choices += choice_bytes + (choices[choice_bytes] == ' ')) {
+        choice_bytes = strcspn(choices, " ");
+        if (choice_bytes == length && (is_case_sensitive ? memcmp(choices, text, length) == 0
+                                                         : strncasecmp(choices, text, length) == 0))
+            return true;
+    }
+    return false;
 }
 
 /* Consumes a "0x", "0o" or "0b" prefix and returns the base. A bare leading 0 means octal. */
 static unsigned parse_base_prefix(const char **text)
 {
-    const char prefix_letter = (char)((*text)[0] == '0' ? (*text)[1] | 0x20 : 0);
-    const unsigned base = prefix_letter == 'x'   ? 16
-                          : prefix_letter == 'o' ? 8
-                          : prefix_letter == 'b' ? 2
-                                                 : 0;
-
-    if (base != 0)
+    if ((*text)[0] != '0' || (*text)[1] == '\0')
+        return 10;
+    const char letter = (char)((*text)[1] | 0x20);
+    if (letter == 'x' || letter == 'o' || letter == 'b')
         *text += 2;
-    return base != 0 ? base : (*text)[0] == '0' && (*text)[1] != '\0' ? 8 : 10;
+    if (letter == 'x')
+        return 16;
+    return letter == 'b' ? 2 : 8;
 }
 
 static bool parse_integer(const char *text, int64_t *ret_integer)
@@ -55,9 +60,9 @@ static int64_t saturate_to_int64(double number)
 {
     const double max_magnitude = 9.2e18;
 
-    return number > max_magnitude    ? INT64_MAX
-           : number < -max_magnitude ? INT64_MIN
-                                     : (int64_t)number;
+    if (number > max_magnitude)
+        return INT64_MAX;
+    return number < -max_magnitude ? INT64_MIN : (int64_t)number;
 }
 
 /*
@@ -132,30 +137,21 @@ static struct yaml_value parse_number(const char *text)
 
 struct yaml_value yaml_value_parse_scalar(const char *text, bool is_unquoted)
 {
-    static const char *const null_names[] = {"", "~", "null", "Null", "NULL", NULL};
-    static const char *const true_names[] = {"y",    "Y",    "yes", "Yes", "YES", "true",
-                                             "True", "TRUE", "on",  "On",  "ON",  NULL};
-    static const char *const false_names[] = {"n",     "N",     "no",  "No",  "NO",  "false",
-                                              "False", "FALSE", "off", "Off", "OFF", NULL};
-
-    if (!is_unquoted)
+    if (!is_unquoted || text[0] == '_')
         return (struct yaml_value){.kind = YAML_VALUE_STRING};
-    if (is_one_of(text, null_names))
+    if (text[0] == '\0' || yaml_value_is_choice("~ null Null NULL", text, true))
         return (struct yaml_value){.kind = YAML_VALUE_NULL};
-    if (is_one_of(text, true_names) || is_one_of(text, false_names))
-        return (struct yaml_value){.kind = YAML_VALUE_BOOL, .boolean = is_one_of(text, true_names)};
-    if (text[0] == '_')
-        return (struct yaml_value){.kind = YAML_VALUE_STRING};
+    if (yaml_value_is_choice("y Y yes Yes YES true True TRUE on On ON", text, true))
+        return (struct yaml_value){.kind = YAML_VALUE_BOOL, .boolean = true};
+    if (yaml_value_is_choice("n N no No NO false False FALSE off Off OFF", text, true))
+        return (struct yaml_value){.kind = YAML_VALUE_BOOL, .boolean = false};
     return parse_number(text);
 }
 
 bool yaml_value_parse_bool(const char *text, bool *ret_value)
 {
-    static const char *const true_names[] = {"1", "t", "T", "true", "TRUE", "True", NULL};
-    static const char *const false_names[] = {"0", "f", "F", "false", "FALSE", "False", NULL};
-
-    *ret_value = is_one_of(text, true_names);
-    return *ret_value || is_one_of(text, false_names);
+    *ret_value = yaml_value_is_choice("1 t T true TRUE True", text, true);
+    return *ret_value || yaml_value_is_choice("0 f F false FALSE False", text, true);
 }
 
 /*

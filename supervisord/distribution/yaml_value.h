@@ -41,4 +41,7 @@ bool yaml_value_parse_duration(const char *text, int64_t *ret_ns);
  */
 bool yaml_value_parse_bool(const char *text, bool *ret_value);
 
+/* Whether `text` is one of the space-separated `choices`. */
+bool yaml_value_is_choice(const char *choices, const char *text, bool is_case_sensitive);
+
 #endif
