@@ -143,7 +143,7 @@ static int check_no_file_vanished(const struct agreement *agreement, struct err 
         return 0;
     const char *path = bundle_diff_find_vanished_file(&local, &current);
     return path ? err_set(err, ENOENT,
-                          "%.120s is in the current bundle but missing on this node: copy it from "
+                          "%s is in the current bundle but missing on this node: copy it from "
                           "another node, or remove it from the configuration",
                           path)
                 : 0;

@@ -367,7 +367,7 @@ static void validate_ciphers(struct registry_validator *validator)
         if (versions != 0)
             registry_validator_reject(
                 validator, versions, cipher,
-                "http.tls.ciphersuites: \"%.64s\" is not a supported cipher suite", cipher->text);
+                "http.tls.ciphersuites: \"%s\" is not a supported cipher suite", cipher->text);
     }
 }
 

@@ -56,8 +56,7 @@ static void add_referenced_file(struct extractor *extractor, const struct yaml_t
     if (!node || node->text[0] == '\0' || node->env_variable_name)
         return;
     if (node->text[0] != '/')
-        reject_config(extractor, node, "%s: is \"%.64s\", must be an absolute path", name,
-                      node->text);
+        reject_config(extractor, node, "%s: is \"%s\", must be an absolute path", name, node->text);
     else if (strlen(node->text) >= REGISTRY_PATH_BYTES ||
              !string_list_add(info->referenced_files, &info->referenced_files_bytes,
                               sizeof(info->referenced_files), node->text))
@@ -177,8 +176,8 @@ static void extract_listen_address(struct extractor *extractor)
         reject_config(extractor, node,
                       "http.addr: is missing, must be host:port, such as \":5000\"");
     else if ((info->port = parse_listen_address(node->text, info->host)) == 0)
-        reject_config(extractor, node,
-                      "http.addr: is \"%.63s\", must be host:port, such as \":5000\"", node->text);
+        reject_config(extractor, node, "http.addr: is \"%s\", must be host:port, such as \":5000\"",
+                      node->text);
     else
         format_listen_address(info->listen_address, info->host, info->port);
     add_endpoint(extractor, node, REGISTRY_ENDPOINT_LISTEN);
@@ -198,7 +197,7 @@ static void extract_debug_addr(struct extractor *extractor)
         format_listen_address(info->debug_address, host, info->debug_port);
     else if (!strrchr(node->text, ':') || strcmp(strrchr(node->text, ':'), ":0") != 0)
         reject_config(extractor, node,
-                      "http.debug.addr: is \"%.63s\", must be host:port, such as \":5001\"",
+                      "http.debug.addr: is \"%s\", must be host:port, such as \":5001\"",
                       node->text);
 }
 
@@ -397,7 +396,7 @@ static void extract_storage(struct extractor *extractor)
     const char *driver = registry_section_get_storage_driver(&extractor->validator, &options);
     struct registry_config_info *info = &extractor->info;
 
-    snprintf(info->storage_driver, sizeof(info->storage_driver), "%s", driver);
+    strbuf_format_message(info->storage_driver, sizeof(info->storage_driver), "%s", driver);
     info->readonly = registry_option_get_bool(
         yaml_tree_find(yaml_tree_find(storage, "maintenance"), "readonly"), "enabled", false);
     info->s3_tls_verify = !registry_option_get_bool(options, "skipverify", false);
@@ -504,7 +503,8 @@ static void extract_auth(struct extractor *extractor)
     const char *name = registry_section_get_auth_backend(&extractor->validator, &options);
     char path[REGISTRY_VALIDATOR_PATH_BYTES];
 
-    snprintf(extractor->info.auth_backend, sizeof(extractor->info.auth_backend), "%s", name);
+    strbuf_format_message(extractor->info.auth_backend, sizeof(extractor->info.auth_backend), "%s",
+                          name);
     for (size_t i = 0; i < ARRAY_SIZE(file_option_names); i++) {
         strbuf_format_message(path, sizeof(path), "auth.%s.%s", name, file_option_names[i]);
         add_referenced_file(extractor, yaml_tree_find(options, file_option_names[i]), path);

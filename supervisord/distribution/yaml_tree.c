@@ -188,11 +188,10 @@ static int handle_alias(struct builder *builder, const char *name)
     while (anchor && strcmp(anchor->name, name) != 0)
         anchor = anchor->next;
     if (!anchor)
-        return fail_at_line(builder, "alias *%.32s: no anchor &%.32s is defined before it", name,
-                            name);
+        return fail_at_line(builder, "alias *%s: no anchor &%s is defined before it", name, name);
     if (anchor->node->subtree_height == 0)
-        return fail_at_line(builder,
-                            "alias *%.32s: refers to a value that contains the alias itself", name);
+        return fail_at_line(builder, "alias *%s: refers to a value that contains the alias itself",
+                            name);
     return attach_node(builder, anchor->node);
 }
 

@@ -60,7 +60,7 @@ static int check_listener(const struct edit *edit, const struct registry_config_
             : registry_endpoint_is_loopback(info->host))
         return err_set(
             err, EPERM,
-            "clients cannot reach http.addr %.60s through the VIP: write \":%u\"" FORCE_HINT,
+            "clients cannot reach http.addr %s through the VIP: write \":%u\"" FORCE_HINT,
             info->listen_address, info->port);
     return check_firewalls(edit->settings, open_port, info->port, err);
 }
@@ -78,8 +78,7 @@ static int check_registry(const struct edit *edit, const struct registry_params 
         (has_old ? !old.is_open
                  : admin_daemon_is_true(edit->settings, "bundle admin closed %s", params->name))) {
         if (info.has_ignored_login)
-            return err_set(err, EPERM, "%.100s " REGISTRY_YAML_IGNORED_LOGIN_TEXT,
-                           params->config_path);
+            return err_set(err, EPERM, "%s " REGISTRY_YAML_IGNORED_LOGIN_TEXT, params->config_path);
         fprintf(stderr,
                 "Warning: %s turns the login off, so anyone can pull, push and delete images\n",
                 params->config_path);

@@ -72,7 +72,7 @@ int admin_ca_add_name(struct admin_ca_names *names, const char *name, struct err
             canonical[i] = (char)tolower((unsigned char)name[i]);
         if (!is_dns_name(canonical))
             return err_set(err, EINVAL,
-                           "\"%.80s\" is not a DNS name such as registry.example.org (no scheme or "
+                           "\"%s\" is not a DNS name such as registry.example.org (no scheme or "
                            "port; international names in their xn-- form)",
                            name);
     }
@@ -85,7 +85,7 @@ int admin_ca_add_name(struct admin_ca_names *names, const char *name, struct err
     return 0;
 }
 
-/* Stores "" for other kinds of names. */
+/* Stores "" for other kinds of names, and for one that is too long. */
 static void format_general_name(const GENERAL_NAME *name, bool with_addresses,
                                 char text[ADMIN_CA_NAME_BYTES])
 {
@@ -97,7 +97,8 @@ static void format_general_name(const GENERAL_NAME *name, bool with_addresses,
         return;
     const int length = ASN1_STRING_length(value);
     if (type == GEN_DNS) {
-        snprintf(text, ADMIN_CA_NAME_BYTES, "%.*s", length, ASN1_STRING_get0_data(value));
+        if (length < ADMIN_CA_NAME_BYTES)
+            snprintf(text, ADMIN_CA_NAME_BYTES, "%.*s", length, ASN1_STRING_get0_data(value));
     } else if (length == ADDRESS_IPV4_BYTES || length == ADDRESS_IPV6_BYTES) {
         const struct address address = address_from_bytes(
             length == ADDRESS_IPV4_BYTES ? AF_INET : AF_INET6, ASN1_STRING_get0_data(value));

@@ -210,7 +210,7 @@ int admin_certificate_set(struct admin_target *target,
     if (options->dns_name_count == 0 && !options->renews_early)
         return 0;
     return err_set(err, EPERM,
-                   "regha's CA did not issue %.80s; replace it with `reghactl certificate install "
+                   "regha's CA did not issue %s; replace it with `reghactl certificate install "
                    "CERT KEY` or `reghactl certificate install --own-ca`",
                    target->info.certificate_path);
 }

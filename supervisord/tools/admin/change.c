@@ -221,7 +221,7 @@ static int check_paths(const struct admin_change *change, const struct settings 
             !admin_snapshot_has_file(&change->base, file))
             return err_set(
                 err, EPERM,
-                "%.120s cannot be shared: it is in local_files, or is outside " ADMIN_REGHA_DIR
+                "%s cannot be shared: it is in local_files, or is outside " ADMIN_REGHA_DIR
                 " and the directory of the registry's configuration",
                 file->path);
     return 0;

@@ -161,7 +161,7 @@ int admin_htpasswd_set_rights(char **text, const char *name, const struct htpass
     struct htpasswd_entry user;
 
     if (!htpasswd_find(*text, name, &user))
-        return err_set(err, ENOENT, "there is no user %.64s", name);
+        return err_set(err, ENOENT, "there is no user %s", name);
     if (user.rights.role == rights->role &&
         user.rights.patterns_length == rights->patterns_length &&
         memcmp(user.rights.patterns, rights->patterns, rights->patterns_length) == 0)
@@ -179,7 +179,7 @@ int admin_htpasswd_validate_pattern(const char *pattern, struct err *err)
         ascii_is_alnum_or(pattern[0], "*") && ascii_is_alnum_or(pattern[length - 1], "*"))
         return 0;
     return err_set(err, EINVAL,
-                   "\"%.64s\" is not a repository such as team/app or a pattern such as 'team/*'; "
+                   "\"%s\" is not a repository such as team/app or a pattern such as 'team/*'; "
                    "omit the host and the tag, and repeat --repository for several",
                    pattern);
 }
@@ -221,9 +221,10 @@ int admin_htpasswd_set_probe_user(char **text, char **credential, struct err *er
     if (!*credential && generate_credential(credential, err) < 0)
         return -ENOMEM;
     const char *colon = strchr(*credential, ':');
-    if (!colon || colon == *credential)
+    if (!colon || colon == *credential ||
+        strbuf_format_exact(name, sizeof(name), "%.*s", (int)(colon - *credential), *credential) <
+            0)
         return err_set(err, EINVAL, "the probes' credential is not of the form user:password");
-    snprintf(name, sizeof(name), "%.*s", (int)(colon - *credential), *credential);
     const bool is_own_user = strcmp(name, HTPASSWD_PROBE_USER) == 0;
     if (!is_own_user && admin_htpasswd_has_user(*text, name))
         return 0;

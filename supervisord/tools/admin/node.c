@@ -307,7 +307,7 @@ static int take_address(struct node_change *change, const char *text, struct err
     struct address address;
 
     if (strchr(text, '/') || address_parse(text, &address) < 0)
-        return err_set(err, EINVAL, "\"%.60s\" is not an IP address", text);
+        return err_set(err, EINVAL, "\"%s\" is not an IP address", text);
     address_format_host(&address, change->address);
     for (const struct settings_node *node = settings->nodes;
          node < settings->nodes + settings->node_count; node++) {
@@ -355,8 +355,7 @@ static int replace_node(struct node_change *change, const char *address, struct 
     const int node = settings_find_node(change->settings, change->name);
 
     if (node == SETTINGS_NO_NODE)
-        return err_set(err, ENOENT, "there is no node %.60s; use `reghactl node add`",
-                       change->name);
+        return err_set(err, ENOENT, "there is no node %s; use `reghactl node add`", change->name);
     int r = mark_leaving(change, node, err);
     if (r == 0 && address)
         r = take_address(change, address, err);

@@ -301,9 +301,8 @@ int admin_pem_read_pair(const char *certificate_path, const char *key_path,
     if (!objects.key)
         return err_set(err, EINVAL, "%s contains no private key", key_path);
     if (!move_leaf_to_front(&objects))
-        return err_set(err, EINVAL,
-                       "the private key in %.90s does not match a certificate in %.90s", key_path,
-                       certificate_path);
+        return err_set(err, EINVAL, "the private key in %s does not match a certificate in %s",
+                       key_path, certificate_path);
     sort_issuers(&objects);
     return admin_pem_encode_pair(&objects, ret_pair, err);
 }

@@ -64,7 +64,7 @@ int admin_target_open(struct admin_change *change, const char *name, struct admi
             return parse_config(target, err);
     }
     if (name)
-        return err_set(err, ENOENT, "regha.conf has no registry \"%.64s\"", name);
+        return err_set(err, ENOENT, "regha.conf has no registry \"%s\"", name);
     return err_set(err, ENOENT, "regha.conf has no registry");
 }
 

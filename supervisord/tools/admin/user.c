@@ -37,8 +37,7 @@ static int refuse_probe_user(const struct admin_login *login, const char *name, 
 {
     if (!is_probe_user(login, name, strlen(name)))
         return 0;
-    return err_set(err, EPERM, "regha's probes log in as %.64s; see %.120s", name,
-                   login->credential_path);
+    return err_set(err, EPERM, "regha's probes log in as %s; see %s", name, login->credential_path);
 }
 
 /*
@@ -343,7 +342,7 @@ static int take_rights(int *argc, char **argv, struct user_arguments *user, stru
                                             patterns.length};
     return user->rights.role < HTPASSWD_ROLE_COUNT
                ? 0
-               : err_set(err, EINVAL, "the role \"%.32s\" is not pull, push or admin", role);
+               : err_set(err, EINVAL, "the role \"%s\" is not pull, push or admin", role);
 }
 
 static int take_realm(int *argc, char **argv, struct admin_roles_realm *realm, struct err *err)

@@ -38,7 +38,7 @@ int admin_session_check_socket(struct err *err)
         return 0;
     return err_set(
         err, EPERM,
-        "this command uses the files in /etc, and %.100s is not the control socket of their reghad",
+        "this command uses the files in /etc, and %s is not the control socket of their reghad",
         given);
 }
 

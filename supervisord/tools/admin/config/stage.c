@@ -277,7 +277,7 @@ static int check_tls_pair(const struct admin_snapshot *snapshot,
     const struct admin_file *key = admin_snapshot_find(snapshot, info->key_path);
     const char *problem =
         certificate && key ? certificate_find_pair_problem(certificate->data, key->data) : NULL;
-    return problem ? err_set(err, EINVAL, "the registry cannot start with %.70s and %.70s: %s",
+    return problem ? err_set(err, EINVAL, "the registry cannot start with %s and %s: %s",
                              certificate->path, key->path, problem)
                    : 0;
 }

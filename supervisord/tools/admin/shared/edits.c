@@ -113,7 +113,7 @@ static int refuse_renewed_files(const struct admin_snapshot *files, struct err *
              (strcmp(target, file->path) != 0 && fnmatch("*/archive/*[0-9].pem", target, 0) == 0)))
             return err_set(
                 err, EPERM,
-                "a copy of %.90s would miss certbot's renewals; run reghactl certificate install with the "
+                "a copy of %s would miss certbot's renewals; run reghactl certificate install with the "
                 "files, also as a deploy hook, or list them in local_files",
                 file->path);
     }
@@ -276,7 +276,7 @@ int admin_edits_check_owners(struct admin_snapshot *files, const struct admin_sn
         if (strcmp(file->user, PROCESS_REGHAD_USER) == 0)
             return err_set(
                 err, EPERM,
-                "%.100s has changed, and user " PROCESS_REGHAD_USER
+                "%s has changed, and user " PROCESS_REGHAD_USER
                 " can write it; if the edit is yours, run chown root on the file, otherwise run "
                 "reghactl apply --discard",
                 file->path);
@@ -365,7 +365,7 @@ int admin_edits_check_undo(const struct admin_snapshot *files, const struct admi
         bundle_diff_write_lines(file->former_text, file->data,
                                 strcmp(file->path, ADMIN_REGHA_CONF) == 0, out);
         r = err_set(err, EPERM,
-                    "%.120s would undo a change made on %.32s; use --force if that is intended",
+                    "%s would undo a change made on %s; use --force if that is intended",
                     file->path, file->changed_by);
     }
     return r;

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/strbuf.h"
 #include "supervisord/settings/managed_store.h"
 
 #define BYTES_PER_MIB (1024 * 1024)
@@ -21,7 +22,7 @@ choose(struct admin_layout_step *step, enum admin_layout_action action, const ch
 
     step->action = action;
     va_start(args, format);
-    vsnprintf(step->reason.text, sizeof(step->reason.text), format, args);
+    strbuf_vformat_message(step->reason.text, sizeof(step->reason.text), format, args);
     va_end(args);
     return true;
 }

@@ -114,8 +114,10 @@ static bool read_host(const char *address, char host[ADMIN_LAYOUT_NAME_BYTES])
 
     if (string_has_prefix(start, "::ffff:") && strchr(start, '.'))
         start += strlen("::ffff:");
-    if (port && port - has_brackets > start)
-        snprintf(text, sizeof(text), "%.*s", (int)(port - has_brackets - start), start);
+    if (port && port - has_brackets > start &&
+        strbuf_format_exact(text, sizeof(text), "%.*s", (int)(port - has_brackets - start), start) <
+            0)
+        return false;
     return copy_name(text, host);
 }
 
