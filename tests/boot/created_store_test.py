@@ -130,14 +130,14 @@ def test_settings_are_those_for_an_existing_garage(cluster):
 
 
 def push_until_the_power_fails(cluster, repository):
-    """Returns the images that were acknowledged before the first disk stopped."""
-    acknowledged, is_cut = [], threading.Event()
+    """Returns the images that were acknowledged before the first disk stopped, and the other ones."""
+    acknowledged, interrupted, is_cut = [], [], threading.Event()
 
     def push(client):
         for number in itertools.takewhile(lambda _: not is_cut.is_set(), itertools.count()):
             image = (f"{repository}/client{client}", f"v{number}")
-            if succeeds(cluster.push, *image) and not is_cut.is_set():
-                acknowledged.append(image)
+            is_acknowledged = succeeds(cluster.push, *image) and not is_cut.is_set()
+            (acknowledged if is_acknowledged else interrupted).append(image)
 
     pushers = [threading.Thread(target=push, args=(client,), daemon=True) for client in range(3)]
     for pusher in pushers:
@@ -151,15 +151,20 @@ def push_until_the_power_fails(cluster, repository):
     cluster.on_all(lambda node: node.cut_power())
     for pusher in pushers:
         pusher.join()
-    return acknowledged
+    return acknowledged, interrupted
 
 
 @pytest.mark.default_repeat(3)
 def test_power_failures_lose_no_acknowledged_push(cluster, repeat):
     images = []
     for number in range(repeat):
-        images += push_until_the_power_fails(cluster, f"power{number}")
+        acknowledged, interrupted = push_until_the_power_fails(cluster, f"power{number}")
+        images += acknowledged
         cluster.on_all(lambda node: node.power_on())
+        # A push that stopped between a tag's two links leaves a tag that `verify` lists.
+        cluster.wait_healthy()
+        for image in interrupted:
+            wait_for(f"a push of {image}", lambda image=image: succeeds(cluster.push, *image), 90, 0.5)
         follow("Recover from a full outage", cluster.nodes["n2"])
         check_images(cluster, images)
     return f"{repeat} power failures, all {len(images)} acknowledged images pull whole"
