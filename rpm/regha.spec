@@ -24,7 +24,6 @@ BuildRequires:  pkgconfig(libcurl) >= 7.74
 BuildRequires:  pkgconfig(libmicrohttpd)
 BuildRequires:  pkgconfig(libnftables)
 BuildRequires:  pkgconfig(libnl-3.0)
-BuildRequires:  pkgconfig(libmd)
 BuildRequires:  pkgconfig(libsodium)
 BuildRequires:  pkgconfig(libcrypto)
 BuildRequires:  pkgconfig(libxcrypt)

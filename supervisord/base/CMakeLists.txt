@@ -12,7 +12,8 @@ target_link_libraries(base PUBLIC supervisord_base_pure strict
   PRIVATE ${EV_LIBRARY} PkgConfig::CAPNG PkgConfig::SODIUM PkgConfig::SYSTEMD)
 # Separate, so that only the programs that send S3 requests link libcurl.
 add_library(s3 STATIC net/s3.c)
-target_link_libraries(s3 PUBLIC base PkgConfig::CURL PRIVATE PkgConfig::MD PkgConfig::SODIUM)
+target_link_libraries(s3 PUBLIC base PkgConfig::CURL PRIVATE PkgConfig::CRYPTO PkgConfig::SODIUM)
+target_compile_definitions(s3 PRIVATE OPENSSL_API_COMPAT=0x10100000L) # MD5() is deprecated in 3.0.
 # Separate, so that only the programs that read certificates link libcrypto.
 add_library(certificate STATIC net/certificate.c)
 target_link_libraries(certificate PUBLIC base PRIVATE PkgConfig::CRYPTO)

@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <ctype.h>
 #include <errno.h>
-#include <md5.h>
+#include <openssl/md5.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
@@ -237,11 +237,9 @@ static void add_write_headers(struct message *message)
     const char *const body = message->request->body ? message->request->body : "";
     struct fields *const headers = &message->headers;
     uint8_t md5[MD5_DIGEST_LENGTH];
-    MD5_CTX context;
 
-    MD5Init(&context);
-    MD5Update(&context, (const uint8_t *)body, strlen(body));
-    MD5Final(md5, &context);
+    /* This is only a checksum. EVP_Digest() would refuse MD5 in FIPS mode. */
+    MD5((const uint8_t *)body, strlen(body), md5);
     md5[0] ^= message->request->is_dry_run_write;
     sodium_bin2base64(message->content_md5, sizeof(message->content_md5), md5, sizeof(md5),
                       sodium_base64_VARIANT_ORIGINAL);
