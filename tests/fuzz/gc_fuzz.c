@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/net/s3_response.h"
 #include "supervisord/tools/gc/mark.h"
 #include "supervisord/tools/gc/recovery.h"
 #include "supervisord/tools/gc/retention.h"
@@ -145,6 +146,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
     gc_retention_parse_file(&(struct gc_retention){.mark = &mark}, raw, length);
     gc_untagged_parse_timestamps(&mark, raw, length);
     check_tag_record(&mark, raw, length);
+    (void)s3_response_has_code(text, s3_response_get_code(text).text);
     (void)gc_keep_file_parse(&mark, text, strlen(text));
     (void)wire_decode(&gc_message_storage_problem_layout, bytes, length, &offender,
                       sizeof(offender));

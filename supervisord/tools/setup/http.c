@@ -234,14 +234,6 @@ static int perform_request(const struct request *request, struct reply *ret_repl
     }
 }
 
-static bool has_s3_error_code(const struct reply *reply, const char *code)
-{
-    const char *code_element = strstr(reply->body, "<Code>");
-
-    return code_element && strncmp(code_element + 6, code, strlen(code)) == 0 &&
-           code_element[6 + strlen(code)] == '<';
-}
-
 /* Sets `err` to the reason why a signed request was refused. */
 static int set_s3_error(const struct request *request, const struct reply *reply, struct err *err)
 {
@@ -251,11 +243,12 @@ static int set_s3_error(const struct request *request, const struct reply *reply
         return err_set(err, EDQUOT, "the quota of the bucket %s is reached; raise it or free space",
                        answers->bucket);
     /* Garage returns AccessDenied for the next three, so only its message shows the cause. */
-    if (has_s3_error_code(reply, "SignatureDoesNotMatch") ||
+    if (s3_response_has_code(reply->body, "SignatureDoesNotMatch") ||
         strstr(reply->body, "Invalid signature"))
         return err_set(err, EACCES, "the secret key is wrong for access key %s",
                        answers->access_key);
-    if (has_s3_error_code(reply, "InvalidAccessKeyId") || strstr(reply->body, "No such key:"))
+    if (s3_response_has_code(reply->body, "InvalidAccessKeyId") ||
+        strstr(reply->body, "No such key:"))
         return err_set(err, EACCES, "the storage at %s has no access key %s", answers->minio_url,
                        answers->access_key);
     if (strstr(reply->body, "not allowed to create buckets"))
@@ -263,15 +256,15 @@ static int set_s3_error(const struct request *request, const struct reply *reply
             err, EACCES,
             "access key %.64s may not create the bucket %s; create it and allow the key to read and write",
             answers->access_key, answers->bucket);
-    if (has_s3_error_code(reply, "AccessDenied"))
+    if (s3_response_has_code(reply->body, "AccessDenied"))
         return err_set(
             err, EACCES,
             "access key %s is denied %s %s; it needs read and write access to the bucket",
             answers->access_key, request->method, request->path);
-    if (has_s3_error_code(reply, "RequestTimeTooSkewed"))
+    if (s3_response_has_code(reply->body, "RequestTimeTooSkewed"))
         return err_set(err, EACCES,
                        "the clocks of this host and the storage differ by more than 15 minutes");
-    if (has_s3_error_code(reply, "AuthorizationHeaderMalformed"))
+    if (s3_response_has_code(reply->body, "AuthorizationHeaderMalformed"))
         return err_set(err, EACCES, "the storage's region is not %s; use --region",
                        answers->region);
     if (reply->status == 503)
@@ -333,7 +326,7 @@ int setup_http_check_bucket_access(const struct setup_answers *answers, struct e
     const int r = perform_request(&request, &reply, err);
     if (r < 0)
         return r;
-    if (reply.status == 200 || has_s3_error_code(&reply, "NoSuchBucket"))
+    if (reply.status == 200 || s3_response_has_code(reply.body, "NoSuchBucket"))
         return reply.status == 200;
     return set_s3_error(&request, &reply, err);
 }
@@ -356,11 +349,11 @@ int setup_http_create_bucket(const struct setup_answers *answers, struct err *er
     int r = perform_request(&request, &reply, err);
     /* A proxy may hide Amazon's name, and other stores have the same rule. */
     if (r == 0 && !put_bucket.body &&
-        has_s3_error_code(&reply, "IllegalLocationConstraintException")) {
+        s3_response_has_code(reply.body, "IllegalLocationConstraintException")) {
         put_bucket.body = location;
         r = perform_request(&request, &reply, err);
     }
-    if (r < 0 || reply.status == 200 || has_s3_error_code(&reply, "BucketAlreadyOwnedByYou"))
+    if (r < 0 || reply.status == 200 || s3_response_has_code(reply.body, "BucketAlreadyOwnedByYou"))
         return r;
     return set_s3_error(&request, &reply, err);
 }

@@ -34,6 +34,22 @@ static void test_recognizes_the_limits_of_each_store(void **state)
         assert_int_equal(s3_response_get_limit(rows[i].status, rows[i].body), rows[i].limit);
 }
 
+static void test_reads_only_the_first_error_code(void **state)
+{
+    const char body[] = "<Error><Code>NoSuchKey</Code><Code>SlowDown</Code></Error>";
+    const char long_body[] = "<Code>AnErrorCodeThatIsMuchLongerThanAnyThatS3Defines</Code>";
+
+    (void)state;
+    assert_string_equal(s3_response_get_code(body).text, "NoSuchKey");
+    assert_string_equal(s3_response_get_code("<code>html</code>").text, "");
+    assert_string_equal(s3_response_get_code(long_body).text,
+                        "AnErrorCodeThatIsMuchLongerThanAnyThatS");
+    assert_true(s3_response_has_code(body, "NoSuchKey"));
+    assert_false(s3_response_has_code(body, "NoSuch"));
+    assert_false(s3_response_has_code(body, "SlowDown"));
+    assert_false(s3_response_has_code("<Code>NoSuchKey", "NoSuchKey"));
+}
+
 static void test_delay_doubles_up_to_a_limit_and_has_jitter(void **state)
 {
     (void)state;
@@ -56,6 +72,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_recognizes_the_limits_of_each_store),
+        cmocka_unit_test(test_reads_only_the_first_error_code),
         cmocka_unit_test(test_delay_doubles_up_to_a_limit_and_has_jitter),
         cmocka_unit_test(test_delay_is_never_shorter_than_retry_after)};
 

@@ -109,8 +109,8 @@ static int copy_in_parts(struct gc_http_client *http, struct gc_http_request req
 /* Amazon S3 and Ceph limit a single copy to 5 GiB. Without a limit, one copy is much cheaper. */
 static bool is_rejected_as_too_large(const struct gc_http_response *response)
 {
-    return response->status == 400 && (strstr(response->body, "<Code>EntityTooLarge<") ||
-                                       strstr(response->body, "<Code>InvalidRequest<"));
+    return response->status == 400 && (s3_response_has_code(response->body, "EntityTooLarge") ||
+                                       s3_response_has_code(response->body, "InvalidRequest"));
 }
 
 int gc_copy_object(struct gc_http_client *http, const char *source_key, const char *target_key,

@@ -85,8 +85,6 @@ static int set_request_options(struct gc_http_client *http, const struct gc_http
     const int r = s3_prepare_request(http->curl, http->config, &s3, &http->headers, store->err);
     if (request->is_unsigned)
         curl_easy_setopt(http->curl, CURLOPT_HTTPHEADER, NULL);
-    if (strcmp(s3.method, "HEAD") == 0)
-        curl_easy_setopt(http->curl, CURLOPT_NOBODY, 1L);
     return r;
 }
 
@@ -297,7 +295,7 @@ bool gc_http_try_delete(struct gc_http_client *http, const char *key, const char
 
 bool gc_http_is_not_found(const struct gc_http_client *http)
 {
-    return http->response.status == 404 && strstr(http->response.body, "<Code>NoSuchKey</Code>");
+    return http->response.status == 404 && s3_response_has_code(http->response.body, "NoSuchKey");
 }
 
 int gc_http_set_error(const struct gc_http_client *http, const char *key, const char *action)
@@ -312,19 +310,16 @@ int gc_http_set_error(const struct gc_http_client *http, const char *key, const 
         [S3_RESPONSE_THROTTLED] = {EAGAIN, "; the storage is throttling: lower gc.rate"},
     };
     const struct gc_http_response *response = &http->response;
-    const char *error_code_element = strstr(response->body, "<Code>");
-    char code[40] = "";
+    const struct s3_response_code code = s3_response_get_code(response->body);
 
     if (response->status == 0)
         return err_set(
             http->store->err, response->curl_result == CURLE_OPERATION_TIMEDOUT ? ETIME : EIO,
             "%.160s cannot be %s: %s", key, action, curl_easy_strerror(response->curl_result));
     /* Report only the S3 error code, because the error message may contain the access key. */
-    if (error_code_element)
-        (void)sscanf(error_code_element, "<Code>%39[A-Za-z]", code);
     return err_set(http->store->err, limits[response->limit].error,
                    "%.140s cannot be %s: status %ld%s%s%s", key, action, response->status,
-                   code[0] ? " " : "", code, limits[response->limit].explanation);
+                   code.text[0] ? " " : "", code.text, limits[response->limit].explanation);
 }
 
 void gc_http_fini(struct gc_http_client *http)
