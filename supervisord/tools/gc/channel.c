@@ -7,6 +7,8 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "base/strbuf.h"
+
 /* How long to wait for reghad, in addition to the time that reghad waits for the nodes. */
 #define REGHAD_REPLY_TIMEOUT_NS     (10 * NS_PER_S)
 #define PROGRESS_REPORT_INTERVAL_NS (250 * NS_PER_MS)
@@ -71,6 +73,18 @@ int gc_channel_send_problem(void *owner, const struct gc_storage_problem *proble
                            gc_run->err);
 }
 
+int gc_channel_send_warning(struct gc_run *gc_run, const char *remedy, const char *format, ...)
+{
+    struct gc_storage_problem problem = {.repository = ""};
+    va_list arguments;
+
+    va_start(arguments, format);
+    strbuf_vformat_message(problem.description, sizeof(problem.description), format, arguments);
+    va_end(arguments);
+    strbuf_format_message(problem.remedy, sizeof(problem.remedy), "%s", remedy);
+    return gc_channel_send_problem(gc_run, &problem);
+}
+
 int gc_channel_send_removal(const struct gc_run *gc_run, const char *key,
                             const struct gc_blob *blob, const char *reason)
 {
@@ -79,12 +93,12 @@ int gc_channel_send_removal(const struct gc_run *gc_run, const char *key,
     struct gc_removal removal = {.repository = ""};
 
     if (parsed.repo_prefix_length > start)
-        snprintf(removal.repository, sizeof(removal.repository), "%.*s",
-                 (int)(parsed.repo_prefix_length - 1 - start), key + start);
-    snprintf(removal.tag, sizeof(removal.tag), "%.*s", (int)parsed.tag_length,
-             key + parsed.tag_offset);
-    snprintf(removal.digest, sizeof(removal.digest), "%.144s", blob ? blob->digest : "");
-    snprintf(removal.reason, sizeof(removal.reason), "%s", reason);
+        strbuf_format_message(removal.repository, sizeof(removal.repository), "%.*s",
+                              (int)(parsed.repo_prefix_length - 1 - start), key + start);
+    strbuf_format_message(removal.tag, sizeof(removal.tag), "%.*s", (int)parsed.tag_length,
+                          key + parsed.tag_offset);
+    strbuf_format_message(removal.digest, sizeof(removal.digest), "%s", blob ? blob->digest : "");
+    strbuf_format_message(removal.reason, sizeof(removal.reason), "%s", reason);
     gc_removal_log_add(&gc_run->removal_log, gc_run->start_ns, &removal);
     return gc_channel_send(gc_run->socket, &gc_message_removal_layout, &removal, gc_run->err);
 }

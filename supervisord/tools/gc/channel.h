@@ -18,6 +18,9 @@ int gc_channel_send_progress(struct gc_run *gc_run);
 /* A gc_problem_callback whose `owner` is the struct gc_run. */
 int gc_channel_send_problem(void *owner, const struct gc_storage_problem *problem);
 
+/* Sends a problem that concerns no particular repository. */
+__attribute__((format(printf, 3, 4))) int
+gc_channel_send_warning(struct gc_run *gc_run, const char *remedy, const char *format, ...);
 /* Announces a removal. `key` is a path in the repository or tag, or "". `blob` may be NULL. */
 int gc_channel_send_removal(const struct gc_run *gc_run, const char *key,
                             const struct gc_blob *blob, const char *reason);

@@ -26,7 +26,7 @@ static int expire_matching_tags(struct gc_run *gc_run, struct gc_repository *rep
     }
     if (repository->allows_release)
         return 0;
-    return err_set(gc_run->err, ENOENT, "%.80s:%.64s matches no tag%s", repository->name, pattern,
+    return err_set(gc_run->err, ENOENT, "%s:%s matches no tag%s", repository->name, pattern,
                    gc_run->report->tags_in_grace_period > 0
                        ? " that is older than gc.grace; add --grace 1s while no push is running"
                        : "");
@@ -42,7 +42,7 @@ int gc_cleanup_begin_deletion(struct gc_run *gc_run)
     while (repository && strcmp(repository->name, name) != 0)
         repository = repository->next;
     if (!repository || (!repository->links && !repository->has_directories))
-        return err_set(gc_run->err, ENOENT, "there is no repository %.200s", name);
+        return err_set(gc_run->err, ENOENT, "there is no repository %s", name);
     if (colon)
         return expire_matching_tags(gc_run, repository, colon + 1);
     repository->is_being_deleted = repository->allows_release = true;
@@ -65,7 +65,7 @@ int gc_cleanup_check_deletion(const struct gc_run *gc_run, bool is_over)
             (repository->is_written_during_gc || is_over))
             return err_set(
                 gc_run->err, EBUSY,
-                "a client pushed to repository %.120s while it was being deleted, or pushed one "
+                "a client pushed to repository %s while it was being deleted, or pushed one "
                 "of its images, so the repository was kept",
                 repository->name);
     return 0;

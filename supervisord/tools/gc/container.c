@@ -103,7 +103,7 @@ static int add_variable(struct parser *parser, const char *value, struct err *er
             err, ENOTSUP,
             "--env %.*s is given twice, is reserved for regha, or is not a plain name of a "
             "variable",
-            (int)MIN(name_length, 64), value);
+            (int)name_length, value);
     return 0;
 }
 
@@ -116,7 +116,7 @@ static int add_volume(struct gc_container *container, const char *value, struct 
         strstr(separator, "/..") || container->volume_count == ARRAY_SIZE(container->volumes))
         return err_set(
             err, ENOTSUP,
-            "--volume %.100s is not SOURCE:TARGET with a plain target path (absolute, without . "
+            "--volume %s is not SOURCE:TARGET with a plain target path (absolute, without . "
             "or ..)",
             value);
     container->volumes[container->volume_count++] = value;
@@ -141,7 +141,7 @@ static int parse_option(struct parser *parser, struct err *err)
 
     if (!option || (value && !option->has_value))
         return err_set(err, ENOTSUP, "the effect of %.*s on the storage is unknown",
-                       (int)MIN(name_length, 64), argument);
+                       (int)name_length, argument);
     parser->effects |= 1U << option->effect;
     if (!option->has_value)
         return 0;
@@ -266,7 +266,7 @@ int gc_container_check_resolver(const struct gc_container *container, struct err
                 !is_same_path(volume.source, volume.target))
                 return err_set(
                     err, ENOTSUP,
-                    "--volume %.80s replaces %s, so host names might resolve differently in the "
+                    "--volume %s replaces %s, so host names might resolve differently in the "
                     "container",
                     container->volumes[i], paths[j]);
     }
@@ -280,10 +280,10 @@ int gc_container_check_path(const struct gc_container *container, const char *pa
     bool is_mounted = false;
 
     if (!realpath(path, resolved))
-        return err_set(err, ENOTSUP, "%.120s: %s", path, strerror(errno));
+        return err_set(err, ENOTSUP, "%s: %s", path, strerror(errno));
     /* A symbolic link can lead to another place inside the container. */
     if (!is_same_path(wanted, make_path_span(resolved, strlen(resolved))))
-        return err_set(err, ENOTSUP, "%.120s is relative or contains a symbolic link", path);
+        return err_set(err, ENOTSUP, "%s is relative or contains a symbolic link", path);
     for (size_t i = 0; i < container->volume_count; i++) {
         const struct volume volume = split_volume(container->volumes[i]);
         /* The option O keeps the container's writes in an overlay. */
@@ -292,12 +292,11 @@ int gc_container_check_path(const struct gc_container *container, const char *pa
         if (!is_same_or_below(wanted, volume.target) && !is_same_or_below(volume.target, wanted))
             continue;
         if (!is_same_path(volume.source, volume.target) || is_overlay)
-            return err_set(err, ENOTSUP, "--volume %.80s mounts different files at %.80s",
+            return err_set(err, ENOTSUP, "--volume %s mounts different files at %s",
                            container->volumes[i], path);
         is_mounted |= is_same_or_below(wanted, volume.target);
     }
-    return is_mounted
-               ? 0
-               : err_set(err, ENOTSUP,
-                         "no --volume mounts %.120s at the same path in the container", path);
+    return is_mounted ? 0
+                      : err_set(err, ENOTSUP,
+                                "no --volume mounts %s at the same path in the container", path);
 }

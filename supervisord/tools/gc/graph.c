@@ -6,6 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/strbuf.h"
+
 /*
  * Maximum number of blobs, links and unsafe objects in the in-memory graph. A graph of this size
  * takes several gigabytes. The limit keeps an endless listing from exhausting the machine's memory.
@@ -29,6 +31,11 @@ static int compare_by_path(const void *a, const void *b)
 static void free_nothing(void *node)
 {
     (void)node;
+}
+
+void gc_graph_destroy_tree(void *tree)
+{
+    tdestroy(tree, free_nothing);
 }
 
 int gc_graph_fail_no_memory(const struct gc_mark_state *mark)
@@ -70,9 +77,9 @@ struct gc_tag *gc_graph_find_tag(const struct gc_mark_state *mark, const char *r
 {
     char key[GC_KEY_BYTES];
 
-    return snprintf(key, sizeof(key),
-                    GC_KEY_REPOSITORIES_DIR "%s/" GC_KEY_TAGS_DIR "%s/current/link", repository,
-                    name) < (int)sizeof(key)
+    return strbuf_format_exact(key, sizeof(key),
+                               GC_KEY_REPOSITORIES_DIR "%s/" GC_KEY_TAGS_DIR "%s/current/link",
+                               repository, name) == 0
                ? find_by_key(&mark->link_tree, key)
                : NULL;
 }
@@ -259,9 +266,9 @@ int gc_graph_copy_read_failure(const struct gc_mark_state *mark,
 
 void gc_graph_fini(struct gc_mark_state *mark)
 {
-    tdestroy(mark->blob_tree, free_nothing);
-    tdestroy(mark->link_tree, free_nothing);
-    tdestroy(mark->repository_tree, free_nothing);
-    tdestroy(mark->upload_tree, free_nothing);
+    gc_graph_destroy_tree(mark->blob_tree);
+    gc_graph_destroy_tree(mark->link_tree);
+    gc_graph_destroy_tree(mark->repository_tree);
+    gc_graph_destroy_tree(mark->upload_tree);
     arena_free(mark->arena);
 }

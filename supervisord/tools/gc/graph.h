@@ -98,6 +98,8 @@ int gc_graph_copy_read_failure(const struct gc_mark_state *mark,
 void *gc_graph_allocate(const struct gc_mark_state *mark, size_t size_bytes);
 int gc_graph_fail_no_memory(const struct gc_mark_state *mark);
 
+/* Frees a tree of tsearch(3) whose items live in the arena. */
+void gc_graph_destroy_tree(void *tree);
 void gc_graph_fini(struct gc_mark_state *mark);
 
 #endif

@@ -6,6 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/strbuf.h"
+
 #define RENEWAL_INTERVAL_NS (2 * NS_PER_S)
 #define DELETION_WINDOW_NS  (14 * NS_PER_S)
 #define SELF_KILL_DELAY_NS  (1 * NS_PER_S)
@@ -181,21 +183,20 @@ int gc_lease_run_deletions(struct gc_run *gc_run)
 
 static int fail_unknown_listing_consistency(struct err *err)
 {
-    char products[128] = "";
+    char text[ERR_TEXT_BYTES];
+    struct strbuf products = strbuf_from_buffer(text, sizeof(text));
 
     for (enum store_kind kind = 0; kind < STORE_KIND_COUNT; kind++) {
         const struct store_kind_info *info = store_kind_get(kind);
-        const size_t length = strlen(products);
 
         if (info->listing != STORE_LISTING_NOT_GUARANTEED && kind != STORE_KIND_DIRECTORY)
-            snprintf(products + length, sizeof(products) - length, "%s%s", length > 0 ? ", " : "",
-                     info->product);
+            strbuf_add_item(&products, ", ", "%s", info->product);
     }
     return err_set(err, ENOTSUP,
                    "the storage is not one of %s, so its listings may lag behind writes; if "
                    "they are strongly consistent across all endpoints, set "
                    "gc.consistent_listing = true in regha.conf; see regha-gc(8)",
-                   products);
+                   text);
 }
 
 int gc_lease_acquire_lock(struct gc_run *gc_run)

@@ -60,33 +60,28 @@ static int check_storage_is_supported(const struct registry_storage *storage,
 static int read_storage_config(const char *path, const char *const *environment, int major_version,
                                struct registry_storage *ret_storage, struct err *err)
 {
-    struct file file;
-    struct err cause_err;
-    int r = file_read(path, REGISTRY_YAML_BYTES_MAX, &file, &cause_err);
+    CLEANUP(file_free) struct file file = {.bytes = NULL};
+    int r = file_read(path, REGISTRY_YAML_BYTES_MAX, &file, err);
 
     if (r < 0)
-        return err_set(err, -r, "%.160s %.80s", path, cause_err.text);
+        return err_set(err, -r, "%s %s", path, err->text);
     const struct registry_config_source source = {file.bytes, file.length_bytes, environment,
                                                   major_version};
-    r = registry_yaml_parse_with_environment(&source, NULL, ret_storage, &cause_err);
-    file_free(&file);
-    if (r < 0)
-        return err_set(err, -r, "the registry's configuration is invalid: %.200s", cause_err.text);
-    return 0;
+    r = registry_yaml_parse_with_environment(&source, NULL, ret_storage, err);
+    return r < 0 ? err_set(err, -r, "the registry's configuration is invalid: %s", err->text) : 0;
 }
 
 static int read_container_storage_config(char **argv, struct registry_storage *ret_storage,
                                          struct err *err)
 {
     struct gc_container container;
-    struct err cause_err;
     int r = gc_container_parse((const char *const *)argv + 1, (const char *const *)environ,
-                               &container, &cause_err);
+                               &container, err);
 
     if (r == 0)
-        r = gc_container_check_resolver(&container, &cause_err);
+        r = gc_container_check_resolver(&container, err);
     if (r == 0)
-        r = gc_container_check_path(&container, container.config_path, &cause_err);
+        r = gc_container_check_path(&container, container.config_path, err);
     if (r == 0) {
         r = read_storage_config(container.config_path, container.environment.variables, 0,
                                 ret_storage, err);
@@ -94,15 +89,14 @@ static int read_container_storage_config(char **argv, struct registry_storage *r
             return r;
     }
     if (r == 0 && ret_storage->driver == REGISTRY_STORAGE_FILESYSTEM)
-        r = gc_container_check_path(&container, ret_storage->directory, &cause_err);
+        r = gc_container_check_path(&container, ret_storage->directory, err);
     if (r == 0 && ret_storage->cache == REGISTRY_STORAGE_CACHE_INMEMORY &&
         (!container.passes_cache_variable || container.sets_cache_variable))
         r = err_set(
-            &cause_err, ENOTSUP,
+            err, ENOTSUP,
             "regha cannot turn the in-memory cache off; pass --env REGISTRY_STORAGE_CACHE without a value, "
             "and set the cache only in config.yml");
-    return r < 0 ? err_set(err, -r, "the registry's podman command is not supported: %.200s",
-                           cause_err.text)
+    return r < 0 ? err_set(err, -r, "the registry's podman command is not supported: %s", err->text)
                  : 0;
 }
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/macro.h"
+#include "base/text/ascii.h"
 #include "supervisord/tools/gc/key.h"
 
 #define JSON_DEPTH_MAX        10000 /* The nesting limit of Go's encoding/json. */
@@ -110,8 +111,7 @@ static int read_escape(struct json_scanner *json_scanner)
     for (int i = 0; i < 4; i++) {
         if (!next_char_is_in(json_scanner, "0123456789abcdefABCDEF"))
             return -1;
-        const int digit = *json_scanner->cursor++;
-        code = code * 16 + (digit <= '9' ? digit - '0' : (digit | 0x20) - 'a' + 10);
+        code = code * 16 + (int)ascii_get_digit_value(*json_scanner->cursor++);
     }
     return code;
 }

@@ -10,6 +10,7 @@
 
 #include "base/integer.h"
 #include "base/macro.h"
+#include "base/strbuf.h"
 
 /*
  * A blob that may be a layer is read whole only up to this size. A larger one is read only if its
@@ -121,7 +122,7 @@ static int record_other_entry(struct gc_mark_state *mark,
     if (!repository)
         return gc_graph_fail_no_memory(mark);
     const char *path = entry->key + parsed->repo_prefix_length;
-    const bool is_upload = strncmp(path, GC_KEY_UPLOADS_DIR, strlen(GC_KEY_UPLOADS_DIR)) == 0;
+    const bool is_upload = string_has_prefix(path, GC_KEY_UPLOADS_DIR);
     const char *id_end = is_upload ? strchr(path + strlen(GC_KEY_UPLOADS_DIR), '/') : NULL;
     if (entry->is_directory) {
         repository->has_directories |= is_upload || strcmp(path, GC_KEY_LAYERS_DIR) == 0 ||
@@ -530,9 +531,8 @@ static int parse_manifest(struct manifest_context *manifest_context, const char 
 
     if (r == -ENOMEM)
         return r;
-    manifest_context->manifest->content_state = r == 0          ? GC_CONTENT_VALID_MANIFEST
-                                                : r == -ENOTSUP ? GC_CONTENT_UNKNOWN_FORMAT
-                                                                : GC_CONTENT_NOT_JSON;
+    const uint8_t defect = r == -ENOTSUP ? GC_CONTENT_UNKNOWN_FORMAT : GC_CONTENT_NOT_JSON;
+    manifest_context->manifest->content_state = r == 0 ? GC_CONTENT_VALID_MANIFEST : defect;
     manifest_context->mark->manifest_count += r == 0;
     return r == 0 && manifest_context->mark->is_verifying
                ? gc_manifest_list_descriptors(bytes, length, record_dependency, manifest_context)
@@ -759,7 +759,7 @@ static int handle_link_missing_from_listing(void *owner, const struct gc_store_r
     (void)length;
     if (bytes && link->is_unlisted)
         return err_set(mark->store->err, EBADMSG,
-                       "the storage returned an incomplete listing that omits %.200s", link->key);
+                       "the storage returned an incomplete listing that omits %s", link->key);
     link->is_unlisted = bytes != NULL;
     mark->has_unlisted_link |= link->is_unlisted;
     if (!bytes)
@@ -781,7 +781,7 @@ static int check_links_missing_from_listing(struct gc_mark_state *mark)
         for (struct gc_link_file *link = blob->links; link && r == 0; link = link->next) {
             if (link->last_seen_scan_number == mark->scan_number)
                 link->is_unlisted = false;
-            else if (link->kind == GC_KEY_REVISION_LINK && link->fingerprint != 0)
+            else if (gc_plan_is_revision_link(link))
                 r = gc_store_enqueue(mark->store, GC_STORE_READ, link, "%s", link->key);
         }
     }

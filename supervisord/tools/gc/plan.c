@@ -11,31 +11,41 @@ struct gc_blob *gc_plan_resolve_digest_alias(struct gc_blob *blob)
     return blob->alias_target && !is_parsed_manifest(blob) ? blob->alias_target : blob;
 }
 
-static void append_if_unvisited(struct gc_blob **last, struct gc_blob *blob)
+struct gc_blob_walk gc_plan_begin_walk(struct gc_blob *root)
+{
+    root->is_visited = true;
+    root->next_reachable = NULL;
+    return (struct gc_blob_walk){root, root};
+}
+
+void gc_plan_visit(struct gc_blob_walk *walk, struct gc_blob *blob)
 {
     if (!blob || blob->is_visited)
         return;
     blob->is_visited = true;
     blob->next_reachable = NULL;
-    (*last)->next_reachable = blob;
-    *last = blob;
+    walk->last->next_reachable = blob;
+    walk->last = blob;
+}
+
+struct gc_blob *gc_plan_end_walk(const struct gc_blob_walk *walk)
+{
+    for (struct gc_blob *blob = walk->first; blob; blob = blob->next_reachable)
+        blob->is_visited = false;
+    return walk->first;
 }
 
 struct gc_blob *gc_plan_list_reachable_blobs(struct gc_blob *root, bool follow_signatures)
 {
-    struct gc_blob *last = root;
+    struct gc_blob_walk walk = gc_plan_begin_walk(root);
 
-    root->is_visited = true;
-    root->next_reachable = NULL;
     for (const struct gc_blob *blob = root; blob; blob = blob->next_reachable) {
         for (const struct gc_reference *ref = blob->references; ref; ref = ref->next)
-            append_if_unvisited(&last, ref->kind == GC_REFERENCE_OCI_SUBJECT ? NULL : ref->blob);
+            gc_plan_visit(&walk, ref->kind == GC_REFERENCE_OCI_SUBJECT ? NULL : ref->blob);
         for (const struct gc_tag *tag = blob->signature_tags; tag; tag = tag->next_signature_tag)
-            append_if_unvisited(&last, follow_signatures ? tag->target : NULL);
+            gc_plan_visit(&walk, follow_signatures ? tag->target : NULL);
     }
-    for (struct gc_blob *blob = root; blob; blob = blob->next_reachable)
-        blob->is_visited = false;
-    return root;
+    return gc_plan_end_walk(&walk);
 }
 
 bool gc_plan_is_dangling_tag(const struct gc_tag *tag)
@@ -133,7 +143,7 @@ static void propagate_keep_marks(struct gc_blob *blobs)
     }
 }
 
-static bool is_revision_link(const struct gc_link_file *link)
+bool gc_plan_is_revision_link(const struct gc_link_file *link)
 {
     return link->kind == GC_KEY_REVISION_LINK && link->fingerprint != 0;
 }
@@ -142,7 +152,7 @@ int64_t gc_plan_get_revision_time(const struct gc_blob *manifest,
                                   const struct gc_repository *repository)
 {
     for (const struct gc_link_file *link = manifest->links; link; link = link->next)
-        if (is_revision_link(link) && link->repository == repository)
+        if (gc_plan_is_revision_link(link) && link->repository == repository)
             return link->written_ns;
     return 0;
 }
@@ -154,7 +164,7 @@ bool gc_plan_release_manifest(struct gc_blob *manifest, const struct gc_reposito
 
     manifest->is_released = true;
     for (struct gc_link_file *link = manifest->links; link; link = link->next) {
-        if (!is_revision_link(link) || !link->repository->allows_release ||
+        if (!gc_plan_is_revision_link(link) || !link->repository->allows_release ||
             (repository && link->repository != repository))
             continue;
         has_changed |= !link->is_released;
@@ -173,7 +183,7 @@ bool gc_plan_is_released_everywhere(const struct gc_blob *blob)
     if (!blob->is_released)
         return false;
     for (const struct gc_link_file *link = blob->links; link; link = link->next)
-        if (is_revision_link(link) && !is_released_link(link))
+        if (gc_plan_is_revision_link(link) && !is_released_link(link))
             return false;
     return true;
 }
@@ -206,8 +216,8 @@ static bool release_children(const struct gc_blob *index)
         if (ref->kind == GC_REFERENCE_BLOB || ref->kind == GC_REFERENCE_OCI_SUBJECT)
             continue;
         for (const struct gc_link_file *link = index->links; link; link = link->next)
-            has_changed |=
-                is_revision_link(link) && gc_plan_release_manifest(ref->blob, link->repository);
+            has_changed |= gc_plan_is_revision_link(link) &&
+                           gc_plan_release_manifest(ref->blob, link->repository);
     }
     return has_changed;
 }
@@ -260,8 +270,8 @@ static bool is_wanted_untagged(const struct gc_blob *blob, const struct settings
     for (const struct gc_link_file *link = blob->links; link; link = link->next) {
         const int64_t by_rule_ns = link->repository->untagged_retention_ns;
 
-        has_link |= is_revision_link(link);
-        if (is_revision_link(link) && !is_released_link(link) &&
+        has_link |= gc_plan_is_revision_link(link);
+        if (gc_plan_is_revision_link(link) && !is_released_link(link) &&
             !is_untagged_for(blob, by_rule_ns > 0 ? by_rule_ns : settings->untagged_retention_ns,
                              now_ns))
             return true;

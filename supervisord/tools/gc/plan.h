@@ -241,6 +241,15 @@ void gc_plan_find_garbage(const struct gc_blob_graph *graph, const struct settin
  */
 struct gc_blob *gc_plan_resolve_digest_alias(struct gc_blob *blob);
 
+/* Builds a list, linked by `next_reachable`, that has each blob once. The list may be read meanwhile. */
+struct gc_blob_walk {
+    struct gc_blob *first, *last;
+};
+
+struct gc_blob_walk gc_plan_begin_walk(struct gc_blob *root);
+void gc_plan_visit(struct gc_blob_walk *walk, struct gc_blob *blob); /* Ignores NULL. */
+struct gc_blob *gc_plan_end_walk(const struct gc_blob_walk *walk);
+
 /*
  * Returns a list, linked by `next_reachable`, of `root` and all blobs that it references directly
  * or indirectly. OCI `subject` references are not followed. The list is valid until the next call.
@@ -274,6 +283,9 @@ bool gc_plan_is_released_everywhere(const struct gc_blob *blob);
 
 /* Returns true if the tag is dangling or expired. */
 bool gc_plan_is_removable_tag(const struct gc_tag *tag);
+
+/* Returns true for a revision link that has not been deleted. */
+bool gc_plan_is_revision_link(const struct gc_link_file *link);
 
 /* Returns true if the storage has a link to the blob. */
 bool gc_plan_has_link(const struct gc_blob *blob);

@@ -6,8 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SNPRINTF_INTO_ARRAY(array, ...) snprintf(array, sizeof(array), __VA_ARGS__)
-
 #define REMEDY_DANGLING_TAG "push the image again, or run reghactl gc --remove-dangling-tags"
 
 struct problem_check_context {
@@ -47,11 +45,11 @@ void gc_problem_init_from_key(const char *key, struct gc_storage_problem *ret_pr
     const size_t start = strlen(GC_KEY_REPOSITORIES_DIR);
 
     memset(ret_problem, 0, sizeof(*ret_problem));
-    if (strncmp(key, GC_KEY_REPOSITORIES_DIR, start) != 0)
+    if (!string_has_prefix(key, GC_KEY_REPOSITORIES_DIR))
         return;
     const size_t end = parsed.repo_prefix_length > 0 ? parsed.repo_prefix_length - 1 : strlen(key);
-    SNPRINTF_INTO_ARRAY(ret_problem->repository, "%.*s", (int)(end - start), key + start);
-    SNPRINTF_INTO_ARRAY(ret_problem->tag, "%.*s", (int)parsed.tag_length, key + parsed.tag_offset);
+    GC_PROBLEM_FORMAT(ret_problem->repository, "%.*s", (int)(end - start), key + start);
+    GC_PROBLEM_FORMAT(ret_problem->tag, "%.*s", (int)parsed.tag_length, key + parsed.tag_offset);
 }
 
 /*
@@ -70,11 +68,11 @@ static void describe_directory_hiding_object(const struct gc_store *store,
     const bool has_version =
         unsafe_object->version_id[0] != '\0' && !strchr(unsafe_object->version_id, '\'');
 
-    SNPRINTF_INTO_ARRAY(problem->description,
-                        "%s %.*s%s can hide the directory with the same name from listings",
-                        has_version ? "an object or delete marker" : "the object", prefix_length,
-                        store->prefix, unsafe_object->key);
-    SNPRINTF_INTO_ARRAY(
+    GC_PROBLEM_FORMAT(problem->description,
+                      "%s %.*s%s can hide the directory with the same name from listings",
+                      has_version ? "an object or delete marker" : "the object", prefix_length,
+                      store->prefix, unsafe_object->key);
+    GC_PROBLEM_FORMAT(
         problem->remedy,
         "delete only this key, not the directory: aws s3api delete-object --bucket '%s' --key '%.*s%s'%s%s%s",
         store->bucket, prefix_length, store->prefix, unsafe_object->key,
@@ -91,15 +89,15 @@ static int report_unsafe_object(struct problem_check_context *context,
     if (unsafe_object->reason == GC_UNSAFE_OBJECT_HIDES_DIRECTORY) {
         describe_directory_hiding_object(context->mark->store, unsafe_object, &problem);
     } else if (unsafe_object->reason == GC_UNSAFE_OBJECT_SPECIAL_FILE) {
-        SNPRINTF_INTO_ARRAY(problem.description, "%s is neither a file nor a directory",
-                            unsafe_object->key);
-        SNPRINTF_INTO_ARRAY(problem.remedy,
-                            "remove it, or replace a symbolic link with a copy of its target");
+        GC_PROBLEM_FORMAT(problem.description, "%s is neither a file nor a directory",
+                          unsafe_object->key);
+        GC_PROBLEM_FORMAT(problem.remedy,
+                          "remove it, or replace a symbolic link with a copy of its target");
     } else {
-        SNPRINTF_INTO_ARRAY(problem.description, "%s is listed but contains no digest",
-                            unsafe_object->key);
-        SNPRINTF_INTO_ARRAY(problem.remedy, "push the image again, or delete %s from the storage",
-                            problem.tag[0] != '\0' ? "the tag's directory" : "this key");
+        GC_PROBLEM_FORMAT(problem.description, "%s is listed but contains no digest",
+                          unsafe_object->key);
+        GC_PROBLEM_FORMAT(problem.remedy, "push the image again, or delete %s from the storage",
+                          problem.tag[0] != '\0' ? "the tag's directory" : "this key");
     }
     return report_problem(context, &problem);
 }
@@ -145,15 +143,10 @@ static int report_unsafe_objects(struct problem_check_context *context, bool inc
 
 /* Returns true for a manifest's revision link that has not been deleted. */
 
-static bool is_existing_revision_link(const struct gc_link_file *link)
-{
-    return link->kind == GC_KEY_REVISION_LINK && link->fingerprint != 0;
-}
-
 static bool has_revision_link(const struct gc_blob *blob)
 {
     for (const struct gc_link_file *link = blob->links; link; link = link->next)
-        if (is_existing_revision_link(link))
+        if (gc_plan_is_revision_link(link))
             return true;
     return false;
 }
@@ -181,18 +174,15 @@ static const char *get_manifest_defect(const struct gc_blob *blob)
 static void describe_manifest_defect(const char *key, const struct gc_blob *manifest,
                                      const char *defect, struct gc_storage_problem *ret_problem)
 {
-    char repository[sizeof(ret_problem->repository)];
-
     gc_problem_init_from_key(key, ret_problem);
-    memcpy(repository, ret_problem->repository, sizeof(repository));
-    SNPRINTF_INTO_ARRAY(ret_problem->description, "manifest %s@%.144s %s", repository,
-                        manifest->digest, defect);
+    GC_PROBLEM_FORMAT(ret_problem->description, "manifest %s@%s %s", ret_problem->repository,
+                      manifest->digest, defect);
     if (manifest->content_state == GC_CONTENT_DIGEST_MISMATCH)
-        SNPRINTF_INTO_ARRAY(
+        GC_PROBLEM_FORMAT(
             ret_problem->remedy,
             "restore its file `data` from a backup, or delete that file and push the image again");
     else
-        SNPRINTF_INTO_ARRAY(
+        GC_PROBLEM_FORMAT(
             ret_problem->remedy, "%s" GC_PROBLEM_REMEDY_DELETE_IMAGE,
             manifest->content_state == GC_CONTENT_MISSING ? "push the image again, or " : "");
 }
@@ -202,7 +192,7 @@ void gc_problem_describe_dangling_tag(const struct gc_tag *tag, const char *reme
 {
     describe_manifest_defect(tag->current_link.key, tag->target,
                              "has no data, so the tag is dangling", ret_problem);
-    SNPRINTF_INTO_ARRAY(ret_problem->remedy, "%s", remedy);
+    GC_PROBLEM_FORMAT(ret_problem->remedy, "%s", remedy);
     sanitize_problem(ret_problem);
 }
 
@@ -260,7 +250,7 @@ static int check_untagged_manifest(struct problem_check_context *context,
         return report_defective_manifest(context, blob->links ? blob->links->key : "", blob,
                                          defect);
     for (const struct gc_link_file *link = blob->links; link && r == 0; link = link->next)
-        if (is_existing_revision_link(link))
+        if (gc_plan_is_revision_link(link))
             r = report_defective_manifest(context, link->key, blob, defect);
     return r;
 }
@@ -277,11 +267,15 @@ int gc_problem_report_all(const struct gc_mark_state *mark, bool allow_dangling_
         r = check_untagged_manifest(&context, blob);
     if (r < 0 || context.problem_count == 0)
         return r;
+    /* The description is cut at its end, because it starts with the key. `callback` got all of it. */
+    const char *text = context.first_problem.description;
+    const int length_max = context.problem_count == 1 ? 250 : 200;
+    const char *ellipsis = strlen(text) > (size_t)length_max ? "..." : "";
     if (context.problem_count == 1)
-        return err_set(mark->store->err, EPROTO, "%.250s", context.first_problem.description);
+        return err_set(mark->store->err, EPROTO, "%.*s%s", length_max, text, ellipsis);
     return err_set(mark->store->err, EPROTO,
-                   "found %llu problems in the storage; the first: %.200s", context.problem_count,
-                   context.first_problem.description);
+                   "found %llu problems in the storage; the first: %.*s%s", context.problem_count,
+                   length_max, text, ellipsis);
 }
 
 int gc_problem_report_hidden_content(const struct gc_mark_state *mark,
@@ -317,7 +311,7 @@ int gc_problem_check_deleted_blob_references(const struct gc_mark_state *mark)
             "push that image again",
             &problem);
         sanitize_problem(&problem);
-        return err_set(mark->store->err, EPROTO, "%.250s", problem.description);
+        return err_set(mark->store->err, EPROTO, "%s", problem.description);
     }
     return 0;
 }

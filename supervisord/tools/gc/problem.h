@@ -8,7 +8,11 @@
 #ifndef SUPERVISORD_GC_PROBLEM_H
 #define SUPERVISORD_GC_PROBLEM_H
 
+#include "base/strbuf.h"
 #include "supervisord/tools/gc/mark.h"
+
+/* Formats a text field of a report. An argument may be the field itself. */
+#define GC_PROBLEM_FORMAT(array, ...) strbuf_format_message(array, sizeof(array), __VA_ARGS__)
 
 #define GC_PROBLEM_REMEDY_DELETE_IMAGE                                                             \
     "delete the image through the registry's API (DELETE /v2/NAME/manifests/DIGEST)"

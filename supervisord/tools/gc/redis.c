@@ -78,7 +78,7 @@ static int connect_to_address(const struct addrinfo *address, const struct gc_jo
     if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout)) < 0 ||
         setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) < 0 ||
         connect(fd, address->ai_addr, address->ai_addrlen) < 0)
-        return err_set_from_errno(err, "cannot connect to Redis at %.64s", host);
+        return err_set_from_errno(err, "cannot connect to Redis at %s", host);
     return cleanup_take_fd(&fd);
 }
 

@@ -13,14 +13,12 @@
 /* The oldest lines of earlier runs are dropped to keep the file within this size. */
 #define HISTORY_BYTES_MAX ((size_t)4 * 1024 * 1024)
 
-static int handle_file_content(void *owner, const struct gc_store_request *request,
-                               const char *bytes, size_t length)
+static int handle_file_content(void *owner, const char *bytes, size_t length)
 {
     struct gc_removal_log *log = owner;
     /* Only complete lines of text are kept, in case the file is damaged. */
-    const char *last_newline = bytes ? memrchr(bytes, '\n', strnlen(bytes, length)) : NULL;
+    const char *last_newline = memrchr(bytes, '\n', strnlen(bytes, length));
 
-    (void)request;
     if (last_newline)
         log->saved_length = log->inherited_length =
             fwrite(bytes, 1, (size_t)(last_newline + 1 - bytes), log->stream);
@@ -29,14 +27,11 @@ static int handle_file_content(void *owner, const struct gc_store_request *reque
 
 int gc_removal_log_open(struct gc_removal_log *log, struct gc_store *store)
 {
-    const struct gc_store_handlers handlers = {.owner = log, .on_read = handle_file_content};
-
     *log = (struct gc_removal_log){.store = store};
     log->stream = open_memstream(&log->text, &log->length);
     if (!log->stream)
         return err_set(store->err, ENOMEM, "out of memory");
-    const int r = gc_store_enqueue(store, GC_STORE_READ, NULL, LOG_FILE_KEY);
-    return r < 0 ? r : gc_store_run_requests(store, &handlers);
+    return gc_store_read_file(store, LOG_FILE_KEY, handle_file_content, log);
 }
 
 void gc_removal_log_close(struct gc_removal_log *log)

@@ -168,7 +168,7 @@ static int check_nothing_pinned_is_deleted(const struct gc_mark_state *mark)
                 link->kind == GC_KEY_TAG_CURRENT_LINK ? (const struct gc_tag *)link : NULL;
 
             if (link->is_pinned && (tag ? tag->is_expired : repository->is_being_deleted))
-                return err_set(mark->store->err, EPERM, "gc.keep_file lists %.80s%c%.140s",
+                return err_set(mark->store->err, EPERM, "gc.keep_file lists %s%c%s",
                                repository->name, tag ? ':' : '@',
                                tag ? tag->entry->tag : link->blob->digest);
         }
@@ -187,7 +187,7 @@ static int skip_unconfirmed_removals(const struct gc_retention *retention)
 
         return r < 0 ? r
                      : err_set(retention->mark->store->err, EPERM,
-                               "%.160s; review them with --dry-run, then add --confirm",
+                               "%s; review them with --dry-run, then add --confirm",
                                retention->report->retention_warning);
     }
     for (struct gc_tag *tag = graph->tags; tag; tag = tag->next)

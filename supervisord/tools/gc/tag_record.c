@@ -159,11 +159,6 @@ static int add_new_tag(struct gc_tag_record *record, struct gc_tag *tag)
     return 0;
 }
 
-static void free_nothing(void *node)
-{
-    (void)node;
-}
-
 int gc_tag_record_load(struct gc_tag_record *record, int64_t now_ns)
 {
     int r = gc_store_read_file(record->mark->store, RECORD_KEY, gc_tag_record_parse, record);
@@ -171,7 +166,7 @@ int gc_tag_record_load(struct gc_tag_record *record, int64_t now_ns)
     record->is_reading_backup = true;
     if (r == 0)
         r = gc_store_read_file(record->mark->store, BACKUP_KEY, gc_tag_record_parse, record);
-    tdestroy(record->tree, free_nothing);
+    gc_graph_destroy_tree(record->tree);
     record->tree = NULL;
     record->now_ns = now_ns;
     for (struct gc_tag_entry *entry = record->entries; entry; entry = entry->next) {
@@ -265,6 +260,5 @@ int gc_tag_record_save(const struct gc_tag_record *record, int64_t keep_deleted_
     free(entries);
     if (r < 0 || !record->has_backup)
         return gc_store_is_out_of_space(r) ? 0 : r;
-    r = gc_store_enqueue(store, GC_STORE_DELETE, NULL, BACKUP_KEY);
-    return r < 0 ? r : gc_store_run_requests(store, NULL);
+    return gc_store_run_request(store, GC_STORE_DELETE, BACKUP_KEY, NULL);
 }

@@ -69,9 +69,7 @@ static int delete_file_if_outdated(const struct gc_mark_state *mark)
         blob = blob->next;
     if (!blob)
         return 0;
-    const int r =
-        gc_store_enqueue(mark->store, GC_STORE_DELETE, NULL, UNTAGGED_TIMESTAMPS_FILE_KEY);
-    return r < 0 ? r : gc_store_run_requests(mark->store, NULL);
+    return gc_store_run_request(mark->store, GC_STORE_DELETE, UNTAGGED_TIMESTAMPS_FILE_KEY, NULL);
 }
 
 int gc_untagged_save_timestamps(const struct gc_mark_state *mark)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/macro.h"
+#include "base/strbuf.h"
 #include "supervisord/tools/gc/store/multipart.h"
 
 /* One failure may concern a single upload. After this many, the rest waits for the next run. */
@@ -43,11 +44,9 @@ static int delete_upload_file(void *owner, const struct gc_store_request *reques
 static int remove_upload(struct gc_run *gc_run, const struct gc_upload *upload)
 {
     struct gc_store *store = gc_run->store;
-    int r = gc_store_enqueue(store, GC_STORE_LIST_RECURSIVE, NULL, "%s", upload->prefix);
+    const struct gc_store_handlers handlers = {.owner = gc_run, .on_entry = delete_upload_file};
+    const int r = gc_store_run_request(store, GC_STORE_LIST_RECURSIVE, upload->prefix, &handlers);
 
-    if (r == 0)
-        r = gc_store_run_requests(
-            store, &(struct gc_store_handlers){.owner = gc_run, .on_entry = delete_upload_file});
     if (r == 0 && store->driver->prune)
         store->driver->prune(upload->prefix, false);
     return r;
@@ -75,8 +74,7 @@ static size_t get_directory_length(const char *key)
     const size_t repository_length = gc_key_parse(key).repo_prefix_length;
     const char *path = key + repository_length;
 
-    if (repository_length == 0 ||
-        strncmp(path, GC_KEY_UPLOADS_DIR, strlen(GC_KEY_UPLOADS_DIR)) != 0)
+    if (repository_length == 0 || !string_has_prefix(path, GC_KEY_UPLOADS_DIR))
         return 0;
     const char *id_end = strchr(path + strlen(GC_KEY_UPLOADS_DIR), '/');
     return id_end && strcmp(id_end, "/data") == 0 ? (size_t)(id_end + 1 - key) : 0;
@@ -113,18 +111,18 @@ static int record_multipart_upload(void *owner, struct gc_store_listing_entry *e
 /* Takes the result of a multipart request, and sends the first failure as a problem. */
 static int tolerate_failure(struct multipart_scan *scan, int result)
 {
-    struct gc_storage_problem problem = {
-        .remedy = "grant s3:ListBucketMultipartUploads, s3:ListMultipartUploadParts and "
-                  "s3:AbortMultipartUpload to the registry's access key, or give the bucket a "
-                  "lifecycle rule with AbortIncompleteMultipartUpload"};
+    static const char remedy[] =
+        "grant s3:ListBucketMultipartUploads, s3:ListMultipartUploadParts and "
+        "s3:AbortMultipartUpload to the registry's access key, or give the bucket a "
+        "lifecycle rule with AbortIncompleteMultipartUpload";
 
     if (result == 0 || scan->client.is_run_aborted)
         return result;
     if (scan->failure_count++ > 0)
         return 0;
-    snprintf(problem.description, sizeof(problem.description),
-             "abandoned uploads may use more space than reported: %s", scan->gc_run->err->text);
-    return gc_channel_send_problem(scan->gc_run, &problem);
+    return gc_channel_send_warning(scan->gc_run, remedy,
+                                   "abandoned uploads may use more space than reported: %s",
+                                   scan->gc_run->err->text);
 }
 
 static int list_multipart_uploads(struct multipart_scan *scan)

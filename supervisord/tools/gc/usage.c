@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "base/strbuf.h"
 #include "supervisord/tools/gc/channel.h"
 
 /* Returns the manifest of an existing tag or revision link; NULL for any other link. */
@@ -43,7 +44,7 @@ static int send_usage(struct gc_run *gc_run, const struct gc_repository *reposit
         exists |= link->fingerprint != 0;
         usage.tag_count += link->kind == GC_KEY_TAG_CURRENT_LINK && link->fingerprint != 0;
     }
-    snprintf(usage.name, sizeof(usage.name), "%s", repository->name);
+    strbuf_format_message(usage.name, sizeof(usage.name), "%s", repository->name);
     gc_run->report->tag_count += usage.tag_count;
     return exists ? gc_channel_send(gc_run->socket, &gc_message_usage_layout, &usage, gc_run->err)
                   : 0;

@@ -89,7 +89,7 @@ int setup_check_virtual_address(const struct setup_machine *machine, struct setu
     struct address address;
 
     if (address_parse(answers->virtual_address, &address) < 0)
-        return err_set(err, EINVAL, "\"%.60s\" is not an IP address, such as 10.0.0.100",
+        return err_set(err, EINVAL, "\"%s\" is not an IP address, such as 10.0.0.100",
                        answers->virtual_address);
     address_format_host(&address, answers->virtual_address);
     for (size_t i = 0; i < answers->node_count; i++)
@@ -139,7 +139,7 @@ int setup_check_storage_options(const struct setup_machine *machine,
     if (url_parse(answers->minio_url, &url) != URL_OK || url.scheme[0] != 'h' ||
         (url.has_path && strcmp(answers->minio_url, configured->minio_url) != 0))
         return err_set(err, EINVAL,
-                       "invalid storage URL \"%.80s\"; an example is http://127.0.0.1:9000",
+                       "invalid storage URL \"%s\"; an example is http://127.0.0.1:9000",
                        answers->minio_url);
     if (url.port == strtoul(answers->port, NULL, 10) &&
         (registry_endpoint_is_loopback(url.host) || is_local_address(machine, url.host)))

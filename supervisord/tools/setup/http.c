@@ -187,7 +187,7 @@ static int run_transfer(CURL *curl, const char *endpoint, struct reply *reply, s
     if (curl_result == CURLE_PEER_FAILED_VERIFICATION)
         return err_set(
             err, EKEYREJECTED,
-            "cannot verify the certificate of %.60s: %.110s; for a private CA, use --storage-ca FILE",
+            "cannot verify the certificate of %s: %s; for a private CA, use --storage-ca FILE",
             endpoint, reason);
     return err_set(err, EHOSTUNREACH, "cannot connect to the storage at %s: %s", endpoint, reason);
 }
@@ -254,7 +254,7 @@ static int set_s3_error(const struct request *request, const struct reply *reply
     if (strstr(reply->body, "not allowed to create buckets"))
         return err_set(
             err, EACCES,
-            "access key %.64s may not create the bucket %s; create it and allow the key to read and write",
+            "access key %s may not create the bucket %s; create it and allow the key to read and write",
             answers->access_key, answers->bucket);
     if (s3_response_has_code(reply->body, "AccessDenied"))
         return err_set(

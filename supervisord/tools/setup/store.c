@@ -63,11 +63,10 @@ int setup_store_guess_url(struct setup_options *options, struct err *err)
     const bool is_running = garage.pid > 0 && garage.error.text[0] == '\0';
     if (is_running &&
         !find_common_host(garage.toml.s3_address, "127.0.0.1", guess->node_count, host))
-        return err_set(
-            err, EINVAL,
-            "each registry needs its node's Garage at one common address: set "
-            "api_bind_addr = \"0.0.0.0:3900\" under [s3_api] in %.80s and restart Garage",
-            garage.config_path);
+        return err_set(err, EINVAL,
+                       "each registry needs its node's Garage at one common address: set "
+                       "api_bind_addr = \"0.0.0.0:3900\" under [s3_api] in %s and restart Garage",
+                       garage.config_path);
     for (enum store_kind kind = 0; !is_running && !is_listening_on_loopback(port); kind++) {
         if (kind == STORE_KIND_COUNT)
             return 0;
@@ -112,7 +111,7 @@ static int find_health_url(const struct garage_server *garage, const struct url 
                           answers->node_count, host))
         return err_set(err, EINVAL,
                        "regha needs Garage's health endpoint at one address for all nodes: set "
-                       "api_bind_addr = \"%s:3903\" under [admin] in %.80s and restart Garage",
+                       "api_bind_addr = \"%s:3903\" under [admin] in %s and restart Garage",
                        is_on_nodes ? "127.0.0.1" : "0.0.0.0", garage->config_path);
     if (port != store_kind_get(STORE_KIND_GARAGE)->health_port ||
         strcmp(host, is_on_nodes ? "127.0.0.1" : s3_url->host) != 0)
@@ -164,13 +163,13 @@ static int confirm_garage(const struct setup_machine *machine, struct setup_opti
     /* If the mode is already confirmed, this node need not have the file. */
     if (r < 0 && (options->garage_config_path || !configured || !configured->is_consistent))
         return err_set(err, -r,
-                       "cannot confirm that Garage runs in consistent mode: %.70s %.90s; correct "
+                       "cannot confirm that Garage runs in consistent mode: %s %s; correct "
                        "it, or use --garage-config FILE",
                        garage.config_path, garage.error.text);
     if (r == 0 && !garage.toml.is_consistent)
         return err_set(err, EINVAL,
                        "Garage can lose images unless consistency_mode is \"consistent\": change "
-                       "%.80s on every node and restart Garage",
+                       "%s on every node and restart Garage",
                        garage.config_path);
     if (r == 0 || is_on_nodes)
         garage_server_print_warnings(&garage, is_on_nodes ? answers->node_count : 1, "Warning",

@@ -56,7 +56,7 @@ static int run_operation(struct gc_store *store, char **words)
     if (r == 0 && strcmp(words[0], "purge") == 0)
         return gc_store_purge_versions(store, words[1]);
     for (words++; r == 0 && *words; words += 2)
-        r = gc_store_enqueue_write(store, NULL, words[0], words[1]);
+        r = gc_store_enqueue_write(store, words[0], words[1]);
     return r < 0 ? r : gc_store_run_requests(store, NULL);
 }
 

@@ -218,8 +218,8 @@ static int record_copy(const struct lister *lister, const char *name, uint64_t s
 {
     char text[GC_KEY_DIGEST_BYTES], digest[GC_KEY_DIGEST_BYTES];
 
-    snprintf(text, sizeof(text), GC_KEY_SHA256_PREFIX "%.65s", name);
-    if (!gc_key_parse_digest(text, strlen(text), digest))
+    if (strbuf_format_exact(text, sizeof(text), GC_KEY_SHA256_PREFIX "%s", name) < 0 ||
+        !gc_key_parse_digest(text, strlen(text), digest))
         return 0;
     struct gc_blob *blob = gc_graph_add_blob(lister->mark, digest);
     if (!blob)
@@ -242,18 +242,17 @@ static int handle_listing_entry(void *owner, const struct gc_store_request *requ
 static int handle_lookup(void *owner, const struct gc_store_request *request, const char *bytes,
                          size_t length)
 {
-    (void)owner;
+    (void)request;
     (void)length;
-    *(bool *)request->context = bytes != NULL;
+    *(bool *)owner = bytes != NULL;
     return 0;
 }
 
 static int look_up(struct gc_store *store, const char *key, bool *ret_exists)
 {
-    const struct gc_store_handlers handlers = {.on_read = handle_lookup};
-    const int r = gc_store_enqueue(store, GC_STORE_READ_FIRST_BYTES, ret_exists, "%s", key);
+    const struct gc_store_handlers handlers = {.owner = ret_exists, .on_read = handle_lookup};
 
-    return r < 0 ? r : gc_store_run_requests(store, &handlers);
+    return gc_store_run_request(store, GC_STORE_READ_FIRST_BYTES, key, &handlers);
 }
 
 /* A Garage node that was down still lists the states and copies that were deleted meanwhile. */
@@ -310,6 +309,7 @@ bool gc_journal_is_expired(const struct gc_journal *journal, int64_t keep_delete
 
 struct reader {
     struct gc_store *store;
+    const struct gc_journal *journal;
     gc_journal_entry_callback *callback;
     void *owner;
 };
@@ -320,7 +320,7 @@ static int describe_error(struct gc_store *store, const char *key, int result)
         return err_set(store->err, ENOMEM, "out of memory");
     return result == -EBADMSG
                ? err_set(store->err, EBADMSG,
-                         "%.100s is damaged or from a newer release; see FILES in regha-gc(8)", key)
+                         "%s is damaged or from a newer release; see FILES in regha-gc(8)", key)
                : result;
 }
 
@@ -329,10 +329,10 @@ static int handle_part(void *owner, const struct gc_store_request *request, cons
                        size_t length)
 {
     const struct reader *reader = owner;
-    const struct gc_journal *journal = request->context;
 
     if (!bytes)
-        return journal->has_state ? describe_error(reader->store, request->key, -EBADMSG) : 0;
+        return reader->journal->has_state ? describe_error(reader->store, request->key, -EBADMSG)
+                                          : 0;
     return describe_error(reader->store, request->key,
                           gc_journal_parse_record(bytes, length, reader->callback, reader->owner));
 }
@@ -340,14 +340,13 @@ static int handle_part(void *owner, const struct gc_store_request *request, cons
 int gc_journal_read(struct gc_store *store, const struct gc_journal *journal,
                     gc_journal_entry_callback *callback, void *owner)
 {
-    struct reader reader = {store, callback, owner};
+    struct reader reader = {store, journal, callback, owner};
     const struct gc_store_handlers handlers = {.owner = &reader, .on_read = handle_part};
-    struct gc_journal context = *journal;
     int r = 0;
 
     /* One part at a time, which keeps the order of the entries and bounds the memory. */
     for (unsigned part = 0; part < journal->part_count && r == 0; part++) {
-        r = gc_store_enqueue(store, GC_STORE_READ, &context, RECORD_DIR "%s.%u", journal->id, part);
+        r = gc_store_enqueue(store, GC_STORE_READ, NULL, RECORD_DIR "%s.%u", journal->id, part);
         r = r < 0 ? r : gc_store_run_requests(store, &handlers);
     }
     return r;
@@ -413,7 +412,7 @@ static int write_stream(struct gc_store *store, const char *key, FILE *out, char
 
     if ((out && fclose(out) != 0) || has_failed)
         return err_set(store->err, ENOMEM, "out of memory");
-    const int r = gc_store_enqueue_write(store, NULL, key, *content);
+    const int r = gc_store_enqueue_write(store, key, *content);
     return r < 0 ? r : gc_store_run_requests(store, NULL);
 }
 

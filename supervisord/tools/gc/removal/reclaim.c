@@ -146,13 +146,9 @@ static int copy_to_trash(struct gc_run *gc_run, struct gc_journal *trash, struct
 /* One damaged blob must not keep all larger ones. */
 static int skip_blob(struct gc_run *gc_run, const struct gc_blob *blob)
 {
-    struct gc_storage_problem problem = {
-        .remedy = "if the error stays, run reghactl verify --repair --remove-unreadable"};
-
-    snprintf(problem.description, sizeof(problem.description),
-             "unused blob %.144s stays, because it cannot be copied: %s", blob->digest,
-             gc_run->err->text);
-    return gc_channel_send_problem(gc_run, &problem);
+    return gc_channel_send_warning(
+        gc_run, "if the error stays, run reghactl verify --repair --remove-unreadable",
+        "unused blob %s stays, because it cannot be copied: %s", blob->digest, gc_run->err->text);
 }
 
 static int fill_trash(struct reclamation *reclamation, struct gc_journal *trash)

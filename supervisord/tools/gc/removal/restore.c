@@ -13,7 +13,7 @@ static int restore_data(struct gc_run *gc_run, const struct gc_entry *entry)
     if (blob->content_state == GC_CONTENT_MISSING)
         blob->content_state = GC_CONTENT_UNREAD;
     if (entry->text)
-        return gc_store_enqueue_write(gc_run->store, NULL, entry->key, entry->text);
+        return gc_store_enqueue_write(gc_run->store, entry->key, entry->text);
     gc_journal_format_trash_key(blob, source);
     return gc_store_copy(gc_run->store, source, entry->key, blob->size_bytes);
 }
@@ -27,7 +27,7 @@ static int restore_link(struct gc_run *gc_run, struct gc_entry *entry)
         entry->written_target = ((struct gc_tag *)entry->link)->target = target;
     }
     entry->link->fingerprint = GC_LINK_FINGERPRINT_UNLISTED;
-    return gc_store_enqueue_write(gc_run->store, NULL, entry->key, target->digest);
+    return gc_store_enqueue_write(gc_run->store, entry->key, target->digest);
 }
 
 static int restore_keys_of_kind(struct gc_run *gc_run, struct gc_entry *entries,

@@ -2,10 +2,11 @@
 #include "supervisord/tools/gc/retention/guard.h"
 
 #include <fnmatch.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/strbuf.h"
+#include "base/string_list.h"
 #include "supervisord/tools/gc/retention/rules.h"
 
 /* Up to this many manifests can be out of order because of concurrent pushes. */
@@ -87,20 +88,32 @@ static const char *find_unmatched_regex(const struct gc_blob_graph *graph, const
                                         size_t patterns_bytes,
                                         const struct settings_retention_rule *rule_of_tags)
 {
-    for (size_t i = 0; i < patterns_bytes; i += strlen(patterns + i) + 1) {
-        bool is_suspect = patterns[i] != '\0' && looks_like_regex(patterns + i);
+    STRING_LIST_FOR_EACH (pattern, patterns, patterns_bytes) {
+        bool is_suspect = pattern[0] != '\0' && looks_like_regex(pattern);
 
         for (const struct gc_tag *tag = graph->tags; tag && is_suspect; tag = tag->next) {
             const struct gc_tag_entry *entry = tag->entry;
 
             if (entry && (!rule_of_tags || gc_rules_applies_to(rule_of_tags, entry->repository)))
                 is_suspect =
-                    fnmatch(patterns + i, rule_of_tags ? entry->tag : entry->repository, 0) != 0;
+                    fnmatch(pattern, rule_of_tags ? entry->tag : entry->repository, 0) != 0;
         }
         if (is_suspect)
-            return patterns + i;
+            return pattern;
     }
     return NULL;
+}
+
+/* Writes the reason, and returns true. */
+__attribute__((format(printf, 2, 3))) static bool explain(char warning[ERR_TEXT_BYTES],
+                                                          const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    strbuf_vformat_message(warning, ERR_TEXT_BYTES, format, arguments);
+    va_end(arguments);
+    return true;
 }
 
 static bool check_patterns(const struct gc_blob_graph *graph,
@@ -117,11 +130,10 @@ static bool check_patterns(const struct gc_blob_graph *graph,
 
     for (size_t i = 0; i < ARRAY_SIZE(suspects); i++)
         if (suspects[i])
-            return snprintf(
-                       warning, ERR_TEXT_BYTES,
-                       "\"%.40s\" matches nothing and looks like a regular expression (write * "
-                       "for .*), so the wrong tags might be removed",
-                       suspects[i]) > 0;
+            return explain(warning,
+                           "\"%s\" matches nothing and looks like a regular expression (write * "
+                           "for .*), so the wrong tags might be removed",
+                           suspects[i]);
     return false;
 }
 
@@ -168,11 +180,11 @@ static bool check_protecting_rule(const struct gc_blob_graph *graph,
                           settings->retention_rules[i].selected_tags_bytes == 0 &&
                           gc_rules_applies_to(&settings->retention_rules[i], each->name);
         if (rule_count == 0 && (has_overlap || each->expired_tag_count == each->counted_tag_count))
-            return snprintf(warning, ERR_TEXT_BYTES,
-                            "the rule for \"%.30s\" keeps only its keep_tags, so %u of the %u tags "
-                            "of %.40s would be removed",
-                            rule->repository_pattern, (unsigned)each->expired_tag_count,
-                            (unsigned)each->counted_tag_count, each->name) > 0;
+            return explain(warning,
+                           "the rule for \"%s\" keeps only its keep_tags, so %u of the %u tags "
+                           "of %s would be removed",
+                           rule->repository_pattern, (unsigned)each->expired_tag_count,
+                           (unsigned)each->counted_tag_count, each->name);
     }
     return false;
 }
@@ -195,16 +207,15 @@ bool gc_guard_check(const struct gc_blob_graph *graph, const struct gc_job *job,
         unordered_count += is_expired && repository->has_unknown_order;
     }
     if (unordered_count > 0)
-        return snprintf(warning, ERR_TEXT_BYTES,
-                        "copying the storage seems to have reset the tags' timestamps, so the %llu "
-                        "expired tags might not be the oldest",
-                        unordered_count) > 0;
+        return explain(warning,
+                       "copying the storage seems to have reset the tags' timestamps, so the %llu "
+                       "expired tags might not be the oldest",
+                       unordered_count);
     for (size_t i = 0; i < settings->retention_rule_count; i++)
         if (unconfirmed_count > 0 && job->repository_to_delete[0] == '\0' &&
             (check_patterns(graph, &settings->retention_rules[i], warning) ||
              check_protecting_rule(graph, settings, &settings->retention_rules[i], warning)))
             return true;
     return 2 * unconfirmed_count > tag_count &&
-           snprintf(warning, ERR_TEXT_BYTES, "%llu of all %llu tags would be removed",
-                    unconfirmed_count, tag_count) > 0;
+           explain(warning, "%llu of all %llu tags would be removed", unconfirmed_count, tag_count);
 }

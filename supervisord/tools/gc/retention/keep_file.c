@@ -89,7 +89,7 @@ int gc_keep_file_parse(const struct gc_mark_state *mark, char *text, size_t leng
              word = strtok_r(NULL, SEPARATORS, &rest)) {
             char quoted[41];
 
-            snprintf(quoted, sizeof(quoted), "%.40s", word);
+            strbuf_format_message(quoted, sizeof(quoted), "%s", word);
             if (!pin_reference(mark, word))
                 return err_set(err, EINVAL,
                                "has \"%s\" in line %zu, which is not REPOSITORY:TAG, "
@@ -110,6 +110,5 @@ int gc_keep_file_load(const struct gc_mark_state *mark, const char *path)
         r = gc_keep_file_parse(mark, file.bytes, file.length_bytes);
         file_free(&file);
     }
-    const struct err cause = *err;
-    return r < 0 ? err_set(err, -r, "gc.keep_file %.90s %.150s", path, cause.text) : 0;
+    return r < 0 ? err_set(err, -r, "gc.keep_file %s %s", path, err->text) : 0;
 }

@@ -8,6 +8,7 @@
 #include "base/duration.h"
 #include "base/macro.h"
 #include "base/strbuf.h"
+#include "base/string_list.h"
 
 /* A tag from further in the future has a wrong timestamp, and must not displace other tags. */
 #define CLOCK_SKEW_MAX_NS NS_PER_MINUTE
@@ -22,8 +23,8 @@ struct candidate {
 
 static bool matches_any(const char *patterns, size_t patterns_bytes, const char *name)
 {
-    for (size_t i = 0; i < patterns_bytes; i += strlen(patterns + i) + 1)
-        if (fnmatch(patterns + i, name, 0) == 0)
+    STRING_LIST_FOR_EACH (pattern, patterns, patterns_bytes)
+        if (fnmatch(pattern, name, 0) == 0)
             return true;
     return false;
 }
@@ -194,8 +195,7 @@ void gc_rules_explain(const struct settings_gc *settings, const struct gc_tag_en
     int64_t age_ns = 0;
     bool has_patterns = false;
     char buffer[160];
-    struct strbuf reasons = strbuf_from_buffer(buffer, sizeof(buffer)),
-                  out = strbuf_from_buffer(text, size_bytes);
+    struct strbuf reasons = strbuf_from_buffer(buffer, sizeof(buffer));
 
     for (size_t i = 0; i < settings->retention_rule_count; i++) {
         const struct settings_retention_rule *rule = &settings->retention_rules[i];
@@ -215,5 +215,5 @@ void gc_rules_explain(const struct settings_gc *settings, const struct gc_tag_en
     if (age_ns > 0)
         strbuf_format(&reasons, ", older than %lld%s", (long long)age.count, age.unit);
     strbuf_add(&reasons, has_patterns ? ", not in keep_tags" : "");
-    strbuf_format(&out, "retention:%s", buffer + (reasons.length > 0));
+    strbuf_format_message(text, size_bytes, "retention:%s", buffer + (reasons.length > 0));
 }

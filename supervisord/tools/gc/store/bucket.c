@@ -60,15 +60,15 @@ static bool strip_registry_key_prefix(const struct bucket *bucket,
                                       struct gc_store_listing_entry *entry,
                                       const char *requested_prefix)
 {
-    if (strncmp(entry->key, bucket->prefix, strlen(bucket->prefix)) != 0)
+    if (!string_has_prefix(entry->key, bucket->prefix))
         return false;
     entry->key += strlen(bucket->prefix);
-    return strncmp(entry->key, requested_prefix, strlen(requested_prefix)) == 0;
+    return string_has_prefix(entry->key, requested_prefix);
 }
 
 static int fail_incomplete_listing(const struct bucket *bucket, const char *key)
 {
-    return err_set(bucket->store.err, EBADMSG, "the listing of %.160s is incomplete", key);
+    return err_set(bucket->store.err, EBADMSG, "the listing of %s is incomplete", key);
 }
 
 /* Returns the kind of S3 listing that the slot's request needs, if any. */
@@ -226,8 +226,8 @@ static int handle_read_error(struct request_slot *slot)
     if (response->status != 0)
         snprintf(failure.reason, sizeof(failure.reason), "status %ld", response->status);
     else
-        snprintf(failure.reason, sizeof(failure.reason), "%.63s",
-                 curl_easy_strerror(response->curl_result));
+        strbuf_format_message(failure.reason, sizeof(failure.reason), "%s",
+                              curl_easy_strerror(response->curl_result));
     return gc_store_handle_read_error(&slot->bucket->store, slot->bucket->handlers, slot->request,
                                       &failure,
                                       gc_http_set_error(&slot->http, slot->request->key, "read"));
@@ -796,8 +796,8 @@ static bool build_registry_key_prefix(const char *root_directory, char ret_prefi
 
     while (length > 0 && root[length - 1] == '/')
         length--;
-    return snprintf(ret_prefix, GC_KEY_BYTES, "%.*s%sdocker/registry/v2/", (int)length, root,
-                    length > 0 ? "/" : "") < GC_KEY_BYTES;
+    return strbuf_format_exact(ret_prefix, GC_KEY_BYTES, "%.*s%sdocker/registry/v2/", (int)length,
+                               root, length > 0 ? "/" : "") == 0;
 }
 
 int gc_bucket_open(const struct s3_config *config, struct gc_store **ret_store, struct err *err)

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/cleanup.h"
 #include "base/macro.h"
 #include "base/strbuf.h"
 
@@ -64,7 +65,7 @@ static int copy_parts(struct gc_http_client *http, struct gc_http_request reques
 static int fill_upload(struct gc_http_client *http, struct gc_http_request request,
                        uint64_t size_bytes)
 {
-    char *body = malloc(PART_LIST_BYTES);
+    CLEANUP(cleanup_free_string) char *body = malloc(PART_LIST_BYTES);
 
     if (!body)
         return err_set(http->store->err, ENOMEM, "out of memory");
@@ -75,10 +76,7 @@ static int fill_upload(struct gc_http_client *http, struct gc_http_request reque
     request.method = "POST";
     request.body = body;
     request.copy_source = NULL;
-    if (r == 0)
-        r = send_request(http, &request);
-    free(body);
-    return r;
+    return r < 0 ? r : send_request(http, &request);
 }
 
 static int copy_in_parts(struct gc_http_client *http, struct gc_http_request request,
@@ -123,8 +121,8 @@ int gc_copy_object(struct gc_http_client *http, const char *source_key, const ch
     const struct gc_http_request request = {"PUT", target_key, .body = "", .copy_source = source,
                                             .extra_timeout_ns = extra_s * NS_PER_S};
 
-    if ((size_t)snprintf(path, sizeof(path), "/%s/%s%s", http->store->bucket, http->store->prefix,
-                         source_key) >= sizeof(path))
+    if (strbuf_format_exact(path, sizeof(path), "/%s/%s%s", http->store->bucket,
+                            http->store->prefix, source_key) < 0)
         return err_set(http->store->err, ENAMETOOLONG, "an object key is too long");
     strbuf_add_percent_encoded(&encoded, path, strlen(path), "/");
     http->response.status = 0;

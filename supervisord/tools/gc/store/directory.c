@@ -12,6 +12,7 @@
 
 #include "base/cleanup.h"
 #include "base/file.h"
+#include "base/strbuf.h"
 #include "base/wall_clock.h"
 
 #define TEMPORARY_FILE_PATH "regha/gc-new"
@@ -69,11 +70,11 @@ static int handle_directory_entry(struct gc_store *store, const struct gc_store_
     if (fstatat(fd, name, &file_stat, AT_SYMLINK_NOFOLLOW) < 0)
         return errno == ENOENT
                    ? 0
-                   : err_set_from_errno(store->err, "%.160s cannot be listed", request->key);
+                   : err_set_from_errno(store->err, "%s cannot be listed", request->key);
     const bool is_directory = S_ISDIR(file_stat.st_mode);
-    if (snprintf(key, sizeof(key), "%s%s%s", request->key, name, is_directory ? "/" : "") >=
-        GC_KEY_BYTES)
-        return err_set(store->err, ENAMETOOLONG, "a path is too long: %.160s", key);
+    if (strbuf_format_exact(key, sizeof(key), "%s%s%s", request->key, name,
+                            is_directory ? "/" : "") < 0)
+        return err_set(store->err, ENAMETOOLONG, "a path is too long: %s%s", request->key, name);
     if (is_directory && request->verb == GC_STORE_LIST_RECURSIVE) {
         const int r = gc_store_enqueue(store, GC_STORE_LIST_RECURSIVE, request->context, "%s", key);
 
@@ -103,7 +104,7 @@ static int list_directory(struct gc_store *store, const struct gc_store_request 
 
         cleanup_close(&fd);
         return error_code == ENOENT ? 0
-                                    : err_set(store->err, error_code, "%.160s cannot be listed: %s",
+                                    : err_set(store->err, error_code, "%s cannot be listed: %s",
                                               request->key, strerror(error_code));
     }
     while (r == 0) {
@@ -112,7 +113,7 @@ static int list_directory(struct gc_store *store, const struct gc_store_request 
         if (!name && errno == 0)
             break;
         r = name ? handle_directory_entry(store, request, handlers, fd, name->d_name)
-                 : err_set_from_errno(store->err, "%.160s cannot be listed", request->key);
+                 : err_set_from_errno(store->err, "%s cannot be listed", request->key);
     }
     closedir(dir);
     return r;
@@ -126,7 +127,7 @@ static int handle_read_error(struct gc_store *store, const struct gc_store_reque
     struct gc_store_read_failure failure = {.kind = is_damage ? GC_STORE_FAILURE_DATA
                                                               : GC_STORE_FAILURE_OTHER};
 
-    snprintf(failure.reason, sizeof(failure.reason), "%.63s", strerror(-error));
+    strbuf_format_message(failure.reason, sizeof(failure.reason), "%s", strerror(-error));
     return gc_store_handle_read_error(store, handlers, request, &failure, error);
 }
 
@@ -142,9 +143,8 @@ static int read_file(struct gc_store *store, const struct gc_store_request *requ
     if (r == -ENOENT)
         return handlers->on_read(handlers->owner, request, NULL, 0);
     if (r < 0)
-        return handle_read_error(
-            store, request, handlers,
-            err_set(store->err, -r, "%.160s %.80s", request->key, read_err.text));
+        return handle_read_error(store, request, handlers,
+                                 err_set(store->err, -r, "%s %s", request->key, read_err.text));
     r = gc_store_handle_read(store, handlers, request, file.bytes, file.length_bytes);
     file_free(&file);
     return r;
@@ -165,9 +165,8 @@ static int read_part_of_file(struct gc_store *store, const struct gc_store_reque
         return handlers->on_read(handlers->owner, request, NULL, 0);
     const ssize_t length = fd < 0 ? -1 : pread(fd, bytes, size_bytes, (off_t)request->offset);
     if (length < 0)
-        return handle_read_error(
-            store, request, handlers,
-            err_set_from_errno(store->err, "%.160s cannot be read", request->key));
+        return handle_read_error(store, request, handlers,
+                                 err_set_from_errno(store->err, "%s cannot be read", request->key));
     return gc_store_handle_read(store, handlers, request, bytes, (size_t)length);
 }
 
@@ -225,7 +224,8 @@ static void prune(const char *directory, bool include_parents)
 {
     char path[GC_KEY_BYTES];
 
-    snprintf(path, sizeof(path), "%.*s", (int)strlen(directory) - 1, directory);
+    if (strbuf_format_exact(path, sizeof(path), "%.*s", (int)strlen(directory) - 1, directory) < 0)
+        return;
     (void)nftw(path, remove_if_empty_directory, 8, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
     for (char *slash = strrchr(path, '/'); include_parents && slash != strchr(path, '/');
          slash = strrchr(path, '/')) {
@@ -254,7 +254,7 @@ static int delete_file(struct gc_store *store, char *key)
          * delete the file.
          */
         store->unanswered_delete_count += errno == EIO || errno == ETIMEDOUT;
-        return err_set_from_errno(store->err, "%.160s cannot be deleted", key);
+        return err_set_from_errno(store->err, "%s cannot be deleted", key);
     }
     remove_empty_directories(key);
     return 0;
@@ -263,7 +263,7 @@ static int delete_file(struct gc_store *store, char *key)
 static int set_write_error(struct gc_store *store, const char *key, int error)
 {
     /* -ENOENT would mean that the source of a copy is missing. */
-    return err_set(store->err, error == -ENOENT ? EIO : -error, "%.160s cannot be written: %s", key,
+    return err_set(store->err, error == -ENOENT ? EIO : -error, "%s cannot be written: %s", key,
                    strerror(-error));
 }
 
@@ -310,8 +310,8 @@ static int copy_file(struct gc_store *store, const char *source_key, const char 
     CLEANUP(cleanup_close)
     int fd = open(source_key, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0)
-        return err_set_from_errno(store->err, "%.160s cannot be copied", source_key);
-    if ((size_t)snprintf(path, sizeof(path), "%s.new", target_key) >= sizeof(path))
+        return err_set_from_errno(store->err, "%s cannot be copied", source_key);
+    if (strbuf_format_exact(path, sizeof(path), "%s.new", target_key) < 0)
         return set_write_error(store, target_key, -ENAMETOOLONG);
     (void)unlink(path);
     if ((r = file_make_parent_dirs(path)) < 0)
@@ -470,7 +470,7 @@ int gc_directory_open(const char *root, struct gc_store **ret_store, struct err 
                                                   NULL};
 
     if (chdir(root) < 0 || chdir("docker/registry/v2") < 0)
-        return err_set_from_errno(err, "cannot open the directory %.160s/docker/registry/v2", root);
+        return err_set_from_errno(err, "cannot open the directory %s/docker/registry/v2", root);
     struct directory_store *directory_store = calloc(1, sizeof(*directory_store));
     if (!directory_store)
         return err_set(err, ENOMEM, "out of memory");

@@ -11,6 +11,7 @@
 #include <sodium.h>
 
 #include "base/macro.h"
+#include "base/strbuf.h"
 
 #define REQUEST_TIMEOUT_NS (30 * NS_PER_S)
 #define ATTEMPTS_MAX       4 /* Unless the storage is throttling. */
@@ -68,8 +69,8 @@ static int set_request_options(struct gc_http_client *http, const struct gc_http
                             .extra_header = request->extra_header,
                             .copy_source = request->copy_source};
 
-    if ((size_t)snprintf(key, sizeof(key), "%s%s", store->prefix,
-                         request->key ? request->key : "") >= sizeof(key))
+    if (strbuf_format_exact(key, sizeof(key), "%s%s", store->prefix,
+                            request->key ? request->key : "") < 0)
         return err_set(store->err, ENAMETOOLONG, "an object key is too long");
     if (request->listing_kind != GC_HTTP_NO_LISTING)
         set_listing_query(&s3, request, key);
@@ -315,10 +316,10 @@ int gc_http_set_error(const struct gc_http_client *http, const char *key, const 
     if (response->status == 0)
         return err_set(
             http->store->err, response->curl_result == CURLE_OPERATION_TIMEDOUT ? ETIME : EIO,
-            "%.160s cannot be %s: %s", key, action, curl_easy_strerror(response->curl_result));
+            "%s cannot be %s: %s", key, action, curl_easy_strerror(response->curl_result));
     /* Report only the S3 error code, because the error message may contain the access key. */
     return err_set(http->store->err, limits[response->limit].error,
-                   "%.140s cannot be %s: status %ld%s%s%s", key, action, response->status,
+                   "%s cannot be %s: status %ld%s%s%s", key, action, response->status,
                    code.text[0] ? " " : "", code.text, limits[response->limit].explanation);
 }
 

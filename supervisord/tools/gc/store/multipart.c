@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/macro.h"
+#include "base/strbuf.h"
 
 /* Ends a listing whose markers go in circles. A page usually has 1,000 entries. */
 #define PAGES_MAX 1000
@@ -68,7 +69,7 @@ static int pass_on_if_below_root(void *owner, struct gc_store_listing_entry *ent
 {
     const struct upload_filter *filter = owner;
 
-    if (strncmp(entry->key, filter->root, strlen(filter->root)) != 0)
+    if (!string_has_prefix(entry->key, filter->root))
         return 0;
     entry->key += strlen(filter->root);
     return filter->callback(filter->owner, entry);
@@ -83,8 +84,7 @@ int gc_multipart_list(struct gc_multipart_client *client, const char *prefix,
         .query_parameter = {"uploads", ""},
         .more_parameters = {{"prefix", store->is_minio && prefix[0] == '\0' ? NULL : full_prefix}}};
 
-    if ((size_t)snprintf(full_prefix, sizeof(full_prefix), "%s%s", store->prefix, prefix) >=
-        sizeof(full_prefix))
+    if (strbuf_format_exact(full_prefix, sizeof(full_prefix), "%s%s", store->prefix, prefix) < 0)
         return err_set(store->err, ENAMETOOLONG, "an object key is too long");
     return list_pages(client, request, pass_on_if_below_root,
                       &(struct upload_filter){store->prefix, callback, owner});

@@ -85,22 +85,21 @@ static char decode_xml_character(struct text_slice *rest)
 }
 
 /*
- * Copies the text of the named XML element. Returns false if the element is missing, empty, too
- * long or not plain text.
+ * Copies the text of the named XML element. Returns false and "" if the element is missing, empty,
+ * too long or not plain text.
  */
 static bool read_element_text(struct text_slice text_slice, const char *name, char *ret_string,
                               size_t size_bytes)
 {
     struct text_slice content;
     size_t used_bytes = 0;
+    bool is_valid = find_next_element(&text_slice, name, &content);
 
-    if (!find_next_element(&text_slice, name, &content))
-        return false;
-    while (content.begin < content.end && used_bytes + 1 < size_bytes)
-        if ((ret_string[used_bytes++] = decode_xml_character(&content)) == '\0')
-            return false;
-    ret_string[used_bytes] = '\0';
-    return used_bytes > 0 && content.begin == content.end;
+    while (is_valid && content.begin < content.end)
+        is_valid = used_bytes + 1 < size_bytes &&
+                   (ret_string[used_bytes++] = decode_xml_character(&content)) != '\0';
+    ret_string[is_valid ? used_bytes : 0] = '\0';
+    return ret_string[0] != '\0';
 }
 
 static bool read_element_number(struct text_slice text_slice, const char *name,
@@ -148,8 +147,7 @@ enum listing_entry_kind {
 static void read_entry_version(struct text_slice element, struct gc_store_listing_entry *entry)
 {
     entry->is_latest_version = !find_string(element, "<IsLatest>false</IsLatest>");
-    if (!read_element_text(element, "VersionId", entry->version_id, sizeof(entry->version_id)))
-        entry->version_id[0] = '\0';
+    (void)read_element_text(element, "VersionId", entry->version_id, sizeof(entry->version_id));
 }
 
 static int parse_entry(struct text_slice element, enum listing_entry_kind kind,
@@ -180,8 +178,6 @@ static bool read_next_page_cursor(struct text_slice page, bool is_version_listin
         read_element_text(page, is_version_listing ? "NextKeyMarker" : "NextContinuationToken",
                           ret_next_cursor->token, sizeof(ret_next_cursor->token));
 
-    if (!has_token)
-        ret_next_cursor->token[0] = '\0';
     if (!is_version_listing ||
         !read_element_text(page, "NextVersionIdMarker", ret_next_cursor->version_id,
                            sizeof(ret_next_cursor->version_id)))
@@ -251,9 +247,8 @@ static bool read_multipart_cursor(struct text_slice page, bool has_parts,
                                   struct gc_page_cursor *ret_cursor)
 {
     ret_cursor->token[0] = ret_cursor->version_id[0] = '\0';
-    if (!read_element_text(page, "NextUploadIdMarker", ret_cursor->upload_id,
-                           sizeof(ret_cursor->upload_id)))
-        ret_cursor->upload_id[0] = '\0';
+    (void)read_element_text(page, "NextUploadIdMarker", ret_cursor->upload_id,
+                            sizeof(ret_cursor->upload_id));
     if (!find_string(page, has_parts ? "</ListPartsResult>" : "</ListMultipartUploadsResult>"))
         return false;
     return find_string(page, "<IsTruncated>false</IsTruncated>") ||

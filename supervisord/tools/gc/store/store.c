@@ -22,7 +22,7 @@ int gc_store_enqueue(struct gc_store *store, enum gc_store_operation verb, void 
     const size_t length = (size_t)vsnprintf(key, sizeof(key), format, args);
     va_end(args);
     if (length >= sizeof(key))
-        return err_set(store->err, ENAMETOOLONG, "an object key is too long: %.160s", key);
+        return err_set(store->err, ENAMETOOLONG, "an object key is too long: %s", key);
     struct gc_store_request *request = malloc(sizeof(*request) + length + 1);
     if (!request)
         return err_set(store->err, ENOMEM, "out of memory");
@@ -52,10 +52,9 @@ int gc_store_enqueue_chunk_read(struct gc_store *store, void *context, const cha
     return r;
 }
 
-int gc_store_enqueue_write(struct gc_store *store, void *context, const char *key,
-                           const char *content)
+int gc_store_enqueue_write(struct gc_store *store, const char *key, const char *content)
 {
-    const int r = gc_store_enqueue(store, GC_STORE_WRITE, context, "%s", key);
+    const int r = gc_store_enqueue(store, GC_STORE_WRITE, NULL, "%s", key);
 
     if (r == 0)
         store->queue->content = content;
@@ -157,6 +156,14 @@ int gc_store_run_requests(struct gc_store *store, const struct gc_store_handlers
 
     gc_store_discard_queue(store);
     return r;
+}
+
+int gc_store_run_request(struct gc_store *store, enum gc_store_operation verb, const char *key,
+                         const struct gc_store_handlers *handlers)
+{
+    const int r = gc_store_enqueue(store, verb, NULL, "%s", key);
+
+    return r < 0 ? r : gc_store_run_requests(store, handlers);
 }
 
 void gc_store_close(struct gc_store *store)

@@ -188,8 +188,7 @@ int gc_store_enqueue_chunk_read(struct gc_store *store, void *context, const cha
                                 uint64_t offset);
 
 /* Queues an atomic write. `content` must stay valid until gc_store_run_requests() has returned. */
-int gc_store_enqueue_write(struct gc_store *store, void *context, const char *key,
-                           const char *content);
+int gc_store_enqueue_write(struct gc_store *store, const char *key, const char *content);
 
 /*
  * Copies an object within the store and replaces the target. It calls on_progress() meanwhile.
@@ -207,6 +206,10 @@ int gc_store_purge_versions(struct gc_store *store, const char *prefix);
  * Delete the registry's keys with gc_lease_run_deletions().
  */
 int gc_store_run_requests(struct gc_store *store, const struct gc_store_handlers *handlers);
+
+/* Like gc_store_run_requests(), after queuing one more request, which has no context. */
+int gc_store_run_request(struct gc_store *store, enum gc_store_operation verb, const char *key,
+                         const struct gc_store_handlers *handlers);
 
 typedef int (*gc_store_parser)(void *owner, const char *bytes, size_t length);
 

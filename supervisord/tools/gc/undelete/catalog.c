@@ -79,14 +79,13 @@ static int add_recorded_entry(void *owner, const struct gc_entry *entry)
 static int read_record(struct gc_catalog *catalog, const struct gc_journal *journal)
 {
     struct gc_run *gc_run = catalog->gc_run;
-    struct gc_storage_problem problem = {.remedy = "restore its images from a backup"};
     const int r = gc_journal_read(gc_run->store, journal, add_recorded_entry,
                                   &(struct record_reader){catalog, journal});
 
     if (r != -EBADMSG)
         return r;
-    snprintf(problem.description, sizeof(problem.description), "%s", gc_run->err->text);
-    return gc_channel_send_problem(gc_run, &problem);
+    return gc_channel_send_warning(gc_run, "restore its images from a backup", "%s",
+                                   gc_run->err->text);
 }
 
 static int add_former_tag(struct gc_catalog *catalog, struct gc_tag_entry *entry)
@@ -202,26 +201,17 @@ static bool was_always_missing(const struct gc_blob *index, struct gc_blob *chil
 
 struct gc_blob *gc_catalog_list_manifests(struct gc_blob *root)
 {
-    struct gc_blob *last = root;
+    struct gc_blob_walk walk = gc_plan_begin_walk(root);
 
-    root->is_visited = true;
-    root->next_reachable = NULL;
     for (struct gc_blob *each = root; each; each = each->next_reachable) {
         const struct gc_blob *manifest = gc_plan_resolve_digest_alias(each);
 
         for (const struct gc_pull_dependency *part = manifest->dependencies; part;
-             part = part->next) {
-            if (!gc_catalog_is_child(part) || part->blob->is_visited ||
-                was_always_missing(manifest, part->blob))
-                continue;
-            last = last->next_reachable = part->blob;
-            last->is_visited = true;
-            last->next_reachable = NULL;
-        }
+             part = part->next)
+            if (gc_catalog_is_child(part) && !was_always_missing(manifest, part->blob))
+                gc_plan_visit(&walk, part->blob);
     }
-    for (struct gc_blob *each = root; each; each = each->next_reachable)
-        each->is_visited = false;
-    return root;
+    return gc_plan_end_walk(&walk);
 }
 
 const struct gc_blob *gc_catalog_find_missing_blob(struct gc_blob *root)

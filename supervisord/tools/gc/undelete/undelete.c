@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/tools/gc/undelete/undelete.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fnmatch.h>
 #include <stdio.h>
@@ -10,13 +11,10 @@
 #include "base/strbuf.h"
 #include "supervisord/tools/gc/channel.h"
 #include "supervisord/tools/gc/mark.h"
+#include "supervisord/tools/gc/problem.h"
 #include "supervisord/tools/gc/retention/keep_file.h"
 #include "supervisord/tools/gc/retention/rules.h"
 #include "supervisord/tools/gc/undelete/catalog.h"
-
-/* The catalog has only valid names, so nothing is cut off. */
-#define LINK_KEY_FORMAT GC_KEY_REPOSITORIES_DIR "%.255s/%.160s%.*s/%.128s/link"
-#define TAG_KEY_FORMAT  GC_KEY_REPOSITORIES_DIR "%.255s/" GC_KEY_TAGS_DIR "%.128s/current/link"
 
 /* The writes of a step start after those of the previous step have succeeded. */
 enum step {
@@ -35,14 +33,26 @@ struct restoration {
     int64_t oldest_selected_ns;
 };
 
+__attribute__((format(printf, 2, 3))) static const char *format_key(char key[GC_KEY_BYTES],
+                                                                    const char *format, ...)
+{
+    struct strbuf text = strbuf_from_buffer(key, GC_KEY_BYTES);
+    va_list arguments;
+
+    va_start(arguments, format);
+    strbuf_vformat(&text, format, arguments);
+    va_end(arguments);
+    assert(!text.is_truncated); /* The catalog has only valid names. */
+    return key;
+}
+
 static const char *format_link_key(const char *repository, const char *directory,
                                    const char *digest, char key[GC_KEY_BYTES])
 {
     const int length = (int)strcspn(digest, ":");
 
-    snprintf(key, GC_KEY_BYTES, LINK_KEY_FORMAT, repository, directory, length, digest,
-             digest + length + 1);
-    return key;
+    return format_key(key, GC_KEY_REPOSITORIES_DIR "%s/%s%.*s/%s/link", repository, directory,
+                      length, digest, digest + length + 1);
 }
 
 /* Returns the key of the image's tag, or else of its revision link. */
@@ -51,8 +61,8 @@ static const char *format_image_key(const struct gc_catalog_image *image, char k
     if (image->tag[0] == '\0')
         return format_link_key(image->repository, GC_KEY_REVISIONS_DIR, image->manifest->digest,
                                key);
-    snprintf(key, GC_KEY_BYTES, TAG_KEY_FORMAT, image->repository, image->tag);
-    return key;
+    return format_key(key, GC_KEY_REPOSITORIES_DIR "%s/" GC_KEY_TAGS_DIR "%s/current/link",
+                      image->repository, image->tag);
 }
 
 /* Sets `was_present` and `replaces_tag`. */
@@ -77,10 +87,10 @@ static int send_image(struct gc_run *gc_run, const struct gc_catalog_image *imag
         .kept_until_ns = recorded_ns > 0 ? MIN(recorded_ns, INT64_MAX - keep_ns) + keep_ns : 0,
         .is_by_gc = image->source <= GC_CATALOG_EXPIRED};
 
-    snprintf(message.repository, sizeof(message.repository), "%s", image->repository);
-    snprintf(message.tag, sizeof(message.tag), "%s", image->tag);
-    snprintf(message.digest, sizeof(message.digest), "%.144s", image->manifest->digest);
-    snprintf(message.reason, sizeof(message.reason), "%s", reason);
+    GC_PROBLEM_FORMAT(message.repository, "%s", image->repository);
+    GC_PROBLEM_FORMAT(message.tag, "%s", image->tag);
+    GC_PROBLEM_FORMAT(message.digest, "%s", image->manifest->digest);
+    GC_PROBLEM_FORMAT(message.reason, "%s", reason);
     return gc_channel_send(gc_run->socket, &gc_message_removal_layout, &message, gc_run->err);
 }
 
@@ -240,7 +250,7 @@ static int plan_tag(struct restoration *restoration, const struct gc_catalog_ima
     const bool is_signature =
         gc_key_parse_signature_tag(image->tag, strlen(image->tag), signed_digest);
 
-    snprintf(directory, sizeof(directory), GC_KEY_TAGS_DIR "%.128s/index/", image->tag);
+    format_key(directory, GC_KEY_TAGS_DIR "%s/index/", image->tag);
     format_link_key(image->repository, directory, image->manifest->digest, key);
     const int r = plan_link(restoration, key, image->manifest, STEP_TAG_HISTORY_LINKS);
     return r < 0 ? r
@@ -253,15 +263,15 @@ static int refuse_image(struct gc_run *gc_run, const struct gc_catalog_image *im
 {
     struct gc_storage_problem problem = {.repository = ""};
 
-    snprintf(problem.repository, sizeof(problem.repository), "%s", image->repository);
-    snprintf(problem.tag, sizeof(problem.tag), "%s", image->tag);
-    snprintf(problem.description, sizeof(problem.description),
-             "%.144s was not restored, because %s%.144s", image->manifest->digest,
-             missing ? "the storage no longer has an intact " : "the tag points to another image",
-             missing ? missing->digest : "");
-    snprintf(problem.remedy, sizeof(problem.remedy), "%s",
-             missing ? "push the image again, or restore it from a backup"
-                     : "to replace the tag, repeat the command with --confirm");
+    GC_PROBLEM_FORMAT(problem.repository, "%s", image->repository);
+    GC_PROBLEM_FORMAT(problem.tag, "%s", image->tag);
+    GC_PROBLEM_FORMAT(
+        problem.description, "%s was not restored, because %s%s", image->manifest->digest,
+        missing ? "the storage no longer has an intact " : "the tag points to another image",
+        missing ? missing->digest : "");
+    GC_PROBLEM_FORMAT(problem.remedy, "%s",
+                      missing ? "push the image again, or restore it from a backup"
+                              : "to replace the tag, repeat the command with --confirm");
     gc_run->report->finding_count++;
     return gc_channel_send_problem(gc_run, &problem);
 }
@@ -349,10 +359,9 @@ static int check_tags_are_unchanged(struct restoration *restoration)
     for (const struct gc_tag *tag = mark->graph.tags; tag && r == 0; tag = tag->next)
         if (tag->current_link.entry &&
             tag->current_link.entry->stamp != tag->current_link.fingerprint)
-            r = err_set(
-                mark->store->err, EAGAIN,
-                "a client has just written %.160s, so no tag was restored; repeat the command",
-                tag->current_link.key);
+            r = err_set(mark->store->err, EAGAIN,
+                        "a client has just written %s, so no tag was restored; repeat the command",
+                        tag->current_link.key);
     return r;
 }
 
@@ -367,8 +376,7 @@ static int write_plan(struct restoration *restoration)
             r = check_tags_are_unchanged(restoration);
         for (const struct gc_entry *each = restoration->plan.entries; each && r == 0;
              each = each->next)
-            r = each->round == step ? gc_store_enqueue_write(store, NULL, each->key, each->text)
-                                    : 0;
+            r = each->round == step ? gc_store_enqueue_write(store, each->key, each->text) : 0;
         if (r == 0)
             r = gc_store_run_requests(store, NULL);
     }
@@ -409,8 +417,7 @@ static int report_image(struct gc_run *gc_run, const struct gc_catalog_image *im
     if (image->was_present || image->replaces_tag)
         strbuf_add(&notes, image->was_present ? "it already existed" : "it replaces another image");
     if (verdict == GC_VERDICT_EXPIRED || verdict == GC_VERDICT_KEPT_IF_NEW)
-        strbuf_add_strings(&notes, notes.length > 0 ? "; " : "",
-                           "a retention rule would remove the tag again", NULL);
+        strbuf_add_item(&notes, "; ", "a retention rule would remove the tag again");
     return send_image(gc_run, image, text);
 }
 

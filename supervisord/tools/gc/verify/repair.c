@@ -137,7 +137,7 @@ static int queue_repair(struct gc_run *gc_run, const struct gc_blob *blob)
     for (const struct gc_link_file *link = blob->links; link && r == 0; link = link->next)
         if (is_bad_link(link))
             r = can_rewrite(link)
-                    ? gc_store_enqueue_write(gc_run->store, NULL, link->key, blob->digest)
+                    ? gc_store_enqueue_write(gc_run->store, link->key, blob->digest)
                     : gc_store_enqueue(gc_run->store, GC_STORE_DELETE, NULL, "%s", link->key);
     return r < 0 || !must_delete_data(blob)
                ? r
@@ -281,10 +281,9 @@ __attribute__((format(printf, 2, 3))) static int require_confirmation(struct gc_
     va_list arguments;
 
     va_start(arguments, format);
-    vsnprintf(reason, sizeof(gc_run->report->retention_warning), format, arguments);
+    strbuf_vformat_message(reason, sizeof(gc_run->report->retention_warning), format, arguments);
     va_end(arguments);
-    return gc_run->job->dry_run ? 0
-                                : err_set(gc_run->err, EPERM, "%.200s, then add --confirm", reason);
+    return gc_run->job->dry_run ? 0 : err_set(gc_run->err, EPERM, "%s, then add --confirm", reason);
 }
 
 /* Damage to most of the storage suggests an unfinished restore or a fault on the read path. */

@@ -45,7 +45,7 @@ static int check_storage_nodes(const struct gc_run *gc_run)
     struct err cause_err;
     const int r = gc_channel_send_request(gc_run, GC_REQUEST_CHECK_STORAGE_NODES, 0, &cause_err);
 
-    return r < 0 ? err_set(gc_run->err, EBUSY, NOT_REMOVED "%.200s", cause_err.text) : 0;
+    return r < 0 ? err_set(gc_run->err, EBUSY, NOT_REMOVED "%s", cause_err.text) : 0;
 }
 
 static int fail_control_read(void *owner, const struct gc_store_request *request,
@@ -95,8 +95,8 @@ static int fail_changed_result(const struct gc_run *gc_run, const struct gc_stor
                                const char *result)
 {
     return err_set(gc_run->err, EIO,
-                   NOT_REMOVED "the storage is unsteady: another read ended with %s for %.110s",
-                   result, request->key);
+                   NOT_REMOVED "the storage is unsteady: another read ended with %s for %s", result,
+                   request->key);
 }
 
 static int check_repeated_failure(void *owner, const struct gc_store_request *request,

@@ -154,26 +154,14 @@ static int check_dependency(struct gc_run *gc_run, const struct gc_link_file *im
 /* Returns a list, linked by `next_reachable`, of `root` and the index entries below it. */
 static struct gc_blob *list_pulled_manifests(struct gc_blob *root)
 {
-    struct gc_blob *last = root;
+    struct gc_blob_walk walk = gc_plan_begin_walk(root);
 
-    root->is_visited = true;
-    root->next_reachable = NULL;
-    for (const struct gc_blob *manifest = root; manifest; manifest = manifest->next_reachable) {
+    for (const struct gc_blob *manifest = root; manifest; manifest = manifest->next_reachable)
         for (const struct gc_pull_dependency *entry = manifest->dependencies; entry;
-             entry = entry->next) {
-            struct gc_blob *child = gc_plan_resolve_digest_alias(entry->blob);
-
-            if (entry->kind == GC_DESCRIPTOR_BLOB || child->is_visited)
-                continue;
-            child->is_visited = true;
-            child->next_reachable = NULL;
-            last->next_reachable = child;
-            last = child;
-        }
-    }
-    for (struct gc_blob *manifest = root; manifest; manifest = manifest->next_reachable)
-        manifest->is_visited = false;
-    return root;
+             entry = entry->next)
+            if (entry->kind != GC_DESCRIPTOR_BLOB)
+                gc_plan_visit(&walk, gc_plan_resolve_digest_alias(entry->blob));
+    return gc_plan_end_walk(&walk);
 }
 
 /* The registry lists a tag as long as any of its links exists. */
@@ -218,8 +206,8 @@ static int check_tag(struct gc_run *gc_run, const struct gc_tag *tag, finding_ca
 /* A manifest that was pushed under another digest also has a link under its sha256 digest. */
 static bool is_settled_revision(const struct gc_link_file *link)
 {
-    return link->kind == GC_KEY_REVISION_LINK && link->fingerprint != 0 &&
-           !link->blob->is_written_during_gc && gc_key_is_sha256(gc_key_parse(link->key).digest);
+    return gc_plan_is_revision_link(link) && !link->blob->is_written_during_gc &&
+           gc_key_is_sha256(gc_key_parse(link->key).digest);
 }
 
 static bool is_untagged_image(const struct gc_link_file *link)
@@ -428,11 +416,8 @@ int gc_verify_find_damage(struct gc_run *gc_run)
     int r = read_blobs(gc_run);
     if (r == 0)
         r = read_links(gc_run, gc_run->job->is_deep);
-    if (r == 0 && gc_run->store->has_read_error && !gc_run->store->has_read_object) {
-        const struct err last_err = *gc_run->err;
-
-        return err_set(gc_run->err, EIO, "the storage fails every read: %.220s", last_err.text);
-    }
+    if (r == 0 && gc_run->store->has_read_error && !gc_run->store->has_read_object)
+        return err_set(gc_run->err, EIO, "the storage fails every read: %s", gc_run->err->text);
     if (r < 0 || (check_all_images(gc_run, stop_at_finding) == 0 && !has_unreadable_blob(gc_run)))
         return r;
     mark->scan_number++;
@@ -479,20 +464,18 @@ static const char *get_remedy(const struct gc_run *gc_run, const struct finding 
 static void describe_untagged_image(const struct gc_link_file *link,
                                     struct gc_storage_problem *problem)
 {
-    const struct gc_storage_problem cause = *problem;
-
-    snprintf(problem->description, sizeof(problem->description), "untagged image %.144s: %.1000s",
-             link->blob->digest, cause.description);
-    if (!strstr(cause.remedy, REMEDY_PUSH))
+    GC_PROBLEM_FORMAT(problem->description, "untagged image %s: %s", link->blob->digest,
+                      problem->description);
+    if (!strstr(problem->remedy, REMEDY_PUSH))
         return;
     /* The registry deletes only a manifest that it can serve. */
     if (link->blob->content_state == GC_CONTENT_VALID_MANIFEST && !link->is_damaged &&
         !link->read_failure)
-        snprintf(problem->remedy, sizeof(problem->remedy),
-                 "%.200s or " GC_PROBLEM_REMEDY_DELETE_IMAGE, cause.remedy);
+        GC_PROBLEM_FORMAT(problem->remedy, "%s or " GC_PROBLEM_REMEDY_DELETE_IMAGE,
+                          problem->remedy);
     else
-        snprintf(problem->remedy, sizeof(problem->remedy),
-                 "%.200s or delete the key %.1100s from the storage", cause.remedy, link->key);
+        GC_PROBLEM_FORMAT(problem->remedy, "%s or delete the key %s from the storage",
+                          problem->remedy, link->key);
 }
 
 static int report_finding(struct gc_run *gc_run, const struct finding *finding)
@@ -503,15 +486,15 @@ static int report_finding(struct gc_run *gc_run, const struct finding *finding)
 
     if (dependency) {
         gc_plan_resolve_digest_alias(dependency->blob)->is_defect_reported = true;
-        snprintf(subject, sizeof(subject), "%s %.144s ",
-                 dependency->kind == GC_DESCRIPTOR_MANIFEST ? "manifest" : "blob",
-                 dependency->blob->digest);
+        GC_PROBLEM_FORMAT(subject, "%s %s ",
+                          dependency->kind == GC_DESCRIPTOR_MANIFEST ? "manifest" : "blob",
+                          dependency->blob->digest);
     }
     gc_problem_init_from_key(finding->image ? finding->image->key : "", &problem);
-    snprintf(problem.description, sizeof(problem.description), "%s%s%s%s", subject,
-             defect_texts[finding->defect].text, finding->read_failure ? ": " : "",
-             finding->read_failure ? finding->read_failure->reason : "");
-    snprintf(problem.remedy, sizeof(problem.remedy), "%s", get_remedy(gc_run, finding));
+    GC_PROBLEM_FORMAT(problem.description, "%s%s%s%s", subject, defect_texts[finding->defect].text,
+                      finding->read_failure ? ": " : "",
+                      finding->read_failure ? finding->read_failure->reason : "");
+    GC_PROBLEM_FORMAT(problem.remedy, "%s", get_remedy(gc_run, finding));
     if (finding->image && finding->image->kind == GC_KEY_REVISION_LINK)
         describe_untagged_image(finding->image, &problem);
     return send_finding(gc_run, &problem);
