@@ -50,6 +50,15 @@ const struct setup_answers_node *setup_answers_find_node(const struct setup_answ
     return NULL;
 }
 
+const struct setup_answers_node *setup_answers_find_address(const struct setup_answers *answers,
+                                                            const char *address)
+{
+    for (size_t i = 0; i < answers->node_count; i++)
+        if (strcmp(answers->nodes[i].address, address) == 0)
+            return &answers->nodes[i];
+    return NULL;
+}
+
 bool setup_answers_have_same_nodes(const struct setup_answers *a, const struct setup_answers *b)
 {
     for (size_t i = 0; i < a->node_count; i++) {
@@ -66,7 +75,7 @@ bool setup_answers_has_s3_setting(const struct setup_answers *answers)
            answers->access_key[0] || answers->secret_key[0] || answers->storage_ca_path[0];
 }
 
-static void remove_trailing_slashes(char *text)
+void setup_answers_remove_trailing_slashes(char *text)
 {
     for (size_t length = strlen(text); length > 1 && text[length - 1] == '/'; length--)
         text[length - 1] = '\0';
@@ -74,8 +83,8 @@ static void remove_trailing_slashes(char *text)
 
 void setup_answers_normalize_url(struct setup_answers *answers)
 {
-    remove_trailing_slashes(answers->minio_url);
-    remove_trailing_slashes(answers->directory);
+    setup_answers_remove_trailing_slashes(answers->minio_url);
+    setup_answers_remove_trailing_slashes(answers->directory);
 }
 
 const char *setup_answers_validate_bucket(const char *name)

@@ -50,9 +50,14 @@ bool setup_answers_have_same_nodes(const struct setup_answers *a, const struct s
 const struct setup_answers_node *setup_answers_find_node(const struct setup_answers *answers,
                                                          const char *name);
 
+/* Returns the node with this address, or NULL. */
+const struct setup_answers_node *setup_answers_find_address(const struct setup_answers *answers,
+                                                            const char *address);
+
 /* Returns true if any setting of an S3 storage is given. */
 bool setup_answers_has_s3_setting(const struct setup_answers *answers);
 
+void setup_answers_remove_trailing_slashes(char *text);
 /* Removes slashes from the end of the storage's URL and of its directory. */
 void setup_answers_normalize_url(struct setup_answers *answers);
 

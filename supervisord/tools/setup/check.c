@@ -23,22 +23,13 @@ static bool is_local_address(const struct setup_machine *machine, const char *te
                                                        interface) == 0;
 }
 
-size_t setup_check_find_local_node(const struct setup_machine *machine,
-                                   const struct setup_answers *answers)
-{
-    size_t i = 0;
-
-    while (i < answers->node_count && !is_local_address(machine, answers->nodes[i].address))
-        i++;
-    return i;
-}
-
 int setup_check_nodes(const struct setup_machine *machine, struct setup_answers *answers,
                       struct err *err)
 {
     setup_nodes_assign_names(answers, &machine->configured_values);
-    if (setup_check_find_local_node(machine, answers) < answers->node_count)
-        return 0;
+    for (size_t i = 0; i < answers->node_count; i++)
+        if (is_local_address(machine, answers->nodes[i].address))
+            return 0;
     return err_set(
         err, EADDRNOTAVAIL,
         "none of the nodes is this machine, whose address is %s; the list must contain all nodes",
@@ -62,7 +53,7 @@ static const char *find_running_node(const struct setup_machine *machine,
 
 static int check_address_unused(const struct setup_machine *machine,
                                 const struct setup_answers *answers, const struct address *address,
-                                struct err *err)
+                                bool *ret_must_join, struct err *err)
 {
     if (is_local_address(machine, answers->virtual_address))
         return err_set(err, EADDRINUSE, "%s is already an address of this machine; " MUST_BE_FREE,
@@ -71,8 +62,9 @@ static int check_address_unused(const struct setup_machine *machine,
         TCP_PROBE_NO_RESPONSE)
         return 0;
     const char *node = machine->settings ? NULL : find_running_node(machine, answers);
+    *ret_must_join = node != NULL;
     if (node)
-        return err_set(err, EEXIST,
+        return err_set(err, EADDRINUSE,
                        "%s already runs regha; to join its cluster, paste the `reghactl setup "
                        "--join` command that setup printed there",
                        node);
@@ -83,19 +75,21 @@ static int check_address_unused(const struct setup_machine *machine,
 }
 
 int setup_check_virtual_address(const struct setup_machine *machine, struct setup_answers *answers,
-                                struct err *err)
+                                bool *ret_must_join, struct err *err)
 {
     char interface[IFNAMSIZ];
     struct address address;
 
+    *ret_must_join = false;
     if (address_parse(answers->virtual_address, &address) < 0)
         return err_set(err, EINVAL, "\"%s\" is not an IP address, such as 10.0.0.100",
                        answers->virtual_address);
     address_format_host(&address, answers->virtual_address);
-    for (size_t i = 0; i < answers->node_count; i++)
-        if (strcmp(answers->nodes[i].address, answers->virtual_address) == 0)
-            return err_set(err, EINVAL, "%s is node %s's own address; " MUST_BE_FREE,
-                           answers->virtual_address, answers->nodes[i].name);
+    const struct setup_answers_node *node =
+        setup_answers_find_address(answers, answers->virtual_address);
+    if (node)
+        return err_set(err, EINVAL, "%s is node %s's own address; " MUST_BE_FREE,
+                       answers->virtual_address, node->name);
     /* A node may be serving the address that regha.conf already has. */
     if (strcmp(machine->configured_values.virtual_address, answers->virtual_address) == 0)
         return 0;
@@ -107,7 +101,7 @@ int setup_check_virtual_address(const struct setup_machine *machine, struct setu
     if (networks_is_reserved_address(&address))
         return err_set(err, EINVAL, "%s is a network or broadcast address",
                        answers->virtual_address);
-    return check_address_unused(machine, answers, &address, err);
+    return check_address_unused(machine, answers, &address, ret_must_join, err);
 }
 
 int setup_check_numbers(struct setup_answers *answers, struct err *err)
@@ -158,11 +152,10 @@ void setup_check_warn_single_storage_node(const struct setup_machine *machine,
         registry_endpoint_is_loopback(url.host) ||
         !setup_machine_resolve(machine, url.host, address))
         return;
-    for (size_t i = 0; i < answers->node_count; i++)
-        if (strcmp(answers->nodes[i].address, address) == 0)
-            fprintf(
-                stderr,
+    const struct setup_answers_node *node = setup_answers_find_address(answers, address);
+    if (node)
+        fprintf(stderr,
                 "Warning: all nodes use the storage on %s, which is a single point of failure.\n"
                 "With the URL %s://127.0.0.1:%u each node uses its own.\n",
-                answers->nodes[i].name, url.scheme, url.port);
+                node->name, url.scheme, url.port);
 }

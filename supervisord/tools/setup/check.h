@@ -10,12 +10,13 @@
 
 /*
  * Each function validates one group of values, so that the user can be prompted again for just that
- * group. They return 0, or a negative errno with `err` set. -EEXIST means that this machine should join a running cluster instead.
+ * group. They return 0, or a negative errno with `err` set.
  */
 int setup_check_nodes(const struct setup_machine *machine, struct setup_answers *answers,
                       struct err *err);
+/* Sets `*ret_must_join` if a running cluster has the address, so that another one would not help. */
 int setup_check_virtual_address(const struct setup_machine *machine, struct setup_answers *answers,
-                                struct err *err);
+                                bool *ret_must_join, struct err *err);
 int setup_check_numbers(struct setup_answers *answers, struct err *err); /* Port and VRID. */
 int setup_check_storage_options(const struct setup_machine *machine,
                                 const struct setup_answers *answers, struct err *err);
@@ -23,9 +24,5 @@ int setup_check_storage_options(const struct setup_machine *machine,
 /* Warns if the storage's URL names one of several nodes. */
 void setup_check_warn_single_storage_node(const struct setup_machine *machine,
                                           const struct setup_answers *answers);
-
-/* Returns the index of the node that is this machine, or node_count if there is none. */
-size_t setup_check_find_local_node(const struct setup_machine *machine,
-                                   const struct setup_answers *answers);
 
 #endif

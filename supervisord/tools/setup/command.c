@@ -13,15 +13,16 @@
 #include "base/os/process.h"
 #include "base/strbuf.h"
 
-#define ARGS_MAX 16
+#define ARGS_MAX   16
+#define LINE_BYTES (PATH_MAX + 128)
 
 /* Returns the exit status, or a negative errno. */
-static int run_command(const char *command_line, int stdout_fd, int stderr_fd)
+static int run_command(const struct strbuf *line, int stdout_fd, int stderr_fd)
 {
-    char text[PATH_MAX + 128], *remaining_text = text;
+    char text[LINE_BYTES], *remaining_text = memcpy(text, line->data, line->length + 1);
     const char *args[ARGS_MAX + 1] = {NULL};
 
-    if (strbuf_format_exact(text, sizeof(text), "%s", command_line) < 0)
+    if (line->is_truncated)
         return -E2BIG;
     for (size_t i = 0; remaining_text && i < ARGS_MAX; i++)
         args[i] = strsep(&remaining_text, " ");
@@ -29,52 +30,46 @@ static int run_command(const char *command_line, int stdout_fd, int stderr_fd)
     return process_run(args, stdout_fd, stderr_fd);
 }
 
-int setup_command_run(const char *command_line, struct err *err)
+int setup_command_run(struct err *err, const char *format, ...)
 {
-    CLEANUP(cleanup_close) const int null_fd = open("/dev/null", O_WRONLY | O_CLOEXEC);
-    const int status = null_fd < 0 ? -errno : run_command(command_line, null_fd, STDERR_FILENO);
+    char text[LINE_BYTES];
+    struct strbuf line = strbuf_from_buffer(text, sizeof(text));
+    va_list arguments;
 
-    if (status == 0)
-        return 0;
+    va_start(arguments, format);
+    strbuf_vformat(&line, format, arguments);
+    va_end(arguments);
+    CLEANUP(cleanup_close) const int null_fd = open("/dev/null", O_WRONLY | O_CLOEXEC);
+    const int status = null_fd < 0 ? -errno : run_command(&line, null_fd, STDERR_FILENO);
     if (status < 0)
-        return err_set(err, -status, "cannot run \"%s\": %s", command_line, strerror(-status));
-    return err_set(err, EIO, "\"%s\" failed with exit status %d", command_line, status);
+        return err_set(err, -status, "cannot run \"%s\": %s", text, strerror(-status));
+    return status == 0 ? 0 : err_set(err, EIO, "\"%s\" failed with exit status %d", text, status);
 }
 
-bool setup_command_query(const char *command_line, char *output, size_t size_bytes)
+bool setup_command_query(char *output, size_t size_bytes, const char *format, ...)
 {
     CLEANUP(cleanup_close) const int fd = memfd_create("output", MFD_CLOEXEC);
+    char text[LINE_BYTES];
+    struct strbuf line = strbuf_from_buffer(text, sizeof(text));
+    va_list arguments;
 
+    va_start(arguments, format);
+    strbuf_vformat(&line, format, arguments);
+    va_end(arguments);
     memset(output, 0, size_bytes);
-    return fd >= 0 && run_command(command_line, fd, fd) == 0 &&
-           pread(fd, output, size_bytes - 1, 0) >= 0;
-}
-
-int setup_command_run_systemctl(const char *systemctl_verb, const char *unit, struct err *err)
-{
-    char line[128];
-
-    snprintf(line, sizeof(line), "systemctl --quiet %s %s", systemctl_verb, unit);
-    return setup_command_run(line, err);
+    return fd >= 0 && run_command(&line, fd, fd) == 0 && pread(fd, output, size_bytes - 1, 0) >= 0;
 }
 
 bool setup_command_check_unit_state(const char *systemctl_query, const char *unit)
 {
-    char line[128], ignored[1];
+    char ignored[1];
 
-    snprintf(line, sizeof(line), "systemctl --quiet %s %s", systemctl_query, unit);
-    return setup_command_has_systemd() && setup_command_query(line, ignored, sizeof(ignored));
+    return setup_command_has_systemd() &&
+           setup_command_query(ignored, sizeof(ignored), "systemctl --quiet %s %s", systemctl_query,
+                               unit);
 }
 
 bool setup_command_has_systemd(void)
 {
     return access("/run/systemd/system", F_OK) == 0; /* The same test as sd_booted(3). */
-}
-
-bool setup_command_is_unit_masked(const char *unit)
-{
-    char line[128], state[16];
-
-    snprintf(line, sizeof(line), "systemctl show --value --property=LoadState %s", unit);
-    return setup_command_query(line, state, sizeof(state)) && strcmp(state, "masked\n") == 0;
 }

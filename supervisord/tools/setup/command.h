@@ -8,17 +8,13 @@
 
 #include "base/err.h"
 
-/* Runs `command_line`, which is split at spaces, and discards its standard output. */
-int setup_command_run(const char *command_line, struct err *err);
+/* Runs the formatted command line, which is split at spaces, and discards its standard output. */
+__attribute__((format(printf, 2, 3))) int setup_command_run(struct err *err, const char *format,
+                                                            ...);
 
-/*
- * Runs `command_line` and stores as much of its output as fits. Returns true if the program exists
- * and succeeds.
- */
-bool setup_command_query(const char *command_line, char *output, size_t size_bytes);
-
-/* Runs "systemctl VERB UNIT". `systemctl_verb` may include an option, as in "disable --now". */
-int setup_command_run_systemctl(const char *systemctl_verb, const char *unit, struct err *err);
+/* Stores as much of the output as fits. Returns true if the program exists and succeeds. */
+__attribute__((format(printf, 3, 4))) bool setup_command_query(char *output, size_t size_bytes,
+                                                               const char *format, ...);
 
 /*
  * Returns the result of a systemctl query such as is-active or is-enabled; false without systemd.
@@ -27,7 +23,5 @@ bool setup_command_check_unit_state(const char *systemctl_query, const char *uni
 
 /* Returns true if this machine was booted with systemd. */
 bool setup_command_has_systemd(void);
-
-bool setup_command_is_unit_masked(const char *unit);
 
 #endif

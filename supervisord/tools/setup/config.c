@@ -14,7 +14,7 @@ static void append_yaml_string(struct strbuf *text, const char *value)
 
 static void append_s3_storage(const struct setup_answers *answers, struct strbuf *text)
 {
-    const bool is_https = strncmp(answers->minio_url, "https:", 6) == 0;
+    const bool is_https = string_has_prefix(answers->minio_url, "https:");
 
     strbuf_add_strings(text, "  s3:\n    regionendpoint: ", answers->minio_url,
                        "\n    region: ", answers->region, "\n    bucket: ", NULL);
@@ -57,20 +57,17 @@ void setup_config_format_registry_yaml(const struct setup_answers *answers, stru
     } else {
         append_s3_storage(answers, text);
     }
-    strbuf_add_strings(text,
-                       "  delete:\n"
-                       "    enabled: true\n"
-                       "http:\n"
-                       "  addr: :",
-                       answers->port, "\n", NULL);
-    strbuf_add_strings(
-        text,
-        "  draintimeout: 1h # longest time for a stopping registry to finish transfers\n"
-        "  http2:\n"
-        "    disabled: true # with TLS, HTTP/1.1 takes less CPU time\n"
-        "  headers:\n"
-        "    X-Content-Type-Options: [nosniff]\n",
-        NULL);
+    strbuf_format(text,
+                  "  delete:\n"
+                  "    enabled: true\n"
+                  "http:\n"
+                  "  addr: :%s\n"
+                  "  draintimeout: 1h # longest time for a stopping registry to finish transfers\n"
+                  "  http2:\n"
+                  "    disabled: true # with TLS, HTTP/1.1 takes less CPU time\n"
+                  "  headers:\n"
+                  "    X-Content-Type-Options: [nosniff]\n",
+                  answers->port);
 }
 
 void setup_config_format_regha_conf(const struct setup_answers *answers, struct strbuf *text)

@@ -104,8 +104,9 @@ static int resolve_missing_path(struct setup_directory *directory, struct err *e
     const char *name = strrchr(directory->path, '/');
     char parent[PATH_MAX], real_parent[PATH_MAX];
 
-    snprintf(parent, sizeof(parent), "%.*s/", (int)(name - directory->path), directory->path);
-    if (!realpath(parent, real_parent))
+    if (strbuf_format_exact(parent, sizeof(parent), "%.*s/", (int)(name - directory->path),
+                            directory->path) < 0 ||
+        !realpath(parent, real_parent))
         return err_set(err, ENOENT, "%s does not exist; is its file system mounted?", parent);
     if (strbuf_format_exact(directory->real_path, sizeof(directory->real_path), "%s%s",
                             strcmp(real_parent, "/") == 0 ? "" : real_parent, name) < 0)

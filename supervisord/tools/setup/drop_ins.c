@@ -83,6 +83,6 @@ int setup_drop_ins_update(const char *registry, const struct setup_directory *di
         if (r < 0)
             return err_set(err, -r, "cannot update %s: %s", drop_in.path, strerror(-r));
     }
-    const int r = setup_command_run("systemctl daemon-reload", err);
-    return r < 0 ? r : setup_command_run_systemctl("try-restart", LAUNCHER_UNIT, err);
+    const int r = setup_command_run(err, "systemctl daemon-reload");
+    return r < 0 ? r : setup_command_run(err, "systemctl --quiet try-restart " LAUNCHER_UNIT);
 }

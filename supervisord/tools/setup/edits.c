@@ -90,29 +90,26 @@ static int edit_s3_options(char **text, const char *driver, const struct setup_a
     return r;
 }
 
-static int switch_driver_to_s3(char **text, const char *old_driver, struct err *err)
+static int remove_driver(char **text, const struct registry_config_info *info, struct err *err)
 {
     char path[KEY_PATH_BYTES];
 
-    snprintf(path, sizeof(path), "storage.%s", old_driver);
-    int r = yaml_edit_set(text, "storage.s3.forcepathstyle", "true", err);
-    if (r >= 0)
-        r = yaml_edit_set(text, "storage.redirect.disable", "true", err);
-    return r < 0 ? r : yaml_edit_remove(text, path, err);
+    snprintf(path, sizeof(path), "storage.%s", info->storage_driver);
+    return yaml_edit_remove(text, path, err);
 }
 
 static int edit_directory(char **text, const struct setup_machine *machine,
                           const struct setup_answers *answers, struct err *err)
 {
-    const char *old_driver = machine->registry.storage_driver;
-    char path[KEY_PATH_BYTES];
+    const struct registry_config_info *info = &machine->registry;
 
     if (machine->needs_new_registry_config || !setup_edits_changes_storage(machine, answers))
         return 0;
-    snprintf(path, sizeof(path), "storage.%s", old_driver);
     const int r =
         yaml_edit_set_string(text, "storage.filesystem.rootdirectory", answers->directory, err);
-    return r < 0 || strcmp(old_driver, "filesystem") == 0 ? r : yaml_edit_remove(text, path, err);
+    return r < 0 || strcmp(info->storage_driver, "filesystem") == 0
+               ? r
+               : remove_driver(text, info, err);
 }
 
 static int edit_s3_storage(char **text, const struct setup_machine *machine,
@@ -120,12 +117,15 @@ static int edit_s3_storage(char **text, const struct setup_machine *machine,
 {
     const struct registry_config_info *info = &machine->registry;
     const bool uses_s3 = string_has_prefix(info->storage_driver, "s3");
-    const int r = edit_s3_options(text, uses_s3 ? info->storage_driver : "s3",
-                                  &machine->configured_values, answers, err);
+    int r = edit_s3_options(text, uses_s3 ? info->storage_driver : "s3",
+                            &machine->configured_values, answers, err);
 
     if (r < 0 || machine->needs_new_registry_config || uses_s3 || answers->bucket[0] == '\0')
         return r;
-    return switch_driver_to_s3(text, info->storage_driver, err);
+    r = yaml_edit_set(text, "storage.s3.forcepathstyle", "true", err);
+    if (r >= 0)
+        r = yaml_edit_set(text, "storage.redirect.disable", "true", err);
+    return r < 0 ? r : remove_driver(text, info, err);
 }
 
 /* A value of the operator stays. The value that setup wrote for the previous store does not. */
@@ -190,16 +190,17 @@ static int edit_nodes(char **text, const struct setup_answers *old, const struct
     char path[KEY_PATH_BYTES], entry[2 * KEY_PATH_BYTES];
     int r = 0;
 
-    for (const struct setup_answers_node *node = new->nodes;
-         r >= 0 && node < new->nodes + new->node_count; node++) {
-        const struct setup_answers_node *before = setup_answers_find_node(old, node->name);
-        snprintf(path, sizeof(path), "nodes[name=%.31s].address", node->name);
-        snprintf(entry, sizeof(entry), "{ name = \"%.31s\"; address = \"%.63s\"; }", node->name,
-                 node->address);
+    for (size_t i = 0; r >= 0 && i < new->node_count; i++) {
+        const struct setup_answers_node node = new->nodes[i];
+        const struct setup_answers_node *before = setup_answers_find_node(old, node.name);
+
+        snprintf(path, sizeof(path), "nodes[name=%s].address", node.name);
+        snprintf(entry, sizeof(entry), "{ name = \"%s\"; address = \"%s\"; }", node.name,
+                 node.address);
         if (!before)
             r = settings_edit_append(text, "nodes", entry, err);
-        else if (strcmp(before->address, node->address) != 0)
-            r = settings_edit_set_string(text, path, node->address, err);
+        else if (strcmp(before->address, node.address) != 0)
+            r = settings_edit_set_string(text, path, node.address, err);
     }
     for (size_t i = old->node_count; r >= 0 && i-- > 0;) {
         snprintf(path, sizeof(path), "nodes[%zu]", i);

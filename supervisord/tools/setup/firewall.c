@@ -95,9 +95,8 @@ static void add_firewalld_commands(struct setup_firewall *firewall, const char *
                                    const struct settings *settings,
                                    const struct client_ports *client_ports)
 {
-    char garage[PORT_BYTES] = "";
-    char tcp[PORT_BYTES], udp[PORT_BYTES], metrics[PORT_BYTES] = "",
-                                           options[SETUP_FIREWALL_COMMAND_BYTES];
+    char tcp[PORT_BYTES], udp[PORT_BYTES], metrics[PORT_BYTES] = "", garage[PORT_BYTES] = "";
+    char options[SETUP_FIREWALL_COMMAND_BYTES];
     const char *const ports[] = {
         client_ports->registry, client_ports->issuer, tcp, udp, metrics, garage};
     struct strbuf text = strbuf_from_buffer(options, sizeof(options));
@@ -128,13 +127,13 @@ void setup_firewall_inspect(const struct settings *settings, const char *port, u
     if (issuer_port != 0)
         snprintf(ports.issuer, sizeof(ports.issuer), "%u/tcp", issuer_port);
     *ret_firewall = (struct setup_firewall){.name = NULL};
-    if (setup_command_query("env LC_ALL=C ufw status", rules, sizeof(rules)) &&
+    if (setup_command_query(rules, sizeof(rules), "env LC_ALL=C ufw status") &&
         strstr(rules, "Status: active") &&
-        setup_command_query("ufw show added", rules, sizeof(rules))) {
+        setup_command_query(rules, sizeof(rules), "ufw show added")) {
         ret_firewall->name = "ufw";
         add_ufw_commands(ret_firewall, rules, settings, &ports);
     } else if (setup_command_check_unit_state("is-active", "firewalld.service") &&
-               setup_command_query("firewall-cmd --list-all", rules, sizeof(rules))) {
+               setup_command_query(rules, sizeof(rules), "firewall-cmd --list-all")) {
         ret_firewall->name = "firewalld";
         add_firewalld_commands(ret_firewall, rules, settings, &ports);
     }
@@ -154,6 +153,6 @@ int setup_firewall_open(const struct setup_firewall *firewall, struct err *err)
     int r = 0;
 
     for (size_t i = 0; r == 0 && i < firewall->command_count; i++)
-        r = setup_command_run(firewall->commands[i], err);
+        r = setup_command_run(err, "%s", firewall->commands[i]);
     return r;
 }

@@ -46,9 +46,7 @@ void setup_gateway_detect(const char *interface, struct setup_answers *answers)
     char text[ADDRESS_TEXT_BYTES];
 
     address_format_host(&address, text);
-    for (size_t i = 0; i < answers->node_count; i++)
-        if (strcmp(answers->nodes[i].address, text) == 0)
-            return;
-    if (gateway.s_addr != INADDR_ANY && responds_to_ping(gateway))
+    if (gateway.s_addr != INADDR_ANY && !setup_answers_find_address(answers, text) &&
+        responds_to_ping(gateway))
         snprintf(answers->gateway, sizeof(answers->gateway), "%s", text);
 }

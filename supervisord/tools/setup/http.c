@@ -65,33 +65,21 @@ struct request {
     bool ignores_host_name;   /* Verify the certificate's issuer, but not its names. */
 };
 
-struct reply {
-    long status;
-    curl_off_t retry_after_s;
-    size_t used_bytes;
-    char body[4096];
-    char server[sizeof((struct setup_http_response){0}.server)];
-    /*
-     * Path from the Location header, plus the digest that completes the upload; "" if there is
-     * none.
-     */
-    char upload_path[1024];
-};
-
 /*
  * Stores the Server header, and the upload path from the Location header. The host in the latter is ignored, because it
  * is the registry's http.host, which may not resolve yet.
  */
 static size_t receive_header(const char *bytes, size_t size, size_t count, void *owner)
 {
-    struct reply *reply = owner;
+    struct setup_http_response *reply = owner;
     char line[896];
 
-    snprintf(line, sizeof(line), "%.*s", (int)(size * count), bytes);
+    if (strbuf_format_exact(line, sizeof(line), "%.*s", (int)(size * count), bytes) < 0)
+        return size * count;
     line[strcspn(line, "\r\n")] = '\0';
     if (strncasecmp(line, "Server: ", strlen("Server: ")) == 0)
-        snprintf(reply->server, sizeof(reply->server), "%.*s", (int)sizeof(reply->server) - 1,
-                 line + strlen("Server: "));
+        strbuf_format_message(reply->server, sizeof(reply->server), "%s",
+                              line + strlen("Server: "));
     const char *path = strstr(line, BLOB_UPLOAD_PATH);
     if (path && strncasecmp(line, "Location:", strlen("Location:")) == 0)
         snprintf(reply->upload_path, sizeof(reply->upload_path), "%s%cdigest=" PROBE_CONFIG_DIGEST,
@@ -101,12 +89,12 @@ static size_t receive_header(const char *bytes, size_t size, size_t count, void 
 
 static size_t receive_body(const char *bytes, size_t size, size_t count, void *owner)
 {
-    struct reply *reply = owner;
-    const size_t free_bytes = sizeof(reply->body) - 1 - reply->used_bytes;
+    struct setup_http_response *reply = owner;
+    const size_t free_bytes = sizeof(reply->body) - 1 - reply->body_bytes;
     const size_t copy_bytes = MIN(size * count, free_bytes);
 
-    memcpy(reply->body + reply->used_bytes, bytes, copy_bytes);
-    reply->used_bytes += copy_bytes;
+    memcpy(reply->body + reply->body_bytes, bytes, copy_bytes);
+    reply->body_bytes += copy_bytes;
     return size * count;
 }
 
@@ -136,8 +124,11 @@ static int prepare_unsigned_request(CURL *curl, const struct request *request,
                                     struct curl_slist **headers, struct err *err)
 {
     char url[1536];
+    const int r =
+        strbuf_format_exact(url, sizeof(url), "%s/%s", request->answers->minio_url, request->path);
 
-    snprintf(url, sizeof(url), "%s/%s", request->answers->minio_url, request->path);
+    if (r < 0)
+        return err_set(err, ENAMETOOLONG, "the URL is too long");
     curl_easy_setopt(curl, CURLOPT_URL, url);
     if (request->body) {
         curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE, (long)strlen(request->body));
@@ -163,9 +154,11 @@ static int prepare_unsigned_request(CURL *curl, const struct request *request,
     return *headers ? 0 : err_set(err, ENOMEM, "out of memory");
 }
 
-static int run_transfer(CURL *curl, const char *endpoint, struct reply *reply, struct err *err)
+static int run_transfer(CURL *curl, const char *endpoint, struct setup_http_response *reply,
+                        struct err *err)
 {
     char curl_error[CURL_ERROR_SIZE] = "";
+    curl_off_t retry_after_s = 0;
 
     curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
@@ -180,7 +173,8 @@ static int run_transfer(CURL *curl, const char *endpoint, struct reply *reply, s
     const CURLcode curl_result = curl_easy_perform(curl);
     curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, NULL);
     curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &reply->status);
-    curl_easy_getinfo(curl, CURLINFO_RETRY_AFTER, &reply->retry_after_s);
+    curl_easy_getinfo(curl, CURLINFO_RETRY_AFTER, &retry_after_s);
+    reply->retry_after_s = retry_after_s;
     if (curl_result == CURLE_OK)
         return 0;
     const char *reason = curl_error[0] ? curl_error : curl_easy_strerror(curl_result);
@@ -192,13 +186,13 @@ static int run_transfer(CURL *curl, const char *endpoint, struct reply *reply, s
     return err_set(err, EHOSTUNREACH, "cannot connect to the storage at %s: %s", endpoint, reason);
 }
 
-static int send_request_once(const struct request *request, struct reply *ret_reply,
+static int send_request_once(const struct request *request, struct setup_http_response *ret_reply,
                              struct err *err)
 {
     CURL *curl = curl_easy_init();
     struct curl_slist *headers = NULL;
 
-    *ret_reply = (struct reply){.status = 0};
+    *ret_reply = (struct setup_http_response){.status = 0};
     if (!curl)
         return err_set(err, ENOMEM, "out of memory");
     int r = request->s3_request ? prepare_signed_request(curl, request, &headers, err)
@@ -211,7 +205,8 @@ static int send_request_once(const struct request *request, struct reply *ret_re
 }
 
 /* Repeats the request while the server is throttling. */
-static int perform_request(const struct request *request, struct reply *ret_reply, struct err *err)
+static int perform_request(const struct request *request, struct setup_http_response *ret_reply,
+                           struct err *err)
 {
     int64_t waited_ns = 0;
 
@@ -235,7 +230,8 @@ static int perform_request(const struct request *request, struct reply *ret_repl
 }
 
 /* Sets `err` to the reason why a signed request was refused. */
-static int set_s3_error(const struct request *request, const struct reply *reply, struct err *err)
+static int set_s3_error(const struct request *request, const struct setup_http_response *reply,
+                        struct err *err)
 {
     const struct setup_answers *answers = request->answers;
 
@@ -278,7 +274,7 @@ static int set_s3_error(const struct request *request, const struct reply *reply
 int setup_http_negotiate_tls(struct setup_answers *answers, struct err *err)
 {
     struct request request = {answers, "GET", .path = ""};
-    struct reply reply;
+    struct setup_http_response reply;
     struct url url;
     int r = perform_request(&request, &reply, err);
 
@@ -302,15 +298,7 @@ int setup_http_negotiate_tls(struct setup_answers *answers, struct err *err)
 int setup_http_get_unsigned(const struct setup_answers *answers, const char *path,
                             struct setup_http_response *ret_response, struct err *err)
 {
-    const struct request request = {answers, "GET", .path = path};
-    struct reply reply;
-    const int r = perform_request(&request, &reply, err);
-
-    ret_response->status = reply.status;
-    memcpy(ret_response->server, reply.server, sizeof(ret_response->server));
-    snprintf(ret_response->body, sizeof(ret_response->body), "%.*s",
-             (int)sizeof(ret_response->body) - 1, reply.body);
-    return r;
+    return perform_request(&(struct request){answers, "GET", .path = path}, ret_response, err);
 }
 
 int setup_http_check_bucket_access(const struct setup_answers *answers, struct err *err)
@@ -320,7 +308,7 @@ int setup_http_check_bucket_access(const struct setup_answers *answers, struct e
                                             .query = {{"list-type", "2"}, {"max-keys", "1"}}};
     const struct request request = {answers, list_objects.method, path,
                                     .s3_request = &list_objects};
-    struct reply reply;
+    struct setup_http_response reply;
 
     snprintf(path, sizeof(path), "%s?list-type=2&max-keys=1", answers->bucket);
     const int r = perform_request(&request, &reply, err);
@@ -338,7 +326,7 @@ int setup_http_create_bucket(const struct setup_answers *answers, struct err *er
     struct s3_request put_bucket = {.method = "PUT"};
     const struct request request = {answers, put_bucket.method, answers->bucket,
                                     .s3_request = &put_bucket};
-    struct reply reply;
+    struct setup_http_response reply;
 
     snprintf(location, sizeof(location),
              "<CreateBucketConfiguration xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">"
@@ -367,7 +355,7 @@ int setup_http_check_bucket_writable(const struct setup_answers *answers, struct
                                         .s3_request = &put_object};
     const struct request delete_request = {answers, delete_object.method, path,
                                            .s3_request = &delete_object};
-    struct reply reply;
+    struct setup_http_response reply;
 
     snprintf(path, sizeof(path), "%s/" TEST_OBJECT_KEY, answers->bucket);
     int r = perform_request(&put_request, &reply, err);
@@ -381,20 +369,22 @@ int setup_http_check_bucket_writable(const struct setup_answers *answers, struct
 }
 
 /* Returns the status code of the response from the registry at `url`, or 0 if there was none. */
-static long send_registry_request(const char *url, struct request request, struct reply *ret_reply)
+static long send_registry_request(const char *url, struct request request,
+                                  struct setup_http_response *ret_reply)
 {
     /* The certificate is not verified, because a password is sent only over loopback. */
     struct setup_answers answers = {.skips_storage_verification = true};
     struct err ignored_err;
 
     request.answers = &answers;
-    snprintf(answers.minio_url, sizeof(answers.minio_url), "%s", url);
+    if (strbuf_format_exact(answers.minio_url, sizeof(answers.minio_url), "%s", url) < 0)
+        return 0;
     return perform_request(&request, ret_reply, &ignored_err) == 0 ? ret_reply->status : 0;
 }
 
 bool setup_http_is_registry_responding(const char *url)
 {
-    struct reply reply;
+    struct setup_http_response reply;
 
     return send_registry_request(
                url, (struct request){.method = "GET", .path = "v2/", .extra_header = ACCEPT_HEADER},
@@ -403,7 +393,7 @@ bool setup_http_is_registry_responding(const char *url)
 
 static bool push_image_config_blob(const char *url, struct login login)
 {
-    struct reply start_reply = {.status = 0}, finish_reply;
+    struct setup_http_response start_reply = {.status = 0}, finish_reply;
     const struct request start_request = {.method = "POST",
                                           .path = BLOB_UPLOAD_PATH,
                                           .body = "",
@@ -419,7 +409,7 @@ static bool push_image_config_blob(const char *url, struct login login)
            send_registry_request(url, finish_request, &finish_reply) == 201;
 }
 
-int setup_http_push_probe_image(const char *url, const char *token, const char *user_password)
+bool setup_http_push_probe_image(const char *url, const char *token, const char *user_password)
 {
     const struct login login = {.user_password = user_password, .token = token};
     const struct request get_request = {.method = "GET",
@@ -431,12 +421,9 @@ int setup_http_push_probe_image(const char *url, const char *token, const char *
                                         .body = PROBE_IMAGE_MANIFEST,
                                         .extra_header = "Content-Type: " OCI_MANIFEST_TYPE,
                                         .login = login};
-    struct reply reply;
+    struct setup_http_response reply;
 
-    if (send_registry_request(url, get_request, &reply) == 200)
-        return 0;
-    return push_image_config_blob(url, login) &&
-                   send_registry_request(url, put_request, &reply) == 201
-               ? 1
-               : -EACCES;
+    return send_registry_request(url, get_request, &reply) == 200 ||
+           (push_image_config_blob(url, login) &&
+            send_registry_request(url, put_request, &reply) == 201);
 }

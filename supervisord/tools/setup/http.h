@@ -23,15 +23,22 @@ int setup_http_negotiate_tls(struct setup_answers *answers, struct err *err);
 
 struct setup_http_response {
     long status;
+    int64_t retry_after_s;
     char server[64]; /* The Server header, or "". */
-    char body[1024]; /* The start of the body. */
+    char body[4096]; /* The start of the body. */
+    size_t body_bytes;
+    /* Path from the Location header, plus the digest that completes the upload; "" if there is none. */
+    char upload_path[1024];
 };
 
 /* Sends a GET without credentials. `path` has no leading slash. */
 int setup_http_get_unsigned(const struct setup_answers *answers, const char *path,
                             struct setup_http_response *ret_response, struct err *err);
 
-/* Tests the credentials by listing the bucket. Returns 1 if the bucket exists, 0 if not. */
+/*
+ * Tests the credentials by listing the bucket. Returns 1 if the bucket exists, 0 if not.
+ * -EACCES means that the storage has denied the request.
+ */
 int setup_http_check_bucket_access(const struct setup_answers *answers, struct err *err);
 
 int setup_http_create_bucket(const struct setup_answers *answers, struct err *err);
@@ -46,9 +53,9 @@ bool setup_http_is_registry_responding(const char *url);
 
 /*
  * Pushes an empty image for regha's probe to read; without it the registry logs an error for every
- * probe. Returns 1 if pushed, 0 if the image already exists, or a negative errno if it was refused.
+ * probe. Returns true if the image now exists.
  * `url` must be a loopback URL. `token` is NULL without roles, and `user_password` without Basic authentication.
  */
-int setup_http_push_probe_image(const char *url, const char *token, const char *user_password);
+bool setup_http_push_probe_image(const char *url, const char *token, const char *user_password);
 
 #endif

@@ -10,6 +10,8 @@
 
 #include "base/cleanup.h"
 #include "base/file.h"
+#include "base/net/tcp_probe.h"
+#include "base/strbuf.h"
 #include "base/string_list.h"
 #include "supervisord/tools/admin/change.h"
 #include "supervisord/tools/admin/config/daemon.h"
@@ -25,6 +27,19 @@
 bool setup_machine_is_configured(const struct setup_machine *machine)
 {
     return machine->settings && machine->settings->registry_count > 0;
+}
+
+bool setup_machine_is_witness(const struct settings *settings)
+{
+    return settings->self_index != SETTINGS_NO_NODE &&
+           settings->nodes[settings->self_index].is_witness;
+}
+
+bool setup_machine_is_listening(uint16_t port)
+{
+    const struct address loopback = address_from_ipv4((struct in_addr){htonl(INADDR_LOOPBACK)});
+
+    return port != 0 && tcp_probe_connect(&loopback, port) == TCP_PROBE_CONNECTED;
 }
 
 static void copy_regha_values(struct setup_machine *machine)
@@ -68,11 +83,11 @@ void setup_machine_copy_registry_values(const struct registry_config_info *info,
         return;
     if (strcmp(s3->region, REGISTRY_STORAGE_GO_NIL_STRING) != 0)
         copy_if_fits(answers->region, sizeof(answers->region), s3->region);
-    if (info->s3_url[0] == '\0')
-        snprintf(answers->minio_url, sizeof(answers->minio_url), "https://s3.%.63s.amazonaws.com",
-                 s3->region);
-    else
+    if (info->s3_url[0] != '\0')
         copy_if_fits(answers->minio_url, sizeof(answers->minio_url), info->s3_url);
+    else if (strbuf_format_exact(answers->minio_url, sizeof(answers->minio_url),
+                                 "https://s3.%s.amazonaws.com", s3->region) < 0)
+        return;
     setup_answers_normalize_url(answers);
     copy_if_fits(answers->bucket, sizeof(answers->bucket), info->bucket);
     copy_if_fits(answers->storage_ca_path, sizeof(answers->storage_ca_path), s3->ca_file);
@@ -197,11 +212,9 @@ bool setup_machine_resolve(const struct setup_machine *machine, const char *host
 
 static void add_guessed_node(struct setup_answers *answers, const char *address)
 {
-    for (size_t i = 0; i < answers->node_count; i++)
-        if (strcmp(answers->nodes[i].address, address) == 0)
-            return;
-    snprintf(answers->nodes[answers->node_count++].address, sizeof(answers->nodes[0].address), "%s",
-             address);
+    if (!setup_answers_find_address(answers, address))
+        snprintf(answers->nodes[answers->node_count++].address, sizeof(answers->nodes[0].address),
+                 "%s", address);
 }
 
 /* Stores the first IPv4 address of `interface`, or of any but loopback if that is NULL. */

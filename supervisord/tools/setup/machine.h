@@ -36,6 +36,12 @@ void setup_machine_free(struct setup_machine *machine);
 /* Returns true if regha.conf exists and has a registry. */
 bool setup_machine_is_configured(const struct setup_machine *machine);
 
+/* Returns true if `settings` make this machine a witness. */
+bool setup_machine_is_witness(const struct settings *settings);
+
+/* Returns true if a program accepts connections on this loopback port. */
+bool setup_machine_is_listening(uint16_t port);
+
 /* Resolves a node's host name or address. A name of this machine yields `local_address`. */
 bool setup_machine_resolve(const struct setup_machine *machine, const char *host,
                            char ret_address[ADDRESS_TEXT_BYTES]);

@@ -27,7 +27,7 @@ static int parse_node(const char *token, size_t length, struct setup_answers_nod
     if (address_parse(text, &address) < 0)
         return err_set(err, EINVAL,
                        "node \"%.*s\" must be an IP address, such as 10.0.0.11 or n1=10.0.0.11",
-                       (int)MIN(length, 80), token);
+                       (int)length, token);
     snprintf(node->name, sizeof(node->name), "%.*s", (int)name_length, token);
     address_format_host(&address, node->address);
     return 0;
@@ -63,23 +63,15 @@ void setup_nodes_format(const struct setup_answers *answers, char *text, size_t 
         strbuf_add_item(&list, " ", "%s", answers->nodes[i].address);
 }
 
-static const char *find_configured_name(const struct setup_answers *configured_values,
-                                        const char *address)
-{
-    for (size_t i = 0; i < configured_values->node_count; i++)
-        if (strcmp(configured_values->nodes[i].address, address) == 0)
-            return configured_values->nodes[i].name;
-    return "";
-}
-
 void setup_nodes_assign_names(struct setup_answers *answers,
                               const struct setup_answers *configured_values)
 {
     for (size_t i = 0; i < answers->node_count; i++) {
         struct setup_answers_node *node = &answers->nodes[i];
-        if (node->name[0] == '\0')
-            snprintf(node->name, sizeof(node->name), "%s",
-                     find_configured_name(configured_values, node->address));
+        const struct setup_answers_node *configured =
+            setup_answers_find_address(configured_values, node->address);
+        if (node->name[0] == '\0' && configured)
+            memcpy(node->name, configured->name, sizeof(node->name));
     }
     for (size_t i = 0; i < answers->node_count; i++) {
         char name[sizeof(answers->nodes[i].name)];

@@ -25,16 +25,10 @@
 #define PORT_LIMIT_PATH   "/proc/sys/net/ipv4/ip_unprivileged_port_start"
 #define PORT_LIMIT_CONFIG "/etc/sysctl.d/60-regha-port.conf"
 
-static bool is_witness(const struct settings *settings)
-{
-    return settings->self_index != SETTINGS_NO_NODE &&
-           settings->nodes[settings->self_index].is_witness;
-}
-
 static int plan_garage(struct setup_plan *plan, const struct admin_snapshot *files, struct err *err)
 {
-    if (!admin_store_files_get_directory(plan->settings) || is_witness(plan->settings) ||
-        plan->settings->self_index == SETTINGS_NO_NODE)
+    if (!admin_store_files_get_directory(plan->settings) ||
+        setup_machine_is_witness(plan->settings) || plan->settings->self_index == SETTINGS_NO_NODE)
         return 0;
     plan->garage = (struct setup_garage_server){.settings = plan->settings,
                                                 .requested_program = plan->options->garage_program,
@@ -103,6 +97,15 @@ static unsigned long read_port_limit(void)
     return file_read_start(PORT_LIMIT_PATH, text, sizeof(text)) > 0 ? strtoul(text, NULL, 10) : 0;
 }
 
+static bool is_drain_unit_masked(void)
+{
+    char state[16];
+
+    return setup_command_query(state, sizeof(state),
+                               "systemctl show --value --property=LoadState " DRAIN_UNIT) &&
+           strcmp(state, "masked\n") == 0;
+}
+
 static void plan_units(struct setup_plan *plan)
 {
     if (!setup_command_has_systemd())
@@ -111,8 +114,8 @@ static void plan_units(struct setup_plan *plan)
                                    (setup_command_check_unit_state("is-enabled", REGISTRY_UNIT) ||
                                     setup_command_check_unit_state("is-active", REGISTRY_UNIT));
     plan->starts_reghad = !setup_command_check_unit_state("is-active", REGHAD_UNIT);
-    plan->enables_drain_unit = !setup_command_check_unit_state("is-enabled", DRAIN_UNIT) &&
-                               !setup_command_is_unit_masked(DRAIN_UNIT);
+    plan->enables_drain_unit =
+        !setup_command_check_unit_state("is-enabled", DRAIN_UNIT) && !is_drain_unit_masked();
 }
 
 static const struct setup_directory *get_directory(const struct setup_plan *plan)
@@ -132,7 +135,7 @@ static const char *choose_directory(const struct setup_plan *plan, bool has_drop
     const bool is_new_node =
         machine->join && !machine->is_reghad_running && settings->registries[0].is_load_balanced;
 
-    if (is_witness(settings))
+    if (setup_machine_is_witness(settings))
         return NULL;
     if (plan->options->answers.directory[0] != '\0')
         return plan->options->answers.directory;
@@ -149,9 +152,9 @@ static int check_mount_options(const struct setup_plan *plan, struct err *err)
         plan->directory.path ? plan->directory.path : machine->configured_values.directory;
     struct nfs_mount nfs;
 
-    if (strcmp(plan->registry.storage_driver, "filesystem") != 0 || is_witness(plan->settings) ||
-        (!plan->directory.path && !machine->join) || mount_evaluate_storage(path, &nfs) < 0 ||
-        nfs.faults == 0)
+    if (strcmp(plan->registry.storage_driver, "filesystem") != 0 ||
+        setup_machine_is_witness(plan->settings) || (!plan->directory.path && !machine->join) ||
+        mount_evaluate_storage(path, &nfs) < 0 || nfs.faults == 0)
         return 0;
     const int r =
         err_set(err, ENOTSUP, NFS_UNSAFE_FORMAT, nfs.source, nfs_format_remedy(nfs.faults).text);
@@ -361,8 +364,10 @@ static int apply_files(struct setup_plan *plan, struct admin_call *call, struct 
     int r = replaces_registry_config(plan)
                 ? admin_disk_keep_copy(machine->registry_path, call->out, err)
                 : 0;
-    if (r < 0 || machine->is_reghad_running)
-        return r < 0 ? r : commit_files(plan, call, err);
+    if (r < 0)
+        return r;
+    if (machine->is_reghad_running)
+        return commit_files(plan, call, err);
     /* Without reghad there is no progress to show, and the plan has listed the files. */
     quiet_call.out = fopen("/dev/null", "we");
     if (!quiet_call.out)
@@ -375,14 +380,14 @@ static int apply_files(struct setup_plan *plan, struct admin_call *call, struct 
 static int apply_units(const struct setup_plan *plan, struct err *err)
 {
     int r = plan->disables_registry_unit
-                ? setup_command_run_systemctl("disable --now", REGISTRY_UNIT, err)
+                ? setup_command_run(err, "systemctl --quiet disable --now " REGISTRY_UNIT)
                 : 0;
     struct err cause;
 
     if (r == 0 && plan->starts_reghad)
-        r = setup_command_run_systemctl("enable --now", REGHAD_UNIT, err);
+        r = setup_command_run(err, "systemctl --quiet enable --now " REGHAD_UNIT);
     if (r == 0 && plan->enables_drain_unit &&
-        setup_command_run_systemctl("enable --now", DRAIN_UNIT, &cause) < 0)
+        setup_command_run(&cause, "systemctl --quiet enable --now " DRAIN_UNIT) < 0)
         fprintf(stderr, "Warning: a reboot will not drain this node: %s\n", cause.text);
     return r;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/tools/setup/prompt.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
@@ -9,6 +10,8 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
+
+#define NO_ANSWER "no input was given; nothing was changed"
 
 bool setup_prompt_has_terminal(void)
 {
@@ -32,7 +35,7 @@ static bool read_line(char *line, size_t size_bytes)
     return true;
 }
 
-bool setup_prompt_text(const char *prompt, char *answer, size_t size_bytes)
+int setup_prompt_text(const char *prompt, char *answer, size_t size_bytes, struct err *err)
 {
     char line[2048];
 
@@ -42,10 +45,10 @@ bool setup_prompt_text(const char *prompt, char *answer, size_t size_bytes)
         printf("%s: ", prompt);
     fflush(stdout);
     if (!read_line(line, sizeof(line)) || strlen(line) >= size_bytes)
-        return false;
+        return err_set(err, ECANCELED, NO_ANSWER);
     if (line[0] != '\0')
         memcpy(answer, line, strlen(line) + 1);
-    return true;
+    return 0;
 }
 
 static void handle_interrupt(int signal_number)
@@ -53,7 +56,7 @@ static void handle_interrupt(int signal_number)
     (void)signal_number; /* The handler exists only to interrupt read(). */
 }
 
-bool setup_prompt_secret(const char *prompt, char *answer, size_t size_bytes)
+int setup_prompt_secret(const char *prompt, char *answer, size_t size_bytes, struct err *err)
 {
     /* No SA_RESTART, so that SIGINT interrupts read(). */
     const struct sigaction action = {.sa_handler = handle_interrupt};
@@ -61,7 +64,7 @@ bool setup_prompt_secret(const char *prompt, char *answer, size_t size_bytes)
     struct termios saved_termios, no_echo_termios;
 
     if (tcgetattr(STDIN_FILENO, &saved_termios) < 0)
-        return false;
+        return err_set(err, ECANCELED, NO_ANSWER);
     no_echo_termios = saved_termios;
     no_echo_termios.c_lflag &= ~(tcflag_t)ECHO;
     sigaction(SIGINT, &action, &old_action);
@@ -76,7 +79,7 @@ bool setup_prompt_secret(const char *prompt, char *answer, size_t size_bytes)
     tcsetattr(STDIN_FILENO, TCSAFLUSH, &saved_termios);
     sigaction(SIGINT, &old_action, NULL);
     putchar('\n');
-    return has_read_line;
+    return has_read_line ? 0 : err_set(err, ECANCELED, NO_ANSWER);
 }
 
 bool setup_prompt_confirm(const char *question, bool is_default_yes)

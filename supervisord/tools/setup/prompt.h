@@ -6,19 +6,19 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#define SETUP_PROMPT_NO_ANSWER "no input was given; nothing was changed"
+#include "base/err.h"
 
 /* Returns true if standard input is a terminal. */
 bool setup_prompt_has_terminal(void);
 
 /*
  * Prompts with the current content of `answer` as the default, which an empty line accepts. Returns
- * false at the end of input or if the answer is too long.
+ * 0, or -ECANCELED at the end of input or if the answer is too long.
  */
-bool setup_prompt_text(const char *prompt, char *answer, size_t size_bytes);
+int setup_prompt_text(const char *prompt, char *answer, size_t size_bytes, struct err *err);
 
 /* Prompts for a secret, without echo and without a default. */
-bool setup_prompt_secret(const char *prompt, char *answer, size_t size_bytes);
+int setup_prompt_secret(const char *prompt, char *answer, size_t size_bytes, struct err *err);
 
 /* Asks a yes-or-no question. An empty line selects `is_default_yes`, and the end of input "no". */
 bool setup_prompt_confirm(const char *question, bool is_default_yes);

@@ -15,11 +15,6 @@
 
 #define NODE_LIST_BYTES (SETUP_ANSWERS_NODES_MAX * 64)
 
-static int fail_no_answer(struct err *err)
-{
-    return err_set(err, ECANCELED, SETUP_PROMPT_NO_ANSWER);
-}
-
 static int fail_missing_option(const char *description, const char *option, struct err *err)
 {
     return err_set(err, EINVAL, "%s is missing; use %s", description, option);
@@ -35,9 +30,9 @@ static int prompt_nodes(const struct setup_machine *machine, struct setup_answer
         printf("MINIO_VOLUMES %s.\n", machine->minio_volumes_problem);
     setup_nodes_format(&machine->guessed_values, node_list, sizeof(node_list));
     do {
-        if (!setup_prompt_text("Addresses of all nodes, separated by spaces", node_list,
-                               sizeof(node_list)))
-            return fail_no_answer(err);
+        if (setup_prompt_text("Addresses of all nodes, separated by spaces", node_list,
+                              sizeof(node_list), err) < 0)
+            return -ECANCELED;
         r = setup_nodes_parse(node_list, answers, err);
         if (r == 0)
             r = setup_check_nodes(machine, answers, err);
@@ -68,16 +63,18 @@ static int complete_virtual_address(const struct setup_machine *machine,
                                     struct setup_answers *answers, bool is_interactive,
                                     struct err *err)
 {
+    bool must_join;
+
     if (answers->virtual_address[0] != '\0')
-        return setup_check_virtual_address(machine, answers, err);
+        return setup_check_virtual_address(machine, answers, &must_join, err);
     if (!is_interactive)
         return fail_missing_option("the address that clients use", "--address", err);
     for (;;) {
-        if (!setup_prompt_text("Address that clients use (an unused IP in the nodes' network)",
-                               answers->virtual_address, sizeof(answers->virtual_address)))
-            return fail_no_answer(err);
-        const int r = setup_check_virtual_address(machine, answers, err);
-        if (r == 0 || r == -EEXIST)
+        if (setup_prompt_text("Address that clients use (an unused IP in the nodes' network)",
+                              answers->virtual_address, sizeof(answers->virtual_address), err) < 0)
+            return -ECANCELED;
+        const int r = setup_check_virtual_address(machine, answers, &must_join, err);
+        if (r == 0 || must_join)
             return r;
         printf("  %s\n", err->text);
         answers->virtual_address[0] = '\0';
@@ -108,15 +105,15 @@ static int check_storage_endpoint(const struct setup_machine *machine,
     return setup_store_identify(machine, options, err);
 }
 
-static int check_s3_keys(const struct setup_answers *answers, struct err *err)
+static int check_key_syntax(const struct setup_answers *answers, struct err *err)
 {
     const char *problem;
 
     if ((problem = setup_answers_validate_access_key(answers->access_key)) != NULL)
-        return err_set(err, EACCES, "the S3 access key %s", problem);
+        return err_set(err, EINVAL, "the S3 access key %s", problem);
     if ((problem = setup_answers_validate_secret_key(answers->secret_key)) != NULL)
-        return err_set(err, EACCES, "the S3 secret key %s", problem);
-    return setup_http_check_bucket_access(answers, err);
+        return err_set(err, EINVAL, "the S3 secret key %s", problem);
+    return 0;
 }
 
 static int complete_s3_keys(struct setup_answers *answers, bool is_interactive, struct err *err)
@@ -126,16 +123,20 @@ static int complete_s3_keys(struct setup_answers *answers, bool is_interactive, 
     if (!is_interactive && answers->secret_key[0] == '\0')
         return fail_missing_option("the S3 secret key", "--secret-file", err);
     for (bool has_keys = answers->secret_key[0] != '\0';; has_keys = true) {
-        const int r = has_keys ? check_s3_keys(answers, err) : -EACCES;
-        if (r != -EACCES || !is_interactive)
-            return r;
-        if (has_keys)
+        if (has_keys) {
+            const int syntax_result = check_key_syntax(answers, err);
+            const int r =
+                syntax_result < 0 ? syntax_result : setup_http_check_bucket_access(answers, err);
+
+            if (!is_interactive || (syntax_result == 0 && r != -EACCES))
+                return r;
             printf("  %s\n", err->text);
-        if (!setup_prompt_text("Access key of the storage", answers->access_key,
-                               sizeof(answers->access_key)) ||
-            !setup_prompt_secret("S3 secret key (not shown)", answers->secret_key,
-                                 sizeof(answers->secret_key)))
-            return fail_no_answer(err);
+        }
+        if (setup_prompt_text("Access key of the storage", answers->access_key,
+                              sizeof(answers->access_key), err) < 0 ||
+            setup_prompt_secret("S3 secret key (not shown)", answers->secret_key,
+                                sizeof(answers->secret_key), err) < 0)
+            return -ECANCELED;
     }
 }
 
@@ -145,8 +146,6 @@ static int complete_s3_keys(struct setup_answers *answers, bool is_interactive, 
  */
 static bool concerns_storage(const struct setup_machine *machine, const struct setup_answers *given)
 {
-    const struct settings *settings = machine->settings;
-
     if (given->directory[0] != '\0')
         return false;
     if (setup_answers_has_s3_setting(given))
@@ -154,8 +153,7 @@ static bool concerns_storage(const struct setup_machine *machine, const struct s
     if (!setup_machine_is_configured(machine) || machine->needs_new_registry_config)
         return !machine->join;
     return !machine->is_reghad_running && machine->configured_values.secret_key[0] != '\0' &&
-           (settings->self_index == SETTINGS_NO_NODE ||
-            !settings->nodes[settings->self_index].is_witness);
+           !setup_machine_is_witness(machine->settings);
 }
 
 /* Returns like setup_questions_complete(). */

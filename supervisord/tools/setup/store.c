@@ -15,13 +15,6 @@
 
 #define STORE_GROUP_PATH "registries[0].store"
 
-static bool is_listening_on_loopback(uint16_t port)
-{
-    const struct address loopback = address_from_ipv4((struct in_addr){htonl(INADDR_LOOPBACK)});
-
-    return port != 0 && tcp_probe_connect(&loopback, port) == TCP_PROBE_CONNECTED;
-}
-
 static bool is_bound_to_loopback(const char *bind_address)
 {
     return string_has_prefix(bind_address, "127.") || string_has_prefix(bind_address, "[::1]");
@@ -37,14 +30,15 @@ static bool find_common_host(const char *bind_address, const char *s3_host, size
     const struct url_substring host = url_split(bind_address).host;
     const bool is_local = registry_endpoint_is_loopback(s3_host);
     const bool is_any = strspn(host.start, "[0.:]") >= host.length;
+    struct strbuf text = strbuf_from_buffer(ret_host, URL_HOST_BYTES);
 
     if (!is_any)
-        snprintf(ret_host, URL_HOST_BYTES, "%.*s", (int)host.length, host.start);
+        strbuf_add_bytes(&text, host.start, host.length);
     else if (is_local)
-        snprintf(ret_host, URL_HOST_BYTES, "127.0.0.1");
+        strbuf_add(&text, "127.0.0.1");
     else
-        snprintf(ret_host, URL_HOST_BYTES, strchr(s3_host, ':') ? "[%s]" : "%s", s3_host);
-    return garage_toml_get_port(bind_address) != 0 &&
+        strbuf_format(&text, strchr(s3_host, ':') ? "[%s]" : "%s", s3_host);
+    return !text.is_truncated && garage_toml_get_port(bind_address) != 0 &&
            (is_any ||
             (is_bound_to_loopback(bind_address) ? is_local : !is_local || node_count == 1));
 }
@@ -56,7 +50,7 @@ int setup_store_guess_url(struct setup_options *options, struct err *err)
     char host[URL_HOST_BYTES] = "127.0.0.1";
     struct url url;
 
-    if (url_parse(guess->minio_url, &url) != URL_OK || is_listening_on_loopback(url.port))
+    if (url_parse(guess->minio_url, &url) != URL_OK || setup_machine_is_listening(url.port))
         return 0;
     (void)garage_server_inspect(options->garage_config_path, &garage);
     uint16_t port = garage_toml_get_port(garage.toml.s3_address);
@@ -67,7 +61,7 @@ int setup_store_guess_url(struct setup_options *options, struct err *err)
                        "each registry needs its node's Garage at one common address: set "
                        "api_bind_addr = \"0.0.0.0:3900\" under [s3_api] in %s and restart Garage",
                        garage.config_path);
-    for (enum store_kind kind = 0; !is_running && !is_listening_on_loopback(port); kind++) {
+    for (enum store_kind kind = 0; !is_running && !setup_machine_is_listening(port); kind++) {
         if (kind == STORE_KIND_COUNT)
             return 0;
         port = store_kind_get(kind)->s3_port;
@@ -139,14 +133,12 @@ static void warn_about_admin_address(const struct garage_server *garage,
 static bool is_store_on_nodes(const struct setup_machine *machine,
                               const struct setup_answers *answers, const char *host)
 {
-    char address[ADDRESS_TEXT_BYTES] = "";
-    bool is_on_nodes = registry_endpoint_is_loopback(host);
+    char address[ADDRESS_TEXT_BYTES];
 
-    if (!is_on_nodes && setup_machine_resolve(machine, host, address))
-        for (size_t i = 0; i < answers->node_count; i++)
-            is_on_nodes |= strcmp(answers->nodes[i].address, address) == 0 ||
-                           strcmp(answers->virtual_address, address) == 0;
-    return is_on_nodes;
+    return registry_endpoint_is_loopback(host) ||
+           (setup_machine_resolve(machine, host, address) &&
+            (setup_answers_find_address(answers, address) ||
+             strcmp(answers->virtual_address, address) == 0));
 }
 
 static int confirm_garage(const struct setup_machine *machine, struct setup_options *options,
@@ -192,9 +184,7 @@ void setup_store_warn_about_configured_garage(const struct setup_machine *machin
 
     if (!setup_machine_is_configured(machine) ||
         settings->registries[0].store.kind != STORE_KIND_GARAGE ||
-        (settings->self_index != SETTINGS_NO_NODE &&
-         settings->nodes[settings->self_index].is_witness) ||
-        url_parse(values->minio_url, &url) != URL_OK ||
+        setup_machine_is_witness(settings) || url_parse(values->minio_url, &url) != URL_OK ||
         !is_store_on_nodes(machine, values, url.host))
         return;
     (void)garage_server_inspect(NULL, &garage);

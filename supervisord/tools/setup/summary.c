@@ -106,10 +106,10 @@ static void push_probe_image(const struct setup_plan *plan)
              plan->settings->registries[0].params.name);
     if (!token && file_read_start(path, login, sizeof(login)) > 0)
         login[strcspn(login, "\r\n")] = '\0';
-    const int r = setup_http_push_probe_image(format_url(plan, "127.0.0.1", url), token,
-                                              login[0] != '\0' ? login : NULL);
+    const bool exists = setup_http_push_probe_image(format_url(plan, "127.0.0.1", url), token,
+                                                    login[0] != '\0' ? login : NULL);
     explicit_bzero(login, sizeof(login));
-    if (r < 0)
+    if (!exists)
         puts("Setup could not push regha/any:latest, the empty image that the health probe reads.\n"
              "Push any small image with that name, or the registry logs an error for each probe.");
 }

@@ -18,12 +18,12 @@
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/garage/config.h"
+#include "supervisord/tools/setup/machine.h"
 
 #define UNIT             "garage.service"
 #define UNIT_PATH        "/etc/systemd/system/" UNIT
 #define ID_FILE_NAME     "regha-store-id"
 #define START_TIMEOUT_NS (60 * NS_PER_S)
-#define COMMAND_BYTES    (PATH_MAX + 64)
 #define NOT_OURS         "regha changes only a Garage that it has created; "
 
 static const char *const subdirectories[] = {"meta", "data"};
@@ -94,7 +94,7 @@ static void format_texts(const struct setup_garage_server *server, bool has_peer
 static int check_program(const char *program, struct err *err)
 {
     const char *problem = setup_garage_config_validate_path(program);
-    char command[COMMAND_BYTES], schema[4096];
+    char schema[4096];
 
     if (problem)
         return err_set(err, EINVAL, "the path of Garage %s", problem);
@@ -106,12 +106,10 @@ static int check_program(const char *program, struct err *err)
     if (strcmp(strrchr(program, '/'), "/garage") != 0)
         return err_set(err, EINVAL, "%s must be named garage, or regha cannot find its process",
                        program);
-    snprintf(command, sizeof(command), "%s admin-api-schema", program);
-    return setup_command_query(command, schema, sizeof(schema)) &&
-                   strstr(schema, "\"version\": \"v2.")
-               ? 0
-               : err_set(err, ENOTSUP, "%s is not Garage 2, or cannot run on this machine",
-                         program);
+    if (!setup_command_query(schema, sizeof(schema), "%s admin-api-schema", program) ||
+        !strstr(schema, "\"version\": \"v2."))
+        return err_set(err, ENOTSUP, "%s is not Garage 2, or cannot run on this machine", program);
+    return 0;
 }
 
 static int choose_program(struct setup_garage_server *server, const char *unit, struct err *err)
@@ -124,8 +122,10 @@ static int choose_program(struct setup_garage_server *server, const char *unit, 
     if (!program)
         program = access("/usr/local/bin/garage", X_OK) == 0 ? "/usr/local/bin/garage"
                                                              : "/usr/bin/garage";
-    snprintf(server->program, sizeof(server->program), "%.*s",
-             (int)(server->requested_program ? strlen(program) : strcspn(program, " \n")), program);
+    const size_t length = server->requested_program ? strlen(program) : strcspn(program, " \n");
+    if (strbuf_format_exact(server->program, sizeof(server->program), "%.*s", (int)length,
+                            program) < 0)
+        return err_set(err, ENAMETOOLONG, "the path of Garage is too long");
     return check_program(server->program, err);
 }
 
@@ -133,7 +133,6 @@ static int check_no_other_garage(const char *toml, const char *unit, struct err 
 {
     static const uint16_t ports[] = {MANAGED_STORE_S3_PORT, MANAGED_STORE_RPC_PORT,
                                      MANAGED_STORE_ADMIN_PORT};
-    const struct address loopback = address_from_ipv4((struct in_addr){htonl(INADDR_LOOPBACK)});
     char ignored[1];
 
     if (access(GARAGE_TOML_PATH, F_OK) == 0 &&
@@ -141,10 +140,10 @@ static int check_no_other_garage(const char *toml, const char *unit, struct err 
         return err_set(err, EEXIST, NOT_OURS GARAGE_TOML_PATH " is not from setup");
     if (setup_garage_config_has_lines(unit, SETUP_GARAGE_MARKER))
         return 0;
-    if (setup_command_query("systemctl cat " UNIT, ignored, sizeof(ignored)))
+    if (setup_command_query(ignored, sizeof(ignored), "systemctl cat " UNIT))
         return err_set(err, EEXIST, NOT_OURS "the unit " UNIT " is not from setup");
     for (size_t i = 0; i < ARRAY_SIZE(ports); i++)
-        if (tcp_probe_connect(&loopback, ports[i]) == TCP_PROBE_CONNECTED)
+        if (setup_machine_is_listening(ports[i]))
             return err_set(err, EEXIST, NOT_OURS "another program listens on port %u", ports[i]);
     return 0;
 }
@@ -252,7 +251,7 @@ static int write_file(const char *path, const char *text, mode_t mode, struct er
 /* After a reinstallation of the machine, the user may have another ID than its files. */
 static int prepare_directories(const struct setup_garage_server *server, struct err *err)
 {
-    char path[PATH_MAX], command[COMMAND_BYTES];
+    char path[PATH_MAX];
     uid_t uid;
     gid_t gid;
     struct stat status;
@@ -263,9 +262,8 @@ static int prepare_directories(const struct setup_garage_server *server, struct 
     for (size_t i = 0; r == 0 && i < ARRAY_SIZE(subdirectories); i++) {
         if (mkdir(format_path(server, subdirectories[i], path), 0700) < 0 && errno != EEXIST)
             return err_set_from_errno(err, "cannot create %s", path);
-        snprintf(command, sizeof(command), "chown -R " SETUP_GARAGE_USER ": %s", path);
         if (stat(path, &status) < 0 || status.st_uid != uid)
-            r = setup_command_run(command, err);
+            r = setup_command_run(err, "chown -R " SETUP_GARAGE_USER ": %s", path);
     }
     return r;
 }
@@ -290,9 +288,9 @@ static int start(const struct setup_garage_server *server, struct err *err)
 {
     int r = getpwnam(SETUP_GARAGE_USER)
                 ? 0
-                : setup_command_run("useradd --system --user-group --home-dir /nonexistent --shell "
-                                    "/usr/sbin/nologin " SETUP_GARAGE_USER,
-                                    err);
+                : setup_command_run(err,
+                                    "useradd --system --user-group --home-dir /nonexistent --shell "
+                                    "/usr/sbin/nologin " SETUP_GARAGE_USER);
 
     if (r == 0)
         r = prepare_directories(server, err);
@@ -300,8 +298,8 @@ static int start(const struct setup_garage_server *server, struct err *err)
         r = write_files(server, err);
     /* This also makes systemd read the unit. */
     if (r == 0)
-        r = setup_command_run_systemctl("enable", UNIT, err);
-    return r < 0 ? r : setup_command_run_systemctl("restart", UNIT, err);
+        r = setup_command_run(err, "systemctl --quiet enable " UNIT);
+    return r < 0 ? r : setup_command_run(err, "systemctl --quiet restart " UNIT);
 }
 
 int setup_garage_server_install(const struct setup_garage_server *server,

@@ -25,16 +25,13 @@
 
 static bool has_no_storage(const struct setup_machine *machine, const struct setup_options *options)
 {
-    const struct address loopback = address_from_ipv4((struct in_addr){htonl(INADDR_LOOPBACK)});
-
     if (machine->join || setup_machine_is_configured(machine) ||
         !machine->needs_new_registry_config || options->answers.directory[0] != '\0' ||
         options->garage_config_path || setup_answers_has_s3_setting(&options->answers) ||
         access(GARAGE_TOML_PATH, F_OK) == 0 || machine->guessed_values.node_count > 1)
         return false;
     for (enum store_kind kind = 0; kind < STORE_KIND_COUNT; kind++)
-        if (store_kind_get(kind)->s3_port != 0 &&
-            tcp_probe_connect(&loopback, store_kind_get(kind)->s3_port) == TCP_PROBE_CONNECTED)
+        if (setup_machine_is_listening(store_kind_get(kind)->s3_port))
             return false;
     return true;
 }
@@ -47,9 +44,9 @@ static int prompt_directory(struct setup_options *options, struct err *err)
          "node,\nwith Garage. To use another storage, start setup again with --s3 or --folder.");
     do {
         snprintf(options->store_directory, sizeof(options->store_directory), DEFAULT_DIRECTORY);
-        if (!setup_prompt_text("Directory for the images on each node", options->store_directory,
-                               sizeof(options->store_directory)))
-            return err_set(err, ECANCELED, SETUP_PROMPT_NO_ANSWER);
+        if (setup_prompt_text("Directory for the images on each node", options->store_directory,
+                              sizeof(options->store_directory), err) < 0)
+            return -ECANCELED;
         problem = setup_garage_config_validate_path(options->store_directory);
         if (problem)
             printf("  the directory %s\n", problem);
@@ -105,8 +102,7 @@ int setup_garage_store_choose(const struct setup_machine *machine, struct setup_
         if (r < 0)
             return r;
     }
-    for (size_t length = strlen(directory); length > 1 && directory[length - 1] == '/';)
-        directory[--length] = '\0';
+    setup_answers_remove_trailing_slashes(directory);
     if (!configured && directory[0] == '\0')
         return options->garage_program && !machine->join
                    ? err_set(err, EINVAL, "--garage needs --create-store")
