@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/strbuf.h"
 #include "supervisord/keepalived/token.h"
 
 /*
@@ -28,12 +29,8 @@ struct sequence_iteration {
     unsigned depth;
 };
 
-struct sequence_callback {
-    void *owner;
-    void (*on_iteration)(void *owner, const struct sequence_iteration *step);
-    const bool *is_aborted; /* Iteration stops when this becomes true. */
-    unsigned depth;
-};
+static void expand_iteration(struct keepalived_expander *expander,
+                             const struct sequence_iteration *iteration);
 
 #define SEQUENCE_RANGE_ARGUMENTS_MAX 3
 /* Limit for the numbers in a ~SEQ() range; larger than any VRID or address component. */
@@ -98,21 +95,21 @@ static bool has_valid_variable_names(const struct sequence_iteration *iteration)
     return true;
 }
 
-static bool expand_list_sequence(const char *text, const struct sequence_callback *callback)
+static bool expand_list_sequence(struct keepalived_expander *expander, const char *text,
+                                 unsigned depth)
 {
-    struct sequence_iteration iteration = {.line = find_sequence_body(text),
-                                           .depth = callback->depth};
+    struct sequence_iteration iteration = {.line = find_sequence_body(text), .depth = depth + 1};
     const char *cursor = read_argument_list(text, iteration.names, &iteration.count);
     size_t count = 0;
 
     if (iteration.line == NULL || cursor == NULL || *cursor != ',' ||
         !has_valid_variable_names(&iteration))
         return false;
-    while (cursor != NULL && *cursor == ',' && !*callback->is_aborted) {
+    while (cursor != NULL && *cursor == ',' && !expander->is_aborted) {
         cursor = read_argument_list(cursor + 1, iteration.values, &count);
         if (cursor == NULL || count != iteration.count)
             return false;
-        callback->on_iteration(callback->owner, &iteration);
+        expand_iteration(expander, &iteration);
     }
     return cursor != NULL;
 }
@@ -149,17 +146,17 @@ static bool parse_range(const char *cursor, struct range *ret_range)
     if (*cursor != ')' || count == 0)
         return false;
     const int64_t to = numbers[count - 1];
-    const int64_t from = count > 1 ? numbers[0] : to > 0 ? 1 : -1;
-    const int64_t step = count > 2 ? numbers[1] : to >= from ? 1 : -1;
+    const int64_t default_from = to > 0 ? 1 : -1, from = count > 1 ? numbers[0] : default_from;
+    const int64_t default_step = to >= from ? 1 : -1, step = count > 2 ? numbers[1] : default_step;
     *ret_range = (struct range){from, step, to};
     return step != 0;
 }
 
-static bool expand_numeric_sequence(const char *text, bool is_hexadecimal,
-                                    const struct sequence_callback *callback)
+static bool expand_numeric_sequence(struct keepalived_expander *expander, const char *text,
+                                    unsigned depth, bool is_hexadecimal)
 {
     struct sequence_iteration iteration = {
-        .count = 1, .line = find_sequence_body(text), .depth = callback->depth};
+        .count = 1, .line = find_sequence_body(text), .depth = depth + 1};
     const char *const cursor = read_argument(text, ",)", iteration.names[0]);
     struct range range;
 
@@ -168,26 +165,13 @@ static bool expand_numeric_sequence(const char *text, bool is_hexadecimal,
         return false;
     for (int64_t value = range.from; range.step > 0 ? value <= range.to : value >= range.to;
          value += range.step) {
-        if (*callback->is_aborted)
+        if (expander->is_aborted)
             break;
         snprintf(iteration.values[0], SEQUENCE_ITEM_BYTES, is_hexadecimal ? "%" PRIx64 : "%" PRId64,
                  value);
-        callback->on_iteration(callback->owner, &iteration);
+        expand_iteration(expander, &iteration);
     }
     return true;
-}
-
-/*
- * Calls on_iteration() for each iteration of the ~SEQ() or ~LST() at the start of `text`. Returns
- * false on a syntax error.
- */
-static bool iterate_sequence(const char *text, const struct sequence_callback *callback)
-{
-    if (strncmp(text, "~LST(", 5) == 0)
-        return expand_list_sequence(text + 5, callback);
-    if (strncmp(text, "~SEQ(", 5) == 0)
-        return expand_numeric_sequence(text + 5, false, callback);
-    return strncmp(text, "~SEQx(", 6) == 0 && expand_numeric_sequence(text + 6, true, callback);
 }
 
 /* Characters that are allowed in the name of a $NAME definition. */
@@ -376,10 +360,9 @@ static void expand_lines(struct keepalived_expander *expander, char *text, unsig
         expand_text(expander, line, depth);
 }
 
-static void expand_sequence_iteration(void *owner, const struct sequence_iteration *iteration)
+static void expand_iteration(struct keepalived_expander *expander,
+                             const struct sequence_iteration *iteration)
 {
-    struct keepalived_expander *const expander = owner;
-
     for (size_t i = 0; i < iteration->count; i++) {
         const char *const name =
             copy_string(expander, iteration->names[i], strlen(iteration->names[i]));
@@ -393,10 +376,13 @@ static void expand_sequence_iteration(void *owner, const struct sequence_iterati
 
 static void expand_sequence(struct keepalived_expander *expander, const char *text, unsigned depth)
 {
-    const struct sequence_callback callback = {expander, expand_sequence_iteration,
-                                               &expander->is_aborted, depth + 1};
+    bool is_valid = false;
 
-    if (!iterate_sequence(text, &callback))
+    if (string_has_prefix(text, "~LST("))
+        is_valid = expand_list_sequence(expander, text + strlen("~LST("), depth);
+    else if (string_has_prefix(text, "~SEQ(") || string_has_prefix(text, "~SEQx("))
+        is_valid = expand_numeric_sequence(expander, strchr(text, '(') + 1, depth, text[4] == 'x');
+    if (!is_valid)
         keepalived_diag_add(
             expander->diags, KEEPALIVED_DIAG_INVALID_INPUT, expander->loc, text,
             "not imported: the syntax must be ~SEQ(name, from, step, to) or ~LST(name, "
@@ -410,7 +396,7 @@ static void emit_expanded_line(struct keepalived_expander *expander, const char 
     if (++expander->line_count > KEEPALIVED_EXPAND_LINES_MAX)
         abort_expansion(expander, "more than 20000 lines; the rest of the file is not imported");
     else
-        expander->emit_line(expander->owner, expander->loc, text);
+        keepalived_tree_add_line(expander->tree, expander->loc, text);
 }
 
 /* Expands a single line repeatedly until no references remain. */

@@ -12,7 +12,7 @@
 
 #include <stdbool.h>
 
-#include "supervisord/keepalived/diag.h"
+#include "supervisord/keepalived/tree.h"
 
 #define KEEPALIVED_EXPAND_LINES_MAX       20000
 #define KEEPALIVED_EXPAND_BYTES_MAX       (8 * 1024 * 1024) /* Total size of all intermediate strings. */
@@ -30,8 +30,7 @@ struct keepalived_expander {
     struct keepalived_diag_list *diags;
     /* Name of this node, which keepalived's "@id" conditionals are compared with. */
     const char *node_name;
-    void *owner;
-    void (*emit_line)(void *owner, struct keepalived_source_location loc, const char *line);
+    struct keepalived_tree *tree; /* Receives the expanded lines. */
     struct keepalived_expand_definition *definitions;
     size_t definition_count;
     struct keepalived_source_location loc; /* Location of the line being expanded. */

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/macro.h"
+#include "base/strbuf.h"
 
 static int read_file(void *owner, const char *path, struct file *ret_file, struct err *err)
 {
@@ -40,15 +41,15 @@ static int find_program(void *owner, const char *name, char path[KEEPALIVED_HOST
                                        "/usr/bin"};
 
     (void)owner;
-    if (strchr(name, '/') != NULL) {
-        snprintf(path, KEEPALIVED_HOST_PATH_BYTES, "%s", name);
-        return access(name, X_OK) == 0 ? 0 : -ENOENT;
-    }
-    for (size_t i = 0; i < ARRAY_SIZE(dirs); i++) {
-        const int length = snprintf(path, KEEPALIVED_HOST_PATH_BYTES, "%s/%s", dirs[i], name);
-        if (length > 0 && length < KEEPALIVED_HOST_PATH_BYTES && access(path, X_OK) == 0)
+    if (strchr(name, '/') != NULL)
+        return strbuf_format_exact(path, KEEPALIVED_HOST_PATH_BYTES, "%s", name) == 0 &&
+                       access(path, X_OK) == 0
+                   ? 0
+                   : -ENOENT;
+    for (size_t i = 0; i < ARRAY_SIZE(dirs); i++)
+        if (strbuf_format_exact(path, KEEPALIVED_HOST_PATH_BYTES, "%s/%s", dirs[i], name) == 0 &&
+            access(path, X_OK) == 0)
             return 0;
-    }
     return -ENOENT;
 }
 

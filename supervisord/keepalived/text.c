@@ -35,13 +35,6 @@ static void report_invalid_input(struct config_reader *config_reader,
                         reason);
 }
 
-static void add_line_to_tree(void *owner, struct keepalived_source_location loc, const char *line)
-{
-    struct config_reader *const config_reader = owner;
-
-    keepalived_tree_add_line(&config_reader->tree, loc, line);
-}
-
 /*
  * Returns the pattern of an "include" statement or one of its variants such as "includer",
  * otherwise NULL.
@@ -74,10 +67,9 @@ static void parse_include_statement(struct config_reader *config_reader,
     const struct keepalived_host_ops *const host = config_reader->params->host;
     const struct keepalived_source_location include_loc = config_reader->include_loc;
     char path[KEEPALIVED_HOST_PATH_BYTES];
-    const int length =
-        snprintf(path, sizeof(path), "%s%s", pattern[0] == '/' ? "" : config_reader->dir, pattern);
 
-    if (length < 0 || (size_t)length >= sizeof(path)) {
+    if (strbuf_format_exact(path, sizeof(path), "%s%s", pattern[0] == '/' ? "" : config_reader->dir,
+                            pattern) < 0) {
         report_invalid_input(config_reader, loc, pattern, "not included: the path is too long");
         return;
     }
@@ -277,8 +269,7 @@ keepalived_text_parse_file(const struct keepalived_text_params *params, struct e
         err_set(err, ENOMEM, "out of memory");
         return NULL;
     }
-    config_reader.expand.owner = &config_reader;
-    config_reader.expand.emit_line = add_line_to_tree;
+    config_reader.expand.tree = &config_reader.tree;
     keepalived_expand_define_variable(&config_reader.expand, "_INSTANCE", params->node_name);
     keepalived_expand_define_variable(&config_reader.expand, "_HASH", "#");
     keepalived_expand_define_variable(&config_reader.expand, "_BANG", "!");

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/strbuf.h"
 #include "base/text/ascii.h"
 
 #define US_PER_S                1000000
@@ -69,9 +70,12 @@ void keepalived_token_strip_comment(char *line)
 const char *keepalived_token_find_brace(const char *text)
 {
     while ((text = strpbrk(text, "{}\"$")) != NULL && *text != '{' && *text != '}') {
-        const char *const end = *text == '"'     ? strchr(text + 1, '"')
-                                : text[1] == '{' ? strchr(text, '}')
-                                                 : text;
+        const char *end = text;
+
+        if (*text == '"')
+            end = strchr(text + 1, '"');
+        else if (text[1] == '{')
+            end = strchr(text, '}');
         if (end == NULL)
             return *text == '"' ? NULL : text + 1;
         text = end + 1;
@@ -110,24 +114,15 @@ static char parse_escape(const char **rest)
     return byte;
 }
 
-struct token_writer {
-    char *token;
-    size_t size_bytes;
-    size_t length_bytes;
-};
-
-static void append_byte(struct token_writer *token_writer, char byte)
+/* Replaces NUL, which would silently truncate the token. */
+static void append_byte(struct strbuf *token, char byte)
 {
-    /* Replace NUL, which would silently truncate the token. */
-    if (token_writer->length_bytes + 1 < token_writer->size_bytes)
-        token_writer->token[token_writer->length_bytes] = byte == '\0' ? '?' : byte;
-    token_writer->length_bytes++;
+    strbuf_add_bytes(token, byte == '\0' ? "?" : &byte, 1);
 }
 
 enum keepalived_token_kind keepalived_token_next_shell_style(const char **rest, char *token,
                                                              size_t size_bytes)
 {
-    struct token_writer token_writer = {token, size_bytes, 0};
     enum keepalived_token_kind kind = KEEPALIVED_TOKEN_UNQUOTED;
     const char *cursor = keepalived_token_skip_whitespace(*rest);
     char quote = '\0';
@@ -136,10 +131,11 @@ enum keepalived_token_kind keepalived_token_next_shell_style(const char **rest, 
         *rest = cursor;
         return KEEPALIVED_TOKEN_END_OF_LINE;
     }
+    struct strbuf text = strbuf_from_buffer(token, size_bytes);
     while (*cursor != '\0' && (quote != '\0' || !is_blank(*cursor))) {
         const char byte = *cursor++;
         if (byte == '\\' && *cursor != '\0') {
-            append_byte(&token_writer, parse_escape(&cursor));
+            append_byte(&text, parse_escape(&cursor));
             kind = KEEPALIVED_TOKEN_QUOTED;
         } else if (quote == '\0' && (byte == '"' || byte == '\'')) {
             quote = byte;
@@ -147,22 +143,18 @@ enum keepalived_token_kind keepalived_token_next_shell_style(const char **rest, 
         } else if (quote != '\0' && byte == quote) {
             quote = '\0';
         } else {
-            append_byte(&token_writer, byte);
+            append_byte(&text, byte);
         }
     }
     *rest = cursor;
-    if (token_writer.length_bytes >= size_bytes) {
-        token[size_bytes - 1] = '\0';
+    if (text.is_truncated)
         return KEEPALIVED_TOKEN_TOO_LONG;
-    }
-    token[token_writer.length_bytes] = '\0';
     return quote != '\0' ? KEEPALIVED_TOKEN_UNCLOSED_QUOTE : kind;
 }
 
 enum keepalived_token_kind keepalived_token_next_keepalived_style(const char **rest, char *token,
                                                                   size_t size_bytes)
 {
-    struct token_writer token_writer = {token, size_bytes, 0};
     const char *cursor = keepalived_token_skip_whitespace(*rest);
     const bool is_quoted = *cursor == '"';
 
@@ -170,14 +162,13 @@ enum keepalived_token_kind keepalived_token_next_keepalived_style(const char **r
         *rest = cursor;
         return KEEPALIVED_TOKEN_END_OF_LINE;
     }
+    struct strbuf text = strbuf_from_buffer(token, size_bytes);
     for (cursor += is_quoted;
          *cursor != '\0' && *cursor != '"' && (is_quoted || !is_blank(*cursor)); cursor++)
-        append_byte(&token_writer, *cursor);
+        append_byte(&text, *cursor);
     const bool has_closing_quote = *cursor == '"';
     *rest = cursor + (is_quoted && has_closing_quote);
-    token[token_writer.length_bytes < size_bytes ? token_writer.length_bytes : size_bytes - 1] =
-        '\0';
-    if (token_writer.length_bytes >= size_bytes)
+    if (text.is_truncated)
         return KEEPALIVED_TOKEN_TOO_LONG;
     if (!is_quoted)
         return KEEPALIVED_TOKEN_UNQUOTED;

@@ -138,11 +138,8 @@ static void add_token(struct keepalived_tree *tree, struct statement *statement,
 /* Returns true if the rest of the line is a command, which uses shell-style quoting. */
 static bool is_script_statement(const struct statement *statement)
 {
-    static const char notify_prefix[] = "notify"; /* Also matches notify_master and the others. */
-
-    return statement->count > 0 &&
-           (strcmp(statement->tokens[0], "script") == 0 ||
-            strncmp(statement->tokens[0], notify_prefix, sizeof(notify_prefix) - 1) == 0);
+    return statement->count > 0 && (strcmp(statement->tokens[0], "script") == 0 ||
+                                    string_has_prefix(statement->tokens[0], "notify"));
 }
 
 static enum keepalived_token_kind next_token(const struct statement *statement, const char **line,
