@@ -36,12 +36,12 @@ static const char *const router_setting_names[IMPORT_SETTING_COUNT] = {
     [IMPORT_SETTING_SYNC_GROUP] = "group",
 };
 
-static void write_list(const struct writer *writer, const struct import_list *list)
+static void write_list(FILE *out, const char *key, const struct import_list *list)
 {
-    fputs("( ", writer->out);
+    fprintf(out, "    %s = ( ", key);
     for (const struct import_list_item *item = list->first; item != NULL; item = item->next)
-        fprintf(writer->out, "%s%s", item->text, item->next ? ", " : "");
-    fputs(" );\n", writer->out);
+        fprintf(out, "%s%s", item->text, item->next ? ", " : "");
+    fputs(" );\n", out);
 }
 
 static void write_node(const struct writer *writer, const struct import_cluster_node *node)
@@ -86,22 +86,18 @@ static void write_router(const struct writer *writer, const struct import_router
     const char *const program = import_notify_get_program_path(writer->arena, router);
     FILE *const out = writer->out;
 
-    fprintf(out, "  {\n    name = %s;\n    vrid = %s;\n    addresses = ",
+    fprintf(out, "  {\n    name = %s;\n    vrid = %s;\n",
             import_model_quote_string(writer->arena, router->name),
             router->vrid.text ? router->vrid.text : "0");
-    write_list(writer, &router->addresses);
+    write_list(out, "addresses", &router->addresses);
     for (size_t key = 0; key < IMPORT_SETTING_GARP_REPEAT; key++)
         if (router->values[key].text != NULL)
             fprintf(out, "    %s = %s;\n", router_setting_names[key], router->values[key].text);
-    if (router->node_priorities.count > 0) {
-        fputs("    priorities = ", out);
-        write_list(writer, &router->node_priorities);
-    }
+    if (router->node_priorities.count > 0)
+        write_list(out, "priorities", &router->node_priorities);
     write_garp_settings(writer, router);
-    if (router->required_probes.count > 0) {
-        fputs("    requires = ", out);
-        write_list(writer, &router->required_probes);
-    }
+    if (router->required_probes.count > 0)
+        write_list(out, "requires", &router->required_probes);
     if (program != NULL)
         fprintf(out, "    on_transition = ( %s );\n", program);
     fprintf(out, "  }%s\n", router->next ? "," : "");
@@ -118,10 +114,8 @@ static void write_probe(const struct writer *writer, const struct import_probe *
     fprintf(out, "  {\n    name = %s;\n    type = \"%s\";\n    url = %s;\n",
             import_model_quote_string(writer->arena, probe->name), probe->tcp_url ? "tcp" : "exec",
             import_model_quote_string(writer->arena, url ? url : ""));
-    if (probe->arguments.count > 0) {
-        fputs("    arguments = ", out);
-        write_list(writer, &probe->arguments);
-    }
+    if (probe->arguments.count > 0)
+        write_list(out, "arguments", &probe->arguments);
     fprintf(out, "    interval = %s;\n    timeout = %s;\n    rise = %d;\n    fall = %d;\n  }%s\n",
             import_model_format_duration(writer->arena, probe->interval_us),
             import_model_format_duration(writer->arena, probe->timeout_us), (int)probe->rise,
@@ -147,17 +141,6 @@ static void write_nodes_routers_and_probes(const struct writer *writer)
     fputs(");\n", writer->out);
 }
 
-/*
- * Prints the generated wrapper scripts that call keepalived's notify_master, notify_backup and
- * similar scripts.
- */
-static void write_notify_wrappers(const struct writer *writer)
-{
-    for (const struct import_router *router = writer->config->routers; router != NULL;
-         router = router->next)
-        import_notify_write_wrapper_script(router, writer->out);
-}
-
 static const struct {
     enum keepalived_diag_kind kind;
     const char *heading;
@@ -169,23 +152,21 @@ static const struct {
     {KEEPALIVED_DIAG_SETTING_DROPPED, "Not imported"},
 };
 
-static void write_diagnostic_sections(const struct keepalived_diag_list *diags, const char *prefix,
+static void write_diagnostic_sections(const struct keepalived_diag_list *diags, bool as_comments,
                                       FILE *out)
 {
     for (size_t i = 0; i < ARRAY_SIZE(diagnostic_sections); i++) {
         if (diags->count_by_kind[diagnostic_sections[i].kind] == 0)
             continue;
-        fprintf(out, "%s%s%s:\n", i > 0 && *prefix ? "#\n" : "", prefix,
+        fprintf(out, "%s%s%s:\n", i > 0 && as_comments ? "#\n" : "", as_comments ? "# " : "",
                 diagnostic_sections[i].heading);
-        char indented_prefix[8];
-        snprintf(indented_prefix, sizeof(indented_prefix), "%s  ", prefix);
-        keepalived_diag_write(diags, diagnostic_sections[i].kind, indented_prefix, out);
+        keepalived_diag_write(diags, diagnostic_sections[i].kind, as_comments ? "#   " : "  ", out);
     }
 }
 
 /* Prints the configuration. The caller appends the diagnostics as comments. */
-static void import_write_config(const struct import_merged_config *config, struct arena *arena,
-                                const char *file_list, FILE *out)
+static void write_config(const struct import_merged_config *config, struct arena *arena,
+                         const char *file_list, FILE *out)
 {
     const struct writer writer = {config, arena, out};
     bool has_password = false;
@@ -200,71 +181,45 @@ static void import_write_config(const struct import_merged_config *config, struc
               out);
     fputc('\n', out);
     write_nodes_routers_and_probes(&writer);
-    write_notify_wrappers(&writer);
+    for (const struct import_router *router = config->routers; router; router = router->next)
+        import_notify_write_wrapper_script(router, out);
 }
-
-/* Prints all diagnostics, as comments or as plain text. */
-static void import_write_diags(const struct keepalived_diag_list *diags, bool as_comments,
-                               FILE *out)
-{
-    if (as_comments && diags->first != NULL)
-        fputc('\n', out);
-    write_diagnostic_sections(diags, as_comments ? "# " : "", out);
-}
-
-/* One command-line argument: a node's name, its address and the path of its keepalived.conf. */
-
-struct input_file {
-    const char *node;
-    const char *address;
-    const char *path;
-    bool is_local;
-};
 
 /*
  * Names the node after the file, without directory and extension. A plain keepalived.conf gets this
  * host's name.
  */
-static void set_node_name_from_path(struct arena *arena, const struct keepalived_host_ops *host,
-                                    struct input_file *input)
+static void set_node_name_from_path(struct import_source_file *source)
 {
-    const char *const slash = strrchr(input->path, '/');
-    char *const stem = arena_strdup(arena, slash ? slash + 1 : input->path);
+    char *const stem = arena_strdup(source->arena, basename(source->path));
 
     if (stem == NULL)
         return;
-    if (strchr(stem, '.') != NULL)
-        *strchr(stem, '.') = '\0';
-    input->is_local = strcmp(stem, "keepalived") == 0;
-    input->node = input->is_local && host->name[0] != '\0' ? host->name : stem;
+    stem[strcspn(stem, ".")] = '\0';
+    source->is_local = strcmp(stem, "keepalived") == 0;
+    source->node_name =
+        source->is_local && source->host->name[0] != '\0' ? source->host->name : stem;
 }
 
 /*
  * A path may contain '=', so the text before the first '=' counts as a node name only if it has no
  * '/'.
  */
-static bool parse_input_argument(struct arena *arena, const struct keepalived_host_ops *host,
-                                 const char *text, struct input_file *ret_input)
+static bool parse_input_argument(struct import_source_file *source, const char *text)
 {
-    char *const copy = arena_strdup(arena, text);
-    char *const equals_sign = copy != NULL ? strchr(copy, '=') : NULL;
+    char *rest = arena_strdup(source->arena, text);
 
-    *ret_input = (struct input_file){.path = copy};
-    if (copy == NULL)
-        return false;
-    if (equals_sign != NULL && memchr(copy, '/', (size_t)(equals_sign - copy)) == NULL) {
-        *equals_sign = '\0';
-        char *const at_sign = strchr(copy, '@');
-        if (at_sign != NULL) {
-            *at_sign = '\0';
-            ret_input->address = at_sign + 1;
-        }
-        ret_input->node = copy;
-        ret_input->path = equals_sign + 1;
-    } else {
-        set_node_name_from_path(arena, host, ret_input);
+    source->path = rest;
+    if (rest != NULL && rest[strcspn(rest, "=/")] == '=') {
+        char *node = strsep(&rest, "=");
+
+        source->node_name = strsep(&node, "@");
+        source->address = node;
+        source->path = rest;
+    } else if (rest != NULL) {
+        set_node_name_from_path(source);
     }
-    return ret_input->node != NULL;
+    return source->node_name != NULL;
 }
 
 static bool is_duplicate_node_name(const struct import_source_file *sources, size_t i)
@@ -279,20 +234,17 @@ static bool is_duplicate_node_name(const struct import_source_file *sources, siz
  * Reads one node's keepalived.conf into sources[i]. On failure, prints the reason and returns
  * false.
  */
-static bool read_keepalived_conf(struct import_source_file *sources, size_t i,
-                                 const struct input_file *input, FILE *err)
+static bool read_keepalived_conf(struct import_source_file *sources, size_t i, FILE *err)
 {
     struct import_source_file *const source = &sources[i];
-    const struct keepalived_text_params params = {.path = input->path,
-                                                  .node_name = input->node,
+    const struct keepalived_text_params params = {.path = source->path,
+                                                  .node_name = source->node_name,
                                                   .host = source->host,
                                                   .arena = source->arena,
                                                   .diags = source->diags};
     struct err read_err;
 
-    source->node_name = import_model_sanitize_name(source->arena, input->node);
-    source->address = input->address;
-    source->is_local = input->is_local;
+    source->node_name = import_model_sanitize_name(source->arena, source->node_name);
     if (source->node_name == NULL)
         return false;
     if (is_duplicate_node_name(sources, i)) {
@@ -303,7 +255,7 @@ static bool read_keepalived_conf(struct import_source_file *sources, size_t i,
     }
     const struct keepalived_statement *const root = keepalived_text_parse_file(&params, &read_err);
     if (root == NULL) {
-        fprintf(err, "reghad: %s: %s\n", input->path, read_err.text);
+        fprintf(err, "reghad: %s: %s\n", source->path, read_err.text);
         return false;
     }
     import_translate_statements(source, root);
@@ -311,13 +263,13 @@ static bool read_keepalived_conf(struct import_source_file *sources, size_t i,
 }
 
 /* Returns the input file paths as " a, b, c", with a leading space. */
-static const char *format_file_list(struct arena *arena, const struct input_file *input_files,
+static const char *format_file_list(struct arena *arena, const struct import_source_file *sources,
                                     size_t count)
 {
     const char *list = "";
 
     for (size_t i = 0; i < count && list != NULL; i++)
-        list = import_model_format_string(arena, "%s %s%s", list, input_files[i].path,
+        list = import_model_format_string(arena, "%s %s%s", list, sources[i].path,
                                           i + 1 < count ? "," : "");
     return list != NULL ? list : "";
 }
@@ -355,14 +307,16 @@ static int write_config_and_diagnostics(const struct import_merged_config *confi
 
     if (out == NULL)
         return IMPORT_EXIT_FAILED;
-    import_write_config(config, diags->arena, file_list, out);
+    write_config(config, diags->arena, file_list, out);
     if (fclose(out) != 0)
         return IMPORT_EXIT_FAILED;
     validate_generated_config(host, text, diags);
     fputs(text, streams[0]);
     free(text);
-    import_write_diags(diags, true, streams[0]);
-    import_write_diags(diags, false, streams[1]);
+    if (diags->first != NULL)
+        fputc('\n', streams[0]);
+    write_diagnostic_sections(diags, true, streams[0]);
+    write_diagnostic_sections(diags, false, streams[1]);
     const size_t unresolved_count = diags->count_by_kind[KEEPALIVED_DIAG_NEEDS_REVIEW] +
                                     diags->count_by_kind[KEEPALIVED_DIAG_INVALID_OUTPUT] +
                                     diags->count_by_kind[KEEPALIVED_DIAG_INVALID_INPUT];
@@ -374,21 +328,20 @@ static int run_import(struct arena *arena, const struct keepalived_host_ops *hos
 {
     struct keepalived_diag_list diags = {.arena = arena};
     struct import_source_file *const sources = arena_allocate(arena, count, sizeof(*sources));
-    struct input_file *const input_files = arena_allocate(arena, count, sizeof(*input_files));
     struct import_merged_config config;
 
-    if (sources == NULL || input_files == NULL)
+    if (sources == NULL)
         return IMPORT_EXIT_FAILED;
     for (size_t i = 0; i < count; i++) {
         sources[i] = (struct import_source_file){.arena = arena, .diags = &diags, .host = host};
-        if (!parse_input_argument(arena, host, args[i], &input_files[i]) ||
-            !read_keepalived_conf(sources, i, &input_files[i], streams[1]))
+        if (!parse_input_argument(&sources[i], args[i]) ||
+            !read_keepalived_conf(sources, i, streams[1]))
             return IMPORT_EXIT_FAILED;
     }
     import_merge_node_configs(sources, count, &config);
     import_notify_report_missing_wrappers(&config, host, &diags);
     return write_config_and_diagnostics(&config, &diags, host,
-                                        format_file_list(arena, input_files, count), streams);
+                                        format_file_list(arena, sources, count), streams);
 }
 
 int import_run(const struct keepalived_host_ops *host, const char *const *file_args, size_t count,

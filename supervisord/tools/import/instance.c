@@ -109,9 +109,9 @@ static bool read_address(struct import_source_file *source, const struct keepali
 }
 
 static void parse_address_line(struct import_source_file *source,
-                               const struct keepalived_statement *line,
-                               struct import_router *router)
+                               const struct keepalived_statement *line, void *target)
 {
+    struct import_router *const router = target;
     char text[ADDRESS_TEXT_BYTES];
     struct address address;
 
@@ -139,15 +139,6 @@ static void parse_address_line(struct import_source_file *source,
             "that list it once; remove the duplicate from every keepalived.conf before "
             "you migrate");
     check_address_options(source, line, 1, router);
-}
-
-static void parse_virtual_addresses_statement(struct import_source_file *source,
-                                              const struct keepalived_statement *statement,
-                                              void *target)
-{
-    for (const struct keepalived_statement *line = statement->first_child; line != NULL;
-         line = line->next)
-        parse_address_line(source, line, target);
 }
 
 /* Limits and defaults for the settings of a vrrp_instance block. */
@@ -471,7 +462,7 @@ static void parse_garp_repeat_statement(struct import_source_file *source,
     if (repeat < 1 || repeat > GARP_REPEAT_MAX)
         import_rule_add_diag(source, KEEPALIVED_DIAG_SETTING_CHANGED, statement,
                              "adjusted, because announce.repeat must be 1 to 20");
-    repeat = repeat < 1 ? 1 : repeat > GARP_REPEAT_MAX ? GARP_REPEAT_MAX : repeat;
+    repeat = MIN(MAX(repeat, 1), GARP_REPEAT_MAX);
     import_model_set_value(&router->values[IMPORT_SETTING_GARP_REPEAT],
                            import_model_format_number(source->arena, repeat), statement->loc);
 }
@@ -490,17 +481,17 @@ static const struct import_keyword_rule instance_rules[] = {
     {"preempt_delay", .handler = parse_preempt_delay_statement},
     {"authentication", .handler = parse_authentication_statement, .requires_block = true},
     {"auth_hmac*", .handler = import_rule_handle_auth_hmac, .may_have_block = true},
-    {"virtual_ipaddress virtual_ipaddress_excluded", .handler = parse_virtual_addresses_statement,
+    {"virtual_ipaddress virtual_ipaddress_excluded", .line_handler = parse_address_line,
      .requires_block = true},
     {"no_virtual_ipaddress", .diag_kind = KEEPALIVED_DIAG_NEEDS_REVIEW,
      .reason = "not supported; a virtual router needs at least one VIP"},
     {"unicast_peer", .handler = parse_unicast_peers_statement, .requires_block = true},
-    {"unicast_src_ip", .handler = parse_source_address_statement},
+    {"unicast_src_ip mcast_src_ip", .handler = parse_source_address_statement},
     {"unicast_ttl", .handler = parse_unicast_ttl_statement},
-    {"mcast_src_ip", .handler = parse_source_address_statement},
     {"mcast_dst_ip", .handler = import_rule_handle_multicast_group},
-    {"track_interface", .handler = import_track_handle_track_interface, .requires_block = true},
-    {"track_script track_process", .handler = import_track_handle_track_script,
+    {"track_interface", .line_handler = import_track_handle_track_interface,
+     .requires_block = true},
+    {"track_script track_process", .line_handler = import_track_handle_track_script,
      .requires_block = true},
     {"track_file", .diag_kind = KEEPALIVED_DIAG_NEEDS_REVIEW, .requires_block = true,
      .reason = "regha cannot take a priority from a file; use a file probe to check a "
@@ -600,38 +591,29 @@ static const char *choose_router_name(struct import_source_file *source,
     return name;
 }
 
-/*
- * keepalived ignores an instance that does not have exactly one name, or whose name is a duplicate.
- */
-static bool is_instance_accepted_by_keepalived(struct import_source_file *source,
-                                               const struct keepalived_statement *statement)
+/* keepalived ignores an instance that does not have exactly one name, or whose name is a duplicate. */
+static const char *find_reason_to_ignore(const struct import_source_file *source,
+                                         const struct keepalived_statement *statement)
 {
-    const struct import_router *other_router = source->routers;
-
-    if (statement->token_count != 2) {
-        import_rule_add_diag(
-            source, KEEPALIVED_DIAG_INVALID_INPUT, statement,
-            "ignored, as in keepalived, because an instance needs a name of one word");
-        return false;
-    }
-    while (other_router != NULL && strcmp(other_router->original_name, statement->tokens[1]) != 0)
-        other_router = other_router->next;
-    if (other_router != NULL)
-        import_rule_add_diag(
-            source, KEEPALIVED_DIAG_INVALID_INPUT, statement,
-            "ignored, as in keepalived, because an earlier instance has the same name");
-    return other_router == NULL;
+    if (statement->token_count != 2)
+        return "ignored, as in keepalived, because an instance needs a name of one word";
+    if (import_model_find_router(source, statement->tokens[1]))
+        return "ignored, as in keepalived, because an earlier instance has the same name";
+    return NULL;
 }
 
 void import_instance_handle_block(struct import_source_file *source,
                                   const struct keepalived_statement *statement, void *target)
 {
     struct import_router *const router = arena_allocate(source->arena, 1, sizeof(*router));
+    const char *const reason = find_reason_to_ignore(source, statement);
     size_t count = 0;
 
     (void)target;
-    if (!is_instance_accepted_by_keepalived(source, statement))
+    if (reason != NULL) {
+        import_rule_add_diag(source, KEEPALIVED_DIAG_INVALID_INPUT, statement, reason);
         return;
+    }
     for (const struct import_router *other_router = source->routers; other_router != NULL;
          other_router = other_router->next)
         count++;

@@ -47,16 +47,12 @@ int main(int argc, char **argv)
                                         .entries = (struct options_entry[]){{.name = NULL}}};
     const int r = options_read(argc, argv, &table);
     struct keepalived_host_ops host = keepalived_host_get_local_ops();
-    const char *file_args[IMPORT_INPUT_FILES_MAX];
     FILE *streams[2] = {stdout, stderr};
-    size_t count = 0;
 
     if (r != 0)
         return r == OPTIONS_EXIT_SUCCESSFULLY ? EXIT_SUCCESS : r;
-    for (; optind < argc; optind++, count++)
-        if (count < IMPORT_INPUT_FILES_MAX)
-            file_args[count] = argv[optind];
     host.validate_config = validate_config;
-    const int status = import_run(&host, file_args, count, streams);
+    const int status =
+        import_run(&host, (const char *const *)argv + optind, (size_t)(argc - optind), streams);
     return fflush(stdout) == 0 ? status : EXIT_FAILURE;
 }

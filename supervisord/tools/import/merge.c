@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/strbuf.h"
 #include "supervisord/tools/import/notify.h"
 #include "vrrp/params.h"
 
@@ -249,12 +250,13 @@ static void report_difference_between_nodes(struct merge_state *merge_state, con
 {
     char reason[DIAG_REASON_BYTES];
 
-    snprintf(reason, sizeof(reason),
-             is_setting_dropped
-                 ? "not imported: it is missing from %s:%u, and must be the same on every node"
-                 : "differs from %s:%u, whose value is used because it must be the same on "
-                   "every node",
-             first.file ? first.file : "", first.line);
+    strbuf_format_message(
+        reason, sizeof(reason),
+        is_setting_dropped
+            ? "not imported: it is missing from %s:%u, and must be the same on every node"
+            : "differs from %s:%u, whose value is used because it must be the same on "
+              "every node",
+        first.file ? first.file : "", first.line);
     keepalived_diag_add(merge_state->diags, KEEPALIVED_DIAG_NEEDS_REVIEW, other, keyword, reason);
 }
 
@@ -365,18 +367,6 @@ static struct import_router *find_matching_merged_router(const struct merge_stat
 }
 
 /*
- * If the interface differs between nodes, marks this by clearing the value's source location.
- * assign_node_interface() then sets the interface per node.
- */
-static void mark_if_interface_differs(struct import_router *first,
-                                      const struct import_router *other)
-{
-    if (!keepalived_diag_streq(first->values[IMPORT_SETTING_INTERFACE].text,
-                               other->values[IMPORT_SETTING_INTERFACE].text))
-        first->values[IMPORT_SETTING_INTERFACE].loc.file = NULL;
-}
-
-/*
  * Merges `router` into the cluster configuration and returns the merged virtual router. `source` is
  * NULL for the first node's file.
  */
@@ -398,7 +388,9 @@ static struct import_router *merge_router(struct merge_state *merge_state,
         return router;
     }
     report_setting_differences(merge_state, first, router);
-    mark_if_interface_differs(first, router);
+    /* Without a location, assign_node_interface() sets the interface per node. */
+    if (!is_same_interface(first, router))
+        first->values[IMPORT_SETTING_INTERFACE].loc.file = NULL;
     report_list_differences(merge_state, "virtual_ipaddress", &first->addresses,
                             &router->addresses);
     report_list_differences(merge_state, "track_script", &first->required_probes,
@@ -606,9 +598,7 @@ void import_merge_node_configs(struct import_source_file *sources, size_t count,
          * Copy each router and probe before merging it, because merging changes its `next` pointer
          * and the source's lists are still needed.
          */
-        struct import_router *next;
-        for (struct import_router *router = sources[i].routers; router; router = next) {
-            next = router->next;
+        for (struct import_router *router = sources[i].routers; router; router = router->next) {
             struct import_router *const copy = arena_allocate(merge_state.arena, 1, sizeof(*copy));
             if (copy == NULL)
                 return;

@@ -94,13 +94,11 @@ bool import_model_list_contains(const struct import_list *list, const char *text
     return false;
 }
 
-bool import_model_list_append(struct arena *arena, struct import_list *list, const char *text,
-                              struct keepalived_source_location loc)
+bool import_model_list_push(struct arena *arena, struct import_list *list, const char *text,
+                            struct keepalived_source_location loc)
 {
-    if (text == NULL || list->count == IMPORT_LIST_ITEMS_MAX ||
-        import_model_list_contains(list, text))
-        return false;
     struct import_list_item *const item = arena_allocate(arena, 1, sizeof(*item));
+
     if (item == NULL)
         return false;
     *item = (struct import_list_item){.text = text, .loc = loc};
@@ -111,6 +109,14 @@ bool import_model_list_append(struct arena *arena, struct import_list *list, con
     list->last = item;
     list->count++;
     return true;
+}
+
+bool import_model_list_append(struct arena *arena, struct import_list *list, const char *text,
+                              struct keepalived_source_location loc)
+{
+    return text != NULL && list->count < IMPORT_LIST_ITEMS_MAX &&
+           !import_model_list_contains(list, text) &&
+           import_model_list_push(arena, list, text, loc);
 }
 
 void import_model_add_router(struct import_router **list, struct import_router *router)
@@ -125,4 +131,14 @@ void import_model_add_probe(struct import_probe **list, struct import_probe *pro
     while (*list != NULL)
         list = &(*list)->next;
     *list = probe;
+}
+
+struct import_router *import_model_find_router(const struct import_source_file *source,
+                                               const char *original_name)
+{
+    struct import_router *router = source->routers;
+
+    while (router != NULL && strcmp(router->original_name, original_name) != 0)
+        router = router->next;
+    return router;
 }

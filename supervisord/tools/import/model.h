@@ -114,10 +114,9 @@ struct import_probe {
     const char *user;    /* User that ran the script; NULL means the global script_user. */
     /* The probe was converted from a vrrp_script block, even if it no longer runs a script. */
     bool is_from_vrrp_script;
-    struct import_list arguments; /* Arguments of the program. */
-    int64_t interval_us, timeout_us;
+    struct import_list arguments;    /* Arguments of the program. */
+    int64_t interval_us, timeout_us; /* `timeout_us` is 0 until it is set. */
     int64_t rise, fall;
-    bool has_timeout;
     bool has_reverse_weight;
     int64_t weight;
     struct import_probe *next;
@@ -125,6 +124,7 @@ struct import_probe {
 
 /* The parsed content of one node's keepalived.conf. */
 struct import_source_file {
+    const char *path;
     const char *node_name; /* Name of the node. */
     const char *address;   /* Address given on the command line, or NULL. */
     struct arena *arena;
@@ -189,6 +189,9 @@ static inline void import_model_set_value(struct import_value *value, const char
 /* Appends `text`. Returns false if it is a duplicate or the list is full. */
 bool import_model_list_append(struct arena *arena, struct import_list *list, const char *text,
                               struct keepalived_source_location loc);
+/* Appends `text` even if the list already has it. Returns false if memory runs out. */
+bool import_model_list_push(struct arena *arena, struct import_list *list, const char *text,
+                            struct keepalived_source_location loc);
 bool import_model_list_contains(const struct import_list *list, const char *text);
 
 /*
@@ -197,5 +200,9 @@ bool import_model_list_contains(const struct import_list *list, const char *text
  */
 void import_model_add_router(struct import_router **list, struct import_router *router);
 void import_model_add_probe(struct import_probe **list, struct import_probe *probe);
+
+/* Returns the virtual router of the vrrp_instance with this name, or NULL. */
+struct import_router *import_model_find_router(const struct import_source_file *source,
+                                               const char *original_name);
 
 #endif

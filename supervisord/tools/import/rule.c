@@ -89,7 +89,7 @@ static void report_unknown_keyword(struct import_source_file *source,
         import_rule_add_diag(source, kind, statement, reason);
 }
 
-void import_rule_apply(const struct import_keyword_rule *rules, struct import_source_file *source,
+static void apply_rule(const struct import_keyword_rule *rules, struct import_source_file *source,
                        const struct keepalived_statement *statement, void *target)
 {
     const struct import_keyword_rule *rule = rules;
@@ -111,6 +111,9 @@ void import_rule_apply(const struct import_keyword_rule *rules, struct import_so
             "the block, and may not start");
     if (rule->handler != NULL)
         rule->handler(source, statement, target);
+    for (const struct keepalived_statement *line = statement->first_child;
+         line && rule->line_handler; line = line->next)
+        rule->line_handler(source, line, target);
     if (rule->parse_value != NULL)
         rule->parse_value(source, statement,
                           &((struct import_router *)target)->values[rule->setting]);
@@ -124,7 +127,7 @@ void import_rule_apply_to_block(const struct import_keyword_rule *rules,
 {
     for (const struct keepalived_statement *statement = block->first_child; statement != NULL;
          statement = statement->next)
-        import_rule_apply(rules, source, statement, target);
+        apply_rule(rules, source, statement, target);
 }
 
 bool import_rule_parse_number(struct import_source_file *source,

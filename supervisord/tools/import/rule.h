@@ -23,7 +23,8 @@ typedef void import_rule_value_parser(struct import_source_file *source,
 struct import_keyword_rule {
     /* Space-separated keywords; "x*" matches a prefix. NULL terminates the table. */
     const char *keyword;
-    import_rule_handler *handler; /* Handler for the statement; may be NULL. */
+    import_rule_handler *handler;      /* Handler for the statement; may be NULL. */
+    import_rule_handler *line_handler; /* Called for each line of its block; may be NULL. */
     /*
      * Optional parser for the keyword's argument. The result is stored in the virtual router
      * setting that `setting` names.
@@ -36,10 +37,7 @@ struct import_keyword_rule {
     bool may_have_block; /* The block is optional. */
 };
 
-void import_rule_apply(const struct import_keyword_rule *rules, struct import_source_file *source,
-                       const struct keepalived_statement *statement, void *target);
-
-/* Calls import_rule_apply() for each statement in `block`. */
+/* Applies the first matching rule to each statement in `block`. */
 void import_rule_apply_to_block(const struct import_keyword_rule *rules,
                                 struct import_source_file *source,
                                 const struct keepalived_statement *block, void *target);

@@ -20,21 +20,18 @@
 static void add_probe_argument(struct import_source_file *source, struct import_probe *probe,
                                const char *argument, const struct keepalived_statement *statement)
 {
-    struct import_list_item *const item = arena_allocate(source->arena, 1, sizeof(*item));
-
-    if (item == NULL)
-        return;
-    /* import_model_list_append() is not used because arguments may repeat. */
-    *item = (struct import_list_item){.text = import_model_quote_string(source->arena, argument),
-                                      .loc = statement->loc};
-    if (probe->arguments.count++ == PROBE_ARGUMENTS_MAX)
+    if (probe->arguments.count == PROBE_ARGUMENTS_MAX)
         import_rule_add_diag(source, KEEPALIVED_DIAG_NEEDS_REVIEW, statement,
                              "an exec probe takes at most 16 arguments; use a wrapper script");
-    if (probe->arguments.last != NULL)
-        probe->arguments.last->next = item;
-    else
-        probe->arguments.first = item;
-    probe->arguments.last = item;
+    import_model_list_push(source->arena, &probe->arguments,
+                           import_model_quote_string(source->arena, argument), statement->loc);
+}
+
+/* Reads the next word of a command. Returns false at its end. */
+static bool next_word(const char **rest, char word[KEEPALIVED_TREE_TOKEN_BYTES])
+{
+    return keepalived_token_next_shell_style(rest, word, KEEPALIVED_TREE_TOKEN_BYTES) !=
+           KEEPALIVED_TOKEN_END_OF_LINE;
 }
 
 /*
@@ -138,20 +135,15 @@ static const char *parse_process_check_command(const char *command,
 {
     const char *rest = command;
 
-    if (keepalived_token_next_shell_style(&rest, token, KEEPALIVED_TREE_TOKEN_BYTES) ==
-        KEEPALIVED_TOKEN_END_OF_LINE)
+    if (!next_word(&rest, token))
         return NULL;
     const bool is_killall = strcmp(base_name(token), "killall") == 0;
     if (!is_killall && strcmp(base_name(token), "pidof") != 0)
         return NULL;
-    if (is_killall &&
-        (keepalived_token_next_shell_style(&rest, token, KEEPALIVED_TREE_TOKEN_BYTES) ==
-             KEEPALIVED_TOKEN_END_OF_LINE ||
-         strcmp(token, "-0") != 0))
+    if (is_killall && (!next_word(&rest, token) || strcmp(token, "-0") != 0))
         return NULL;
-    if (keepalived_token_next_shell_style(&rest, token, KEEPALIVED_TREE_TOKEN_BYTES) ==
-            KEEPALIVED_TOKEN_END_OF_LINE ||
-        token[0] == '-' || *keepalived_token_skip_whitespace(rest) != '\0')
+    if (!next_word(&rest, token) || token[0] == '-' ||
+        *keepalived_token_skip_whitespace(rest) != '\0')
         return NULL;
     return token;
 }
@@ -209,13 +201,11 @@ static void convert_script_command(struct import_source_file *source, struct imp
         set_pgrep_command(source, probe, process_name, statement);
         return;
     }
-    if (keepalived_token_next_shell_style(&rest, token, sizeof(token)) ==
-        KEEPALIVED_TOKEN_END_OF_LINE)
+    if (!next_word(&rest, token))
         return;
     probe->script = arena_strdup(source->arena, command);
     set_probe_program(source, probe, token, statement);
-    while (keepalived_token_next_shell_style(&rest, token, sizeof(token)) !=
-           KEEPALIVED_TOKEN_END_OF_LINE)
+    while (next_word(&rest, token))
         add_probe_argument(source, probe, token, statement);
 }
 
@@ -231,9 +221,8 @@ static void parse_script_command_statement(struct import_source_file *source,
 
     for (size_t i = 2; i < statement->token_count && command != NULL; i++) {
         const char *const token = statement->tokens[i];
-        const char *const quote = strpbrk(token, " \t") == NULL ? ""
-                                  : strchr(token, '\'') == NULL ? "'"
-                                                                : "\"";
+        const char *const usable_quote = strchr(token, '\'') == NULL ? "'" : "\"";
+        const char *const quote = strpbrk(token, " \t") == NULL ? "" : usable_quote;
         command =
             import_model_format_string(source->arena, "%s %s%s%s", command, quote, token, quote);
     }
@@ -291,7 +280,7 @@ static void parse_script_user_statement(struct import_source_file *source,
 
 static int64_t clamp(int64_t value, int64_t min, int64_t max)
 {
-    return value < min ? min : value > max ? max : value;
+    return MIN(MAX(value, min), max);
 }
 
 static void parse_interval_statement(struct import_source_file *source,
@@ -310,31 +299,19 @@ static void parse_timeout_statement(struct import_source_file *source,
     struct import_probe *const probe = target;
     int64_t timeout_us;
 
-    if (!import_rule_parse_seconds(source, statement, &timeout_us) || timeout_us == 0)
-        return;
-    probe->timeout_us = timeout_us;
-    probe->has_timeout = true;
+    if (import_rule_parse_seconds(source, statement, &timeout_us) && timeout_us > 0)
+        probe->timeout_us = timeout_us;
 }
 
-static void parse_rise_fall(struct import_source_file *source,
-                            const struct keepalived_statement *statement, int64_t *ret_count)
+static void parse_rise_or_fall_statement(struct import_source_file *source,
+                                         const struct keepalived_statement *statement, void *target)
 {
+    struct import_probe *const probe = target;
+    int64_t *const field = strcmp(statement->tokens[0], "rise") == 0 ? &probe->rise : &probe->fall;
     int64_t count;
 
     if (import_rule_parse_number(source, statement, &count))
-        *ret_count = clamp(count, 1, RISE_FALL_COUNT_MAX);
-}
-
-static void parse_rise_statement(struct import_source_file *source,
-                                 const struct keepalived_statement *statement, void *target)
-{
-    parse_rise_fall(source, statement, &((struct import_probe *)target)->rise);
-}
-
-static void parse_fall_statement(struct import_source_file *source,
-                                 const struct keepalived_statement *statement, void *target)
-{
-    parse_rise_fall(source, statement, &((struct import_probe *)target)->fall);
+        *field = clamp(count, 1, RISE_FALL_COUNT_MAX);
 }
 
 static bool is_reverse_keyword(const struct keepalived_statement *statement, size_t i)
@@ -385,7 +362,7 @@ static void parse_weight_statement(struct import_source_file *source,
 static void apply_probe_defaults(struct import_source_file *source, struct import_probe *probe,
                                  const struct keepalived_statement *statement)
 {
-    if (!probe->has_timeout)
+    if (probe->timeout_us == 0)
         probe->timeout_us = probe->interval_us;
     probe->timeout_us = clamp(probe->timeout_us, PROBE_TIMEOUT_MIN_US, PROBE_TIMEOUT_MAX_US);
     if (probe->timeout_us > probe->interval_us) {
@@ -420,8 +397,7 @@ static const struct import_keyword_rule vrrp_script_rules[] = {
     {"script", .handler = parse_script_command_statement},
     {"interval", .handler = parse_interval_statement},
     {"timeout", .handler = parse_timeout_statement},
-    {"rise", .handler = parse_rise_statement},
-    {"fall", .handler = parse_fall_statement},
+    {"rise fall", .handler = parse_rise_or_fall_statement},
     {"weight", .handler = parse_weight_statement},
     {"user", .handler = parse_script_user_statement, .diag_kind = KEEPALIVED_DIAG_SETTING_CHANGED,
      .reason = "the user is ignored, because all scripts run as hook_user (default "
@@ -451,39 +427,26 @@ static const struct import_keyword_rule track_process_rules[] = {
     {.keyword = NULL},
 };
 
-static void convert_block_to_probe(struct import_source_file *source,
-                                   const struct keepalived_statement *statement,
-                                   const struct import_keyword_rule *rules,
-                                   const char *fallback_name)
+void import_track_handle_probe_block(struct import_source_file *source,
+                                     const struct keepalived_statement *statement, void *target)
 {
+    const bool is_script = strcmp(statement->tokens[0], "vrrp_script") == 0;
+    const char *const fallback_name = is_script ? "script" : "process";
     const char *const original_name = keepalived_tree_get_token(statement, 1);
     struct import_probe *const probe =
         create_probe(source, statement, original_name ? original_name : fallback_name);
 
+    (void)target;
     if (original_name == NULL)
         import_rule_add_diag(source, KEEPALIVED_DIAG_INVALID_INPUT, statement,
                              "the name is missing, so keepalived 2 would not start");
     if (probe == NULL)
         return;
-    probe->is_from_vrrp_script = rules == vrrp_script_rules;
-    import_rule_apply_to_block(rules, source, statement, probe);
+    probe->is_from_vrrp_script = is_script;
+    import_rule_apply_to_block(is_script ? vrrp_script_rules : track_process_rules, source,
+                               statement, probe);
     apply_probe_defaults(source, probe, statement);
     import_model_add_probe(&source->probes, probe);
-}
-
-void import_track_handle_vrrp_script(struct import_source_file *source,
-                                     const struct keepalived_statement *statement, void *target)
-{
-    (void)target;
-    convert_block_to_probe(source, statement, vrrp_script_rules, "script");
-}
-
-void import_track_handle_vrrp_track_process(struct import_source_file *source,
-                                            const struct keepalived_statement *statement,
-                                            void *target)
-{
-    (void)target;
-    convert_block_to_probe(source, statement, track_process_rules, "process");
 }
 
 static const struct import_probe *find_probe(const struct import_source_file *source,
@@ -517,10 +480,10 @@ static int64_t get_effective_weight(const struct keepalived_statement *line,
     return weight;
 }
 
-static void convert_tracked_script(struct import_source_file *source,
-                                   const struct keepalived_statement *line,
-                                   struct import_router *router)
+void import_track_handle_track_script(struct import_source_file *source,
+                                      const struct keepalived_statement *line, void *target)
 {
+    struct import_router *const router = target;
     const struct import_probe *const probe = find_probe(source, line->tokens[0]);
 
     if (probe == NULL) {
@@ -549,14 +512,6 @@ static void convert_tracked_script(struct import_source_file *source,
     if (get_effective_weight(line, probe) != 0)
         import_model_list_append(source->arena, &router->weighted_scripts, line->tokens[0],
                                  line->loc);
-}
-
-void import_track_handle_track_script(struct import_source_file *source,
-                                      const struct keepalived_statement *statement, void *target)
-{
-    for (const struct keepalived_statement *line = statement->first_child; line != NULL;
-         line = line->next)
-        convert_tracked_script(source, line, target);
 }
 
 /*
@@ -590,10 +545,10 @@ find_or_add_link_state_probe(struct import_source_file *source,
     return probe;
 }
 
-static void convert_tracked_interface(struct import_source_file *source,
-                                      const struct keepalived_statement *line,
-                                      struct import_router *router)
+void import_track_handle_track_interface(struct import_source_file *source,
+                                         const struct keepalived_statement *line, void *target)
 {
+    struct import_router *const router = target;
     const char *const router_interface = router->values[IMPORT_SETTING_INTERFACE].text;
 
     if (router_interface != NULL &&
@@ -614,12 +569,4 @@ static void convert_tracked_interface(struct import_source_file *source,
     if (probe != NULL)
         import_model_list_append(source->arena, &router->required_probes,
                                  import_model_quote_string(source->arena, probe->name), line->loc);
-}
-
-void import_track_handle_track_interface(struct import_source_file *source,
-                                         const struct keepalived_statement *statement, void *target)
-{
-    for (const struct keepalived_statement *line = statement->first_child; line != NULL;
-         line = line->next)
-        convert_tracked_interface(source, line, target);
 }

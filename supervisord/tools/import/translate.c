@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/macro.h"
+#include "base/strbuf.h"
 #include "supervisord/keepalived/token.h"
 #include "supervisord/tools/import/model.h"
 #include "supervisord/tools/import/resolve.h"
@@ -22,17 +23,12 @@
     "read root-only "                                                                              \
     "files or change the host"
 
-static bool is_in_directory(const char *path, const char *dir)
-{
-    return strncmp(path, dir, strlen(dir)) == 0;
-}
-
 /* Returns the reason why regha-launcher cannot run a script at this path, or NULL. */
 static const char *find_script_path_error(const char *path)
 {
-    if (is_in_directory(path, "/root/"))
+    if (string_has_prefix(path, "/root/"))
         return "hook_user cannot access /root, so move the script";
-    if (is_in_directory(path, "/tmp/") || is_in_directory(path, "/var/tmp/"))
+    if (string_has_prefix(path, "/tmp/") || string_has_prefix(path, "/var/tmp/"))
         return "regha-launcher has a private /tmp, so move the script";
     return NULL;
 }
@@ -106,45 +102,28 @@ static void check_script_users(struct import_source_file *source)
 
 /* Returns the virtual router of the vrrp_instance with this name, or NULL. */
 
-static struct import_router *find_router(struct import_source_file *source,
-                                         const char *original_name)
-{
-    struct import_router *router = source->routers;
-
-    while (router != NULL && strcmp(router->original_name, original_name) != 0)
-        router = router->next;
-    return router;
-}
-
-/*
- * Handles the member list of a vrrp_sync_group. The instance names may be on one line or on
- * several.
- */
-static void parse_sync_group_members_statement(struct import_source_file *source,
-                                               const struct keepalived_statement *statement,
-                                               void *target)
+/* Handles one line of the member list of a vrrp_sync_group, which may have several names. */
+static void parse_sync_group_members(struct import_source_file *source,
+                                     const struct keepalived_statement *line, void *target)
 {
     const char *const group = target;
 
-    for (const struct keepalived_statement *line = statement->first_child; line != NULL;
-         line = line->next) {
-        for (size_t i = 0; i < line->token_count; i++) {
-            struct import_router *const router = find_router(source, line->tokens[i]);
-            if (router == NULL)
-                import_rule_add_diag(source, KEEPALIVED_DIAG_INVALID_INPUT, line,
-                                     "no vrrp_instance has this name");
-            else if (router->values[IMPORT_SETTING_SYNC_GROUP].text != NULL)
-                import_rule_add_diag(
-                    source, KEEPALIVED_DIAG_SETTING_DROPPED, line,
-                    "ignored, because the instance is already in an earlier sync group");
-            else
-                router->values[IMPORT_SETTING_SYNC_GROUP] = (struct import_value){group, line->loc};
-        }
+    for (size_t i = 0; i < line->token_count; i++) {
+        struct import_router *const router = import_model_find_router(source, line->tokens[i]);
+        if (router == NULL)
+            import_rule_add_diag(source, KEEPALIVED_DIAG_INVALID_INPUT, line,
+                                 "no vrrp_instance has this name");
+        else if (router->values[IMPORT_SETTING_SYNC_GROUP].text != NULL)
+            import_rule_add_diag(
+                source, KEEPALIVED_DIAG_SETTING_DROPPED, line,
+                "ignored, because the instance is already in an earlier sync group");
+        else
+            router->values[IMPORT_SETTING_SYNC_GROUP] = (struct import_value){group, line->loc};
     }
 }
 
 static const struct import_keyword_rule sync_group_rules[] = {
-    {"group", .handler = parse_sync_group_members_statement, .requires_block = true},
+    {"group", .line_handler = parse_sync_group_members, .requires_block = true},
     {"track_interface", .diag_kind = KEEPALIVED_DIAG_NEEDS_REVIEW, .requires_block = true,
      .reason =
          "move this setting to an instance in the sync group; a member's required probes apply "
@@ -213,7 +192,7 @@ static void read_garp_repeat(struct import_source_file *source,
 
     if (!import_rule_parse_number(source, statement, &repeat))
         return;
-    repeat = repeat < 1 ? 1 : repeat > GARP_REPEAT_MAX ? GARP_REPEAT_MAX : repeat;
+    repeat = MIN(MAX(repeat, 1), GARP_REPEAT_MAX);
     import_model_set_value(value, import_model_format_number(source->arena, repeat),
                            statement->loc);
 }
@@ -301,13 +280,11 @@ static const struct import_keyword_rule global_defs_rules[] = {
                "metrics"},
     {"vrrp_iptables vrrp_ipsets nftables*",
      .reason = "not needed; regha manages its own nftables rules"},
-    {"vrrp_priority vrrp_no_swap vrrp_rt_priority vrrp_rlimit_rttime",
+    {"vrrp_priority vrrp_no_swap vrrp_rt_priority vrrp_rlimit_rttime max_auto_priority "
+     "min_auto_priority_delay",
      .reason = "not needed; regha and its systemd units set the scheduling priority and "
                "memory locking"},
     {"vrrp_cpu_affinity", .reason = "set CPUAffinity= in regha-vrrp.service instead"},
-    {"max_auto_priority min_auto_priority_delay",
-     .reason = "not needed; regha and its systemd units set the scheduling priority and "
-               "memory locking"},
     {"vrrp_rx_bufs_*", .reason = "not needed; regha sizes its receive buffers automatically"},
     {"vrrp_netlink_*", .reason = "not needed; regha sizes its netlink buffers automatically and "
                                  "resynchronizes after an overflow"},
@@ -342,10 +319,8 @@ static void parse_global_defs_statement(struct import_source_file *source,
 /* First pass: globals, scripts and everything else that instances refer to. */
 static const struct import_keyword_rule top_level_rules[] = {
     {"global_defs", .handler = parse_global_defs_statement},
-    {"vrrp_script", .handler = import_track_handle_vrrp_script},
-    {"vrrp_track_process", .handler = import_track_handle_vrrp_track_process},
-    {.keyword = "vrrp_instance"},
-    {.keyword = "vrrp_sync_group"},
+    {"vrrp_script vrrp_track_process", .handler = import_track_handle_probe_block},
+    {.keyword = "vrrp_instance vrrp_sync_group"},
     {"vrrp_track_file track_file", .diag_kind = KEEPALIVED_DIAG_NEEDS_REVIEW,
      .reason = "regha cannot take a priority from a file; use a file probe to check a "
                "file's age, or an exec probe for its content"},

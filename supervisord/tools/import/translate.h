@@ -18,14 +18,14 @@
 void import_translate_statements(struct import_source_file *source,
                                  const struct keepalived_statement *root);
 
-/* These convert a vrrp_script or a vrrp_track_process block into a probe. */
-import_rule_handler import_track_handle_vrrp_script, import_track_handle_vrrp_track_process;
+/* Converts a vrrp_script or a vrrp_track_process block into a probe. */
+import_rule_handler import_track_handle_probe_block;
 
 /* Converts a vrrp_instance block into a virtual router. */
 import_rule_handler import_instance_handle_block;
 
 /*
- * Handlers for notify, track_script or track_process, and track_interface inside a vrrp_instance.
+ * Handlers for notify, and for one line of track_script, track_process or track_interface.
  * `target` is the instance's virtual router.
  */
 import_rule_handler import_notify_handle_statement, import_track_handle_track_script,
