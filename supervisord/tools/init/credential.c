@@ -15,6 +15,7 @@
 #include "base/file.h"
 #include "base/os/privileges.h"
 #include "base/os/process.h"
+#include "base/strbuf.h"
 #include "supervisord/tools/init/dirs.h"
 
 #define CLUSTER_KEY_FILE_NAME "cluster.key"
@@ -52,32 +53,24 @@ static ssize_t read_secret(const char *path, char secret[SECRET_BYTES], struct e
     return length;
 }
 
-static int write_secret_copy(const struct destination *destination, const char *name,
-                             const char *secret, ssize_t length)
-{
-    const struct file_replace_params file = {.path = name,
-                                             .mode = 0400,
-                                             .flags = FILE_REPLACE_SET_OWNER,
-                                             .owner = destination->uid,
-                                             .group = destination->gid};
-
-    return file_replace(destination->dir_fd, &file, secret, (size_t)length);
-}
-
 /* Copies the secret at `path` to `name`. If the secret does not exist, its copy is removed. */
 static int copy_secret(const struct destination *destination, const char *path, const char *name,
                        struct err *err)
 {
     char secret[SECRET_BYTES];
     const ssize_t length = read_secret(path, secret, err);
-    int result;
+    const struct file_replace_params copy = {.path = name,
+                                             .mode = 0400,
+                                             .flags = FILE_REPLACE_SET_OWNER,
+                                             .owner = destination->uid,
+                                             .group = destination->gid};
 
     if (length < 0) {
         /* Errors are ignored, because usually no copy exists. */
         (void)unlinkat(destination->dir_fd, name, 0);
         return length == -ENOENT ? 0 : (int)length;
     }
-    result = write_secret_copy(destination, name, secret, length);
+    const int result = file_replace(destination->dir_fd, &copy, secret, (size_t)length);
     explicit_bzero(secret, sizeof(secret));
     if (result < 0)
         return err_set(err, -result, "cannot write %s/%s: %s", INIT_CREDENTIAL_DIR, name,
@@ -137,7 +130,7 @@ static void remove_probe_secret_copies(const struct destination *destination)
     DIR *dir = opendir(INIT_CREDENTIAL_DIR);
 
     for (const struct dirent *entry; dir && (entry = readdir(dir)) != NULL;)
-        if (strncmp(entry->d_name, PROBE_SECRET_PREFIX, strlen(PROBE_SECRET_PREFIX)) == 0)
+        if (string_has_prefix(entry->d_name, PROBE_SECRET_PREFIX))
             (void)unlinkat(destination->dir_fd, entry->d_name, 0);
 }
 

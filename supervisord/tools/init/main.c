@@ -16,6 +16,7 @@
 #include "base/macro.h"
 #include "base/os/options.h"
 #include "base/os/process.h"
+#include "base/strbuf.h"
 #include "supervisord/tools/init/credential.h"
 #include "supervisord/tools/init/dirs.h"
 #include "supervisord/tools/init/launcher_policy.h"
@@ -25,12 +26,9 @@
 #define LOOP_STALL_THRESHOLD_NS (20 * NS_PER_MS)
 
 struct options {
-    /* Directory that contains regha's executables; "" means the directory of regha-init itself. */
-    char libexec_dir[PATH_MAX];
-    char config_path[PATH_MAX];
-    char log_level_name[sizeof("warning")]; /* "" if not given. */
+    struct init_supervisor_params params;
+    char log_level_name[sizeof("warning")];
     enum log_level log_level;
-    bool is_program_selected[INIT_PROGRAM_COUNT];
     bool write_policy_only;
 };
 
@@ -56,7 +54,7 @@ static int select_program(struct options *options, const char *name)
 {
     for (size_t i = 0; init_supervisor_program_name(i) != NULL; i++)
         if (strcmp(name, init_supervisor_program_name(i)) == 0) {
-            options->is_program_selected[i] = true;
+            options->params.is_program_selected[i] = true;
             return 0;
         }
     fprintf(stderr,
@@ -95,14 +93,17 @@ static int parse_options(int argc, char **argv, struct options *options)
 
     if (r != 0)
         return r == OPTIONS_EXIT_SUCCESSFULLY ? -1 : r;
-    if ((config && resolve_absolute_path(config, options->config_path) < 0) ||
-        (libexec && resolve_absolute_path(libexec, options->libexec_dir) < 0))
+    if ((config && resolve_absolute_path(config, options->params.config_path) < 0) ||
+        (libexec && resolve_absolute_path(libexec, options->params.libexec_dir) < 0))
         return EXIT_FAILURE;
-    memset(options->is_program_selected, program_count == 0, sizeof(options->is_program_selected));
+    memset(options->params.is_program_selected, program_count == 0,
+           sizeof(options->params.is_program_selected));
     for (size_t i = 0; i < program_count; i++)
         if (select_program(options, programs[i]) < 0)
             return OPTIONS_USAGE_ERROR;
-    snprintf(options->log_level_name, sizeof(options->log_level_name), "%s", level ? level : "");
+    if (level && strbuf_format_exact(options->log_level_name, sizeof(options->log_level_name), "%s",
+                                     level) == 0)
+        options->params.log_level = options->log_level_name;
     return options_parse_log_level("regha-init", level, &options->log_level);
 }
 
@@ -132,7 +133,7 @@ static int prepare_runtime_environment(const char *pidfile_path, int *ret_pidfil
 static bool selects_only_launcher(const struct options *options)
 {
     for (size_t i = 0; i < INIT_PROGRAM_COUNT; i++)
-        if (options->is_program_selected[i] != (i == INIT_LAUNCHER_PROGRAM_INDEX))
+        if (options->params.is_program_selected[i] != (i == INIT_LAUNCHER_PROGRAM_INDEX))
             return false;
     return true;
 }
@@ -140,23 +141,18 @@ static bool selects_only_launcher(const struct options *options)
 static int run_supervisor(struct options *options)
 {
     struct init_supervisor *supervisor = calloc(1, sizeof(*supervisor));
-    struct init_supervisor_params params = {
-        .libexec_dir = options->libexec_dir,
-        .config_path = options->config_path,
-        .log_level = options->log_level_name[0] ? options->log_level_name : NULL};
+    struct init_supervisor_params *params = &options->params;
     struct loop *loop = NULL;
     struct err err = {"out of memory"};
     int status = EXIT_FAILURE;
 
-    memcpy(params.is_program_selected, options->is_program_selected,
-           sizeof(params.is_program_selected));
-    params.runs_only_launcher = selects_only_launcher(options);
-    params.pidfile_path =
-        params.runs_only_launcher ? INIT_PIDFILE_LAUNCHER_PATH : INIT_PIDFILE_PATH;
+    params->runs_only_launcher = selects_only_launcher(options);
+    params->pidfile_path =
+        params->runs_only_launcher ? INIT_PIDFILE_LAUNCHER_PATH : INIT_PIDFILE_PATH;
     if (supervisor != NULL &&
-        prepare_runtime_environment(params.pidfile_path, &params.pidfile_fd, &err) == 0 &&
+        prepare_runtime_environment(params->pidfile_path, &params->pidfile_fd, &err) == 0 &&
         loop_new(LOOP_STALL_THRESHOLD_NS, &loop, &err) == 0 &&
-        init_supervisor_start(supervisor, loop, &params, &err) == 0)
+        init_supervisor_start(supervisor, loop, params, &err) == 0)
         status = loop_run(loop);
     else
         log_err("regha-init cannot start", "reason=\"%s\"", err.text);
@@ -193,7 +189,7 @@ static int generate_launcher_policy(struct loop *loop, struct options *options, 
 
     if (policy_generator == NULL)
         return err_set(err, ENOMEM, "out of memory");
-    int status = process_find_program(options->libexec_dir, "reghad", path, err);
+    int status = process_find_program(options->params.libexec_dir, "reghad", path, err);
     if (status == 0) {
         status = loop_watch_signals(loop, signals, handle_sigchld, policy_generator);
         if (status < 0)
@@ -203,7 +199,7 @@ static int generate_launcher_policy(struct loop *loop, struct options *options, 
         *policy_generator =
             (struct init_launcher_policy_generator){.loop = loop,
                                                     .reghad_path = path,
-                                                    .config_path = options->config_path,
+                                                    .config_path = options->params.config_path,
                                                     .path = INIT_LAUNCHER_POLICY_PATH,
                                                     .owner = loop,
                                                     .on_done = handle_launcher_policy_done};
@@ -242,7 +238,7 @@ static int write_launcher_policy(struct options *options)
 
 int main(int argc, char **argv)
 {
-    struct options options = {.config_path = "/etc/regha/regha.conf"};
+    struct options options = {.params.config_path = "/etc/regha/regha.conf"};
     const int status = parse_options(argc, argv, &options);
 
     if (status != 0)

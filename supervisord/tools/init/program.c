@@ -18,13 +18,11 @@
 static void set_oom_score(const struct init_program *program)
 {
     char path[64];
-    char text[16];
 
     snprintf(path, sizeof(path), "/proc/%d/oom_score_adj", (int)program->pid);
     CLEANUP(cleanup_close)
     int fd = open(path, O_WRONLY | O_CLOEXEC);
-    const int length = snprintf(text, sizeof(text), "%d", program->oom_score_adjust);
-    if (fd < 0 || write(fd, text, (size_t)length) < 0)
+    if (fd < 0 || dprintf(fd, "%d", program->oom_score_adjust) < 0)
         log_debug("cannot set the OOM score of a program" LOG_ID(
                       "cannot protect a program from the kernel's want of memory"),
                   "program=%s", program->name);

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/macro.h"
+#include "base/strbuf.h"
 
 static bool is_service_manager_variable(const char *variable)
 {
@@ -17,7 +18,7 @@ static bool is_service_manager_variable(const char *variable)
                                            "INVOCATION_ID="};
 
     for (size_t i = 0; i < ARRAY_SIZE(prefixes); i++)
-        if (strncmp(variable, prefixes[i], strlen(prefixes[i])) == 0)
+        if (string_has_prefix(variable, prefixes[i]))
             return true;
     return false;
 }

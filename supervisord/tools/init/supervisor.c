@@ -164,7 +164,7 @@ static void begin_shutdown(struct init_supervisor *supervisor, int status, struc
     supervisor->is_stopping = true;
     supervisor->exit_status = status;
     supervisor->stop_phase = 0;
-    if (!supervisor->runs_only_launcher)
+    if (!supervisor->params.runs_only_launcher)
         init_admin_stop(&supervisor->admin);
     systemd_notify_stopping(&supervisor->systemd_notifier);
     for (size_t i = 0; i < INIT_PROGRAM_COUNT; i++)
@@ -214,7 +214,7 @@ static void refresh_credentials(struct init_supervisor *supervisor)
     static char variable[] = "CREDENTIALS_DIRECTORY=" INIT_CREDENTIAL_DIR;
     struct err err;
 
-    if (supervisor->runs_only_launcher || getenv("CREDENTIALS_DIRECTORY") != NULL)
+    if (supervisor->params.runs_only_launcher || getenv("CREDENTIALS_DIRECTORY") != NULL)
         return;
     supervisor->programs[REGHAD_PROGRAM_INDEX].extra_env = variable;
     if (init_credential_copy_all(&err) < 0)
@@ -227,9 +227,9 @@ static void start_programs(struct init_supervisor *supervisor, struct monotime n
     supervisor->is_started = true;
     refresh_credentials(supervisor);
     for (size_t i = 0; i < INIT_PROGRAM_COUNT; i++)
-        if (supervisor->is_program_selected[i])
+        if (supervisor->params.is_program_selected[i])
             init_program_start(&supervisor->programs[i], now);
-    if (supervisor->is_program_selected[REGHAD_PROGRAM_INDEX])
+    if (supervisor->params.is_program_selected[REGHAD_PROGRAM_INDEX])
         init_admin_start(&supervisor->admin, now);
     systemd_notify_ready(&supervisor->systemd_notifier);
 }
@@ -333,7 +333,8 @@ static void update_pidfile(void *owner, struct monotime now)
     if (memcmp(pids, supervisor->pids_in_pidfile, sizeof(pids)) == 0)
         return;
     memcpy(supervisor->pids_in_pidfile, pids, sizeof(pids));
-    init_pidfile_write(supervisor->pidfile_fd, supervisor->pidfile_path, pids, INIT_PROGRAM_COUNT);
+    init_pidfile_write(supervisor->params.pidfile_fd, supervisor->params.pidfile_path, pids,
+                       INIT_PROGRAM_COUNT);
 }
 
 static void handle_signal(void *owner, int signo, struct monotime now)
@@ -348,9 +349,9 @@ static void handle_signal(void *owner, int signo, struct monotime now)
         handle_stop_signal(supervisor, signo, now);
 }
 
-static int set_up_program(struct init_supervisor *supervisor, size_t program_index,
-                          const struct init_supervisor_params *params, struct err *err)
+static int set_up_program(struct init_supervisor *supervisor, size_t program_index, struct err *err)
 {
+    struct init_supervisor_params *params = &supervisor->params;
     struct init_program *program = &supervisor->programs[program_index];
     size_t count = 0;
 
@@ -358,14 +359,14 @@ static int set_up_program(struct init_supervisor *supervisor, size_t program_ind
     program->loop = supervisor->loop;
     loop_timer_init(&program->restart_timer, program->name, NULL, program);
     /* `--only reghad` includes the issuer, because existing containers do not name it. */
-    if (program_index == ISSUER_PROGRAM_INDEX && !params->is_program_selected[program_index])
-        supervisor->is_program_selected[program_index] =
+    if (program_index == ISSUER_PROGRAM_INDEX)
+        params->is_program_selected[program_index] |=
             params->is_program_selected[REGHAD_PROGRAM_INDEX];
-    if (!supervisor->is_program_selected[program_index])
+    if (!params->is_program_selected[program_index])
         return 0;
     const int r = process_find_program(params->libexec_dir, program->name, program->path, err);
     if (r < 0 && program_index == ISSUER_PROGRAM_INDEX) { /* Only roles need it. */
-        supervisor->is_program_selected[program_index] = false;
+        params->is_program_selected[program_index] = false;
         return 0;
     }
     if (r < 0)
@@ -390,15 +391,10 @@ int init_supervisor_start(struct init_supervisor *supervisor, struct loop *loop,
     static const int signals[] = {SIGCHLD, SIGHUP, SIGINT, SIGQUIT, SIGTERM, 0};
     int r = 0;
 
-    *supervisor = (struct init_supervisor){.loop = loop,
-                                           .runs_only_launcher = params->runs_only_launcher,
-                                           .pidfile_path = params->pidfile_path,
-                                           .pidfile_fd = params->pidfile_fd};
-    memcpy(supervisor->is_program_selected, params->is_program_selected,
-           sizeof(supervisor->is_program_selected));
+    *supervisor = (struct init_supervisor){.loop = loop, .params = *params};
     loop_timer_init(&supervisor->stop_timer, "stop", handle_stop_deadline, supervisor);
     for (size_t i = 0; i < INIT_PROGRAM_COUNT && r == 0; i++)
-        r = set_up_program(supervisor, i, params, err);
+        r = set_up_program(supervisor, i, err);
     if (r == 0)
         r = process_find_program(params->libexec_dir, program_defaults[REGHAD_PROGRAM_INDEX].name,
                                  supervisor->reghad_path, err);
@@ -417,7 +413,7 @@ int init_supervisor_start(struct init_supervisor *supervisor, struct loop *loop,
     supervisor->policy_generator =
         (struct init_launcher_policy_generator){.loop = loop,
                                                 .reghad_path = supervisor->reghad_path,
-                                                .config_path = params->config_path,
+                                                .config_path = supervisor->params.config_path,
                                                 .path = INIT_LAUNCHER_POLICY_PATH,
                                                 .owner = supervisor,
                                                 .on_done = handle_launcher_policy_done};

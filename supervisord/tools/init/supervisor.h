@@ -22,9 +22,10 @@
 #define INIT_LAUNCHER_PROGRAM_INDEX 2
 
 struct init_supervisor_params {
-    char *libexec_dir; /* Directory that contains regha's executables. */
-    char *config_path; /* Absolute path of regha.conf. */
-    char *log_level;
+    /* Directory that contains regha's executables; "" means the directory of regha-init itself. */
+    char libexec_dir[PATH_MAX];
+    char config_path[PATH_MAX]; /* Absolute path of regha.conf. */
+    char *log_level;            /* NULL if not given. */
     /* Which programs to run, indexed in start order. */
     bool is_program_selected[INIT_PROGRAM_COUNT];
     /* Another regha-init, usually in another container, runs reghad and handles its files. */
@@ -35,17 +36,14 @@ struct init_supervisor_params {
 
 struct init_supervisor {
     struct loop *loop;
+    struct init_supervisor_params params;
     struct systemd_notifier systemd_notifier;
     struct init_program programs[INIT_PROGRAM_COUNT];
-    bool is_program_selected[INIT_PROGRAM_COUNT];
     struct init_launcher_policy_generator policy_generator;
     struct init_admin admin;
     char reghad_path[PATH_MAX];
     char reghactl_path[PATH_MAX]; /* "" if it is not installed. */
     pid_t drain_pid;              /* reghactl drain, while it delays the shutdown. */
-    bool runs_only_launcher;
-    const char *pidfile_path;
-    int pidfile_fd; /* The locked PID file that lists the running programs. */
     pid_t pids_in_pidfile[INIT_PROGRAM_COUNT];
     bool is_started;
     /* A reload was requested while the launcher's policy file was still being written. */
