@@ -5,7 +5,6 @@
 #include <fcntl.h>
 #include <stdbool.h>
 #include <string.h>
-#include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -35,14 +34,6 @@ static void print_fingerprint(const uint8_t key[CLUSTER_KEY_BYTES], FILE *out)
     crypto_generichash(hash, sizeof(hash), (const uint8_t *)hash_context, sizeof(hash_context), key,
                        CLUSTER_KEY_BYTES);
     fprintf(out, "fingerprint %s\n", sodium_bin2hex(text, sizeof(text), hash, sizeof(hash)));
-}
-
-static int generate_key(uint8_t key[CLUSTER_KEY_BYTES], struct err *err)
-{
-    /* getrandom() never returns fewer bytes for a request this small; see getrandom(2). */
-    if (getrandom(key, CLUSTER_KEY_BYTES, 0) != CLUSTER_KEY_BYTES)
-        return err_set_from_errno(err, "cannot get random bytes from the kernel");
-    return 0;
 }
 
 static int chown_to_daemon_user(int fd, struct err *err)
@@ -87,10 +78,8 @@ static int write_key_file(int fd, const uint8_t key[CLUSTER_KEY_BYTES], struct e
 int ctl_key_create(const char *path, FILE *out, struct err *err)
 {
     uint8_t key[CLUSTER_KEY_BYTES];
-    int result = generate_key(key, err);
 
-    if (result < 0)
-        return result;
+    randombytes_buf(key, sizeof(key));
     CLEANUP(cleanup_close)
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd < 0 && errno == EEXIST)
@@ -100,7 +89,7 @@ int ctl_key_create(const char *path, FILE *out, struct err *err)
                        path, path);
     if (fd < 0)
         return err_set_from_errno(err, "cannot create %s", path);
-    result = write_key_file(fd, key, err);
+    const int result = write_key_file(fd, key, err);
     if (result < 0) {
         (void)unlink(path); /* Do not leave a partial key behind. */
         return result;

@@ -124,12 +124,11 @@ static bool is_one_of(const char *word, const char *const *words)
  * Replaces this process with "systemctl VERB reghad.service", so reghactl exits with systemctl's
  * status.
  */
-static int exec_systemctl(const char *verb)
+static int exec_systemctl(char *verb)
 {
-    char program[] = "systemctl", verb_arg[16], unit[] = "reghad.service";
-    char *const arguments[] = {program, verb_arg, unit, NULL};
+    char program[] = "systemctl", unit[] = "reghad.service";
+    char *const arguments[] = {program, verb, unit, NULL};
 
-    snprintf(verb_arg, sizeof(verb_arg), "%s", verb);
     execvp(program, arguments);
     fprintf(stderr,
             "reghactl: cannot run systemctl: %s; on a host without systemd, use "

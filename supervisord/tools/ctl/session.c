@@ -46,12 +46,6 @@ static void show_progress(void *owner, const char *line)
     *is_progress_shown = true;
 }
 
-static void clear_progress(bool is_progress_shown)
-{
-    if (is_progress_shown)
-        fputs("\r\033[K", stderr);
-}
-
 /* Errors go to stderr, so that they stay out of pipes. Nagios output always goes to stdout. */
 static FILE *choose_output_stream(int code, bool is_nagios_check)
 {
@@ -85,20 +79,17 @@ static int print_response(const char *response, bool is_nagios_check)
 {
     struct ctl_response_part part;
     size_t offset = 0;
-    int highest_exit_status = CTL_RESPONSE_TRUNCATED;
+    int highest_exit_status = -1; /* Negative while the response is incomplete. */
 
     while (ctl_response_next_part(response, &offset, &part)) {
         print_response_part(&part, choose_output_stream(part.exit_status, is_nagios_check));
         if (part.exit_status == CTL_RESPONSE_TRUNCATED) {
-            highest_exit_status = CTL_RESPONSE_TRUNCATED;
+            highest_exit_status = -1;
             break;
         }
-        highest_exit_status =
-            highest_exit_status == CTL_RESPONSE_TRUNCATED || part.exit_status > highest_exit_status
-                ? part.exit_status
-                : highest_exit_status;
+        highest_exit_status = MAX(highest_exit_status, part.exit_status);
     }
-    if (highest_exit_status != CTL_RESPONSE_TRUNCATED)
+    if (highest_exit_status >= 0)
         return highest_exit_status;
     fprintf(stderr, "reghactl: reghad closed the connection before its response was complete\n");
     return CTL_RESPONSE_NO_DAEMON;
@@ -132,7 +123,8 @@ static int send_request_and_print_response(const struct ctl_session *session, co
     int code;
 
     const int result = ctl_client_send_request(&params, line, &response, &err);
-    clear_progress(is_progress_shown);
+    if (is_progress_shown)
+        fputs("\r\033[K", stderr);
     if (result < 0)
         return report_failure(&err, errno_to_exit_status(result), is_nagios_check);
     code = print_response(response, is_nagios_check);
