@@ -6,7 +6,6 @@
 #include <glob.h>
 #include <ifaddrs.h>
 #include <pwd.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 

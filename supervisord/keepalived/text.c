@@ -2,7 +2,6 @@
 #include "supervisord/keepalived/text.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/strbuf.h"

@@ -3,9 +3,7 @@
 
 #include <errno.h>
 #include <stdio.h>
-#include <string.h>
 
-#include "base/macro.h"
 #include "supervisord/tools/gc/channel.h"
 #include "supervisord/tools/gc/cleanup.h"
 #include "supervisord/tools/gc/lease.h"

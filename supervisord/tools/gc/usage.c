@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/tools/gc/usage.h"
 
-#include <stdio.h>
-
 #include "base/strbuf.h"
 #include "supervisord/tools/gc/channel.h"
 

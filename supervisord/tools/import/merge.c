@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/tools/import/merge.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "base/strbuf.h"

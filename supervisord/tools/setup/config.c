@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/tools/setup/config.h"
 
-#include <string.h>
-
 /* Appends a single-quoted YAML string. A quote in the value is doubled. */
 static void append_yaml_string(struct strbuf *text, const char *value)
 {

@@ -11,7 +11,6 @@
 #include "base/macro.h"
 #include "base/monotime.h"
 #include "base/net/curl_options.h"
-#include "base/net/issuer_names.h"
 #include "base/net/s3.h"
 #include "base/net/s3_response.h"
 #include "base/net/url.h"

@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/macro.h"
 #include "base/net/address.h"
 #include "base/strbuf.h"
 

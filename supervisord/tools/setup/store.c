@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/net/tcp_probe.h"
 #include "base/net/url.h"
 #include "base/strbuf.h"
 #include "supervisord/distribution/registry_endpoint.h"

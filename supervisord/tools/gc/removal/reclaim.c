@@ -2,7 +2,6 @@
 #include "supervisord/tools/gc/removal/reclaim.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/macro.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/tools/gc/removal/removal.h"
 
-#include <errno.h>
 #include <stdio.h>
 
 #include "base/macro.h"

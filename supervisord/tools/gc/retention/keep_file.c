@@ -2,7 +2,6 @@
 #include "supervisord/tools/gc/retention/keep_file.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/file.h"

@@ -2,7 +2,6 @@
 #include "supervisord/tools/gc/store/multipart.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/macro.h"

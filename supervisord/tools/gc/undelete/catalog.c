@@ -2,7 +2,6 @@
 #include "supervisord/tools/gc/undelete/catalog.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -4,13 +4,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pwd.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/macro.h"
-#include "base/net/tcp_probe.h"
 #include "base/os/privileges.h"
 #include "supervisord/settings/garage_toml.h"
 #include "supervisord/settings/managed_store.h"

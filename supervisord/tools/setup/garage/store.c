@@ -7,15 +7,12 @@
 
 #include <sodium.h>
 
-#include "base/net/tcp_probe.h"
-#include "base/net/url.h"
 #include "supervisord/settings/garage_toml.h"
 #include "supervisord/settings/managed_store.h"
 #include "supervisord/tools/admin/shared.h"
 #include "supervisord/tools/admin/store/update.h"
 #include "supervisord/tools/setup/garage/config.h"
 #include "supervisord/tools/setup/prompt.h"
-#include "supervisord/tools/setup/store.h"
 
 #define DEFAULT_DIRECTORY "/var/lib/garage"
 #define FEW_NODES_TEXT                                                                              \
