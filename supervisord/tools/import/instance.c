@@ -109,9 +109,9 @@ static bool read_address(struct import_source_file *source, const struct keepali
 }
 
 static void parse_address_line(struct import_source_file *source,
-                               const struct keepalived_statement *line, void *target)
+                               const struct keepalived_statement *line)
 {
-    struct import_router *const router = target;
+    struct import_router *const router = source->router;
     char text[ADDRESS_TEXT_BYTES];
     struct address address;
 
@@ -154,9 +154,8 @@ static void parse_address_line(struct import_source_file *source,
 #define PRIORITY_DEFAULT       100
 
 static void parse_vrid_statement(struct import_source_file *source,
-                                 const struct keepalived_statement *statement, void *target)
+                                 const struct keepalived_statement *statement)
 {
-    struct import_router *const router = target;
     int64_t vrid;
 
     if (!import_rule_parse_number(source, statement, &vrid))
@@ -164,8 +163,8 @@ static void parse_vrid_statement(struct import_source_file *source,
     if (vrid < 1 || vrid > VRID_MAX)
         import_rule_add_diag(source, KEEPALIVED_DIAG_INVALID_INPUT, statement, "must be 1 to 255");
     else
-        import_model_set_value(&router->vrid, import_model_format_number(source->arena, vrid),
-                               statement->loc);
+        import_model_set_value(&source->router->vrid,
+                               import_model_format_number(source->arena, vrid), statement->loc);
 }
 
 /*
@@ -173,9 +172,9 @@ static void parse_vrid_statement(struct import_source_file *source,
  * VRRP reserves 255 for the address owner.
  */
 static void parse_priority_statement(struct import_source_file *source,
-                                     const struct keepalived_statement *statement, void *target)
+                                     const struct keepalived_statement *statement)
 {
-    struct import_router *const router = target;
+    struct import_router *const router = source->router;
     int64_t priority;
 
     /* For an invalid number, keepalived uses the default priority, even with "state MASTER". */
@@ -206,10 +205,8 @@ static void parse_priority_statement(struct import_source_file *source,
 }
 
 static void parse_advert_interval_statement(struct import_source_file *source,
-                                            const struct keepalived_statement *statement,
-                                            void *target)
+                                            const struct keepalived_statement *statement)
 {
-    struct import_router *const router = target;
     int64_t interval_us;
 
     if (!import_rule_parse_seconds(source, statement, &interval_us))
@@ -220,34 +217,27 @@ static void parse_advert_interval_statement(struct import_source_file *source,
             "ignored, as in keepalived, because the interval must be 0.01 to 255 seconds");
         return;
     }
-    router->advert_interval_us = interval_us;
-    router->values[IMPORT_SETTING_ADVERT_INTERVAL].loc = statement->loc;
+    source->router->advert_interval_us = interval_us;
+    source->router->values[IMPORT_SETTING_ADVERT_INTERVAL].loc = statement->loc;
 }
 
 static void parse_nopreempt_statement(struct import_source_file *source,
-                                      const struct keepalived_statement *statement, void *target)
+                                      const struct keepalived_statement *statement)
 {
-    struct import_router *const router = target;
-
-    (void)source;
-    import_model_set_value(&router->values[IMPORT_SETTING_PREEMPT], "false", statement->loc);
+    import_model_set_value(&source->router->values[IMPORT_SETTING_PREEMPT], "false",
+                           statement->loc);
 }
 
 static void parse_preempt_statement(struct import_source_file *source,
-                                    const struct keepalived_statement *statement, void *target)
+                                    const struct keepalived_statement *statement)
 {
-    struct import_router *const router = target;
-
-    (void)source;
     (void)statement;
-    router->values[IMPORT_SETTING_PREEMPT].text = NULL; /* Cancels an earlier nopreempt. */
+    source->router->values[IMPORT_SETTING_PREEMPT].text = NULL; /* Cancels an earlier nopreempt. */
 }
 
 static void parse_preempt_delay_statement(struct import_source_file *source,
-                                          const struct keepalived_statement *statement,
-                                          void *target)
+                                          const struct keepalived_statement *statement)
 {
-    struct import_router *const router = target;
     int64_t delay_us;
 
     if (keepalived_token_parse_seconds(
@@ -257,39 +247,33 @@ static void parse_preempt_delay_statement(struct import_source_file *source,
                              "ignored, as in keepalived, because the value exceeds 1000 seconds");
     else
         import_rule_read_nonzero_duration(source, statement,
-                                          &router->values[IMPORT_SETTING_PREEMPT_DELAY]);
+                                          &source->router->values[IMPORT_SETTING_PREEMPT_DELAY]);
 }
 
 /* In keepalived, a later "state BACKUP" does not override MASTER, but any other value does. */
 static void parse_initial_state_statement(struct import_source_file *source,
-                                          const struct keepalived_statement *statement,
-                                          void *target)
+                                          const struct keepalived_statement *statement)
 {
-    struct import_router *const router = target;
     const char *const token = keepalived_tree_get_token(statement, 1);
 
-    (void)source;
-    router->has_initial_state = true;
-    router->is_initial_state_master =
-        token != NULL && (strcmp(token, "MASTER") == 0 ||
-                          (router->is_initial_state_master && strcmp(token, "BACKUP") == 0));
+    source->router->has_initial_state = true;
+    source->router->is_initial_state_master =
+        token != NULL &&
+        (strcmp(token, "MASTER") == 0 ||
+         (source->router->is_initial_state_master && strcmp(token, "BACKUP") == 0));
 }
 
 static void parse_strict_mode_statement(struct import_source_file *source,
-                                        const struct keepalived_statement *statement, void *target)
+                                        const struct keepalived_statement *statement)
 {
-    struct import_router *const router = target;
-
-    (void)source;
-    router->has_strict_mode_setting = true;
-    router->is_strict_mode =
+    source->router->has_strict_mode_setting = true;
+    source->router->is_strict_mode =
         keepalived_token_is_true_value(keepalived_tree_get_token(statement, 1));
 }
 
 static void parse_password_statement(struct import_source_file *source,
-                                     const struct keepalived_statement *statement, void *target)
+                                     const struct keepalived_statement *statement)
 {
-    struct import_router *const router = target;
     const char *const token = keepalived_tree_get_token(statement, 1);
 
     if (token == NULL)
@@ -299,22 +283,21 @@ static void parse_password_statement(struct import_source_file *source,
             source, KEEPALIVED_DIAG_SETTING_CHANGED, statement,
             "the password is truncated to 8 characters, as keepalived does");
     import_model_set_value(
-        &router->values[IMPORT_SETTING_VRRPV2_PASSWORD],
+        &source->router->values[IMPORT_SETTING_VRRPV2_PASSWORD],
         import_model_quote_string(source->arena,
                                   import_model_format_string(source->arena, "%.8s", token)),
         statement->loc);
 }
 
 static void parse_auth_type_statement(struct import_source_file *source,
-                                      const struct keepalived_statement *statement, void *target)
+                                      const struct keepalived_statement *statement)
 {
-    struct import_router *const router = target;
     const char *const token = keepalived_tree_get_token(statement, 1);
 
     if (token == NULL)
         return;
-    if (router->auth_type == NULL || strcmp(token, "PASS") == 0 || strcmp(token, "AH") == 0)
-        router->auth_type = token;
+    if (source->router->auth_type == NULL || strcmp(token, "PASS") == 0 || strcmp(token, "AH") == 0)
+        source->router->auth_type = token;
     if (strcmp(token, "AH") == 0)
         import_rule_add_diag(
             source, KEEPALIVED_DIAG_NEEDS_REVIEW, statement,
@@ -328,8 +311,7 @@ static void parse_auth_type_statement(struct import_source_file *source,
 }
 
 static void parse_authentication_statement(struct import_source_file *source,
-                                           const struct keepalived_statement *statement,
-                                           void *target)
+                                           const struct keepalived_statement *statement)
 {
     static const struct import_keyword_rule rules[] = {
         {"auth_type", .handler = parse_auth_type_statement},
@@ -337,7 +319,7 @@ static void parse_authentication_statement(struct import_source_file *source,
         {.keyword = NULL},
     };
 
-    import_rule_apply_to_block(rules, source, statement, target);
+    import_rule_apply_to_block(rules, source, statement);
 }
 
 /*
@@ -399,10 +381,9 @@ static const char *parse_unicast_address(struct import_source_file *source,
 }
 
 static void parse_unicast_peers_statement(struct import_source_file *source,
-                                          const struct keepalived_statement *statement,
-                                          void *target)
+                                          const struct keepalived_statement *statement)
 {
-    struct import_router *const router = target;
+    struct import_router *const router = source->router;
 
     for (const struct keepalived_statement *peer = statement->first_child; peer != NULL;
          peer = peer->next) {
@@ -421,30 +402,25 @@ static void parse_unicast_peers_statement(struct import_source_file *source,
 }
 
 static void parse_unicast_ttl_statement(struct import_source_file *source,
-                                        const struct keepalived_statement *statement, void *target)
+                                        const struct keepalived_statement *statement)
 {
-    struct import_router *const router = target;
-
     /* The result is ignored, because the parser itself reports an invalid number. */
-    (void)import_rule_parse_number(source, statement, &router->unicast_ttl);
+    (void)import_rule_parse_number(source, statement, &source->router->unicast_ttl);
 }
 
 static void parse_source_address_statement(struct import_source_file *source,
-                                           const struct keepalived_statement *statement,
-                                           void *target)
+                                           const struct keepalived_statement *statement)
 {
-    struct import_router *const router = target;
-
-    import_model_set_value(&router->source_address,
-                           parse_unicast_address(source, statement, 1, router), statement->loc);
+    import_model_set_value(&source->router->source_address,
+                           parse_unicast_address(source, statement, 1, source->router),
+                           statement->loc);
 }
 
 static void parse_virtual_mac_statement(struct import_source_file *source,
-                                        const struct keepalived_statement *statement, void *target)
+                                        const struct keepalived_statement *statement)
 {
-    struct import_router *const router = target;
-
-    import_model_set_value(&router->values[IMPORT_SETTING_VIRTUAL_MAC], "true", statement->loc);
+    import_model_set_value(&source->router->values[IMPORT_SETTING_VIRTUAL_MAC], "true",
+                           statement->loc);
     if (statement->token_count > 1)
         import_rule_add_diag(
             source, KEEPALIVED_DIAG_SETTING_CHANGED, statement,
@@ -452,9 +428,8 @@ static void parse_virtual_mac_statement(struct import_source_file *source,
 }
 
 static void parse_garp_repeat_statement(struct import_source_file *source,
-                                        const struct keepalived_statement *statement, void *target)
+                                        const struct keepalived_statement *statement)
 {
-    struct import_router *const router = target;
     int64_t repeat;
 
     if (!import_rule_parse_number(source, statement, &repeat))
@@ -463,7 +438,7 @@ static void parse_garp_repeat_statement(struct import_source_file *source,
         import_rule_add_diag(source, KEEPALIVED_DIAG_SETTING_CHANGED, statement,
                              "adjusted, because announce.repeat must be 1 to 20");
     repeat = MIN(MAX(repeat, 1), GARP_REPEAT_MAX);
-    import_model_set_value(&router->values[IMPORT_SETTING_GARP_REPEAT],
+    import_model_set_value(&source->router->values[IMPORT_SETTING_GARP_REPEAT],
                            import_model_format_number(source->arena, repeat), statement->loc);
 }
 
@@ -603,13 +578,12 @@ static const char *find_reason_to_ignore(const struct import_source_file *source
 }
 
 void import_instance_handle_block(struct import_source_file *source,
-                                  const struct keepalived_statement *statement, void *target)
+                                  const struct keepalived_statement *statement)
 {
     struct import_router *const router = arena_allocate(source->arena, 1, sizeof(*router));
     const char *const reason = find_reason_to_ignore(source, statement);
     size_t count = 0;
 
-    (void)target;
     if (reason != NULL) {
         import_rule_add_diag(source, KEEPALIVED_DIAG_INVALID_INPUT, statement, reason);
         return;
@@ -627,7 +601,8 @@ void import_instance_handle_block(struct import_source_file *source,
     router->loc = statement->loc;
     if (router->name == NULL)
         return;
-    import_rule_apply_to_block(instance_rules, source, statement, router);
+    source->router = router;
+    import_rule_apply_to_block(instance_rules, source, statement);
     check_authentication(source, statement, router);
     import_resolve_instance_settings(source, router, statement);
     import_model_add_router(&source->routers, router);

@@ -138,6 +138,11 @@ struct import_source_file {
     struct import_router global_defaults; /* Defaults from global_defs; only `values` is used. */
     struct import_router *routers;
     struct import_probe *probes;
+
+    /* What the block that is being translated fills in. */
+    struct import_router *router;
+    struct import_probe *probe;
+    const char *group; /* The quoted name of a sync group. */
 };
 
 struct import_cluster_node {

@@ -7,7 +7,7 @@
 #include "base/macro.h"
 #include "base/text/ascii.h"
 #include "supervisord/keepalived/token.h"
-#include "supervisord/tools/import/rule.h"
+#include "supervisord/tools/import/translate.h"
 
 #define WRAPPER_SCRIPT_PATH_FORMAT "/etc/regha/notify-%s" /* %s is the name of the instance. */
 
@@ -52,9 +52,8 @@ static bool is_vrrp_state_name(const char *token)
 }
 
 void import_notify_handle_statement(struct import_source_file *source,
-                                    const struct keepalived_statement *statement, void *target)
+                                    const struct keepalived_statement *statement)
 {
-    struct import_router *const router = target;
     const size_t state = find_state_by_keyword(statement->tokens[0]);
     const char *const command = keepalived_tree_get_token(statement, 1);
 
@@ -76,14 +75,14 @@ void import_notify_handle_statement(struct import_source_file *source,
             "user; put a command with arguments in quotes");
         return;
     }
-    if (router->notify_scripts[state].text != NULL) {
+    if (source->router->notify_scripts[state].text != NULL) {
         import_rule_add_diag(
             source, KEEPALIVED_DIAG_SETTING_DROPPED, statement,
             "ignored, as in keepalived, because only the first line with this keyword is used");
         return;
     }
-    router->notify_scripts[state] = (struct import_value){command, statement->loc};
-    router->script_user[state] = keepalived_tree_get_token(statement, 2);
+    source->router->notify_scripts[state] = (struct import_value){command, statement->loc};
+    source->router->script_user[state] = keepalived_tree_get_token(statement, 2);
     if (statement->token_count > 2)
         import_rule_add_diag(source, KEEPALIVED_DIAG_SETTING_CHANGED, statement,
                              "the user is ignored, because all scripts run as hook_user (default "

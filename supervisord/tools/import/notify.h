@@ -14,10 +14,6 @@
 /* Returns the keepalived.conf keyword for the script of `state`. */
 const char *import_notify_get_keyword(enum import_notify_state state);
 
-/* Handles one notify statement; `target` is the virtual router. */
-void import_notify_handle_statement(struct import_source_file *source,
-                                    const struct keepalived_statement *statement, void *target);
-
 /* Returns the quoted path of the router's on_transition program, or NULL if it has none. */
 const char *import_notify_get_program_path(struct arena *arena, const struct import_router *router);
 

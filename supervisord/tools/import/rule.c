@@ -90,7 +90,7 @@ static void report_unknown_keyword(struct import_source_file *source,
 }
 
 static void apply_rule(const struct import_keyword_rule *rules, struct import_source_file *source,
-                       const struct keepalived_statement *statement, void *target)
+                       const struct keepalived_statement *statement)
 {
     const struct import_keyword_rule *rule = rules;
 
@@ -110,24 +110,23 @@ static void apply_rule(const struct import_keyword_rule *rules, struct import_so
             "the \"{ ... }\" block is missing; keepalived reads the following lines as "
             "the block, and may not start");
     if (rule->handler != NULL)
-        rule->handler(source, statement, target);
+        rule->handler(source, statement);
     for (const struct keepalived_statement *line = statement->first_child;
          line && rule->line_handler; line = line->next)
-        rule->line_handler(source, line, target);
+        rule->line_handler(source, line);
     if (rule->parse_value != NULL)
-        rule->parse_value(source, statement,
-                          &((struct import_router *)target)->values[rule->setting]);
+        rule->parse_value(source, statement, &source->router->values[rule->setting]);
     if (rule->reason != NULL && !has_unexpected_block)
         import_rule_add_diag(source, rule->diag_kind, statement, rule->reason);
 }
 
 void import_rule_apply_to_block(const struct import_keyword_rule *rules,
                                 struct import_source_file *source,
-                                const struct keepalived_statement *block, void *target)
+                                const struct keepalived_statement *block)
 {
     for (const struct keepalived_statement *statement = block->first_child; statement != NULL;
          statement = statement->next)
-        apply_rule(rules, source, statement, target);
+        apply_rule(rules, source, statement);
 }
 
 bool import_rule_parse_number(struct import_source_file *source,
@@ -203,11 +202,10 @@ void import_rule_read_text(struct import_source_file *source,
 }
 
 void import_rule_handle_multicast_group(struct import_source_file *source,
-                                        const struct keepalived_statement *statement, void *target)
+                                        const struct keepalived_statement *statement)
 {
     const char *const token = keepalived_tree_get_token(statement, 1);
 
-    (void)target;
     if (token != NULL && strcmp(token, "224.0.0.18") != 0 && strcmp(token, "ff02::12") != 0)
         import_rule_add_diag(
             source, KEEPALIVED_DIAG_NEEDS_REVIEW, statement,
@@ -216,9 +214,8 @@ void import_rule_handle_multicast_group(struct import_source_file *source,
 }
 
 void import_rule_handle_auth_hmac(struct import_source_file *source,
-                                  const struct keepalived_statement *statement, void *target)
+                                  const struct keepalived_statement *statement)
 {
-    (void)target;
     import_rule_add_redacted_diag(
         source, KEEPALIVED_DIAG_NEEDS_REVIEW, statement,
         "HMAC authentication is not supported: remove it from every keepalived.conf "

@@ -11,9 +11,9 @@
 #include "supervisord/keepalived/tree.h"
 #include "supervisord/tools/import/model.h"
 
-/* Handles one statement. Depending on the table, `target` is a virtual router, a probe or NULL. */
+/* Handles one statement of the source's current router, probe or group. */
 typedef void import_rule_handler(struct import_source_file *source,
-                                 const struct keepalived_statement *statement, void *target);
+                                 const struct keepalived_statement *statement);
 
 /* Parses the keyword's argument into `value`, or adds a diagnostic if it is invalid. */
 typedef void import_rule_value_parser(struct import_source_file *source,
@@ -40,7 +40,7 @@ struct import_keyword_rule {
 /* Applies the first matching rule to each statement in `block`. */
 void import_rule_apply_to_block(const struct import_keyword_rule *rules,
                                 struct import_source_file *source,
-                                const struct keepalived_statement *block, void *target);
+                                const struct keepalived_statement *block);
 
 /* Adds a diagnostic that quotes this statement. */
 void import_rule_add_diag(struct import_source_file *source, enum keepalived_diag_kind kind,

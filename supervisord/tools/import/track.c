@@ -210,12 +210,11 @@ static void convert_script_command(struct import_source_file *source, struct imp
 }
 
 /*
- * Handles a "script" statement; `target` is the probe. The command is usually one quoted token.
+ * Handles a "script" statement. The command is usually one quoted token.
  * Several tokens are joined, and those with whitespace are quoted again.
  */
 static void parse_script_command_statement(struct import_source_file *source,
-                                           const struct keepalived_statement *statement,
-                                           void *target)
+                                           const struct keepalived_statement *statement)
 {
     const char *command = keepalived_tree_get_token(statement, 1);
 
@@ -232,7 +231,7 @@ static void parse_script_command_statement(struct import_source_file *source,
             "the whole line is imported as the command, although keepalived 2 runs only "
             "the first word of an unquoted command");
     if (command != NULL)
-        convert_script_command(source, target, command, statement);
+        convert_script_command(source, source->probe, command, statement);
 }
 
 /* Limits for the probes that are generated from tracked scripts, processes and interfaces. */
@@ -270,12 +269,9 @@ static struct import_probe *create_probe(struct import_source_file *source,
 }
 
 static void parse_script_user_statement(struct import_source_file *source,
-                                        const struct keepalived_statement *statement, void *target)
+                                        const struct keepalived_statement *statement)
 {
-    struct import_probe *const probe = target;
-
-    (void)source;
-    probe->user = keepalived_tree_get_token(statement, 1);
+    source->probe->user = keepalived_tree_get_token(statement, 1);
 }
 
 static int64_t clamp(int64_t value, int64_t min, int64_t max)
@@ -284,30 +280,29 @@ static int64_t clamp(int64_t value, int64_t min, int64_t max)
 }
 
 static void parse_interval_statement(struct import_source_file *source,
-                                     const struct keepalived_statement *statement, void *target)
+                                     const struct keepalived_statement *statement)
 {
-    struct import_probe *const probe = target;
     int64_t interval_us;
 
     if (import_rule_parse_seconds(source, statement, &interval_us) && interval_us > 0)
-        probe->interval_us = clamp(interval_us, PROBE_INTERVAL_MIN_US, PROBE_INTERVAL_MAX_US);
+        source->probe->interval_us =
+            clamp(interval_us, PROBE_INTERVAL_MIN_US, PROBE_INTERVAL_MAX_US);
 }
 
 static void parse_timeout_statement(struct import_source_file *source,
-                                    const struct keepalived_statement *statement, void *target)
+                                    const struct keepalived_statement *statement)
 {
-    struct import_probe *const probe = target;
     int64_t timeout_us;
 
     if (import_rule_parse_seconds(source, statement, &timeout_us) && timeout_us > 0)
-        probe->timeout_us = timeout_us;
+        source->probe->timeout_us = timeout_us;
 }
 
 static void parse_rise_or_fall_statement(struct import_source_file *source,
-                                         const struct keepalived_statement *statement, void *target)
+                                         const struct keepalived_statement *statement)
 {
-    struct import_probe *const probe = target;
-    int64_t *const field = strcmp(statement->tokens[0], "rise") == 0 ? &probe->rise : &probe->fall;
+    int64_t *const field =
+        strcmp(statement->tokens[0], "rise") == 0 ? &source->probe->rise : &source->probe->fall;
     int64_t count;
 
     if (import_rule_parse_number(source, statement, &count))
@@ -340,16 +335,15 @@ static void warn_reverse_weight_unsupported(struct import_source_file *source,
 }
 
 static void parse_weight_statement(struct import_source_file *source,
-                                   const struct keepalived_statement *statement, void *target)
+                                   const struct keepalived_statement *statement)
 {
-    struct import_probe *const probe = target;
     int64_t weight;
 
     if (!import_rule_parse_number(source, statement, &weight))
         return;
-    probe->weight = weight;
-    probe->has_reverse_weight = is_reverse_keyword(statement, 2);
-    if (probe->has_reverse_weight)
+    source->probe->weight = weight;
+    source->probe->has_reverse_weight = is_reverse_keyword(statement, 2);
+    if (source->probe->has_reverse_weight)
         warn_reverse_weight_unsupported(source, statement);
     else if (weight != 0)
         warn_weight_unsupported(source, statement);
@@ -379,13 +373,13 @@ static void apply_probe_defaults(struct import_source_file *source, struct impor
 }
 
 static void parse_process_name_statement(struct import_source_file *source,
-                                         const struct keepalived_statement *statement, void *target)
+                                         const struct keepalived_statement *statement)
 {
     const char *const name = keepalived_tree_get_token(statement, 1);
 
     if (name == NULL)
         return;
-    set_pgrep_command(source, target, name, statement);
+    set_pgrep_command(source, source->probe, name, statement);
     if (statement->token_count > 2)
         import_rule_add_diag(
             source, KEEPALIVED_DIAG_SETTING_CHANGED, statement,
@@ -428,7 +422,7 @@ static const struct import_keyword_rule track_process_rules[] = {
 };
 
 void import_track_handle_probe_block(struct import_source_file *source,
-                                     const struct keepalived_statement *statement, void *target)
+                                     const struct keepalived_statement *statement)
 {
     const bool is_script = strcmp(statement->tokens[0], "vrrp_script") == 0;
     const char *const fallback_name = is_script ? "script" : "process";
@@ -436,15 +430,15 @@ void import_track_handle_probe_block(struct import_source_file *source,
     struct import_probe *const probe =
         create_probe(source, statement, original_name ? original_name : fallback_name);
 
-    (void)target;
     if (original_name == NULL)
         import_rule_add_diag(source, KEEPALIVED_DIAG_INVALID_INPUT, statement,
                              "the name is missing, so keepalived 2 would not start");
     if (probe == NULL)
         return;
     probe->is_from_vrrp_script = is_script;
+    source->probe = probe;
     import_rule_apply_to_block(is_script ? vrrp_script_rules : track_process_rules, source,
-                               statement, probe);
+                               statement);
     apply_probe_defaults(source, probe, statement);
     import_model_add_probe(&source->probes, probe);
 }
@@ -481,9 +475,8 @@ static int64_t get_effective_weight(const struct keepalived_statement *line,
 }
 
 void import_track_handle_track_script(struct import_source_file *source,
-                                      const struct keepalived_statement *line, void *target)
+                                      const struct keepalived_statement *line)
 {
-    struct import_router *const router = target;
     const struct import_probe *const probe = find_probe(source, line->tokens[0]);
 
     if (probe == NULL) {
@@ -507,10 +500,10 @@ void import_track_handle_track_script(struct import_source_file *source,
         warn_weight_unsupported(source, line);
     if (is_reverse_keyword(line, 3) || probe->has_reverse_weight)
         return;
-    import_model_list_append(source->arena, &router->required_probes,
+    import_model_list_append(source->arena, &source->router->required_probes,
                              import_model_quote_string(source->arena, probe->name), line->loc);
     if (get_effective_weight(line, probe) != 0)
-        import_model_list_append(source->arena, &router->weighted_scripts, line->tokens[0],
+        import_model_list_append(source->arena, &source->router->weighted_scripts, line->tokens[0],
                                  line->loc);
 }
 
@@ -546,10 +539,9 @@ find_or_add_link_state_probe(struct import_source_file *source,
 }
 
 void import_track_handle_track_interface(struct import_source_file *source,
-                                         const struct keepalived_statement *line, void *target)
+                                         const struct keepalived_statement *line)
 {
-    struct import_router *const router = target;
-    const char *const router_interface = router->values[IMPORT_SETTING_INTERFACE].text;
+    const char *const router_interface = source->router->values[IMPORT_SETTING_INTERFACE].text;
 
     if (router_interface != NULL &&
         strcmp(router_interface, import_model_quote_string(source->arena, line->tokens[0])) == 0) {
@@ -567,6 +559,6 @@ void import_track_handle_track_interface(struct import_source_file *source,
         warn_weight_unsupported(source, line);
     const struct import_probe *const probe = find_or_add_link_state_probe(source, line);
     if (probe != NULL)
-        import_model_list_append(source->arena, &router->required_probes,
+        import_model_list_append(source->arena, &source->router->required_probes,
                                  import_model_quote_string(source->arena, probe->name), line->loc);
 }

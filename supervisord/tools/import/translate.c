@@ -104,10 +104,8 @@ static void check_script_users(struct import_source_file *source)
 
 /* Handles one line of the member list of a vrrp_sync_group, which may have several names. */
 static void parse_sync_group_members(struct import_source_file *source,
-                                     const struct keepalived_statement *line, void *target)
+                                     const struct keepalived_statement *line)
 {
-    const char *const group = target;
-
     for (size_t i = 0; i < line->token_count; i++) {
         struct import_router *const router = import_model_find_router(source, line->tokens[i]);
         if (router == NULL)
@@ -118,7 +116,8 @@ static void parse_sync_group_members(struct import_source_file *source,
                 source, KEEPALIVED_DIAG_SETTING_DROPPED, line,
                 "ignored, because the instance is already in an earlier sync group");
         else
-            router->values[IMPORT_SETTING_SYNC_GROUP] = (struct import_value){group, line->loc};
+            router->values[IMPORT_SETTING_SYNC_GROUP] =
+                (struct import_value){source->group, line->loc};
     }
 }
 
@@ -147,8 +146,7 @@ static const struct import_keyword_rule sync_group_rules[] = {
 
 /* Weighted scripts take effect in a group only if the group enables weight tracking. */
 static void apply_sync_group_tracking_weight(struct import_source_file *source,
-                                             const struct keepalived_statement *statement,
-                                             const char *group)
+                                             const struct keepalived_statement *statement)
 {
     bool has_weights = false;
 
@@ -159,25 +157,21 @@ static void apply_sync_group_tracking_weight(struct import_source_file *source,
     for (struct import_router *router = source->routers; router != NULL; router = router->next)
         router->has_sync_group_tracking_weight |=
             has_weights &&
-            keepalived_diag_streq(router->values[IMPORT_SETTING_SYNC_GROUP].text, group);
+            keepalived_diag_streq(router->values[IMPORT_SETTING_SYNC_GROUP].text, source->group);
 }
 
 static void parse_sync_group_statement(struct import_source_file *source,
-                                       const struct keepalived_statement *statement, void *target)
+                                       const struct keepalived_statement *statement)
 {
     const char *const original_name = keepalived_tree_get_token(statement, 1);
     const char *const name =
         import_model_sanitize_name(source->arena, original_name ? original_name : "group");
 
-    (void)target;
     if (name == NULL)
         return;
-    const char *const quoted_name = import_model_quote_string(source->arena, name);
-    char *const group = arena_strdup(source->arena, quoted_name);
-    if (group == NULL)
-        return;
-    import_rule_apply_to_block(sync_group_rules, source, statement, group);
-    apply_sync_group_tracking_weight(source, statement, group);
+    source->group = import_model_quote_string(source->arena, name);
+    import_rule_apply_to_block(sync_group_rules, source, statement);
+    apply_sync_group_tracking_weight(source, statement);
 }
 
 /* Upper limit for garp_master_repeat. */
@@ -198,24 +192,20 @@ static void read_garp_repeat(struct import_source_file *source,
 }
 
 static void parse_script_user_statement(struct import_source_file *source,
-                                        const struct keepalived_statement *statement, void *target)
+                                        const struct keepalived_statement *statement)
 {
-    (void)target;
     source->script_user = keepalived_tree_get_token(statement, 1);
 }
 
 static void parse_script_security_statement(struct import_source_file *source,
-                                            const struct keepalived_statement *statement,
-                                            void *target)
+                                            const struct keepalived_statement *statement)
 {
-    (void)target;
     source->script_security_loc = statement->loc;
 }
 
 static void parse_vrrp_strict_statement(struct import_source_file *source,
-                                        const struct keepalived_statement *statement, void *target)
+                                        const struct keepalived_statement *statement)
 {
-    (void)target;
     source->is_strict_mode = true;
     if (!keepalived_token_is_true_value(keepalived_tree_get_token(statement, 1)))
         import_rule_add_diag(
@@ -307,10 +297,10 @@ static const struct import_keyword_rule global_defs_rules[] = {
 };
 
 static void parse_global_defs_statement(struct import_source_file *source,
-                                        const struct keepalived_statement *statement, void *target)
+                                        const struct keepalived_statement *statement)
 {
-    (void)target;
-    import_rule_apply_to_block(global_defs_rules, source, statement, &source->global_defaults);
+    source->router = &source->global_defaults;
+    import_rule_apply_to_block(global_defs_rules, source, statement);
 }
 
 #define DIAG_STATIC_NETWORK_UNSUPPORTED                                                            \
@@ -394,9 +384,9 @@ static void report_nested_blocks(struct import_source_file *source,
 void import_translate_statements(struct import_source_file *source,
                                  const struct keepalived_statement *root)
 {
-    import_rule_apply_to_block(top_level_rules, source, root, NULL);
-    import_rule_apply_to_block(instance_pass_rules, source, root, NULL);
-    import_rule_apply_to_block(sync_group_pass_rules, source, root, NULL);
+    import_rule_apply_to_block(top_level_rules, source, root);
+    import_rule_apply_to_block(instance_pass_rules, source, root);
+    import_rule_apply_to_block(sync_group_pass_rules, source, root);
     report_nested_blocks(source, root);
     import_resolve_report_ignored_weights(source);
     check_script_users(source);

@@ -24,10 +24,7 @@ import_rule_handler import_track_handle_probe_block;
 /* Converts a vrrp_instance block into a virtual router. */
 import_rule_handler import_instance_handle_block;
 
-/*
- * Handlers for notify, and for one line of track_script, track_process or track_interface.
- * `target` is the instance's virtual router.
- */
+/* Handlers for notify, and for one line of track_script, track_process or track_interface. */
 import_rule_handler import_notify_handle_statement, import_track_handle_track_script,
     import_track_handle_track_interface;
 
