@@ -87,9 +87,10 @@ static void add_aws_host(struct strbuf *url, const struct s3_config *config)
         (strcmp(config->region, "us-east-1") == 0 && !config->use_dual_stack_endpoint &&
          !config->use_fips_endpoint);
 
-    strbuf_add(url, config->use_transfer_acceleration ? "s3-accelerate."
-                    : config->use_fips_endpoint       ? "s3-fips."
-                                                      : "s3.");
+    if (config->use_transfer_acceleration)
+        strbuf_add(url, "s3-accelerate.");
+    else
+        strbuf_add(url, config->use_fips_endpoint ? "s3-fips." : "s3.");
     if (config->use_dual_stack_endpoint)
         strbuf_add(url, "dualstack.");
     if (!is_global_endpoint)
@@ -554,6 +555,7 @@ static bool set_proxy(CURL *easy, const char *proxy)
     const struct url_parts url = url_split(proxy);
     const bool is_socks = has_scheme(&url, "socks5") || has_scheme(&url, "socks5h");
     const bool is_tls = has_scheme(&url, "https");
+    const long http_port = is_tls ? 443L : 80L;
     const int user_length = url.has_user ? (int)(url.host.start - url.authority.start) - 1 : 0;
     char server[S3_URL_BYTES], credentials[S3_URL_BYTES];
 
@@ -564,7 +566,7 @@ static bool set_proxy(CURL *easy, const char *proxy)
      * Behave like Go's HTTP client, which the registry uses: the same default proxy ports, and a
      * SOCKS proxy resolves host names.
      */
-    curl_easy_setopt(easy, CURLOPT_PROXYPORT, is_socks ? 1080L : is_tls ? 443L : 80L);
+    curl_easy_setopt(easy, CURLOPT_PROXYPORT, is_socks ? 1080L : http_port);
     curl_easy_setopt(easy, CURLOPT_PROXYTYPE,
                      (long)(is_socks ? CURLPROXY_SOCKS5_HOSTNAME : CURLPROXY_HTTP));
     curl_easy_setopt(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);

@@ -253,9 +253,10 @@ static int plan_tag(struct restoration *restoration, const struct gc_catalog_ima
     format_key(directory, GC_KEY_TAGS_DIR "%s/index/", image->tag);
     format_link_key(image->repository, directory, image->manifest->digest, key);
     const int r = plan_link(restoration, key, image->manifest, STEP_TAG_HISTORY_LINKS);
-    return r < 0 ? r
-                 : plan_link(restoration, format_image_key(image, key), image->manifest,
-                             is_signature ? STEP_SIGNATURE_TAGS : STEP_TAGS);
+    if (r < 0)
+        return r;
+    return plan_link(restoration, format_image_key(image, key), image->manifest,
+                     is_signature ? STEP_SIGNATURE_TAGS : STEP_TAGS);
 }
 
 static int refuse_image(struct gc_run *gc_run, const struct gc_catalog_image *image,

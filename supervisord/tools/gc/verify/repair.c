@@ -114,12 +114,11 @@ static int announce_blob(struct gc_run *gc_run, const struct gc_blob *blob)
     int r = 0;
 
     for (const struct gc_link_file *link = blob->links; link && r == 0; link = link->next)
-        r = is_bad_link(link)
-                ? gc_channel_send_removal(
-                      gc_run, link->key, blob,
-                      can_rewrite(link) ? "the damaged link file is written again"
-                                        : "only the damaged link file is removed, not the blob")
-                : 0;
+        if (is_bad_link(link))
+            r = gc_channel_send_removal(
+                gc_run, link->key, blob,
+                can_rewrite(link) ? "the damaged link file is written again"
+                                  : "only the damaged link file is removed, not the blob");
     if (r < 0 || !must_delete_data(blob))
         return r;
     gc_run->report->deleted.blobs++;
