@@ -110,7 +110,7 @@ registry_validation_check_registry_desired_state(const struct registry_desired_s
     if (desired_state->bundle_digest[0] != '\0' && !is_digest(desired_state->bundle_digest))
         return "the digest of the configuration bundle is invalid";
     if (params->drain_timeout_ns < 0 || params->drain_timeout_ns > DRAIN_TIMEOUT_MAX_NS)
-        return "the drain timeout is out of range (at most 1 hour)";
+        return "the drain timeout is out of range (at most 24 hours)";
     if (!is_valid_restart_policy(&params->restart_policy))
         return "the restart delays or limits are invalid";
     return NULL;
