@@ -23,6 +23,7 @@
 #include "supervisord/core/lb/ports.h"
 #include "supervisord/core/membership.h"
 #include "supervisord/core/operator.h"
+#include "supervisord/core/other_vrrp_daemon.h"
 #include "supervisord/core/peers.h"
 #include "supervisord/core/reconcile.h"
 #include "supervisord/core/reports.h"
@@ -304,7 +305,7 @@ static void run_periodic_tasks(struct loop_timer *timer, struct monotime now)
     storage_watch_rerun_due_probes(core, now);
     core_renewal_request_if_expired(core, now);
     gc_coordinator_run_periodic_checks(core, now);
-    host_watch_poll_other_vrrp_daemon(core, now);
+    other_vrrp_daemon_poll(core, now);
     boot_ruleset_poll(&core->world.boot_ruleset, now);
     garage_watch_poll(&core->world.garage, core->world.settings, now);
     reports_expire_stale_vrrp_states(core, now);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * host_watch - tracks changes of this host's networks, which determine the interface of each
- * virtual address, edits of its shared files, and other VRRP daemons.
+ * virtual address, and edits of its shared files.
  *
  * regha-net reports each network change that the kernel announces. Changes come in bursts, so the
  * host's addresses are scanned after a short delay. If the networks have changed since the settings
@@ -28,11 +28,5 @@ void host_watch_poll_missing_address(struct core *core);
 
 /* Call every second. Looks for edits of the shared configuration that were not applied. */
 void host_watch_poll_edits(struct core *core, struct monotime now);
-
-/*
- * Call every second. Logs when another VRRP daemon appears or disappears. regha does not run a
- * virtual router whose VRID that daemon uses; see policy/failover.h.
- */
-void host_watch_poll_other_vrrp_daemon(struct core *core, struct monotime now);
 
 #endif

@@ -13,6 +13,7 @@
 #include "supervisord/core/handover/handover.h"
 #include "supervisord/core/handover/outlier.h"
 #include "supervisord/core/handover/preempt.h"
+#include "supervisord/core/handover/restart_hold.h"
 #include "supervisord/core/handover/syn_hold.h"
 #include "supervisord/core/hooks.h"
 #include "supervisord/core/inputs/policy_inputs.h"
@@ -731,7 +732,7 @@ void reconcile_run(struct core *core, struct monotime now)
     update_probe_schedules(core, now);
     lb_ports_reconcile(core, now);
     probe_directories_at_takeover(core, now);
-    syn_hold_advance_restarts(core, now);
+    restart_hold_update(core, now);
     syn_hold_send_request(core, now);
     issuer_link_reconcile(core, now);
     core_schedule_evaluation(core, peers_check_config_drift(core, now));

@@ -95,7 +95,7 @@ struct world_shared_config {
     bool is_installed, is_stable, is_on_trial, has_majority;
 };
 
-/* The SYN hold around a restart with a new bundle; see core/handover/syn_hold.h. */
+/* The SYN hold around a restart with a new bundle; see core/handover/restart_hold.h. */
 struct world_restart_hold {
     enum {
         WORLD_RESTART_HOLD_NONE,

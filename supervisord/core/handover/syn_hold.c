@@ -218,38 +218,3 @@ struct handover_syn_drop_state syn_hold_get_state(const struct core *core,
         .registry_stops_gracefully = do_all_registries_stop_gracefully(core, router),
     };
 }
-
-/*
- * Time from the start of the hold to the restart. An exiting registry drops the connections whose
- * first request it has not read yet, and regha-net needs a moment to install the rule.
- */
-#define RESTART_DELAY_NS     (300 * NS_PER_MS)
-#define RESTART_DELAY_MAX_NS NS_PER_S
-/* Clients repeat a SYN after 1, 3 and 7 s. A registry that does not start must not block them. */
-#define RESTART_HOLD_MAX_NS (2500 * NS_PER_MS)
-
-static void advance_restart(struct core *core, struct world_registry *registry, struct monotime now)
-{
-    struct world_restart_hold *hold = &registry->restart_hold;
-    const int64_t elapsed_ns = monotime_since(hold->started_at, now);
-    const bool is_confirmed = core->syn_hold.status.is_installed &&
-                              core->syn_hold.answered_request_sent_at.ns >= hold->started_at.ns;
-    const int64_t pid = registry->status.pid;
-
-    if (hold->phase == WORLD_RESTART_HOLD_BEFORE_RESTART &&
-        elapsed_ns >= (is_confirmed ? RESTART_DELAY_NS : RESTART_DELAY_MAX_NS)) {
-        hold->phase = WORLD_RESTART_HOLD_UNTIL_READY;
-        hold->former_pid = pid;
-        registry->restart_serial++;
-    } else if (hold->phase == WORLD_RESTART_HOLD_UNTIL_READY &&
-               (elapsed_ns >= RESTART_HOLD_MAX_NS ||
-                (pid != 0 && pid != hold->former_pid && registry->ready_pid == pid))) {
-        hold->phase = WORLD_RESTART_HOLD_NONE;
-    }
-}
-
-void syn_hold_advance_restarts(struct core *core, struct monotime now)
-{
-    for (size_t i = 0; i < core->world.registry_count; i++)
-        advance_restart(core, core->world.registries[i], now);
-}

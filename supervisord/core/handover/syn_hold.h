@@ -3,8 +3,8 @@
  * handover/syn_hold - makes regha-net delay new connections by dropping their SYNs (a SYN hold)
  * while virtual routers are handed over.
  *
- * A SYN hold covers the addresses of a router in the handover phases FINISHING_REQUESTS and
- * RELEASING_VIPS, on the ports of its registries. A registry that restarts gets a SYN hold too.
+ * A SYN hold covers the addresses of a router in the handover phases QUIESCING and RELEASING, on
+ * the ports of the router's registries. A registry that restarts gets a SYN hold too.
  *
  * The request to regha-net is repeated, because the kernel ends a SYN hold one second after the
  * last request. Each reply reports whether any client connection still has unsent data.
@@ -13,13 +13,6 @@
 #define SUPERVISORD_CORE_HANDOVER_SYN_HOLD_H
 
 #include "supervisord/core/state/state.h"
-
-/*
- * Advances each registry's `restart_hold`. Call it before the desired states are sent. Nothing
- * listens between the old process and the new one, so the restart waits until regha-net drops SYNs,
- * and the SYN hold ends when the new process is ready.
- */
-void syn_hold_advance_restarts(struct core *core, struct monotime now);
 
 /*
  * Sends regha-net the endpoints whose new connections must be delayed (SYN hold), if the list has

@@ -5,86 +5,10 @@
 
 #include "base/string_list.h"
 #include "supervisord/distribution/registry_schema.h"
+#include "supervisord/settings/derive/endpoint_rule.h"
 
 #define DISABLE_REDIRECT_VARIABLE "REGISTRY_STORAGE_REDIRECT_DISABLE=true"
 #define ADVICE_BYTES              (ADDRESS_TEXT_BYTES + 64)
-
-enum endpoint_location {
-    ENDPOINT_AT_LOOPBACK, /* A loopback address. */
-    ENDPOINT_AT_SINGLE_NODE,
-    ENDPOINT_AT_VIP,
-    ENDPOINT_AT_EXTERNAL_HOST,
-    ENDPOINT_LOCATION_COUNT,
-};
-
-enum endpoint_advice {
-    ENDPOINT_ADVICE_USE_WILDCARD, /* Suggest listening on all addresses. */
-    ENDPOINT_ADVICE_USE_VIP,      /* Suggest the virtual address that clients use. */
-    /* Suggest running the server on each node at 127.0.0.1, or reaching it through a VIP. */
-    ENDPOINT_ADVICE_USE_LOOPBACK_OR_VIP,
-};
-
-/*
- * Warnings for one kind of endpoint that does not survive a failover. A loopback address is a
- * different machine for each client and node, and the address of one node fails with that node.
- */
-struct endpoint_warning_rule {
-    const char *key;
-    /* Warning text for each endpoint location; NULL if that location is fine. */
-    const char *warning_by_location[ENDPOINT_LOCATION_COUNT];
-    enum endpoint_advice advice;
-};
-
-static const struct endpoint_warning_rule endpoint_rules[REGISTRY_ENDPOINT_KIND_COUNT] = {
-    [REGISTRY_ENDPOINT_LISTEN] =
-        {"http.addr",
-         {[ENDPOINT_AT_LOOPBACK] =
-              "clients cannot reach the registry at the VIP unless each node runs a proxy",
-          [ENDPOINT_AT_SINGLE_NODE] = "the registry cannot listen on that address on other nodes",
-          /* config.yml is the same on all nodes, but only one host can have this address. */
-          [ENDPOINT_AT_EXTERNAL_HOST] =
-              "the registry cannot listen on that address on other nodes"},
-         ENDPOINT_ADVICE_USE_WILDCARD},
-    [REGISTRY_ENDPOINT_EXTERNAL_URL] =
-        {"http.host",
-         {[ENDPOINT_AT_LOOPBACK] =
-              "clients are redirected to their own localhost and every push fails",
-          [ENDPOINT_AT_SINGLE_NODE] = "every push fails while another node is Active"},
-         ENDPOINT_ADVICE_USE_VIP},
-    [REGISTRY_ENDPOINT_STORAGE] = {"the storage endpoint",
-                                   {[ENDPOINT_AT_SINGLE_NODE] =
-                                        "no node can read images while that node is down"},
-                                   ENDPOINT_ADVICE_USE_LOOPBACK_OR_VIP},
-    [REGISTRY_ENDPOINT_DOWNLOAD_REDIRECT] =
-        {"the redirect target for image downloads",
-         {[ENDPOINT_AT_LOOPBACK] = "clients connect to their own localhost and every pull fails",
-          [ENDPOINT_AT_SINGLE_NODE] = "every pull fails while that node is down"},
-         ENDPOINT_ADVICE_USE_VIP},
-    [REGISTRY_ENDPOINT_REDIS] =
-        {"redis",
-         {[ENDPOINT_AT_SINGLE_NODE] =
-              "pulls are delayed and pushes wait for a minute while that node is down"},
-         ENDPOINT_ADVICE_USE_LOOPBACK_OR_VIP},
-    [REGISTRY_ENDPOINT_TOKEN_SERVER] =
-        {"auth.token.realm",
-         {[ENDPOINT_AT_LOOPBACK] = "clients connect to their own localhost and cannot log in",
-          [ENDPOINT_AT_SINGLE_NODE] = "clients cannot log in while that node is down"},
-         ENDPOINT_ADVICE_USE_VIP},
-    [REGISTRY_ENDPOINT_UPSTREAM_REGISTRY] =
-        {"proxy.remoteurl",
-         {[ENDPOINT_AT_SINGLE_NODE] = "the registry cannot start while that node is down"},
-         ENDPOINT_ADVICE_USE_VIP},
-    [REGISTRY_ENDPOINT_NOTIFICATION] =
-        {"notifications.endpoints.url",
-         {[ENDPOINT_AT_SINGLE_NODE] =
-              "push notifications are not delivered while that node is down"},
-         ENDPOINT_ADVICE_USE_LOOPBACK_OR_VIP},
-    [REGISTRY_ENDPOINT_HEALTH_CHECK] =
-        {"the target of a health check",
-         {[ENDPOINT_AT_SINGLE_NODE] =
-              "the registry returns 503 on every node while that node is down"},
-         ENDPOINT_ADVICE_USE_LOOPBACK_OR_VIP},
-};
 
 /* The registry whose configuration is being checked. */
 struct endpoint_check_context {
@@ -172,7 +96,8 @@ static bool is_listen_address_host_neutral(const struct registry_endpoint *endpo
 static void check_endpoint(const struct endpoint_check_context *context,
                            const struct registry_endpoint *endpoint)
 {
-    const struct endpoint_warning_rule *rule = &endpoint_rules[endpoint->kind];
+    const struct endpoint_warning_rule *rule =
+        endpoint_rule_get((enum registry_endpoint_kind)endpoint->kind);
     const char *config_path = context->registry->params.config_path;
     const struct settings_node *node;
     const enum endpoint_location location =
