@@ -31,9 +31,6 @@ struct admin_call {
  */
 typedef int admin_call_handler(struct admin_call *call, int argc, char **argv, struct err *err);
 
-/* `reghactl apply`, `reghactl certificate` and `reghactl node`. */
-admin_call_handler admin_apply_run, admin_certificate_command_run, admin_node_run;
-
 #define ADMIN_CALL_USAGE_ERROR (-1000) /* Prints the command's synopsis; `err` is not used. */
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* certificate_command - `reghactl certificate show|ca|renew|install|replace-ca`. */
+#include "supervisord/tools/admin/certificate_command.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -11,7 +11,6 @@
 
 #include "base/cleanup.h"
 #include "base/net/certificate.h"
-#include "supervisord/tools/admin/call.h"
 #include "supervisord/tools/admin/certificate.h"
 #include "supervisord/tools/admin/client.h"
 

@@ -8,11 +8,11 @@
 #include "base/cleanup.h"
 #include "base/os/process.h"
 #include "base/string_list.h"
-#include "supervisord/bundle/diff.h"
 #include "supervisord/cluster/retired.h"
 #include "supervisord/tools/admin/certificate_check.h"
 #include "supervisord/tools/admin/config/audit.h"
 #include "supervisord/tools/admin/config/disk.h"
+#include "supervisord/tools/admin/config/report.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/local.h"
 #include "supervisord/tools/admin/shared/commit.h"
@@ -186,33 +186,6 @@ int admin_change_accept_minority(struct admin_change *change, struct err *err)
     return r;
 }
 
-static bool is_config_file(const struct settings *settings, const char *path)
-{
-    for (size_t i = 0; i < settings->registry_count; i++)
-        if (strcmp(settings->registries[i].params.config_path, path) == 0)
-            return true;
-    return strcmp(path, ADMIN_REGHA_CONF) == 0;
-}
-
-/* Prints one line for each file that differs, and for regha.conf and config.yml also the lines. */
-static void print_differences(const struct admin_snapshot *old, const struct admin_snapshot *new,
-                              const struct settings *settings, FILE *out)
-{
-    ADMIN_SNAPSHOT_FOR_EACH (file, new) {
-        const struct admin_file *old_file = admin_snapshot_find(old, file->path);
-
-        if (file->path[0] != '/' || admin_snapshot_is_same_data(file, old_file))
-            continue;
-        fprintf(out, "%s %s\n", old_file ? "change" : "add", file->path);
-        if (old_file && is_config_file(settings, file->path))
-            bundle_diff_write_lines(old_file->data, file->data,
-                                    strcmp(file->path, ADMIN_REGHA_CONF) == 0, out);
-    }
-    ADMIN_SNAPSHOT_FOR_EACH (file, old)
-        if (file->path[0] == '/' && !admin_snapshot_find(new, file->path))
-            fprintf(out, "remove %s\n", file->path);
-}
-
 static int check_paths(const struct admin_change *change, const struct settings *settings,
                        struct err *err)
 {
@@ -323,7 +296,7 @@ static int commit_shared(struct admin_change *change, const struct settings *set
     if (!differs)
         return change->may_be_unconfirmed ? 0 : check_cluster(change, err);
     if (!call->is_brief)
-        print_differences(&change->base, &change->files, settings, call->out);
+        admin_report_differences(&change->base, &change->files, settings, call->out);
     if (change->without_majority) {
         r = admin_commit_force(&commit, err);
     } else {
@@ -364,6 +337,6 @@ int admin_change_commit(struct admin_change *change, struct err *err)
     if (r < 0)
         return r;
     call->is_changed = true;
-    print_differences(&change->base, &change->files, settings, call->out);
+    admin_report_differences(&change->base, &change->files, settings, call->out);
     return call->is_dry_run ? 0 : admin_local_commit(&local, err);
 }

@@ -5,89 +5,21 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
-#include <string.h>
-#include <time.h>
 
 #include "base/cleanup.h"
 #include "base/file.h"
-#include "base/macro.h"
 #include "base/os/process.h"
 #include "base/string_list.h"
-#include "supervisord/settings/host.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/invite.h"
 #include "supervisord/tools/admin/join_file.h"
 #include "supervisord/tools/admin/shared.h"
-#include "supervisord/tools/admin/shared/state.h"
+#include "supervisord/tools/admin/shared/former_cluster.h"
 #include "supervisord/tools/admin/ticket.h"
 
 #define SHARED_ENTRY "shared" /* In a join file, the export of a shared configuration. */
-
-/*
- * A node that joins a different cluster sets reghad's state aside, because the former cluster's votes
- * and bundles may have higher numbers than those of the new one.
- */
-
-static bool is_key_on_disk(const struct admin_file *key)
-{
-    CLEANUP(file_free) struct file on_disk = {.bytes = NULL};
-    struct err ignored_err;
-
-    return file_read(key->path, ADMIN_SNAPSHOT_FILE_BYTES_MAX, &on_disk, &ignored_err) == 0 &&
-           strncasecmp(on_disk.bytes, key->data, 2 * HOST_CLUSTER_KEY_BYTES) == 0;
-}
-
-/* The ID survives a key rotation. A member that has not opted in has only the cluster key. */
-static bool is_same_cluster(const struct admin_generation *installed,
-                            const struct admin_snapshot *files, const struct settings *settings)
-{
-    const struct admin_file *id = admin_snapshot_find(&installed->files, ADMIN_GENERATION_ID_ENTRY);
-    const struct admin_file *key = admin_snapshot_find(files, settings->cluster.key_file);
-
-    if (id &&
-        admin_snapshot_is_same_data(id, admin_snapshot_find(files, ADMIN_GENERATION_ID_ENTRY)))
-        return true;
-    return key ? is_key_on_disk(key) : !id;
-}
-
-static int detect_former_cluster(struct admin_join *join, struct err *err)
-{
-    CLEANUP(admin_state_free) struct admin_state *state = NULL;
-
-    if (access(PROCESS_STATE_DIR "/bundles", F_OK) < 0)
-        return 0;
-    const int r = admin_state_load(stderr, &state, err);
-    if (r < 0 || is_same_cluster(&state->generation, &join->files, join->settings))
-        return r;
-    join->has_former_cluster = true;
-    /* A running reghad would save its votes again. */
-    return admin_daemon_is_running(state->settings)
-               ? err_set(err, EBUSY,
-                         "reghad is running as a node of a different cluster; stop it "
-                         "(systemctl stop reghad) and repeat this command")
-               : 0;
-}
-
-static int set_former_cluster_aside(struct err *err)
-{
-    /* "operator" holds the drain of a removed node. */
-    static const char *const names[] = {"operator", "bundles"};
-    CLEANUP(cleanup_close)
-    const int fd = open(PROCESS_STATE_DIR, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    char new_name[64];
-
-    if (fd < 0)
-        return err_set_from_errno(err, "cannot open " PROCESS_STATE_DIR);
-    for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
-        snprintf(new_name, sizeof(new_name), "%s.former-%lld-%d", names[i], (long long)time(NULL),
-                 (int)getpid());
-        if (renameat(fd, names[i], fd, new_name) < 0 && errno != ENOENT)
-            return err_set_from_errno(err, "cannot rename " PROCESS_STATE_DIR "/%s", names[i]);
-    }
-    return fsync(fd) < 0 ? err_set_from_errno(err, "cannot sync " PROCESS_STATE_DIR) : 0;
-}
 
 /* Loading the cluster's configuration. */
 
@@ -201,10 +133,13 @@ static int check_paths(const struct admin_join *join, struct err *err)
 static int check_if_installed(struct admin_join *join, struct err *err)
 {
     struct admin_call dry_run = {.is_dry_run = true, .out = stderr};
-    const int r = admin_shared_import(&dry_run, join->shared, join->shared_length, err);
+    int r = admin_shared_import(&dry_run, join->shared, join->shared_length, err);
 
     join->is_installed = !dry_run.is_changed;
-    return r < 0 || join->is_installed ? r : detect_former_cluster(join, err);
+    if (r == 0 && !join->is_installed)
+        r = admin_former_cluster_detect(&join->files, join->settings, err);
+    join->has_former_cluster = r > 0;
+    return r < 0 ? r : 0;
 }
 
 static int load(struct admin_join *join, const char *source, struct err *err)
@@ -325,7 +260,7 @@ static int install_shared(const struct admin_join *join, struct admin_call *call
     struct err ignored_err;
     const bool was_removed =
         admin_shared_is_enabled() && admin_invite_read_settings(&former, &ignored_err) == -EPERM;
-    int r = join->has_former_cluster && !call->is_dry_run ? set_former_cluster_aside(err) : 0;
+    int r = join->has_former_cluster && !call->is_dry_run ? admin_former_cluster_set_aside(err) : 0;
 
     if (r == 0)
         r = admin_shared_import(call, join->shared, join->shared_length, err);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* node - `reghactl node add|replace|remove`: changes the members of the cluster. */
+#include "supervisord/tools/admin/node.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -11,7 +11,6 @@
 #include "base/strbuf.h"
 #include "supervisord/policy/bundle_consensus.h"
 #include "supervisord/settings/syntax/edit.h"
-#include "supervisord/tools/admin/call.h"
 #include "supervisord/tools/admin/change.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/stage.h"

@@ -6,10 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "supervisord/tools/admin/call.h"
+#include "supervisord/tools/admin/apply.h"
 #include "supervisord/tools/admin/change.h"
 #include "supervisord/tools/admin/join.h"
 #include "supervisord/tools/admin/key.h"
+#include "supervisord/tools/admin/node.h"
 #include "supervisord/tools/admin/shared.h"
 #include "tests/supervisord/simulation/counters.h"
 #include "tests/supervisord/simulation/daemon.h"

@@ -3,25 +3,22 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <json.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 
 #include "base/cleanup.h"
-#include "base/monotime.h"
 #include "base/os/process.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/store/files.h"
 #include "supervisord/tools/admin/store/reader.h"
+#include "supervisord/tools/admin/store/resync.h"
 
 #define LOCK_PATH PROCESS_RUNTIME_DIR "/store.lock"
 /* Covers a server that has just started, and the join of a node that cannot vote yet. */
 #define WAIT_TIMEOUT_NS      (45 * NS_PER_S)
 #define PROGRESS_INTERVAL_NS (10 * NS_PER_S)
-/* The state of a resync worker lags behind its queue by one iteration. */
-#define IDLE_POLL_COUNT 3
 
 _Static_assert(SETTINGS_NODES_MAX <= ADMIN_LAYOUT_ROLES_MAX, "each node can have a role");
 
@@ -115,85 +112,6 @@ static int commit_record(struct update *update, const struct admin_layout_record
     return r;
 }
 
-static int wait_until_idle(const struct admin_api *api, const struct admin_layout_role *role,
-                           FILE *out, struct err *err)
-{
-    struct monotime printed_at = monotime_now();
-
-    for (int idle_count = 0; idle_count < IDLE_POLL_COUNT;) {
-        CLEANUP(admin_api_free_answer) struct json_object *workers = NULL;
-        struct admin_reader_resync resync;
-
-        admin_daemon_pause();
-        const int r = admin_api_call_server(
-            api, (struct admin_api_server_call){"ListWorkers", role->id, "{}"}, &workers, err);
-        if (r < 0)
-            return r;
-        if (!admin_reader_read_resync(workers, &resync))
-            return err_set(err, EPROTO, "Garage on %s lists no resync worker", role->node);
-        idle_count = resync.is_scanning ? 0 : idle_count + !resync.is_busy;
-        if (monotime_since(printed_at, monotime_now()) < PROGRESS_INTERVAL_NS)
-            continue;
-        fprintf(out, "  %s: at most %llu blocks left\n", role->node,
-                (unsigned long long)resync.queue_length);
-        (void)fflush(out);
-        printed_at = monotime_now();
-    }
-    return 0;
-}
-
-/* A block that nothing references needs no copy. */
-static int check_errors(const struct admin_api *api, const struct admin_layout_role *role,
-                        struct err *err)
-{
-    CLEANUP(admin_api_free_answer) struct json_object *errors = NULL;
-    const int r = admin_api_call_server(
-        api, (struct admin_api_server_call){"ListBlockErrors", role->id, NULL}, &errors, err);
-    size_t count = 0;
-
-    for (size_t i = 0; i < admin_reader_count(errors); i++)
-        count += admin_reader_get_number(json_object_array_get_idx(errors, i), "refcount") > 0;
-    return count == 0 ? r
-                      : err_set(err, ENODATA,
-                                "%s could not fetch %zu blocks; run `reghactl verify --deep`",
-                                role->node, count);
-}
-
-/*
- * Has each server fetch the blocks that it lacks, and waits for that. Garage calls a layout stable
- * once the metadata is copied, and until the blocks follow, an image can have too few copies. Returns
- * -ENODATA if a server could not fetch every block that it needs.
- */
-static int resync_blocks(const struct admin_api *api, const struct admin_layout_status *status,
-                         FILE *out, struct err *err)
-{
-    const struct admin_layout_server *end = status->servers + status->server_count, *server;
-    int r = 0;
-
-    /* Garage otherwise looks for a new block only after ten minutes, and retries after one. */
-    for (server = status->servers; r == 0 && server < end; server++) {
-        if (server->role.node[0] == '\0')
-            continue;
-        r = admin_api_call_server(
-            api,
-            (struct admin_api_server_call){"RetryBlockResync", server->role.id, "{\"all\":true}"},
-            NULL, err);
-        if (r == 0)
-            r = admin_api_call_server(api,
-                                      (struct admin_api_server_call){"LaunchRepairOperation",
-                                                                     server->role.id,
-                                                                     "{\"repairType\":\"blocks\"}"},
-                                      NULL, err);
-    }
-    for (server = status->servers; r == 0 && server < end; server++)
-        if (server->role.node[0] != '\0')
-            r = wait_until_idle(api, &server->role, out, err);
-    for (server = status->servers; r == 0 && server < end; server++)
-        if (server->role.node[0] != '\0')
-            r = check_errors(api, &server->role, err);
-    return r;
-}
-
 static int finish(struct update *update, struct err *err)
 {
     const struct admin_api_bucket bucket = {
@@ -202,7 +120,7 @@ static int finish(struct update *update, struct err *err)
     int r = record.needs_bucket ? admin_api_create_bucket(&update->files.api, &bucket, err) : 0;
 
     if (r == 0 && update->status.version > 1)
-        r = resync_blocks(&update->files.api, &update->status, update->call->out, err);
+        r = admin_resync_run(&update->files.api, &update->status, update->call->out, err);
     /* Only a server that is about to be switched off can still have such a block. */
     if (r == -ENODATA && (!record.is_removal || update->call->is_forced)) {
         fprintf(update->call->out, "Warning: %s\n", err->text);

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * clients - checks what an edit means for the registry's clients. The trial cannot, because it only
+ * finds out whether each node reaches its own registry.
+ */
+#ifndef SUPERVISORD_ADMIN_CONFIG_CLIENTS_H
+#define SUPERVISORD_ADMIN_CONFIG_CLIENTS_H
+
+#include "supervisord/tools/admin/call.h"
+#include "supervisord/tools/admin/config/snapshot.h"
+
+/*
+ * Refuses `files` that turn the login off by an error, and warns if they do so otherwise. Unless the
+ * call is forced, it also refuses a new VIP or listen address that clients cannot reach. `shared` is
+ * the cluster's version of the files, or NULL without a shared configuration.
+ */
+int admin_clients_check_edits(const struct admin_call *call, const struct admin_snapshot *files,
+                              const struct admin_snapshot *shared, struct err *err);
+
+#endif
