@@ -33,13 +33,18 @@ static int compare_addresses(const void *a, const void *b)
                              : memcmp(left->bytes, right->bytes, address_size_bytes(left));
 }
 
+/* Not address_from_sockaddr(): getifaddrs() does not align a netmask for sockaddr_storage. */
 static bool parse_interface_address(const struct sockaddr *socket_address,
                                     struct address *ret_address)
 {
-    if (!socket_address ||
-        (socket_address->sa_family != AF_INET && socket_address->sa_family != AF_INET6))
+    if (socket_address && socket_address->sa_family == AF_INET)
+        *ret_address = address_from_bytes(
+            AF_INET, &((const struct sockaddr_in *)(const void *)socket_address)->sin_addr);
+    else if (socket_address && socket_address->sa_family == AF_INET6)
+        *ret_address = address_from_bytes(
+            AF_INET6, &((const struct sockaddr_in6 *)(const void *)socket_address)->sin6_addr);
+    else
         return false;
-    *ret_address = address_from_sockaddr((const void *)socket_address);
     return true;
 }
 
