@@ -38,7 +38,8 @@ struct world_event {
     int64_t wall_ns; /* CLOCK_REALTIME, for display. */
     struct monotime occurred_at;
     enum world_event_kind kind;
-    char object_name[SETTINGS_NAME_BYTES]; /* Name of the router, probe, registry or process. */
+    /* Name of the router, probe, registry or process, or a storage node's address and port. */
+    char object_name[64];
     char from_state[48], to_state[48];
     char text[280]; /* Description of the event's cause. */
 };
