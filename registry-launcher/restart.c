@@ -19,6 +19,16 @@ static void drop_expired_restarts(struct registry_restart_history *history, int6
             history->count * sizeof(history->restart_times[0]));
 }
 
+/* The first restart is immediate. */
+static int64_t backoff_delay_ns(const struct registry_restart_policy *policy, size_t restart_count)
+{
+    if (restart_count == 0)
+        return 0;
+    return duration_nth_backoff_ns((unsigned)restart_count - 1,
+                                   MIN(policy->initial_delay_ns, policy->max_delay_ns),
+                                   policy->max_delay_ns);
+}
+
 int64_t registry_restart_record_crash(struct registry_restart_history *history,
                                       const struct registry_restart_policy *policy,
                                       struct monotime now)
@@ -27,12 +37,7 @@ int64_t registry_restart_record_crash(struct registry_restart_history *history,
     if (history->count >= policy->max_restarts || history->count >= REGISTRY_RESTART_LIMIT_MAX)
         return -1;
 
-    const int64_t wait_ns =
-        history->count == 0
-            ? 0
-            : duration_nth_backoff_ns((unsigned)history->count - 1,
-                                      MIN(policy->initial_delay_ns, policy->max_delay_ns),
-                                      policy->max_delay_ns);
+    const int64_t wait_ns = backoff_delay_ns(policy, history->count);
 
     history->restart_times[history->count++] = monotime_add(now, wait_ns);
     return wait_ns;

@@ -22,8 +22,8 @@ struct registry_supervisor {
 /* Initializes the supervisor and adopts running registries. Returns 0 or a negative errno. */
 int registry_supervisor_init(struct registry_supervisor *supervisor,
                              const struct registry_launcher_context *context, struct err *err);
-void registry_supervisor_fini(
-    struct registry_supervisor *supervisor); /* Accepts a zeroed struct. */
+/* Accepts a zeroed struct. */
+void registry_supervisor_fini(struct registry_supervisor *supervisor);
 
 /*
  * The desired state of several registries. If `is_partial` is set, registries that are not listed

@@ -32,7 +32,7 @@ static int add_command(struct bundle *bundle, const struct bundle_builder_comman
         char *value = arena_strdup(arena, environment.variables[i]);
         const char *name = strsep(&value, "=");
 
-        /* Validation guarantees the '='. */
+        /* Validation guarantees the '=', so NULL means that the copy has failed. */
         if (!value)
             return err_set(err, ENOMEM, "out of memory");
         r = bundle_builder_add(

@@ -62,7 +62,10 @@ static const char *format_time(int64_t wall_ns, bool is_utc, char text[DISPLAY_T
     const time_t wall_s = (time_t)(wall_ns / NS_PER_S);
     struct tm fields = {0};
 
-    (is_utc ? gmtime_r : localtime_r)(&wall_s, &fields);
+    if (is_utc)
+        gmtime_r(&wall_s, &fields);
+    else
+        localtime_r(&wall_s, &fields);
     const size_t used_bytes = strftime(text, DISPLAY_TIME_TEXT_BYTES,
                                        is_utc ? "%Y-%m-%dT%H:%M:%S" : "%Y-%m-%d %H:%M:%S", &fields);
     snprintf(text + used_bytes, DISPLAY_TIME_TEXT_BYTES - used_bytes, ".%03d%s",

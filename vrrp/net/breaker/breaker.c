@@ -313,7 +313,10 @@ static void schedule_block_expiry(struct net_breaker *breaker, struct monotime n
     (void)loop_timer_set(breaker->loop, &breaker->block_expiry_timer, earliest_expiry);
 }
 
-/* Counts the sockets, resets the connections to peers that were just blocked, and plans a scan. */
+/*
+ * Counts the sockets, resets the connections to peers that were just blocked, and plans a scan. A new
+ * block runs only this part of the scan, because storage reads stall until the reset.
+ */
 static void reset_blocked_connections(struct net_breaker *breaker, int64_t scan_delay_ns,
                                       struct monotime now)
 {

@@ -83,7 +83,7 @@ static int set_link_sysctls(struct nl_sock *socket, uint32_t ifindex,
     const struct net_netlink_sysctl values[] = {
         {IPV4_DEVCONF_ARP_IGNORE, sysctls->arp_ignore},
         {IPV4_DEVCONF_ARP_ANNOUNCE, sysctls->arp_announce},
-        {IPV4_DEVCONF_RP_FILTER, sysctls->rp_filter},
+        {IPV4_DEVCONF_RP_FILTER, sysctls->rp_filter}, /* Last, because 0 leaves it unchanged. */
     };
     struct nl_msg *message = new_link_message(RTM_SETLINK, 0, ifindex);
     const bool is_complete =
