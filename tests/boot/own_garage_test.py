@@ -123,16 +123,24 @@ def add_a_node(cluster):
 
 def remove_a_node(cluster):
     n1, n2, n3 = (cluster.nodes[name] for name in FIRST_NODES)
-    n3.run("systemctl", "stop", "garage")
-    wait_for("Garage to notice", lambda: n1.garage("GetClusterHealth").get("storageNodesUp") == 3, 120, 0.5)
-    refuses(n1, "reghactl node remove n2", "the storage server of n3 is down")
-    n3.run("systemctl", "start", "garage")
-    cluster.wait_healthy()
 
     def mode_of_n2():
         return {row["name"]: row["mode"] for row in json.loads(n1.shell("reghactl -j show nodes"))}["n2"]
 
+    # A server fails during the drain. The removal is suspended until Garage has noticed.
+    n1.shell("systemd-run --unit=removal reghactl node remove n2")
+    wait_for("the drain", lambda: mode_of_n2() != "ready", 60, 0.01)
+    n1.shell("systemctl kill -s STOP removal")
+    n3.run("systemctl", "stop", "garage")
+    wait_for("Garage to notice", lambda: n1.garage("GetClusterHealth").get("storageNodesUp") == 3, 120, 0.5)
+    n1.shell("systemctl kill -s CONT removal")
+    wait_for("the removal to fail", lambda: n1.show("removal.service", "ActiveState") == "failed", 120, 0.5)
+    wait_for("n2 to serve again", lambda: mode_of_n2() == "ready", 30, 0.5)
+    n1.shell("systemctl reset-failed removal")
+    refuses(n1, "reghactl node remove n2", "the storage server of n3 is down")
     expect(mode_of_n2() == "ready", "a refused removal has drained the node")
+    n3.run("systemctl", "start", "garage")
+    cluster.wait_healthy()
 
     def change():
         claim, *later_steps = layout_steps(n1, 3)

@@ -428,6 +428,7 @@ static int drain_before_moving_images(void *owner, struct err *err)
 static int move_images_away(struct node_change *change, int count, char **names, struct err *err)
 {
     const struct settings *settings = change->settings;
+    struct err ignored_err;
 
     if (!admin_store_files_get_directory(settings))
         return 0;
@@ -443,12 +444,17 @@ static int move_images_away(struct node_change *change, int count, char **names,
                        change->confirmation_err.text);
     if (settings->nodes[settings->self_index].is_witness)
         return err_set(err, EPERM, "a witness has no storage server; run this on another node");
-    const struct admin_store_removal removal = {names, (size_t)count, drain_before_moving_images,
-                                                change};
+    struct admin_store_removal removal = {.nodes = names,
+                                          .node_count = (size_t)count,
+                                          .drain_nodes = drain_before_moving_images,
+                                          .owner = change};
     const int r = admin_store_update_run(change->call, &removal, err);
-    if (r != 0)
-        return err_set(err, r < 0 ? -r : EPERM, "the node stays in the cluster: %s", err->text);
-    return 0;
+    if (r == 0)
+        return 0;
+    if (!removal.has_begun)
+        (void)command_leaving_nodes(change, "ready", "", &ignored_err);
+    return err_set(err, r < 0 ? -r : EPERM, "the node stays in the cluster%s: %s",
+                   removal.has_begun ? ", drained, until you repeat this command" : "", err->text);
 }
 
 static int remove_nodes(struct node_change *change, int count, char **names, struct err *err)

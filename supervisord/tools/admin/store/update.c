@@ -190,11 +190,18 @@ static int act(struct update *update, struct err *err)
     return action == ADMIN_LAYOUT_SKIP_DEAD ? skip_dead_servers(update, err) : 0;
 }
 
+/* A pending claim can also be that of this node's own join, which needs no drain. */
+static bool continues_removal(const struct update *update)
+{
+    return update->files.record.is_removal && update->step.action != ADMIN_LAYOUT_WAIT &&
+           update->step.action != ADMIN_LAYOUT_CLAIM;
+}
+
 /* Any failure is retried for a while, because servers and nodes may just be starting. */
-static int run_steps(struct update *update, const struct admin_store_removal *undrained,
-                     struct err *err)
+static int run_steps(struct update *update, struct admin_store_removal *removal, struct err *err)
 {
     struct monotime progress_at = monotime_now();
+    bool needs_drain = removal != NULL;
 
     for (;;) {
         int r = decide(update, err);
@@ -214,14 +221,16 @@ static int run_steps(struct update *update, const struct admin_store_removal *un
             update->call->is_changed = true;
             return 0;
         }
-        if (r == 0 && action != ADMIN_LAYOUT_WAIT && undrained) {
-            r = undrained->drain_nodes(undrained->owner, err);
+        if (r == 0 && needs_drain && (action == ADMIN_LAYOUT_CLAIM || continues_removal(update))) {
+            r = removal->drain_nodes(removal->owner, err);
             if (r < 0)
                 return r;
-            undrained = NULL;
+            needs_drain = false;
             progress_at = monotime_now();
             continue; /* A drain can take long, so the step may be outdated. */
         }
+        if (r == 0 && removal && continues_removal(update))
+            removal->has_begun = true;
         if (r == 0)
             r = act(update, err);
         if (r == 0)
@@ -234,7 +243,7 @@ static int run_steps(struct update *update, const struct admin_store_removal *un
     }
 }
 
-int admin_store_update_run(struct admin_call *call, const struct admin_store_removal *removal,
+int admin_store_update_run(struct admin_call *call, struct admin_store_removal *removal,
                            struct err *err)
 {
     CLEANUP(cleanup_close) const int lock_fd = open(LOCK_PATH, O_RDWR | O_CREAT | O_CLOEXEC, 0600);

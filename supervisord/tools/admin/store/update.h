@@ -11,6 +11,7 @@ struct admin_store_removal {
     /* Runs before the first step that is not refused: a server without a role fails S3 requests. */
     int (*drain_nodes)(void *owner, struct err *err);
     void *owner;
+    bool has_begun; /* Set once the servers may have lost their roles. */
 };
 
 /*
@@ -20,7 +21,7 @@ struct admin_store_removal {
  * Returns 0 once every image has all its copies, or if regha does not manage the storage. Returns 1
  * if the storage waits for another node, with the reason in `err`.
  */
-int admin_store_update_run(struct admin_call *call, const struct admin_store_removal *removal,
+int admin_store_update_run(struct admin_call *call, struct admin_store_removal *removal,
                            struct err *err);
 
 #endif
