@@ -7,6 +7,7 @@
 #include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/cleanup.h"
@@ -392,12 +393,18 @@ static int validate(const struct admin_state *state, const struct admin_snapshot
     return r;
 }
 
+static bool is_program(const char *path)
+{
+    struct stat status;
+
+    return stat(path, &status) == 0 && S_ISREG(status.st_mode) && (status.st_mode & S_IXUSR);
+}
+
 /* The trial would not notice a missing user or program, because only a later restart needs them. */
 static int check_new_user_and_program(const struct settings *former,
                                       const struct settings *settings, struct err *err)
 {
-    if (settings->self_index == SETTINGS_NO_NODE ||
-        settings->nodes[settings->self_index].is_witness)
+    if (!former || !settings_may_local_node_serve(settings))
         return 0;
     for (size_t i = 0; i < settings->registry_count; i++) {
         const struct settings_registry *registry = &settings->registries[i];
@@ -410,8 +417,9 @@ static int check_new_user_and_program(const struct settings *former,
         }
         if (is_user_new && !getpwnam(registry->user))
             return err_set(err, EINVAL, "the registry's user %s does not exist", registry->user);
-        if (is_program_new && access(program, F_OK) < 0)
-            return err_set(err, EINVAL, "the registry's program %s does not exist", program);
+        if (is_program_new && !is_program(program))
+            return err_set(err, EINVAL, "the registry's program %s is missing or not executable",
+                           program);
     }
     return 0;
 }
