@@ -146,8 +146,10 @@ static bool parse_range(const char *cursor, struct range *ret_range)
     if (*cursor != ')' || count == 0)
         return false;
     const int64_t to = numbers[count - 1];
-    const int64_t default_from = to > 0 ? 1 : -1, from = count > 1 ? numbers[0] : default_from;
-    const int64_t default_step = to >= from ? 1 : -1, step = count > 2 ? numbers[1] : default_step;
+    const int64_t default_from = to > 0 ? 1 : -1;
+    const int64_t from = count > 1 ? numbers[0] : default_from;
+    const int64_t default_step = to >= from ? 1 : -1;
+    const int64_t step = count > 2 ? numbers[1] : default_step;
     *ret_range = (struct range){from, step, to};
     return step != 0;
 }
@@ -380,8 +382,10 @@ static void expand_sequence(struct keepalived_expander *expander, const char *te
 
     if (string_has_prefix(text, "~LST("))
         is_valid = expand_list_sequence(expander, text + strlen("~LST("), depth);
-    else if (string_has_prefix(text, "~SEQ(") || string_has_prefix(text, "~SEQx("))
-        is_valid = expand_numeric_sequence(expander, strchr(text, '(') + 1, depth, text[4] == 'x');
+    else if (string_has_prefix(text, "~SEQ("))
+        is_valid = expand_numeric_sequence(expander, text + strlen("~SEQ("), depth, false);
+    else if (string_has_prefix(text, "~SEQx("))
+        is_valid = expand_numeric_sequence(expander, text + strlen("~SEQx("), depth, true);
     if (!is_valid)
         keepalived_diag_add(
             expander->diags, KEEPALIVED_DIAG_INVALID_INPUT, expander->loc, text,

@@ -26,16 +26,18 @@ static int decode_der_certificate(const unsigned char *der, size_t length,
 
     if (!certificate)
         return err_set(err, EINVAL, "contains a damaged certificate");
-    size_t i = 0;
-    while (i < objects->certificate_count && X509_cmp(objects->certificates[i], certificate) != 0)
-        i++;
-    if (i == objects->certificate_count && i < ADMIN_PEM_CERTIFICATES_MAX)
-        objects->certificates[objects->certificate_count++] = certificate;
-    else
+    for (size_t i = 0; i < objects->certificate_count; i++) {
+        if (X509_cmp(objects->certificates[i], certificate) == 0) {
+            X509_free(certificate);
+            return 0;
+        }
+    }
+    if (objects->certificate_count == ADMIN_PEM_CERTIFICATES_MAX) {
         X509_free(certificate);
-    if (i == ADMIN_PEM_CERTIFICATES_MAX)
         return err_set(err, E2BIG, "contains more than %d certificates",
                        ADMIN_PEM_CERTIFICATES_MAX);
+    }
+    objects->certificates[objects->certificate_count++] = certificate;
     return 0;
 }
 

@@ -140,8 +140,6 @@ static int report_unsafe_objects(struct problem_check_context *context, bool inc
     return r;
 }
 
-/* Returns true for a manifest's revision link that has not been deleted. */
-
 static bool has_revision_link(const struct gc_blob *blob)
 {
     for (const struct gc_link_file *link = blob->links; link; link = link->next)

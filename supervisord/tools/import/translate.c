@@ -100,8 +100,6 @@ static void check_script_users(struct import_source_file *source)
                                   router->notify_scripts[state].text, router->script_user[state]);
 }
 
-/* Returns the virtual router of the vrrp_instance with this name, or NULL. */
-
 /* Handles one line of the member list of a vrrp_sync_group, which may have several names. */
 static void parse_sync_group_members(struct import_source_file *source,
                                      const struct keepalived_statement *line)

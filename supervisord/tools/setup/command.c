@@ -19,11 +19,13 @@
 /* Returns the exit status, or a negative errno. */
 static int run_command(const struct strbuf *line, int stdout_fd, int stderr_fd)
 {
-    char text[LINE_BYTES], *remaining_text = memcpy(text, line->data, line->length + 1);
+    char text[LINE_BYTES];
+    char *remaining_text = text;
     const char *args[ARGS_MAX + 1] = {NULL};
 
     if (line->is_truncated)
         return -E2BIG;
+    memcpy(text, line->data, line->length + 1);
     for (size_t i = 0; remaining_text && i < ARGS_MAX; i++)
         args[i] = strsep(&remaining_text, " ");
     fflush(stdout);

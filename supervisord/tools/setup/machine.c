@@ -29,12 +29,6 @@ bool setup_machine_is_configured(const struct setup_machine *machine)
     return machine->settings && machine->settings->registry_count > 0;
 }
 
-bool setup_machine_is_witness(const struct settings *settings)
-{
-    return settings->self_index != SETTINGS_NO_NODE &&
-           settings->nodes[settings->self_index].is_witness;
-}
-
 bool setup_machine_is_listening(uint16_t port)
 {
     const struct address loopback = address_from_ipv4((struct in_addr){htonl(INADDR_LOOPBACK)});

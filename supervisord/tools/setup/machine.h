@@ -36,9 +36,6 @@ void setup_machine_free(struct setup_machine *machine);
 /* Returns true if regha.conf exists and has a registry. */
 bool setup_machine_is_configured(const struct setup_machine *machine);
 
-/* Returns true if `settings` make this machine a witness. */
-bool setup_machine_is_witness(const struct settings *settings);
-
 /* Returns true if a program accepts connections on this loopback port. */
 bool setup_machine_is_listening(uint16_t port);
 

@@ -28,7 +28,8 @@
 static int plan_garage(struct setup_plan *plan, const struct admin_snapshot *files, struct err *err)
 {
     if (!admin_store_files_get_directory(plan->settings) ||
-        setup_machine_is_witness(plan->settings) || plan->settings->self_index == SETTINGS_NO_NODE)
+        settings_is_local_node_witness(plan->settings) ||
+        plan->settings->self_index == SETTINGS_NO_NODE)
         return 0;
     plan->garage = (struct setup_garage_server){.settings = plan->settings,
                                                 .requested_program = plan->options->garage_program,
@@ -135,7 +136,7 @@ static const char *choose_directory(const struct setup_plan *plan, bool has_drop
     const bool is_new_node =
         machine->join && !machine->is_reghad_running && settings->registries[0].is_load_balanced;
 
-    if (setup_machine_is_witness(settings))
+    if (settings_is_local_node_witness(settings))
         return NULL;
     if (plan->options->answers.directory[0] != '\0')
         return plan->options->answers.directory;
@@ -153,8 +154,9 @@ static int check_mount_options(const struct setup_plan *plan, struct err *err)
     struct nfs_mount nfs;
 
     if (strcmp(plan->registry.storage_driver, "filesystem") != 0 ||
-        setup_machine_is_witness(plan->settings) || (!plan->directory.path && !machine->join) ||
-        mount_evaluate_storage(path, &nfs) < 0 || nfs.faults == 0)
+        settings_is_local_node_witness(plan->settings) ||
+        (!plan->directory.path && !machine->join) || mount_evaluate_storage(path, &nfs) < 0 ||
+        nfs.faults == 0)
         return 0;
     const int r =
         err_set(err, ENOTSUP, NFS_UNSAFE_FORMAT, nfs.source, nfs_format_remedy(nfs.faults).text);

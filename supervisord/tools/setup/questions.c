@@ -155,7 +155,7 @@ static bool concerns_storage(const struct setup_machine *machine, const struct s
     if (!setup_machine_is_configured(machine) || machine->needs_new_registry_config)
         return !machine->join;
     return !machine->is_reghad_running && machine->configured_values.secret_key[0] != '\0' &&
-           !setup_machine_is_witness(machine->settings);
+           !settings_is_local_node_witness(machine->settings);
 }
 
 /* Returns like setup_questions_complete(). */

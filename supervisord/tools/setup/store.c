@@ -183,7 +183,7 @@ void setup_store_warn_about_configured_garage(const struct setup_machine *machin
 
     if (!setup_machine_is_configured(machine) ||
         settings->registries[0].store.kind != STORE_KIND_GARAGE ||
-        setup_machine_is_witness(settings) || url_parse(values->minio_url, &url) != URL_OK ||
+        settings_is_local_node_witness(settings) || url_parse(values->minio_url, &url) != URL_OK ||
         !is_store_on_nodes(machine, values, url.host))
         return;
     (void)garage_server_inspect(NULL, &garage);

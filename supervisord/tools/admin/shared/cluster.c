@@ -83,11 +83,12 @@ int admin_cluster_query(const struct admin_state *state, struct admin_cluster *c
                                        cluster->digest);
     if (r < 0)
         return r;
-    struct json_object *status = cluster->status = json_tokener_parse(output);
+    struct json_object *status = json_tokener_parse(output);
+    const char *generation = json_object_get_string(json_object_object_get(status, "generation"));
+    const bool is_unchanged = json_object_object_get(status, "unchanged") != NULL;
     free(output);
-    if (!status || (!json_object_object_get(status, "unchanged") &&
-                    !take_generation(cluster, json_object_get_string(
-                                                  json_object_object_get(status, "generation")))))
+    cluster->status = status;
+    if (!status || (!is_unchanged && !take_generation(cluster, generation)))
         return err_set(err, EPROTO, "reghad sent a malformed status");
     if (cluster->sealed.bytes && !cluster->plain.bytes)
         open_generation(&state->generation, cluster);

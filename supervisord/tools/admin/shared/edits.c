@@ -62,13 +62,13 @@ static int copy_in(struct admin_snapshot *files, struct arena *arena,
 {
     const char *config_path = settings->registries[0].params.config_path;
     const struct admin_file *config = admin_snapshot_find(files, config_path);
+    const int directory_length = (int)(strrchr(config_path, '/') - config_path);
     char target[PATH_MAX];
     const char *const paths[2] = {file.path, target};
 
-    const bool has_free_target = strbuf_format_exact(target, sizeof(target), "%.*s%s",
-                                                     (int)(strrchr(config_path, '/') - config_path),
-                                                     config_path, strrchr(file.path, '/')) == 0 &&
-                                 config && !find_path(config->data, target) &&
+    const bool does_fit = strbuf_format_exact(target, sizeof(target), "%.*s%s", directory_length,
+                                              config_path, strrchr(file.path, '/')) == 0;
+    const bool has_free_target = does_fit && config && !find_path(config->data, target) &&
                                  strcmp(target, config_path) != 0 &&
                                  admin_disk_is_writable_path(settings, target);
     int count = has_free_target ? replace_path(files, arena, ADMIN_REGHA_CONF, paths, err) : 0;

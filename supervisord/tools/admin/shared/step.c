@@ -262,7 +262,10 @@ static struct admin_step decide_final(const struct admin_step_state *state,
                                       const struct admin_step_inputs *inputs)
 {
     if (state->role == ADMIN_STEP_PROPOSER) {
-        /* A node that rejects the files can roll the trial back before this one has seen it. */
+        /*
+         * A node that rejects the files can roll the trial back before this one has seen it. The
+         * trial may also have been another node's with the same serial; the change failed anyway.
+         */
         if (state->change.stage == ADMIN_STEP_STAGE_OFFERED &&
             (state->change.has_lost_offer || !inputs->is_next_rollback))
             return make_end(-EAGAIN, state->change.pending.text);
