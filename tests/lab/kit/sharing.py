@@ -120,10 +120,10 @@ probes = ( {{ name = "here"; type = "file"; url = "file:///tmp/serves"; scope = 
 
 
 class Connection:
-    def __init__(self, machine, address, port=PORT):
+    def __init__(self, machine, address, port=PORT, seconds=PATIENCE_S):
         with machine.inside_network():
             self.socket = socket.socket(socket.AF_INET6 if ":" in address else socket.AF_INET)
-        self.socket.settimeout(PATIENCE_S)
+        self.socket.settimeout(seconds)
         self.what = f"{machine.name} to {address}"
         try:
             self.socket.connect((address, port))
@@ -166,6 +166,26 @@ def connect(machine, names=tuple(ADDRESSES), each=4):
             return not missing
         wait_for(f"connections from {machine.name} to {names} at {address}", are_all_there, 30, every=0.002)
     return kept
+
+
+@contextlib.contextmanager
+def new_clients(machine):
+    """Keeps connecting, because a node is ejected only by comparison with the others' recent connections."""
+    stop = threading.Event()
+
+    def run():
+        while not stop.wait(0.005):
+            for address in (VIP, VIP6):
+                with contextlib.suppress(LabError):
+                    Connection(machine, address, seconds=0.02).socket.close()
+
+    thread = threading.Thread(target=run)
+    thread.start()
+    try:
+        yield
+    finally:
+        stop.set()
+        thread.join()
 
 
 class Talk(contextlib.AbstractContextManager):

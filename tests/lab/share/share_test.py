@@ -2,6 +2,7 @@
 """A port that every node serves, in both families: where connections go, and what becomes of them."""
 import collections
 import concurrent.futures
+import contextlib
 import socket
 import time
 
@@ -11,7 +12,7 @@ from lab import ADDRESSES, CLIENT, VIP
 from machine import LabError, wait_for
 from node import DAEMONS
 from scenario import require
-from sharing import OTHER_PORT, VIP6, Connection, Sharing, Talk, connect, ipv6_of, wait_states
+from sharing import OTHER_PORT, VIP6, Connection, Sharing, Talk, connect, ipv6_of, new_clients, wait_states
 
 IP_MTU_DISCOVER = 10  # 0: routers may cut its packets into fragments
 STRICT_NAT = """table inet strict {
@@ -326,15 +327,21 @@ def test_firewall(cluster):
     """As ufw's does, on a Backup; and one that lets nothing through to the container."""
     cluster.move_to(cluster.node("n1"))
     closed = {"n2": "input priority 0; fib daddr type != local", "n4": "forward priority 0;"}
-    for name, rule in closed.items():
-        cluster.nft(cluster.node(name), f"table inet wall {{ chain in {{ type filter hook {rule} tcp dport 7000 drop; }}; }}\n")
-    with concurrent.futures.ThreadPoolExecutor(100) as pool:
-        seen = set(pool.map(lambda address: Connection(cluster.client, address).node, [VIP, VIP6] * 50))
+    # The nodes report these answers late, which voids the evidence from the first silent connections.
+    connect(cluster.client, closed, 1)
+    with contextlib.ExitStack() as stack:
+        for name, rule in closed.items():
+            node = cluster.node(name)
+            cluster.nft(node, f"table inet wall {{ chain in {{ type filter hook {rule} tcp dport 7000 drop; }}; }}\n")
+            stack.callback(node.run, "nft", "delete table inet wall")
+        pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor(100))
+        waiting = [pool.submit(Connection, cluster.client, address, seconds=120) for address in [VIP, VIP6] * 50]
+        stack.enter_context(new_clients(cluster.client))
+        for node in map(cluster.node, closed):
+            wait_for("health to say why", lambda: "does not answer the connections" in
+                     node.ctl("show", "health", check=False).stdout, 120, every=0.2)
+        seen = {connection.result().node for connection in waiting}
     require(seen <= {"n1", "n3"}, f"answered by {seen}")
-    for node in map(cluster.node, closed):
-        wait_for("health to say why", lambda: "does not answer the connections" in node.ctl("show", "health", check=False).stdout or
-                 not count(cluster, times=5), 30)
-        node.run("nft", "delete table inet wall")
     wait_for("all to serve", lambda: reload(cluster) or set(count(cluster)) == set(ADDRESSES), 30)
     wait_states(cluster.nodes)
 
