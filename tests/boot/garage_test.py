@@ -17,7 +17,7 @@ def wait_for_codes(machine, codes):
     try:
         wait_for(f"the codes {codes}", lambda: set(re.findall(r"\[(garage-[a-z-]+)\]", health())) == codes, 90, 0.5)
     except MachineError as error:
-        journal = machine.output("journalctl", "--no-pager", "-n", "20", "-u", "regha-store.*", "-u", "garage")[1]
+        journal = machine.output("sh", "-c", "systemctl status regha-store.path; journalctl -n 60 _PID=1")[1]
         pytest.fail(f"{error}: {health()}\n{journal}")
 
 
