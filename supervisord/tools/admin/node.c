@@ -262,7 +262,7 @@ static int remove_one_by_one(const struct node_change *change, struct err *err)
     return r;
 }
 
-/* Drains the leaving nodes and commits the new list. After a failure they serve again. */
+/* Drains the leaving nodes and commits the new list. A failure undoes this drain. */
 static int change_node_list(struct node_change *change, struct err *err)
 {
     struct err ignored_err;
@@ -451,10 +451,11 @@ static int move_images_away(struct node_change *change, int count, char **names,
     const int r = admin_store_update_run(change->call, &removal, err);
     if (r == 0)
         return 0;
-    if (!removal.has_begun)
+    if (!removal.is_claimed)
         (void)command_leaving_nodes(change, "ready", "", &ignored_err);
     return err_set(err, r < 0 ? -r : EPERM, "the node stays in the cluster%s: %s",
-                   removal.has_begun ? ", drained, until you repeat this command" : "", err->text);
+                   removal.is_claimed ? "; keep it drained, and repeat this command" : "",
+                   err->text);
 }
 
 static int remove_nodes(struct node_change *change, int count, char **names, struct err *err)

@@ -97,6 +97,28 @@ static void test_only_the_claimant_changes_the_layout(void **unused)
     assert_int_equal(decide(), ADMIN_LAYOUT_LATER);
 }
 
+static bool is_removal_claimed(char *name)
+{
+    struct admin_layout_inputs removal = inputs;
+
+    removal.leaving = &name;
+    removal.leaving_count = 1;
+    return admin_layout_is_removal_claimed(&removal);
+}
+
+static void test_a_claim_removes_only_its_own_nodes(void **unused)
+{
+    (void)unused;
+    begin(4, 1);
+    assert_false(is_removal_claimed(n4));
+    assert_int_equal(decide_removal(n4), ADMIN_LAYOUT_CLAIM);
+    record = step.claim;
+    assert_true(is_removal_claimed(n4));
+    assert_false(is_removal_claimed(n2));
+    record.is_removal = false;
+    assert_false(is_removal_claimed(n4));
+}
+
 static void test_no_change_leaves_too_few_copies(void **unused)
 {
     (void)unused;
@@ -184,6 +206,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_first_layout_waits_for_all_nodes),
         cmocka_unit_test(test_only_the_claimant_changes_the_layout),
+        cmocka_unit_test(test_a_claim_removes_only_its_own_nodes),
         cmocka_unit_test(test_no_change_leaves_too_few_copies),
         cmocka_unit_test(test_a_replacement_skips_only_the_dead_server),
         cmocka_unit_test(test_a_node_that_dies_during_its_join_can_be_removed),

@@ -49,6 +49,16 @@ static bool is_leaving(const struct admin_layout_inputs *inputs, const char *nod
     return false;
 }
 
+bool admin_layout_is_removal_claimed(const struct admin_layout_inputs *inputs)
+{
+    const struct admin_layout_record *record = inputs->record;
+    size_t kept_count = 0;
+
+    for (size_t i = 0; i < record->role_count; i++)
+        kept_count += is_leaving(inputs, record->roles[i].node);
+    return record->is_pending && record->is_removal && kept_count < inputs->leaving_count;
+}
+
 /* Garage lists this node's own server without an address until another one has connected. */
 static const struct admin_layout_server *find_server(const struct admin_layout_inputs *inputs,
                                                      const struct admin_layout_node *node)

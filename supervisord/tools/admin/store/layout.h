@@ -96,6 +96,9 @@ struct admin_layout_step {
 void admin_layout_decide(const struct admin_layout_inputs *inputs,
                          struct admin_layout_step *ret_step);
 
+/* Whether the pending claim takes the role of a leaving node, rather than serving another command. */
+bool admin_layout_is_removal_claimed(const struct admin_layout_inputs *inputs);
+
 /* Returns the role of the server `id`, or NULL. */
 const struct admin_layout_role *admin_layout_find_role(const struct admin_layout_record *record,
                                                        const char *id);

@@ -190,13 +190,6 @@ static int act(struct update *update, struct err *err)
     return action == ADMIN_LAYOUT_SKIP_DEAD ? skip_dead_servers(update, err) : 0;
 }
 
-/* A pending claim can also be that of this node's own join, which needs no drain. */
-static bool continues_removal(const struct update *update)
-{
-    return update->files.record.is_removal && update->step.action != ADMIN_LAYOUT_WAIT &&
-           update->step.action != ADMIN_LAYOUT_CLAIM;
-}
-
 /* Any failure is retried for a while, because servers and nodes may just be starting. */
 static int run_steps(struct update *update, struct admin_store_removal *removal, struct err *err)
 {
@@ -208,6 +201,8 @@ static int run_steps(struct update *update, struct admin_store_removal *removal,
         const enum admin_layout_action action = update->step.action;
         const char *reason = update->step.reason.text;
 
+        if (removal && admin_layout_is_removal_claimed(&update->inputs))
+            removal->is_claimed = true;
         if (r == 0 && action == ADMIN_LAYOUT_DONE)
             return 0;
         if (r == 0 && action == ADMIN_LAYOUT_REFUSE)
@@ -221,7 +216,7 @@ static int run_steps(struct update *update, struct admin_store_removal *removal,
             update->call->is_changed = true;
             return 0;
         }
-        if (r == 0 && needs_drain && (action == ADMIN_LAYOUT_CLAIM || continues_removal(update))) {
+        if (r == 0 && needs_drain && (action == ADMIN_LAYOUT_CLAIM || removal->is_claimed)) {
             r = removal->drain_nodes(removal->owner, err);
             if (r < 0)
                 return r;
@@ -229,10 +224,10 @@ static int run_steps(struct update *update, struct admin_store_removal *removal,
             progress_at = monotime_now();
             continue; /* A drain can take long, so the step may be outdated. */
         }
-        if (r == 0 && removal && continues_removal(update))
-            removal->has_begun = true;
         if (r == 0)
             r = act(update, err);
+        if (r == 0 && removal && action == ADMIN_LAYOUT_CLAIM)
+            removal->is_claimed = true;
         if (r == 0)
             progress_at = monotime_now();
         else if (r == -EINVAL || r == -ENODATA || update->call->is_dry_run ||

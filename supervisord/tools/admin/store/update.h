@@ -8,10 +8,11 @@
 struct admin_store_removal {
     char *const *nodes;
     size_t node_count;
-    /* Runs before the first step that is not refused: a server without a role fails S3 requests. */
+    /* Runs before the nodes lose their roles, because a server without one fails S3 requests. */
     int (*drain_nodes)(void *owner, struct err *err);
     void *owner;
-    bool has_begun; /* Set once the servers may have lost their roles. */
+    bool
+        is_claimed; /* Set once the servers have lost their roles, or any later command takes them. */
 };
 
 /*
