@@ -139,9 +139,9 @@ def test_user_that_one_node_lacks_is_rolled_back(cluster):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("substitute", ["true", "touch", "mkdir"])
+@pytest.mark.parametrize("substitute", ["true", "mkdir", "install -m 700 /usr/bin/true"])
 def test_program_that_one_node_lacks_is_rolled_back(cluster, substitute):
-    cluster.nodes[2].run(substitute, "/etc/registry-program")
+    cluster.nodes[2].run(*substitute.split(), "/etc/registry-program")
     for node in cluster.nodes[:2]:
         node.run("ln", "-s", cluster.registry.path, "/etc/registry-program")
     command = 'command = ("/etc/registry-program", "serve", "{bundle}/registry.yml"); '

@@ -393,11 +393,13 @@ static int validate(const struct admin_state *state, const struct admin_snapshot
     return r;
 }
 
-static bool is_program(const char *path)
+static bool may_execute(uid_t user, const char *path)
 {
     struct stat status;
 
-    return stat(path, &status) == 0 && S_ISREG(status.st_mode) && (status.st_mode & S_IXUSR);
+    if (stat(path, &status) < 0 || !S_ISREG(status.st_mode))
+        return false;
+    return status.st_mode & (user == 0 || user == status.st_uid ? S_IXUSR : S_IXGRP | S_IXOTH);
 }
 
 /* The trial would not notice a missing user or program, because only a later restart needs them. */
@@ -415,9 +417,10 @@ static int check_new_user_and_program(const struct settings *former,
             is_user_new &= strcmp(former->registries[j].user, registry->user) != 0;
             is_program_new &= strcmp(former->registries[j].params.argv, program) != 0;
         }
-        if (is_user_new && !getpwnam(registry->user))
+        const struct passwd *user = getpwnam(registry->user);
+        if (is_user_new && !user)
             return err_set(err, EINVAL, "the registry's user %s does not exist", registry->user);
-        if (is_program_new && !is_program(program))
+        if (is_program_new && !may_execute(user ? user->pw_uid : 0, program))
             return err_set(err, EINVAL, "the registry's program %s is missing or not executable",
                            program);
     }
