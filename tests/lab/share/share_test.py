@@ -3,6 +3,7 @@
 import collections
 import concurrent.futures
 import contextlib
+import re
 import socket
 import time
 
@@ -327,7 +328,8 @@ def test_firewall(cluster):
     """As ufw's does, on a Backup; and one that lets nothing through to the container."""
     cluster.move_to(cluster.node("n1"))
     closed = {"n2": "input priority 0; fib daddr type != local", "n4": "forward priority 0;"}
-    # The nodes report these answers late, which voids the evidence from the first silent connections.
+    before = moves(cluster)
+    # Provokes a late report of answers, which voids the evidence from the first silent connections.
     connect(cluster.client, closed, 1)
     with contextlib.ExitStack() as stack:
         for name, rule in closed.items():
@@ -338,12 +340,18 @@ def test_firewall(cluster):
         waiting = [pool.submit(Connection, cluster.client, address, seconds=120) for address in [VIP, VIP6] * 50]
         stack.enter_context(new_clients(cluster.client))
         for node in map(cluster.node, closed):
-            wait_for("health to say why", lambda: "does not answer the connections" in
-                     node.ctl("show", "health", check=False).stdout, 120, every=0.2)
+            wait_for("health to say why", lambda: moves(cluster) != before or re.search(
+                f"node {node.name} gets .*does not answer the connections", node.ctl("show", "health", check=False).stdout),
+                120, every=0.2)
         seen = {connection.result().node for connection in waiting}
-    require(seen <= {"n1", "n3"}, f"answered by {seen}")
-    wait_for("all to serve", lambda: reload(cluster) or set(count(cluster)) == set(ADDRESSES), 30)
+    has_stood_still = moves(cluster) != before  # n2 answers while it holds the address.
+    wait_for("all to serve", lambda: reload(cluster) or all(
+        set(count(cluster, address)) == set(ADDRESSES) for address in (VIP, VIP6)), 30)
     wait_states(cluster.nodes)
+    if has_stood_still:
+        return test_firewall(cluster)
+    require(seen <= {"n1", "n3"}, f"answered by {seen}")
+    return None
 
 
 def test_source_check(cluster):
