@@ -25,6 +25,7 @@ void probe_health_reset(struct probe_state *state, bool is_applicable, struct mo
     state->certificate_expiry_s = 0;
     state->client_view = (struct probe_client_view){.is_open = false};
     state->has_offline_storage_nodes = false;
+    state->storage_test_skipped = state->are_credentials_rejected = false;
     state->image_presence = PROBE_IMAGE_UNKNOWN;
     state->failure_origin = PROBE_FAILURE_ORIGIN_UNKNOWN;
     state->read_access = state->write_access = PROBE_STORAGE_ACCESS_UNKNOWN;

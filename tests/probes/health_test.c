@@ -169,8 +169,10 @@ static void test_inapplicable_probe_ignores_results(void **unused)
 
     (void)unused;
     record_result(&state, 'S', 0);
+    state.storage_test_skipped = true;
     probe_health_reset(&state, false, time_at(1, 0));
     assert_int_equal(state.health, PROBE_HEALTH_NOT_APPLICABLE);
+    assert_false(state.storage_test_skipped);
     assert_int_equal(state.health_changed_at.ns, time_at(1, 0).ns);
     assert_false(record_result(&state, 'F', 2));
     assert_int_equal(state.attempt_count, 1);
