@@ -12,6 +12,7 @@
 #include "base/wall_clock.h"
 #include "supervisord/bundle/replication.h"
 #include "supervisord/bundle/server.h"
+#include "supervisord/bundle/shared.h"
 #include "supervisord/console/health/health.h"
 #include "supervisord/core/breaker/breakers.h"
 #include "supervisord/core/exec_probes.h"
@@ -28,6 +29,7 @@
 #include "supervisord/core/reconcile.h"
 #include "supervisord/core/reports.h"
 #include "supervisord/core/runtime_state.h"
+#include "supervisord/core/state/launcher.h"
 #include "supervisord/core/vip_ping.h"
 #include "supervisord/settings/allowlist.h"
 #include "supervisord/settings/applied.h"
@@ -145,6 +147,19 @@ static void record_reload_result(struct core *core, bool succeeded, struct monot
                           : "the reload failed; the previous configuration stays active");
 }
 
+/* Root has replaced files. The launcher's next periodic read would come after a report of drift. */
+static void reread_shared_files(struct core *core)
+{
+    struct err ignored_err;
+    uint32_t ignored_serial;
+
+    if (!bundle_shared_is_in_force(core->bundles))
+        return;
+    for (size_t i = 0; i < core->world.registry_count; i++)
+        (void)launcher_request_config_reread(core, core->world.registries[i], &ignored_serial,
+                                             &ignored_err);
+}
+
 static int reload_config(struct core *core, bool takes_edits, struct monotime now, struct err *err)
 {
     struct memory_stream errors = {0};
@@ -163,8 +178,10 @@ static int reload_config(struct core *core, bool takes_edits, struct monotime no
                 errors.text);
     else
         r = apply_settings(core, settings, err);
-    if (r == 0)
+    if (r == 0) {
         core->has_loaded_edits = takes_edits && settings_applied_has_edits();
+        reread_shared_files(core);
+    }
     record_reload_result(core, r == 0, now);
     save_reload_errors(&core->world.reload_stats, &errors);
     free(errors.text);
