@@ -11,6 +11,12 @@
 #include "supervisord/bundle/diff.h"
 #include "supervisord/world/readiness.h"
 
+/*
+ * A node may run a bundle before the proposer has reported that the bundle is on trial. The report
+ * never arrives if the proposer has crashed.
+ */
+#define TRIAL_REPORT_TIMEOUT_NS (30 * NS_PER_S)
+
 /* Whether the registry replied, but with an error. */
 static bool is_error_reply(const struct probe_state *probe)
 {
@@ -75,14 +81,16 @@ void bundle_rollback_note_credentials(struct agreement *agreement)
     const struct world_registry *registry = agreement->registry;
     const struct probe_state *probe =
         world_readiness_find_probe(agreement->replication->world, registry);
+    const struct bundle_consensus_node_report *report = &agreement->state.own_report;
+    int64_t earliest_ns = MAX(registry->status.started_ns, registry->bundle.users_replaced_at.ns);
 
+    if (report->current_version.generation > 0 &&
+        bundle_trial_state(report) == BUNDLE_CONFIG_TRIAL_NONE)
+        earliest_ns += TRIAL_REPORT_TIMEOUT_NS;
     /* An earlier attempt may have tested a bundle that was rolled back. */
     if (probe && probe->outcome == PROBE_OUTCOME_SUCCESS &&
-        probe->attempt_started_at.ns >
-            MAX(registry->status.started_ns, registry->bundle.users_replaced_at.ns) &&
-        !bundle_trial_is_in_progress(&agreement->state.own_report) &&
-        strcmp(registry->status.running_config_digest,
-               agreement->state.own_report.current_version.digest) == 0) {
+        probe->attempt_started_at.ns > earliest_ns && !bundle_trial_is_in_progress(report) &&
+        strcmp(registry->status.running_config_digest, report->current_version.digest) == 0) {
         agreement->were_credentials_accepted = !probe->storage_test_skipped;
         agreement->has_view_before_trial = true;
         agreement->view_before_trial = probe->client_view;

@@ -355,6 +355,8 @@ static bool is_running_current_bundle(const struct bundle_step_state *state,
 static void update_bundle_trial(struct bundle_step_state *state,
                                 const struct bundle_step_inputs *inputs, struct monotime now)
 {
+    const bool was_unknown = bundle_trial_state(&state->own_report) == BUNDLE_CONFIG_TRIAL_NONE;
+
     bundle_trial_merge_peer_reports(&state->consensus, &state->own_report);
     if (bundle_trial_state(&state->own_report) == BUNDLE_CONFIG_TRIAL_IN_PROGRESS &&
         inputs->trial_inputs.is_probe_down &&
@@ -364,8 +366,11 @@ static void update_bundle_trial(struct bundle_step_state *state,
         state->own_report.config_trial.state = BUNDLE_CONFIG_TRIAL_ACCEPTED;
     if (!is_running_current_bundle(state, inputs))
         state->trial_monitor = (struct bundle_trial_monitor){.version = {.generation = 0}};
+    /* Inputs that predate the report of a trial lack its checks of logins and certificates. */
+    const bool is_trial_new =
+        was_unknown && bundle_trial_state(&state->own_report) == BUNDLE_CONFIG_TRIAL_IN_PROGRESS;
     state->has_registry_failed =
-        is_running_current_bundle(state, inputs) &&
+        !is_trial_new && is_running_current_bundle(state, inputs) &&
         bundle_trial_monitor(&state->trial_monitor, &state->own_report, &inputs->trial_inputs, now);
 }
 

@@ -406,6 +406,18 @@ def test_unusable_changes_are_refused(cluster):
 
 @steps
 @pytest.mark.long
+def test_repeated_change_is_rolled_back_again(cluster):
+    node = cluster.nodes[0]
+    for _ in range(3):
+        edit(node, USERS, "regha-probe:", "nobody:")
+        assert "rolled back" in run(node, "apply", status=1)
+        run(node, "apply", "--discard")
+        wait_for("logins", cluster.serves, 30)
+        wait_healthy(cluster)
+
+
+@steps
+@pytest.mark.long
 def test_node_with_a_hung_issuer_gives_up_the_vip(cluster):
     node = cluster.primary()
     stopped_ns, pid = node.kill(ISSUER, signal.SIGSTOP)

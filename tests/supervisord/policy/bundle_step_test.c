@@ -471,6 +471,22 @@ static void test_failing_bundle_is_no_rollback_target(void **state)
     }
 }
 
+/* A node does not guess the trial of a bundle that has failed before; it learns of it later. */
+static void test_trial_is_not_passed_with_inputs_from_before_it(void **state)
+{
+    struct fixture fixture = make_fixture();
+    const struct bundle_config_trial *trial = &fixture.state.own_report.config_trial;
+
+    (void)state;
+    fixture.own = &fixture.state.consensus.reports[0];
+    trial_passed(&fixture);
+    fixture.state.own_report.config_trial.state = BUNDLE_CONFIG_TRIAL_NONE;
+    (void)bundle_step_choose_next(&fixture.state, &fixture.inputs, 0, now);
+    assert_int_equal(trial->state, BUNDLE_CONFIG_TRIAL_IN_PROGRESS);
+    (void)bundle_step_choose_next(&fixture.state, &fixture.inputs, 0, now);
+    assert_int_equal(trial->state, BUNDLE_CONFIG_TRIAL_ACCEPTED);
+}
+
 /* A rollback publishes the trial's rollback target, not the files that all nodes have. */
 static void test_rollback_publishes_previous_bundle(void **state)
 {
@@ -490,6 +506,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_failing_bundle_is_no_rollback_target),
+        cmocka_unit_test(test_trial_is_not_passed_with_inputs_from_before_it),
         cmocka_unit_test(test_rollback_publishes_previous_bundle),
         cmocka_unit_test(test_next_step_for_each_state),
         cmocka_unit_test(test_turn_does_not_pass_while_an_earlier_node_is_down),
