@@ -64,6 +64,17 @@ def fill_disks(node, directories):
     return filled(*({"etc": node.etc, "var": node.disk}[name] for name in directories.split("+")))
 
 
+def repeat_until_space_is_noticed(command):
+    """A node learns of free space when it retries its failed write. Until then it refuses changes."""
+
+    def succeeds():
+        done = command()
+        assert done.returncode == 0 or re.search("No space left|disk is full", done.stderr), done.stderr
+        return done.returncode == 0
+
+    wait_for("the node to notice its free space", succeeds, 60, every=0.5)
+
+
 @pytest.mark.long
 @pytest.mark.parametrize("directories", ["etc+var", "etc", "var"])
 @pytest.mark.cluster(make=SmallSystemDisks, fresh=True)
@@ -82,7 +93,9 @@ def test_full_disk_does_not_keep_a_user(cluster, directories):
             60,
         )
         assert login_status(cluster.client, "alice") == 200
-    cluster.check_recovered(cluster.nodes, "alice")
+    cluster.wait_users(cluster.nodes, "alice")
+    repeat_until_space_is_noticed(lambda: add_user(n3, "visitor", check=False))
+    cluster.check_recovered(cluster.nodes, "alice", "visitor")
     return warning
 
 
@@ -97,7 +110,7 @@ def test_full_disk_stops_a_key_rotation(cluster, directories):
         assert done.returncode != 0 and "n3" in done.stderr and "disk is full" in done.stderr
         assert {read(node, CLUSTER_KEY) for node in cluster.nodes} == {key}
     cluster.wait_in_sync()
-    run(n1, "key", "rotate")
+    repeat_until_space_is_noticed(lambda: ctl(n1, "key", "rotate", check=False))
     assert read(n3, CLUSTER_KEY) != key
     cluster.check_recovered(cluster.nodes, "alice", "former")
     return done.stderr.strip()
