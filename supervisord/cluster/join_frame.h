@@ -3,7 +3,7 @@
  * join_frame - the wire format with which a joining node fetches its ticket on the cluster port.
  *
  * Pure: no I/O, clock or global state. A ticket is the cluster's configuration, encrypted by root
- * with the secret of a join token (admin/token.h). The client sends a request with the ticket's ID.
+ * with the secret of a join token (admin/nodes/join_token.h). The client sends a request with the ticket's ID.
  * The server replies with a header, followed by the ciphertext if the status is JOIN_FRAME_GRANTED.
  * A ticket file holds exactly that reply.
  *

@@ -165,7 +165,7 @@ static int reload_applied_files(struct command_call *call)
                : WORLD_COMMAND_DONE;
 }
 
-/* Whether the peer `name` has a shared configuration. The reader is admin/living_cluster.c. */
+/* Whether the peer `name` has a shared configuration. The reader is admin/nodes/living_cluster.c. */
 static const char *describe_peer(const struct bundle_replication *replication, const char *name)
 {
     const int node = settings_find_node(replication->world->settings, name);

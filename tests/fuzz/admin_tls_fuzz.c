@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "supervisord/tools/admin/ca.h"
-#include "supervisord/tools/admin/htpasswd.h"
+#include "supervisord/tools/admin/tls/ca.h"
+#include "supervisord/tools/admin/users/htpasswd.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 

@@ -6,7 +6,7 @@
 
 #include <json.h>
 
-#include "supervisord/tools/admin/store/reader.h"
+#include "supervisord/tools/admin/garage/reader.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 

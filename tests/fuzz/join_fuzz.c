@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "supervisord/cluster/join_server.h"
-#include "supervisord/tools/admin/join_file.h"
-#include "supervisord/tools/admin/token.h"
+#include "supervisord/tools/admin/nodes/join_file.h"
+#include "supervisord/tools/admin/nodes/join_token.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
@@ -30,13 +30,13 @@ static void check_header(const uint8_t *bytes, size_t size)
 
 static void check_token(const uint8_t *bytes, size_t size)
 {
-    char *text = strndup((const char *)bytes, size), formatted[ADMIN_TOKEN_TEXT_BYTES];
-    struct admin_token token;
+    char *text = strndup((const char *)bytes, size), formatted[ADMIN_JOIN_TOKEN_TEXT_BYTES];
+    struct admin_join_token token;
     struct err err;
 
-    if (text && admin_token_parse(text, &token, &err) == 0) {
-        admin_token_format(&token, formatted);
-        assert(admin_token_parse(formatted, &token, &err) == 0);
+    if (text && admin_join_token_parse(text, &token, &err) == 0) {
+        admin_join_token_format(&token, formatted);
+        assert(admin_join_token_parse(formatted, &token, &err) == 0);
     }
     free(text);
 }

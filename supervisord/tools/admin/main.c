@@ -16,15 +16,15 @@
 #include "supervisord/settings/applied.h"
 #include "supervisord/settings/garage_server.h"
 #include "supervisord/settings/minio_server.h"
-#include "supervisord/tools/admin/apply.h"
-#include "supervisord/tools/admin/certificate_command.h"
+#include "supervisord/tools/admin/change/apply.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/session.h"
-#include "supervisord/tools/admin/key.h"
-#include "supervisord/tools/admin/node.h"
-#include "supervisord/tools/admin/shared.h"
+#include "supervisord/tools/admin/keys/key.h"
+#include "supervisord/tools/admin/nodes/node.h"
+#include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/admin/shared/writer.h"
-#include "supervisord/tools/admin/user.h"
+#include "supervisord/tools/admin/tls/certificate_command.h"
+#include "supervisord/tools/admin/users/user.h"
 
 #define EXIT_USAGE        2
 #define EXIT_DENIED       4

@@ -13,11 +13,11 @@
 #include "base/strbuf.h"
 #include "supervisord/distribution/yaml_edit.h"
 #include "supervisord/settings/syntax/edit.h"
-#include "supervisord/tools/admin/access/roles.h"
-#include "supervisord/tools/admin/certificate.h"
 #include "supervisord/tools/admin/config/stage.h"
-#include "supervisord/tools/admin/store/files.h"
-#include "supervisord/tools/admin/user.h"
+#include "supervisord/tools/admin/garage/files.h"
+#include "supervisord/tools/admin/tls/certificate.h"
+#include "supervisord/tools/admin/users/roles.h"
+#include "supervisord/tools/admin/users/user.h"
 #include "supervisord/tools/setup/config.h"
 #include "supervisord/tools/setup/store.h"
 
@@ -457,8 +457,9 @@ int setup_edits_stage(const struct setup_machine *machine, const struct setup_op
     if (r >= 0)
         r = stage_cluster_key(machine, change, err);
     if (r >= 0 && !change->is_shared &&
-        (options->store_directory[0] != '\0' || admin_store_files_get_directory(machine->settings)))
-        r = admin_store_files_create(change, err);
+        (options->store_directory[0] != '\0' ||
+         admin_garage_files_get_directory(machine->settings)))
+        r = admin_garage_files_create(change, err);
     if (r >= 0)
         r = stage_certificate(machine, options, change, err);
     if (r >= 0 && options->enables[SETUP_FEATURE_LOGIN])

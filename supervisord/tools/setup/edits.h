@@ -7,8 +7,8 @@
 #ifndef SUPERVISORD_SETUP_EDITS_H
 #define SUPERVISORD_SETUP_EDITS_H
 
-#include "supervisord/tools/admin/change.h"
-#include "supervisord/tools/admin/htpasswd.h"
+#include "supervisord/tools/admin/change/change.h"
+#include "supervisord/tools/admin/users/htpasswd.h"
 #include "supervisord/tools/setup/machine.h"
 #include "supervisord/tools/setup/options.h"
 

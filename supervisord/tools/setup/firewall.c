@@ -8,7 +8,7 @@
 #include "base/strbuf.h"
 #include "supervisord/settings/managed_store.h"
 #include "supervisord/settings/model/router_family.h"
-#include "supervisord/tools/admin/store/files.h"
+#include "supervisord/tools/admin/garage/files.h"
 #include "supervisord/tools/setup/command.h"
 
 #define RULES_BYTES 65536
@@ -75,7 +75,7 @@ static void add_ufw_commands(struct setup_firewall *firewall, const char *rules,
         }
         add_unless_listed(firewall, rules, "ufw allow from %s to any port %d", host,
                           settings->cluster.port);
-        if (admin_store_files_get_directory(settings))
+        if (admin_garage_files_get_directory(settings))
             add_unless_listed(firewall, rules, "ufw allow from %s to any port %d:%d proto tcp",
                               host, MANAGED_STORE_S3_PORT, MANAGED_STORE_RPC_PORT);
         if (settings->metrics.port != 0)
@@ -105,7 +105,7 @@ static void add_firewalld_commands(struct setup_firewall *firewall, const char *
     snprintf(udp, sizeof(udp), "%d/udp", settings->cluster.port);
     if (settings->metrics.port != 0)
         snprintf(metrics, sizeof(metrics), "%d/tcp", settings->metrics.port);
-    if (admin_store_files_get_directory(settings))
+    if (admin_garage_files_get_directory(settings))
         snprintf(garage, sizeof(garage), "%d-%d/tcp", MANAGED_STORE_S3_PORT,
                  MANAGED_STORE_RPC_PORT);
     if (!has_rule(rules, "vrrp"))

@@ -13,7 +13,7 @@
 #include "base/net/tcp_probe.h"
 #include "base/strbuf.h"
 #include "base/string_list.h"
-#include "supervisord/tools/admin/change.h"
+#include "supervisord/tools/admin/change/change.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/setup/config.h"

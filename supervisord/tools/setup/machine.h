@@ -4,7 +4,7 @@
 #define SUPERVISORD_SETUP_MACHINE_H
 
 #include "supervisord/settings/host.h"
-#include "supervisord/tools/admin/join.h"
+#include "supervisord/tools/admin/nodes/join.h"
 #include "supervisord/tools/setup/answers.h"
 
 struct setup_machine {

@@ -8,11 +8,11 @@
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/os/mount.h"
-#include "supervisord/tools/admin/access/roles.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/stage.h"
-#include "supervisord/tools/admin/living_cluster.h"
-#include "supervisord/tools/admin/shared.h"
+#include "supervisord/tools/admin/nodes/living_cluster.h"
+#include "supervisord/tools/admin/shared/shared.h"
+#include "supervisord/tools/admin/users/roles.h"
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/drop_ins.h"
 #include "supervisord/tools/setup/http.h"
@@ -27,7 +27,7 @@
 
 static int plan_garage(struct setup_plan *plan, const struct admin_snapshot *files, struct err *err)
 {
-    if (!admin_store_files_get_directory(plan->settings) ||
+    if (!admin_garage_files_get_directory(plan->settings) ||
         settings_is_local_node_witness(plan->settings) ||
         plan->settings->self_index == SETTINGS_NO_NODE)
         return 0;

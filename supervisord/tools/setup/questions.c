@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "supervisord/settings/syntax/value_origin.h"
-#include "supervisord/tools/admin/htpasswd.h"
-#include "supervisord/tools/admin/shared.h"
+#include "supervisord/tools/admin/shared/shared.h"
+#include "supervisord/tools/admin/users/htpasswd.h"
 #include "supervisord/tools/setup/check.h"
 #include "supervisord/tools/setup/garage/store.h"
 #include "supervisord/tools/setup/gateway.h"

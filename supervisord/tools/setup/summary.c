@@ -12,10 +12,10 @@
 #include "base/net/tcp_probe.h"
 #include "supervisord/distribution/registry_binary.h"
 #include "supervisord/issuer/token.h"
-#include "supervisord/tools/admin/certificate.h"
 #include "supervisord/tools/admin/config/daemon.h"
-#include "supervisord/tools/admin/invite.h"
-#include "supervisord/tools/admin/shared.h"
+#include "supervisord/tools/admin/nodes/invite.h"
+#include "supervisord/tools/admin/shared/shared.h"
+#include "supervisord/tools/admin/tls/certificate.h"
 #include "supervisord/tools/setup/http.h"
 
 #define JOIN_PATH             "/run/regha/join" /* Holds secrets; /run is cleared at boot. */

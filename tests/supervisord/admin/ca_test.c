@@ -11,7 +11,7 @@
 #include <openssl/x509v3.h>
 
 #include "base/macro.h"
-#include "supervisord/tools/admin/ca.h"
+#include "supervisord/tools/admin/tls/ca.h"
 
 #define START ((time_t)1700000000)
 #define DAY   ((time_t)24 * 3600)

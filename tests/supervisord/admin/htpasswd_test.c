@@ -11,7 +11,7 @@
 
 #include "base/macro.h"
 #include "base/strbuf.h"
-#include "supervisord/tools/admin/htpasswd.h"
+#include "supervisord/tools/admin/users/htpasswd.h"
 
 static struct err err;
 

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "base/file.h"
-#include "supervisord/tools/admin/join_file.h"
+#include "supervisord/tools/admin/nodes/join_file.h"
 
 #define KEPT_JOIN_FILE "../../kept/1039469/s3/join"
 

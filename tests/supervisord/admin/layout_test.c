@@ -8,7 +8,7 @@
 #include <cmocka.h>
 #include <json.h>
 
-#include "supervisord/tools/admin/store/reader.h"
+#include "supervisord/tools/admin/garage/reader.h"
 
 #define GIB (UINT64_C(1) << 30)
 

@@ -20,7 +20,7 @@
 #include "supervisord/cluster/join_server.h"
 #include "supervisord/cluster/request_server.h"
 #include "supervisord/cluster/request_transport.h"
-#include "supervisord/tools/admin/ticket.h"
+#include "supervisord/tools/admin/nodes/ticket.h"
 #include "tests/supervisord/reserved_port.h"
 
 #define SERVER        "127.0.0.2"
@@ -37,7 +37,7 @@ struct fixture {
     struct admin_ticket_params params;
     pid_t server_pid;
     uint8_t payload[PAYLOAD_BYTES];
-    struct admin_token token;
+    struct admin_join_token token;
     struct err err;
 };
 
@@ -169,29 +169,29 @@ static void token_round_trips_and_detects_damage(void **state)
 {
     static const char *const servers[] = {"10.0.0.11", "fd00::11"};
     static const size_t lengths[] = {45, 61};
-    char text[ADMIN_TOKEN_TEXT_BYTES], padded[2 * ADMIN_TOKEN_TEXT_BYTES];
-    struct admin_token parsed;
+    char text[ADMIN_JOIN_TOKEN_TEXT_BYTES], padded[2 * ADMIN_JOIN_TOKEN_TEXT_BYTES];
+    struct admin_join_token parsed;
     struct err err;
 
     (void)state;
     for (size_t i = 0; i < 2; i++) {
-        const struct admin_token token = {
+        const struct admin_join_token token = {
             parse_address(servers[i]), 9652, 1800000000, {7, 8}, false};
 
-        admin_token_format(&token, text);
+        admin_join_token_format(&token, text);
         assert_int_equal(strlen(text), lengths[i]);
         snprintf(padded, sizeof(padded), "reghactl setup --join - <<<'%s'\r\n", text);
-        assert_int_equal(admin_token_parse(padded, &parsed, &err), 0);
+        assert_int_equal(admin_join_token_parse(padded, &parsed, &err), 0);
         assert_true(address_is_same(&parsed.server, &token.server));
         assert_int_equal(parsed.port, token.port);
         assert_int_equal(parsed.expires_at_s, token.expires_at_s);
         assert_memory_equal(parsed.secret, token.secret, sizeof(token.secret));
         for (size_t length = 0; length < lengths[i]; length++) {
             snprintf(padded, sizeof(padded), "%.*s", (int)length, text);
-            assert_int_equal(admin_token_parse(padded, &parsed, &err), -EINVAL);
+            assert_int_equal(admin_join_token_parse(padded, &parsed, &err), -EINVAL);
         }
         text[12] = text[12] == 'x' ? 'y' : 'x';
-        assert_int_equal(admin_token_parse(text, &parsed, &err), -EINVAL);
+        assert_int_equal(admin_join_token_parse(text, &parsed, &err), -EINVAL);
         assert_non_null(strstr(err.text, "mistyped"));
     }
 }
@@ -245,7 +245,7 @@ static void a_new_token_supersedes_the_old_one(void **state)
 
     start_server(fixture, CLIENT);
     issue(fixture, CLIENT, 3600);
-    const struct admin_token old = fixture->token;
+    const struct admin_join_token old = fixture->token;
     issue(fixture, CLIENT, 3600);
     expect_payload(fixture);
     fixture->token = old;
@@ -294,7 +294,7 @@ static void ticket_is_encrypted_and_authenticated(void **state)
 
     start_server(fixture, CLIENT);
     issue(fixture, CLIENT, 3600);
-    const struct join_frame_id id = admin_token_derive_ticket_id(&fixture->token);
+    const struct join_frame_id id = admin_join_token_derive_ticket_id(&fixture->token);
     join_server_format_ticket_path(fixture->dir, &id, path);
     assert_int_equal(file_read(path, 2 * PAYLOAD_BYTES, &file, &fixture->err), 0);
     assert_null(memmem(file.bytes, file.length_bytes, fixture->payload, 16));

@@ -6,12 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "supervisord/tools/admin/apply.h"
-#include "supervisord/tools/admin/change.h"
-#include "supervisord/tools/admin/join.h"
-#include "supervisord/tools/admin/key.h"
-#include "supervisord/tools/admin/node.h"
-#include "supervisord/tools/admin/shared.h"
+#include "supervisord/tools/admin/change/apply.h"
+#include "supervisord/tools/admin/change/change.h"
+#include "supervisord/tools/admin/keys/key.h"
+#include "supervisord/tools/admin/nodes/join.h"
+#include "supervisord/tools/admin/nodes/node.h"
+#include "supervisord/tools/admin/shared/shared.h"
 #include "tests/supervisord/simulation/counters.h"
 #include "tests/supervisord/simulation/daemon.h"
 #include "tests/supervisord/simulation/installed.h"

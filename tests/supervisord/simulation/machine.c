@@ -2,7 +2,7 @@
 #include "tests/supervisord/simulation/machine.h"
 
 #include "base/strbuf.h"
-#include "supervisord/tools/admin/shared.h"
+#include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/admin/shared/writer.h"
 #include "tests/supervisord/simulation/daemon.h"
 #include "tests/supervisord/simulation/disk.h"

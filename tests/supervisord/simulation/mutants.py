@@ -50,7 +50,7 @@ MUTANTS = [
         "a stale survivor wins",
         "forced-removal concurrent-commands",
         [
-            ("tools/admin/change.c", "!= ADMIN_HISTORY_NEWER)", "!= ADMIN_HISTORY_NEWER || true)"),
+            ("tools/admin/change/change.c", "!= ADMIN_HISTORY_NEWER)", "!= ADMIN_HISTORY_NEWER || true)"),
             (
                 f"{SHARED}/descent.c",
                 "return admin_history_compare(&own_history, &other_history);",
@@ -66,7 +66,7 @@ MUTANTS = [
     Mutant(
         "a rejoining node keeps its votes",
         "forced-split",
-        [("tools/admin/shared.c", "r = admin_epoch_mark_votes_obsolete(err);", "r = 0;")],
+        [("tools/admin/shared/shared.c", "r = admin_epoch_mark_votes_obsolete(err);", "r = 0;")],
     ),
     Mutant(
         "a repaired machine returns into the same epoch",
@@ -78,7 +78,7 @@ MUTANTS = [
         "forced-split",
         [
             (
-                "tools/admin/shared.c",
+                "tools/admin/shared/shared.c",
                 "(relation == ADMIN_HISTORY_SAME || relation == ADMIN_HISTORY_OLDER)",
                 "generation.serial <= state->generation.serial",
             )
@@ -87,7 +87,7 @@ MUTANTS = [
     Mutant(
         "success without a majority",
         "partition concurrent-commands",
-        [("tools/admin/change.c", "return change->may_be_unconfirmed ? 0 : check_cluster(change, err);", "return 0;")],
+        [("tools/admin/change/change.c", "return change->may_be_unconfirmed ? 0 : check_cluster(change, err);", "return 0;")],
     ),
     Mutant(
         "a role changes without its node",
@@ -118,7 +118,7 @@ MUTANTS = [
     Mutant(
         "a trial blocks the recovery",
         "forced-removal wiped-majority concurrent-commands",
-        [("tools/admin/shared.c", "leave_trial_out(state);", 'return err_set(err, EAGAIN, "on trial");')],
+        [("tools/admin/shared/shared.c", "leave_trial_out(state);", 'return err_set(err, EAGAIN, "on trial");')],
     ),
     Mutant(
         "the state is not synced",

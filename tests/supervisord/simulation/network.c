@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "supervisord/bundle/server.h"
-#include "supervisord/tools/admin/ticket.h"
+#include "supervisord/tools/admin/nodes/ticket.h"
 #include "tests/supervisord/replace.h"
 #include "tests/supervisord/simulation/counters.h"
 #include "tests/supervisord/simulation/daemon.h"

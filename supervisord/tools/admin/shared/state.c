@@ -19,9 +19,9 @@
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/stage.h"
+#include "supervisord/tools/admin/nodes/ticket.h"
 #include "supervisord/tools/admin/shared/descent.h"
 #include "supervisord/tools/admin/shared/epoch.h"
-#include "supervisord/tools/admin/ticket.h"
 
 #define STATE_NAME       "state"
 #define STATE_PATH       PROCESS_SHARED_CONFIG_DIR "/" STATE_NAME

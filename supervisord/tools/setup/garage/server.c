@@ -29,7 +29,7 @@ static const char *const subdirectories[] = {"meta", "data"};
 static const char *format_path(const struct setup_garage_server *server, const char *name,
                                char path[PATH_MAX])
 {
-    snprintf(path, PATH_MAX, "%s/%s", admin_store_files_get_directory(server->settings), name);
+    snprintf(path, PATH_MAX, "%s/%s", admin_garage_files_get_directory(server->settings), name);
     return path;
 }
 
@@ -74,7 +74,7 @@ static void format_texts(const struct setup_garage_server *server, bool has_peer
     struct strbuf unit = strbuf_from_buffer(ret_texts->unit, sizeof(ret_texts->unit));
     const struct setup_garage_config config = {
         .program = server->program,
-        .directory = admin_store_files_get_directory(settings),
+        .directory = admin_garage_files_get_directory(settings),
         .host = address_format_host(&settings->nodes[settings->self_index].address, host),
         .rpc_secret = server->files.rpc_secret,
         .admin_token = server->files.api.token,
@@ -149,7 +149,7 @@ static int check_no_other_garage(const char *toml, const char *unit, struct err 
 /* The data of another cluster would merge its layout into this one. */
 static int inspect_directory(struct setup_garage_server *server, struct err *err)
 {
-    const char *directory = admin_store_files_get_directory(server->settings);
+    const char *directory = admin_garage_files_get_directory(server->settings);
     const char *problem = setup_garage_config_validate_path(directory);
     CLEANUP(file_free) struct file file = {.bytes = NULL};
     char path[PATH_MAX];
@@ -184,7 +184,7 @@ int setup_garage_server_inspect(struct setup_garage_server *server,
 
     if (!setup_command_has_systemd())
         return err_set(err, ENOTSUP, "regha can run Garage only on a machine with systemd");
-    int r = admin_store_files_read(files, &server->files, err);
+    int r = admin_garage_files_read(files, &server->files, err);
     /* Before the first layout, no server has data. */
     server->may_be_empty |= server->files.record.version == 0;
     if (r == 0)
@@ -199,7 +199,7 @@ int setup_garage_server_inspect(struct setup_garage_server *server,
     /* The operator may have taken over the Garage of a former cluster. */
     char line[PATH_MAX];
     snprintf(line, sizeof(line), "metadata_dir = \"%s/meta\"",
-             admin_store_files_get_directory(server->settings));
+             admin_garage_files_get_directory(server->settings));
     if (toml[0] != '\0' && !setup_garage_config_has_lines(toml, line))
         return err_set(err, EEXIST, NOT_OURS GARAGE_TOML_PATH " names another directory");
     server->writes_config = !setup_garage_config_has_lines(toml, wanted.toml);
@@ -217,7 +217,7 @@ void setup_garage_server_print_plan(const struct setup_garage_server *server, FI
     if (server->creates_directories)
         fprintf(out,
                 "  store this node's copy of the images in %s, as the user " SETUP_GARAGE_USER "\n",
-                admin_store_files_get_directory(server->settings));
+                admin_garage_files_get_directory(server->settings));
     if (server->writes_config)
         fputs("  write " GARAGE_TOML_PATH "\n", out);
     if (server->writes_unit)

@@ -9,7 +9,7 @@
 
 #include <limits.h>
 
-#include "supervisord/tools/admin/store/files.h"
+#include "supervisord/tools/admin/garage/files.h"
 
 struct setup_garage_server {
     /* Set by the caller. */
@@ -17,7 +17,7 @@ struct setup_garage_server {
     const char *requested_program; /* NULL selects the program in use, or an installed one. */
     bool may_be_empty;             /* This node founds or joins the cluster. */
 
-    struct admin_store_files files;
+    struct admin_garage_files files;
     char program[PATH_MAX];
     bool creates_directories, writes_config, writes_unit, starts;
 };

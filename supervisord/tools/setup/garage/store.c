@@ -9,8 +9,8 @@
 
 #include "supervisord/settings/garage_toml.h"
 #include "supervisord/settings/managed_store.h"
-#include "supervisord/tools/admin/shared.h"
-#include "supervisord/tools/admin/store/update.h"
+#include "supervisord/tools/admin/garage/update.h"
+#include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/setup/garage/config.h"
 #include "supervisord/tools/setup/prompt.h"
 
@@ -89,7 +89,7 @@ static int create(const struct setup_machine *machine, struct setup_options *opt
 int setup_garage_store_choose(const struct setup_machine *machine, struct setup_options *options,
                               bool is_interactive, struct err *err)
 {
-    const char *configured = admin_store_files_get_directory(machine->settings);
+    const char *configured = admin_garage_files_get_directory(machine->settings);
     char *directory = options->store_directory;
 
     if (is_interactive && directory[0] == '\0' && has_no_storage(machine, options)) {
@@ -150,14 +150,14 @@ static int load_files(struct setup_garage_server *server, const struct admin_lay
 
     if (r < 0)
         return r;
-    admin_store_files_load(change);
-    r = admin_store_files_read(&change->files, &server->files, err);
+    admin_garage_files_load(change);
+    r = admin_garage_files_read(&change->files, &server->files, err);
     if (r == 0 && status && status->version == 0) {
         *record = (struct admin_layout_record){.needs_bucket = true, .role_count = 1};
         snprintf(record->roles[0].node, sizeof(record->roles[0].node), "%s",
                  settings_get_local_node_name(server->settings));
         memcpy(record->roles[0].id, status->own_id, sizeof(status->own_id));
-        r = admin_store_files_write_record(change, record, err);
+        r = admin_garage_files_write_record(change, record, err);
     }
     admin_change_free(change);
     return r;
@@ -178,7 +178,7 @@ int setup_garage_store_start(struct setup_garage_server *server, struct err *err
 int setup_garage_store_join_layout(struct setup_garage_server *server, struct admin_call *call,
                                    struct err *err)
 {
-    int r = admin_store_update_run(call, NULL, err);
+    int r = admin_garage_update_run(call, NULL, err);
 
     if (r < 0)
         return err_set(err, -r,

@@ -1,0 +1,177 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/admin/change/target.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/strbuf.h"
+#include "supervisord/distribution/yaml_edit.h"
+#include "supervisord/tools/admin/config/stage.h"
+
+#define ATTEMPTS_MAX 5
+
+const char *admin_target_take_value(int *argc, char **argv, const char *option)
+{
+    for (int i = 0; i + 1 < *argc; i++) {
+        if (strcmp(argv[i], option) != 0)
+            continue;
+        const char *name = argv[i + 1];
+        *argc -= 2;
+        memmove(argv + i, argv + i + 2, (size_t)(*argc - i) * sizeof(*argv));
+        return name;
+    }
+    return NULL;
+}
+
+const char *admin_target_take_option(int *argc, char **argv)
+{
+    return admin_target_take_value(argc, argv, "--registry");
+}
+
+bool admin_target_take_flag(int *argc, char **argv, const char *flag)
+{
+    for (int i = 0; i < *argc; i++) {
+        if (strcmp(argv[i], flag) == 0) {
+            memmove(argv + i, argv + i + 1, (size_t)(--*argc - i) * sizeof(*argv));
+            return true;
+        }
+    }
+    return false;
+}
+
+static int parse_config(struct admin_target *target, struct err *err)
+{
+    const struct registry_params *params = &target->registry->params;
+    struct err cause;
+    const int r = admin_stage_parse_registry(&target->change->files, params, &target->info, &cause);
+
+    return r < 0 ? err_set(err, EINVAL, "%s: %s", params->config_path, cause.text) : 0;
+}
+
+int admin_target_open(struct admin_change *change, const char *name, struct admin_target *target,
+                      struct err *err)
+{
+    target->change = change;
+    if (!admin_change_get(change, ADMIN_REGHA_CONF))
+        return err_set(err, ENOENT, ADMIN_REGHA_CONF " does not exist: run `reghactl setup` first");
+    const int r = admin_stage_parse(&change->files, change->call->out, &target->settings, err);
+    if (r < 0)
+        return r;
+    for (size_t i = 0; i < target->settings->registry_count; i++) {
+        target->registry = &target->settings->registries[i];
+        if (!name || strcmp(target->registry->params.name, name) == 0)
+            return parse_config(target, err);
+    }
+    if (name)
+        return err_set(err, ENOENT, "regha.conf has no registry \"%s\"", name);
+    return err_set(err, ENOENT, "regha.conf has no registry");
+}
+
+void admin_target_close(struct admin_target *target)
+{
+    settings_free(target->settings);
+    target->settings = NULL;
+    target->registry = NULL;
+}
+
+int admin_target_run(struct admin_call *call, const char *name, admin_target_handler *handler,
+                     const void *argument, struct err *err)
+{
+    int r = -EAGAIN;
+
+    for (int attempt = 0; r == -EAGAIN && attempt < ATTEMPTS_MAX; attempt++) {
+        struct admin_target target = {.change = NULL};
+
+        r = admin_change_begin(call, &target.change, err);
+        if (r == 0)
+            r = admin_change_check_confirmed(target.change, err);
+        if (r == 0)
+            r = admin_target_open(target.change, name, &target, err);
+        if (r == 0 && !name && target.settings->registry_count > 1)
+            r = err_set(err, EINVAL,
+                        "there are several registries: select one with --registry NAME");
+        if (r == 0) {
+            target.change->needs_current_files = true;
+            r = handler(&target, argument, err);
+        }
+        admin_target_close(&target);
+        admin_change_free(target.change);
+    }
+    return r;
+}
+
+int admin_target_for_each(struct admin_change *change, admin_target_handler *handler,
+                          const void *argument, struct err *err)
+{
+    int result = 0;
+
+    for (size_t i = 0; change->settings && i < change->settings->registry_count; i++) {
+        struct admin_target target = {.change = NULL};
+        int r =
+            admin_target_open(change, change->settings->registries[i].params.name, &target, err);
+
+        if (r == 0)
+            r = handler(&target, argument, err);
+        admin_target_close(&target);
+        if (r < 0)
+            return r;
+        result = r > result ? r : result;
+    }
+    return result;
+}
+
+int admin_target_copy_file(const struct admin_target *target, const char *path, char **ret_text,
+                           struct err *err)
+{
+    const struct admin_file *file = path[0] != '\0' ? admin_change_get(target->change, path) : NULL;
+
+    /* The registry accepts a byte order mark only in config.yml. */
+    const bool is_yaml = strcmp(path, target->registry->params.config_path) == 0;
+    *ret_text = file ? strdup(file->data + (is_yaml ? 0 : string_bom_bytes(file->data))) : NULL;
+    return file && !*ret_text ? err_set(err, ENOMEM, "out of memory") : 0;
+}
+
+int admin_target_put_file(const struct admin_target *target, const char *path, const char *text,
+                          enum admin_access access, struct err *err)
+{
+    const struct admin_file *file = admin_change_get(target->change, path);
+
+    if (file && file->length == strlen(text) && strcmp(file->data, text) == 0)
+        return 0;
+    const int r = admin_change_put(target->change, path, text, access, err);
+    return r < 0 ? r : 1;
+}
+
+int admin_target_set_keys(struct admin_target *target, const struct admin_target_key *keys,
+                          struct err *err)
+{
+    const char *path = target->registry->params.config_path;
+    char *yaml;
+    int r = admin_target_copy_file(target, path, &yaml, err);
+
+    if (r == 0 && !yaml)
+        return err_set(err, ENOENT, "%s cannot be read", path);
+    for (; r >= 0 && keys->path; keys++)
+        if (!keys->value)
+            r = yaml_edit_remove(&yaml, keys->path, err);
+        else
+            r = keys->is_yaml ? yaml_edit_set(&yaml, keys->path, keys->value, err)
+                              : yaml_edit_set_string(&yaml, keys->path, keys->value, err);
+    if (r >= 0)
+        r = admin_target_put_file(target, path, yaml, ADMIN_ACCESS_REGISTRY, err);
+    free(yaml);
+    return r < 0 || parse_config(target, err) < 0 ? -EINVAL : r;
+}
+
+const char *admin_target_format_path(const struct admin_target *target, const char *file_name,
+                                     char path[PATH_MAX])
+{
+    const struct registry_params *params = &target->registry->params;
+    const bool is_first = target->registry == target->settings->registries;
+    const char *slash = strrchr(params->config_path, '/');
+
+    snprintf(path, PATH_MAX, "%.*s/%s%s%s", slash ? (int)(slash - params->config_path) : 0,
+             params->config_path, is_first ? "" : params->name, is_first ? "" : "-", file_name);
+    return path;
+}

@@ -1,0 +1,231 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/admin/garage/api.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <json.h>
+
+#include "base/cleanup.h"
+#include "base/net/curl_options.h"
+#include "base/strbuf.h"
+#include "base/text/ascii.h"
+#include "supervisord/settings/managed_store.h"
+#include "supervisord/tools/admin/garage/reader.h"
+
+#define TIMEOUT_S        30L
+#define ANSWER_BYTES_MAX (16 * 1024 * 1024)
+#define CALL_BYTES       256
+#define BODY_BYTES       (ADMIN_LAYOUT_SERVERS_MAX * 256)
+
+void admin_api_free_answer(struct json_object **answer)
+{
+    json_object_put(*answer);
+    *answer = NULL;
+}
+
+static size_t receive(char *bytes, size_t size, size_t count, void *stream)
+{
+    return ftell(stream) < ANSWER_BYTES_MAX ? fwrite(bytes, size, count, stream) : 0;
+}
+
+static CURLcode perform(const struct admin_api *api, const char *call, const char *body,
+                        FILE *stream, long *ret_status)
+{
+    CURL *curl = curl_easy_init();
+    char url[CALL_BYTES + 32];
+
+    if (!curl)
+        return CURLE_OUT_OF_MEMORY;
+    snprintf(url, sizeof(url), "http://127.0.0.1:%d/v2/%s", MANAGED_STORE_ADMIN_PORT, call);
+    curl_easy_setopt(curl, CURLOPT_URL, url);
+    curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
+    curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
+    curl_easy_setopt(curl, CURLOPT_TIMEOUT, TIMEOUT_S);
+    curl_easy_setopt(curl, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
+    curl_easy_setopt(curl, CURLOPT_XOAUTH2_BEARER, api->token);
+    if (body)
+        curl_easy_setopt(curl, CURLOPT_POSTFIELDS, body);
+    curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, receive);
+    curl_easy_setopt(curl, CURLOPT_WRITEDATA, stream);
+    const CURLcode code = curl_easy_perform(curl);
+    curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, ret_status);
+    curl_easy_cleanup(curl);
+    return code;
+}
+
+static int fail(struct err *err, int code, const char *call, const char *message)
+{
+    const int r =
+        err_set(err, code, "Garage refused %.*s: %s", (int)strcspn(call, "?"), call, message);
+
+    for (char *c = err->text; *c != '\0'; c++)
+        if ((unsigned char)*c < ' ')
+            *c = ' ';
+    return r;
+}
+
+int admin_api_call(const struct admin_api *api, const char *call, const char *body,
+                   struct json_object **ret_answer, struct err *err)
+{
+    CLEANUP(cleanup_free_string) char *text = NULL;
+    size_t length;
+    long status = 0;
+    FILE *stream = open_memstream(&text, &length);
+
+    if (!stream)
+        return err_set(err, ENOMEM, "out of memory");
+    const CURLcode code = perform(api, call, body, stream, &status);
+    if (fclose(stream) != 0 || code != CURLE_OK)
+        return err_set(err, ECONNREFUSED,
+                       "this node's storage server does not answer (%s); see journalctl -u garage",
+                       curl_easy_strerror(code));
+    CLEANUP(admin_api_free_answer) struct json_object *answer = json_tokener_parse(text);
+    if (status / 100 != 2)
+        return fail(err, status == 404 ? ENOENT : EIO, call,
+                    admin_reader_get_text(answer, "message"));
+    if (ret_answer)
+        *ret_answer = json_object_get(answer);
+    return 0;
+}
+
+int admin_api_call_server(const struct admin_api *api, struct admin_api_server_call request,
+                          struct json_object **ret_answer, struct err *err)
+{
+    CLEANUP(admin_api_free_answer) struct json_object *answer = NULL;
+    const char *call = request.call, *id = request.id;
+    struct json_object *part;
+    char line[CALL_BYTES];
+
+    snprintf(line, sizeof(line), "%s?node=%s", call, id);
+    const int r = admin_api_call(api, line, request.body, &answer, err);
+    if (r < 0)
+        return r;
+    if (!json_object_object_get_ex(admin_reader_get(answer, "success"), id, &part))
+        return fail(err, EIO, call, admin_reader_get_text(admin_reader_get(answer, "error"), id));
+    if (ret_answer)
+        *ret_answer = json_object_get(part);
+    return 0;
+}
+
+static int get_own_id(const struct admin_api *api, char id[ADMIN_LAYOUT_ID_BYTES], struct err *err)
+{
+    CLEANUP(admin_api_free_answer) struct json_object *answer = NULL;
+    const int r = admin_api_call(api, "GetNodeInfo?node=self", NULL, &answer, err);
+    struct json_object *servers = admin_reader_get(answer, "success");
+
+    if (r < 0)
+        return r;
+    if (!json_object_is_type(servers, json_type_object) || json_object_object_length(servers) != 1)
+        return err_set(err, EPROTO, "Garage does not report its ID");
+    const struct json_object_iterator first = json_object_iter_begin(servers);
+    snprintf(id, ADMIN_LAYOUT_ID_BYTES, "%s", json_object_iter_peek_name(&first));
+    return 0;
+}
+
+static int get_bucket(const struct admin_api *api, const char *name,
+                      struct json_object **ret_answer, struct err *err)
+{
+    char call[CALL_BYTES];
+
+    snprintf(call, sizeof(call), "GetBucketInfo?globalAlias=%.63s", name);
+    return admin_api_call(api, call, NULL, ret_answer, err);
+}
+
+int admin_api_get_status(const struct admin_api *api, const char *bucket,
+                         struct admin_layout_status *ret_status, struct err *err)
+{
+    CLEANUP(admin_api_free_answer) struct json_object *status = NULL;
+    CLEANUP(admin_api_free_answer) struct json_object *history = NULL;
+    CLEANUP(admin_api_free_answer) struct json_object *info = NULL;
+    int r = get_own_id(api, ret_status->own_id, err);
+
+    if (r == 0)
+        r = admin_api_call(api, "GetClusterStatus", NULL, &status, err);
+    if (r == 0)
+        r = admin_api_call(api, "GetClusterLayoutHistory", NULL, &history, err);
+    if (r < 0)
+        return r;
+    if (!admin_reader_read_status(status, ret_status))
+        return err_set(err, EPROTO, "Garage's status is malformed, or a zone has an unusual name");
+    struct json_object *versions = admin_reader_get(history, "versions");
+    ret_status->is_moving = false;
+    for (size_t i = 0; i < admin_reader_count(versions); i++)
+        ret_status->is_moving |=
+            strcmp(admin_reader_get_text(json_object_array_get_idx(versions, i), "status"),
+                   "Draining") == 0;
+    /* The size only refines a check, and is unknown while the storage lacks its quorum. */
+    if (bucket && ret_status->version > 0)
+        (void)get_bucket(api, bucket, &info, err);
+    ret_status->stored_bytes = admin_reader_get_number(info, "bytes");
+    return 0;
+}
+
+int admin_api_apply_layout(const struct admin_api *api, const struct admin_layout_record *record,
+                           const struct admin_layout_status *status, struct err *err)
+{
+    char body[BODY_BYTES];
+    struct strbuf roles = strbuf_from_buffer(body, sizeof(body));
+    const char *separator = "";
+
+    strbuf_add(&roles, "{\"roles\":[");
+    for (size_t i = 0; i < record->role_count; i++, separator = ",")
+        strbuf_format(&roles, "%s{\"id\":\"%s\",\"zone\":\"%s\",\"capacity\":%llu,\"tags\":[]}",
+                      separator, record->roles[i].id, record->roles[i].node,
+                      (unsigned long long)record->roles[i].capacity_bytes);
+    for (size_t i = 0; i < status->server_count; i++) {
+        const struct admin_layout_role *role = &status->servers[i].role;
+
+        if (role->node[0] != '\0' && !admin_layout_find_role(record, role->id))
+            strbuf_format(&roles, ",{\"id\":\"%s\",\"remove\":true}", role->id);
+    }
+    strbuf_add(&roles, "]}");
+    int r = admin_api_call(api, "RevertClusterLayout", "", NULL, err);
+    if (r == 0)
+        r = admin_api_call(api, "UpdateClusterLayout", body, NULL, err);
+    snprintf(body, sizeof(body), "{\"version\":%llu}", (unsigned long long)record->version);
+    return r < 0 ? r : admin_api_call(api, "ApplyClusterLayout", body, NULL, err);
+}
+
+static bool is_plain_word(const char *text)
+{
+    size_t length = 0;
+
+    while (ascii_is_alnum_or(text[length], ".-"))
+        length++;
+    return length > 0 && length < ADMIN_API_SECRET_BYTES && text[length] == '\0';
+}
+
+int admin_api_create_bucket(const struct admin_api *api, const struct admin_api_bucket *bucket,
+                            struct err *err)
+{
+    CLEANUP(admin_api_free_answer) struct json_object *info = NULL;
+    char text[2 * CALL_BYTES];
+
+    if (!is_plain_word(bucket->name) || !is_plain_word(bucket->access_key) ||
+        !is_plain_word(bucket->secret_key))
+        return err_set(err, EINVAL, "config.yml has a bucket or a key that Garage does not accept");
+    snprintf(text, sizeof(text), "GetKeyInfo?id=%s", bucket->access_key);
+    int r = admin_api_call(api, text, NULL, NULL, err);
+    snprintf(text, sizeof(text),
+             "{\"name\":\"registry\",\"accessKeyId\":\"%s\",\"secretAccessKey\":\"%s\"}",
+             bucket->access_key, bucket->secret_key);
+    if (r == -ENOENT)
+        r = admin_api_call(api, "ImportKey", text, NULL, err);
+    explicit_bzero(text, sizeof(text));
+    if (r < 0)
+        return r;
+    snprintf(text, sizeof(text), "{\"globalAlias\":\"%s\"}", bucket->name);
+    r = get_bucket(api, bucket->name, &info, err);
+    if (r == -ENOENT)
+        r = admin_api_call(api, "CreateBucket", text, &info, err);
+    if (r == 0 && !is_plain_word(admin_reader_get_text(info, "id")))
+        return err_set(err, EPROTO, "Garage does not report the bucket's ID");
+    snprintf(text, sizeof(text),
+             "{\"bucketId\":\"%.64s\",\"accessKeyId\":\"%s\",\"permissions\":{\"read\":true,"
+             "\"write\":true}}",
+             admin_reader_get_text(info, "id"), bucket->access_key);
+    return r < 0 ? r : admin_api_call(api, "AllowBucketKey", text, NULL, err);
+}

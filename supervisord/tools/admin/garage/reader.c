@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/admin/garage/reader.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <json.h>
+
+#include "base/digest.h"
+#include "base/strbuf.h"
+#include "base/text/ascii.h"
+
+struct json_object *admin_reader_get(struct json_object *object, const char *key)
+{
+    struct json_object *member = NULL;
+
+    (void)json_object_object_get_ex(object, key, &member);
+    return member;
+}
+
+const char *admin_reader_get_text(struct json_object *object, const char *key)
+{
+    struct json_object *member = admin_reader_get(object, key);
+
+    return json_object_is_type(member, json_type_string) ? json_object_get_string(member) : "";
+}
+
+uint64_t admin_reader_get_number(struct json_object *object, const char *key)
+{
+    const int64_t number = json_object_get_int64(admin_reader_get(object, key));
+
+    return number > 0 ? (uint64_t)number : 0;
+}
+
+size_t admin_reader_count(struct json_object *array)
+{
+    return json_object_is_type(array, json_type_array) ? json_object_array_length(array) : 0;
+}
+
+/* Names reach messages and garage.toml. */
+static bool copy_name(const char *text, char name[ADMIN_LAYOUT_NAME_BYTES])
+{
+    for (const char *c = text; *c != '\0'; c++)
+        if (!ascii_is_alnum_or(*c, "._-:"))
+            return false;
+    return strbuf_format_exact(name, ADMIN_LAYOUT_NAME_BYTES, "%s", text) >= 0;
+}
+
+static bool read_role(const char *id, struct json_object *role, struct admin_layout_role *ret_role)
+{
+    if (!digest_is_valid(id))
+        return false;
+    memcpy(ret_role->id, id, sizeof(ret_role->id));
+    ret_role->capacity_bytes = admin_reader_get_number(role, "capacity");
+    return copy_name(admin_reader_get_text(role, "zone"), ret_role->node);
+}
+
+bool admin_reader_read_record(const char *text, struct admin_layout_record *ret_record)
+{
+    struct json_object *record = text ? json_tokener_parse(text) : NULL;
+    struct json_object *roles = admin_reader_get(record, "roles");
+
+    *ret_record = (struct admin_layout_record){
+        .version = admin_reader_get_number(record, "version"),
+        .is_pending = json_object_get_boolean(admin_reader_get(record, "pending")),
+        .needs_bucket = json_object_get_boolean(admin_reader_get(record, "needs_bucket")),
+        .is_removal = json_object_get_boolean(admin_reader_get(record, "removal")),
+        .role_count = admin_reader_count(roles)};
+    bool is_valid = roles && ret_record->role_count <= ADMIN_LAYOUT_ROLES_MAX &&
+                    copy_name(admin_reader_get_text(record, "claimant"), ret_record->claimant);
+    for (size_t i = 0; is_valid && i < ret_record->role_count; i++) {
+        struct json_object *role = json_object_array_get_idx(roles, i);
+
+        is_valid = read_role(admin_reader_get_text(role, "id"), role, &ret_record->roles[i]);
+    }
+    json_object_put(record);
+    return is_valid;
+}
+
+char *admin_reader_format_record(const struct admin_layout_record *record)
+{
+    char *text = NULL;
+    size_t length;
+    FILE *out = open_memstream(&text, &length);
+
+    if (!out)
+        return NULL;
+    /* copy_name() and the rules for node names admit no character that JSON escapes. */
+    fprintf(out,
+            "{\"version\": %llu, \"pending\": %s, \"needs_bucket\": %s, \"removal\": %s, "
+            "\"claimant\": \"%s\", \"roles\": [",
+            (unsigned long long)record->version, record->is_pending ? "true" : "false",
+            record->needs_bucket ? "true" : "false", record->is_removal ? "true" : "false",
+            record->claimant);
+    for (size_t i = 0; i < record->role_count; i++)
+        fprintf(out, "%s\n  {\"zone\": \"%s\", \"id\": \"%s\", \"capacity\": %llu}",
+                i > 0 ? "," : "", record->roles[i].node, record->roles[i].id,
+                (unsigned long long)record->roles[i].capacity_bytes);
+    fputs("\n]}\n", out);
+    if (fclose(out) == 0)
+        return text;
+    free(text);
+    return NULL;
+}
+
+/* `address` is "HOST:PORT" or "[HOST]:PORT", and a dual-stack socket reports IPv4 as "::ffff:HOST". */
+static bool read_host(const char *address, char host[ADMIN_LAYOUT_NAME_BYTES])
+{
+    const char *port = strrchr(address, ':');
+    const bool has_brackets = address[0] == '[';
+    const char *start = address + has_brackets;
+    char text[ADMIN_LAYOUT_NAME_BYTES] = "";
+
+    if (string_has_prefix(start, "::ffff:") && strchr(start, '.'))
+        start += strlen("::ffff:");
+    if (port && port - has_brackets > start &&
+        strbuf_format_exact(text, sizeof(text), "%.*s", (int)(port - has_brackets - start), start) <
+            0)
+        return false;
+    return copy_name(text, host);
+}
+
+bool admin_reader_read_status(struct json_object *answer, struct admin_layout_status *status)
+{
+    struct json_object *nodes = admin_reader_get(answer, "nodes");
+    const size_t count = admin_reader_count(nodes);
+
+    status->version = admin_reader_get_number(answer, "layoutVersion");
+    status->server_count = 0;
+    for (size_t i = 0; i < count && count <= ADMIN_LAYOUT_SERVERS_MAX; i++) {
+        struct json_object *node = json_object_array_get_idx(nodes, i);
+        struct json_object *disk = admin_reader_get(node, "dataPartition");
+        struct admin_layout_server *server = &status->servers[status->server_count++];
+
+        *server = (struct admin_layout_server){
+            .is_up = json_object_get_boolean(admin_reader_get(node, "isUp")),
+            .is_draining = json_object_get_boolean(admin_reader_get(node, "draining")),
+            .total_bytes = admin_reader_get_number(disk, "total"),
+            .available_bytes = admin_reader_get_number(disk, "available")};
+        if (!read_role(admin_reader_get_text(node, "id"), admin_reader_get(node, "role"),
+                       &server->role) ||
+            !read_host(admin_reader_get_text(node, "addr"), server->host))
+            return false;
+        /* A gateway that the operator has added stores nothing, and is left as it is. */
+        if (server->role.capacity_bytes == 0)
+            server->role.node[0] = '\0';
+    }
+    return status->server_count > 0;
+}
+
+bool admin_reader_read_resync(struct json_object *workers, struct admin_reader_resync *ret_resync)
+{
+    bool has_resync_worker = false;
+
+    *ret_resync = (struct admin_reader_resync){.is_busy = false};
+    for (size_t i = 0; i < admin_reader_count(workers); i++) {
+        struct json_object *worker = json_object_array_get_idx(workers, i);
+        const char *name = admin_reader_get_text(worker, "name");
+        const char *state = admin_reader_get_text(worker, "state");
+
+        if (strcmp(name, "Block repair worker") == 0)
+            ret_resync->is_scanning |= strcmp(state, "done") != 0;
+        if (!string_has_prefix(name, "Block resync worker"))
+            continue;
+        has_resync_worker = true;
+        ret_resync->is_busy |= strcmp(state, "idle") != 0;
+        if (admin_reader_get(worker, "queueLength"))
+            ret_resync->queue_length = admin_reader_get_number(worker, "queueLength");
+    }
+    return has_resync_worker;
+}

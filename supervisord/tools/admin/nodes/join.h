@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * join - copies a cluster's configuration to a new node, through a token or a join file.
+ *
+ * Functions that can fail return 0, or a negative errno with `err` set.
+ */
+#ifndef SUPERVISORD_ADMIN_NODES_JOIN_H
+#define SUPERVISORD_ADMIN_NODES_JOIN_H
+
+#include "supervisord/settings/settings.h"
+#include "supervisord/tools/admin/call.h"
+#include "supervisord/tools/admin/config/snapshot.h"
+
+struct admin_join {
+    struct admin_snapshot files;
+    struct settings *settings; /* Parsed from `files`, without the values from config.yml. */
+    /* The export of a shared configuration (shared.h), or NULL if the cluster has none. */
+    const char *shared;
+    size_t shared_length;
+    bool is_installed;       /* This node has that configuration, or a later generation of it. */
+    bool has_former_cluster; /* This node has the votes and bundles of a different cluster. */
+    struct address token_server; /* The node that sent a ticket; its family is 0 if none did. */
+    struct arena *arena;
+};
+
+/*
+ * Loads the configuration without changing this node. `source` is a join file, or "-" for a token
+ * on standard input.
+ */
+int admin_join_open(const char *source, struct admin_join **ret_join, struct err *err);
+void admin_join_free(struct admin_join *join); /* Accepts NULL. */
+
+/* Prints one line for each change that admin_join_install() would make, and returns their number. */
+size_t admin_join_print_plan(const struct admin_join *join, FILE *out);
+
+/* Writes the files, keeping a copy of each replaced one, and reloads reghad if it is running. */
+int admin_join_install(const struct admin_join *join, struct admin_call *call, struct err *err);
+
+/* Call when the join is complete. The token, if there was one, then no longer works for this node. */
+void admin_join_finish(const struct admin_join *join, FILE *out);
+
+/* Writes a join file with this node's configuration. The user who ran sudo owns it. */
+int admin_join_write_file(const char *path, struct err *err);
+
+#endif

@@ -1,0 +1,371 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/admin/tls/certificate.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "base/net/url.h"
+#include "base/strbuf.h"
+#include "supervisord/tools/admin/config/daemon.h"
+#include "supervisord/tools/admin/tls/client.h"
+#include "supervisord/tools/admin/users/roles.h"
+
+int admin_certificate_load(const struct admin_target *target, struct admin_certificate_files *files,
+                           struct err *err)
+{
+    const struct registry_config_info *info = &target->info;
+
+    if (admin_target_copy_file(target, ADMIN_CA_CERTIFICATE_PATH, &files->ca.certificate, err) <
+            0 ||
+        admin_target_copy_file(target, ADMIN_CA_KEY_PATH, &files->ca.key, err) < 0 ||
+        admin_target_copy_file(target, info->certificate_path, &files->server.certificate, err) <
+            0 ||
+        admin_target_copy_file(target, info->key_path, &files->server.key, err) < 0)
+        return -ENOMEM;
+    const struct admin_file *next_ca =
+        admin_change_get(target->change, ADMIN_CA_NEXT_CERTIFICATE_PATH);
+    files->next_ca = next_ca ? next_ca->data : NULL;
+    files->is_from_own_ca = admin_ca_is_issuer(&files->ca, &files->server);
+    return 0;
+}
+
+void admin_certificate_free(struct admin_certificate_files *files)
+{
+    admin_pem_free_pair(&files->ca);
+    admin_pem_free_pair(&files->server);
+}
+
+/* Returns the VIP `index` of the registry's virtual router, or of all if it follows none; or NULL. */
+static const struct address *get_vip(const struct admin_target *target, size_t index)
+{
+    const char *followed = target->registry->router_name;
+
+    for (size_t i = 0; i < target->settings->router_count; i++) {
+        const struct vrrp_params *router = &target->settings->routers[i].params;
+
+        if (followed[0] != '\0' && strcmp(router->name, followed) != 0)
+            continue;
+        for (size_t k = 0; k < router->address_count; k++)
+            if (!address_is_link_local(&router->addresses[k]) && index-- == 0)
+                return &router->addresses[k];
+    }
+    return NULL;
+}
+
+/* Parses http.host. Returns false unless it names the registry's own port; a proxy has another. */
+static bool parse_own_external_url(const struct registry_config_info *info, struct url *ret_url)
+{
+    if (url_parse(info->external_url, ret_url) != URL_OK)
+        return false;
+    const unsigned default_port = strcmp(ret_url->scheme, "https") == 0 ? 443 : 80;
+    return (ret_url->port != 0 ? ret_url->port : default_port) == info->port;
+}
+
+static int collect_names(const struct admin_target *target,
+                         const struct admin_certificate_options *options,
+                         struct admin_ca_names *names, struct err *err)
+{
+    char text[ADDRESS_TEXT_BYTES];
+    const struct address *vip;
+    struct url url;
+    int r = 0;
+
+    for (size_t i = 0; r == 0 && i < options->dns_name_count; i++)
+        r = admin_ca_add_name(names, options->dns_names[i], err);
+    if (r == 0 && parse_own_external_url(&target->info, &url))
+        r = admin_ca_add_name(names, url.host, err);
+    for (size_t i = 0; r == 0 && (vip = get_vip(target, i)); i++)
+        r = admin_ca_add_name(names, address_format_host(vip, text), err);
+    if (r == 0 && names->count == 0)
+        return err_set(err, EINVAL,
+                       "the registry has no VIP or DNS name to issue a certificate for");
+    return r;
+}
+
+static int configure_tls(struct admin_target *target, const char *certificate_path,
+                         const char *key_path, struct err *err)
+{
+    const struct registry_config_info *info = &target->info;
+    char https_url[sizeof(info->external_url) + 1];
+    struct admin_target_key keys[5] = {{.path = "http.tls.certificate", .value = certificate_path},
+                                       {.path = "http.tls.key", .value = key_path}};
+    size_t count = 2;
+    struct url url;
+
+    /* The registry directs uploads to http.host, so its scheme must change too. */
+    if (string_has_prefix(info->external_url, "http:") && parse_own_external_url(info, &url)) {
+        snprintf(https_url, sizeof(https_url), "https%s", info->external_url + strlen("http"));
+        keys[count++] = (struct admin_target_key){.path = "http.host", .value = https_url};
+    }
+    /* TLS would turn on HTTP/2. A renewal leaves the registry's protocols as they are. */
+    if (!info->uses_tls && !info->has_http2_setting)
+        keys[count] = (struct admin_target_key){
+            .path = "http.http2.disabled", .value = "true", .is_yaml = true};
+    const int r = admin_target_set_keys(target, keys, err);
+    if (r >= 0 && (strcmp(info->certificate_path, certificate_path) != 0 ||
+                   strcmp(info->key_path, key_path) != 0))
+        return err_set(err, EPERM,
+                       "the registry's environment overrides http.tls in config.yml: move the "
+                       "REGISTRY_HTTP_TLS variables into that file");
+    return r;
+}
+
+static int store_server(struct admin_target *target, const struct admin_pem_pair *server,
+                        struct err *err)
+{
+    char certificate_path[PATH_MAX], key_path[PATH_MAX];
+    const int certificate =
+        admin_target_put_file(target, admin_target_format_path(target, "tls.crt", certificate_path),
+                              server->certificate, ADMIN_ACCESS_REGISTRY, err);
+
+    if (certificate < 0)
+        return certificate;
+    const int key =
+        admin_target_put_file(target, admin_target_format_path(target, "tls.key", key_path),
+                              server->key, ADMIN_ACCESS_REGISTRY, err);
+    if (key < 0)
+        return key;
+    const int config = configure_tls(target, certificate_path, key_path, err);
+    const int realm = config < 0 ? config : admin_roles_update_realm(target, err);
+    return realm < 0 ? realm : certificate || key || config || realm;
+}
+
+static int store_ca(const struct admin_target *target, const struct admin_pem_pair *ca,
+                    struct err *err)
+{
+    const bool had_ca = admin_change_get(target->change, ADMIN_CA_CERTIFICATE_PATH) != NULL;
+    int r = admin_target_put_file(target, ADMIN_CA_KEY_PATH, ca->key, ADMIN_ACCESS_ROOT, err);
+
+    if (r >= 0)
+        r = admin_target_put_file(target, ADMIN_CA_CERTIFICATE_PATH, ca->certificate,
+                                  ADMIN_ACCESS_PUBLIC, err);
+    if (r > 0 && had_ca)
+        fputs("Warning: the CA gets a new certificate. Install the output of `reghactl certificate "
+              "ca` on all\nclients before the date that `reghactl certificate show` prints.\n",
+              target->change->call->out);
+    return r;
+}
+
+static int check_clock(const struct admin_target *target, const struct admin_pem_pair *ca,
+                       struct err *err)
+{
+    const time_t now = time(NULL);
+
+    if (!admin_ca_is_from_the_future(ca, now) &&
+        !admin_daemon_is_true(target->settings, "bundle admin outvoted %lld", (long long)now))
+        return 0;
+    return err_set(
+        err, EPERM,
+        "no certificate was issued, because this node's clock disagrees with the other "
+        "nodes or with the CA's date: set the clock, or run reghactl certificate renew --force");
+}
+
+static int issue_from_own_ca(struct admin_target *target, struct admin_certificate_files *files,
+                             const struct admin_certificate_options *options, struct err *err)
+{
+    struct admin_ca_names names = {.count = 0};
+    const struct admin_ca_request request = {&names, time(NULL), !options->renews_early};
+    const struct admin_call *call = target->change->call;
+    struct err clock_err;
+    /* First, because a renewal changes the CA's dates. */
+    const int clock_result =
+        call->is_forced && !options->is_automatic ? 0 : check_clock(target, &files->ca, &clock_err);
+    int r = collect_names(target, options, &names, err);
+
+    if (r == 0)
+        r = admin_ca_renew(&files->ca, &files->server, &request, err);
+    if (r <= 0)
+        return r;
+    if (clock_result < 0 && options->is_automatic)
+        fprintf(call->out, "Warning: %s\n", clock_err.text);
+    if (clock_result < 0)
+        return options->is_automatic ? 0 : err_set(err, EPERM, "%s", clock_err.text);
+    r = store_ca(target, &files->ca, err);
+    if (r >= 0)
+        r = store_server(target, &files->server, err);
+    return r < 0 ? r : 1;
+}
+
+int admin_certificate_set(struct admin_target *target,
+                          const struct admin_certificate_options *options, struct err *err)
+{
+    CLEANUP(admin_certificate_free)
+    struct admin_certificate_files files = {.is_from_own_ca = false};
+    int r;
+
+    if (target->info.uses_letsencrypt)
+        return err_set(err, EPERM,
+                       "the registry obtains its own certificate: remove http.tls.letsencrypt from "
+                       "config.yml first");
+    if (options->certificate_path) {
+        r = admin_pem_read_pair(options->certificate_path, options->key_path, &files.server, err);
+        return r < 0 ? r : store_server(target, &files.server, err);
+    }
+    r = admin_certificate_load(target, &files, err);
+    if (r < 0)
+        return r;
+    if (!target->info.uses_tls || files.is_from_own_ca || options->replaces_user_certificate)
+        return issue_from_own_ca(target, &files, options, err);
+    if (options->dns_name_count == 0 && !options->renews_early)
+        return 0;
+    return err_set(err, EPERM,
+                   "regha's CA did not issue %s; replace it with `reghactl certificate install "
+                   "CERT KEY` or `reghactl certificate install --own-ca`",
+                   target->info.certificate_path);
+}
+
+int admin_certificate_enable(struct admin_change *change,
+                             const struct admin_certificate_options *options, struct err *err)
+{
+    CLEANUP(admin_target_close) struct admin_target target = {.change = NULL};
+    const int r = admin_target_open(change, NULL, &target, err);
+
+    return r < 0 ? r : admin_certificate_set(&target, options, err);
+}
+
+/* The addresses do not show this, because load balancing puts the VIP on every node. */
+static bool is_active(const struct admin_target *target)
+{
+    struct err ignored_err;
+
+    return target->registry->router_name[0] == '\0' ||
+           admin_daemon_command(target->settings, NULL, &ignored_err, "wait 10ms active %s",
+                                target->registry->router_name) == 0;
+}
+
+static int renew_if_due(struct admin_change *change, const char *name, bool only_if_active,
+                        struct err *err)
+{
+    CLEANUP(admin_target_close) struct admin_target target = {.change = NULL};
+    const struct admin_certificate_options options = {.is_automatic = true};
+    const int r = admin_target_open(change, name, &target, err);
+
+    if (r < 0 || !target.info.uses_tls || target.info.uses_letsencrypt)
+        return r;
+    return only_if_active && !is_active(&target) ? 0
+                                                 : admin_certificate_set(&target, &options, err);
+}
+
+int admin_certificate_renew_due(struct admin_change *change, bool only_if_active, struct err *err)
+{
+    bool is_changed = false;
+
+    if (!change->settings || !admin_change_get(change, ADMIN_CA_CERTIFICATE_PATH))
+        return 0;
+    for (size_t i = 0; i < change->settings->registry_count; i++) {
+        const int r =
+            renew_if_due(change, change->settings->registries[i].params.name, only_if_active, err);
+
+        /* The change may have removed the registry. */
+        if (r < 0 && r != -ENOENT)
+            return r;
+        is_changed |= r > 0;
+    }
+    return is_changed;
+}
+
+int admin_certificate_add_next_ca(struct admin_change *change, struct err *err)
+{
+    CLEANUP(admin_pem_free_pair) struct admin_pem_pair ca = {NULL, NULL};
+
+    if (!admin_change_get(change, ADMIN_CA_CERTIFICATE_PATH))
+        return err_set(err, EPERM, "this cluster has no CA of its own to replace");
+    if (admin_change_get(change, ADMIN_CA_NEXT_CERTIFICATE_PATH) && !change->call->is_forced)
+        return err_set(err, EPERM,
+                       "a replacement is in progress: add --finish to complete it, or --force to "
+                       "start again with another CA (necessary if a node was removed meanwhile)");
+    int r = admin_ca_create(&ca, time(NULL), err);
+    if (r == 0)
+        r = admin_change_put(change, ADMIN_CA_NEXT_KEY_PATH, ca.key, ADMIN_ACCESS_ROOT, err);
+    return r < 0 ? r
+                 : admin_change_put(change, ADMIN_CA_NEXT_CERTIFICATE_PATH, ca.certificate,
+                                    ADMIN_ACCESS_PUBLIC, err);
+}
+
+static int reissue(struct admin_target *target, const void *old_ca, struct err *err)
+{
+    CLEANUP(admin_certificate_free)
+    struct admin_certificate_files files = {.is_from_own_ca = false};
+    const int r = admin_certificate_load(target, &files, err);
+
+    if (r < 0 || !admin_ca_is_issuer(old_ca, &files.server))
+        return r;
+    return issue_from_own_ca(target, &files,
+                             &(struct admin_certificate_options){.renews_early = true}, err);
+}
+
+int admin_certificate_use_next_ca(struct admin_change *change, struct err *err)
+{
+    const struct admin_file *old = admin_change_get(change, ADMIN_CA_CERTIFICATE_PATH);
+    const struct admin_file *certificate = admin_change_get(change, ADMIN_CA_NEXT_CERTIFICATE_PATH);
+    const struct admin_file *key = admin_change_get(change, ADMIN_CA_NEXT_KEY_PATH);
+
+    if (!old || !certificate || !key || !change->settings)
+        return err_set(err, EPERM,
+                       "no replacement is in progress: run the command without --finish first");
+    CLEANUP(admin_pem_free_pair) struct admin_pem_pair old_ca = {strdup(old->data), NULL};
+    int r = old_ca.certificate
+                ? admin_change_put(change, ADMIN_CA_KEY_PATH, key->data, ADMIN_ACCESS_ROOT, err)
+                : err_set(err, ENOMEM, "out of memory");
+    if (r == 0)
+        r = admin_change_put(change, ADMIN_CA_CERTIFICATE_PATH, certificate->data,
+                             ADMIN_ACCESS_PUBLIC, err);
+    admin_change_remove(change, ADMIN_CA_NEXT_CERTIFICATE_PATH);
+    admin_change_remove(change, ADMIN_CA_NEXT_KEY_PATH);
+    if (r == 0)
+        r = admin_target_for_each(change, reissue, &old_ca, err);
+    return r < 0 ? r : 0;
+}
+
+/* Finds the certificate's first DNS name that a remote client can use. */
+static bool find_dns_name(const struct admin_pem_pair *server, char ret_name[ADMIN_CA_NAME_BYTES])
+{
+    CLEANUP(admin_pem_free_objects)
+    struct admin_pem_objects objects = admin_pem_decode_leniently(server->certificate, NULL);
+    struct admin_ca_names names = {.count = 0};
+
+    if (objects.certificate_count > 0)
+        admin_ca_add_certificate_names(&names, objects.certificates[0], false);
+    for (size_t i = 0; i < names.count; i++) {
+        if (names.names[i][0] != '*' && !registry_endpoint_is_loopback(names.names[i])) {
+            memcpy(ret_name, names.names[i], ADMIN_CA_NAME_BYTES);
+            return true;
+        }
+    }
+    return false;
+}
+
+int admin_certificate_print_instructions(const struct admin_target *target, const char *user,
+                                         FILE *out, struct err *err)
+{
+    CLEANUP(admin_certificate_free)
+    struct admin_certificate_files files = {.is_from_own_ca = false};
+    const struct address *vip = get_vip(target, 0);
+    char host[ADMIN_CA_NAME_BYTES] = "HOST";
+    const int r = admin_certificate_load(target, &files, err);
+
+    if (r < 0)
+        return r;
+    if (!find_dns_name(&files.server, host) && vip)
+        address_format_host(vip, host);
+    const struct admin_client_registry registry = {
+        .host = host,
+        .port = target->info.port,
+        .uses_tls = target->info.uses_tls,
+        .ca_certificate = files.is_from_own_ca ? files.ca.certificate : NULL,
+        .next_ca_certificate = files.next_ca,
+        .requires_login = target->info.auth_backend[0] != '\0',
+        .user = user};
+    admin_client_print_instructions(&registry, out);
+    return 0;
+}
+
+int admin_certificate_print_client_instructions(struct admin_change *change, const char *user,
+                                                FILE *out, struct err *err)
+{
+    CLEANUP(admin_target_close) struct admin_target target = {.change = NULL};
+    const int r = admin_target_open(change, NULL, &target, err);
+
+    return r < 0 ? r : admin_certificate_print_instructions(&target, user, out, err);
+}

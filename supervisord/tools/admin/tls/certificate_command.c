@@ -1,0 +1,250 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/admin/tls/certificate_command.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <json.h>
+#include <sodium.h>
+
+#include "base/cleanup.h"
+#include "base/net/certificate.h"
+#include "supervisord/tools/admin/tls/certificate.h"
+#include "supervisord/tools/admin/tls/client.h"
+
+#define NO_TLS_MESSAGE "the registry serves plain HTTP; `reghactl setup --tls` turns TLS on"
+
+/* Prints one line, or with -j adds the member `key`. */
+static void show_value(const struct admin_call *call, const char *key, const char *label,
+                       const char *value)
+{
+    if (call->json)
+        json_object_object_add(call->json, key, json_object_new_string(value));
+    else
+        fprintf(call->out, "%-20s %s\n", label, value);
+}
+
+static void show_expiry(const struct admin_call *call, const char *key, const char *label,
+                        const X509 *certificate)
+{
+    char text[CERTIFICATE_TIME_BYTES];
+
+    show_value(call, key, label,
+               certificate_format_time(admin_pem_get_time(X509_get0_notAfter(certificate)), text));
+}
+
+static void show_fingerprint(const struct admin_call *call, const char *key, const char *label,
+                             const X509 *certificate)
+{
+    unsigned char digest[EVP_MAX_MD_SIZE];
+    char text[2 * sizeof(digest) + 1];
+    unsigned length;
+
+    if (X509_digest(certificate, EVP_sha256(), digest, &length))
+        show_value(call, key, label, sodium_bin2hex(text, sizeof(text), digest, length));
+}
+
+static void show_names(const struct admin_call *call, const X509 *certificate)
+{
+    struct json_object *array = call->json ? json_object_new_array() : NULL;
+    struct admin_ca_names names = {.count = 0};
+
+    admin_ca_add_certificate_names(&names, certificate, true);
+    for (size_t i = 0; i < names.count; i++) {
+        if (array)
+            json_object_array_add(array, json_object_new_string(names.names[i]));
+        else
+            fprintf(call->out, "%-20s %s\n", i == 0 ? "Names" : "", names.names[i]);
+    }
+    if (array)
+        json_object_object_add(call->json, "names", array);
+}
+
+static void show_own_ca(const struct admin_call *call, const struct admin_certificate_files *files,
+                        const X509 *server)
+{
+    CLEANUP(admin_pem_free_objects)
+    struct admin_pem_objects ca = admin_pem_decode_leniently(files->ca.certificate, NULL);
+    char text[CERTIFICATE_TIME_BYTES];
+
+    show_value(call, "renews", "Automatic renewal",
+               certificate_format_time(admin_ca_get_renewal_time(server), text));
+    show_expiry(call, "ca_expires", "CA expires", ca.certificates[0]);
+    if (ca.certificate_count > 1)
+        show_expiry(call, "previous_ca_expires", "Previous CA expires", ca.certificates[1]);
+    show_fingerprint(call, "ca_sha256", "CA SHA-256", ca.certificates[0]);
+    admin_pem_free_objects(&ca);
+    ca = admin_pem_decode_leniently(files->next_ca, NULL);
+    if (ca.certificate_count > 0)
+        show_fingerprint(call, "next_ca_sha256", "Next CA SHA-256", ca.certificates[0]);
+}
+
+static int show(struct admin_target *target, const void *unused, struct err *err)
+{
+    CLEANUP(admin_certificate_free)
+    struct admin_certificate_files files = {.is_from_own_ca = false};
+    CLEANUP(admin_pem_free_objects) struct admin_pem_objects server = {.key = NULL};
+    const struct admin_call *call = target->change->call;
+    char issuer[256] = "";
+
+    (void)unused;
+    if (admin_certificate_load(target, &files, err) < 0)
+        return -ENOMEM;
+    if (call->json) {
+        json_object_object_add(call->json, "tls", json_object_new_boolean(target->info.uses_tls));
+        json_object_object_add(call->json, "own_ca", json_object_new_boolean(files.is_from_own_ca));
+    }
+    if (!target->info.uses_tls || target->info.uses_letsencrypt) {
+        fprintf(call->out, "No certificate: %s.\n",
+                target->info.uses_tls ? "the registry obtains its certificate from Let's Encrypt"
+                                      : NO_TLS_MESSAGE);
+        return 0;
+    }
+    server = admin_pem_decode_leniently(files.server.certificate, NULL);
+    if (server.certificate_count == 0)
+        return err_set(err, EINVAL,
+                       "%s is damaged, missing, or not part of the cluster's "
+                       "configuration",
+                       target->info.certificate_path);
+    const X509 *certificate = server.certificates[0];
+    show_value(call, "path", "File", target->info.certificate_path);
+    show_names(call, certificate);
+    X509_NAME_oneline(X509_get_issuer_name(certificate), issuer, sizeof(issuer));
+    show_value(call, "issuer", "Issuer", issuer + (issuer[0] == '/'));
+    show_fingerprint(call, "sha256", "SHA-256", certificate);
+    show_expiry(call, "expires", "Expires", certificate);
+    if (files.is_from_own_ca)
+        show_own_ca(call, &files, certificate);
+    return 0;
+}
+
+static int add_ca_to_json(const struct admin_target *target,
+                          const struct admin_certificate_files *files, struct err *err)
+{
+    struct json_object *json = target->change->call->json;
+    char *text = NULL;
+    size_t length = 0;
+    FILE *out = open_memstream(&text, &length);
+
+    if (!out)
+        return err_set(err, ENOMEM, "out of memory");
+    admin_client_print_ca(files->ca.certificate, files->next_ca, out);
+    fputc('\0', out); /* Separates the two strings. */
+    int r = admin_certificate_print_instructions(target, NULL, out, err);
+    if (fclose(out) != 0)
+        r = err_set(err, ENOMEM, "out of memory");
+    if (r == 0) {
+        json_object_object_add(json, "certificate", json_object_new_string(text));
+        json_object_object_add(json, "instructions",
+                               json_object_new_string(text + strlen(text) + 1));
+    }
+    free(text);
+    return r;
+}
+
+/* A terminal gets the commands for clients, which include the certificate; a file gets only PEM. */
+static int print_ca(struct admin_target *target, const void *unused, struct err *err)
+{
+    const struct admin_call *call = target->change->call;
+    CLEANUP(admin_certificate_free)
+    struct admin_certificate_files files = {.is_from_own_ca = false};
+
+    (void)unused;
+    if (admin_certificate_load(target, &files, err) < 0)
+        return -ENOMEM;
+    if (!target->info.uses_tls)
+        return err_set(err, EPERM, NO_TLS_MESSAGE);
+    if (!files.is_from_own_ca)
+        return err_set(err, EPERM,
+                       "regha's CA did not issue the registry's certificate; "
+                       "`reghactl certificate show` names the issuer");
+    if (call->json)
+        return add_ca_to_json(target, &files, err);
+    if (isatty(STDOUT_FILENO))
+        return admin_certificate_print_instructions(target, NULL, call->out, err);
+    admin_client_print_ca(files.ca.certificate, files.next_ca, call->out);
+    return 0;
+}
+
+static int set_and_commit(struct admin_target *target, const void *argument, struct err *err)
+{
+    const struct admin_certificate_options *options = argument;
+
+    if (options->renews_early && !target->info.uses_tls)
+        return err_set(err, EPERM, NO_TLS_MESSAGE);
+    int r = admin_certificate_set(target, options, err);
+    if (r >= 0)
+        r = admin_change_commit(target->change, err);
+    return r < 0 ? r : show(target, NULL, err);
+}
+
+/* Prints nothing unless it renews, because a timer runs it on every node. */
+static int renew_due(struct admin_call *call, bool only_if_active, struct err *err)
+{
+    struct admin_change *change;
+    int r = admin_change_begin(call, &change, err);
+
+    if (r < 0)
+        return r;
+    change->needs_current_files = true;
+    r = admin_certificate_renew_due(change, only_if_active, err);
+    if (r > 0)
+        r = admin_change_commit(change, err);
+    admin_change_free(change);
+    return r;
+}
+
+static int replace_ca(struct admin_call *call, bool finishes, struct err *err)
+{
+    struct admin_change *change;
+    int r = admin_change_begin(call, &change, err);
+
+    if (r < 0)
+        return r;
+    change->needs_current_files = true;
+    r = finishes ? admin_certificate_use_next_ca(change, err)
+                 : admin_certificate_add_next_ca(change, err);
+    if (r == 0)
+        r = admin_change_commit(change, err);
+    admin_change_free(change);
+    if (r == 0 && !call->is_dry_run)
+        fprintf(call->out, "Now install the output of `reghactl certificate ca` on all clients%s\n",
+                finishes ? " again,\nso that they stop trusting the old CA."
+                         : ".\nThen run `reghactl certificate replace-ca --finish`.");
+    return r;
+}
+
+int admin_certificate_command_run(struct admin_call *call, int argc, char **argv, struct err *err)
+{
+    const char *registry = admin_target_take_option(&argc, argv);
+    const bool if_due = admin_target_take_flag(&argc, argv, "--if-due");
+    const bool if_active = if_due && admin_target_take_flag(&argc, argv, "--if-active");
+    const char *verb = argc > 0 ? argv[0] : "";
+    const bool is_install = strcmp(verb, "install") == 0;
+    struct admin_certificate_options options = {.renews_early =
+                                                    argc == 1 && strcmp(verb, "renew") == 0};
+
+    if (if_due)
+        return options.renews_early && !registry ? renew_due(call, if_active, err)
+                                                 : ADMIN_CALL_USAGE_ERROR;
+    if (strcmp(verb, "replace-ca") == 0) {
+        const bool finishes = admin_target_take_flag(&argc, argv, "--finish");
+
+        return argc == 1 && !registry ? replace_ca(call, finishes, err) : ADMIN_CALL_USAGE_ERROR;
+    }
+    if (argc == 1 && strcmp(verb, "show") == 0)
+        return admin_target_run(call, registry, show, NULL, err);
+    if (argc == 1 && strcmp(verb, "ca") == 0)
+        return admin_target_run(call, registry, print_ca, NULL, err);
+    if (is_install && argc == 2 && strcmp(argv[1], "--own-ca") == 0) {
+        options.replaces_user_certificate = true;
+    } else if (is_install && argc == 3 && argv[1][0] != '-' && argv[2][0] != '-') {
+        options.certificate_path = argv[1];
+        options.key_path = argv[2];
+    } else if (!options.renews_early) {
+        return ADMIN_CALL_USAGE_ERROR;
+    }
+    return admin_target_run(call, registry, set_and_commit, &options, err);
+}

@@ -1,0 +1,10 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* certificate_command - `reghactl certificate show|ca|renew|install|replace-ca`. */
+#ifndef SUPERVISORD_ADMIN_TLS_CERTIFICATE_COMMAND_H
+#define SUPERVISORD_ADMIN_TLS_CERTIFICATE_COMMAND_H
+
+#include "supervisord/tools/admin/call.h"
+
+admin_call_handler admin_certificate_command_run;
+
+#endif

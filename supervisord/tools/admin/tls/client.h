@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* client - the shell commands that make docker, podman and containerd use the registry. */
+#ifndef SUPERVISORD_ADMIN_TLS_CLIENT_H
+#define SUPERVISORD_ADMIN_TLS_CLIENT_H
+
+#include <stdbool.h>
+#include <stdio.h>
+
+struct admin_client_registry {
+    const char *host; /* DNS name or IP address, without brackets. */
+    unsigned port;
+    bool uses_tls;
+    /* Content of the CA's file if the cluster's own CA issued the certificate, or NULL. */
+    const char *ca_certificate;
+    const char *next_ca_certificate; /* NULL unless the CA is being replaced. */
+    bool requires_login;
+    const char *user; /* The user to show in the login commands, or NULL. */
+};
+
+/* Prints the current certificate of the CA's file as PEM, and the next CA's unless that is NULL. */
+void admin_client_print_ca(const char *ca_certificate, const char *next_certificate, FILE *out);
+
+/*
+ * Prints what to paste into a shell on each client: the trust in the CA or the permission for plain
+ * HTTP, and the login. Lines that are not commands are shell comments.
+ */
+void admin_client_print_instructions(const struct admin_client_registry *registry, FILE *out);
+
+#endif

@@ -1,0 +1,389 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/admin/users/user.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <json.h>
+
+#include "base/cleanup.h"
+#include "base/net/url.h"
+#include "base/strbuf.h"
+#include "supervisord/tools/admin/keys/signing_key.h"
+#include "supervisord/tools/admin/users/login.h"
+#include "supervisord/tools/admin/users/roles.h"
+
+#define TOKEN_LEEWAY_S 60 /* The registry accepts a token this long after its expiry. */
+
+struct user_arguments {
+    const char *name;
+    struct admin_htpasswd_password password; /* From standard input, or "". */
+    bool has_rights;
+    struct htpasswd_rights rights;
+    char patterns[4096];
+    struct admin_roles_realm realm;
+};
+
+static bool is_probe_user(const struct admin_login *login, const char *name, size_t length)
+{
+    const char *credential = login->credential ? login->credential : "";
+
+    return strcspn(credential, ":") == length && strncmp(credential, name, length) == 0;
+}
+
+static int refuse_probe_user(const struct admin_login *login, const char *name, struct err *err)
+{
+    if (!is_probe_user(login, name, strlen(name)))
+        return 0;
+    return err_set(err, EPERM, "regha's probes log in as %s; see %s", name, login->credential_path);
+}
+
+/*
+ * Adds the user with `user->password`, which is generated if it is "". An existing user keeps its
+ * password in that case, unless `should_reset`.
+ */
+static int add_user(struct admin_target *target, struct user_arguments *user, bool should_reset,
+                    struct err *err)
+{
+    CLEANUP(admin_login_free) struct admin_login login = {.target = target};
+    struct admin_htpasswd_password *password = &user->password;
+    int r = admin_htpasswd_validate_name(user->name, err);
+
+    if (r == 0)
+        r = admin_login_load(&login, err);
+    if (r < 0)
+        return r;
+    if (user->has_rights && !target->info.has_roles && !htpasswd_is_unlimited(&user->rights))
+        return err_set(err, EPERM,
+                       "this registry has no roles, so every user is an admin; "
+                       "`reghactl user enable-roles` turns them on");
+    if (password->text[0] == '\0' &&
+        (should_reset || !admin_htpasswd_has_user(login.htpasswd, user->name)))
+        admin_htpasswd_generate_password(password);
+    if (password->text[0] != '\0' || !user->has_rights)
+        r = refuse_probe_user(&login, user->name, err);
+    if (r == 0 && password->text[0] != '\0')
+        r = admin_htpasswd_set_user(&login.htpasswd, user->name, password, err);
+    if (r >= 0 && user->has_rights)
+        r = admin_htpasswd_set_rights(&login.htpasswd, user->name, &user->rights, err);
+    return r < 0 ? r : admin_login_store(&login, err);
+}
+
+int admin_user_enable_login(struct admin_change *change, const char *name,
+                            struct admin_htpasswd_password *ret_password, struct err *err)
+{
+    CLEANUP(admin_target_close) struct admin_target target = {.change = NULL};
+    struct user_arguments user = {.name = name};
+    int r = admin_target_open(change, NULL, &target, err);
+
+    if (r == 0)
+        r = add_user(&target, &user, false, err);
+    *ret_password = user.password;
+    return r;
+}
+
+static int read_password(struct admin_htpasswd_password *ret_password, struct err *err)
+{
+    char bytes[2 * HTPASSWD_PASSWORD_BYTES];
+
+    if (isatty(STDIN_FILENO))
+        return err_set(err, EINVAL,
+                       "--password-stdin reads a pipe or a file, because a terminal would show the "
+                       "password");
+    const size_t length = fread(bytes, 1, sizeof(bytes), stdin);
+    const int r = ferror(stdin) ? err_set_from_errno(err, "cannot read the password")
+                                : admin_htpasswd_parse_password(bytes, length, ret_password, err);
+    explicit_bzero(bytes, sizeof(bytes));
+    return r;
+}
+
+static void print_password(const struct admin_call *call, const char *name, const char *password)
+{
+    if (call->json)
+        json_object_object_add(call->json, "password", json_object_new_string(password));
+    else
+        fprintf(call->out, "Password of %s (shown only once): %s\n", name, password);
+}
+
+static bool find_user(const struct admin_target *target, const char *name,
+                      struct htpasswd_entry *ret_entry)
+{
+    const struct admin_file *file =
+        target->info.has_roles ? admin_change_get(target->change, target->info.htpasswd_path)
+                               : NULL;
+
+    return file && htpasswd_find(file->data, name, ret_entry);
+}
+
+static void print_rights(const struct htpasswd_rights *rights, FILE *out)
+{
+    fprintf(out, "%s%s%.*s", htpasswd_get_role_name(rights->role),
+            rights->patterns_length > 0 ? " on " : "", (int)rights->patterns_length,
+            rights->patterns);
+}
+
+static void print_remaining_access(const struct admin_target *target, const char *name)
+{
+    const struct admin_call *call = target->change->call;
+    const int seconds = target->info.has_roles
+                            ? (int)(target->registry->token_lifetime_ns / NS_PER_S) + TOKEN_LEEWAY_S
+                            : 0;
+
+    if (call->json)
+        json_object_object_add(call->json, "remaining_access_seconds",
+                               json_object_new_int(seconds));
+    if (seconds > 0)
+        fprintf(call->out, "Tokens that %s already has stay valid for up to %d s.", name, seconds);
+    else
+        fprintf(call->out, "New requests of %s are refused from now on.", name);
+    fputs(" Transfers in progress finish.\n", call->out);
+}
+
+static int run_add(struct admin_target *target, const void *argument, struct err *err)
+{
+    struct user_arguments user = *(const struct user_arguments *)argument;
+    const struct admin_call *call = target->change->call;
+    const bool was_open = target->info.auth_backend[0] == '\0';
+    struct htpasswd_entry entry;
+    const bool had_tokens = find_user(target, user.name, &entry);
+    int r = add_user(target, &user, call->is_forced, err);
+
+    if (r < 0)
+        return r;
+    r = admin_change_commit(target->change, err);
+    /* After a timeout the change may still take effect, and the password cannot be shown later. */
+    if (user.password.is_generated && !call->is_dry_run && (r == 0 || r == -ETIMEDOUT))
+        print_password(call, user.name, user.password.text);
+    if (r < 0)
+        return r;
+    if (user.password.text[0] == '\0' && !user.has_rights)
+        fprintf(call->out,
+                "The user %s exists. To change its password, add --force or --password-stdin.\n",
+                user.name);
+    if (user.password.text[0] != '\0' && admin_htpasswd_is_weak(user.name, &user.password))
+        fprintf(
+            call->out,
+            "Warning: this password is easy to guess. `reghactl user add %s --force` generates one.\n",
+            user.name);
+    if (!call->is_dry_run && find_user(target, user.name, &entry)) {
+        fprintf(call->out, "Role of %s: ", user.name);
+        print_rights(&entry.rights, call->out);
+        fputc('\n', call->out);
+    }
+    if (had_tokens && call->is_changed && !call->is_dry_run)
+        print_remaining_access(target, user.name);
+    if (was_open && !call->is_dry_run)
+        fputs("The registry now requires a login.\n", call->out);
+    if (!target->info.uses_tls && call->is_changed)
+        fputs("Warning: without TLS, passwords cross the network unencrypted. Run `reghactl setup "
+              "--tls`.\n",
+              call->out);
+    return 0;
+}
+
+static size_t count_users(const struct admin_login *login)
+{
+    struct htpasswd_entry entry;
+    size_t count = 0;
+
+    for (const char *cursor = login->htpasswd; htpasswd_next(&cursor, &entry);)
+        count += !is_probe_user(login, entry.name, entry.name_length);
+    return count;
+}
+
+static int run_remove(struct admin_target *target, const void *argument, struct err *err)
+{
+    CLEANUP(admin_login_free) struct admin_login login = {.target = target};
+    const char *name = ((const struct user_arguments *)argument)->name;
+    FILE *out = target->change->call->out;
+    int r = admin_login_load(&login, err);
+
+    if (r == 0)
+        r = refuse_probe_user(&login, name, err);
+    if (r < 0)
+        return r;
+    if (!admin_login_is_on(&login))
+        return err_set(err, EPERM,
+                       "the registry requires no login, so anyone can use it; "
+                       "`reghactl user add NAME` turns the login on");
+    r = admin_htpasswd_remove_user(&login.htpasswd, name, err);
+    if (r == 0)
+        fprintf(out, "There is no user %s.\n", name);
+    if (r <= 0)
+        return r;
+    r = admin_login_store(&login, err);
+    if (r >= 0)
+        r = admin_change_commit(target->change, err);
+    if (r == 0 && !target->change->call->is_dry_run)
+        print_remaining_access(target, name);
+    if (r == 0 && count_users(&login) == 0)
+        fputs("No user is left. The registry refuses all clients until `reghactl user add NAME`.\n",
+              out);
+    return r;
+}
+
+static struct json_object *list_patterns(const struct htpasswd_rights *rights)
+{
+    struct json_object *list = json_object_new_array();
+
+    for (size_t start = 0, length; start < rights->patterns_length; start += length + 1) {
+        length = strcspn(rights->patterns + start, ",:");
+        json_object_array_add(list,
+                              json_object_new_string_len(rights->patterns + start, (int)length));
+    }
+    return list;
+}
+
+static void print_user(const struct admin_login *login, struct htpasswd_entry *entry,
+                       struct json_object *users)
+{
+    const bool has_roles = login->target->info.has_roles;
+    const bool is_probe = is_probe_user(login, entry->name, entry->name_length);
+    const bool is_bcrypt = htpasswd_is_bcrypt(entry);
+    FILE *out = login->target->change->call->out;
+
+    if (has_roles && htpasswd_has_name(entry, HTPASSWD_PROBE_USER))
+        entry->rights = (struct htpasswd_rights){HTPASSWD_ROLE_PULL, "", 0};
+    if (!users) {
+        fprintf(out, "%.*s%s", (int)entry->name_length, entry->name, has_roles ? "  " : "");
+        if (has_roles)
+            print_rights(&entry->rights, out);
+        fprintf(out, "%s%s%s\n", is_probe ? "  (regha's probes)" : "",
+                is_bcrypt ? "" : "  (cannot log in: the hash is not bcrypt)",
+                has_roles || htpasswd_is_unlimited(&entry->rights)
+                    ? ""
+                    : "  (cannot log in while roles are off)");
+        return;
+    }
+    struct json_object *user = json_object_new_object();
+    json_object_object_add(user, "name",
+                           json_object_new_string_len(entry->name, (int)entry->name_length));
+    json_object_object_add(user, "probe", json_object_new_boolean(is_probe));
+    json_object_object_add(user, "bcrypt", json_object_new_boolean(is_bcrypt));
+    json_object_object_add(user, "role",
+                           json_object_new_string(htpasswd_get_role_name(entry->rights.role)));
+    json_object_object_add(user, "repositories", list_patterns(&entry->rights));
+    json_object_array_add(users, user);
+}
+
+static int run_list(struct admin_target *target, const void *unused, struct err *err)
+{
+    CLEANUP(admin_login_free) struct admin_login login = {.target = target};
+    const struct admin_call *call = target->change->call;
+    const int r = admin_login_load(&login, err);
+    struct htpasswd_entry entry;
+
+    (void)unused;
+    if (r < 0)
+        return r;
+    struct json_object *users = call->json ? json_object_new_array() : NULL;
+    if (call->json) {
+        json_object_object_add(call->json, "login",
+                               json_object_new_boolean(admin_login_is_on(&login)));
+        json_object_object_add(call->json, "roles",
+                               json_object_new_boolean(target->info.has_roles));
+        json_object_object_add(call->json, "users", users);
+    }
+    if (!admin_login_is_on(&login)) {
+        fputs("The registry requires no login. `reghactl user add NAME` turns it on.\n", stderr);
+        return 0;
+    }
+    for (const char *cursor = login.htpasswd; htpasswd_next(&cursor, &entry);)
+        print_user(&login, &entry, users);
+    return 0;
+}
+
+static int run_enable_roles(struct admin_target *target, const void *argument, struct err *err)
+{
+    const struct admin_call *call = target->change->call;
+    const struct registry_config_info *info = &target->info;
+    const bool replaces_login = !info->has_roles && info->auth_backend[0] != '\0';
+    const int r = admin_roles_set(target, &((const struct user_arguments *)argument)->realm, err);
+
+    if (r < 0)
+        return r;
+    fprintf(call->out, "Clients must reach TCP port %u, because they log in at %s\n",
+            info->issuer_port, info->token_realm);
+    if (replaces_login)
+        fputs("Note: " ADMIN_ROLES_INTERRUPTION_TEXT "\n", call->out);
+    if (call->json)
+        json_object_object_add(call->json, "realm", json_object_new_string(info->token_realm));
+    return admin_change_commit(target->change, err);
+}
+
+static int run_rotate_key(struct admin_call *call, struct err *err)
+{
+    const int r = admin_signing_key_rotate(call, err);
+
+    if (r == 0 && !call->is_changed)
+        return err_set(err, EPERM, "no registry has roles, so there is no signing key");
+    return r;
+}
+
+static int take_rights(int *argc, char **argv, struct user_arguments *user, struct err *err)
+{
+    const char *role = admin_target_take_value(argc, argv, "--role"), *pattern;
+    struct strbuf patterns = strbuf_from_buffer(user->patterns, sizeof(user->patterns));
+
+    while ((pattern = admin_target_take_value(argc, argv, "--repository"))) {
+        if (admin_htpasswd_validate_pattern(pattern, err) < 0)
+            return -EINVAL;
+        strbuf_add_item(&patterns, ",", "%s", pattern);
+    }
+    if (patterns.is_truncated)
+        return err_set(err, E2BIG, "a user's patterns must be shorter than %zu bytes together",
+                       patterns.size);
+    if (!role)
+        return patterns.length > 0 ? err_set(err, EINVAL, "--repository needs --role") : 0;
+    user->has_rights = true;
+    user->rights = (struct htpasswd_rights){htpasswd_parse_role(role, strlen(role)), user->patterns,
+                                            patterns.length};
+    return user->rights.role < HTPASSWD_ROLE_COUNT
+               ? 0
+               : err_set(err, EINVAL, "the role \"%s\" is not pull, push or admin", role);
+}
+
+static int take_realm(int *argc, char **argv, struct admin_roles_realm *realm, struct err *err)
+{
+    const char *port = admin_target_take_value(argc, argv, "--port");
+
+    realm->host = admin_target_take_value(argc, argv, "--host");
+    realm->port = port ? url_parse_port(port, strlen(port)) : 0;
+    return !port || realm->port >= IPPORT_RESERVED
+               ? 0
+               : err_set(err, EINVAL, "--port must be from 1024 to 65535");
+}
+
+int admin_user_run(struct admin_call *call, int argc, char **argv, struct err *err)
+{
+    const char *registry = admin_target_take_option(&argc, argv);
+    const bool reads_password = admin_target_take_flag(&argc, argv, "--password-stdin");
+    const char *action = argc > 0 ? argv[0] : "";
+    struct user_arguments arguments = {.name = NULL};
+    admin_target_handler *handler = NULL;
+    int r = 0;
+
+    if (strcmp(action, "add") == 0)
+        r = take_rights(&argc, argv, &arguments, err);
+    else if (strcmp(action, "enable-roles") == 0)
+        r = take_realm(&argc, argv, &arguments.realm, err);
+    if (r < 0)
+        return r;
+    arguments.name = argc == 2 && argv[1][0] != '-' ? argv[1] : NULL;
+    if (arguments.name && strcmp(action, "add") == 0)
+        handler = run_add;
+    else if (arguments.name && strcmp(action, "remove") == 0)
+        handler = run_remove;
+    else if (argc == 1 && strcmp(action, "list") == 0)
+        handler = run_list;
+    else if (argc == 1 && strcmp(action, "enable-roles") == 0)
+        handler = run_enable_roles;
+    else if (argc == 1 && strcmp(action, "rotate-key") == 0 && !registry && !reads_password)
+        return run_rotate_key(call, err);
+    if (!handler || (reads_password && handler != run_add))
+        return ADMIN_CALL_USAGE_ERROR;
+    r = reads_password ? read_password(&arguments.password, err) : 0;
+    return r < 0 ? r : admin_target_run(call, registry, handler, &arguments, err);
+}
