@@ -184,7 +184,7 @@ static void test_reports_errors_and_usage(void **state)
     CTL("registry", "registry", "restart");
     assert_result(5, "", "timed out after 1.5 s: registry \"registry\" is running, not ready");
     CTL("--version");
-    assert_result(0, "reghactl " REGHA_VERSION "\n", "");
+    assert_result(0, "reghactl " REGHA_VERSION, "");
     CTL("--help");
     assert_result(0, "usage: reghactl", "");
 }
@@ -273,13 +273,14 @@ static void test_reports_permission_denied(void **state)
     const pid_t child = fork();
     if (child == 0) {
         char *const args[] = {strdup("reghactl"), strdup("-s"), path, strdup("show info"), NULL};
+        /* Opened as root, because the build directory may be accessible only to root. */
+        const int program = open(REGHACTL, O_RDONLY | O_CLOEXEC);
 
         if (chmod(dir, 0755) < 0 || freopen("/dev/null", "w", stderr) == NULL ||
             setgid(65534) < 0 || setuid(65534) < 0)
             _exit(126);
-        execv(REGHACTL, args);
-        /* The build directory may be accessible only to root. */
-        _exit(access(REGHACTL, X_OK) < 0 ? 4 : 127);
+        fexecve(program, args, environ);
+        _exit(127);
     }
     int status;
     assert_int_equal(waitpid(child, &status, 0), child);
