@@ -92,6 +92,16 @@ function(regha_pure folder)
   target_sources(pure PRIVATE ${sources})
 endfunction()
 
+# Installed programs link this copy of version.c, so the linker skips the one in base (see version.h).
+set(version_header ${CMAKE_BINARY_DIR}/generated/build_version.h)
+add_custom_target(version_header BYPRODUCTS ${version_header}
+  COMMAND ${CMAKE_COMMAND} -DOUTPUT=${version_header} -P ${CMAKE_SOURCE_DIR}/etc/build-version.cmake)
+add_library(build_version OBJECT supervisord/base/os/version.c)
+add_dependencies(build_version version_header)
+target_compile_definitions(build_version PRIVATE REGHA_HAS_BUILD_VERSION)
+target_include_directories(build_version PRIVATE ${CMAKE_BINARY_DIR}/generated)
+target_link_libraries(build_version PRIVATE strict)
+
 # regha_program(NAME SOURCE... ) is an installed daemon or command. Only what people type is in a
 # folder of $PATH.
 set(REGHA_FOLDER_reghad ${CMAKE_INSTALL_SBINDIR})
@@ -100,7 +110,7 @@ add_custom_target(programs) # all that is installed, and no test
 function(regha_program name)
   add_executable(${name} ${ARGN})
   add_dependencies(programs ${name})
-  target_link_libraries(${name} PRIVATE strict)
+  target_link_libraries(${name} PRIVATE build_version strict)
   if(DEFINED REGHA_FOLDER_${name})
     install(TARGETS ${name} DESTINATION ${REGHA_FOLDER_${name}})
   else()

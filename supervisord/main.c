@@ -16,6 +16,7 @@
 #include "base/os/privileges.h"
 #include "base/os/process.h"
 #include "base/os/secrets.h"
+#include "base/os/version.h"
 #include "supervisord/commands/control.h"
 #include "supervisord/commands/remote_executor.h"
 #include "supervisord/configtest/configtest.h"
@@ -218,7 +219,7 @@ static int run_daemon(const struct options *options)
     } else if (open_listeners(daemon, &err) < 0) {
         log_err("cannot start", "reason=\"%s\"", err.text);
     } else {
-        log_info("started", "version=%s configuration=%s", REGHA_VERSION, options->config_path);
+        log_info("started", "version=%s configuration=%s", version_get(), options->config_path);
         systemd_notify_ready(&daemon->core.systemd_notifier);
         status = loop_run(daemon->loop);
         log_info("stopped", "status=%d", status);

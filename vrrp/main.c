@@ -34,6 +34,7 @@
 #include "base/os/process.h"
 #include "base/os/secrets.h"
 #include "base/os/systemd_notify.h"
+#include "base/os/version.h"
 #include "vrrp/ipc_server.h"
 #include "vrrp/net_client.h"
 #include "vrrp/realtime.h"
@@ -251,7 +252,7 @@ int main(int argc, char **argv)
         return EXIT_FAILURE;
     }
     systemd_notify_ready(&program.systemd_notifier);
-    log_info("regha-vrrp is ready", "version=%s", REGHA_VERSION);
+    log_info("regha-vrrp is ready", "version=%s", version_get());
     status = loop_run(program.loop);
     clean_up_program(&program);
     return status;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <stdlib.h>
 
+#include "base/os/version.h"
 #include "supervisord/commands/table.h"
 #include "supervisord/console/metrics.h"
 #include "supervisord/world/event.h"
@@ -48,7 +49,7 @@ static void write_support_dump(const struct command_call *call, FILE *out)
     bool is_topic_written[SHOW_TOPIC_COUNT] = {false};
     char time[DISPLAY_TIME_TEXT_BYTES];
 
-    fprintf(out, "regha " REGHA_VERSION ", %s\n", display_format_local_time(world->wall_ns, time));
+    fprintf(out, "regha %s, %s\n", version_get(), display_format_local_time(world->wall_ns, time));
     for (size_t i = 0; i < command_table_entry_count; i++) {
         /*
          * Skip commands other than `show`, and aliases of a `show` command that was already

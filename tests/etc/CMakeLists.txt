@@ -11,9 +11,11 @@ add_test(NAME etc/rpm COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/r
   ${CMAKE_COMMAND} ${CMAKE_BINARY_DIR} ${CMAKE_SOURCE_DIR})
 add_test(NAME etc/version COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/version_test.py
   $<TARGET_FILE:reghactl> ${CMAKE_SOURCE_DIR})
+add_test(NAME etc/build_version COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/build_version_test.py
+  ${CMAKE_SOURCE_DIR})
 add_library(failing_sodium MODULE failing_sodium.c)
 add_test(NAME etc/secrets COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/secrets_test.py
   $<TARGET_FILE_DIR:reghactl> $<TARGET_FILE:failing_sodium>)
-set_tests_properties(etc/prefix etc/secrets etc/version PROPERTIES LABELS "unit;plain")
+set_tests_properties(etc/prefix etc/secrets etc/version etc/build_version PROPERTIES LABELS "unit;plain")
 set_tests_properties(etc/alerts etc/rpm PROPERTIES LABELS "slow;plain;computes")
 set_tests_properties(etc/rpm PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77)

@@ -15,7 +15,7 @@ def find_version(path, pattern):
 def main():
     versions = {"debian/changelog": find_version("debian/changelog", r"^regha \(([0-9.]+)"),
                 "rpm/regha.spec": find_version("rpm/regha.spec", r"^Version: +(\S+)"),
-                "reghactl": subprocess.check_output([REGHACTL, "--version"], text=True).split()[1]}
+                "reghactl": subprocess.check_output([REGHACTL, "--version"], text=True).split()[1].partition("+")[0]}
     if len(set(versions.values())) != 1:
         sys.exit(f"the versions differ: {versions}")
 

@@ -21,6 +21,7 @@
 #include "base/os/privileges.h"
 #include "base/os/process.h"
 #include "base/os/systemd_notify.h"
+#include "base/os/version.h"
 #include "vrrp/net/ipc_server.h"
 
 /*
@@ -126,7 +127,7 @@ int main(int argc, char **argv)
         status = EXIT_FAILURE;
     } else {
         systemd_notify_ready(&program.systemd_notifier);
-        log_info("regha-net is ready", "version=%s", REGHA_VERSION);
+        log_info("regha-net is ready", "version=%s", version_get());
         status = loop_run(program.loop);
     }
     net_ipc_server_close(program.ipc_server);

@@ -5,6 +5,7 @@
 #include <getopt.h>
 #include <stdio.h>
 
+#include "base/os/version.h"
 #include "base/strbuf.h"
 
 #define FIRST_LONG_ONLY_CODE 256
@@ -71,7 +72,7 @@ int options_read(int argc, char **argv, const struct options_table *table)
         if (code == 'h' && table->write_more_help)
             table->write_more_help(stdout);
         if (code == 'V')
-            printf("%s " REGHA_VERSION "\n", table->program);
+            printf("%s %s\n", table->program, version_get());
         if (code == 'h' || code == 'V')
             return OPTIONS_EXIT_SUCCESSFULLY;
         while (own_options[i].val != code)

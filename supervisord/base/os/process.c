@@ -19,6 +19,7 @@
 #include "base/file.h"
 #include "base/macro.h"
 #include "base/os/system.h"
+#include "base/os/version.h"
 #include "base/strbuf.h"
 
 static const struct wire_field process_stall_fields[] = {
@@ -148,8 +149,8 @@ void process_read_stats(const struct loop *loop, struct process_stats *ret_stats
         .longest_stall_ns = stalls->longest_stall_ns,
         .cpu_time_ns = read_cpu_time_ns(),
         .resident_memory_bytes = read_resident_memory_bytes(),
-        .version = REGHA_VERSION,
     };
+    snprintf(ret_stats->version, sizeof(ret_stats->version), "%s", version_get());
     memcpy(ret_stats->timer_lateness_buckets, timer_lateness->bucket_counts,
            sizeof(ret_stats->timer_lateness_buckets));
     ret_stats->stalled_callback_count = stalls->handler_count;

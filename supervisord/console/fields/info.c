@@ -3,6 +3,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include "base/os/version.h"
 #include "supervisord/cluster/request_transport.h"
 #include "supervisord/console/fields/fields.h"
 #include "supervisord/console/health/health.h"
@@ -21,7 +22,7 @@ FIELD_DEFINE_STRUCT_GETTER(get_probe_start_delay_histogram, world,
                            object->probes ? probe_set_get_start_delay_histogram(object->probes)
                                           : NULL)
 FIELD_DEFINE_STRUCT_GETTER(get_field_context, world, ctx)
-FIELD_DEFINE_TEXT_WRITER(write_version, world, REGHA_VERSION)
+FIELD_DEFINE_TEXT_WRITER(write_version, world, version_get())
 FIELD_DEFINE_TEXT_WRITER(write_overall_vrrp_state, world, world_overall_vrrp_state_name(object))
 FIELD_DEFINE_TEXT_WRITER(write_reload_result, world,
                          object->reload_stats.attempt_count == 0 ? "no reload yet"

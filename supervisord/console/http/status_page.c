@@ -2,6 +2,7 @@
 #include "supervisord/console/http/status_page.h"
 
 #include "base/macro.h"
+#include "base/os/version.h"
 #include "supervisord/console/format/display.h"
 #include "supervisord/console/format/html.h"
 #include "supervisord/console/health/health.h"
@@ -242,7 +243,7 @@ static void write_footer(const struct show_request *request, int64_t wall_ns, FI
         "<footer id=\"footer\" class=\"live\">Updated %s by reghad %s, up for %s. "
         "Machine-readable: <a href=\"/metrics\">/metrics</a>, "
         "<a href=\"/api/v1/status\">/api/v1/status</a>.</footer>\n",
-        display_format_local_time(wall_ns, time), REGHA_VERSION,
+        display_format_local_time(wall_ns, time), version_get(),
         display_format_duration(monotime_since(request->world->started_at, request->now), uptime));
 }
 

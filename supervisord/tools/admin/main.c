@@ -11,6 +11,7 @@
 #include "base/cleanup.h"
 #include "base/macro.h"
 #include "base/os/secrets.h"
+#include "base/os/version.h"
 #include "base/strbuf.h"
 #include "base/text/command_help.h"
 #include "supervisord/settings/applied.h"
@@ -182,7 +183,7 @@ int main(int argc, char **argv)
     bool wants_help = false;
 
     if (argc == 2 && is_option(argv[1], "-V", "--version")) {
-        puts("regha-admin " REGHA_VERSION);
+        printf("regha-admin %s\n", version_get());
         return EXIT_SUCCESS;
     }
     struct strbuf line = strbuf_from_buffer(call.command, sizeof(call.command));
