@@ -9,6 +9,8 @@ import pytest
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
 from package import make_package
+from recommended import RecommendedCluster
+from run import from_lab
 
 
 def pytest_runtest_setup():
@@ -26,3 +28,15 @@ def work():
 def package(work):
     """The file REGHA_PACKAGE, or else a package of the last commit."""
     return pathlib.Path(os.environ.get("REGHA_PACKAGE") or make_package(work)).resolve()
+
+
+@pytest.fixture(scope="module")
+def recommended(request):
+    """The cluster of README, shared by the tests of a file."""
+    if not from_lab("garage.find()"):
+        pytest.skip("needs Garage in PATH, or micromamba")
+    failed_before = request.session.testsfailed
+    with RecommendedCluster() as cluster:
+        yield cluster.create()
+        if request.session.testsfailed > failed_before:
+            cluster.print_journals()

@@ -46,9 +46,9 @@ def say(text):
 
 def from_lab(expression):
     """Evaluates an expression in tests/lab/kit, whose module `machine` cannot be imported beside this directory's."""
-    done = subprocess.run([sys.executable, "-B", "-c", f"import garage, guide, json, recipe; print(json.dumps({expression}))"],
+    done = subprocess.run([sys.executable, "-B", "-c", f"import garage, golang, guide, json, recipe, registry; print(json.dumps({expression}))"],
                           cwd=ROOT / "tests/lab/kit", stdout=subprocess.PIPE, text=True, check=True)
-    return json.loads(done.stdout)
+    return json.loads(done.stdout.splitlines()[-1])
 
 
 def expect(condition, text):

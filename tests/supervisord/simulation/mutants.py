@@ -15,6 +15,7 @@ import tempfile
 
 SOURCES = pathlib.Path(__file__).resolve().parents[3] / "supervisord"
 SEED_COUNT = 300  # The search ends at the first violation, usually within 20 seeds.
+CHANGE = "tools/admin/change/change.c"
 SHARED = "tools/admin/shared"
 
 
@@ -50,7 +51,7 @@ MUTANTS = [
         "a stale survivor wins",
         "forced-removal concurrent-commands",
         [
-            ("tools/admin/change/change.c", "!= ADMIN_HISTORY_NEWER)", "!= ADMIN_HISTORY_NEWER || true)"),
+            (CHANGE, "!= ADMIN_HISTORY_NEWER)", "!= ADMIN_HISTORY_NEWER || true)"),
             (
                 f"{SHARED}/descent.c",
                 "return admin_history_compare(&own_history, &other_history);",
@@ -87,7 +88,7 @@ MUTANTS = [
     Mutant(
         "success without a majority",
         "partition concurrent-commands",
-        [("tools/admin/change/change.c", "return change->may_be_unconfirmed ? 0 : check_cluster(change, err);", "return 0;")],
+        [(CHANGE, "return change->may_be_unconfirmed ? 0 : check_cluster(change, err);", "return 0;")],
     ),
     Mutant(
         "a role changes without its node",

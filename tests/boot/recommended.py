@@ -1,0 +1,233 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The cluster that README recommends: `reghactl setup --recommended` on three booted machines.
+
+It has the created Garage, TLS, roles and a private VIP. The fixture `recommended` in conftest.py provides it.
+"""
+
+import concurrent.futures
+import contextlib
+import http.client
+import json
+import os
+import re
+import shutil
+import ssl
+
+from disk import Disk
+from machine import Lan, Machine, MachineError, cached, make_root, run, wait_for
+from registry_client import REQUEST_ERRORS, RegistryClient
+from run import BUILD, ROOT, expect, from_lab, say
+from traffic import in_namespace
+
+VIP, CLIENT_ADDRESS = "10.0.0.100", "10.0.0.200"
+ADDRESSES = {f"n{number}": f"10.0.0.{10 + number}" for number in range(1, 5)}
+FIRST_NODES = ("n1", "n2", "n3")
+DIRECTORY = "/var/lib/garage"
+COMMAND_TIMEOUT_S = 600
+
+
+def garage_package():
+    program, script = from_lab("garage.find()"), ROOT / "etc/garage-package"
+
+    def fill(directory):
+        directory.mkdir()
+        run(script, program, run("sha256sum", program).split()[0], cwd=directory, seconds=COMMAND_TIMEOUT_S)
+
+    inputs = [program, os.stat(program).st_mtime, script.read_text()]
+    return next(cached("garage-package", inputs, lambda _: None, fill).glob("*.deb"))
+
+
+def find_join_line(output):
+    match = re.search(r"^ *(?:sudo )?(reghactl setup .*--join -.*)$", output, re.M)
+    expect(match, f"no line to paste in: {output[-900:]}")
+    return match[1]
+
+
+class Node(Machine):
+    def __init__(self, node_name, root, lan):
+        super().__init__(say, root, lan, ADDRESSES[node_name])
+        self.node_name = node_name
+        self.switch_port = f"to-{self.name[-10:]}"
+
+    def prepare(self, regha, disk_mib):
+        """Boots the machine, and installs Garage and `regha`, which is a package or a build directory."""
+        self.open()
+        self.disk = Disk(self.folder, disk_mib)
+        self.undo.callback(self.disk.unmount)
+        self.options.append(f"--bind={self.disk.path}:{DIRECTORY}")
+        if os.environ.get("REGHA_LAB_REGISTRY") == "3":
+            program = from_lab("str(golang.build('registry', registry.DISTRIBUTION))")
+            self.options.append(f"--bind-ro={program}:/usr/bin/docker-registry")
+        self.write("/etc/hosts", f"127.0.0.1 localhost\n127.0.1.1 {self.name}\n")
+        self._connect()
+        self.boot()
+        self.install_package(garage_package())
+        self.install_regha(regha)
+
+    def install_package(self, package):
+        shutil.copy(package, self.root / "root/package.deb")
+        self.shell("DEBIAN_FRONTEND=noninteractive dpkg --install package.deb; rm package.deb")
+
+    def install_regha(self, regha):
+        if regha.is_dir():
+            self.install(regha)
+            self.shell("/usr/lib/regha/after-install")
+        else:
+            self.install_package(regha)
+
+    def try_shell(self, script):
+        """Returns the exit status and the output."""
+        return self.output("bash", "-ec", f"cd /root\n{script}", seconds=COMMAND_TIMEOUT_S)
+
+    def shell(self, script):
+        status, output = self.try_shell(script)
+        expect(status == 0, f"{self.node_name}: {script.strip()[:200]}: status {status}: {output[-1200:]}")
+        return output
+
+    def path(self, path):
+        """Where the test sees a file of the root file system. DIRECTORY is at `disk.path`."""
+        return self.root / path.lstrip("/")
+
+    def read(self, path):
+        return self.path(path).read_text()
+
+    def show_json(self, *words):
+        return json.loads(self.run("reghactl", "-j", "show", *words))
+
+    def http_get(self, path, timeout_s=5):
+        """The status and body from reghad's HTTP port, as a monitor gets them. The status is None without a reply."""
+        with contextlib.closing(http.client.HTTPConnection(self.address, 9651, timeout=timeout_s)) as connection:
+            try:
+                in_namespace(self.lan.name, connection.request, "GET", path)
+                response = connection.getresponse()
+                return response.status, response.read().decode()
+            except REQUEST_ERRORS:
+                return None, ""
+
+    def has_vip(self):
+        return f" {VIP}/" in run("ip", "-n", self.name, "-4", "address", "show", "dev", "eth0")
+
+    def _configure_network(self, *commands):
+        run("ip", "netns", "exec", self.name, "sh", "-ec", "; ".join(commands))
+
+    def _connect(self):
+        """The clients' machine is the gateway."""
+        self._configure_network(
+            f"ip address replace {self.address}/24 dev eth0",
+            "ip link set eth0 up",
+            f"ip route replace default via {CLIENT_ADDRESS}",
+            "sysctl -q net.ipv4.ping_group_range='0 65535'",
+        )
+
+    def _clear_network(self):
+        """The network namespace outlives the machine."""
+        self._configure_network(
+            "ip link set eth0 down", "ip address flush eth0", "ip address flush lo to 10.0.0.0/8", "nft flush ruleset"
+        )
+
+    def cut_power(self):
+        """No connection is closed, and the storage disk loses its unflushed writes."""
+        run("ip", "-n", self.name, "link", "set", "eth0", "down")
+        self.disk.cut()
+        self.power_off(orderly=False)
+        self._clear_network()
+
+    def shut_down(self):
+        self.status("systemctl", "poweroff")
+        self.nspawn.wait(COMMAND_TIMEOUT_S)
+        self.power_off()
+        self.disk.flush()
+        self._clear_network()
+
+    def power_on(self):
+        self.disk.remount()
+        self._connect()
+        self.boot()
+
+    def reinstall(self):
+        """Leaves a machine that is off as if the packages had just been installed, with an empty disk."""
+        self.disk.replace()
+        script = (
+            "rm -rf etc/garage.toml etc/systemd/system/garage.service* "
+            "etc/systemd/system/*.wants/garage.service etc/systemd/system/*.wants/regha*; "
+            "find etc/regha etc/docker/registry var/lib/regha -mindepth 1 -delete"
+        )
+        run("sh", "-ec", script, cwd=self.root)
+
+    def close(self):
+        if self.leader and self.nspawn.poll() is None:
+            self.power_off(orderly=False)
+        super().close()
+
+
+class RecommendedCluster(contextlib.ExitStack):
+    """`nodes` has the machines by name, and `members` those that have joined."""
+
+    def __init__(self, regha=BUILD, disk_mib=16384, root=None):
+        super().__init__()
+        self.regha, self.disk_mib, self.root = regha, disk_mib, root or make_root(say)
+        self.lan = Lan(self, CLIENT_ADDRESS)
+        self.nodes, self.members, self.client = {}, [], None
+
+    def boot(self, *names):
+        machines = [Node(name, self.root, self.lan) for name in names]
+        for node in machines:
+            self.nodes[node.node_name] = node
+            self.callback(node.close)
+        self.on_all(lambda node: node.prepare(self.regha, self.disk_mib), machines)
+
+    def on_all(self, work, nodes=None):
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            return list(pool.map(work, nodes or self.members))
+
+    @staticmethod
+    def setup_command():
+        """README's command, with the answers as options."""
+        nodes = ",".join(f"{name}={ADDRESSES[name]}" for name in FIRST_NODES)
+        return f"reghactl setup --recommended --yes --nodes {nodes} --address {VIP} --create-store {DIRECTORY}"
+
+    def create(self):
+        self.boot(*FIRST_NODES)
+        first, *others = self.members = [self.nodes[name] for name in FIRST_NODES]
+        result = json.loads(first.run(*self.setup_command().split(), "--json", seconds=COMMAND_TIMEOUT_S))
+        for node in others:
+            node.shell(f"reghactl setup --join - <<<{result['token']}")
+        self.log_in(result["password"])
+        self.wait_healthy()
+        return self
+
+    def log_in(self, password):
+        tls = ssl.create_default_context(cadata=self.members[0].read("/etc/regha/ca.crt"))
+        self.client = RegistryClient(self.lan.name, f"{VIP}:5000", tls, ("admin", password))
+
+    def wait_healthy(self, seconds=180):
+        for node in self.members:
+            try:
+                wait_for(f"a healthy {node.node_name}", lambda: node.status("reghactl", "nagios") == 0, seconds, 0.5)
+            except MachineError as error:
+                raise MachineError(f"{error}: {node.output('reghactl', 'show', 'health')[1]}") from None
+
+    def active(self):
+        def only_holder():
+            holders = [node for node in self.members if node.has_vip()]
+            return holders[0] if len(holders) == 1 else None
+
+        return wait_for("one node with the VIP", only_holder, 60, 0.2)
+
+    def configure_gc(self, settings):
+        """Replaces the group `gc` that setup has written. `settings` is the text between its braces."""
+        node = self.members[0]
+        text, count = re.subn(r"\bgc = \{[^{}]*\}", f"gc = {{ {settings} }}", node.read("/etc/regha/regha.conf"))
+        expect(count == 1, f"no plain group gc in: {text}")
+        node.path("/etc/regha/regha.conf").write_text(text)
+        node.shell("reghactl apply")
+
+    def journal_text(self, node):
+        """The journal of all boots, without the registry's access log."""
+        output = run("journalctl", f"--root={node.root}", "--output=short-precise", "--no-hostname", seconds=300)
+        return "\n".join(line for line in output.splitlines() if not re.search(r"level=(info|warning)|HTTP/\d", line))
+
+    def print_journals(self):
+        for node in self.nodes.values():
+            lines = self.journal_text(node).splitlines()[-int(os.environ.get("REGHA_LAB_LINES", "15")) :]
+            say("\n".join(f"    {node.node_name}: {line[:300]}" for line in lines))
