@@ -27,7 +27,7 @@ struct tlv {
 struct writer {
     uint8_t *bytes;
     size_t used_bytes, size_bytes;
-    uint8_t value[5 + PEER_STATUS_VRID_COUNT]; /* TLV_HANDOVER_TARGET has the longest value. */
+    uint8_t value[sizeof(struct peer_status_issue)]; /* TLV_HEALTH_ISSUE has the longest value. */
     size_t value_bytes;
 };
 
@@ -199,11 +199,15 @@ enum tag {
      * (4 bytes), is_checked (1), is_nfs (1), faults (1), is_sole_server (1).
      */
     TLV_STORAGE_MOUNT = 28,
-    /* Level (1 byte), storage (1), spare (1), requests_spare_check (1), number of issues (2). */
+    /*
+     * Level (1 byte), storage (1), spare (1), requests_spare_check (1), number of issues (2), number
+     * of consequences among them (2).
+     */
     TLV_HEALTH = 32,
     /*
-     * ID of the issue (4 bytes), its text, NUL, its code. Older releases end the item after the
-     * text, and stop reading at the NUL.
+     * ID of the issue (4 bytes), its text, NUL, its code, NUL, class of fault (1), hashes of host
+     * and registry (4 each), flag for the hint's arguments (1), object, NUL, detail. Older releases
+     * end the item after the text or the code, and stop reading at the NUL there.
      */
     TLV_HEALTH_ISSUE = 33,
     TLV_STORE_DISK = 34, /* Used and free bytes (8 each). */
@@ -426,6 +430,7 @@ static void encode_health(struct writer *writer, const struct peer_status_health
     tlv_put_number(writer, health->spare, 1);
     tlv_put_number(writer, health->requests_spare_check, 1);
     tlv_put_number(writer, health->total_issue_count, 2);
+    tlv_put_number(writer, health->consequence_count, 2);
     append_tlv_if(writer, TLV_HEALTH, health->level != PEER_STATUS_HEALTH_UNKNOWN);
 }
 
@@ -435,6 +440,14 @@ static void encode_health_issue(struct writer *writer, const struct peer_status_
     tlv_put_text(writer, issue->text);
     tlv_put_number(writer, '\0', 1);
     tlv_put_text(writer, issue->code);
+    tlv_put_number(writer, '\0', 1);
+    tlv_put_number(writer, issue->fault, 1);
+    tlv_put_number(writer, issue->host_hash, 4);
+    tlv_put_number(writer, issue->registry_hash, 4);
+    tlv_put_number(writer, issue->has_hint_arguments, 1);
+    tlv_put_text(writer, issue->object_name);
+    tlv_put_number(writer, '\0', 1);
+    tlv_put_text(writer, issue->hint_detail);
     append_tlv(writer, TLV_HEALTH_ISSUE);
 }
 
@@ -658,6 +671,7 @@ static void parse_health(struct tlv *tlv, struct peer_status_health *health)
     health->spare = parse_enum(tlv, PEER_STATUS_SPARE_COUNT);
     health->requests_spare_check = tlv_get_number(tlv, 1) != 0;
     health->total_issue_count = (uint16_t)tlv_get_number(tlv, 2);
+    health->consequence_count = (uint16_t)tlv_get_number(tlv, 2);
 }
 
 static bool is_valid_health_code(const char *code)
@@ -678,6 +692,12 @@ static void parse_health_issue(struct tlv *tlv, struct peer_status_health *healt
     tlv_get_text(tlv, issue->code, sizeof(issue->code));
     if (!is_valid_health_code(issue->code))
         memset(issue->code, 0, sizeof(issue->code));
+    issue->fault = (uint8_t)tlv_get_number(tlv, 1);
+    issue->host_hash = tlv_get_number(tlv, 4);
+    issue->registry_hash = tlv_get_number(tlv, 4);
+    issue->has_hint_arguments = tlv_get_number(tlv, 1) != 0;
+    tlv_get_text(tlv, issue->object_name, sizeof(issue->object_name));
+    tlv_get_text(tlv, issue->hint_detail, sizeof(issue->hint_detail));
 }
 
 static void parse_store_disk(struct tlv *tlv, struct peer_status_disk *disk)

@@ -33,6 +33,8 @@
 #define PEER_STATUS_ISSUES_MAX          3
 #define PEER_STATUS_ISSUE_TEXT_BYTES    176
 #define PEER_STATUS_ISSUE_CODE_BYTES    40
+#define PEER_STATUS_ISSUE_OBJECT_BYTES  64
+#define PEER_STATUS_ISSUE_DETAIL_BYTES  112
 #define PEER_STATUS_AGE_NEVER           (-1)
 
 enum peer_status_flag {
@@ -166,6 +168,13 @@ struct peer_status_issue {
     char text[PEER_STATUS_ISSUE_TEXT_BYTES]; /* Untrusted; sanitize it before display. */
     /* Has only lowercase letters, digits and '-'. Empty if the node's release has no codes. */
     char code[PEER_STATUS_ISSUE_CODE_BYTES];
+    /* See struct health_symptom. All are 0 if the node's release does not send them. */
+    uint8_t fault;
+    uint32_t host_hash, registry_hash;
+    /* What replaces {name} and {detail} in the code's hint. Untrusted, like `text`. */
+    bool has_hint_arguments;
+    char object_name[PEER_STATUS_ISSUE_OBJECT_BYTES];
+    char hint_detail[PEER_STATUS_ISSUE_DETAIL_BYTES];
 };
 
 /* A node's health, for display and `reghactl wait`. Failover decisions must not use it. */
@@ -175,8 +184,9 @@ struct peer_status_health {
     uint8_t spare;   /* An enum peer_status_spare. */
     bool requests_spare_check;  /* All nodes are to query their storage and report `spare`. */
     uint16_t total_issue_count; /* Includes the issues that are not in `issues`. */
+    uint16_t consequence_count; /* The part of the total that other issues explain. */
     uint16_t issue_count;
-    struct peer_status_issue issues[PEER_STATUS_ISSUES_MAX]; /* The most severe ones. */
+    struct peer_status_issue issues[PEER_STATUS_ISSUES_MAX]; /* The most severe; causes first. */
 };
 
 /* A gc pause after which pushes must wait for a recovery (gc/recovery.h). Has no padding. */

@@ -77,10 +77,7 @@ static int run_set_exit_status_option(struct command_call *call)
     return COMMAND_RESULT_NO_REPLY;
 }
 
-/*
- * Callback that stores the first health issue above HEALTH_NOTICE. Issues are listed by severity,
- * so this is the worst issue.
- */
+/* Stores the first line above HEALTH_NOTICE, which has the cause of the worst issue. */
 static void store_worst_issue(void *owner, const struct health_issue *issue)
 {
     struct health_issue *worst_issue = owner;
@@ -98,7 +95,7 @@ static int run_nagios_check(struct command_call *call)
     char problem[HEALTH_TEXT_BYTES + PEER_STATUS_ISSUE_CODE_BYTES + sizeof(":  []")] = "";
     size_t active_count = 0;
 
-    health_for_each_issue(world, call->now, store_worst_issue, &worst_issue);
+    health_for_each_line(world, call->now, store_worst_issue, &worst_issue);
     /* Nagios reads everything after the first '|' as performance data. */
     for (char *bar = worst_issue.message; (bar = strchr(bar, '|'));)
         *bar = '/';

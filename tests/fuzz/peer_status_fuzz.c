@@ -31,6 +31,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 
         assert(memchr(status.health.issues[i].text, '\0', PEER_STATUS_ISSUE_TEXT_BYTES));
         assert(memchr(code, '\0', PEER_STATUS_ISSUE_CODE_BYTES));
+        assert(memchr(status.health.issues[i].object_name, '\0', PEER_STATUS_ISSUE_OBJECT_BYTES));
+        assert(memchr(status.health.issues[i].hint_detail, '\0', PEER_STATUS_ISSUE_DETAIL_BYTES));
         assert(code[strspn(code, "abcdefghijklmnopqrstuvwxyz0123456789-")] == '\0');
     }
     const size_t length = peer_status_encode(&status, encoded, sizeof(encoded));

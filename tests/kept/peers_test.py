@@ -80,7 +80,7 @@ def is_understood(nodes, former):
         if REGISTRY in said:  # former releases ignore the flags for the cache and the issuer
             said[REGISTRY] = said[REGISTRY][:1] + bytes([said[REGISTRY][1] & ~0x30]) + said[REGISTRY][2:]
         # The recorded node never leaves the Active state, so after some seconds this one is down, not degraded.
-        if said.get(HEALTH_ISSUE, b"").endswith(b"split-brain") and said[HEALTH][0] == DOWN:
+        if b"\0split-brain\0" in said.get(HEALTH_ISSUE, b"") and said[HEALTH][0] == DOWN:
             said[HEALTH] = bytes([DEGRADED]) + said[HEALTH][1:]
         is_same = all(said.get(tag) == items[tag] for tag in (REGISTRY, SOURCES))
         is_same &= all(said.get(tag, b"")[:count] == items[tag][:count]

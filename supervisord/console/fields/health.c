@@ -36,8 +36,8 @@ static const struct field health_issue_fields[] = {
 };
 
 /*
- * Table of health issues for JSON and the status page. The text form of `show health` uses
- * health_write_issues() instead.
+ * Table of health issues for JSON. The text form of `show health` and the status page use
+ * health_for_each_line() instead.
  */
 const struct field_table health_issue_field_table = {
     .title = "Problems",

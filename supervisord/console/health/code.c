@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/console/health/code.h"
 
+#include <string.h>
+
 #define CODE_ROW(suffix, name, hint) {name, hint},
 
 static const struct {
@@ -15,4 +17,13 @@ const char *health_code_name(enum health_code code)
 const char *health_code_hint(enum health_code code)
 {
     return codes[code].hint;
+}
+
+enum health_code health_code_find(const char *name)
+{
+    enum health_code code = 0;
+
+    while (code < HEALTH_CODE_COUNT && strcmp(codes[code].name, name) != 0)
+        code++;
+    return code;
 }

@@ -278,5 +278,7 @@ enum health_code { HEALTH_CODE_TABLE(HEALTH_CODE_CONSTANT) HEALTH_CODE_COUNT };
 
 const char *health_code_name(enum health_code code);
 const char *health_code_hint(enum health_code code);
+/* Returns HEALTH_CODE_COUNT if this release has no such code. */
+enum health_code health_code_find(const char *name);
 
 #endif

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/strbuf.h"
+#include "supervisord/console/health/outline.h"
 #include "supervisord/console/health/peer_issues.h"
 #include "supervisord/console/health/registry.h"
 #include "supervisord/console/health/router.h"
@@ -150,6 +151,26 @@ static void check_for_unfinished_rotation(struct health_report *report)
                                 "a former node still has the secret that signs uploads");
 }
 
+static void check_for_unfinished_store(struct health_report *report)
+{
+    const struct world *world = report->world;
+    const char *separator = "; missing: ";
+    char text[HEALTH_TEXT_BYTES];
+    struct strbuf work = strbuf_from_buffer(text, sizeof(text));
+
+    if (world->pending_store_work[0] == '\0')
+        return;
+    strbuf_add(&work, world->pending_store_work);
+    for (size_t i = 0; i < world->node_count; i++) {
+        if (world->nodes[i]->is_local || world->nodes[i]->is_reachable)
+            continue;
+        strbuf_add_strings(&work, separator, world->nodes[i]->settings.name, NULL);
+        separator = ", ";
+    }
+    health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_STORE_UNFINISHED, "the storage %s",
+                            text);
+}
+
 static void check_for_pending_edits(struct health_report *report)
 {
     const struct monotime since = report->world->shared_config.edited_since;
@@ -235,9 +256,7 @@ static void check_local_node_health(struct health_report *report)
             display_format_local_time(world->reload_stats.last_attempt_wall_ns, text));
     check_for_missing_cluster_key(report);
     check_for_unfinished_rotation(report);
-    if (world->pending_store_work[0] != '\0')
-        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_STORE_UNFINISHED,
-                                "the storage %s", world->pending_store_work);
+    check_for_unfinished_store(report);
     check_for_outdated_shared_config(report);
     check_for_pending_edits(report);
     check_membership(report);
@@ -284,6 +303,8 @@ static void check_regha_processes_health(struct health_report *report)
         char duration_text[DISPLAY_DURATION_TEXT_BYTES], count_text[DISPLAY_DURATION_TEXT_BYTES];
 
         health_report_set_current_object(report, "process", name);
+        if (kind == WORLD_PROCESS_LAUNCHER)
+            report->fault = HEALTH_FAULT_REGISTRY_DOWN;
         if (!process->is_connected)
             health_report_add_issue(
                 report, impact.level, HEALTH_CODE_PROCESS_UNAVAILABLE,
@@ -385,6 +406,8 @@ static void report_unreachable_peer(struct health_report *report, const struct w
             node->settings.name, address, port);
         return;
     }
+    if (node->last_seen_at.ns == 0)
+        report->fault = HEALTH_FAULT_NODE_NEVER_SEEN;
     health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_PEER_UNREACHABLE,
                             "node %s (%s) has been unreachable %s", node->settings.name, address,
                             health_report_format_since(report, node->last_seen_at.ns).text);
@@ -534,6 +557,27 @@ void health_for_each_issue(const struct world *world, struct monotime now,
     run_all_health_checks(&listing.report);
 }
 
+void health_for_each_line(const struct world *world, struct monotime now,
+                          void (*on_line)(void *owner, const struct health_issue *line),
+                          void *owner)
+{
+    struct health_outline outline = {
+        .node_count = world->node_count, .on_line = on_line, .owner = owner};
+    struct listing listing = {.report = {.world = world,
+                                         .now = now,
+                                         .level = HEALTH_DEGRADED,
+                                         .on_issue = health_outline_add,
+                                         .owner = &outline}};
+    struct health_report notes = {
+        .world = world, .now = now, .level = HEALTH_NOTICE, .on_issue = on_line, .owner = owner};
+
+    health_peer_issues_collect(world, now, &listing.peer_issues);
+    find_problems(world, now, list_issue, &listing);
+    health_peer_issues_report_each(&listing.peer_issues, &listing.report);
+    health_outline_finish(&outline);
+    run_all_health_checks(&notes);
+}
+
 static void raise_own_level(void *owner, const struct health_issue *issue)
 {
     enum health_level *level = owner;
@@ -576,26 +620,21 @@ static void add_issue_to_summary(void *owner, const struct health_issue *issue)
 
     if (!is_about_other_host(issue) && level > summary->level)
         summary->level = level;
-    if (summary->total_issue_count < UINT16_MAX)
-        summary->total_issue_count++;
-    if (summary->issue_count == PEER_STATUS_ISSUES_MAX)
-        return;
-    struct peer_status_issue *entry = &summary->issues[summary->issue_count++];
-    const int max_length = (int)(sizeof(entry->text) - sizeof("..."));
-    entry->id = issue->id;
-    snprintf(entry->code, sizeof(entry->code), "%s", issue->code_name);
-    snprintf(entry->text, sizeof(entry->text), "%.*s%s", max_length, issue->message,
-             strlen(issue->message) > (size_t)max_length ? "..." : "");
+    health_peer_issues_add_to_summary(summary, issue);
 }
 
 void health_summarize(const struct world *world, struct monotime now,
                       struct peer_status_health *ret_summary)
 {
+    struct health_outline outline = {
+        .node_count = world->node_count, .on_line = add_issue_to_summary, .owner = ret_summary};
+
     *ret_summary = (struct peer_status_health){
         .level = PEER_STATUS_HEALTH_WELL,
         .storage = (uint8_t)health_registry_summarize_storage(world),
     };
-    find_problems(world, now, add_issue_to_summary, ret_summary);
+    find_problems(world, now, health_outline_add, &outline);
+    health_outline_finish(&outline);
 }
 
 const char *health_level_name(enum health_level level)
@@ -621,7 +660,12 @@ static void write_issue_line(void *owner, const struct health_issue *issue)
 
     if (issue->level > writer->worst_level)
         writer->worst_level = issue->level;
-    if (writer->out)
+    if (!writer->out)
+        return;
+    if (issue->is_consequence)
+        fprintf(writer->out, "  %s: %s [%s]\n", health_level_name(issue->level), issue->message,
+                issue->code_name);
+    else
         fprintf(writer->out, "%s: %s [%s]; look at: %s\n", health_level_name(issue->level),
                 issue->message, issue->code_name, issue->hint);
 }
@@ -630,6 +674,6 @@ int health_write_issues(const struct world *world, struct monotime now, FILE *ou
 {
     struct writer writer = {out, HEALTH_NOTICE};
 
-    health_for_each_issue(world, now, write_issue_line, &writer);
+    health_for_each_line(world, now, write_issue_line, &writer);
     return (int)writer.worst_level;
 }

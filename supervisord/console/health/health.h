@@ -21,9 +21,14 @@ void health_for_each_issue(const struct world *world, struct monotime now,
                            void (*on_issue)(void *owner, const struct health_issue *issue),
                            void *owner);
 
+/* Calls `on_line` for the same issues as health/outline arranges them, and then for the notes. */
+void health_for_each_line(const struct world *world, struct monotime now,
+                          void (*on_line)(void *owner, const struct health_issue *line),
+                          void *owner);
+
 /*
- * Writes one line per issue to `out`, most severe first, or only evaluates the health if `out` is
- * NULL. Returns 0 if healthy, 1 if degraded and 2 if down.
+ * Writes these lines to `out`, with the consequences indented, or only evaluates the health if
+ * `out` is NULL. Returns 0 if healthy, 1 if degraded and 2 if down.
  */
 int health_write_issues(const struct world *world, struct monotime now, FILE *out);
 

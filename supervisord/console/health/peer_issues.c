@@ -95,3 +95,106 @@ void health_peer_issues_report(struct health_peer_issues *issues, struct health_
     for (size_t i = 0; i < report->world->node_count; i++)
         report_omitted_issues(report, report->world->nodes[i]);
 }
+
+/* The hint comes from this release's table, because a heartbeat has room only for its arguments. */
+static void write_hint(struct health_report *report, const struct health_peer_issue *entry,
+                       struct health_issue *issue)
+{
+    struct strbuf hint = strbuf_from_buffer(issue->hint, sizeof(issue->hint));
+    const enum health_code code = health_code_find(entry->issue->code);
+
+    if (code != HEALTH_CODE_COUNT && entry->issue->has_hint_arguments) {
+        health_report_set_peer_object(report, "node", entry->issue->object_name);
+        health_report_set_hint_detail(report, "%s", entry->issue->hint_detail);
+        strbuf_format(&hint, "(on %s) ", entry->node->settings.name);
+        health_report_expand_hint(report, code, &hint);
+    } else {
+        health_report_set_peer_object(report, "node", entry->node->settings.name);
+        health_report_expand_hint(report, HEALTH_CODE_PEER_PROBLEM, &hint);
+    }
+    display_sanitize_text(issue->hint);
+}
+
+static void report_entry(struct health_report *report, const struct health_peer_issue *entry,
+                         const char *code_name)
+{
+    const struct peer_status_issue *received = entry->issue;
+    struct health_issue issue = {
+        .level = HEALTH_DEGRADED,
+        .code = HEALTH_CODE_PEER_PROBLEM,
+        .code_name = code_name ? code_name : health_code_name(HEALTH_CODE_PEER_PROBLEM),
+        .object_kind = "node",
+        .id = received->id,
+        .is_peer_problem = true,
+        .symptom = {.host_hash = received->host_hash, .registry_hash = received->registry_hash},
+        .reporter = entry->node,
+    };
+
+    if (received->fault < HEALTH_FAULT_COUNT)
+        issue.symptom.fault = (enum health_fault)received->fault;
+    strbuf_format_message(issue.message, sizeof(issue.message), "%s", received->text);
+    display_sanitize_text(issue.message);
+    write_hint(report, entry, &issue);
+    report->on_issue(report->owner, &issue);
+}
+
+void health_peer_issues_report_each(const struct health_peer_issues *issues,
+                                    struct health_report *report)
+{
+    for (size_t i = 0; i < issues->count; i++) {
+        const struct health_peer_issue *entry = &issues->entries[i];
+
+        if (entry->issue)
+            report_entry(report, entry, find_code_name(issues, entry->issue->id));
+    }
+    for (size_t i = 0; i < report->world->node_count; i++) {
+        const struct world_node *node = report->world->nodes[i];
+        const struct peer_status_health *health = &node->status.health;
+
+        /* A heartbeat has the causes first. Omitted consequences need no further action. */
+        if (health->total_issue_count - health->consequence_count > health->issue_count)
+            report_omitted_issues(report, node);
+    }
+}
+
+static struct peer_status_issue abridge(const struct health_issue *issue)
+{
+    struct peer_status_issue entry = {.id = issue->id,
+                                      .fault = (uint8_t)issue->symptom.fault,
+                                      .host_hash = issue->symptom.host_hash,
+                                      .registry_hash = issue->symptom.registry_hash};
+    const int max_length = (int)(sizeof(entry.text) - sizeof("..."));
+
+    snprintf(entry.code, sizeof(entry.code), "%s", issue->code_name);
+    snprintf(entry.text, sizeof(entry.text), "%.*s%s", max_length, issue->message,
+             strlen(issue->message) > (size_t)max_length ? "..." : "");
+    if (issue->is_consequence)
+        return entry;
+    int r =
+        strbuf_format_exact(entry.object_name, sizeof(entry.object_name), "%s", issue->object_name);
+    if (r == 0)
+        r = strbuf_format_exact(entry.hint_detail, sizeof(entry.hint_detail), "%s",
+                                issue->hint_detail);
+    entry.has_hint_arguments = r == 0;
+    return entry;
+}
+
+void health_peer_issues_add_to_summary(struct peer_status_health *summary,
+                                       const struct health_issue *issue)
+{
+    const size_t cause_count = (size_t)summary->total_issue_count - summary->consequence_count;
+    const size_t position = issue->is_consequence ? summary->total_issue_count : cause_count;
+
+    if (summary->total_issue_count == UINT16_MAX)
+        return;
+    summary->total_issue_count++;
+    if (issue->is_consequence)
+        summary->consequence_count++;
+    if (position >= PEER_STATUS_ISSUES_MAX)
+        return;
+    if (summary->issue_count < PEER_STATUS_ISSUES_MAX)
+        summary->issue_count++;
+    for (size_t i = PEER_STATUS_ISSUES_MAX - 1; i > position; i--)
+        summary->issues[i] = summary->issues[i - 1];
+    summary->issues[position] = abridge(issue);
+}

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * health/peer_issues - lists the health issues that other nodes report in their heartbeats.
+ * health/peer_issues - converts health issues to and from their form in heartbeats.
  *
  * An issue that several nodes report is listed once, with the names of all of them. Its level here
  * is always "degraded", because a fault on another node does not stop this node from serving. It
@@ -30,5 +30,13 @@ void health_peer_issues_remove(struct health_peer_issues *issues, uint32_t id);
 
 /* Moves the remaining entries to `report`. */
 void health_peer_issues_report(struct health_peer_issues *issues, struct health_report *report);
+
+/* The same for an outline: each entry is a separate issue, with its reporter and its own hint. */
+void health_peer_issues_report_each(const struct health_peer_issues *issues,
+                                    struct health_report *report);
+
+/* Adds a line of this node's outline. If the summary is full, a cause displaces a consequence. */
+void health_peer_issues_add_to_summary(struct peer_status_health *summary,
+                                       const struct health_issue *issue);
 
 #endif

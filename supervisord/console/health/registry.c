@@ -106,6 +106,27 @@ static void report_offline_storage_nodes(struct health_report *report,
                             probe->text);
 }
 
+static enum health_fault classify_failed_probe(const struct probe_params *params)
+{
+    if (probe_params_is_storage_probe(params) || params->type == PROBE_TYPE_GARAGE)
+        return HEALTH_FAULT_STORE_PROBE_DOWN;
+    return params->type == PROBE_TYPE_REGISTRY ? HEALTH_FAULT_REGISTRY_PROBE_DOWN
+                                               : HEALTH_FAULT_OTHER_PROBE_DOWN;
+}
+
+static void report_probe_down(struct health_report *report, const struct probe_state *probe,
+                              const char *duration)
+{
+    report->fault = classify_failed_probe(&probe->params);
+    report->registry_name = probe->params.registry_name;
+    health_report_add_issue(
+        report, HEALTH_DEGRADED, HEALTH_CODE_PROBE_DOWN,
+        "probe \"%s\" (type %s, scope %s) has been down %s: %s", probe->params.name,
+        probe_params_type_name((enum probe_type)probe->params.type),
+        probe_params_scope_name((enum probe_failure_scope)probe->params.failure_scope), duration,
+        probe->text);
+}
+
 static void report_failed_probe(struct health_report *report, const struct probe_state *probe)
 {
     const struct health_duration duration =
@@ -127,12 +148,7 @@ static void report_failed_probe(struct health_report *report, const struct probe
             "failing %s",
             probe->text + probe->cause_text_offset, probe->params.name, duration.text);
     else
-        health_report_add_issue(
-            report, HEALTH_DEGRADED, HEALTH_CODE_PROBE_DOWN,
-            "probe \"%s\" (type %s, scope %s) has been down %s: %s", probe->params.name,
-            probe_params_type_name((enum probe_type)probe->params.type),
-            probe_params_scope_name((enum probe_failure_scope)probe->params.failure_scope),
-            duration.text, probe->text);
+        report_probe_down(report, probe, duration.text);
 }
 
 static void check_probe_health(struct health_report *report, const struct probe_state *probe)
@@ -668,6 +684,11 @@ void health_registry_report_issues(struct health_report *report)
     }
 }
 
+static const char *get_storage_host_name(const struct breaker_view_peer *peer)
+{
+    return peer->node_name[0] != '\0' ? peer->node_name : peer->label;
+}
+
 /*
  * Reports a storage server whose host refuses connections. A server that has never answered is only
  * a note, because by default every node is assumed to run one.
@@ -680,6 +701,7 @@ static void check_for_stopped_storage_server(struct health_report *report,
     if (!peer->is_refusing_connections)
         return;
     health_report_set_peer_object(report, "breaker", peer->label);
+    report->host_name = get_storage_host_name(peer);
     if (peer->last_reply_at.ns == 0)
         health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_STORAGE_SERVER_MISSING,
                                 "no storage server runs on %s: %s refuses connections", host,
@@ -713,6 +735,7 @@ static void check_storage_peer_health(struct health_report *report,
     const struct breaker_view *breakers = &report->world->breakers;
 
     health_report_set_current_object(report, "breaker", peer->label);
+    report->host_name = get_storage_host_name(peer);
     if (peer->verdict.state == BREAKER_OPEN)
         health_report_add_issue(
             report, HEALTH_DEGRADED, HEALTH_CODE_BREAKER_OPEN,

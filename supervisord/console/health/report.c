@@ -11,11 +11,17 @@
 void health_report_set_current_object(struct health_report *report, const char *kind,
                                       const char *object)
 {
+    const bool is_named_node = strcmp(kind, "node") == 0 && object[0] != '\0';
+
     report->object_kind = kind;
     report->object_name = object;
     report->is_peer_problem = false;
     report->peer_code_name = NULL;
     report->hint_detail[0] = '\0';
+    report->fault = HEALTH_FAULT_UNRELATED;
+    report->host_name =
+        is_named_node ? object : settings_get_local_node_name(report->world->settings);
+    report->registry_name = strcmp(kind, "registry") == 0 ? object : "";
 }
 
 void health_report_set_peer_object(struct health_report *report, const char *kind,
@@ -42,30 +48,42 @@ static bool has_undo_period(const struct world *world)
     return false;
 }
 
-static void expand_hint(const struct health_report *report, struct health_issue *issue)
+void health_report_expand_hint(const struct health_report *report, enum health_code code,
+                               struct strbuf *hint)
 {
-    struct strbuf hint = strbuf_from_buffer(issue->hint, sizeof(issue->hint));
-
-    for (const char *rest = health_code_hint(issue->code); *rest != '\0';) {
+    for (const char *rest = health_code_hint(code); *rest != '\0';) {
         if (string_has_prefix(rest, "{name}")) {
-            strbuf_add(&hint, report->object_name);
+            strbuf_add(hint, report->object_name);
             rest += strlen("{name}");
         } else if (string_has_prefix(rest, "{detail}")) {
-            strbuf_add(&hint, report->hint_detail);
+            strbuf_add(hint, report->hint_detail);
             rest += strlen("{detail}");
         } else if (string_has_prefix(rest, "{free}")) {
-            strbuf_add(&hint, has_undo_period(report->world) ? " --keep-deleted 0" : "");
+            strbuf_add(hint, has_undo_period(report->world) ? " --keep-deleted 0" : "");
             rest += strlen("{free}");
         } else {
-            strbuf_add_bytes(&hint, rest++, 1);
+            strbuf_add_bytes(hint, rest++, 1);
         }
     }
+}
+
+static struct health_symptom get_symptom(const struct health_report *report, enum health_code code)
+{
+    struct health_symptom symptom = {.fault = report->fault,
+                                     .host_hash = peer_status_hash_name(report->host_name)};
+
+    if (symptom.fault == HEALTH_FAULT_UNRELATED)
+        symptom.fault = health_cause_classify(code);
+    if (report->registry_name[0] != '\0')
+        symptom.registry_hash = peer_status_hash_name(report->registry_name);
+    return symptom;
 }
 
 void health_report_add_issue(const struct health_report *report, enum health_level level,
                              enum health_code code, const char *format, ...)
 {
     struct health_issue issue = {.level = level, .code = code, .object_kind = report->object_kind};
+    struct strbuf hint = strbuf_from_buffer(issue.hint, sizeof(issue.hint));
     va_list args;
 
     if (level != report->level)
@@ -76,7 +94,10 @@ void health_report_add_issue(const struct health_report *report, enum health_lev
     issue.id = fnv32_add(fnv32_add(FNV32_INIT, format, strlen(format)), report->object_name,
                          strlen(report->object_name));
     strbuf_format_message(issue.object_name, sizeof(issue.object_name), "%s", report->object_name);
-    expand_hint(report, &issue);
+    issue.symptom = get_symptom(report, code);
+    health_report_expand_hint(report, code, &hint);
+    if (strstr(health_code_hint(code), "{detail}"))
+        memcpy(issue.hint_detail, report->hint_detail, sizeof(issue.hint_detail));
     va_start(args, format);
     strbuf_vformat_message(issue.message, sizeof(issue.message), format, args);
     va_end(args);

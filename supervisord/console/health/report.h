@@ -9,7 +9,9 @@
 #ifndef SUPERVISORD_CONSOLE_HEALTH_REPORT_H
 #define SUPERVISORD_CONSOLE_HEALTH_REPORT_H
 
+#include "base/strbuf.h"
 #include "supervisord/console/format/display.h"
+#include "supervisord/console/health/cause.h"
 #include "supervisord/console/health/code.h"
 #include "supervisord/world/world.h"
 
@@ -31,14 +33,19 @@ struct health_issue {
     enum health_code code;
     /* The code that is shown. For a peer's issue it is the peer's, which may be unknown here. */
     const char *code_name;
-    const char *object_kind;         /* Kind of object, such as "router" or "registry". */
-    char object_name[64];            /* Name of the object; "" for this node. */
-    char message[HEALTH_TEXT_BYTES]; /* Describes the problem. */
-    char hint[HEALTH_TEXT_BYTES];    /* What to do next. */
+    const char *object_kind;             /* Kind of object, such as "router" or "registry". */
+    char object_name[64];                /* Name of the object; "" for this node. */
+    char message[HEALTH_TEXT_BYTES];     /* Describes the problem. */
+    char hint[HEALTH_TEXT_BYTES];        /* What to do next. */
+    char hint_detail[HEALTH_TEXT_BYTES]; /* The part of the hint that replaced {detail}. */
     /* Hash of the object and the message's format; equal on all nodes that find the same issue. */
     uint32_t id;
     bool is_peer_problem; /* See health_report_set_peer_object(). */
     bool is_cluster_wide; /* See struct health_report. */
+    struct health_symptom symptom;
+    /* These two are set only in the lines of an outline. */
+    const struct world_node *reporter; /* The peer that has found the issue, or NULL. */
+    bool is_consequence;
 };
 
 /* A difference between desired and actual state is reported only if it lasts longer than this. */
@@ -57,6 +64,10 @@ struct health_report {
     bool is_cluster_wide;
     const char *peer_code_name; /* If set, subsequent issues are shown with this code. */
     char hint_detail[HEALTH_TEXT_BYTES];
+    /* These describe the current object's subsequent issues for health/cause. */
+    enum health_fault fault;   /* If set, it replaces the class of the code. */
+    const char *host_name;     /* The host with the fault. */
+    const char *registry_name; /* "" unless the issues concern a single registry. */
 };
 
 /*
@@ -84,6 +95,10 @@ health_report_set_hint_detail(struct health_report *report, const char *format, 
 __attribute__((format(printf, 4, 5))) void
 health_report_add_issue(const struct health_report *report, enum health_level level,
                         enum health_code code, const char *format, ...);
+
+/* Appends the hint of `code` for the current object. */
+void health_report_expand_hint(const struct health_report *report, enum health_code code,
+                               struct strbuf *hint);
 
 struct health_duration {
     char text[sizeof("for ") + DISPLAY_DURATION_TEXT_BYTES];

@@ -284,6 +284,21 @@ static bool is_active_on_peer(const struct health_report *report, const struct w
     return reachable_count == 0;
 }
 
+static const enum health_fault ineligibility_faults[FAILOVER_REASON_COUNT] = {
+    [FAILOVER_REASON_REQUIRED_PROBE_DOWN] = HEALTH_FAULT_ROUTER_LACKS_PROBE,
+    [FAILOVER_REASON_LOCAL_STORAGE_DOWN] = HEALTH_FAULT_ROUTER_LACKS_STORE,
+    [FAILOVER_REASON_STORAGE_UNREACHABLE] = HEALTH_FAULT_ROUTER_LACKS_STORE,
+    [FAILOVER_REASON_DEPENDENCY_FAILED] = HEALTH_FAULT_ROUTER_LACKS_STORE,
+    [FAILOVER_REASON_REGISTRY_FAILED] = HEALTH_FAULT_ROUTER_LACKS_REGISTRY,
+    [FAILOVER_REASON_FAILED_ON_ALL_NODES] = HEALTH_FAULT_ROUTER_LACKS_REGISTRY,
+    [FAILOVER_REASON_LAUNCHER_UNAVAILABLE] = HEALTH_FAULT_ROUTER_LACKS_REGISTRY,
+    [FAILOVER_REASON_CONFIG_UNREADABLE] = HEALTH_FAULT_ROUTER_LACKS_REGISTRY,
+    [FAILOVER_REASON_REGISTRY_STOPPED] = HEALTH_FAULT_ROUTER_LACKS_REGISTRY,
+    [FAILOVER_REASON_DRAINED] = HEALTH_FAULT_ROUTER_WITHDRAWN,
+    [FAILOVER_REASON_MAINTENANCE] = HEALTH_FAULT_ROUTER_WITHDRAWN,
+    [FAILOVER_REASON_OUTDATED] = HEALTH_FAULT_ROUTER_WITHDRAWN,
+};
+
 static void check_eligibility_to_be_active(struct health_report *report,
                                            const struct world_router *router)
 {
@@ -293,6 +308,7 @@ static void check_eligibility_to_be_active(struct health_report *report,
     if (router->eligibility_cause == FAILOVER_REASON_WITNESS && status->state != VRRP_ACTIVE)
         return; /* A witness is ineligible by design. */
     health_report_set_hint_detail(report, "%s", ineligibility_hints[router->eligibility_cause]);
+    report->fault = ineligibility_faults[router->eligibility_cause];
     if (router->eligibility_cause == FAILOVER_REASON_DEPENDENCY_FAILED &&
         status->state == VRRP_ACTIVE)
         health_report_add_issue(report, HEALTH_DOWN, HEALTH_CODE_ROUTER_DEPENDENCY_FAILED,
@@ -307,6 +323,7 @@ static void check_eligibility_to_be_active(struct health_report *report,
         health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_ROUTER_INELIGIBLE,
                                 "virtual router \"%s\" cannot become Active here: %s", name,
                                 router->ineligible_reason);
+    report->fault = HEALTH_FAULT_UNRELATED;
 }
 
 /* A VIP is reported after this many pings in a row got no reply. */

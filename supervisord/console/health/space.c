@@ -112,6 +112,7 @@ void health_space_report_issues(struct health_report *report, const struct world
     if (space->level < FREE_SPACE_FULL && space->worst_level >= FREE_SPACE_FULL) {
         const bool is_losing = space->worst_level == FREE_SPACE_LOSING_WRITES;
 
+        report->fault = HEALTH_FAULT_PUSHES_REFUSED;
         health_report_add_issue(report, HEALTH_DEGRADED,
                                 is_losing ? HEALTH_CODE_STORAGE_LOSES_WRITES
                                           : HEALTH_CODE_STORAGE_FULL,

@@ -48,6 +48,8 @@ static const char page_css[] =
     "ul{list-style:none;margin:0;padding:0}\n"
     "li{padding:.3rem 0}\n"
     "li .dim{display:block}\n"
+    "li.consequence{margin-left:.4rem;padding:.15rem 0 .15rem .9rem;font-size:.85rem;"
+    "border-left:2px solid var(--line)}\n"
     "table{border-collapse:collapse;width:100%;font-variant-numeric:tabular-nums}\n"
     "th{font-size:.72rem;letter-spacing:.04em;color:var(--dim);font-weight:600}\n"
     "th,td{text-align:left;padding:.3rem .9rem .3rem 0;vertical-align:top}\n"
@@ -173,11 +175,16 @@ static void write_issue(void *owner, const struct health_issue *issue)
 
     if ((issue->level == HEALTH_NOTICE) != list->lists_notes)
         return;
-    fprintf(list->out, "%s<li><b class=\"%s\">%s:</b> ", list->count++ == 0 ? "<ul>\n" : "",
+    fprintf(list->out, "%s<li%s><b class=\"%s\">%s:</b> ", list->count++ == 0 ? "<ul>\n" : "",
+            issue->is_consequence ? " class=\"consequence\"" : "",
             html_get_css_class_for_state(level), level);
     html_write_escaped(issue->message, list->out);
     fputs(" [", list->out);
     html_write_escaped(issue->code_name, list->out);
+    if (issue->is_consequence) {
+        fputs("]</li>\n", list->out);
+        return;
+    }
     fputs("]<span class=\"dim\">Look at: ", list->out);
     html_write_escaped(issue->hint, list->out);
     fputs("</span></li>\n", list->out);
@@ -187,7 +194,7 @@ static size_t write_issues(const struct show_request *request, bool lists_notes,
 {
     struct issue_list list = {out, lists_notes, 0};
 
-    health_for_each_issue(request->world, request->now, write_issue, &list);
+    health_for_each_line(request->world, request->now, write_issue, &list);
     fputs(list.count > 0 ? "</ul>\n" : "", out);
     return list.count;
 }

@@ -136,7 +136,7 @@ class Node(Machine):
     def own_health(self):
         """The lines of `show health`, without those that repeat the problems of other nodes."""
         lines = self.ctl("show", "health", check=False).stdout.splitlines()
-        return [line for line in lines if not re.match(r"\w+: [^:]* reports?: ", line)]
+        return [line.lstrip() for line in lines if not re.match(r" *\w+: [^:]* reports?: ", line)]
 
     def health_codes(self, own=False):
         """The set of codes in `show health`; with `own`, without those that other nodes report."""

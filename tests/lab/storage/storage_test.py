@@ -60,7 +60,7 @@ pytestmark = pytest.mark.cluster(make=make)
 def troubles(node):
     """What health says, without notes, its last line, and what only a busy machine makes it say."""
     lines = node.ctl("show", "health", check=False).stdout.splitlines()[:-1]
-    return [line for line in lines if line.startswith(("down:", "degraded:")) and "needs to start" not in line]
+    return [line for line in lines if line.lstrip().startswith(("down:", "degraded:")) and "needs to start" not in line]
 
 
 class Watch:

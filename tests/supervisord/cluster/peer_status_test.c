@@ -237,6 +237,12 @@ static void finds_probe_and_registry_by_name(void **unused)
     assert_false(peer_status_config_digest_differs(&status.registries[1], ""));
 }
 
+/* Returns the offset of "text". The item's length (2 bytes) and the issue's ID (4) precede it. */
+static size_t find_issue_text(const uint8_t *bytes, size_t length)
+{
+    return (size_t)((const uint8_t *)memmem(bytes, length, "text", strlen("text")) - bytes);
+}
+
 static void health_round_trips_and_long_text_is_cut(void **unused)
 {
     struct peer_status status = {.health = {PEER_STATUS_HEALTH_DOWN,
@@ -244,8 +250,9 @@ static void health_round_trips_and_long_text_is_cut(void **unused)
                                             PEER_STATUS_SPARE_NO_QUORUM,
                                             true,
                                             300,
+                                            2,
                                             1,
-                                            {{7, "text", "a-1"}}}};
+                                            {{7, "text", "a-1", 3, 4, 5, true, "name", "detail"}}}};
     struct peer_status decoded;
     uint8_t bytes[FRAME_BYTES];
     const size_t length = peer_status_encode(&status, bytes, sizeof(bytes));
@@ -253,8 +260,9 @@ static void health_round_trips_and_long_text_is_cut(void **unused)
     (void)unused;
     assert_true(peer_status_decode(bytes, length, &decoded));
     assert_memory_equal(&decoded.health, &status.health, sizeof(status.health));
-    memset(bytes + length - sizeof("a-1"), 'x', 512 + sizeof("a-1"));
-    bytes[length - sizeof("a-1") - strlen("text") - 4 - 1] = 2; /* The item length's high byte. */
+    const size_t text_offset = find_issue_text(bytes, length);
+    memset(bytes + text_offset, 'x', sizeof(bytes) - text_offset);
+    bytes[text_offset - 4 - 1] = 2; /* The item length's high byte. */
     assert_true(peer_status_decode(bytes, length + 512, &decoded));
     assert_int_equal(strlen(decoded.health.issues[0].text), PEER_STATUS_ISSUE_TEXT_BYTES - 1);
     assert_string_equal(decoded.health.issues[0].code, "");
@@ -263,14 +271,17 @@ static void health_round_trips_and_long_text_is_cut(void **unused)
 static void missing_or_malformed_health_code_is_empty(void **unused)
 {
     static const char *const codes[] = {"a b", "a|b", "a\"", "a\033[2J", "a\xff", "A"};
-    struct peer_status status = {.health = {.issue_count = 1, .issues = {{7, "text", ""}}}};
+    struct peer_status status = {
+        .health = {.issue_count = 1, .issues = {{.id = 7, .text = "text"}}}};
     struct peer_status decoded;
     uint8_t bytes[FRAME_BYTES];
-    /* An older release ends the item before the NUL. */
-    size_t length = peer_status_encode(&status, bytes, sizeof(bytes)) - 1;
+    size_t length = peer_status_encode(&status, bytes, sizeof(bytes));
+    const size_t text_offset = find_issue_text(bytes, length);
 
     (void)unused;
-    bytes[length - strlen("text") - 4 - 2]--;
+    /* An older release ends the item before the NUL. */
+    length = text_offset + strlen("text");
+    bytes[text_offset - 4 - 2] = (uint8_t)(4 + strlen("text"));
     assert_true(peer_status_decode(bytes, length, &decoded));
     assert_memory_equal(&decoded.health, &status.health, sizeof(status.health));
     for (size_t i = 0; i < sizeof(codes) / sizeof(*codes); i++) {
