@@ -182,6 +182,7 @@ static void report_lacking_nodes(const struct admin_commit *commit, uint32_t mem
     struct json_object *names =
         commit->call->json && lacking_nodes != 0 ? json_object_new_array() : NULL;
 
+    commit->call->is_partial = lacking_nodes != 0;
     for (size_t i = 0; i < commit->settings->node_count; i++) {
         const char *name = commit->settings->nodes[i].name;
 

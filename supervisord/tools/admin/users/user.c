@@ -134,7 +134,14 @@ static void print_remaining_access(const struct admin_target *target, const char
     if (call->json)
         json_object_object_add(call->json, "remaining_access_seconds",
                                json_object_new_int(seconds));
-    if (seconds > 0)
+    if (call->is_partial && seconds > 0)
+        fprintf(call->out,
+                "%s may keep the previous access until %d s after every node has the change.", name,
+                seconds);
+    else if (call->is_partial)
+        fprintf(call->out, "%s may keep the previous access until every node has the change.",
+                name);
+    else if (seconds > 0)
         fprintf(call->out, "Tokens that %s already has stay valid for up to %d s.", name, seconds);
     else
         fprintf(call->out, "New requests of %s are refused from now on.", name);
