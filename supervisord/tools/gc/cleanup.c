@@ -78,6 +78,9 @@ static bool is_content(const struct gc_link_file *link)
         return false;
     if (link->kind == GC_KEY_REVISION_LINK)
         return !link->repository->is_being_deleted && !link->blob->is_garbage;
+    /* The image of a leftover tag keeps its layer links until the next run. */
+    if (gc_plan_is_leftover_link(link) && !link->repository->is_being_deleted)
+        return true;
     return link->kind == GC_KEY_TAG_CURRENT_LINK && !link->entry;
 }
 

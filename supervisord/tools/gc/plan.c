@@ -66,6 +66,11 @@ bool gc_plan_is_expired_tag(const struct gc_tag *tag)
            !(repository->is_being_deleted && repository->is_written_during_gc);
 }
 
+bool gc_plan_is_leftover_link(const struct gc_link_file *link)
+{
+    return link->kind == GC_KEY_TAG_CURRENT_LINK && ((const struct gc_tag *)link)->is_leftover;
+}
+
 bool gc_plan_is_removable_tag(const struct gc_tag *tag)
 {
     return gc_plan_is_dangling_tag(tag) || gc_plan_is_expired_tag(tag);
@@ -426,5 +431,5 @@ void gc_plan_record_blob_deleted(struct gc_blob *blob, struct gc_blob_totals *de
 void gc_plan_record_tag_removed(struct gc_tag *tag)
 {
     tag->target = NULL;
-    tag->is_signature = tag->is_expired = false;
+    tag->is_signature = tag->is_leftover = tag->is_expired = false;
 }

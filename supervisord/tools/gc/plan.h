@@ -117,7 +117,8 @@ struct gc_tag {
      * from deletion only as long as `signed_blob` is kept. Set by gc_plan_find_garbage().
      */
     bool is_signature;
-    /* No retention rule kept the tag, or its repository is deleted; see gc_plan_is_expired_tag(). */
+    bool is_leftover; /* A client has deleted the tag's image; see leftover.h. */
+    /* The run is to remove the tag: by retention, on request or as a leftover. */
     bool is_expired;
 };
 
@@ -264,6 +265,9 @@ bool gc_plan_is_dangling_tag(const struct gc_tag *tag);
 
 /* Returns true if the tag has expired, and no client has pushed or deleted it since. */
 bool gc_plan_is_expired_tag(const struct gc_tag *tag);
+
+/* Returns true if the link is the current link of a leftover tag. */
+bool gc_plan_is_leftover_link(const struct gc_link_file *link);
 
 /* Returns when the manifest was last pushed to the repository, or 0 if it is not there. */
 int64_t gc_plan_get_revision_time(const struct gc_blob *manifest,

@@ -17,9 +17,14 @@
 #define HEX_LENGTH     64
 #define LINE_BYTES     (HEX_LENGTH + 1 + 19 + 1)
 
+static bool deletes_on_request(const struct gc_job *job)
+{
+    return job->repository_to_delete[0] != '\0';
+}
+
 static bool has_rules(const struct gc_job *job)
 {
-    return job->settings.retention_rule_count > 0 && job->repository_to_delete[0] == '\0';
+    return job->settings.retention_rule_count > 0 && !deletes_on_request(job);
 }
 
 static void assign_rules(const struct settings_gc *settings, struct gc_repository *repository)
@@ -137,6 +142,19 @@ static bool is_rejected_by_rules(const struct gc_retention *retention, const str
                       !retention->job->is_scheduled));
 }
 
+static bool is_in_grace_period(const struct gc_retention *retention, const struct gc_tag *tag)
+{
+    return retention->now_ns - tag->written_ns < retention->job->settings.min_blob_age_ns;
+}
+
+/* A new tag stays, because a running copy of the storage may not have written its revision link. */
+static void expire_leftover_tags(const struct gc_retention *retention)
+{
+    for (struct gc_tag *tag = retention->mark->graph.tags; tag; tag = tag->next)
+        if (tag->is_leftover)
+            tag->is_expired = !tag->current_link.is_pinned && !is_in_grace_period(retention, tag);
+}
+
 static int apply_rules(struct gc_retention *retention)
 {
     const struct gc_job *job = retention->job;
@@ -150,7 +168,7 @@ static int apply_rules(struct gc_retention *retention)
         retention->trusted_until_ns = retention->now_ns;
     for (struct gc_tag *tag = retention->mark->graph.tags; tag; tag = tag->next) {
         const bool is_rejected = is_rejected_by_rules(retention, tag),
-                   is_new = retention->now_ns - tag->written_ns < job->settings.min_blob_age_ns;
+                   is_new = is_in_grace_period(retention, tag);
 
         tag->is_expired = is_rejected && !is_new;
         retention->report->tags_in_grace_period += is_rejected && is_new;
@@ -207,25 +225,28 @@ int gc_retention_expire_tags(struct gc_retention *retention)
     int r =
         has_rules(job) ? apply_rules(retention) : check_nothing_pinned_is_deleted(retention->mark);
 
+    if (!deletes_on_request(job))
+        expire_leftover_tags(retention);
     if (r == 0 && !job->is_confirmed &&
         gc_guard_check(graph, job, retention->report->retention_warning) && !job->dry_run)
         r = skip_unconfirmed_removals(retention);
     if (r < 0)
         return r;
     for (struct gc_tag *tag = graph->tags; tag; tag = tag->next)
-        if (gc_plan_is_expired_tag(tag))
+        if (gc_plan_is_expired_tag(tag) && (!tag->is_leftover || deletes_on_request(job)))
             gc_plan_release_manifest(tag->target, tag->current_link.repository);
     return job->dry_run ? 0 : gc_untagged_save_timestamps(retention->mark);
 }
 
 int gc_retention_review(struct gc_retention *retention)
 {
-    if (!has_rules(retention->job))
+    if (deletes_on_request(retention->job))
         return 0;
     const int r = gc_rules_evaluate(&retention->record, &retention->job->settings);
     for (struct gc_tag *tag = retention->mark->graph.tags; tag; tag = tag->next)
-        tag->is_expired = tag->is_expired && (tag->entry->verdict == GC_VERDICT_EXPIRED ||
-                                              tag->entry->verdict == GC_VERDICT_KEPT_IF_NEW);
+        if (tag->is_expired && !tag->is_leftover)
+            tag->is_expired = tag->entry->verdict == GC_VERDICT_EXPIRED ||
+                              tag->entry->verdict == GC_VERDICT_KEPT_IF_NEW;
     return r;
 }
 
@@ -263,7 +284,7 @@ static void write_lines(const void *owner, FILE *out)
 int gc_retention_save(const struct gc_retention *retention)
 {
     for (const struct gc_tag *tag = retention->mark->graph.tags; tag; tag = tag->next) {
-        if (!tag->entry ||
+        if (!tag->entry || tag->is_leftover ||
             !(gc_plan_is_removable_tag(tag) || (tag->is_signature && tag->signed_blob->is_garbage)))
             continue;
         tag->entry->state = GC_TAG_EXPIRED;

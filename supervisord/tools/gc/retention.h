@@ -39,9 +39,9 @@ int gc_retention_parse_file(void *owner, const char *bytes, size_t length);
 int gc_retention_load(struct gc_retention *retention);
 
 /*
- * Sets `is_expired` of each tag that is older than gc.grace and that no rule keeps. A job that
- * deletes on request has set it already. Fails if the removal needs a confirmation. Call once, after
- * gc_plan_find_garbage().
+ * Sets `is_expired` of each tag that is older than gc.grace and is a leftover or kept by no rule. A
+ * job that deletes on request has set it already. Fails if the removal needs a confirmation. Call
+ * once, after gc_plan_find_garbage().
  */
 int gc_retention_expire_tags(struct gc_retention *retention);
 

@@ -7,6 +7,7 @@
 #include "supervisord/tools/gc/channel.h"
 #include "supervisord/tools/gc/cleanup.h"
 #include "supervisord/tools/gc/lease.h"
+#include "supervisord/tools/gc/leftover.h"
 #include "supervisord/tools/gc/problem.h"
 #include "supervisord/tools/gc/recovery.h"
 #include "supervisord/tools/gc/redis.h"
@@ -56,6 +57,8 @@ static int review_expired_tags(struct gc_run *gc_run, struct gc_retention *reten
     int r = has_expired_tag ? gc_mark_rescan(&gc_run->mark, GC_RESCAN_TAGS) : 0;
     for (struct gc_repository *each = graph->repositories; each; each = each->next)
         each->is_watched = false;
+    if (r == 0 && has_expired_tag)
+        r = gc_leftover_find_tags(&gc_run->mark);
     if (r == 0 && has_expired_tag)
         r = gc_retention_review(retention);
     return r < 0 ? r : gc_cleanup_check_deletion(gc_run, false);
@@ -267,6 +270,8 @@ static int run_task(struct gc_run *gc_run)
         return finish_interrupted_run(gc_run);
     if (r == 0)
         r = scan_and_resume(gc_run);
+    if (r == 0)
+        r = gc_leftover_find_tags(&gc_run->mark);
     if (r < 0)
         return r;
     if (job->task == GC_TASK_COLLECT)

@@ -141,6 +141,28 @@ static void confirm_entry(struct gc_tag_entry *entry, struct gc_tag *tag)
     tag->entry = entry;
 }
 
+/* The deletion counts from the first run that finds the leftover of the tag's last push. */
+static void confirm_leftover(struct gc_tag_entry *entry, struct gc_tag *tag, int64_t now_ns)
+{
+    const bool is_known =
+        entry->state == GC_TAG_DELETED && tag->written_ns <= entry->link_written_ns;
+    const int64_t ended_ns = is_known ? entry->ended_ns : now_ns;
+
+    confirm_entry(entry, tag);
+    entry->state = GC_TAG_DELETED;
+    entry->ended_ns = ended_ns;
+    entry->stored_tag = NULL;
+}
+
+static void attach_entry(const struct gc_tag_record *record, struct gc_tag_entry *entry,
+                         struct gc_tag *tag)
+{
+    if (tag->is_leftover)
+        confirm_leftover(entry, tag, record->now_ns);
+    else
+        confirm_entry(entry, tag);
+}
+
 static int add_new_tag(struct gc_tag_record *record, struct gc_tag *tag)
 {
     const struct gc_parsed_key key = gc_key_parse(tag->current_link.key);
@@ -155,7 +177,7 @@ static int add_new_tag(struct gc_tag_record *record, struct gc_tag *tag)
                                                  .state = GC_TAG_CURRENT});
     if (!entry)
         return gc_graph_fail_no_memory(record->mark);
-    confirm_entry(entry, tag);
+    attach_entry(record, entry, tag);
     return 0;
 }
 
@@ -173,7 +195,7 @@ int gc_tag_record_load(struct gc_tag_record *record, int64_t now_ns)
         struct gc_tag *tag = gc_tag_record_find_tag(record, entry);
 
         if (tag && strcmp(tag->target->digest, entry->digest) == 0) {
-            confirm_entry(entry, tag);
+            attach_entry(record, entry, tag);
         } else if (entry->ended_ns == 0) {
             entry->state = tag ? GC_TAG_OVERWRITTEN : GC_TAG_DELETED;
             entry->ended_ns = now_ns;
@@ -189,7 +211,7 @@ void gc_tag_record_mark_restored(const struct gc_tag_record *record, struct gc_t
 {
     const struct gc_tag *replaced = gc_tag_record_find_tag(record, entry);
 
-    if (replaced && replaced->entry) {
+    if (replaced && replaced->entry && !replaced->is_leftover) {
         replaced->entry->state = GC_TAG_OVERWRITTEN;
         replaced->entry->ended_ns = record->now_ns;
         replaced->entry->stored_tag = NULL;

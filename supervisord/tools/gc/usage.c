@@ -40,7 +40,8 @@ static int send_usage(struct gc_run *gc_run, const struct gc_repository *reposit
     for (const struct gc_link_file *link = repository->links; link;
          link = link->next_in_repository) {
         exists |= link->fingerprint != 0;
-        usage.tag_count += link->kind == GC_KEY_TAG_CURRENT_LINK && link->fingerprint != 0;
+        usage.tag_count += link->kind == GC_KEY_TAG_CURRENT_LINK && link->fingerprint != 0 &&
+                           !gc_plan_is_leftover_link(link);
     }
     strbuf_format_message(usage.name, sizeof(usage.name), "%s", repository->name);
     gc_run->report->tag_count += usage.tag_count;

@@ -126,9 +126,10 @@ class Either:
             self.refuses(f"a/b@sha256:{missing} has no data")
             self.refuses("has no data", dry_run=True)
 
-    def test_a_tag_counts_without_the_link_of_its_manifest(self):
+    def test_a_storage_that_has_lost_the_links_of_its_manifests_needs_confirmation(self):
         self.store.remove(revision(self.image))
-        self.deletes(self.garbage)
+        self.refuses("1 of all 1 tags would be removed")
+        self.deletes(self.garbage, scheduled=True)
 
     def test_names_are_read_as_the_registry_reads_them(self):
         self.store.image(self.image, Layers=[{"DIGEST": f"sha256:{self.garbage}"}], annotations={"digest": "free"})

@@ -49,9 +49,14 @@ class State:
         state.tags = {tag: target for tag, target in self.tags.items() if tag not in tags}
         return state
 
+    def leftover_tags(self):
+        """The tags that the registry has left behind when a client deleted their manifests."""
+        links = self.revisions | self.layers
+        return {tag for tag, target in self.tags.items() if target in self.data and (tag[0], target) not in links}
+
     def expired_tags(self, rules, young_after, now):
         """The tags that have a rule, and that no rule keeps."""
-        ordinary = {tag: self.tag_written[tag] for tag, target in self.tags.items()
+        ordinary = {tag: self.tag_written[tag] for tag, target in self.without_tags(self.leftover_tags()).tags.items()
                     if target in self.data and not SIGNATURE.fullmatch(tag[1])}
 
         def keeps(rule, tag):

@@ -205,6 +205,7 @@ class Case:
         expires = options["untagged"] == INSTANT
         young_after = max(before.objects.values(), default=0) if options["grace"] == INSTANT else time.time() - options["grace"]
         expired = before.expired_tags(rules, young_after, time.time())
+        leftovers = {tag for tag in before.leftover_tags() if before.tag_written[tag] <= young_after}
 
         def find_garbage(state, tags, more_roots=frozenset()):
             released = state.only_under(rules, state.belonging_to({state.tags[tag] for tag in tags}, False))
@@ -212,6 +213,7 @@ class Case:
             released -= {self.client.canonical(digest) for repository, digest in state.revisions if self.client.canonical(digest)
                          not in state.belonging_to({state.tags[tag] for tag in tags if tag[0] == repository}, False)}
             spared = {state.tags[tag] for tag in state.signatures_without_rule(rules, may_release)}
+            spared |= {before.tags[tag] for tag in leftovers}
             return state.data - self.oracle.may_stay(state.without_tags(tags), young_after, expires, released, more_roots | spared)
         may_release = self.oracle.possibly_released(before, {before.tags[tag] for tag in expired}, rules)
         garbage = find_garbage(before, expired)
@@ -225,11 +227,12 @@ class Case:
         reordered = {tag[0] for tag, target in before.tags.items() if self.client.tag_pushes[*tag, target] > 1}
         expired -= {tag for tag in expired if tag[0] in reordered} - {removal[:2] for removal in reghad.removals}
 
-        remaining = state.without_tags(expired)
+        removable = expired | (leftovers - pushed)
+        remaining = state.without_tags(removable)
         # A late push keeps a garbage layer's data, but its link only in the repositories whose images use it.
-        was_live = self.oracle.must_stay(before.without_tags(expired | pushed), State(self.client, {}), young_after, expires, may_release)
+        was_live = self.oracle.must_stay(before.without_tags(removable | pushed), State(self.client, {}), young_after, expires, may_release)
         unlinkable = {link for link in before.layers - after.used_layers() if self.client.canonical(link[1]) not in was_live}
-        self.check_survivors(before, state.without_tags(expired - after.tags.keys()), after,
+        self.check_survivors(before, state.without_tags(removable - after.tags.keys()), after,
                              self.oracle.must_stay(remaining, after, young_after, expires, may_release), options,
                              state.signatures_without_rule(rules, may_release), unlinkable if late else set())
         blockers = set() if options.get("remove_dangling") else dangling
@@ -241,6 +244,9 @@ class Case:
             assert after.objects == state.objects, "a refused or dry run changed the store"
         else:
             self.check_garbage(before, after, garbage & find_garbage(state, expired, {before.tags[tag] for tag in pushed}))
+            if leftovers and not late:
+                assert not leftovers & after.tags.keys(), f"leftover tags were not removed: {leftovers}"
+                self.client.note("leftover tag", sorted(leftovers))
             self.oracle.record(before, young_after)
             self.oracle.ignore_restores(state, after)
         self.client.refresh()
@@ -256,9 +262,9 @@ class Case:
             self.client.note("expired tag", sorted(expired))
 
     def check_verify(self):
-        """verify names exactly the tags that the registry cannot serve whole."""
+        """verify names exactly the tags that the registry cannot serve whole, except those that a client has deleted."""
         state = self.snapshot()
-        broken = {tag for tag, target in state.tags.items() if not self.client.can_pull(tag[0], target, tag[1])}
+        broken = {tag for tag, target in state.tags.items() if not self.client.can_pull(tag[0], target, tag[1])} - state.leftover_tags()
         # The collector waits only seconds for its job, so it starts after the pulls.
         reghad = Reghad(self.argv, {"REGHA_REGISTRY_PROGRAM": real.find_registry(self.client.version)})
         if "no repository" not in reghad.run(task="verify", deep=True).reason:

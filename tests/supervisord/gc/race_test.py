@@ -100,6 +100,15 @@ class Races(unittest.TestCase):
                     self.assertEqual((self.expire().reason, pending, self.own_files()), ("", [], []))
                     self.assert_whole(tag, repository)
 
+    def test_a_push_just_before_each_deletion_of_a_leftover_tag(self):
+        for key in (key for key in self.image_keys if "/tags/" in key):
+            with self.subTest(key=key):
+                self.reset()
+                self.store.remove(revision(self.image))
+                pending = self.before_deletion_of(key, lambda: self.push("old"))
+                self.assertEqual((self.collect().reason, pending), ("", []))
+                self.assert_whole("old")
+
     def test_a_tag_that_is_moved_just_before_its_deletion_keeps_the_new_image(self):
         self.before_deletion_of(tag_key("old"), lambda: self.store.tag(self.kept, "old"))
         self.assertEqual(self.expire().reason, "")

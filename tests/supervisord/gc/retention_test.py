@@ -74,6 +74,23 @@ class AnyStore(Fixture):
         self.assertEqual((self.tags(), self.is_stored(*self.images)), ({"t2", "t3"}, [False, False, True, True]))
         self.assertEqual(self.reghad.usage["ci/app"].tags, 2)
 
+    def test_a_leftover_tag_displaces_none_and_goes_one_run_before_its_image(self):
+        self.store.remove(revision(self.images[3], "ci/app"))
+        self.changes_nothing(task="usage")
+        self.assertEqual(self.reghad.usage["ci/app"].tags, 3)
+        self.changes_nothing(grace=8 * DAY, rules=[Rule("ci/*", 3)])
+        self.run_gc(rules=[Rule("ci/*", 3)])
+        self.assertEqual([(each.tag, each.reason) for each in self.reghad.removals], [("t3", "deleted by a client")])
+        self.assertEqual((self.tags(), self.is_stored(*self.images)), ({"t0", "t1", "t2"}, [True] * 4))
+        self.run_gc()
+        self.assertEqual(self.is_stored(*self.images), [True, True, True, False])
+
+    def test_verify_warns_if_most_tags_are_leftovers(self):
+        for key in [key for key in self.store.keys() if "prod/_manifests/revisions/" in key]:
+            self.store.remove(key)
+        self.changes_nothing(task="verify", repair=True)
+        self.assertIn("5 of 9 tags count as deleted", self.reghad.offenders[0].problem)
+
     def logged(self):
         return [tuple(line.split("\t")[1:]) for line in self.read("regha/gc-removed").splitlines()]
 
@@ -353,6 +370,19 @@ class InBucket(AnyStore, unittest.TestCase):
         self.store.fault = delete_newest
         self.run_gc(rules=LAST_2)
         self.assertEqual(self.tags(), {"t1", "t2"})
+
+    def test_old_tags_stay_if_a_newer_one_becomes_a_leftover_during_the_scan(self):
+        self.store.fault = lambda *request: request == ("PUT", "regha/gc-untagged") and self.store.remove(revision(self.images[3], "ci/app"))
+        self.run_gc(rules=LAST_2)
+        self.assertEqual(self.tags(), {"t1", "t2", "t3"})
+
+    def test_a_tag_whose_revision_link_appears_after_the_listing_is_no_leftover(self):
+        link = revision(self.images[3], "ci/app")
+        for trigger in (("GET", link), ("PUT", "regha/gc-untagged")):
+            hidden = {link: self.store.objects.pop(link)}
+            self.store.fault = lambda *request: request == trigger and self.store.objects.update(hidden)
+            self.run_gc()
+            self.assertEqual((len(self.tags()), self.reghad.removals), (4, []))
 
     def test_a_failure_at_any_deletion_leaves_tags_whole_and_logged(self):
         initial = dict(self.store.objects)

@@ -160,6 +160,21 @@ class Pretended(Jobs):
         self.undelete("ci/app")
         self.assertEqual(self.stored(), before)
 
+    def test_a_leftover_tag_is_restored_before_and_after_each_run(self):
+        before = self.stored()
+        for run_count in range(3):
+            self.store.remove(revision(self.images[run_count], "ci/app"))
+            for _ in range(run_count):
+                self.collect()
+            self.assertEqual(self.listed(), {f"t{run_count}": "deleted by a client"})
+            self.assertEqual(self.undelete("ci/app", f"t{run_count}"), {f"t{run_count}": ""})
+            self.assertEqual(self.stored(), before)
+
+    def test_undoing_a_run_does_not_restore_the_image_of_a_leftover_tag(self):
+        self.store.remove(revision(self.images[3], "ci/app"))
+        self.collect(rules=[Rule("ci/*", 2)])
+        self.assertEqual(self.undelete(run=LAST_RUN), {"t0": ""})
+
     def test_a_second_deletion_by_a_client_has_its_own_undo_period(self):
         before = self.stored()
         self.collect()

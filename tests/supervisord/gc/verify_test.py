@@ -15,7 +15,7 @@ import time
 import unittest
 
 import real
-from pretended import IMAGE, INDEX, Bucket, Folder, Reghad, data, error, revision
+from pretended import IMAGE, INDEX, Bucket, Folder, Reghad, Rule, data, error, revision
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
 ALLOW_URLS = "validation:\n  manifests:\n    urls:\n      allow: ['^https://']\n"
@@ -68,7 +68,6 @@ DAMAGE = {
     "corrupt-manifest": (lambda i: data_of(i.index), flip_last_byte, "does not match"),
     "corrupt-child": (lambda i: data_of(i.child), lambda old: bytes(len(old)), "does not match"),
     "missing-layer-link": (lambda i: i.link("_layers", i.layer), None, "not linked"),
-    "missing-revision-link": (lambda i: i.link("_manifests/revisions", i.index), None, "not linked"),
     "missing-child-link": (lambda i: i.link("_manifests/revisions", i.child), None, "not linked"),
     "empty-layer-link": (lambda i: i.link("_layers", i.layer), lambda old: b"", "damaged link"),
     "missing-tag-link": (Image.tag_link, None, "tag's link"),
@@ -144,6 +143,17 @@ class WithRegistry:
         for worker in workers:
             worker.result()
         self.assertEqual([each for each in offenders if each[:2] not in slowly_deleted], [])
+
+    def test_a_deleted_tag_whose_name_begins_another_is_no_damage_and_displaces_none(self):
+        images = {tag: self.registry.image("app", tag) for tag in ("0.9", "2.0.1", "main-dev", "2.0", "main")}
+        for tag in ("2.0", "main"):
+            self.registry.request("DELETE", f"/v2/app/manifests/{images.pop(tag)['digest']}", expect=202)
+        reghad = self.run_job()
+        self.assertEqual((reghad.offenders, reghad.totals.tags), ([], 3))
+        real.Minio.wait_for_next_second()
+        self.run_job("gc", rules=[Rule("app", 3)], grace=1e-9)
+        self.assertCountEqual(json.loads(self.registry.request("GET", "/v2/app/tags/list").body)["tags"], images)
+        self.assertEqual([tag for tag in images if self.registry.missing("app", tag)], [])
 
     def test_usage_equals_a_sum_over_the_store(self):
         shared = Image(self.registry, "a", 1000)

@@ -41,6 +41,8 @@ static const char *explain_tag(const struct gc_run *gc_run, const struct gc_tag 
         return "the tag's repository is deleted";
     if (gc_plan_is_dangling_tag(tag) || gc_run->job->task == GC_TASK_VERIFY)
         return "the tag's manifest is lost";
+    if (tag->is_leftover)
+        return "deleted by a client";
     if (tag->is_signature)
         return "the tag is a signature, and the signed image is deleted";
     if (gc_run->job->repository_to_delete[0] != '\0')

@@ -201,9 +201,11 @@ bool gc_guard_check(const struct gc_blob_graph *graph, const struct gc_job *job,
                    is_expired = is_counted && gc_plan_is_expired_tag(tag);
 
         tag_count += is_counted;
+        unconfirmed_count += is_expired && !repository->has_confirmed_rules;
+        if (tag->is_leftover)
+            continue;
         repository->counted_tag_count += is_counted;
         repository->expired_tag_count += is_expired;
-        unconfirmed_count += is_expired && !repository->has_confirmed_rules;
         unordered_count += is_expired && repository->has_unknown_order;
     }
     if (unordered_count > 0)

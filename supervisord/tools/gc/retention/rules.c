@@ -45,7 +45,8 @@ static bool covers(const struct settings_retention_rule *rule, const struct gc_t
 
 bool gc_rules_is_ordinary_tag(const struct gc_mark_state *mark, const struct gc_tag *tag)
 {
-    return tag->target && !tag->signed_blob && tag->current_link.fingerprint != 0 &&
+    return tag->target && !tag->signed_blob && !tag->is_leftover &&
+           tag->current_link.fingerprint != 0 &&
            tag->current_link.last_seen_scan_number == mark->scan_number &&
            gc_plan_resolve_digest_alias(tag->target)->content_state == GC_CONTENT_VALID_MANIFEST;
 }

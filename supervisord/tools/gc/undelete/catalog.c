@@ -142,6 +142,9 @@ static void merge_if_same_manifest(struct gc_catalog_image *newer, struct gc_cat
 {
     if (newer->manifest != older->manifest)
         return;
+    /* That run has only removed a leftover tag, so undoing it must not restore the image. */
+    if (newer->source == GC_CATALOG_REMOVAL && older->source == GC_CATALOG_DELETED_BY_CLIENT)
+        newer->source = GC_CATALOG_DELETED_BY_CLIENT;
     older->is_superseded = true;
     newer->entry = older->entry = newer->entry ? newer->entry : older->entry;
 }

@@ -70,7 +70,7 @@ static void look_up_image(const struct gc_mark_state *mark, struct gc_catalog_im
 {
     char key[GC_KEY_BYTES];
     const struct gc_link_file *link = gc_graph_find_link(mark, format_image_key(image, key));
-    const bool exists = link && link->fingerprint != 0;
+    const bool exists = link && link->fingerprint != 0 && !gc_plan_is_leftover_link(link);
 
     image->replaces_tag =
         exists && image->tag[0] != '\0' && ((const struct gc_tag *)link)->target != image->manifest;

@@ -164,9 +164,11 @@ static struct gc_blob *list_pulled_manifests(struct gc_blob *root)
     return gc_plan_end_walk(&walk);
 }
 
-/* The registry lists a tag as long as any of its links exists. */
+/* The registry lists a tag as long as any of its links exists. A leftover counts as deleted. */
 static bool tag_exists(const struct gc_tag *tag)
 {
+    if (tag->is_leftover)
+        return false;
     for (const struct gc_tag_history_entry *entry = tag->history; entry; entry = entry->next)
         if (entry->link->fingerprint != 0)
             return true;
@@ -511,6 +513,21 @@ static int report_untagged_image(struct gc_run *gc_run, const struct gc_link_fil
     return r;
 }
 
+/* An incomplete copy of the storage is then more likely than deletions by clients. */
+static int warn_if_most_tags_are_leftovers(struct gc_run *gc_run)
+{
+    unsigned long long count = 0;
+
+    for (const struct gc_tag *tag = gc_run->mark.graph.tags; tag; tag = tag->next)
+        count += tag->is_leftover;
+    if (count <= gc_run->report->tag_count)
+        return 0;
+    return gc_channel_send_warning(
+        gc_run, "unless clients have deleted these images, restore them with reghactl undelete",
+        "%llu of %llu tags count as deleted, because their manifests are not linked", count,
+        count + gc_run->report->tag_count);
+}
+
 int gc_verify_report(struct gc_run *gc_run)
 {
     struct gc_report *report = gc_run->report;
@@ -523,6 +540,8 @@ int gc_verify_report(struct gc_run *gc_run)
         report->tag_count += tag_exists(tag);
         report->damaged_tag_count += report->finding_count > findings_before;
     }
+    if (r >= 0)
+        r = warn_if_most_tags_are_leftovers(gc_run);
     /* A repair may have removed tags. */
     gc_plan_find_parents(&gc_run->mark.graph);
     report->untagged_manifests = 0;
