@@ -153,6 +153,14 @@ bool gc_plan_is_revision_link(const struct gc_link_file *link)
     return link->kind == GC_KEY_REVISION_LINK && link->fingerprint != 0;
 }
 
+int64_t gc_plan_get_history_time(const struct gc_tag *tag)
+{
+    for (const struct gc_tag_history_entry *each = tag->history; each; each = each->next)
+        if (each->link->fingerprint != 0 && each->link->blob == tag->target)
+            return each->link->written_ns;
+    return 0;
+}
+
 int64_t gc_plan_get_revision_time(const struct gc_blob *manifest,
                                   const struct gc_repository *repository)
 {

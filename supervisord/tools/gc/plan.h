@@ -117,7 +117,8 @@ struct gc_tag {
      * from deletion only as long as `signed_blob` is kept. Set by gc_plan_find_garbage().
      */
     bool is_signature;
-    bool is_leftover; /* A client has deleted the tag's image; see leftover.h. */
+    bool is_written_back; /* This run has restored the current link after its deletion. */
+    bool is_leftover;     /* A client has deleted the tag's image; see leftover.h. */
     /* The run is to remove the tag: by retention, on request or as a leftover. */
     bool is_expired;
 };
@@ -268,6 +269,12 @@ bool gc_plan_is_expired_tag(const struct gc_tag *tag);
 
 /* Returns true if the link is the current link of a leftover tag. */
 bool gc_plan_is_leftover_link(const struct gc_link_file *link);
+
+/*
+ * Returns when the history link for the tag's manifest was written, or 0 if there is none. A push and
+ * a copy of the storage write that link. A removal deletes it first, and no rollback restores it.
+ */
+int64_t gc_plan_get_history_time(const struct gc_tag *tag);
 
 /* Returns when the manifest was last pushed to the repository, or 0 if it is not there. */
 int64_t gc_plan_get_revision_time(const struct gc_blob *manifest,

@@ -144,7 +144,12 @@ static bool is_rejected_by_rules(const struct gc_retention *retention, const str
 
 static bool is_in_grace_period(const struct gc_retention *retention, const struct gc_tag *tag)
 {
-    return retention->now_ns - tag->written_ns < retention->job->settings.min_blob_age_ns;
+    const struct gc_tag_entry *entry = tag->entry;
+    int64_t pushed_ns = tag->written_ns;
+
+    if (entry && entry->has_survived_removal)
+        pushed_ns = MAX(entry->pushed_ns, entry->returned_ns);
+    return retention->now_ns - pushed_ns < retention->job->settings.min_blob_age_ns;
 }
 
 /* A new tag stays, because a running copy of the storage may not have written its revision link. */

@@ -113,14 +113,22 @@ struct gc_tag *gc_tag_record_find_tag(const struct gc_tag_record *record,
     return tag && tag->target ? tag : NULL;
 }
 
+/* The history link also shows a push that has the same timestamp as the rollback. */
+static bool is_pushed_since_removal(const struct gc_tag_entry *entry, const struct gc_tag *tag)
+{
+    return entry->state == GC_TAG_EXPIRED && gc_plan_get_history_time(tag) >= entry->ended_ns;
+}
+
 static void confirm_entry(struct gc_tag_entry *entry, struct gc_tag *tag)
 {
     const int64_t data_written_ns = gc_plan_resolve_digest_alias(tag->target)->data_written_ns;
-    const bool is_rewritten = tag->written_ns > entry->link_written_ns,
-               is_copied = entry->data_written_ns != 0 && entry->data_written_ns != data_written_ns;
+    const bool is_rewritten =
+        tag->written_ns > entry->link_written_ns || is_pushed_since_removal(entry, tag);
+    const bool is_copied = entry->data_written_ns != 0 && entry->data_written_ns != data_written_ns;
 
     if (entry->ended_ns != 0) {
-        /* An unchanged link shows that a run ended before it could remove the tag. */
+        /* An unchanged link shows that a run ended before it could remove the tag, or rolled back. */
+        entry->has_survived_removal = entry->state == GC_TAG_EXPIRED && !is_rewritten;
         entry->state = is_rewritten && entry->is_in_backup ? GC_TAG_RESTORED : GC_TAG_CURRENT;
         entry->returned_ns = is_rewritten ? tag->written_ns : entry->returned_ns;
         entry->ended_ns = 0;
@@ -283,4 +291,34 @@ int gc_tag_record_save(const struct gc_tag_record *record, int64_t keep_deleted_
     if (r < 0 || !record->has_backup)
         return gc_store_is_out_of_space(r) ? 0 : r;
     return gc_store_run_request(store, GC_STORE_DELETE, BACKUP_KEY, NULL);
+}
+
+static bool has_written_back_tag(const struct gc_blob_graph *graph)
+{
+    for (const struct gc_tag *tag = graph->tags; tag; tag = tag->next)
+        if (tag->is_written_back)
+            return true;
+    return false;
+}
+
+/* A sweep also writes a tag back for a concurrent push, which is_pushed_since_removal() finds. */
+int gc_tag_record_note_rollback(struct gc_mark_state *mark, int64_t now_ns, int64_t keep_deleted_ns)
+{
+    struct gc_tag_record record = {.mark = mark, .now_ns = now_ns};
+
+    if (!has_written_back_tag(&mark->graph))
+        return 0;
+    const int r = gc_store_read_file(mark->store, RECORD_KEY, gc_tag_record_parse, &record);
+    gc_graph_destroy_tree(record.tree);
+    if (r < 0)
+        return r;
+    for (struct gc_tag_entry *entry = record.entries; entry; entry = entry->next) {
+        const struct gc_tag *tag = gc_tag_record_find_tag(&record, entry);
+
+        if (!tag || !tag->is_written_back || strcmp(tag->target->digest, entry->digest) != 0)
+            continue;
+        if (entry->state == GC_TAG_EXPIRED && !is_pushed_since_removal(entry, tag))
+            entry->link_written_ns = tag->written_ns;
+    }
+    return gc_tag_record_save(&record, keep_deleted_ns);
 }

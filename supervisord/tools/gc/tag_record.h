@@ -51,6 +51,8 @@ struct gc_tag_entry {
     struct gc_tag *stored_tag; /* The tag in the graph, if it points to `digest`. */
     bool is_in_backup;
     bool
+        has_survived_removal; /* A run began to remove the tag, and no client has pushed it since. */
+    bool
         has_doubtful_time; /* `pushed_ns` is saved as 0, so that the next run does not rely on it. */
     uint8_t verdict;       /* An enum gc_tag_verdict. Set by gc_rules_evaluate(). */
 };
@@ -91,5 +93,12 @@ void gc_tag_record_mark_restored(const struct gc_tag_record *record, struct gc_t
  * error.
  */
 int gc_tag_record_save(const struct gc_tag_record *record, int64_t keep_deleted_ns);
+
+/*
+ * Updates the stored record with the timestamps of the tags that a sweep has written back, so that
+ * the next run does not take those writes for pushes. Call with the gc lock.
+ */
+int gc_tag_record_note_rollback(struct gc_mark_state *mark, int64_t now_ns,
+                                int64_t keep_deleted_ns);
 
 #endif

@@ -13,8 +13,9 @@ import time
 import unittest
 
 import real
-from pretended import DAY, Bucket, Reghad, data, error
+from pretended import DAY, Bucket, Reghad, Rule, data, error
 
+OLDEST_TAG = "repositories/ci/_manifests/tags/b0/current/link"
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
 ROUNDS = int([sys.argv.pop(1), sys.argv.pop(1)][1]) if sys.argv[1:2] == ["--rounds"] else 5
 LOCKS, INTENT = "regha/gc-locks/", "regha/gc-intent"
@@ -168,6 +169,46 @@ class WithClock(WithGarbage):
         reghad = self.start()
         report = self.collect(reghad, task="resume", single_copy=False, on={"replicas": lambda: "n3"})
         self.assertEqual((report.reason, reghad.orders[-1], data(self.garbage) in self.store.objects), ("", "end", True))
+
+    def roll_back_retention(self, deleted_key, crashes=False):
+        """Six of 14 tags expire, and a replica fails once `deleted_key` of the oldest is gone. Returns the job."""
+        for number in range(14):
+            self.store.age = (30 - number) * DAY
+            self.store.image(self.store.layer(f"build {number}", "ci"), tag=f"b{number}", repository="ci")
+        key = deleted_key(self.store.objects[OLDEST_TAG][0].removeprefix("sha256:"))
+        job, reghad = {"rules": [Rule("ci", 8)], "single_copy": False, "grace": 3600}, self.start()
+        fail = reghad.process.kill if crashes else lambda: "n3"
+        with contextlib.suppress(ConnectionError):
+            self.collect(reghad, on={"replicas": lambda: key not in self.store.objects and fail()}, **job)
+        if crashes:
+            self.assertEqual(reghad.process.wait(), -9)
+            self.collect(task="resume", single_copy=False, on={"replicas": lambda: "n3"})
+        self.assertIn(("PUT", key), self.store.asked)
+        return job
+
+    def assert_removes(self, job, numbers):
+        reghad = self.start()
+        self.assertEqual(self.collect(reghad, **job).reason, "")
+        self.assertEqual({each.tag for each in reghad.removals if each.tag}, {f"b{number}" for number in numbers})
+
+    def test_manifests_that_a_rollback_has_written_need_no_confirmation(self):
+        self.assert_removes(self.roll_back_retention(data), range(6))
+
+    def test_tags_that_a_rollback_has_written_go_in_the_next_run_and_their_images_later(self):
+        job = self.roll_back_retention(lambda _: OLDEST_TAG)
+        self.assert_removes(job, range(6))
+        real.Minio.wait_for_next_second()
+        self.assert_removes({**job, "grace": 1e-9}, ())
+        self.assertEqual(sum("ci/_manifests/revisions/" in key for key in self.store.objects), 8)
+
+    def test_tags_that_a_resumed_run_has_written_go_in_the_next_run(self):
+        self.assert_removes(self.roll_back_retention(lambda _: OLDEST_TAG, crashes=True), range(6))
+
+    def test_a_push_with_the_timestamp_of_the_rollback_keeps_the_tag(self):
+        job = self.roll_back_retention(lambda _: OLDEST_TAG)
+        digest, _ = link = self.store.objects[OLDEST_TAG]
+        self.store.objects[OLDEST_TAG.replace("current", "index/" + digest.replace(":", "/"))] = link
+        self.assert_removes(job, range(1, 6))
 
     def test_a_copy_that_is_only_listed_is_not_relied_on(self):
         ghost = f"regha/gc-trash/{self.garbage}"

@@ -115,6 +115,14 @@ class Races(unittest.TestCase):
         self.assertEqual(self.store.objects[tag_key("old")][0], f"sha256:{self.kept}")
         self.assertNotIn(data(self.layer), self.store.objects)
 
+    def test_a_tag_that_is_pushed_during_its_removal_stays_in_the_next_run(self):
+        for key in (key for key in self.image_keys if "/tags/" in key):
+            with self.subTest(key=key):
+                self.reset()
+                self.before_deletion_of(key, lambda: self.push("old"))
+                self.assertEqual((self.expire().reason, self.expire().reason), ("", ""))
+                self.assert_whole("old")
+
     def test_a_push_that_the_repair_of_a_tag_overwrites(self):
         def fault(verb, key):
             if key == tag_key("old") and verb == "DELETE":

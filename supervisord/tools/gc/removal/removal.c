@@ -7,6 +7,7 @@
 #include "supervisord/tools/gc/lease.h"
 #include "supervisord/tools/gc/problem.h"
 #include "supervisord/tools/gc/removal/sweep.h"
+#include "supervisord/tools/gc/tag_record.h"
 
 struct gc_journal *gc_removal_new_journal(struct gc_run *gc_run)
 {
@@ -70,6 +71,9 @@ static int finish(struct gc_run *gc_run, struct gc_journal *journal)
     if (r < 0)
         return r;
     gc_removal_log_try_save(&gc_run->removal_log);
+    /* After a failure, the tags only stay as long as new ones. */
+    (void)gc_tag_record_note_rollback(&gc_run->mark, gc_run->start_ns,
+                                      gc_run->job->settings.keep_deleted_ns);
     for (const struct gc_entry *entry = journal->entries; entry; entry = entry->next) {
         if (entry->kind != GC_KEY_OTHER || entry->is_revived)
             continue;

@@ -41,8 +41,11 @@ static int restore_link(struct gc_run *gc_run, struct gc_entry *entry)
     struct gc_blob *target = entry->blob;
 
     if (entry->kind == GC_KEY_TAG_CURRENT_LINK) {
+        struct gc_tag *tag = (struct gc_tag *)entry->link;
+
         target = gc_revival_get_last_push(entry);
-        entry->written_target = ((struct gc_tag *)entry->link)->target = target;
+        entry->written_target = tag->target = target;
+        tag->is_written_back = true;
     }
     entry->link->fingerprint = GC_LINK_FINGERPRINT_UNLISTED;
     return gc_store_enqueue_write(gc_run->store, entry->key, target->digest);

@@ -35,6 +35,13 @@ static bool is_out_of_push_order(struct gc_tag *const *tags, size_t count, size_
             linked_ns < tags[i - 1]->written_ns);
 }
 
+/* A rollback rewrites manifests too, but only a copy also writes the history links. */
+static bool may_be_copied(const struct gc_tag *tag, int64_t trusted_until_ns)
+{
+    return gc_plan_resolve_digest_alias(tag->target)->data_written_ns > trusted_until_ns &&
+           gc_plan_get_history_time(tag) > trusted_until_ns;
+}
+
 int gc_guard_find_copied_tags(const struct gc_mark_state *mark, int64_t trusted_until_ns)
 {
     size_t count = 0, manifest_count = 0;
@@ -53,7 +60,7 @@ int gc_guard_find_copied_tags(const struct gc_mark_state *mark, int64_t trusted_
     for (size_t i = 0; i < count; i++) {
         struct gc_blob *manifest = gc_plan_resolve_digest_alias(tags[i]->target);
 
-        if (manifest->is_visited || manifest->data_written_ns <= trusted_until_ns ||
+        if (manifest->is_visited || !may_be_copied(tags[i], trusted_until_ns) ||
             !is_out_of_push_order(tags, count, i))
             continue;
         manifest->is_visited = true;
