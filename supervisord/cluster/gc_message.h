@@ -108,6 +108,7 @@ struct gc_request {
     char node_list_digest[DIGEST_TEXT_BYTES];
     /* Hash of the settings that decide what is deleted; 0 if the job does not depend on them. */
     uint64_t retention_hash;
+    uint64_t storage_hash; /* registry_storage_hash() of that bundle; 0 if it is not known. */
 };
 
 struct gc_reply {

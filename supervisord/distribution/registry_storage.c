@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/fnv.h"
 #include "base/macro.h"
 #include "base/monotime.h"
 #include "base/strbuf.h"
@@ -386,4 +387,20 @@ void registry_storage_extract(const struct registry_validator *validator,
     ret_storage->version_dependent_setting =
         find_version_dependent_setting(ret_storage, &v3_storage);
     explicit_bzero(&v3_storage, sizeof(v3_storage));
+}
+
+uint64_t registry_storage_hash(const struct registry_storage *storage)
+{
+    const char *const names[] = {
+        storage->directory,     storage->s3.endpoint,       storage->s3.region,
+        storage->s3.bucket,     storage->s3.root_directory, storage->s3.access_key,
+        storage->redis.address, storage->redis.database,
+    };
+    uint64_t hash = fnv64_add_value(FNV64_INIT, storage->driver);
+
+    hash = fnv64_add_value(hash, storage->cache);
+    hash = fnv64_add_value(hash, storage->is_pull_through_cache);
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++)
+        hash = fnv64_add(hash, names[i], strlen(names[i]) + 1);
+    return hash | 1;
 }

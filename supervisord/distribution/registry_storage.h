@@ -75,4 +75,10 @@ void registry_storage_extract(const struct registry_validator *validator,
                               const char *const *environment, unsigned versions,
                               struct registry_storage *ret_storage);
 
+/*
+ * Returns a hash of the storage's location, its account and its cache, without any secret. It is
+ * never 0. Nodes compare it, so it must not change.
+ */
+uint64_t registry_storage_hash(const struct registry_storage *storage);
+
 #endif

@@ -232,6 +232,8 @@ bool registry_cache_set_active_bundle(struct registry_cache *cache, const char *
                entry->has_bundle_info ? &entry->bundle_s3 : &entry->local_s3,
                sizeof(parsed_config.storage.s3)) != 0;
     entry->has_bundle_info = has_bundle_info;
+    entry->bundle_storage_hash =
+        has_bundle_info ? registry_storage_hash(&parsed_config.storage) : 0;
     snprintf(entry->bundle_digest, sizeof(entry->bundle_digest), "%s", digest);
     memcpy(&entry->bundle_info, &parsed_config.info, sizeof(parsed_config.info));
     memcpy(&entry->bundle_s3, &parsed_config.storage.s3, sizeof(parsed_config.storage.s3));

@@ -34,6 +34,7 @@ struct registry_cache_entry {
     struct registry_config_info merged_info;
     /* S3 settings from this node's files and from the active bundle. Both contain secrets. */
     struct s3_config local_s3, bundle_s3;
+    uint64_t bundle_storage_hash; /* See registry_storage_hash(); 0 without `has_bundle_info`. */
     char parse_error[192]; /* Why the files last read by the launcher could not be parsed, or "". */
 };
 

@@ -6,8 +6,8 @@
  * The collector decides what to delete. Its progress reports are stored in reghad's state, and its
  * requests for the lease go to gc/holder.
  *
- * Each request carries digests of the registry configuration and the node list from the start of
- * the collection. A change of either one therefore ends the collection.
+ * Each request carries digests of the storage settings, the retention settings and the node list
+ * from the start of the collection. A change of any of them therefore ends the collection.
  */
 #ifndef SUPERVISORD_CORE_GC_COORDINATOR_H
 #define SUPERVISORD_CORE_GC_COORDINATOR_H

@@ -7,6 +7,8 @@
 
 #include <sodium.h>
 
+#include "supervisord/core/gc/precondition.h"
+
 #define RETRY_DELAY_NS     (200 * NS_PER_MS)
 #define LEASE_EXPIRED_TEXT "the collector's lease has expired, because it was not renewed in time"
 
@@ -192,6 +194,8 @@ void gc_holder_handle_request(struct gc_holder *holder, const struct gc_request 
         randombytes_buf(&next->id, sizeof(next->id));
         next->id |= 1;
     }
+    if (next->storage_hash == 0)
+        gc_precondition_fill_storage_hash(holder->voter->core, next);
     holder->collector_request = *request;
     holder->requested_at = now;
     holder->is_collector_waiting = true;
@@ -228,6 +232,7 @@ void gc_holder_begin_job(struct gc_holder *holder, const struct gc_request *requ
     holder->request.duration_ns = GC_LEASE_DURATION_NS;
     holder->tenure = (struct gc_lease_tenure){.last_result = GC_LEASE_VOTE_ABSTAINED};
     holder->is_resuming = is_resuming;
+    gc_precondition_fill_storage_hash(holder->voter->core, &holder->request);
 }
 
 void gc_holder_end_job(struct gc_holder *holder, struct monotime now)

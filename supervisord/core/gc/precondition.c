@@ -57,6 +57,38 @@ void gc_precondition_fill_request(const struct world *world, const struct world_
     request->retention_hash = hash_retention_settings(&registry->settings.gc);
 }
 
+static const struct registry_cache_entry *find_cached_config(const struct core *core,
+                                                             const struct gc_request *request)
+{
+    const struct world_registry *registry = world_find_registry(&core->world, request->registry);
+
+    if (!registry)
+        return NULL;
+    return registry_cache_find(&core->registry_cache, registry->settings.params.config_path);
+}
+
+void gc_precondition_fill_storage_hash(const struct core *core, struct gc_request *request)
+{
+    const struct registry_cache_entry *config = find_cached_config(core, request);
+
+    if (config && strcmp(config->bundle_digest, request->bundle_digest) == 0)
+        request->storage_hash = config->bundle_storage_hash;
+}
+
+/* A bundle that differs only in its users or its certificate, for example, does not affect a job. */
+static bool uses_storage_of_job(const struct core *core, const char *bundle_digest,
+                                const struct gc_request *request)
+{
+    const struct registry_cache_entry *config = find_cached_config(core, request);
+
+    if (bundle_digest[0] == '\0')
+        return false;
+    if (strcmp(bundle_digest, request->bundle_digest) == 0)
+        return true;
+    return config && request->storage_hash != 0 &&
+           request->storage_hash == config->bundle_storage_hash;
+}
+
 static int check_storage_is_not_healing(const struct world *world, struct err *err)
 {
     for (size_t i = 0; i < probe_set_count(world->probes); i++) {
@@ -315,8 +347,7 @@ int gc_precondition_check(const struct core *core, const struct gc_request *requ
         return err_set(err, EAGAIN,
                        "gc.retention, gc.keep_file, gc.untagged, gc.grace or gc.keep_deleted "
                        "differs from that of the node that runs gc; see reghactl apply");
-    if (!local_request.bundle_digest[0] ||
-        strcmp(local_request.bundle_digest, request->bundle_digest) != 0)
+    if (!uses_storage_of_job(core, local_request.bundle_digest, request))
         return err_set(
             err, EAGAIN,
             "the configuration bundle differs from that of the node that runs gc; see reghactl "

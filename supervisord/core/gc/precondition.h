@@ -15,6 +15,12 @@ void gc_precondition_fill_request(const struct world *world, const struct world_
                                   struct gc_request *request);
 
 /*
+ * Sets the request's `storage_hash` if the registry runs with the request's bundle. That can be some
+ * time after the start of a job, because the nodes restart their registries in turn.
+ */
+void gc_precondition_fill_storage_hash(const struct core *core, struct gc_request *request);
+
+/*
  * Returns 0 if all preconditions are met, or a negative errno with the reason in `err`: -EAGAIN if
  * the cause may be brief, and -ENODATA if this node lacks the data for the check.
  */

@@ -219,16 +219,18 @@ static void unreadable_objects_need_evidence_of_all_storage_nodes(void **state)
     EXPECT_WITH_VALUE(probe->outcome, PROBE_OUTCOME_UNKNOWN, check_storage_nodes(), "as online");
 }
 
+static unsigned bundle_port = 5000;
+
 /* Loads a bundle whose file has `bucket`, and whose environment overrides it with `override`. */
 static void run_on_bucket(const char *config, const char *bucket, const char *override)
 {
     char yaml[200], digest[DIGEST_TEXT_BYTES];
     uint8_t bytes[1024];
     const int length = snprintf(yaml, sizeof(yaml),
-                                "version: 0.1\nhttp: {addr: ':5000'}\n"
+                                "version: 0.1\nhttp: {addr: ':%u'}\n"
                                 "storage: {cache: {blobdescriptor: inmemory}, "
                                 "s3: {region: us-east-1, bucket: %s}}\n",
-                                bucket);
+                                bundle_port, bucket);
     const struct bundle bundle = {
         3,
         {{BUNDLE_ITEM_CONFIG_FILE, "", yaml, (size_t)length},
@@ -259,6 +261,31 @@ static void second_writer_is_found_through_the_environment(void **state)
     world->registry_count = 2;
     assert_string_equal(check_preconditions(), "");
     world->registry_count = 1;
+}
+
+static void activate_bundle(unsigned port, const char *bucket)
+{
+    const char *config = registry->settings.params.config_path;
+
+    bundle_port = port;
+    run_on_bucket(config, bucket, bucket);
+    memcpy(registry->bundle.digest,
+           registry_cache_find(&core->registry_cache, config)->bundle_digest, DIGEST_TEXT_BYTES);
+}
+
+static void job_outlasts_a_new_bundle_with_the_same_storage(void **state)
+{
+    (void)state;
+    activate_bundle(5000, "images");
+    gc_precondition_fill_storage_hash(core, &order);
+    assert_int_equal(order.storage_hash, 0); /* The job has another bundle. */
+    gc_precondition_fill_request(world, registry, &order);
+    gc_precondition_fill_storage_hash(core, &order);
+    activate_bundle(5001, "images");
+    assert_string_equal(check_preconditions(), "");
+    EXPECT_REFUSED(order.storage_hash, 0, "bundle differs");
+    activate_bundle(5001, "elsewhere");
+    assert_non_null(strstr(check_preconditions(), "bundle differs"));
 }
 
 static void advance_time(int64_t duration_ns)
@@ -531,6 +558,7 @@ int main(void)
         TEST(gc_is_refused_if_any_precondition_fails),
         TEST(unreadable_objects_need_evidence_of_all_storage_nodes),
         TEST(second_writer_is_found_through_the_environment),
+        TEST(job_outlasts_a_new_bundle_with_the_same_storage),
         TEST(pause_of_an_older_release_lasts_until_its_deadline),
         TEST(interrupted_pause_refuses_pushes_until_its_recovery),
         TEST(new_node_adopts_an_unrecovered_pause),
