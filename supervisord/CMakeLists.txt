@@ -10,7 +10,7 @@ regha_pure(supervisord policy/bundle_consensus policy/bundle_install policy/bund
   settings/check/environment settings/check/probe keepalived/token tools/setup/answers settings/garage_toml
   tools/admin/shared/history tools/admin/shared/step tools/admin/garage/layout tools/setup/garage/config
   tools/setup/config tools/setup/minio_volumes tools/gc/key
-  tools/gc/manifest tools/gc/plan tools/gc/removal/revival settings/check/retention settings/check/garage settings/syntax/toml)
+  policy/gc_schedule tools/gc/manifest tools/gc/plan tools/gc/removal/revival settings/check/retention settings/check/garage settings/syntax/toml)
 target_link_libraries(supervisord_pure PUBLIC probes_pure)
 
 # regha_layer(DIRECTORY LIBRARY...): a library of the sources in DIRECTORY, except the pure ones

@@ -63,6 +63,7 @@ static const struct wire_field request_fields[] = {
     WIRE_TEXT_FIELD(gc_request, node_list_digest),
     WIRE_INT_FIELD(gc_request, retention_hash),
     WIRE_INT_FIELD(gc_request, storage_hash),
+    WIRE_INT_FIELD(gc_request, outcome),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 

@@ -97,6 +97,13 @@ enum gc_request_kind {
     GC_REQUEST_CHECK_REPLICAS,
 };
 
+/* What a job has achieved for the whole storage. The values are sent between nodes. */
+enum gc_outcome {
+    GC_OUTCOME_NONE, /* The job has failed, or was no full collection. */
+    GC_OUTCOME_COLLECTED,
+    GC_OUTCOME_RETENTION_SKIPPED, /* Collected, except for the tags that need confirmation. */
+};
+
 struct gc_request {
     uint8_t kind;
     bool readonly; /* Used only by older releases. */
@@ -109,6 +116,7 @@ struct gc_request {
     /* Hash of the settings that decide what is deleted; 0 if the job does not depend on them. */
     uint64_t retention_hash;
     uint64_t storage_hash; /* registry_storage_hash() of that bundle; 0 if it is not known. */
+    uint8_t outcome;       /* An enum gc_outcome, in the request that releases the lease. */
 };
 
 struct gc_reply {

@@ -46,7 +46,8 @@ enum peer_status_flag {
                                            << 3, /* The last read of the probe's image found it. */
     /* No process of the registry has an in-memory cache, and none will start with one. */
     PEER_STATUS_REGISTRY_HAS_NO_CACHE = 1 << 4,
-    PEER_STATUS_REGISTRY_HAS_ISSUER = 1 << 5, /* regha-issuer runs. An older release has none. */
+    PEER_STATUS_REGISTRY_HAS_ISSUER = 1 << 5,   /* regha-issuer runs. An older release has none. */
+    PEER_STATUS_REGISTRY_GC_POSTPONED = 1 << 7, /* A scheduled gc is due but cannot start. */
     /* The node is eligible to become Active for this virtual router. */
     PEER_STATUS_MAY_BECOME_ACTIVE = 1 << 0,
     /*

@@ -10,6 +10,16 @@ bool world_gc_is_paused(const struct world_gc_pause *gc_pause, const char *regis
     return gc_pause->is_in_effect && strcmp(gc_pause->registry_name, registry) == 0;
 }
 
+void world_gc_record_outcome(struct world_gc *gc, enum gc_outcome outcome)
+{
+    if (outcome != GC_OUTCOME_COLLECTED && outcome != GC_OUTCOME_RETENTION_SKIPPED)
+        return;
+    gc->is_failure_handled = true;
+    if (outcome == GC_OUTCOME_COLLECTED)
+        gc->is_retention_skipped = false;
+    gc_schedule_reset(&gc->schedule);
+}
+
 static void write_count_with_noun(FILE *out, const char *prefix, uint64_t count, const char *noun)
 {
     fprintf(out, "%s%" PRIu64 " %s%s", prefix, count, noun, count == 1 ? "" : "s");

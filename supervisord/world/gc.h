@@ -7,6 +7,7 @@
 
 #include "supervisord/cluster/gc_message.h"
 #include "supervisord/cluster/peer_status.h"
+#include "supervisord/policy/gc_schedule.h"
 
 #define WORLD_GC_SUMMARY_BYTES    768
 #define WORLD_GC_SIZE_BYTES       16
@@ -21,10 +22,13 @@ struct world_gc {
     uint64_t freed_bytes;         /* Bytes freed by all garbage collections together. */
     int64_t last_success_wall_ns; /* Time of the last successful collection; 0 if none. */
     int64_t next_run_wall_ns;     /* Time of the next scheduled collection; 0 if none. */
+    struct gc_schedule schedule;
+    /* A failure in `report` needs no attention: the run will be repeated, or a node has collected. */
+    bool is_failure_handled;
     /* Why the scheduled collection is postponed; empty if it is not. */
     char postponement_reason[ERR_TEXT_BYTES];
     uint64_t removed_tag_count; /* Tags removed by all garbage collections together. */
-    /* The last successful collection skipped retention, because it needs confirmation. */
+    /* A collection skipped retention for lack of confirmation, and no node has applied it since. */
     bool is_retention_skipped;
     /* Since when an interrupted removal has waited for GC_TASK_RESUME on any node; 0 if none does. */
     struct monotime interrupted_at;
@@ -49,6 +53,9 @@ struct world_gc_pause {
 };
 
 bool world_gc_is_paused(const struct world_gc_pause *gc_pause, const char *registry);
+
+/* Records the end of a job on any node. */
+void world_gc_record_outcome(struct world_gc *gc, enum gc_outcome outcome);
 
 /* Formats like "512 B" or "1.5 GiB". */
 const char *world_gc_format_size(uint64_t bytes, char text[WORLD_GC_SIZE_BYTES]);

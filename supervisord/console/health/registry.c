@@ -301,7 +301,8 @@ static void check_garbage_collection(struct health_report *report,
             "the scheduled deletion of old tags (retention) in registry \"%s\" was skipped, "
             "because it needs confirmation with reghactl gc --confirm",
             name);
-    if (registry->gc.report.phase == GC_PHASE_FAILED && !registry->gc.dry_run)
+    if (registry->gc.report.phase == GC_PHASE_FAILED && !registry->gc.dry_run &&
+        !registry->gc.is_running && !registry->gc.is_failure_handled)
         health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_GC_FAILED,
                                 "the last garbage collection of registry \"%s\" failed", name);
 }

@@ -37,6 +37,7 @@ struct gc_coordinator {
     struct monotime last_message_at, next_recovery_at;
     struct monotime lease_seen_at; /* When a job last had this node's vote, or failed to start. */
     const char *stop_reason;       /* NULL unless the job must stop. */
+    bool is_refused_temporarily;   /* A request of the job has failed for a cause that may pass. */
     struct gc_coordinator_run run;
 };
 
@@ -55,9 +56,54 @@ static void log_gc_progress(struct world *world, const struct world_registry *re
     journal_add(world, now, &entry, "%s", world_gc_format_summary(&registry->gc, summary));
 }
 
-static void disconnect_collector(struct gc_coordinator *coordinator)
+static void postpone_scheduled_gc(struct world *world, struct world_registry *registry,
+                                  const char *reason, struct monotime now)
 {
-    gc_holder_end_job(&coordinator->holder, monotime_now());
+    struct world_gc *gc = &registry->gc;
+    const struct journal_entry entry = {WORLD_EVENT_GC, LOG_LEVEL_WARNING,
+                                        registry->settings.params.name, "", "postponed"};
+
+    if (gc->postponement_reason[0] == '\0')
+        journal_add(world, now, &entry, "%s", reason);
+    strbuf_format_message(gc->postponement_reason, sizeof(gc->postponement_reason), "%s", reason);
+}
+
+static void handle_failure_of_scheduled_gc(const struct gc_coordinator *coordinator,
+                                           struct world_registry *registry, struct monotime now)
+{
+    struct world *world = &coordinator->core->world;
+    struct world_gc *gc = &registry->gc;
+    struct err unused;
+    /* The loss of a node can also fail a request to the storage before reghad refuses anything. */
+    const bool may_pass = coordinator->is_refused_temporarily ||
+                          gc_precondition_check_schedule(world, registry, now, &unused) == -EAGAIN;
+
+    if (may_pass && !coordinator->stop_reason && gc_schedule_plan_retry(&gc->schedule, now)) {
+        gc->is_failure_handled = true;
+        postpone_scheduled_gc(world, registry, gc->report.reason, now);
+    } else {
+        gc_schedule_reset(&gc->schedule);
+    }
+}
+
+static bool is_full_collection(const struct gc_job *job)
+{
+    return job->task == GC_TASK_COLLECT && !job->dry_run && job->repository_to_delete[0] == '\0';
+}
+
+static enum gc_outcome get_outcome(const struct gc_coordinator_run *run)
+{
+    const struct gc_report *report = &run->result.report;
+
+    if (!is_full_collection(&run->job) || report->phase != GC_PHASE_DONE)
+        return GC_OUTCOME_NONE;
+    return report->retention_warning[0] != '\0' ? GC_OUTCOME_RETENTION_SKIPPED
+                                                : GC_OUTCOME_COLLECTED;
+}
+
+static void disconnect_collector(struct gc_coordinator *coordinator, enum gc_outcome outcome)
+{
+    gc_holder_end_job(&coordinator->holder, outcome, monotime_now());
     loop_io_close(coordinator->core->loop, &coordinator->io);
 }
 
@@ -66,7 +112,7 @@ static void record_collection(struct world *world, struct world_registry *regist
 {
     struct world_gc *gc = &registry->gc;
 
-    gc->is_running = false;
+    gc->is_running = gc->is_failure_handled = false;
     gc->outcome_counts[gc->report.phase] += !gc->dry_run;
     gc->freed_bytes += gc->report.deleted.bytes;
     gc->removed_tag_count += gc->dry_run ? 0 : gc->report.removed_tag_count;
@@ -138,8 +184,9 @@ static void finish_garbage_collection(struct gc_coordinator *coordinator, const 
     struct world_registry *registry = world_find_registry(world, coordinator->run.result.registry);
     const struct gc_job *job = &coordinator->run.job;
     struct gc_report *report = &coordinator->run.result.report;
+    const enum gc_outcome outcome = get_outcome(&coordinator->run);
 
-    disconnect_collector(coordinator);
+    disconnect_collector(coordinator, outcome);
     coordinator->run.is_running = false;
     gc_result_sort(&coordinator->run.result);
     if (report->phase < GC_PHASE_DONE) {
@@ -157,12 +204,14 @@ static void finish_garbage_collection(struct gc_coordinator *coordinator, const 
     const bool has_collected = job->task == GC_TASK_COLLECT && !job->dry_run;
     if (report->phase == GC_PHASE_DONE && (has_collected || job->task == GC_TASK_USAGE))
         record_usage(&registry->gc, &coordinator->run.result);
-    if (report->phase == GC_PHASE_DONE && has_collected && job->repository_to_delete[0] == '\0')
-        registry->gc.is_retention_skipped = report->retention_warning[0] != '\0';
+    if (outcome != GC_OUTCOME_NONE)
+        registry->gc.is_retention_skipped = outcome == GC_OUTCOME_RETENTION_SKIPPED;
     if (job->task != GC_TASK_COLLECT)
         return;
     registry->gc.report = *report;
     record_collection(world, registry, now);
+    if (job->is_scheduled && report->phase == GC_PHASE_FAILED)
+        handle_failure_of_scheduled_gc(coordinator, registry, now);
 }
 
 static void handle_collector_report(struct gc_coordinator *coordinator, struct gc_report *report,
@@ -221,6 +270,9 @@ static void reply_on_lease(void *owner, const char *refusal)
     const bool must_stop = coordinator->stop_reason &&
                            coordinator->holder.collector_request.kind != GC_REQUEST_END_REMOVAL;
 
+    if (refusal[0] != '\0')
+        coordinator->is_refused_temporarily =
+            coordinator->holder.tenure.last_result != GC_LEASE_VOTE_REFUSED;
     reply_to_collector(coordinator, must_stop ? coordinator->stop_reason : refusal);
 }
 
@@ -239,6 +291,7 @@ static void reply_whether_storage_nodes_are_up(struct gc_coordinator *coordinato
     else if (registry)
         r = gc_precondition_check_storage_nodes(world, registry, job->is_confirmed || job->dry_run,
                                                 now, &err);
+    coordinator->is_refused_temporarily |= r == -EAGAIN;
     reply_to_collector(coordinator, r == 0 ? "" : err.text);
 }
 
@@ -317,7 +370,7 @@ static int launch_collector(struct gc_coordinator *coordinator, const struct gc_
                                           &launch_request, collector_fd);
     if (r == 0)
         return 0;
-    disconnect_collector(coordinator);
+    disconnect_collector(coordinator, GC_OUTCOME_NONE);
     return err_set(err, -r, "cannot send the request to regha-launcher: %s", strerror(-r));
 }
 
@@ -349,6 +402,7 @@ int gc_coordinator_start_collection(struct core *core, struct world_registry *re
             coordinator->run.result.registry);
     gc_holder_begin_job(&coordinator->holder, &request, job.task == GC_TASK_RESUME);
     coordinator->stop_reason = NULL;
+    coordinator->is_refused_temporarily = false;
     coordinator->last_message_at = now;
     job.has_other_nodes = settings->node_count > 1;
     job.has_single_copy = registry->settings.store.has_single_copy;
@@ -403,38 +457,66 @@ static int64_t compute_next_gc_time_ns(const struct settings_gc *settings, int64
            settings->interval_ns;
 }
 
-/*
- * Starts a scheduled garbage collection when it is due and this node is Active. The collection is
- * postponed until its preconditions are met.
- */
+static bool is_postponed_by_peer(const struct world *world, const struct world_registry *registry,
+                                 struct monotime now)
+{
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct world_node *node = world->nodes[i];
+
+        if (node->is_local || !world_node_has_recent_status(node, now))
+            continue;
+        const struct peer_status_registry *status =
+            peer_status_registry(&node->status, registry->settings.params.name);
+        if (status && (status->flags & PEER_STATUS_REGISTRY_GC_POSTPONED))
+            return true;
+    }
+    return false;
+}
+
+static int start_scheduled_gc(struct core *core, struct world_registry *registry,
+                              struct monotime now, struct err *err)
+{
+    const struct world *world = &core->world;
+    const struct gc_voter *voter = &core->gc_coordinator->voter;
+    const struct gc_job job = {.settings = registry->settings.gc, .is_scheduled = true};
+
+    if (gc_lease_is_granted(&voter->grant, now))
+        return err_set(err, EBUSY, "garbage collection is already running on node %s",
+                       voter->holder_name);
+    if (operator_is_paused(&world->overrides, world->wall_ns))
+        return err_set(err, EAGAIN, "this node is paused");
+    const int r = gc_precondition_check_schedule(world, registry, now, err);
+    return r < 0 ? r : gc_coordinator_start_collection(core, registry, job, now, err);
+}
+
+/* A collection that is due is postponed until its preconditions are met. */
 static void start_scheduled_gc_if_due(struct core *core, struct world_registry *registry,
                                       struct monotime now)
 {
     struct world *world = &core->world;
     struct world_gc *gc = &registry->gc;
-    const struct gc_job job = {.settings = registry->settings.gc, .is_scheduled = true};
-    const struct journal_entry entry = {WORLD_EVENT_GC, LOG_LEVEL_WARNING,
-                                        registry->settings.params.name, "", "postponed"};
-    const bool is_due = job.settings.interval_ns > 0 && gc->next_run_wall_ns != 0 &&
-                        world->wall_ns >= gc->next_run_wall_ns && !gc->is_running &&
-                        registry->tracked_router &&
-                        registry->tracked_router->group_leader->status.state == VRRP_ACTIVE;
-    struct err err = {"this node is paused"};
-    const struct gc_voter *voter = &core->gc_coordinator->voter;
-    const bool is_lease_taken = gc_lease_is_granted(&voter->grant, now);
+    const struct gc_schedule_inputs inputs = {
+        .is_enabled = registry->settings.gc.interval_ns > 0,
+        .is_scheduled_time = gc->next_run_wall_ns != 0 && world->wall_ns >= gc->next_run_wall_ns,
+        .is_active = registry->tracked_router &&
+                     registry->tracked_router->group_leader->status.state == VRRP_ACTIVE,
+        .is_collecting = gc->is_running && is_full_collection(&core->gc_coordinator->run.job),
+        .is_postponed_by_peer = is_postponed_by_peer(world, registry, now),
+    };
+    const enum gc_schedule_action action = gc_schedule_evaluate(&gc->schedule, &inputs, now);
+    struct err err;
 
-    if (is_lease_taken)
-        (void)err_set(&err, EBUSY, "garbage collection is already running on node %s",
-                      voter->holder_name);
-    if (!is_due || (!is_lease_taken && !operator_is_paused(&world->overrides, world->wall_ns) &&
-                    gc_coordinator_start_collection(core, registry, job, now, &err) == 0)) {
-        gc->next_run_wall_ns = compute_next_gc_time_ns(&job.settings, world->wall_ns);
-        gc->postponement_reason[0] = '\0';
+    gc->next_run_wall_ns = compute_next_gc_time_ns(&registry->settings.gc, world->wall_ns);
+    if (action == GC_SCHEDULE_WAIT_FOR_RETRY)
         return;
+    if (action == GC_SCHEDULE_START) {
+        if (start_scheduled_gc(core, registry, now, &err) < 0) {
+            postpone_scheduled_gc(world, registry, err.text, now);
+            return;
+        }
+        gc_schedule_record_start(&gc->schedule);
     }
-    if (!gc->postponement_reason[0])
-        journal_add(world, now, &entry, "%s", err.text);
-    memcpy(gc->postponement_reason, err.text, sizeof(gc->postponement_reason));
+    gc->postponement_reason[0] = '\0';
 }
 
 /*
@@ -596,7 +678,7 @@ void gc_coordinator_free(struct core *core)
 {
     if (!core->gc_coordinator)
         return;
-    disconnect_collector(core->gc_coordinator);
+    disconnect_collector(core->gc_coordinator, GC_OUTCOME_NONE);
     gc_result_clear(&core->gc_coordinator->run.result);
     gc_legacy_pause_fini(&core->gc_coordinator->legacy_pause);
     gc_voter_fini(&core->gc_coordinator->voter);

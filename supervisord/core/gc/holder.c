@@ -235,10 +235,11 @@ void gc_holder_begin_job(struct gc_holder *holder, const struct gc_request *requ
     gc_precondition_fill_storage_hash(holder->voter->core, &holder->request);
 }
 
-void gc_holder_end_job(struct gc_holder *holder, struct monotime now)
+void gc_holder_end_job(struct gc_holder *holder, enum gc_outcome outcome, struct monotime now)
 {
     holder->is_collector_waiting = false;
     holder->request.duration_ns = 0;
+    holder->request.outcome = (uint8_t)outcome;
     if (holder->request.id != 0)
         start_ballot(holder, &holder->request, now);
     holder->request.id = 0;

@@ -36,7 +36,7 @@ void gc_holder_begin_job(struct gc_holder *holder, const struct gc_request *requ
                          bool is_resuming);
 
 /* Releases the lease, if the job has requested it. A waiting collector gets no reply. */
-void gc_holder_end_job(struct gc_holder *holder, struct monotime now);
+void gc_holder_end_job(struct gc_holder *holder, enum gc_outcome outcome, struct monotime now);
 
 /* Handles GC_REQUEST_HOLD_LEASE, GC_REQUEST_BEGIN_REMOVAL or GC_REQUEST_END_REMOVAL. */
 void gc_holder_handle_request(struct gc_holder *holder, const struct gc_request *request,

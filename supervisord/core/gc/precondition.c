@@ -141,6 +141,19 @@ int gc_precondition_check_start(const struct world *world, const struct world_re
     return check_storage_is_usable(world, err);
 }
 
+int gc_precondition_check_schedule(const struct world *world, const struct world_registry *registry,
+                                   struct monotime now, struct err *err)
+{
+    const struct settings_store *store = &registry->settings.store;
+    const bool needs_all_replicas =
+        store_kind_get(store->kind)->failed_writes_may_persist && !store->has_single_copy;
+    const int r = gc_precondition_check_start(world, registry, err);
+
+    if (r < 0 || !needs_all_replicas)
+        return r;
+    return gc_precondition_check_replicas(world, registry, now, err);
+}
+
 static int check_storage_peers_answer(const struct world *world, struct err *err)
 {
     if (world->breakers.has_recent_peer_failure || world->breakers.open_breaker_count > 0)

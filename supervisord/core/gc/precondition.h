@@ -31,6 +31,10 @@ int gc_precondition_check(const struct core *core, const struct gc_request *requ
 int gc_precondition_check_start(const struct world *world, const struct world_registry *registry,
                                 struct err *err);
 
+/* Like gc_precondition_check_start(), but also fails if the collector would miss a replica. */
+int gc_precondition_check_schedule(const struct world *world, const struct world_registry *registry,
+                                   struct monotime now, struct err *err);
+
 /*
  * Fails if a storage node is down, or might be down unnoticed. `is_confirmed` vouches for the nodes
  * of an external store. Also starts Garage's health probe, so that the next call has a recent

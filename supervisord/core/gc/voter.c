@@ -76,6 +76,7 @@ enum gc_lease_vote gc_voter_vote(struct gc_voter *voter, const struct gc_request
                                  size_t sender, struct monotime now, struct err *err)
 {
     const struct world *world = &voter->core->world;
+    struct world_registry *registry = world_find_registry(world, request->registry);
 
     if (request->kind == GC_REQUEST_END_REMOVAL) {
         if (request->id == voter->grant.job_id && has_marker_for(voter, request->registry))
@@ -84,9 +85,10 @@ enum gc_lease_vote gc_voter_vote(struct gc_voter *voter, const struct gc_request
     }
     if (request->duration_ns == 0) {
         gc_lease_release(&voter->grant, request->id);
+        if (registry)
+            world_gc_record_outcome(&registry->gc, request->outcome);
         return GC_LEASE_VOTE_GRANTED;
     }
-    const struct world_registry *registry = world_find_registry(world, request->registry);
     /* The job's deletions must not rely on mount options that were read before it began. */
     if (registry && request->id != voter->grant.job_id)
         probe_set_run_probe_now(world->probes, registry->settings.directory_probe_name, now);

@@ -63,8 +63,11 @@ def test_nothing_is_deleted_while_a_garage_node_is_off(cluster):
     lost.power_off()
     wait_for("the refusal", lambda: REPLICA_DOWN in gc(survivors[1], "--grace", "1h")[1], SECONDS, every=0.5)
     assert gc(survivors[1])[0] != 0 and patiently("an answer", lambda: is_offered(client, gone))
+    wait_for("another node's refusal", lambda: REPLICA_DOWN in gc(survivors[0], "--grace", "1h")[1], SECONDS, every=0.5)
+    wait_for("the notice", lambda: "gc-failed" in survivors[0].health_codes(own=True), SECONDS, every=0.3)
     cluster.revive(lost)
     collect_with_all_nodes(cluster, client, gone)
+    wait_for("the notice to end", lambda: "gc-failed" not in survivors[0].health_codes(own=True), SECONDS, every=0.3)
 
 
 @pytest.mark.long

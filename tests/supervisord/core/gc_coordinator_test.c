@@ -550,6 +550,69 @@ static void resume_stops_an_inspection_first(void **state)
     assert_int_equal(gc_coordinator_get_run(core)->job.task, GC_TASK_RESUME);
 }
 
+static void due_gc_waits_for_all_nodes_of_a_replicated_garage(void **state)
+{
+    (void)state;
+    registry->settings.store =
+        (struct settings_store){.kind = STORE_KIND_GARAGE, .is_on_nodes = true};
+    schedule_hourly();
+    EXPECT_WITH_VALUE(world->nodes[2]->is_reachable, false, tick_at(registry->gc.next_run_wall_ns),
+                      "n3");
+    assert_int_equal(collectors, 0);
+    assert_string_equal(tick_at(world->wall_ns + NS_PER_MINUTE), "");
+    assert_int_equal(collectors, 1);
+}
+
+static void new_active_node_takes_over_a_postponed_gc_once(void **state)
+{
+    struct world_node *peer = world->nodes[0];
+
+    (void)state;
+    schedule_hourly();
+    peer->status_received_at = now;
+    peer->status.registry_count = 1;
+    peer->status.registries[0] =
+        (struct peer_status_registry){.name_hash = peer_status_hash_name(order.registry),
+                                      .flags = PEER_STATUS_REGISTRY_GC_POSTPONED};
+    registry->tracked_router->group_leader->status.state = VRRP_BACKUP;
+    tick_at(world->wall_ns);
+    assert_int_equal(collectors, 0);
+    registry->tracked_router->group_leader->status.state = VRRP_ACTIVE;
+    tick_at(world->wall_ns);
+    while (registry->gc.is_running)
+        run_loop_briefly();
+    tick_at(world->wall_ns);
+    assert_int_equal(collectors, 1);
+    assert_false(registry->gc.is_failure_handled); /* The collector has exited without a result. */
+}
+
+static void lose_replica_during_run(int64_t wall_ns)
+{
+    keeps_collector_fd = true;
+    assert_string_equal(tick_at(wall_ns), "");
+    assert_true(registry->gc.is_running);
+    EXPECT_WITH_VALUE(world->breakers.has_recent_peer_failure, true,
+                      send_last_request(GC_REQUEST_CHECK_REPLICAS), "does not answer");
+}
+
+static void gc_that_loses_a_replica_is_repeated_five_times(void **state)
+{
+    (void)state;
+    schedule_hourly();
+    lose_replica_during_run(registry->gc.next_run_wall_ns);
+    for (int retry = 0; retry < 5; retry++) {
+        assert_true(registry->gc.is_failure_handled);
+        now = monotime_add(registry->gc.schedule.retry_at, -1);
+        assert_string_not_equal(tick_at(world->wall_ns), "");
+        now = registry->gc.schedule.retry_at;
+        lose_replica_during_run(world->wall_ns);
+    }
+    now = monotime_add(now, NS_PER_HOUR);
+    assert_string_equal(tick_at(world->wall_ns), "");
+    assert_int_equal(collectors, 6);
+    assert_false(registry->gc.is_failure_handled);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -568,6 +631,9 @@ int main(void)
         TEST(resume_stops_an_inspection_first),
         TEST(only_active_node_runs_scheduled_gc),
         TEST(due_gc_is_postponed_while_healing_or_paused),
+        TEST(due_gc_waits_for_all_nodes_of_a_replicated_garage),
+        TEST(new_active_node_takes_over_a_postponed_gc_once),
+        TEST(gc_that_loses_a_replica_is_repeated_five_times),
         TEST(skipped_retention_warns_until_a_run_applies_it),
     };
 

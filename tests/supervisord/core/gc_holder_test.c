@@ -140,7 +140,7 @@ static int tear_down(void **state)
 {
     (void)state;
     answer(YES, YES);
-    gc_holder_end_job(&holder, *now);
+    gc_holder_end_job(&holder, GC_OUTCOME_NONE, *now);
     answer(YES, YES);
     gc_voter_fini(&voter);
     loop_free(core->loop);
@@ -168,10 +168,27 @@ static void first_ballot_names_the_objection(void **state)
         gc_holder_begin_job(&holder, &request, false);
         assert_string_equal(send_request(GC_REQUEST_HOLD_LEASE), PENDING);
         assert_string_equal(answer_late(rows[i].first, rows[i].others), rows[i].message);
-        gc_holder_end_job(&holder, *now);
+        gc_holder_end_job(&holder, GC_OUTCOME_NONE, *now);
         answer(YES, YES);
         assert_false(gc_lease_is_granted(&voter.grant, *now));
     }
+}
+
+static void collection_on_another_node_settles_a_failed_or_postponed_run(void **state)
+{
+    struct world_gc *gc = &registry->gc;
+
+    (void)state;
+    *gc = (struct world_gc){.is_retention_skipped = true, .schedule.is_pending = true};
+    request.duration_ns = 0;
+    vote_for(1, GC_REQUEST_HOLD_LEASE);
+    assert_true(!gc->is_failure_handled && gc->schedule.is_pending);
+    request.outcome = GC_OUTCOME_RETENTION_SKIPPED;
+    vote_for(2, GC_REQUEST_HOLD_LEASE);
+    assert_true(gc->is_failure_handled && !gc->schedule.is_pending && gc->is_retention_skipped);
+    request.outcome = GC_OUTCOME_COLLECTED;
+    vote_for(3, GC_REQUEST_HOLD_LEASE);
+    assert_false(gc->is_retention_skipped);
 }
 
 static void renewal_outlasts_a_brief_loss_of_the_majority(void **state)
@@ -267,6 +284,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(first_ballot_names_the_objection),
+        TEST(collection_on_another_node_settles_a_failed_or_postponed_run),
         TEST(renewal_outlasts_a_brief_loss_of_the_majority),
         TEST(unreachable_node_must_be_known_to_have_no_cache),
         TEST(vote_waits_for_the_last_process_with_a_cache),

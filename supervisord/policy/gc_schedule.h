@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * gc_schedule - decides when a node starts a scheduled garbage collection.
+ *
+ * Pure: no I/O, clock or global state. A run is *pending* from its scheduled time until it starts or
+ * any node has collected. All nodes remember a run that one of them has postponed, because a
+ * reboot of one node after the other both postpones the run and moves the VIP.
+ */
+#ifndef SUPERVISORD_POLICY_GC_SCHEDULE_H
+#define SUPERVISORD_POLICY_GC_SCHEDULE_H
+
+#include <stdbool.h>
+
+#include "base/monotime.h"
+
+/* To initialize it, zero it. */
+struct gc_schedule {
+    bool is_pending;
+    bool was_postponed_by_peer; /* A peer's report counts once, because it can outlast the run. */
+    unsigned retry_count;
+    struct monotime retry_at;
+};
+
+struct gc_schedule_inputs {
+    bool is_enabled;        /* gc.every is set. */
+    bool is_scheduled_time; /* A scheduled time has passed since the last call. */
+    bool is_active;
+    bool is_collecting; /* A collection is running on this node. */
+    bool is_postponed_by_peer;
+};
+
+enum gc_schedule_action {
+    GC_SCHEDULE_IDLE,
+    GC_SCHEDULE_WAIT_FOR_RETRY, /* Also on a Backup, whose peers thereby learn of the run. */
+    GC_SCHEDULE_START,          /* Is repeated until gc_schedule_record_start(). */
+};
+
+enum gc_schedule_action gc_schedule_evaluate(struct gc_schedule *schedule,
+                                             const struct gc_schedule_inputs *inputs,
+                                             struct monotime now);
+
+void gc_schedule_record_start(struct gc_schedule *schedule);
+
+/* Plans to repeat a run that a passing cause has ended. Returns false after too many attempts. */
+bool gc_schedule_plan_retry(struct gc_schedule *schedule, struct monotime now);
+
+/* Call if any node has collected, or if the scheduled run has failed and is not repeated. */
+void gc_schedule_reset(struct gc_schedule *schedule);
+
+#endif
