@@ -26,7 +26,7 @@ def run(node, directory, **environment):
                         environment={**SANITIZER, **environment})
         check(line, done.returncode == int(status), f"status {done.returncode}: {done.stdout}{done.stderr}")
         if re.search(r" (-j|--json)\b", command):
-            output = done.stdout or done.stderr  # reghactl prints the reply to a failed command on stderr
+            output = done.stdout or done.stderr  # releases before 0.3.0 print the reply to a failed command on stderr
             check(f"{command} prints JSON", output.startswith(("{", "[")), output)
             fields += [f"{command}: {path} {kind}" for path, kind in sorted(describe(json.loads(output)).items())]
     return fields

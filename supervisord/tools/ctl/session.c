@@ -46,10 +46,17 @@ static void show_progress(void *owner, const char *line)
     *is_progress_shown = true;
 }
 
-/* Errors go to stderr, so that they stay out of pipes. Nagios output always goes to stdout. */
-static FILE *choose_output_stream(int code, bool is_nagios_check)
+/*
+ * Error messages go to stderr, so that they stay out of pipes. JSON and Nagios output are for
+ * programs, which need them most after a failure.
+ */
+static FILE *choose_output_stream(const struct ctl_response_part *part, bool is_nagios_check)
 {
-    return code == CTL_RESPONSE_SUCCESS || is_nagios_check ? stdout : stderr;
+    const bool is_json =
+        part->exit_status != CTL_RESPONSE_TRUNCATED && string_has_prefix(part->text, "{\"");
+
+    return part->exit_status == CTL_RESPONSE_SUCCESS || is_json || is_nagios_check ? stdout
+                                                                                   : stderr;
 }
 
 /*
@@ -82,7 +89,7 @@ static int print_response(const char *response, bool is_nagios_check)
     int highest_exit_status = -1; /* Negative while the response is incomplete. */
 
     while (ctl_response_next_part(response, &offset, &part)) {
-        print_response_part(&part, choose_output_stream(part.exit_status, is_nagios_check));
+        print_response_part(&part, choose_output_stream(&part, is_nagios_check));
         if (part.exit_status == CTL_RESPONSE_TRUNCATED) {
             highest_exit_status = -1;
             break;

@@ -99,7 +99,7 @@ def test_the_last_copy_on_a_node_that_is_down_survives(cluster, number):
     last.kill("garage", number)
     for more in (["--dry-run"], ["--confirm"]):
         done = others[0].ctl("-j", "verify", "--repair", "--remove-unreadable", *more, check=False, seconds=400)
-        result = json.loads(done.stdout or done.stderr)
+        result = json.loads(done.stdout)
         print(result["text"])
         assert result["text"].startswith(("not started", "not completed")) and result["removals"] == []
     if number == signal.SIGSTOP:

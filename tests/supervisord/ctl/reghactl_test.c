@@ -169,6 +169,11 @@ static void test_reports_errors_and_usage(void **state)
     (void)state;
     CTL("show", "infoo");
     assert_result(2, "", "the closest match is: show info");
+    CTL("-j", "verify", "--quickly");
+    assert_result(2, "", "usage: verify");
+    CTL("-j", "verify", "--repair");
+    if (geteuid() == 0)
+        assert_result(6, "{\"result\":", "");
     CTL("-x");
     assert_result(2, "", "see reghactl --help");
     CTL("-w", "soon", "nagios");
