@@ -22,6 +22,7 @@ HEAVY_S = {
     "boot/launcher": 80,
     "lab/breaker/breaker": 80,
     "lab/failover/failover": 70,
+    "boot/kept_store": 60,
     "lab/gc/gc": 60,
     "lab/share/registry": 60,
     "lab/storage/store": 55,

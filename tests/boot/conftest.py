@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Scenarios on booted machines. They need a pytest process without tests/lab, which has another module `machine`."""
+import contextlib
 import os
 import pathlib
 import sys
@@ -30,13 +31,29 @@ def package(work):
     return pathlib.Path(os.environ.get("REGHA_PACKAGE") or make_package(work)).resolve()
 
 
-@pytest.fixture(scope="module")
-def recommended(request):
-    """The cluster of README, shared by the tests of a file."""
+@pytest.fixture(scope="session")
+def open_cluster(request):
+    """A context manager for a RecommendedCluster without machines. It prints their journals after a failure."""
     if not from_lab("garage.find()"):
         pytest.skip("needs Garage in PATH, or micromamba")
-    failed_before = request.session.testsfailed
-    with RecommendedCluster() as cluster:
+
+    @contextlib.contextmanager
+    def open_cluster(**options):
+        failed_before = request.session.testsfailed
+        with RecommendedCluster(**options) as cluster:
+            try:
+                yield cluster
+            except Exception:
+                cluster.print_journals()
+                raise
+            if request.session.testsfailed > failed_before:
+                cluster.print_journals()
+
+    return open_cluster
+
+
+@pytest.fixture(scope="module")
+def recommended(open_cluster):
+    """The cluster of README, shared by the tests of a file."""
+    with open_cluster() as cluster:
         yield cluster.create()
-        if request.session.testsfailed > failed_before:
-            cluster.print_journals()

@@ -5,7 +5,8 @@ add_test(NAME kept/programs COMMAND Python3::Interpreter
 set_tests_properties(kept/programs PROPERTIES LABELS unit)
 
 # Adds one test for each release that has the directory `part`, so that the releases can run side by side.
-function(add_kept_tests name part timeout cost)
+# `build` is the label that selects the build in which the full check runs them.
+function(add_kept_tests name part timeout cost build)
   get_filename_component(program ${name} NAME)
   file(GLOB parts CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */${part})
   foreach(path IN LISTS parts)
@@ -13,14 +14,16 @@ function(add_kept_tests name part timeout cost)
     add_test(NAME ${name}/${release} COMMAND Python3::Interpreter
       ${CMAKE_CURRENT_SOURCE_DIR}/${program}_test.py ${CMAKE_BINARY_DIR} ${release})
     set_tests_properties(${name}/${release} PROPERTIES
-      TIMEOUT ${timeout} COST ${cost} SKIP_RETURN_CODE 77 LABELS "root;sanitized")
+      TIMEOUT ${timeout} COST ${cost} SKIP_RETURN_CODE 77 LABELS "root;${build}")
   endforeach()
 endfunction()
 
-add_kept_tests(kept/node node 300 20)
-add_kept_tests(kept/files n1 300 10)
-add_kept_tests(kept/peers wire 300 5)
+add_kept_tests(kept/node node 300 20 sanitized)
+add_kept_tests(kept/files n1 300 10 sanitized)
+add_kept_tests(kept/peers wire 300 5 sanitized)
 # The prefix lab/ keeps the tests that are long or need a store out of the quick check.
-add_kept_tests(lab/kept/s3 s3 900 20)
-add_kept_tests(lab/kept/garage garage 900 30)
-add_kept_tests(lab/kept/shared shared 900 40)
+add_kept_tests(lab/kept/s3 s3 900 20 sanitized)
+add_kept_tests(lab/kept/garage garage 900 30 sanitized)
+add_kept_tests(lab/kept/shared shared 900 40 sanitized)
+add_kept_tests(lab/kept/removal removal 900 30 plain)
+add_kept_tests(lab/kept/members members 900 30 plain)

@@ -28,7 +28,7 @@ PAUSE_IDENTITY_BYTES = 12  # in a frame, the pause's token and the registry's ha
 
 
 def sample(nodes, name):
-    return (nodes.kept / "garage" / name).read_bytes()
+    return (nodes.kept / nodes.directory / name).read_bytes()
 
 
 def recorded(nodes, name):
@@ -65,9 +65,9 @@ def pause_in_frames(nodes, former):
     wait_ready(nodes, former.node)
 
 
-def start_with_marker(nodes, node, marker):
-    (node.root / MARKER).write_bytes(marker)
-    node.run("chown", "regha:", f"/{MARKER}")
+def start_with_marker(nodes, node, marker, path=MARKER):
+    (node.root / path).write_bytes(marker)
+    node.run("chown", "regha:", f"/{path}")
     nodes.start([node])
 
 

@@ -1,14 +1,18 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Takes what is kept of a commit out of its build, once: tests/kept/make.py TREE, built in TREE/build, as root.
+"""Records what is kept of a commit, once: tests/kept/make.py TREE PART..., built in TREE/build, as root.
 
-Adds to tests/kept/COMMIT. Written by hand, and there before: cluster.key and fingerprint.txt by reghactl, exits.txt,
-node/routes.txt, s3/environment, each commands.txt, and the regha.conf and registry.yml of the top directory, node, s3
-and garage. Looked through by hand afterwards: of journal.txt the events whose sentence comes by a parameter, of
-hooks.txt and metrics.txt what depends on how busy the machine is. All keys and passwords are made for these tests.
+Adds to tests/kept/COMMIT. PARTS lists the parts; s3 and garage need a release whose collector pauses the registries.
+tests/boot/kept_store.py records the part "store". All keys and passwords are made for these tests.
+
+Write these first: cluster.key and fingerprint.txt with reghactl, exits.txt, node/routes.txt, s3/environment, and each
+commands.txt, regha.conf and registry.yml. Review these afterwards: in journal.txt the events whose sentence is a
+parameter, and in hooks.txt and metrics.txt what depends on how busy the machine is.
 """
+import concurrent.futures
 import json
 import pathlib
+import signal
 import subprocess
 import sys
 import tempfile
@@ -16,15 +20,17 @@ import tempfile
 import answers
 import garage_stage
 import journal
+import members_stage
 import peers_test
 import programs
+import removal_stage
 import s3_stage
 import script
 import shared_stage
 import speaker
 import stage
 import minio
-from gc_clients import Client
+from gc_clients import Client, digest_of
 from lab import VIP
 from machine import wait_for
 
@@ -293,21 +299,120 @@ def write_garage(kept, tree):
     write(target / "metrics.txt", "Samples of /metrics after commands.txt: name, type, labels and their values.", metrics)
 
 
-def main(tree):
+def encode_bucket(nodes):
+    keys = [key for key in nodes.keys() if not key.startswith(garage_stage.LOCKS)]
+    return as_json({key: content.hex() for key, content in nodes.get(*keys).items()})
+
+
+def capture_removal(nodes, node, deleted_keys, *options):
+    """Runs gc. Returns the bucket and gc-removal at the moment when these keys are gone."""
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        job = pool.submit(s3_stage.gc, node, "--confirm", *options)
+        wait_for("the deletions", lambda: job.done() or deleted_keys.isdisjoint(nodes.keys()), 120)
+        node.kill("regha-gc", signal.SIGSTOP)
+        found = encode_bucket(nodes), (node.root / removal_stage.MARKER).read_bytes()
+        is_unfinished = nodes.keys(removal_stage.JOURNAL) or nodes.keys(removal_stage.TRASH)
+        node.kill("regha-gc", signal.SIGCONT)
+    stage.check("the collection", is_unfinished and job.result()[0] == 0, job.result())
+    return found
+
+
+def write_removal(kept, tree):
+    """Captures on n2. One run removes an expired and a deleted image, and the next one frees their data."""
+    target = kept / "removal"
+    if (target / "images.json").exists():
+        sys.exit(f"{target}/images.json exists and is never rewritten")
+    with removal_stage.Stage(kept, nodes=("n2", "n1"), build=tree / "build") as nodes:
+        former, client = garage_stage.Former(nodes), Client(nodes)
+        node = former.node
+        nodes.start([node])
+        nodes.wait_serving(60)
+        former.frames.recorded = wait_for("a frame", lambda: former.frames.heard, 30)
+        s3_stage.wait_ready(nodes, node)
+        repositories = {"expired": "ci/app", "deleted": "team/app", "team/app": "team/app"}
+        images = {name: client.push(repository=repository) for name, repository in repositories.items()}
+        node.ctl("gc")  # records the tags
+        images["ci/app"] = client.push(repository="ci/app")
+        files, binary = {"bucket-pushed.json": encode_bucket(nodes)}, {"frame": former.frames.datagram}
+        binary["state"] = former.ask(speaker.STATE)[1]
+        client.delete(images["deleted"])
+        wait_for("the grace period to end", lambda: "ci/app" in s3_stage.gc(node, "--dry-run")[1] and
+                 s3_stage.shown(node)["spared_blobs"] == 0, 30, every=0.2)
+        files["bucket-unlinking.json"], binary["gc-removal"] = capture_removal(
+            nodes, node, {removal_stage.tag_key(images["expired"])})
+        files["bucket-unlinked.json"] = encode_bucket(nodes)
+        former.orders.clear()
+        layers = {garage_stage.blob_key(digest_of(images[name].blobs[1])) for name in ("expired", "deleted")}
+        files["bucket-freeing.json"], _ = capture_removal(nodes, node, layers, "--keep-deleted", "0")
+        wait_for("the release", lambda: "release" in removal_stage.name_requests(former.orders), 30)
+        binary.update({f"order-{name}": body for name, body in removal_stage.name_requests(former.orders).items()})
+        write(target / "fields.txt", "JSON fields that commands.txt prints.", script.run(node, target))
+        write(target / "metrics.txt", "Samples of /metrics after commands.txt: name, type, labels and their values.",
+              (line for line in answers.metrics(node) if line.startswith(("regha_gc_", "regha_repository_"))))
+    files.update({f"{name}.hex": f"{content.hex()}\n".encode() for name, content in binary.items()})
+    write_all(target, {**files, "images.json": as_json(encode_images(images))})
+
+
+def write_members(kept, tree):
+    """n1 removes n3 by force, and adds n2. n2 is captured one change behind, as in write_shared()."""
+    target, config, state = kept / "members", shared_stage.CONFIG_DIRECTORIES, shared_stage.STATE_DIRECTORY
+    if (target / "token").exists():
+        sys.exit(f"{target}/token exists and is never rewritten")
+    ctl, snapshot = shared_stage.ctl, shared_stage.snapshot
+    with members_stage.Stage(kept, build=tree / "build") as nodes:
+        first, second, removed = nodes.nodes
+        setup = json.loads(ctl(first, "setup", "--yes", "-j", "--recommended", "--login", "alice", "--address", VIP,
+                               "--folder", "/media/registry", "--nodes", "n1=192.0.2.11,n3=192.0.2.13").stdout)
+        nodes.start([first])
+        ctl(removed, "setup", "--join", "-", text_in=setup["token"])
+        nodes.start([removed])
+        nodes.wait_in_sync(("n1", "n3"))
+        removed.stop(60)
+        wait_for("n3 to be missed", lambda: not first.ctl_json("show", "nodes")[1]["reachable"], 60)
+        ctl(first, "node", "remove", "n3", "--force")
+        ctl(first, "key", "rotate")
+        nodes.start([removed])
+        members_stage.wait_removed(removed)
+        removed.stop(60)
+        token = json.loads(ctl(first, "-j", "node", "add", "n2", second.address).stdout)["token"]
+        ticket, = (first.root / shared_stage.TICKETS).iterdir()
+        files = {"token": f"{token}\n".encode(), f"tickets/{ticket.name}": ticket.read_bytes(),
+                 "logins": f"alice:{setup['password']}\nbob:lab-password\n".encode()}
+        ctl(second, "setup", "--join", "-", text_in=token)
+        nodes.start([second])
+        nodes.wait_in_sync()
+        behind = snapshot(second, *config)
+        ctl(first, "user", "add", "bob", "--role", "push", "--repository", "team/*", "--password-stdin",
+            text_in="lab-password")
+        nodes.wait_in_sync()
+        trees = {"n1": snapshot(first, *config, state), "n2": {**behind, **snapshot(second, state)},
+                 "n3": snapshot(removed, *config, state)}
+        write(target / "fields.txt", "JSON fields that commands.txt prints.", script.run(first, target))
+    write_all(target, files)
+    for name, found in trees.items():
+        shared_stage.save(found, target / name)
+
+
+def write_lists(kept, tree):
     folder = tree / "build/bin"
-    commit = subprocess.check_output(["git", "-C", tree, "rev-parse", "HEAD"], text=True)
-    kept, = KEPT.glob(f"{commit[:7]}*")
+    write_values(kept / "values.txt", folder)
     write(kept / "flags.txt", "Flags of the programs, each with a value that it takes.", programs.flags(folder))
     write(kept / "keys.txt", "Keys of regha.conf, with the defaults that are values.", programs.keys(folder))
-    write_values(kept / "values.txt", folder)
     write_events(kept / "journal.txt", tree)
-    write_answers(kept, tree)
-    write_files(kept, tree)
-    write_wire(kept, tree)
-    write_s3(kept, tree)
-    write_shared(kept, tree)
-    write_garage(kept, tree)
+
+
+PARTS = {"lists": write_lists, "node": write_answers, "files": write_files, "wire": write_wire, "s3": write_s3,
+         "shared": write_shared, "garage": write_garage, "removal": write_removal, "members": write_members}
+
+
+def main(tree, parts):
+    commit = subprocess.check_output(["git", "-C", tree, "rev-parse", "HEAD"], text=True)
+    kept, = KEPT.glob(f"{commit[:7]}*")
+    for part in parts:
+        PARTS[part](kept, tree)
 
 
 if __name__ == "__main__":
-    main(pathlib.Path(sys.argv[1]).resolve())
+    if len(sys.argv) < 3 or not PARTS.keys() >= set(sys.argv[2:]):
+        sys.exit(f"usage: make.py TREE {'|'.join(PARTS)}...")
+    main(pathlib.Path(sys.argv[1]).resolve(), sys.argv[2:])

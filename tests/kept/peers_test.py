@@ -65,9 +65,10 @@ def understands(nodes, former):
 def reports_health(nodes, former):
     """The node shows the health and the issue that the former node reports."""
     issue = speaker.news(recorded(nodes, former))[1][HEALTH_ISSUE][4:].decode()
+    issue, _, code = issue.partition("\0")  # since 5e29ecbc
     expected = json.loads((nodes.kept / "wire/cluster.json").read_text())
     wait_for(f"the row {expected}", lambda: expected.items() <= former.node.ctl_json("show", "cluster")[1].items(), 20)
-    wait_for(f"the issue {issue}", lambda: any(row["object"] == "n2" and issue in row["what"]
+    wait_for(f"the issue {issue}", lambda: any(row["object"] == "n2" and issue in row["what"] and code in row["code"]
                                                for row in former.node.ctl_json("show", "health")), 20)
 
 
@@ -77,8 +78,9 @@ def is_understood(nodes, former):
 
     def same():
         there, said = speaker.news(former.frames.heard)
-        if REGISTRY in said:  # former releases ignore the flags for the cache and the issuer
-            said[REGISTRY] = said[REGISTRY][:1] + bytes([said[REGISTRY][1] & ~0x30]) + said[REGISTRY][2:]
+        if REGISTRY in said:  # releases before 5e29ecbc ignore the flags for the cache and the issuer
+            ignored = 0x30 & ~items[REGISTRY][1]
+            said[REGISTRY] = said[REGISTRY][:1] + bytes([said[REGISTRY][1] & ~ignored]) + said[REGISTRY][2:]
         # The recorded node never leaves the Active state, so after some seconds this one is down, not degraded.
         if b"\0split-brain\0" in said.get(HEALTH_ISSUE, b"") and said[HEALTH][0] == DOWN:
             said[HEALTH] = bytes([DEGRADED]) + said[HEALTH][1:]

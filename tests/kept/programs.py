@@ -5,7 +5,7 @@ import re
 import subprocess
 
 PROGRAMS = ("reghad", "reghactl", "regha-vrrp", "regha-net", "regha-launcher", "regha-init", "regha-gc",
-            "regha-import")
+            "regha-import", "regha-issuer")
 VALUES = {"LEVEL": "debug", "L": "debug", "TIME": "2s", "PROGRAM": "reghad", "FOLDER": "/usr", "DIRECTORY": "/usr",
           "FILE": "/etc/passwd", "PATH": "/run/regha/control.sock"}
 S3_REGISTRY = """version: 0.1

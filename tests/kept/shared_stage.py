@@ -20,14 +20,14 @@ class Stage(stage.Stage):
     def configure(self):
         """The machines start without a configuration."""
 
-    def wait_in_sync(self):
-        """Waits until both nodes have installed the same final generation and their registries use it."""
+    def wait_in_sync(self, names=("n1", "n2")):
+        """Waits until these nodes have installed the same final generation and their registries use it."""
         def is_in_sync(node):
             status = json.loads(node.ctl("bundle", "admin", "status", check=False).stdout or "{}")
             return (status.get("stable") and FINAL in (status["generation"] or "")[-20:] and
-                    all(status["nodes"].get(name) for name in self.names) and
+                    all(status["nodes"].get(name) for name in names) and
                     node.ctl("bundle", "admin", "outcome", check=False).stdout == "serving\n")
-        wait_for("the nodes to be in sync", lambda: all(map(is_in_sync, self.nodes)), 90, every=0.2)
+        wait_for("the nodes to be in sync", lambda: all(is_in_sync(self.node(name)) for name in names), 90, every=0.2)
 
     def login_status(self, credentials):
         """The certificate is not verified, because the kept one expires."""

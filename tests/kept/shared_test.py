@@ -21,7 +21,7 @@ TICKET_EXPIRY_OFFSET = 8  # after the message header and the status
 
 
 def sample(nodes, name):
-    return nodes.kept / "shared" / name
+    return nodes.kept / nodes.directory / name
 
 
 def check_installed(node, directory):
@@ -74,7 +74,7 @@ def state(nodes):
 
 def renewal(nodes):
     """The cluster commits a change: a new certificate, which the kept CA certificate verifies."""
-    first, second = nodes.nodes
+    first, second = nodes.nodes[:2]
     ctl(second, "certificate", "renew")
     nodes.wait_in_sync()
     check("the certificate is new", (first.root / CERTIFICATE[1:]).read_bytes() !=

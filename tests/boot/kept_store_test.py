@@ -1,0 +1,71 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""This build boots from the disks of an earlier release's recommended cluster, and operates its Garage."""
+
+import json
+import lzma
+
+import pytest
+
+from kept_store import REPOSITORY, TAG
+from machine import wait_for
+from recommended import FIRST_NODES, find_join_line
+from registry_client import make_image
+from run import ROOT
+
+STORES = sorted(ROOT.glob("tests/kept/*/store"))
+LAYOUT = "/etc/regha/garage/layout.json"
+
+pytestmark = pytest.mark.steps
+
+
+def boot_from(node, store):
+    node.path("/root/disk.tar").write_bytes(lzma.decompress((store / f"{node.node_name}.tar.xz").read_bytes()))
+    node.shell("id garage || useradd --system --user-group garage; tar -xf disk.tar -C /")
+    node.shut_down()
+    node.power_on()
+
+
+@pytest.fixture(scope="module", params=STORES, ids=lambda store: store.parent.name)
+def store(request):
+    return request.param
+
+
+@pytest.fixture(scope="module")
+def cluster(open_cluster, store):
+    with open_cluster() as cluster:
+        cluster.boot(*FIRST_NODES)
+        cluster.members = list(cluster.nodes.values())
+        cluster.on_all(lambda node: boot_from(node, store))
+        # The kept certificate expires. regha may be renewing it at this moment.
+        first = cluster.members[0]
+        wait_for("a valid certificate", lambda: first.try_shell("reghactl certificate renew --if-due")[0] == 0, 180, 1)
+        cluster.wait_healthy()
+        cluster.log_in((store / "password").read_text().strip())
+        yield cluster
+
+
+def test_images_and_login(cluster, store):
+    assert cluster.client.pull(REPOSITORY, TAG) == (store / "digest").read_text().strip()
+    cluster.client.push(REPOSITORY, "v2", make_image("new"))
+    cluster.members[1].shell("reghactl verify --deep")
+
+
+def test_setup_recognizes_its_garage(cluster):
+    """Setup may update Garage's settings, but keeps the servers and their layout."""
+    node = cluster.members[2]
+    layout = json.loads(node.read(LAYOUT))
+    node.shell("reghactl setup --yes")
+    cluster.wait_healthy()
+    assert json.loads(node.read(LAYOUT))["version"] == layout["version"]
+    assert "cannot hold 3 copies" in node.try_shell("reghactl node remove n1")[1]
+
+
+@pytest.mark.long
+def test_a_new_node_joins(cluster):
+    cluster.boot("n4")
+    first, new = cluster.nodes["n1"], cluster.nodes["n4"]
+    new.shell(find_join_line(first.shell(f"reghactl node add n4 {new.address}")))
+    cluster.members.append(new)
+    cluster.wait_healthy()
+    assert len(json.loads(first.run("garage", "json-api", "GetClusterLayout"))["roles"]) == 4
+    new.shell("reghactl verify --deep")
