@@ -25,6 +25,16 @@ groups:
           description: "Run 'reghactl show routers' on each node to see why it does not take over."
           runbook: "man regha-troubleshoot, entry ReghaNobodyActive"
           runbook_url: "man/regha-troubleshoot.7.md#reghanobodyactive"
+      # A node that is cut off reports 0 by itself, so all nodes that have a result must agree.
+      - alert: ReghaNobodyServed
+        expr: max by (cluster, registry) (regha_registry_clients_served) == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "No client is served at the VIP of registry {{ $labels.registry }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }}"
+          description: "The nodes' own requests to the VIP fail. Run 'reghactl show health' on any node."
+          runbook: "man regha-troubleshoot, entry ReghaNobodyServed"
+          runbook_url: "man/regha-troubleshoot.7.md#reghanobodyserved"
       - alert: ReghaTwoActive
         expr: sum by (cluster, vrouter, family) (regha_vrrp_state{state="active"}) > 1
         for: 45s

@@ -12,6 +12,7 @@
 #include "probes/message.h"
 #include "registry-launcher/message.h"
 #include "supervisord/policy/free_space.h"
+#include "supervisord/policy/yield.h"
 
 /*
  * A cursor for reading the value of one tag-length-value (TLV) item in a peer status. Reading past
@@ -194,6 +195,8 @@ enum tag {
      * suspension (1), number of outliers (1), and for each its node ID (4), cause (1) and trial (1).
      */
     TLV_LB_PORT_QUALITY = 20,
+    /* Port ID (4 bytes), and for each target the hash of the node's name (4) and the state (1). */
+    TLV_CLIENT_PORT = 24,
     /*
      * The mount of a registry whose TLV_REGISTRY_STATUS comes earlier: hash of the registry's name
      * (4 bytes), is_checked (1), is_nfs (1), faults (1), is_sole_server (1).
@@ -392,6 +395,16 @@ static void encode_lb_port(struct writer *writer, const struct peer_status_lb_po
     append_tlv(writer, TLV_LB_PORT_STATUS);
 }
 
+static void encode_client_port(struct writer *writer, const struct peer_status_client_port *port)
+{
+    tlv_put_number(writer, port->id, 4);
+    for (size_t i = 0; i < PEER_STATUS_PORT_TARGET_COUNT; i++) {
+        tlv_put_number(writer, port->node_hashes[i], 4);
+        tlv_put_number(writer, port->states[i], 1);
+    }
+    append_tlv(writer, TLV_CLIENT_PORT);
+}
+
 static void encode_lb_quality(struct writer *writer, const struct peer_status_lb_port *lb_port)
 {
     const struct peer_status_lb_quality *quality = &lb_port->quality;
@@ -496,6 +509,8 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
         encode_lb_quality(&writer, &status->lb_ports[i]);
     encode_health(&writer, &status->health);
     encode_store_disk(&writer, &status->disk);
+    for (size_t i = 0; i < status->client_port_count; i++)
+        encode_client_port(&writer, &status->client_ports[i]);
     /* The texts come last, so that they never displace an item that a decision depends on. */
     for (size_t i = 0; i < status->health.issue_count; i++)
         encode_health_issue(&writer, &status->health.issues[i]);
@@ -636,6 +651,18 @@ static void parse_lb_port(struct tlv *tlv, struct peer_status *status)
         status->lb_ports[status->lb_port_count++] = lb_port;
 }
 
+static void parse_client_port(struct tlv *tlv, struct peer_status *status)
+{
+    if (status->client_port_count == PEER_STATUS_CLIENT_PORTS_MAX)
+        return;
+    struct peer_status_client_port *port = &status->client_ports[status->client_port_count++];
+    port->id = tlv_get_number(tlv, 4);
+    for (size_t i = 0; i < PEER_STATUS_PORT_TARGET_COUNT; i++) {
+        port->node_hashes[i] = tlv_get_number(tlv, 4);
+        port->states[i] = parse_enum(tlv, YIELD_PORT_STATE_COUNT);
+    }
+}
+
 static void parse_lb_quality(struct tlv *tlv, struct peer_status *status)
 {
     const struct peer_status_lb_port *lb_port = peer_status_lb_port(status, tlv_get_number(tlv, 4));
@@ -741,6 +768,8 @@ static void parse_tlv(uint8_t tag, struct tlv *tlv, struct peer_status *status)
         parse_lb_port(tlv, status);
     else if (tag == TLV_LB_PORT_QUALITY)
         parse_lb_quality(tlv, status);
+    else if (tag == TLV_CLIENT_PORT)
+        parse_client_port(tlv, status);
     else if (tag == TLV_IMAGE_PULL_ERROR)
         parse_image_pull_error(tlv, status);
     else if (tag == TLV_HEALTH)

@@ -30,6 +30,7 @@
 #define PEER_STATUS_VRID_COUNT          256
 #define PEER_STATUS_ADVERT_SOURCES_MAX  8
 #define PEER_STATUS_LB_PORTS_MAX        8
+#define PEER_STATUS_CLIENT_PORTS_MAX    8
 #define PEER_STATUS_ISSUES_MAX          3
 #define PEER_STATUS_ISSUE_TEXT_BYTES    176
 #define PEER_STATUS_ISSUE_CODE_BYTES    40
@@ -135,6 +136,19 @@ struct peer_status_lb_port {
     struct peer_status_lb_quality quality;
 };
 
+enum peer_status_port_target {
+    PEER_STATUS_PORT_TARGET_VIP,        /* Its node is the one that was Active during the checks. */
+    PEER_STATUS_PORT_TARGET_FIRST_NODE, /* This and the rest are nodes' own addresses. */
+    PEER_STATUS_PORT_TARGET_COUNT = 4,
+};
+
+/* The reporting node's checks of a port that clients need. Has no padding. */
+struct peer_status_client_port {
+    uint32_t id;
+    uint32_t node_hashes[PEER_STATUS_PORT_TARGET_COUNT]; /* 0 if the target is unused. */
+    uint8_t states[PEER_STATUS_PORT_TARGET_COUNT];       /* Each is an enum yield_port_state. */
+};
+
 /* The values of the next three enums are sent between nodes. */
 enum peer_status_health_level {
     PEER_STATUS_HEALTH_UNKNOWN, /* The node runs a release that does not report its health. */
@@ -227,6 +241,8 @@ struct peer_status {
     struct peer_status_registry registries[PEER_STATUS_REGISTRIES_MAX];
     size_t lb_port_count;
     struct peer_status_lb_port lb_ports[PEER_STATUS_LB_PORTS_MAX];
+    size_t client_port_count;
+    struct peer_status_client_port client_ports[PEER_STATUS_CLIENT_PORTS_MAX];
     size_t probe_count;
     struct peer_status_probe probes[PEER_STATUS_PROBES_MAX];
     /*

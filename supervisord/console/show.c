@@ -76,7 +76,11 @@ static void write_health(const struct show_request *request, FILE *out)
     };
     const int worst_level = health_write_issues(request->world, request->now, out);
 
-    fputs(health_summaries[worst_level], out);
+    if (worst_level == HEALTH_DOWN &&
+        health_evaluate_own(request->world, request->now) != HEALTH_DOWN)
+        fputs("down: the cluster is not serving what it should\n", out);
+    else
+        fputs(health_summaries[worst_level], out);
 }
 
 static int check_probe_exists(const struct show_request *request, struct err *err)

@@ -31,6 +31,7 @@
 #include "supervisord/core/runtime_state.h"
 #include "supervisord/core/state/launcher.h"
 #include "supervisord/core/vip_ping.h"
+#include "supervisord/core/yield/port_checks.h"
 #include "supervisord/settings/allowlist.h"
 #include "supervisord/settings/applied.h"
 #include "supervisord/world/journal.h"
@@ -327,6 +328,7 @@ static void run_periodic_tasks(struct loop_timer *timer, struct monotime now)
     garage_watch_poll(&core->world.garage, core->world.settings, now);
     reports_expire_stale_vrrp_states(core, now);
     vip_ping_update(core);
+    port_checks_run(core, now);
     breakers_check_removed_nodes(core, now);
     space_watch_find_disks(core, now);
     health_summarize(&core->world, now, &core->health_summary);
@@ -504,6 +506,8 @@ static int open_subsystems(struct core *core, struct err *err)
         r = gc_coordinator_new(core, err);
     if (r == 0)
         r = issuer_link_new(core, err);
+    if (r == 0)
+        r = port_checks_new(core, err);
     return r < 0 ? r : open_ipc_channels(core, err);
 }
 
@@ -569,6 +573,7 @@ void core_close(struct core *core)
     maintenance_query_fini(&core->maintenance_query);
     spare_check_fini(&core->spare_check);
     vip_ping_stop(core);
+    port_checks_free(core);
     probe_set_free(core->space_probes);
     boot_ruleset_fini(&core->world.boot_ruleset);
     runtime_state_free(core);

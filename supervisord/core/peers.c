@@ -14,6 +14,7 @@
 #include "supervisord/core/breaker/breakers.h"
 #include "supervisord/core/inputs/storage_watch.h"
 #include "supervisord/core/issuer_link.h"
+#include "supervisord/core/yield/port_checks.h"
 #include "supervisord/policy/storage_policy.h"
 #include "supervisord/settings/host.h"
 #include "supervisord/settings/rotation_files.h"
@@ -246,6 +247,7 @@ static void build_local_status(const struct core *core, struct peer_status *stat
     advert_sources_add_to_node_status(&core->world, status);
     add_routers_to_status(&core->world, status);
     add_lb_ports_to_status(core, status);
+    port_checks_add_to_status(core, status);
     add_store_disk_to_status(&core->world, status);
     status->unrecovered_pause = core->world.gc_pause.unrecovered;
     status->gc_removal_name_hash = core->world.gc_removal_name_hash;
@@ -430,6 +432,7 @@ static bool has_policy_relevant_difference(const struct peer_status *a, const st
            a->operator_mode != b->operator_mode ||
            memcmp(a->advert_source_addresses, b->advert_source_addresses,
                   sizeof(a->advert_source_addresses)) != 0 ||
+           memcmp(a->client_ports, b->client_ports, sizeof(a->client_ports)) != 0 ||
            memcmp(a->lb_ports, b->lb_ports, sizeof(a->lb_ports)) != 0 ||
            memcmp(a->probes, b->probes, sizeof(a->probes)) != 0;
 }

@@ -25,6 +25,7 @@
 #include "supervisord/core/operator.h"
 #include "supervisord/core/peers.h"
 #include "supervisord/core/start_options.h"
+#include "supervisord/core/yield/decision.h"
 #include "supervisord/policy/run_policy.h"
 #include "supervisord/world/journal.h"
 #include "supervisord/world/readiness.h"
@@ -55,6 +56,7 @@ static struct vrrp_desired_state build_router_desired_state(const struct core *c
     desired_state.params.preempt =
         desired_state.params.preempt && core_preempt_uses_plain_vrrp(core, router) &&
         lb_outliers_may_preempt(&core->world, router, (size_t)core->world.settings->self_index);
+    yield_decision_apply(router, &desired_state);
     advert_sources_update_allowed_peers(&core->world, &desired_state.params);
     return desired_state;
 }
@@ -444,7 +446,9 @@ static struct run_policy_inputs collect_run_policy_inputs(const struct core *cor
             router->status.state != VRRP_ACTIVE && router->status.active_address.family == 0,
         .is_in_startup_wait = router->eligibility_verdict.cause == FAILOVER_REASON_STARTING,
         .is_active_or_taking_over = router->eligibility_verdict.should_run_registries,
-        .may_become_active = router->eligibility_verdict.may_become_active,
+        /* A yielding node keeps its registry for established connections and as a last resort. */
+        .may_become_active = router->eligibility_verdict.may_become_active ||
+                             router->eligibility_cause == FAILOVER_REASON_CLIENTS_BLOCKED,
         .is_stopped_for_storage = router->eligibility_verdict.is_stopped_for_storage,
         .was_recently_active =
             router->handover.phase == HANDOVER_VERIFYING ||
@@ -628,6 +632,7 @@ static void evaluate_router(struct core *core, struct world_router *router, stru
         copy_sync_group_failover_decision(router);
         return;
     }
+    yield_decision_update(&core->world, router, now);
     policy_inputs_gather(core, router, now, &failover_inputs);
     adopt_existing_readonly_mode(router, &failover_inputs);
     core_preempt_start_handover_if_due(core, router, now);

@@ -625,6 +625,8 @@ static void apply_overrides(const struct failover_inputs *inputs, struct failove
      */
     if (inputs->is_forced_active && verdict->may_become_active)
         verdict->priority = inputs->priority;
+    if (inputs->is_yielding)
+        withdraw_from_election(verdict, FAILOVER_REASON_CLIENTS_BLOCKED);
     if (inputs->outdated_action == OUTDATED_YIELD)
         withdraw_from_election(verdict, FAILOVER_REASON_OUTDATED);
     verdict->is_successor = is_taking_over && verdict->may_become_active &&
@@ -771,6 +773,7 @@ const char *failover_reason_text(enum failover_reason cause)
         [FAILOVER_REASON_PEER_HANDOVER] = "a handover between other nodes is in progress",
         [FAILOVER_REASON_DEPENDENCY_FAILED] = "the storage is failing and no other node can serve",
         [FAILOVER_REASON_OUTDATED] = "this node is outdated or was removed",
+        [FAILOVER_REASON_CLIENTS_BLOCKED] = "connections to this node were blocked",
     };
     return texts[cause];
 }

@@ -16,6 +16,7 @@
  * - It is a witness, or a local keepalived uses the VRID.
  * - It has just started or is isolated.
  * - It was removed, or its configuration is outdated and a newer node can serve.
+ * - Clients cannot connect to it, and another node can serve.
  * - It is handing over, drained or in maintenance.
  *
  * A failure of the storage that all nodes use causes no failover; see storage_policy.h.

@@ -36,6 +36,7 @@ enum failover_reason {
     /* The registry fails because of its storage or upstream, and a failover would not help. */
     FAILOVER_REASON_DEPENDENCY_FAILED,
     FAILOVER_REASON_OUTDATED, /* This node was removed, or a newer node can serve; see outdated.h. */
+    FAILOVER_REASON_CLIENTS_BLOCKED, /* Clients cannot connect to this node; see yield.h. */
     FAILOVER_REASON_COUNT,
 };
 

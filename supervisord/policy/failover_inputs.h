@@ -179,6 +179,7 @@ struct failover_inputs {
     bool is_drain_forced; /* Apply drain or maintenance mode even if no other node takes over. */
     bool is_paused;
     enum outdated_action outdated_action;
+    bool is_yielding; /* See yield.h. */
     enum handover_involvement handover;
     /*
      * An operator recently forced the virtual router onto this node, so failing probes do not move

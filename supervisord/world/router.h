@@ -11,6 +11,7 @@
 #include "supervisord/policy/failover.h"
 #include "supervisord/policy/handover.h"
 #include "supervisord/policy/hook_state.h"
+#include "supervisord/policy/yield.h"
 #include "supervisord/settings/settings.h"
 #include "vrrp/message.h"
 #include "vrrp/net/message.h"
@@ -85,6 +86,7 @@ struct world_router {
      */
     struct probe_set *handover_probes;
     struct world_vip_ping vip_ping;
+    struct yield_state yield; /* Used only in the group leader. */
     /* Failover durations, from the previous Active node's last advert until this node was ready. */
     struct histogram failover_durations;
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/strbuf.h"
+#include "supervisord/world/client_ports.h"
 
 #define NODE_NAMES_BYTES 128
 
@@ -32,6 +33,9 @@ enum world_vip_health world_vip_health_evaluate(const struct world *world,
     }
     if (ret_node_names)
         memcpy(ret_node_names, names, sizeof(names));
+    /* The probes' established connections can outlive a firewall change. */
+    if (world_client_ports_find_blocked_at_vip(world, registry, now) != 0)
+        return WORLD_VIP_UNREACHABLE;
     if (reachable_count == 0)
         return unreachable_count == 0 ? WORLD_VIP_HEALTH_UNKNOWN : WORLD_VIP_UNREACHABLE;
     return unreachable_count + pull_failure_count == 0 ? WORLD_VIP_REACHABLE

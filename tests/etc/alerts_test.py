@@ -34,6 +34,7 @@ WELL = dict(
         each("regha_guard_active", "1x100", **R), each("regha_vrrp_gap", "0x100", **R),
         each("regha_guard_rebuilt_total", "1x100", **R),
         each("regha_address_conflicts_total", "2x100", **R, vip="10.0.0.100"),
+        each("regha_registry_clients_served", {"n1": "1x100", "n2": "1x100", "n3": "0x100"}, registry="registry"),
         each("regha_probe_up", "1x100", probe="p", type="http", scope="local"),
         each("regha_store_readable", "1x100", probe="r"), each("regha_store_writable", "1x100", probe="w"),
         each("regha_registry_wanted", {"n1": "1x100", "n2": "0x100", "n3": "0x100"}, registry="registry"),
@@ -62,6 +63,7 @@ def only(metric, where, values, /, **labels):
 ROWS = {
     "ReghaAllAway": ({**{name: "_x100" for name in WELL}, **dict(each("up", "0x100"))}, 1, {"ReghaNodeAway": 3}),
     "ReghaNobodyActive": (only("regha_vrrp_state", "n1", "0x100", **R, state="active"), 1),
+    "ReghaNobodyServed": (dict(each("regha_registry_clients_served", "0x100", registry="registry")), 1),
     "ReghaTwoActive": (only("regha_vrrp_state", "n2", "1x100", **R, state="active"), 1),
     "ReghaClustersMixed": (dict(each("regha_peers_expected", "1x100")), 1),
     "ReghaNodeAway": (only("up", "n1", "0x100"), 1),
@@ -109,7 +111,7 @@ def of(cluster, series):
 
 # Rules that look at a cluster as a whole.
 WHOLE = ("ReghaAllAway", "ReghaNobodyActive", "ReghaTwoActive", "ReghaNoSuccessor", "ReghaStoreUnreadable",
-         "ReghaConfigurationDiffers", "ReghaClusterDegraded")
+         "ReghaConfigurationDiffers", "ReghaClusterDegraded", "ReghaNobodyServed")
 
 def count_test(changes, wanted, well=WELL):
     series = [{"series": name, "values": values} for name, values in {**well, **changes}.items()]

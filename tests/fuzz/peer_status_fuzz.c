@@ -19,6 +19,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
         return 0;
     assert(status.registry_count <= PEER_STATUS_REGISTRIES_MAX &&
            status.probe_count <= PEER_STATUS_PROBES_MAX);
+    assert(status.client_port_count <= PEER_STATUS_CLIENT_PORTS_MAX);
     assert(memchr(status.version, '\0', sizeof(status.version)));
     for (size_t i = 0; i < status.registry_count; i++)
         assert(memchr(status.registries[i].digest, '\0', sizeof(status.registries[i].digest)));

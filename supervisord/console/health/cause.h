@@ -22,7 +22,7 @@ enum health_fault {
     HEALTH_FAULT_UNRELATED, /* Neither a cause nor a consequence. */
     HEALTH_FAULT_NODE_NEVER_SEEN,
     HEALTH_FAULT_NODE_OFFLINE,
-    HEALTH_FAULT_NODE_WITHDRAWN, /* Drained, outdated or removed. */
+    HEALTH_FAULT_NODE_WITHDRAWN, /* Drained, outdated, removed or yielding. */
     HEALTH_FAULT_STORE_UNFINISHED,
     HEALTH_FAULT_STORE_SERVER_DOWN,
     HEALTH_FAULT_STORE_DEGRADED,

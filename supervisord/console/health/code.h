@@ -129,6 +129,10 @@
          "ip address show dev {detail}; journalctl -u regha-net, then fix the kernel's error")     \
     CODE(VIP_NOT_REMOVED, "vip-not-removed",                                                       \
          "ip address show dev {detail}, then remove the VIP with ip address del")                  \
+    CODE(VIP_NOT_SERVED, "vip-not-served",                                                         \
+         "the other problems; if there are none, allow the VIP's ports in firewalls and switches") \
+    CODE(CLIENT_PORT_BLOCKED, "client-port-blocked",                                               \
+         "this node's firewall; allow the port for clients and nodes, see regha-install(7)")       \
     CODE(VIP_PING_UNANSWERED, "vip-ping-unanswered",                                               \
          "the address filters of switches or the cloud and the Active node's firewall; allow "     \
          "traffic for the VIP there")                                                              \

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/strbuf.h"
+#include "supervisord/console/health/clients.h"
 #include "supervisord/console/health/outline.h"
 #include "supervisord/console/health/peer_issues.h"
 #include "supervisord/console/health/registry.h"
@@ -491,6 +492,7 @@ static void run_all_health_checks(struct health_report *report)
 {
     const struct world *world = report->world;
 
+    health_clients_report_issues(report);
     check_local_node_health(report);
     check_regha_processes_health(report);
     for (size_t i = 0; i < world->router_count; i++)
@@ -620,7 +622,9 @@ static void add_issue_to_summary(void *owner, const struct health_issue *issue)
 
     if (!is_about_other_host(issue) && level > summary->level)
         summary->level = level;
-    health_peer_issues_add_to_summary(summary, issue);
+    /* Every node finds an outage by itself, and the few entries are needed for the causes. */
+    if (issue->code != HEALTH_CODE_VIP_NOT_SERVED)
+        health_peer_issues_add_to_summary(summary, issue);
 }
 
 void health_summarize(const struct world *world, struct monotime now,

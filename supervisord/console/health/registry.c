@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/net/certificate.h"
+#include "supervisord/console/health/clients.h"
 #include "supervisord/console/health/space.h"
 #include "supervisord/world/client_view.h"
 #include "supervisord/world/readiness.h"
@@ -631,9 +632,11 @@ static void check_registry_health(struct health_report *report,
             "registry \"%s\" returns 404 for a test image that other nodes can read: this node "
             "uses different storage and gets no client connections",
             name);
+    health_clients_set_vip_object(report, registry);
     report->is_cluster_wide = true;
     check_vip_reachability(report, registry);
     report->is_cluster_wide = false;
+    health_report_set_current_object(report, "registry", name);
     check_certificate_expiry(report, registry);
     check_client_view(report, registry);
     check_garbage_collection(report, registry);

@@ -262,6 +262,8 @@ static const char *const ineligibility_hints[FAILOVER_REASON_COUNT] = {
     [FAILOVER_REASON_PEER_HANDOVER] = "reghactl show history; wait for the handover to end",
     [FAILOVER_REASON_DEPENDENCY_FAILED] = "reghactl show probes, then repair the storage",
     [FAILOVER_REASON_OUTDATED] = "reghactl show health, then follow the hint for this node",
+    [FAILOVER_REASON_CLIENTS_BLOCKED] =
+        "this node's firewall; admit the clients and VRRP, then wait or run reghactl clear failures",
 };
 
 /*
@@ -297,6 +299,7 @@ static const enum health_fault ineligibility_faults[FAILOVER_REASON_COUNT] = {
     [FAILOVER_REASON_DRAINED] = HEALTH_FAULT_ROUTER_WITHDRAWN,
     [FAILOVER_REASON_MAINTENANCE] = HEALTH_FAULT_ROUTER_WITHDRAWN,
     [FAILOVER_REASON_OUTDATED] = HEALTH_FAULT_ROUTER_WITHDRAWN,
+    [FAILOVER_REASON_CLIENTS_BLOCKED] = HEALTH_FAULT_ROUTER_WITHDRAWN,
 };
 
 static void check_eligibility_to_be_active(struct health_report *report,
@@ -379,6 +382,7 @@ void health_router_report_issues(struct health_report *report, const struct worl
             "group do",
             name, status->interface);
     else if (status->state == VRRP_BACKUP && status->active_address.family == 0 &&
+             !(peer_is_active && router->eligibility_cause == FAILOVER_REASON_CLIENTS_BLOCKED) &&
              monotime_since((struct monotime){status->state_changed_ns}, report->now) >
                  HEALTH_STATE_MISMATCH_GRACE_NS)
         health_report_add_issue(

@@ -130,7 +130,8 @@ static unsigned handle_liveness_endpoint(struct reply *reply)
 
 static unsigned handle_health_endpoint(struct reply *reply)
 {
-    return health_write_issues(reply->world, reply->now, reply->out) < 2 ? 200 : 503;
+    (void)health_write_issues(reply->world, reply->now, reply->out);
+    return health_evaluate_own(reply->world, reply->now) == HEALTH_DOWN ? 503 : 200;
 }
 
 struct route {

@@ -499,6 +499,7 @@ void policy_inputs_gather(const struct core *core, const struct world_router *ro
                 .is_drain_forced = core->world.is_override_forced,
                 .is_paused = operator_is_paused(overrides, core->world.wall_ns),
                 .outdated_action = membership_decide(&core->world, router, now),
+                .is_yielding = router->yield.is_yielding,
                 .probes_started_at = core->probes_started_at,
                 .policy = convert_policy_settings(&settings->policy),
             },

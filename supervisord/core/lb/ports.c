@@ -96,6 +96,7 @@ static bool should_be_last_resort_lb_node(const struct world_lb_port *lb_port, s
     return registry &&
            ((lb_port->router->eligibility_verdict.may_become_active &&
              !lb_port->router->is_eligible) ||
+            lb_port->router->eligibility_cause == FAILOVER_REASON_CLIENTS_BLOCKED ||
             registry->image_comparison.is_missing_locally ||
             !matches_active_node_readonly_mode(lb_port, now) ||
             (registry->bundle.digest[0] != '\0' &&

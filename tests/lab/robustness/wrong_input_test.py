@@ -439,19 +439,51 @@ def test_other_key(cluster):
     return f'{primary.name} says "{said}"'
 
 
+@contextlib.contextmanager
+def input_filter(node, rules):
+    node.run("nft", f"table ip wall {{ chain input {{ type filter hook input priority 0; iif lo accept; {rules}; }}; }}")
+    try:
+        yield
+    finally:
+        node.run("nft", "delete table ip wall")
+
+
+def wait_until_vip_is_served(cluster):
+    for node in cluster.nodes:
+        wait_for(f"{node.name} to find the VIP served", lambda: rows(node)[0]["clients"] == "served", 60, every=0.2)
+
+
 def test_unseen_address(cluster):
     """The network lets nobody reach the virtual address, as the port security of a cloud does: only others see it."""
     primary = cluster.wait_primary()
-    wait_for("other nodes to be served", lambda: rows(primary)[0]["clients"] == "served", 15)
-    primary.run("nft", f"add table ip cloud; add chain ip cloud input {{ type filter hook input priority 0; }}; "
-                f"add rule ip cloud input iif != lo ip daddr {VIP} tcp dport 5000 drop")
-    try:
-        said = wait_health(primary, 'down: registry "registry" does not respond at the VIP')
-        require(cluster.primary() is primary, "the address moved, though no other node would be reached")
-    finally:
-        primary.run("nft", "delete table ip cloud")
-    wait_for("all to be well again", lambda: rows(primary)[0]["clients"] == "served", 15)
+    wait_until_vip_is_served(cluster)
+    primary.ctl("pause")
+    with input_filter(primary, f"ip daddr {VIP} tcp dport 5000 drop"):
+        said = wait_health(primary, 'down: no client is served at the VIP of registry "registry": TCP port 5000', 60)
+        for node in cluster.nodes:
+            wait_health(node, "[vip-not-served]", 60)
+            status = node.http("GET", 9651, "/health").status
+            require(status == (503 if node is primary else 200), f"/health of {node.name} is {status}")
+        require(cluster.primary() is primary, "the address left a paused node")
+        primary.ctl("resume")
+        cluster.wait_primary(60, other_than=primary)
+        cluster.wait_serving(60)
+    primary.ctl("clear", "failures")
+    wait_until_vip_is_served(cluster)
     return f'{primary.name} says "{said}"'
+
+
+def test_firewalled_backup_yields(cluster):
+    """A Backup that receives no adverts takes the VIP, and must release it because it rejects the clients."""
+    primary = cluster.wait_primary()
+    node = next(node for node in cluster.nodes if node is not primary)
+    with input_filter(node, "ip protocol 112 drop; tcp dport 5000 reject"):
+        wait_health(node, "connections to this node were blocked", 60)
+        wait_health(node, "[client-port-blocked]", 60)
+        cluster.wait_primary(60, other_than=node)
+        cluster.wait_serving(60)
+    wait_for("the node to return", lambda: "blocked" not in "".join(node.own_health()), 120, every=0.2)
+    wait_until_vip_is_served(cluster)
 
 
 def probes(node):

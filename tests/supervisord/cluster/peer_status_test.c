@@ -15,6 +15,7 @@
 #include "base/macro.h"
 #include "supervisord/cluster/peer_status.h"
 #include "supervisord/policy/free_space.h"
+#include "supervisord/policy/yield.h"
 
 #define FRAME_BYTES 1024 /* Same as VRRP_PEER_STATUS_BLOB_BYTES. */
 #define MS          INT64_C(1000000)
@@ -237,6 +238,22 @@ static void finds_probe_and_registry_by_name(void **unused)
     assert_false(peer_status_config_digest_differs(&status.registries[1], ""));
 }
 
+static void client_port_round_trips_and_later_state_is_unknown(void **unused)
+{
+    struct peer_status status = {
+        .client_port_count = 1,
+        .client_ports = {{7, {1, 2, 3, 4}, {YIELD_PORT_BLOCKED, YIELD_PORT_STATE_COUNT}}}};
+    struct peer_status decoded;
+    uint8_t bytes[FRAME_BYTES];
+    const size_t length = peer_status_encode(&status, bytes, sizeof(bytes));
+
+    (void)unused;
+    assert_true(peer_status_decode(bytes, length, &decoded));
+    status.client_ports[0].states[1] = YIELD_PORT_UNKNOWN;
+    assert_int_equal(decoded.client_port_count, 1);
+    assert_memory_equal(decoded.client_ports, status.client_ports, sizeof(status.client_ports));
+}
+
 /* Returns the offset of "text". The item's length (2 bytes) and the issue's ID (4) precede it. */
 static size_t find_issue_text(const uint8_t *bytes, size_t length)
 {
@@ -303,6 +320,7 @@ int main(void)
         cmocka_unit_test(decodes_status_of_older_version),
         cmocka_unit_test(truncated_status_keeps_complete_items),
         cmocka_unit_test(finds_probe_and_registry_by_name),
+        cmocka_unit_test(client_port_round_trips_and_later_state_is_unknown),
         cmocka_unit_test(health_round_trips_and_long_text_is_cut),
         cmocka_unit_test(missing_or_malformed_health_code_is_empty),
     };

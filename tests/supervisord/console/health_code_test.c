@@ -12,6 +12,7 @@
 
 #include "base/macro.h"
 #include "supervisord/console/health/health.h"
+#include "supervisord/world/client_ports.h"
 #include "tests/supervisord/world_fixture.h"
 
 #define AGO(seconds)          monotime_add(fixture.now, -(seconds)*NS_PER_S)
@@ -46,6 +47,22 @@ static void fail_storage_probe(enum probe_storage_access read_access)
     storage_probe->health = PROBE_HEALTH_DOWN;
     storage_probe->read_access = read_access;
     storage_probe->write_access = PROBE_STORAGE_ACCESS_FAILS;
+}
+
+static void block_local_port(void)
+{
+    static struct probe_params probe = {.name = "registry-vip", .url = "http://192.0.2.1:5000/"};
+
+    world_fixture_set_vip_probe(&fixture, 0, PROBE_HEALTH_UP);
+    fixture.settings.probes = &probe;
+    fixture.settings.probe_count = 1;
+    assert_int_equal(address_parse("192.0.2.1", &registry->settings.vip), 0);
+    active_peer->status.client_port_count = 1;
+    active_peer->status.client_ports[0] = (struct peer_status_client_port){
+        .id = world_client_ports_list(world, registry).items[0].id,
+        .node_hashes = {0, peer_status_hash_name("n2"), peer_status_hash_name("n3")},
+        .states = {YIELD_PORT_UNKNOWN, YIELD_PORT_BLOCKED, YIELD_PORT_OPEN},
+    };
 }
 
 static bool inject_node_fault(int code)
@@ -333,6 +350,10 @@ static bool inject_registry_fault(int code)
     case HEALTH_CODE_REGISTRY_READ_ONLY:
         registry->status.readonly = true;
         return true;
+    case HEALTH_CODE_CLIENT_PORT_BLOCKED:
+        block_local_port();
+        return true;
+    case HEALTH_CODE_VIP_NOT_SERVED:
     case HEALTH_CODE_REGISTRY_VIP_UNREACHABLE:
         world_fixture_set_vip_probe(&fixture, 0, PROBE_HEALTH_DOWN);
         return true;

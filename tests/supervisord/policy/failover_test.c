@@ -67,6 +67,7 @@ struct row {
     enum failover_node_mode mode;
     bool forced;
     enum outdated_action outdated;
+    bool is_yielding;
     enum handover_involvement handover;
     bool imposed;       /* The router was forced onto this node. */
     int64_t yielded_ns; /* Time since the node last yielded; 0 means never. */
@@ -114,6 +115,8 @@ static const struct row rows[] = {
      .other_probe = PROBE_HEALTH_DOWN, .priority = PRIORITY_STORAGE_DOWN,
      .cause = FAILOVER_REASON_LOCAL_STORAGE_DOWN},
 
+    {"a yielding Active leaves the election", HEALTHY_ACTIVE, .is_yielding = true,
+     .candidate = false, .cause = FAILOVER_REASON_CLIENTS_BLOCKED},
     {"an outdated Active leaves the election", HEALTHY_ACTIVE, .outdated = OUTDATED_YIELD,
      .candidate = false, .cause = FAILOVER_REASON_OUTDATED},
     {"an outdated node is no successor", HEALTHY_BACKUP, .outdated = OUTDATED_YIELD,
@@ -458,6 +461,7 @@ static struct failover_inputs make_inputs(const struct row *row)
         .mode = row->mode,
         .is_drain_forced = row->forced,
         .outdated_action = row->outdated,
+        .is_yielding = row->is_yielding,
         .handover = row->handover,
         .is_forced_active = row->imposed,
         .probes_started_at = {NOW - row->uptime_ns},

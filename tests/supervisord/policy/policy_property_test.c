@@ -1075,6 +1075,7 @@ static int check_coverage(const uint64_t *coverage)
             coverage_case != FAILOVER_REASON_VRID_IN_USE &&
             coverage_case != FAILOVER_REASON_WRONG_NETWORK &&
             coverage_case != FAILOVER_REASON_OUTDATED &&
+            coverage_case != FAILOVER_REASON_CLIENTS_BLOCKED &&
             coverage_case != FAILOVER_REASON_DEPENDENCY_FAILED) {
             printf("  ^ never reached: the generator proves nothing of it\n");
             missed++;

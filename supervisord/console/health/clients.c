@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/console/health/clients.h"
+
+#include <stdio.h>
+
+#include "base/strbuf.h"
+#include "supervisord/world/client_ports.h"
+#include "supervisord/world/vip_health.h"
+
+void health_clients_set_vip_object(struct health_report *report,
+                                   const struct world_registry *registry)
+{
+    const struct world_router *router = registry->tracked_router;
+    const bool is_active = router && router->status.state == VRRP_ACTIVE;
+
+    if (report->level == HEALTH_DOWN && !is_active)
+        health_report_set_peer_object(report, "registry", registry->settings.params.name);
+    else
+        health_report_set_current_object(report, "registry", registry->settings.params.name);
+}
+
+static void check_for_outage(struct health_report *report, const struct world_registry *registry)
+{
+    char cause[64] = "";
+
+    if (world_vip_health_evaluate(report->world, registry, report->now, NULL) !=
+        WORLD_VIP_UNREACHABLE)
+        return;
+    const uint16_t port =
+        world_client_ports_find_blocked_at_vip(report->world, registry, report->now);
+    if (port != 0)
+        snprintf(cause, sizeof(cause), ": TCP port %u accepts no connections", port);
+    health_clients_set_vip_object(report, registry);
+    report->is_cluster_wide = true;
+    health_report_add_issue(report, HEALTH_DOWN, HEALTH_CODE_VIP_NOT_SERVED,
+                            "no client is served at the VIP of registry \"%s\"%s",
+                            registry->settings.params.name, cause);
+    report->is_cluster_wide = false;
+}
+
+/* A port that is blocked on all nodes is probably open only for the VIP, which is enough. */
+static bool is_blocked_only_here(const struct health_report *report,
+                                 const struct world_client_port *port)
+{
+    bool is_blocked_here = false, is_open_elsewhere = false;
+
+    for (size_t i = 0; i < report->world->node_count; i++) {
+        const struct world_node *node = report->world->nodes[i];
+        const enum yield_port_state state =
+            world_client_ports_get_results(report->world, port, node, report->now).address;
+
+        is_blocked_here |= node->is_local && state == YIELD_PORT_BLOCKED;
+        is_open_elsewhere |= !node->is_local && state == YIELD_PORT_OPEN;
+    }
+    return is_blocked_here && is_open_elsewhere;
+}
+
+static void check_local_ports(struct health_report *report, const struct world_registry *registry)
+{
+    const struct world_client_ports ports = world_client_ports_list(report->world, registry);
+    char numbers[32] = "";
+    struct strbuf list = strbuf_from_buffer(numbers, sizeof(numbers));
+
+    for (size_t i = 0; i < ports.count; i++)
+        if (is_blocked_only_here(report, &ports.items[i]))
+            strbuf_add_item(&list, " or ", "%u", ports.items[i].number);
+    if (numbers[0] == '\0')
+        return;
+    const bool is_yielding = registry->tracked_router->group_leader->yield.is_yielding;
+    health_report_set_current_object(report, "registry", registry->settings.params.name);
+    health_report_add_issue(report, is_yielding ? HEALTH_DEGRADED : HEALTH_NOTICE,
+                            HEALTH_CODE_CLIENT_PORT_BLOCKED,
+                            "other nodes cannot connect to TCP port %s on this node", numbers);
+}
+
+void health_clients_report_issues(struct health_report *report)
+{
+    for (size_t i = 0; i < report->world->registry_count; i++) {
+        check_for_outage(report, report->world->registries[i]);
+        check_local_ports(report, report->world->registries[i]);
+    }
+}

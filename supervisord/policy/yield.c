@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/policy/yield.h"
+
+#include "base/macro.h"
+
+#define FAILURES_UNTIL_BLOCKED 3
+/* A few load-balanced handshakes in a row can go to the same faulty node by chance. */
+#define LOAD_BALANCED_FAILURES_UNTIL_BLOCKED 8
+
+#define RETURN_DELAY_NS            (10 * NS_PER_S)
+#define UNVERIFIED_RETURN_DELAY_NS (60 * NS_PER_S)
+/* The delay doubles, up to this many times, if the node yields again within the window. */
+#define DOUBLINGS_MAX    4u
+#define REPEAT_WINDOW_NS (1200 * NS_PER_S)
+
+/* Time that a blocked Active node gets to yield by itself. */
+#define OUTRANK_DELAY_NS (2 * NS_PER_S)
+
+/*
+ * A reset normally shows that packets pass and nothing listens, as on a standby node. It comes from
+ * a firewall only if a listener is known to be there.
+ */
+static bool has_failed(const struct yield_port_check *check, enum yield_handshake handshake)
+{
+    if (handshake == YIELD_HANDSHAKE_RESET)
+        return check->expects_listener && check->has_been_accepted;
+    return handshake == YIELD_HANDSHAKE_FILTERED;
+}
+
+void yield_record_handshake(struct yield_port_check *check, enum yield_handshake handshake)
+{
+    const unsigned limit =
+        check->is_load_balanced ? LOAD_BALANCED_FAILURES_UNTIL_BLOCKED : FAILURES_UNTIL_BLOCKED;
+
+    if (has_failed(check, handshake)) {
+        check->failure_count = MIN(check->failure_count + 1, limit);
+        check->state = check->failure_count == limit ? YIELD_PORT_BLOCKED : YIELD_PORT_FAILING;
+        return;
+    }
+    check->has_been_accepted |= handshake == YIELD_HANDSHAKE_ACCEPTED;
+    check->failure_count = 0;
+    check->state = handshake == YIELD_HANDSHAKE_NOT_SENT ? YIELD_PORT_UNKNOWN : YIELD_PORT_OPEN;
+}
+
+enum yield_port_state yield_combine_results(enum yield_port_state a, enum yield_port_state b)
+{
+    if (a == YIELD_PORT_UNKNOWN)
+        return b;
+    return b == YIELD_PORT_UNKNOWN ? a : MIN(a, b);
+}
+
+struct peer_summary {
+    bool has_successor;     /* A peer has shown that it can serve. */
+    bool has_eligible_peer; /* An eligible peer is not known to be blocked. */
+    bool has_active_peer;
+    bool has_blocked_active_peer;
+    bool has_other_active_peer; /* An Active peer is not known to be blocked. */
+    bool has_paused_active_peer;
+};
+
+static bool can_serve(const struct yield_node *node)
+{
+    return node->is_eligible && node->address == YIELD_PORT_OPEN;
+}
+
+static struct peer_summary summarize_peers(const struct yield_inputs *inputs)
+{
+    struct peer_summary summary = {0};
+
+    for (size_t i = 0; i < inputs->peer_count; i++) {
+        const struct yield_node *peer = &inputs->peers[i];
+        const bool is_blocked = peer->address == YIELD_PORT_BLOCKED;
+
+        summary.has_successor |= can_serve(peer);
+        summary.has_eligible_peer |= peer->is_eligible && !is_blocked;
+        summary.has_active_peer |= peer->is_active;
+        summary.has_blocked_active_peer |= peer->is_active && is_blocked;
+        summary.has_other_active_peer |= peer->is_active && !is_blocked;
+        summary.has_paused_active_peer |= peer->is_active && peer->is_paused;
+    }
+    return summary;
+}
+
+/* Tracks in `since` when the condition began to hold, and returns whether it has lasted. */
+static bool has_lasted(bool condition, struct monotime *since, int64_t duration_ns,
+                       struct monotime now)
+{
+    if (!condition)
+        *since = (struct monotime){0};
+    else if (since->ns == 0)
+        *since = now;
+    return condition && monotime_since(*since, now) >= duration_ns;
+}
+
+static bool should_yield(const struct yield_inputs *inputs, const struct peer_summary *peers,
+                         const struct yield_state *state)
+{
+    const struct yield_node *self = &inputs->self;
+
+    if (self->is_paused || !peers->has_successor)
+        return false;
+    if (self->address == YIELD_PORT_BLOCKED)
+        return inputs->is_vip_failing || state->is_missing_adverts;
+    /* In a split brain, the failed handshakes may have gone to the other Active node. */
+    return inputs->is_vip_blocked_here && self->is_active && self->is_eligible &&
+           !peers->has_active_peer;
+}
+
+static void begin_yielding(const struct yield_inputs *inputs, struct yield_state *state,
+                           struct monotime now)
+{
+    const bool is_repeated = state->last_yielding_at.ns != 0 &&
+                             monotime_since(state->last_yielding_at, now) < REPEAT_WINDOW_NS;
+    const int64_t delay_ns =
+        inputs->self.address >= YIELD_PORT_FAILING ? RETURN_DELAY_NS : UNVERIFIED_RETURN_DELAY_NS;
+
+    state->is_yielding = true;
+    state->repeat_count = is_repeated ? MIN(state->repeat_count + 1, DOUBLINGS_MAX) : 0;
+    state->return_delay_ns = delay_ns << state->repeat_count;
+    state->last_blocked_at = now;
+}
+
+static void continue_yielding(const struct yield_inputs *inputs, const struct peer_summary *peers,
+                              struct yield_state *state, struct monotime now)
+{
+    const bool is_blocked = inputs->self.address >= YIELD_PORT_FAILING || state->is_missing_adverts;
+    /* Even an unhealthy Active node serves better than a blocked one. */
+    const bool has_better_peer =
+        peers->has_eligible_peer || (is_blocked && peers->has_other_active_peer);
+
+    if (is_blocked)
+        state->last_blocked_at = now;
+    state->last_yielding_at = now;
+    state->is_yielding =
+        has_better_peer && monotime_since(state->last_blocked_at, now) < state->return_delay_ns;
+}
+
+/* The high priority must stay for as long as the blocked node sends adverts. */
+static void update_outranking(const struct yield_inputs *inputs, const struct peer_summary *peers,
+                              struct yield_state *state, struct monotime now)
+{
+    const bool is_overdue = has_lasted(peers->has_blocked_active_peer,
+                                       &state->active_peer_blocked_since, OUTRANK_DELAY_NS, now);
+    const bool is_paused = inputs->self.is_paused || peers->has_paused_active_peer;
+
+    if (is_overdue && inputs->is_vip_failing && can_serve(&inputs->self) && !is_paused)
+        state->outranks_peer = true;
+    else if (!peers->has_blocked_active_peer)
+        state->outranks_peer = false;
+    state->preempts_peer = state->outranks_peer && !peers->has_other_active_peer;
+}
+
+void yield_evaluate(const struct yield_inputs *inputs, struct yield_state *state,
+                    struct monotime now)
+{
+    const struct peer_summary peers = summarize_peers(inputs);
+
+    state->is_missing_adverts =
+        has_lasted(peers.has_active_peer && !inputs->receives_adverts,
+                   &state->adverts_missing_since, inputs->state_lag_ns, now);
+    if (state->is_yielding)
+        continue_yielding(inputs, &peers, state, now);
+    else if (should_yield(inputs, &peers, state))
+        begin_yielding(inputs, state, now);
+    update_outranking(inputs, &peers, state, now);
+}

@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * yield - takes the VIPs from a node that is healthy by its own probes, but that clients cannot
+ * connect to, for example because of its firewall.
+ *
+ * Pure: no I/O, clock or global state. The evidence comes from port checks: TCP handshakes that the
+ * other nodes make to a node's own address and to the VIP. The kernel answers them, so a slow
+ * registry or store passes. A node yields only to an eligible node whose ports are open, in two
+ * cases:
+ * - A port of its own address is blocked, and clients are affected: handshakes at the VIP fail, or
+ *   the node misses the Active node's adverts. The first condition alone is not enough, because a
+ *   firewall may admit a port only for the VIP. The node returns after the port has opened.
+ * - It is Active, and a port of the VIP is blocked. No check can show whether another node does
+ *   better or whether the fault has ended, so the node returns after a delay.
+ *
+ * A yielding node leaves the election. A low priority would not do, because a node that receives
+ * no adverts is Active with any priority. It returns at once if no other node can serve.
+ *
+ * A node that receives nothing, or runs an older release, does not yield. The others outrank it.
+ */
+#ifndef SUPERVISORD_POLICY_YIELD_H
+#define SUPERVISORD_POLICY_YIELD_H
+
+#include "supervisord/policy/failover_inputs.h"
+
+/* The result of port checks, from best to worst. The values are sent between nodes. */
+enum yield_port_state {
+    YIELD_PORT_UNKNOWN,
+    YIELD_PORT_OPEN,
+    YIELD_PORT_FAILING, /* The last handshake failed. */
+    YIELD_PORT_BLOCKED, /* Several handshakes in a row failed. */
+    YIELD_PORT_STATE_COUNT,
+};
+
+enum yield_handshake {
+    YIELD_HANDSHAKE_NOT_SENT,
+    YIELD_HANDSHAKE_ACCEPTED,
+    YIELD_HANDSHAKE_RESET,
+    YIELD_HANDSHAKE_FILTERED, /* No reply arrived, or an ICMP error. */
+};
+
+/* One node's checks of one address and port. The caller sets the first two members. */
+struct yield_port_check {
+    bool is_load_balanced;
+    bool expects_listener; /* The checked node reports that it serves on the port. */
+    bool has_been_accepted;
+    unsigned failure_count;
+    enum yield_port_state state;
+};
+
+void yield_record_handshake(struct yield_port_check *check, enum yield_handshake handshake);
+
+/* Combines two nodes' results. The better one counts, because a checking node can be at fault. */
+enum yield_port_state yield_combine_results(enum yield_port_state a, enum yield_port_state b);
+
+struct yield_node {
+    bool is_active, is_eligible, is_paused;
+    enum yield_port_state address; /* The worst port of the node's own address. */
+};
+
+struct yield_inputs {
+    struct yield_node self;
+    size_t peer_count;
+    struct yield_node peers[FAILOVER_PEERS_MAX]; /* Only the reachable ones. */
+    bool is_vip_failing;                         /* Some node's last handshake at the VIP failed. */
+    bool is_vip_blocked_here;                    /* A port of the VIP is blocked on this node. */
+    bool receives_adverts;                       /* This node is Backup and receives adverts. */
+    int64_t state_lag_ns; /* How long heartbeats and adverts may disagree about the Active node. */
+};
+
+/* Initially all zero. A time of 0 means that the condition does not hold. */
+struct yield_state {
+    bool is_yielding;
+    bool outranks_peer; /* Advertise YIELD_OUTRANKING_PRIORITY. */
+    bool preempts_peer; /* Also preempt, because no other node has done so. */
+    bool
+        is_missing_adverts; /* A peer has been Active for a while, but this node is no Backup of it. */
+    struct monotime adverts_missing_since, active_peer_blocked_since;
+    struct monotime last_blocked_at, last_yielding_at;
+    int64_t return_delay_ns;
+    unsigned repeat_count;
+};
+
+#define YIELD_OUTRANKING_PRIORITY 254
+
+/* Must be called at least once per second. */
+void yield_evaluate(const struct yield_inputs *inputs, struct yield_state *state,
+                    struct monotime now);
+
+#endif
