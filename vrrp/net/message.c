@@ -144,6 +144,7 @@ static const struct wire_field lb_desired_state_fields[] = {
     WIRE_INT_FIELD(net_lb_desired_state, smaller_peer_mtu),
     WIRE_BOOL_FIELD(net_lb_desired_state, has_control_group),
     WIRE_BOOL_FIELD(net_lb_desired_state, wants_measurements),
+    ADDRESS_FIELDS(net_lb_desired_state, configured_address),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 

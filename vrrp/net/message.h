@@ -72,6 +72,8 @@ struct net_lb_desired_state {
      * does not, and an upgrade replaces reghad last.
      */
     bool wants_measurements;
+    /* This node's address in regha.conf; its family is 0 if there is none for the VIPs' family. */
+    struct address configured_address;
 };
 
 struct net_lb_desired_states {

@@ -663,6 +663,20 @@ static void build_node_desired_state(const struct world_lb_node *node,
     desired_node->is_on_trial = verdict.is_on_trial;
 }
 
+/* Returns the node's address in regha.conf that is on the virtual router's interface. */
+static struct address find_configured_address(const struct settings_node *node,
+                                              const struct vrrp_params *params)
+{
+    for (size_t i = 0; i < node->address_info_count; i++) {
+        const struct settings_node_address_info *info = &node->address_infos[i];
+
+        if (info->address.family == params->family && !address_is_link_local(&info->address) &&
+            strcmp(info->interface, params->interface) == 0)
+            return info->address;
+    }
+    return (struct address){0};
+}
+
 /* The desired state of a suspended port is all zero, which regha-net and regha-vrrp skip. */
 static void build_lb_port_desired_state(const struct world_lb_port *lb_port,
                                         struct net_lb_desired_state *desired_state)
@@ -694,6 +708,8 @@ static void build_lb_port_desired_state(const struct world_lb_port *lb_port,
     desired_state->has_control_group =
         lb_port->outliers.has_control_group && lb_port->router->status.state == VRRP_ACTIVE;
     desired_state->wants_measurements = true;
+    desired_state->configured_address =
+        find_configured_address(&lb_port->nodes[desired_state->self_index].node->settings, params);
 }
 
 /*

@@ -208,9 +208,20 @@ static bool is_in_virtual_address_subnets(const struct address *own_address,
 }
 
 /*
- * Returns this node's non-virtual address on the interface. The oldest suitable address is used,
- * because it is the least likely to change.
+ * The configured address is preferred, because the other nodes may have no route to another one.
+ * Of the rest, the oldest is the least likely to change.
  */
+static bool is_better_address(const struct net_observed_address *entry,
+                              const struct net_observed_address *best_entry,
+                              const struct address *configured_address)
+{
+    if (best_entry == NULL || address_is_same(&entry->address, configured_address))
+        return true;
+    return !address_is_same(&best_entry->address, configured_address) &&
+           entry->insertion_order < best_entry->insertion_order;
+}
+
+/* Returns this node's non-virtual address on the interface. */
 static struct address find_non_virtual_address(const struct net_state *state, uint32_t ifindex,
                                                const struct net_lb_desired_state *desired_state)
 {
@@ -224,7 +235,7 @@ static struct address find_non_virtual_address(const struct net_state *state, ui
             entry->is_usable_as_source && entry->scope < RT_SCOPE_LINK &&
             !net_reconcile_is_virtual_address(&state->reconciler, entry) &&
             is_in_virtual_address_subnets(&entry->address, desired_state) &&
-            (best_entry == NULL || entry->insertion_order < best_entry->insertion_order))
+            is_better_address(entry, best_entry, &desired_state->configured_address))
             best_entry = entry;
     }
     return best_entry != NULL
