@@ -21,7 +21,7 @@ import sys
 import sysconfig
 import tempfile
 
-from machine import MachineError, run
+from machine import MachineError, debian_mirror, run
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 BUILD = pathlib.Path(os.environ.get("REGHA_BUILD", ROOT / "build"))
@@ -81,7 +81,7 @@ def download(release, folder):
         (folder / name).mkdir(parents=True)
     (folder / "status").write_text("")
     (folder / "sources.list").write_text("deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] "
-                                         f"http://deb.debian.org/debian {release} main\n")
+                                         f"{debian_mirror()} {release} main\n")
     apt(folder, "apt-get", "update", "-q")
     found = re.search(r"Depends: (linux-image-\S+)", apt(folder, "apt-cache", "depends", PACKAGE))
     apt(folder, "apt-get", "download", "-q", found[1], cwd=folder)

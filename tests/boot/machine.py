@@ -69,6 +69,10 @@ def codename():
     return "bookworm"
 
 
+def debian_mirror():
+    return run(pathlib.Path(__file__).resolve().parents[1] / "debian-mirror").strip()
+
+
 def in_root(root, *argv, seconds=1800):
     return run("chroot", root, *argv, seconds=seconds,
                env={"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "DEBIAN_FRONTEND": "noninteractive"})
@@ -108,7 +112,7 @@ def cached(name, wanted, say, fill):
 def fresh_root(say, release):
     """As Debian's installer leaves a server, as far as it matters here: no compiler, no polkit."""
     def fill(folder):
-        run("debootstrap", "--variant=minbase", f"--include={BASE}", release, folder, seconds=1800)
+        run("debootstrap", "--variant=minbase", f"--include={BASE}", release, folder, debian_mirror(), seconds=1800)
         (folder / "etc/machine-id").write_text("")
         (folder / "etc/hostname").unlink(missing_ok=True)
     return cached(f"fresh-{release}", [BASE], say, fill)

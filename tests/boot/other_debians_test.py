@@ -57,7 +57,7 @@ def make_root(release):
     print(f"    making a root of {release} in {root}: some minutes, once", flush=True)
     shutil.rmtree(root, ignore_errors=True)
     CACHE.mkdir(parents=True, exist_ok=True)
-    run("debootstrap", "--variant=minbase", release, root)
+    run("debootstrap", "--variant=minbase", release, root, machine.debian_mirror())
     in_root(root, "apt-get", "install", "-q", "-y", "--no-install-recommends", *packages)
     in_root(root, "apt-get", "clean")
     stamp.write_text(" ".join(packages))

@@ -30,8 +30,9 @@ def _unpack(staging):
     for name in ("lists/partial", "archives/partial", "root"):
         (staging / name).mkdir(parents=True)
     (staging / "status").touch()
+    mirror = subprocess.check_output([pathlib.Path(__file__).resolve().parents[2] / "debian-mirror"], text=True).strip()
     keyring = "/usr/share/keyrings/debian-archive-keyring.gpg"
-    (staging / "sources.list").write_text(f"deb [signed-by={keyring}] http://deb.debian.org/debian {RELEASE} main\n")
+    (staging / "sources.list").write_text(f"deb [signed-by={keyring}] {mirror} {RELEASE} main\n")
     options = (f"Dir::State={staging}", f"Dir::State::status={staging}/status", f"Dir::Cache={staging}",
                f"Dir::Etc::SourceList={staging}/sources.list", "Dir::Etc::SourceParts=-", "APT::Sandbox::User=root")
     apt = ["apt-get", "-qq", *(f"-o{option}" for option in options)]
