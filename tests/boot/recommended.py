@@ -125,9 +125,12 @@ class Node(Machine):
             "ip link set eth0 down", "ip address flush eth0", "ip address flush lo to 10.0.0.0/8", "nft flush ruleset"
         )
 
+    def unplug(self):
+        run("ip", "-n", self.name, "link", "set", "eth0", "down")
+
     def cut_power(self):
         """No connection is closed, and the storage disk loses its unflushed writes."""
-        run("ip", "-n", self.name, "link", "set", "eth0", "down")
+        self.unplug()
         self.disk.cut()
         self.power_off(orderly=False)
         self._clear_network()
