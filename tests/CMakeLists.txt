@@ -9,6 +9,10 @@ add_subdirectory(fuzz)
 add_subdirectory(interop)
 add_subdirectory(kept)
 
+add_test(NAME system/checker COMMAND Python3::Interpreter -B -m unittest system.checker_cases
+  WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/boot)
+set_tests_properties(system/checker PROPERTIES LABELS "unit;plain")
+
 function(regha_lint name script)
   add_test(NAME lint/${name} COMMAND Python3::Interpreter ${CMAKE_SOURCE_DIR}/tests/lint/${script}
     ${ARGN} COMMAND_EXPAND_LISTS)

@@ -11,6 +11,7 @@ from check_run import Aside
 # Approximate seconds. A scenario that is not listed counts as heavy, with DEFAULT_S.
 DEFAULT_S = 45
 HEAVY_S = {
+    "boot/system": 260,
     "boot/package": 260,
     "lab/failover/kill": 130,
     "boot/own_garage": 130,

@@ -8,12 +8,13 @@ Usage: mutants.py BUILD [NAME...]. With names it plants only those bugs, and ver
 import dataclasses
 import pathlib
 import re
-import shlex
 import subprocess
 import sys
 import tempfile
 
-SOURCES = pathlib.Path(__file__).resolve().parents[3] / "supervisord"
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from planting import build_mutant, mutate
+
 SEED_COUNT = 300  # The search ends at the first violation, usually within 20 seeds.
 CHANGE = "tools/admin/change/change.c"
 SHARED = "tools/admin/shared"
@@ -150,34 +151,6 @@ MUTANTS = [
 ]
 
 
-def mutate(edits):
-    """Returns the changed text of each file."""
-    texts = {}
-    for name, text, replacement in edits:
-        source = texts.get(name) or (SOURCES / name).read_text()
-        # A pattern does not depend on where clang-format has broken the lines.
-        pattern = r"\s+".join(map(re.escape, text.split()))
-        texts[name], count = re.subn(pattern, replacement, source)
-        assert count == 1, f"{name} contains {text!r} {count} times"
-    return texts
-
-
-def build_mutant(build, commands, texts, directory):
-    """Repeats the build's own commands. The changed objects are linked before the libraries."""
-    objects = []
-    for name, text in texts.items():
-        argv = shlex.split(next(command for command in commands if command.endswith(f"/supervisord/{name}")))
-        source = directory / name.replace("/", "_")
-        source.write_text(text)
-        objects.append(source.with_suffix(".o"))
-        argv = [*argv[: argv.index("-MD")], "-w", "-O1", "-g0", "-c", source, "-o", objects[-1]]
-        subprocess.run([word for word in argv if word != "ccache"], cwd=build, check=True)
-    argv = [word for word in shlex.split(commands[-1]) if word not in (":", "&&")]
-    argv[argv.index("-o") : argv.index("-o") + 2] = *objects, "-Wl,--strip-debug", "-o", directory / "simulator"
-    subprocess.run(argv, cwd=build, check=True)
-    return directory / "simulator"
-
-
 def simulate(simulator, faults, *options):
     argv = [simulator, "--only", *(f"--with={fault}" for fault in faults.split()), *options]
     return subprocess.run(argv, capture_output=True, text=True, errors="replace", check=False)
@@ -199,13 +172,12 @@ def find_bug(mutant, simulator, original):
 
 def main():
     build, names, missed = pathlib.Path(sys.argv[1]).resolve(), sys.argv[2:], 0
-    commands = subprocess.check_output(["ninja", "-C", build, "-t", "commands", "simulator"], text=True).splitlines()
     mutants = [mutant for mutant in MUTANTS if not names or mutant.name in names]
     assert not names or len(mutants) == len(names), f"unknown name in {names}"
     texts = {mutant.name: mutate(mutant.edits) for mutant in MUTANTS}
     for mutant in mutants:
         with tempfile.TemporaryDirectory() as directory:
-            simulator = build_mutant(build, commands, texts[mutant.name], pathlib.Path(directory))
+            simulator = build_mutant(build, "simulator", texts[mutant.name], pathlib.Path(directory))
             is_found, report = find_bug(mutant, simulator, build / "tests/simulator")
         print(f"{mutant.name}: {report}", flush=True)
         missed += not is_found

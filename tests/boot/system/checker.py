@@ -1,0 +1,133 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Finds the violations in a history. Pure.
+
+    lost           An acknowledged image or user is absent, although nothing removed it.
+    returned       A deleted image or a removed user is back.
+    wrong-value    A tag has an older image, or a blob has the wrong content.
+    denied         The administrator's valid login was refused.
+    damaged        `verify --deep` fails, or finds damage to a tag that must exist.
+    command        An operator's command failed although no fault was active.
+    not-recovered  Health stayed bad after the end of a fault.
+    leak           A daemon's descriptors or memory grew.
+    outage         No client was served for too long.
+    health-silent  All nodes reported good health throughout such an outage.
+"""
+
+import collections
+import itertools
+import typing
+
+from system.history import Event
+from system.model import Model
+
+GROWTH_LIMITS = {"descriptors": 10, "KiB": 4096}
+NO_FAULT, ALL_NODES_OFF = "none", "power_off_all"
+
+
+class Violation(typing.NamedTuple):
+    rule: str
+    event: Event
+    text: str
+
+
+def fault_periods(history):
+    """Yields each fault with the end of its recovery."""
+    for fault, recovery in zip(history.select("fault"), history.select("recovery"), strict=False):
+        yield fault, recovery.end
+
+
+def is_disturbed(periods, event):
+    return any(event.overlaps(fault.start, end) for fault, end in periods if fault.name != NO_FAULT)
+
+
+def may_have_missed_change(model, periods, login):
+    """A node that is cut off learns of a changed user when it returns, and the command warns of that."""
+    current = [period for period in periods if is_disturbed([period], login)]
+    return any(is_disturbed(current, write) for write in model.writes[login.key])
+
+
+def check_reads(history, model, periods):
+    for read in history.select("read"):
+        if read.error:
+            if read.name == "final":
+                yield Violation("lost", read, f"{read.key} is unreadable: {read.error}")
+            continue
+        allowed = model.allowed(read.key, read)
+        if read.value in allowed:
+            continue
+        if read.name == "login" and may_have_missed_change(model, periods, read):
+            continue
+        if read.value is not None:
+            yield Violation("returned" if allowed == {None} else "wrong-value", read, f"{read.key}: {read.value}")
+        elif read.name in ("final", "login") or not model.races_with_removal(read.key, read):
+            yield Violation("lost", read, f"{read.key}: {read.detail}")
+
+
+def check_lists(history, model, periods):
+    """A Garage server that has missed a deletion may list the tag until its node counts as healthy."""
+    for listing in history.select("list"):
+        for tag in () if listing.error else model.tags[listing.key]:
+            key = f"{listing.key}:{tag}"
+            allowed = model.allowed(key, listing)
+            if tag not in listing.value:
+                if None not in allowed and not model.races_with_removal(key, listing):
+                    yield Violation("lost", listing, f"{key} is not listed")
+            elif allowed == {None} and not model.may_stay_listed(key) and not is_disturbed(periods, listing):
+                yield Violation("returned", listing, f"{key} is listed")
+
+
+def check_errors(history, periods):
+    for event in history.events:
+        if event.status == 401:
+            yield Violation("denied", event, event.error)
+        elif event.error and event.kind == "recovery":
+            yield Violation("not-recovered", event, event.error)
+        elif event.error and event.kind == "command" and not is_disturbed(periods, event):
+            yield Violation("command", event, f"{event.name}: {event.error}")
+
+
+def check_verification(history, model):
+    for verify in history.select("verify"):
+        if verify.error:
+            yield Violation("damaged", verify, verify.error)
+        for key in verify.value or ():
+            if not any(write.error for write in model.candidates(key, verify.start, verify.end)):
+                yield Violation("damaged", verify, f"{key}: {verify.detail}")
+
+
+def check_usage(history):
+    series = collections.defaultdict(list)
+    for sample in history.select("usage"):
+        series[sample.key, sample.name].append(sample)
+    for (process, unit), samples in series.items():
+        early, late = max(each.value for each in samples[:3]), min(each.value for each in samples[-3:])
+        if late - early > GROWTH_LIMITS[unit]:
+            yield Violation("leak", samples[-1], f"{process} grew from {early} to {late} {unit}")
+
+
+def longest_gap(history, start, end):
+    """The start and the end of the longest time in this period in which no probe succeeded."""
+    served = [probe.end for probe in history.select("read", "probe") if probe.value and start < probe.end < end]
+    return max(itertools.pairwise([start, *sorted(served), end]), key=lambda gap: gap[1] - gap[0])
+
+
+def check_service(history, periods, gap_limit_s):
+    for fault, recovered_at in periods:
+        start, end = longest_gap(history, fault.start, recovered_at)
+        if end - start > gap_limit_s and fault.name != ALL_NODES_OFF:
+            yield Violation("outage", fault, f"no client was served for {end - start:.1f} s")
+            reports = [report.value for report in history.select("health") if start < report.start < end]
+            if reports and all(reports):
+                yield Violation("health-silent", fault, f"{len(reports)} good reports")
+
+
+def find_violations(history, gap_limit_s):
+    model, periods = Model(history), list(fault_periods(history))
+    return [
+        *check_reads(history, model, periods),
+        *check_lists(history, model, periods),
+        *check_errors(history, periods),
+        *check_verification(history, model),
+        *check_usage(history),
+        *check_service(history, periods, gap_limit_s),
+    ]

@@ -1,0 +1,83 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Unit tests of the checker: each rule has a history that breaks it, and a similar one that does not."""
+
+import unittest
+
+from system.checker import find_violations
+from system.history import USER_EXISTS, Event, History
+
+
+def write(second, key, value, **fields):
+    return Event("write", "push", key, value, second, second + 1, **fields)
+
+
+def read(second, key, value, name="pull", **fields):
+    return Event("read", name, key, value, second, second + 1, **fields)
+
+
+def fault(start, end):
+    return Event("fault", "stall", start=start, end=end), Event("recovery", start=end, end=end)
+
+
+def rules(*events, gap_limit_s=1000):
+    return [violation.rule for violation in find_violations(History(events), gap_limit_s)]
+
+
+class CheckerTest(unittest.TestCase):
+    def test_only_an_acknowledged_push_must_stay(self):
+        assert rules(write(0, "a:1", "x"), read(5, "a:1", None)) == ["lost"]
+        assert rules(write(0, "a:1", "x", error="timeout"), read(5, "a:1", None), read(500, "a:1", "x")) == []
+
+    def test_a_tag_does_not_go_back(self):
+        writes = write(0, "a:1", "x"), write(5, "a:1", "y")
+        assert rules(*writes, read(5, "a:1", "x"), read(5, "a:1", "y")) == []
+        assert rules(*writes, read(7, "a:1", "x")) == ["wrong-value"]
+
+    def test_a_failed_write_can_be_late_but_not_for_ever(self):
+        writes = write(0, "a:1", "x", error="timeout"), write(5, "a:1", "y")
+        assert rules(*writes, read(500, "a:1", "x")) == []
+        assert rules(*writes, write(400, "a:1", "z"), read(500, "a:1", "x")) == ["wrong-value"]
+
+    def test_a_deleted_tag_stays_away(self):
+        writes, listing = (write(0, "a:1", "x"), write(5, "a:1", None)), Event("list", "list", "a", ["1"], 9, 10)
+        assert rules(*writes, read(7, "a:1", "x"), listing) == ["returned", "returned"]
+        assert rules(*writes, listing, *fault(4, 20)) == []
+
+    def test_retention_needs_the_grace_period_and_live_newer_tags(self):
+        writes = [write(2 * number, f"ci/a:{number}", "x") for number in range(4)]
+        assert rules(*writes, read(60, "ci/a:0", None)) == []
+        assert rules(*writes, read(9, "ci/a:0", None)) == ["lost"]
+        assert rules(*writes, read(60, "ci/a:1", None)) == ["lost"]
+        assert rules(*writes, write(9, "ci/a:2", None), read(60, "ci/a:0", None)) == ["lost"]
+
+    def test_a_racing_push_must_be_back_after_the_removal(self):
+        events = write(11, "a:1", "x"), Event("removal", start=10, end=20), Event("removal", start=30, end=40)
+        assert rules(*events, read(15, "a:1", None)) == []
+        assert rules(*events, read(25, "a:1", None), read(35, "a:1", None)) == ["lost", "lost"]
+
+    def test_a_removed_user_is_refused_unless_a_node_was_away(self):
+        events = write(0, "user a", USER_EXISTS), write(5, "user a", None), read(20, "user a", USER_EXISTS, "login")
+        assert rules(*events, *fault(10, 30)) == ["returned"]
+        assert rules(*events, *fault(4, 30)) == []
+
+    def test_errors(self):
+        command = Event("command", start=5, end=6, error="status 1")
+        assert rules(command) == ["command"]
+        assert rules(command, *fault(0, 9), read(5, "a:1", None, error="reset")) == []
+        assert rules(read(5, "a:1", None, error="refused", status=401)) == ["denied"]
+        assert rules(read(5, "a:1", None, "final", error="reset")) == ["lost"]
+        assert rules(Event("recovery", error="timeout")) == ["not-recovered"]
+        assert rules(write(0, "a:1", "x"), Event("verify", value=["a:1"], start=5, end=6)) == ["damaged"]
+
+    def test_an_outage_must_show_in_health(self):
+        events = write(0, "a:1", "x"), *fault(10, 30), Event("health", value=True, start=12)
+        assert rules(*events, gap_limit_s=15) == ["outage", "health-silent"]
+        assert rules(*events, Event("health", value=False, start=20), gap_limit_s=15) == ["outage"]
+        assert rules(*events, read(20, "a:1", "x", "probe"), gap_limit_s=15) == []
+
+    def test_only_lasting_growth_is_a_leak(self):
+        def samples(*values):
+            return (Event("usage", "descriptors", "reghad", value, second) for second, value in enumerate(values))
+
+        assert rules(*samples(9, 9, 9, 30, 30, 30)) == ["leak"]
+        assert rules(*samples(9, 9, 9, 30, 9, 30)) == []

@@ -1,0 +1,108 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The clients of the whole-system test. Each is a generator that does one operation per step."""
+
+import contextlib
+import itertools
+
+from registry_client import REQUEST_ERRORS, ContentError, StatusError, make_image, make_index
+from system.history import CORRUPT, USER_EXISTS
+from system.model import RETAINED_PREFIX
+
+PROBE_KEY, PROBE_TIMEOUT_S = "base/probe:1", 3
+PASSWORD = "password-of-every-user"
+LOGIN_ADDRESS = "10.0.0.201"  # The issuer limits failed logins by address.
+VERSIONS = ("1", "1.2", "1.2.1", "1.2.10", "2", "2-dev")  # Most are a prefix of another.
+
+
+class Clients:
+    def __init__(self, client, history):
+        self.client, self.history = client, history
+        self.images = {}  # the latest one of each tag
+        self.users = []
+
+    @contextlib.contextmanager
+    def _request(self, *fields, absent_status=None):
+        with self.history.record(*fields) as event:
+            try:
+                yield event
+            except ContentError as error:
+                event.value, event.detail = CORRUPT, str(error)
+            except StatusError as error:
+                if error.status == absent_status:
+                    event.detail = str(error)
+                else:
+                    event.error, event.status = str(error), error.status
+            except REQUEST_ERRORS as error:
+                event.error = repr(error)
+
+    def push(self, name, key, image, mount_from=None):
+        self.images[key] = image
+        with self._request("write", name, key, image.digest):
+            self.client.push(*key.split(":"), image, mount_from)
+        return self.pull(key)
+
+    def delete(self, key):
+        with self._request("write", "delete", key):
+            self.client.delete(key.partition(":")[0], self.images[key].digest)
+
+    def pull(self, key):
+        with self._request("read", "pull", key, absent_status=404) as event:
+            event.value = self.client.pull(*key.split(":"))
+        return event
+
+    def log_in(self, user):
+        with self._request("read", "login", f"user {user}", absent_status=401) as event:
+            self.client.using(login=(user, PASSWORD), source=LOGIN_ADDRESS).resolve(*PROBE_KEY.split(":"))
+            event.value = USER_EXISTS
+
+    def _follow_up(self, generator, team, builds):
+        key, action = generator.choice(builds), generator.choice(("delete", "repeat", "mount", "move"))
+        if action == "delete":
+            self.delete(key)
+        elif action == "repeat":
+            self.push("repeat", key, self.images[key])
+        elif action == "mount":
+            self.push("mount", key.replace(RETAINED_PREFIX, "release/"), self.images[key], key.partition(":")[0])
+        else:
+            tag = generator.choice(("latest", "latest-dev"))
+            self.push("move", f"release/{team}:{tag}", make_image(str(generator.random())))
+
+    def writer(self, generator, team):
+        """Fills one repository after another, so that retention must leave the newest tags of each for good."""
+        builds = []
+        for project in itertools.count():
+            for version in generator.sample(VERSIONS, len(VERSIONS)):
+                key = f"{RETAINED_PREFIX}{team}{project}:{version}"
+                builds.append(key)
+                if generator.random() < 0.25:
+                    yield self.push("index", key, make_index(key))
+                else:
+                    yield self.push("push", key, make_image(key))
+                yield self._follow_up(generator, team, builds[-generator.choice((3, 18)) :])
+
+    def reader(self, generator):
+        while True:
+            yield self.pull(generator.choice(list(self.images)))
+            key = generator.choice(list(self.images)[-20:])
+            yield self.pull(key)
+            with self._request("list", "list", key.partition(":")[0]) as event:
+                event.value = self.client.tags(event.key)
+            if self.users:
+                yield self.log_in(generator.choice(self.users[-3:]))
+
+    def prober(self):
+        while True:
+            with self._request("read", "probe", PROBE_KEY, absent_status=404) as event:
+                event.value = self.client.using(timeout_s=PROBE_TIMEOUT_S).resolve(*PROBE_KEY.split(":"))
+            yield
+
+    def read_everything(self):
+        """The last attempt for each tag is its final read."""
+        for key in self.images:
+            for _ in range(5):
+                read = self.pull(key)
+                if not read.error:
+                    break
+            read.name = "final"
+        for user in self.users[-3:]:
+            self.log_in(user)

@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The operator of the whole-system test. To add a command, add it to SCRIPTS or to COMMANDS."""
+
+import functools
+import json
+
+from machine import wait_for
+from system.clients import PASSWORD
+from system.history import USER_EXISTS
+from system.model import RETAINED_PREFIX
+
+SCRIPTS = {
+    "apply": "echo '# edited' >>/etc/docker/registry/config.yml; trap 'reghactl apply --discard' ERR; reghactl apply",
+    "certificate-renew": "reghactl certificate renew",
+    "drain": "trap 'reghactl ready' EXIT; reghactl drain",
+    "key-rotate": "reghactl key rotate",
+    "switchover": "reghactl switchover",
+}
+
+
+def execute(event, node, script):
+    status, event.detail = node.try_shell(script)
+    event.error = f"status {status}: {event.detail[-600:]}" if status else ""
+    return status == 0
+
+
+def run_script(clients, node, name, script):
+    with clients.history.record("command", name, node.node_name) as event:
+        execute(event, node, script)
+    return event
+
+
+def change_user(clients, node, user, value, script):
+    name = "user-add" if value else "user-remove"
+    with clients.history.record("write", name, f"user {user}", value) as write:
+        write.error = run_script(clients, node, name, script).error
+    clients.log_in(user)
+    return not write.error
+
+
+def replace_user(clients, node):
+    """Adds a user, and removes the previous one."""
+    added = [write for write in clients.history.select("write", "user-add") if not write.error]
+    user = f"user{len(clients.users)}"
+    clients.users.append(user)
+    script = f"reghactl user add {user} --role pull --password-stdin <<<{PASSWORD}"
+    if change_user(clients, node, user, USER_EXISTS, script) and added:
+        previous = added[-1].key.split()[1]
+        change_user(clients, node, previous, None, f"reghactl user remove {previous}")
+
+
+def undelete(clients, node):
+    """May fail, because the undo period is short and a scheduled run can hold the lock."""
+    absent = [read.key for read in clients.history.select("read", "pull") if not read.value and not read.error]
+    for key in [key for key in absent if key.startswith(RETAINED_PREFIX)][-1:]:
+        with clients.history.record("write", "undelete", key, clients.images[key].digest) as event:
+            execute(event, node, f"reghactl undelete {key}")
+        clients.pull(key)
+
+
+def collect(clients, node):
+    """Repeats the command while a scheduled run has the lease or the store is still healing."""
+    with clients.history.record("command", "gc", node.node_name) as event:
+        deadline = event.start + 180
+        wait_for("gc", lambda: execute(event, node, "reghactl gc") or clients.history.now() > deadline, 900, 2)
+
+
+def verify(clients, node):
+    with clients.history.record("verify") as event:
+        if not execute(event, node, "reghactl -j verify --deep") and event.detail.startswith("{"):
+            offenders = json.loads(event.detail).get("offenders", ())
+            event.value = [f"{offender['repository']}:{offender['tag']}" for offender in offenders]
+            if offenders:
+                event.error = ""
+
+
+COMMANDS = {"user": replace_user, "undelete": undelete, "gc": collect}
+COMMANDS |= {name: functools.partial(run_script, name=name, script=script) for name, script in SCRIPTS.items()}

@@ -1,0 +1,70 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""What happened in a run of the whole-system test.
+
+A tag ("repository:tag") and a user ("user name") are registers, whose value is a digest, USER_EXISTS or None.
+
+    kind      name                       key          value
+    write     push, delete, user-add...  register     the new value
+    read      pull, probe, login, final  register     the value that the client saw
+    list      list                       repository   its tags
+    command   gc, apply...               node
+    fault     the fault                  node         "Active" or "Backup"
+    recovery  the fault                               the wait until all nodes are healthy again
+    removal                                           a period in which gc had unfinished deletions
+    health                                            whether every node reported good health
+    usage     descriptors, KiB           process      the amount
+    verify                                            the damaged tags
+"""
+
+import contextlib
+import dataclasses
+import json
+import time
+
+USER_EXISTS, CORRUPT = "exists", "corrupt"
+
+
+@dataclasses.dataclass
+class Event:
+    kind: str
+    name: str = ""
+    key: str = ""
+    value: object = None
+    start: float = 0
+    end: float = 0
+    error: str = ""  # The outcome is unknown: a write may still have taken effect.
+    status: int = 0  # of a failed request
+    detail: str = ""
+
+    def overlaps(self, start, end):
+        return self.start <= end and start <= self.end
+
+
+class History:
+    def __init__(self, events=()):
+        self.events = list(events)
+        self._epoch = time.time() - time.monotonic()
+
+    def now(self):
+        """Monotonic, but close to the times in the journals."""
+        return self._epoch + time.monotonic()
+
+    @contextlib.contextmanager
+    def record(self, kind, name="", key="", value=None):
+        event = Event(kind, name, key, value, start=self.now())
+        try:
+            yield event
+        finally:
+            event.end = self.now()
+            self.events.append(event)
+
+    def select(self, kind, name=None):
+        events = [event for event in self.events if event.kind == kind and name in (None, event.name)]
+        return sorted(events, key=lambda event: event.start)
+
+    def save(self, path):
+        path.write_text("".join(json.dumps(dataclasses.asdict(event)) + "\n" for event in self.events))
+
+    @classmethod
+    def load(cls, path):
+        return cls(Event(**json.loads(line)) for line in path.read_text().splitlines())

@@ -1,0 +1,66 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The values that a read of a register may return, given all writes. Pure."""
+
+import collections
+import math
+
+RETAINED_PREFIX, KEEP_LAST, GRACE_S = "ci/", 3, 15
+LATE_WRITE_S = 90  # A node that resumes after a fault can still execute a request that the client has given up.
+
+
+def last_effect(write):
+    return write.end + LATE_WRITE_S if write.error else write.end
+
+
+class Model:
+    def __init__(self, history):
+        self.writes = collections.defaultdict(list)
+        self.tags = collections.defaultdict(set)  # by repository
+        for write in history.select("write"):
+            self.writes[write.key].append(write)
+            repository, _, tag = write.key.partition(":")
+            self.tags[repository].add(tag)
+        self.removals = history.select("removal")
+
+    def _acknowledged(self, key, moment):
+        return [write for write in self.writes[key] if not write.error and write.end < moment]
+
+    def candidates(self, key, start, end):
+        """The writes that can be the latest one at some moment of this period."""
+        replaced_at = max((write.start for write in self._acknowledged(key, start)), default=-math.inf)
+        return [write for write in self.writes[key] if write.start <= end and last_effect(write) >= replaced_at]
+
+    def allowed(self, key, read):
+        values = {write.value for write in self.candidates(key, read.start, read.end)}
+        if not self._acknowledged(key, read.start) or self.may_have_expired(key, read):
+            values.add(None)
+        return values
+
+    def may_have_expired(self, key, read):
+        """Retention needs enough newer tags that still existed after this tag's grace period."""
+        if not key.startswith(RETAINED_PREFIX):
+            return False
+        pushes = [write for write in self._acknowledged(key, read.start) if write.name != "undelete"]
+        pushed_at = max((write.start for write in pushes), default=-math.inf)
+        if read.end < pushed_at + GRACE_S:
+            return False
+        repository, _, own_tag = key.partition(":")
+        newer_count = 0
+        for tag in self.tags[repository] - {own_tag}:
+            writes = self.candidates(f"{repository}:{tag}", pushed_at + GRACE_S, read.end)
+            newer_count += any(write.value and last_effect(write) > pushed_at for write in writes)
+        return newer_count >= KEEP_LAST
+
+    def races_with_removal(self, key, read):
+        """regha-gc(8): content that is pushed while gc deletes it can be unpullable until that run is finished."""
+        previous_end = -math.inf
+        for removal in self.removals:
+            if read.overlaps(removal.start, removal.end):
+                return any(write.overlaps(previous_end, read.end) for write in self.writes[key])
+            previous_end = removal.end
+        return False
+
+    def may_stay_listed(self, key):
+        """Distribution 2.8 on S3 leaves a deleted tag in the list if another tag's name begins with its name."""
+        repository, _, own_tag = key.partition(":")
+        return any(tag.startswith(own_tag) for tag in self.tags[repository] - {own_tag})

@@ -1,0 +1,59 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Records what the nodes report and use. Like the clients, a monitor is a generator that takes one sample per step."""
+
+import contextlib
+import pathlib
+import re
+
+from faults import process_ids
+
+DAEMONS = ("reghad", "regha-issuer", "regha-launcher", "regha-net", "regha-vrrp")
+
+
+def is_removing(cluster):
+    return any(node.path("/var/lib/regha/gc-removal").exists() for node in cluster.members)
+
+
+def watch_removals(cluster, history):
+    """A recorded period begins at the last sample without a removal, so it covers the real one."""
+    idle_at = history.now()
+    while True:
+        sampled_at = history.now()
+        if is_removing(cluster):
+            with history.record("removal") as event:
+                event.start = idle_at
+                while is_removing(cluster):
+                    yield
+        else:
+            idle_at = sampled_at
+            yield
+
+
+def reports_good_health(node):
+    status, text = node.http_get("/health", timeout_s=2)
+    return status == 200 and not re.search(r"^(down|degraded)", text, re.M)
+
+
+def watch_health(cluster, history):
+    while True:
+        with history.record("health") as event:
+            event.value = all(cluster.on_all(reports_good_health))
+        yield
+
+
+def find_processes(node, *programs):
+    for pid in process_ids(node):
+        with contextlib.suppress(OSError):
+            directory = pathlib.Path("/proc", pid)
+            if (program := (directory / "comm").read_text().strip()) in programs:
+                yield program, directory
+
+
+def measure_daemons(node, history):
+    for program, directory in find_processes(node, *DAEMONS):
+        with contextlib.suppress(OSError):  # A child job has ended.
+            _, resident_pages, shared_pages, *_ = map(int, (directory / "statm").read_text().split())
+            usage = {"descriptors": len(list((directory / "fd").iterdir())), "KiB": 4 * (resident_pages - shared_pages)}
+            for unit, amount in usage.items():
+                with history.record("usage", unit, f"{program} {directory.name} on {node.node_name}") as event:
+                    event.value = amount

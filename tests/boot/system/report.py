@@ -1,0 +1,51 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The summary of a history. Pure."""
+
+import collections
+import time
+
+from system.checker import fault_periods, longest_gap
+from system.model import Model
+
+
+def fault_table(history):
+    rows = collections.defaultdict(list)
+    for fault, recovered_at in fault_periods(history):
+        start, end = longest_gap(history, fault.start, recovered_at)
+        rows[fault.name, fault.value].append((end - start, recovered_at - fault.end))
+    yield f"{'FAULT':24}{'NODE':8}{'COUNT':>5}{'LONGEST GAP':>14}{'LONGEST RECOVERY':>19}"
+    for (name, role), figures in sorted(rows.items()):
+        gap_s, recovery_s = map(max, zip(*figures, strict=True))
+        yield f"{name:24}{role:8}{len(figures):5}{gap_s:12.1f} s{recovery_s:17.1f} s"
+
+
+def expired_tags(history):
+    """The tags that are gone at the end, although their last write was an acknowledged push."""
+    model = Model(history)
+    gone = [read.key for read in history.select("read", "final") if not read.value and not read.error]
+    return [key for key in gone if model.writes[key][-1].value and not model.writes[key][-1].error]
+
+
+def operation_counts(history):
+    for kind in ("write", "read", "list", "command"):
+        events = history.select(kind)
+        totals = collections.Counter(event.name for event in events)
+        answered = collections.Counter(event.name for event in events if not event.error)
+        yield f"{kind}: " + ", ".join(f"{name} {answered[name]} of {totals[name]}" for name in sorted(totals))
+    yield f"gc: {len(history.select('removal'))} runs with deletions, {len(expired_tags(history))} tags expired"
+
+
+def violation_lines(history, violations):
+    groups, faults = collections.defaultdict(list), history.select("fault")
+    for violation in violations:
+        earlier = [f"{fault.name} on {fault.key}" for fault in faults if fault.start <= violation.event.end]
+        groups[violation.rule, earlier[-1] if earlier else "the start"].append(violation)
+    for (rule, fault), (first, *others) in groups.items():
+        moment = time.strftime("%T", time.localtime(first.event.start))
+        yield f"VIOLATION {rule} after {fault} at {moment} (and {len(others)} more): {first.text[:600]}"
+    minutes = (max(event.end for event in history.events) - history.events[0].start) / 60
+    yield f"{len(violations)} violations in {minutes:.1f} minutes with {len(faults)} rounds"
+
+
+def summarize(history, violations):
+    return "\n".join([*fault_table(history), *operation_counts(history), *violation_lines(history, violations)])

@@ -1,0 +1,119 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Runs clients, monitors and rounds of faults on a recommended cluster, and records the history."""
+
+import concurrent.futures
+import contextlib
+import random
+import threading
+import time
+
+from machine import MachineError, run, wait_for
+from registry_client import make_image
+from run import say
+from system import commands, monitors
+from system.clients import LOGIN_ADDRESS, PROBE_KEY, Clients
+from system.history import History
+from system.model import GRACE_S, KEEP_LAST, RETAINED_PREFIX
+from system.rounds import FAULTS
+
+SCHEDULE = 'every = "60s";'
+GC_SETTINGS = f"""{SCHEDULE} grace = "{GRACE_S}s"; settle = "10s"; untagged = "40s"; keep_deleted = "50s";
+    retention = ( {{ repositories = "{RETAINED_PREFIX}*"; keep_last = {KEEP_LAST}; }} );"""
+SERVICE_TIMEOUT_S, RECOVERY_TIMEOUT_S = 90, 240
+
+
+class Runner:
+    def __init__(self, cluster, seed):
+        self.cluster, self.seed, self.history = cluster, seed, History()
+        self.clients = Clients(cluster.client.using(timeout_s=20), self.history)
+
+    @contextlib.contextmanager
+    def _in_background(self, *workers):
+        """Each worker is a generator and the pause between its steps. An exception in one fails the run."""
+        has_ended = threading.Event()
+
+        def work(steps, pause_s):
+            with contextlib.closing(steps):
+                while not has_ended.wait(pause_s):
+                    next(steps)
+
+        with concurrent.futures.ThreadPoolExecutor(len(workers)) as pool:
+            futures = [pool.submit(work, *worker) for worker in workers]
+            try:
+                yield
+            finally:
+                has_ended.set()
+        for future in futures:
+            future.result()
+
+    def _load(self):
+        return self._in_background(
+            (self.clients.writer(random.Random(f"{self.seed} web"), "web"), 2),
+            (self.clients.writer(random.Random(f"{self.seed} api"), "api"), 2),
+            (self.clients.reader(random.Random(self.seed)), 1),
+            (self.clients.prober(), 0.7),
+            (self.clients.prober(), 1),
+            (monitors.watch_health(self.cluster, self.history), 3),
+        )
+
+    def _wait_for_service(self):
+        """The checker reports a timeout as an outage."""
+        since = self.history.now()
+
+        def is_served():
+            return any(probe.value and probe.start > since for probe in self.history.select("read", "probe"))
+
+        with contextlib.suppress(MachineError):
+            wait_for("a served client", is_served, SERVICE_TIMEOUT_S, 0.5)
+
+    def _recover(self, fault):
+        with self.history.record("recovery", fault) as event:
+            try:
+                self.cluster.wait_healthy(RECOVERY_TIMEOUT_S)
+            except MachineError as error:
+                event.error = str(error)
+        return not event.error
+
+    def _operate(self, step, node):
+        time.sleep(max(0, -step.command_lead_s))
+        commands.COMMANDS[step.command](self.clients, node)
+
+    def _play(self, step):
+        """Returns whether the cluster has recovered."""
+        active = self.cluster.active()
+        backups = [node for node in self.cluster.members if node is not active]
+        victim = active if step.role == "Active" else backups[step.backup_index]
+        console = backups[1 - step.backup_index]
+        say(f"{time.strftime('%T')} {step.fault} on {victim.node_name}, {step.command} on {console.node_name}")
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            command = pool.submit(self._operate, step, console)
+            time.sleep(max(0, step.command_lead_s))
+            role = "Active" if victim.has_vip() else "Backup"  # The command may have moved the VIP.
+            fault = FAULTS[step.fault](self.cluster, victim)
+            with self.history.record("fault", step.fault, victim.node_name, role), fault:
+                time.sleep(step.seconds)
+                self._wait_for_service()
+            has_recovered = self._recover(step.fault)
+            command.result()
+        for node in self.cluster.members:
+            monitors.measure_daemons(node, self.history)
+        return has_recovered
+
+    def _finish(self):
+        """Without the schedule, the store is at rest after one more collection."""
+        node = self.cluster.members[0]
+        script = f"sed -i 's/{SCHEDULE}//' /etc/regha/regha.conf; reghactl apply"
+        commands.run_script(self.clients, node, "end-schedule", script)
+        commands.collect(self.clients, node)
+        self.clients.read_everything()
+        commands.verify(self.clients, node)
+
+    def run(self, rounds):
+        run("ip", "-n", self.cluster.lan.name, "address", "add", f"{LOGIN_ADDRESS}/24", "dev", "lan")
+        self.cluster.configure_gc(GC_SETTINGS)
+        wait_for("the first image", lambda: self.clients.push("push", PROBE_KEY, make_image("probe")).value, 120, 1)
+        with self._in_background((monitors.watch_removals(self.cluster, self.history), 0.2)):
+            with self._load():
+                has_recovered = all(self._play(step) for step in rounds)
+            if has_recovered:
+                self._finish()

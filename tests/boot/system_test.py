@@ -1,0 +1,85 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A short run of the whole-system test, and bugs that it must find. whole_system.py makes the long runs."""
+
+import importlib
+import shutil
+
+import pytest
+
+from recommended import RecommendedCluster
+from run import BUILD, ROOT, say
+from system import checker, report
+from system.rounds import Round
+from system.runner import SERVICE_TIMEOUT_S, Runner
+
+# Name: the installed program, its source file, the right text, the wrong text, the rule that must be violated
+BUGS = {
+    "retention-keeps-too-few": (
+        "/usr/lib/regha/regha-gc",
+        "tools/gc/retention/rules.c",
+        "count, rule->keep_last);",
+        "count, rule->keep_last - 1);",
+        "lost",
+    ),
+    "gc-ignores-children": (
+        "/usr/lib/regha/regha-gc",
+        "tools/gc/mark.c",
+        "struct gc_blob *blob = gc_graph_add_blob(manifest_context->mark, digest);",
+        r"if (kind == GC_REFERENCE_CHILD_MANIFEST) return 0; \g<0>",
+        "damaged",
+    ),
+    "issuer-keeps-old-users": (
+        "/usr/sbin/reghad",
+        "core/issuer_link.c",
+        "buffer->digest, strlen(buffer->digest));",
+        "buffer->digest, 0);",
+        "lost",
+    ),
+}
+
+
+def play(runner, rounds):
+    """The limit for an outage holds on any machine."""
+    runner.run(rounds)
+    violations = checker.find_violations(runner.history, SERVICE_TIMEOUT_S)
+    say(report.summarize(runner.history, violations))
+    return violations
+
+
+def pushed_count(history):
+    return sum(write.name in ("push", "index") and not write.error for write in history.select("write"))
+
+
+def test_power_off_of_the_active_node(recommended):
+    runner = Runner(recommended, seed=1)
+
+    def rounds():
+        yield Round("power_off", "Active", "user", seconds=5, command_lead_s=1)
+        for _ in range(30):
+            yield Round("none", "Backup", "user", seconds=10)
+            if pushed_count(runner.history) >= 24:
+                break
+
+    assert not play(runner, rounds())
+    expired = report.expired_tags(runner.history)
+    assert expired, "retention has removed nothing"
+    return f"{pushed_count(runner.history)} images pushed, {len(expired)} expired"
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("bug", BUGS)
+def test_finds_a_planted_bug(bug, tmp_path, monkeypatch):
+    monkeypatch.syspath_prepend(ROOT / "tests")
+    planting = importlib.import_module("planting")
+    path, *edit, rule = BUGS[bug]
+    program = planting.build_mutant(BUILD, path.rpartition("/")[2], planting.mutate([edit]), tmp_path)
+    with RecommendedCluster() as cluster:
+        for node in cluster.create().members:
+            node.path(path).unlink()
+            shutil.copy(program, node.path(path))
+            node.shell("systemctl restart reghad")
+            cluster.wait_healthy()
+        rounds = [Round("none", "Backup", command, seconds=25) for command in ("user", "gc", "user")]
+        found = [violation for violation in play(Runner(cluster, seed=1), rounds) if violation.rule == rule]
+    assert found, f"no violation of the rule {rule}"
+    return f"{rule}: {found[0].text[:120]}"

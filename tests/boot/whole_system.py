@@ -1,0 +1,67 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Runs clients, faults, commands and scheduled gc at once on the recommended cluster, and checks the history.
+
+The seed fixes the faults, the commands and the clients' choices, but not their timing.
+"""
+
+import argparse
+import itertools
+import pathlib
+import signal
+import sys
+import time
+
+from recommended import RecommendedCluster
+from system import checker, report, rounds
+from system.history import History
+from system.runner import Runner
+
+
+def parse_options():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--minutes", type=float, help="start rounds for this long; default: each fault once per role")
+    names = list(rounds.FAULTS)
+    parser.add_argument("--faults", nargs="+", choices=names, default=names, metavar="FAULT", help=" ".join(names))
+    parser.add_argument("--roles", nargs="+", choices=rounds.ROLES, default=rounds.ROLES)
+    parser.add_argument("--gap", type=float, default=15, metavar="SECONDS", help="the longest allowed outage")
+    parser.add_argument("--out", type=pathlib.Path, metavar="DIRECTORY", help="save the history and the journals")
+    parser.add_argument("--check", type=pathlib.Path, metavar="FILE", help="only check a saved history")
+    return parser.parse_args()
+
+
+def select_rounds(options):
+    mixed = rounds.mix(options.seed, options.faults, options.roles)
+    if options.minutes is None:
+        return itertools.islice(mixed, len(options.faults) * len(options.roles))
+    deadline = time.monotonic() + 60 * options.minutes
+    return itertools.takewhile(lambda _: time.monotonic() < deadline, mixed)
+
+
+def record(options):
+    with RecommendedCluster() as cluster:
+        runner = Runner(cluster.create(), options.seed)
+        try:
+            runner.run(select_rounds(options))
+        finally:
+            if options.out:
+                options.out.mkdir(parents=True, exist_ok=True)
+                runner.history.save(options.out / "history.jsonl")
+                for name, node in cluster.nodes.items():
+                    (options.out / f"{name}.log").write_text(cluster.journal_text(node))
+    return runner.history
+
+
+def main():
+    options = parse_options()
+    for number in (signal.SIGINT, signal.SIGTERM):
+        signal.signal(number, signal.default_int_handler)
+    history = History.load(options.check) if options.check else record(options)
+    violations = checker.find_violations(history, options.gap)
+    print(report.summarize(history, violations))
+    return 1 if violations else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
