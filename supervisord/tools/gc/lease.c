@@ -157,11 +157,15 @@ static int run_deletions_in_window(struct gc_run *gc_run)
         r = store->driver->read_clock(store, &unused_ns);
     if (r == 0)
         r = gc_store_check_storage_deadline(store);
-    if (r < 0 || gc_lease_is_stopping(gc_run))
-        return r < 0 ? r : 1;
+    if (r < 0)
+        return r;
+    if (gc_lease_is_stopping(gc_run))
+        return GC_LEASE_DELETIONS_DISCARDED;
     gc_run->report->may_have_deleted_objects = true;
     r = gc_channel_send_progress(gc_run);
-    return r < 0 ? r : gc_store_run_requests(store, NULL);
+    if (r == 0)
+        r = gc_store_run_requests(store, NULL);
+    return r < 0 ? r : GC_LEASE_DELETIONS_DONE;
 }
 
 int gc_lease_run_deletions(struct gc_run *gc_run)
@@ -169,7 +173,7 @@ int gc_lease_run_deletions(struct gc_run *gc_run)
     struct gc_store *store = gc_run->store;
 
     if (!store->queue)
-        return 0;
+        return GC_LEASE_DELETIONS_DONE;
     gc_run->is_deleting = true;
     const int r = run_deletions_in_window(gc_run);
     gc_run->is_deleting = false;

@@ -43,9 +43,14 @@ int gc_lease_check_replicas(struct gc_run *gc_run);
 /* Call before a removal writes its state or a copy. The nodes resume it if this collector dies. */
 int gc_lease_begin_removal(struct gc_run *gc_run);
 
+enum gc_lease_deletion_result {
+    GC_LEASE_DELETIONS_DONE,
+    GC_LEASE_DELETIONS_DISCARDED, /* None was sent, because the run must stop. */
+};
+
 /*
- * Executes the queued deletions of the registry's keys. Returns 1, and discards them, if the run must
- * stop.
+ * Executes the queued deletions of the registry's keys. Returns an enum gc_lease_deletion_result or
+ * a negative errno.
  */
 int gc_lease_run_deletions(struct gc_run *gc_run);
 

@@ -199,9 +199,9 @@ static int record_file(const struct lister *lister, const char *name, bool is_st
         cursor.bytes != name + START_DIGITS + 1 || strspn(cursor.bytes, "0123456789abcdef") != 8)
         return 0;
     cursor.bytes += 8;
-    if (!(is_state ||
-          (skip_text(&cursor, ".") && read_number(&cursor, PARTS_MAX - 1, "", &part))) ||
-        cursor.bytes != cursor.end)
+    const bool has_valid_suffix =
+        is_state || (skip_text(&cursor, ".") && read_number(&cursor, PARTS_MAX - 1, "", &part));
+    if (!has_valid_suffix || cursor.bytes != cursor.end)
         return 0;
     struct gc_journal *journal = add_journal(lister, name, start_ns);
     if (!journal)

@@ -18,6 +18,14 @@
 #define FAILED_COPIES_MAX  8        /* More in a row indicate an outage. */
 #define RESCAN_INTERVAL_NS NS_PER_S /* While blobs are deleted without a copy. */
 
+enum copy_result {
+    COPY_DONE,
+    COPY_SOURCE_GONE,
+    COPY_SOURCE_DAMAGED,
+    COPY_NO_SPACE,
+    COPY_FAILED,
+};
+
 struct record_reader {
     const struct gc_mark_state *mark;
     int64_t written_ns;
@@ -61,10 +69,26 @@ int gc_reclaim_read_records(struct gc_run *gc_run)
         const int r = gc_journal_read(gc_run->store, each, flag_blob, &reader);
 
         /* Data that a damaged record omits is found again as garbage, and loses its undo period. */
-        if (r < 0 && !(r == -EBADMSG && (reader.is_expired || !frees_data)))
+        const bool may_be_damaged = reader.is_expired || !frees_data;
+        if (r == -EBADMSG && may_be_damaged)
+            continue;
+        if (r < 0)
             return r;
     }
     return 0;
+}
+
+/* `adds_record`: this run starts an undo period for the garbage that it finds. */
+static bool is_kept_for_undo(const struct gc_blob *blob, bool adds_record)
+{
+    if (!blob->has_stored_data || blob->must_keep || blob->is_manifest)
+        return false;
+    const bool has_link = gc_plan_has_link(blob);
+    /* A record also protects data that is younger than gc.grace, and so is not garbage. */
+    if (blob->is_undoable && !has_link)
+        return true;
+    const bool needs_record = blob->is_garbage && (has_link || !blob->is_recorded);
+    return needs_record && adds_record;
 }
 
 void gc_reclaim_find_garbage(struct gc_run *gc_run)
@@ -76,12 +100,7 @@ void gc_reclaim_find_garbage(struct gc_run *gc_run)
     gc_plan_find_garbage(&gc_run->mark.graph, &job->settings, gc_run->start_ns, report);
     report->undoable = (struct gc_blob_totals){0};
     for (const struct gc_blob *blob = gc_run->mark.graph.blobs; blob; blob = blob->next) {
-        if (!blob->has_stored_data || blob->must_keep || blob->is_manifest)
-            continue;
-        const bool has_link = gc_plan_has_link(blob),
-                   needs_record = blob->is_garbage && (has_link || !blob->is_recorded);
-        /* A record also protects data that is younger than gc.grace, and so is not garbage. */
-        if (!(blob->is_undoable && !has_link) && !(needs_record && adds_record))
+        if (!is_kept_for_undo(blob, adds_record))
             continue;
         report->undoable.blobs++;
         report->undoable.bytes += blob->size_bytes;
@@ -121,8 +140,10 @@ static int delete_without_copy(struct reclamation *reclamation, struct gc_blob *
     r = gc_store_enqueue_blob_request(gc_run->store, GC_STORE_DELETE, NULL, blob->digest);
     if (r == 0)
         r = gc_lease_run_deletions(gc_run);
-    if (r != 0)
-        return r < 0 ? r : gc_lease_check_not_stopping(gc_run);
+    if (r < 0)
+        return r;
+    if (r == GC_LEASE_DELETIONS_DISCARDED)
+        return gc_lease_check_not_stopping(gc_run);
     gc_plan_record_blob_deleted(blob, &gc_run->report->deleted);
     return gc_redis_evict_blobs(gc_run, &blob, 1);
 }
@@ -150,6 +171,20 @@ static int skip_blob(struct gc_run *gc_run, const struct gc_blob *blob)
         "unused blob %s stays, because it cannot be copied: %s", blob->digest, gc_run->err->text);
 }
 
+static enum copy_result classify_copy(int status, unsigned failed_copy_count)
+{
+    if (status == 0)
+        return COPY_DONE;
+    if (status == -ENOENT)
+        return COPY_SOURCE_GONE;
+    if (gc_store_is_out_of_space(status))
+        return COPY_NO_SPACE;
+    if (status == -EIO && failed_copy_count <= FAILED_COPIES_MAX)
+        return COPY_SOURCE_DAMAGED;
+    return COPY_FAILED;
+}
+
+/* Stops at the first blob that does not fit beside the others. The next cycle begins with it. */
 static int fill_trash(struct reclamation *reclamation, struct gc_journal *trash)
 {
     struct gc_run *gc_run = reclamation->gc_run;
@@ -165,17 +200,25 @@ static int fill_trash(struct reclamation *reclamation, struct gc_journal *trash)
             continue;
         if (trash->entries && blob->size_bytes > bytes_max - MIN(bytes, bytes_max))
             return 0;
-        r = copy_to_trash(gc_run, trash, blob);
-        bytes += r == 0 ? blob->size_bytes : 0;
-        reclamation->failed_copy_count = r == -EIO ? reclamation->failed_copy_count + 1 : 0;
-        if (gc_store_is_out_of_space(r) && trash->entries)
-            return 0;
-        if (gc_store_is_out_of_space(r))
-            r = delete_without_copy(reclamation, blob);
-        else if (r == -EIO && reclamation->failed_copy_count <= FAILED_COPIES_MAX)
+        const int status = copy_to_trash(gc_run, trash, blob);
+        reclamation->failed_copy_count = status == -EIO ? reclamation->failed_copy_count + 1 : 0;
+        switch (classify_copy(status, reclamation->failed_copy_count)) {
+        case COPY_DONE:
+            bytes += blob->size_bytes;
+            break;
+        case COPY_SOURCE_GONE:
+            break;
+        case COPY_SOURCE_DAMAGED:
             r = skip_blob(gc_run, blob);
-        else if (r == -ENOENT)
-            r = 0;
+            break;
+        case COPY_NO_SPACE:
+            if (trash->entries)
+                return 0;
+            r = delete_without_copy(reclamation, blob);
+            break;
+        case COPY_FAILED:
+            return status;
+        }
     }
     return r;
 }

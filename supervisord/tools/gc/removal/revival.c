@@ -47,7 +47,15 @@ static bool is_new_history_link(const struct gc_link_file *link)
     return link->fingerprint != 0 && (!link->entry || link->fingerprint != link->entry->stamp);
 }
 
-/* Of links with equal times, the one that the tag points to counts as the newest. */
+/* Of links with equal times, the one that the tag points to counts as the later. */
+static bool is_later_push(const struct gc_tag *tag, const struct gc_link_file *link,
+                          const struct gc_link_file *other)
+{
+    if (link->written_ns == other->written_ns)
+        return link->blob == tag->target;
+    return link->written_ns > other->written_ns;
+}
+
 static const struct gc_link_file *find_newest_history_link(const struct gc_tag *tag)
 {
     const struct gc_link_file *newest = NULL;
@@ -55,9 +63,7 @@ static const struct gc_link_file *find_newest_history_link(const struct gc_tag *
     for (const struct gc_tag_history_entry *each = tag->history; each; each = each->next) {
         const struct gc_link_file *link = each->link;
 
-        if (is_new_history_link(link) &&
-            (!newest || link->written_ns > newest->written_ns ||
-             (link->written_ns == newest->written_ns && link->blob == tag->target)))
+        if (is_new_history_link(link) && (!newest || is_later_push(tag, link, newest)))
             newest = link;
     }
     return newest;
@@ -91,9 +97,10 @@ static bool is_written_again(const struct gc_entry *entry)
 {
     if (entry->kind == GC_KEY_OTHER)
         return has_live_link(entry->repository);
-    if (has_lost_manifest_returned(entry->blob) ||
-        (entry->kind == GC_KEY_TAG_CURRENT_LINK &&
-         find_newest_history_link((struct gc_tag *)entry->link)))
+    if (has_lost_manifest_returned(entry->blob))
+        return true;
+    if (entry->kind == GC_KEY_TAG_CURRENT_LINK &&
+        find_newest_history_link((struct gc_tag *)entry->link))
         return true;
     const uint64_t stamp =
         entry->link ? entry->link->fingerprint : (uint64_t)entry->blob->data_written_ns;
@@ -122,8 +129,8 @@ static bool revive_image(const struct gc_repository *repository, struct gc_blob 
             continue;
         has_changed |= revive(blob->data_entry);
         for (const struct gc_link_file *link = blob->links; link; link = link->next)
-            has_changed |= link->repository == repository &&
-                           link->kind != GC_KEY_TAG_HISTORY_LINK && revive(link->entry);
+            if (link->repository == repository && link->kind != GC_KEY_TAG_HISTORY_LINK)
+                has_changed |= revive(link->entry);
     }
     return has_changed;
 }
@@ -139,8 +146,8 @@ static bool revive_subject(const struct gc_blob *referrer)
     bool has_changed = false;
 
     for (const struct gc_reference *ref = referrer->references; ref; ref = ref->next)
-        has_changed |= ref->kind == GC_REFERENCE_OCI_SUBJECT && referrer->is_written_during_gc &&
-                       revive(gc_plan_resolve_digest_alias(ref->blob)->data_entry);
+        if (ref->kind == GC_REFERENCE_OCI_SUBJECT && referrer->is_written_during_gc)
+            has_changed |= revive(gc_plan_resolve_digest_alias(ref->blob)->data_entry);
     return has_changed;
 }
 
@@ -154,8 +161,9 @@ static bool revive_from_tag(const struct gc_tag *tag)
     /* A new signature keeps the signed image. */
     if (tag->signed_blob && (tag->is_written_during_gc || link->entry))
         has_changed |= revive(tag->signed_blob->data_entry);
-    for (const struct gc_tag_history_entry *each = tag->history; each && link->entry;
-         each = each->next)
+    if (!link->entry)
+        return has_changed;
+    for (const struct gc_tag_history_entry *each = tag->history; each; each = each->next)
         has_changed |= revive(each->link->entry);
     return has_changed;
 }
@@ -185,16 +193,24 @@ static bool has_revived_subject(const struct gc_blob *referrer)
     return false;
 }
 
+/* A repository that is deleted on request comes back whole, an empty one with its layers. */
+static bool follows_revived_repository(const struct gc_entry *entry)
+{
+    const struct gc_entry *repository = entry->repository->entry;
+
+    if (!repository || !repository->is_revived)
+        return false;
+    if (repository->stamp == GC_ENTRY_STAMP_REQUESTED)
+        return true;
+    return entry->kind == GC_KEY_LAYER_LINK && !entry->blob->data_entry;
+}
+
 /* Returns true if the entry belongs to something that is revived. */
 static bool follows_revived_entry(const struct gc_entry *entry)
 {
     if (entry->kind == GC_KEY_BLOB_DATA)
         return entry->blob->is_manifest && has_revived_subject(entry->blob);
-    /* A repository that is deleted on request comes back whole, an empty one with its layers. */
-    const struct gc_entry *repository = entry->repository->entry;
-    if (repository && repository->is_revived &&
-        (repository->stamp == GC_ENTRY_STAMP_REQUESTED ||
-         (entry->kind == GC_KEY_LAYER_LINK && !entry->blob->data_entry)))
+    if (follows_revived_repository(entry))
         return true;
     /* While a manifest has data, nothing would show a push whose revision link is then deleted. */
     if (entry->kind == GC_KEY_REVISION_LINK)

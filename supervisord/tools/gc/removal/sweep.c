@@ -129,11 +129,25 @@ static bool has_unknown_manifest(const struct gc_mark_state *mark)
     return gc_problem_report_all(mark, true, NULL, NULL) < 0;
 }
 
+static int restore_all_if_manifest_is_unknown(struct sweep *sweep)
+{
+    struct gc_run *gc_run = sweep->gc_run;
+    const bool is_verifying = gc_run->job->task == GC_TASK_VERIFY;
+
+    /* `verify --repair` goes on in a damaged storage. Its own journal has only dangling tags. */
+    if (is_verifying && !sweep->is_interrupted)
+        return 0;
+    if (!has_unknown_manifest(&gc_run->mark))
+        return 0;
+    if (is_verifying || gc_lease_is_stopping(gc_run))
+        return restore_all(sweep);
+    const int r = gc_problem_report_all(&gc_run->mark, true, gc_channel_send_problem, gc_run);
+    return r < 0 ? abort_sweep(sweep) : restore_all(sweep);
+}
+
 static int repair(struct sweep *sweep, enum gc_rescan_depth depth)
 {
     struct gc_run *gc_run = sweep->gc_run;
-    /* `verify --repair` goes on in a damaged storage. Its own journal has only dangling tags. */
-    const bool is_verifying = gc_run->job->task == GC_TASK_VERIFY;
     int r = gc_mark_rescan(&gc_run->mark, depth);
 
     if (r == 0)
@@ -143,12 +157,7 @@ static int repair(struct sweep *sweep, enum gc_rescan_depth depth)
     if (r == 0)
         r = restore_revived_keys(gc_run, sweep->journal->entries);
     sweep->next_rescan_at = monotime_add(monotime_now(), RESCAN_INTERVAL_NS);
-    if (r < 0 || (is_verifying && !sweep->is_interrupted) || !has_unknown_manifest(&gc_run->mark))
-        return r;
-    if (!is_verifying && !gc_lease_is_stopping(gc_run) &&
-        gc_problem_report_all(&gc_run->mark, true, gc_channel_send_problem, gc_run) < 0)
-        return abort_sweep(sweep);
-    return restore_all(sweep);
+    return r < 0 ? r : restore_all_if_manifest_is_unknown(sweep);
 }
 
 static int repair_thoroughly(struct sweep *sweep)
@@ -231,8 +240,10 @@ static int delete_slice(struct sweep *sweep, struct gc_entry **cursor)
         r = gc_store_enqueue(gc_run->store, GC_STORE_DELETE, NULL, "%s", slice[i]->key);
     if (r == 0)
         r = gc_lease_run_deletions(gc_run);
-    if (r != 0)
-        return MIN(r, 0);
+    if (r < 0)
+        return r;
+    if (r == GC_LEASE_DELETIONS_DISCARDED)
+        return 0;
     sweep->must_wait |= count > 0;
     for (size_t i = 0; i < count && r == 0; i++) {
         slice[i]->state = GC_ENTRY_DELETED;
@@ -259,10 +270,13 @@ static unsigned find_round(const struct gc_journal *journal, unsigned round)
 /* Half-removed images come back. Data that is gone stays deleted, because nothing uses it. */
 static int roll_back(struct sweep *sweep)
 {
+    const bool restores_everything = !sweep->journal->deletes_layer_data;
+
     for (struct gc_entry *entry = sweep->journal->entries; entry; entry = entry->next)
-        entry->is_revived |=
-            !sweep->journal->deletes_layer_data || entry->state != GC_ENTRY_DELETED;
-    sweep->must_wait &= sweep->journal->deletes_layer_data;
+        if (restores_everything || entry->state != GC_ENTRY_DELETED)
+            entry->is_revived = true;
+    if (restores_everything)
+        sweep->must_wait = false;
     const int r = repair_thoroughly(sweep);
     return r < 0 ? r : settle(sweep);
 }
