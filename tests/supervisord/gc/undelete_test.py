@@ -160,6 +160,40 @@ class Pretended(Jobs):
         self.undelete("ci/app")
         self.assertEqual(self.stored(), before)
 
+    def test_an_image_that_no_run_has_seen_is_restored_without_its_tag(self):
+        expected = {key for key in self.stored() if "/t0/" not in key and "/t1/" not in key}
+        first, second = (f"sha256:{digest}" for digest in self.images[:2])
+        for number in (0, 1):
+            self.delete_as_client(self.images[number], f"t{number}")
+        self.assertEqual(self.listed(), dict.fromkeys((first, second), "deleted by a client"))
+        self.undelete("ci/app", "t0", reason="by its digest")
+        self.undelete("prod", "", first, reason="no deleted image matches")
+        self.assertEqual(self.undelete("ci/app", "", first), {first: ""})
+        self.collect()
+        self.assertEqual(self.undelete("ci/app"), {second: ""})
+        self.assertEqual((self.stored(), self.listed()), (expected, {}))
+
+    def test_an_unseen_index_is_restored_with_its_children_but_without_a_deleted_referrer(self):
+        child = self.push("a/b", None, 5)
+        children = [{**named(child), "mediaType": real.IMAGE}]
+        index = self.store.manifest({"schemaVersion": 2, "mediaType": real.INDEX, "manifests": children})
+        referrer = self.push("a/b", None, 5, subject=named(index))
+        for digest in (index, child, referrer):
+            self.store.remove(revision(digest))
+        self.collect()
+        self.assertEqual(self.undelete("a/b").keys(), {f"sha256:{index}", f"sha256:{child}"})
+        self.assertEqual(self.listed().keys(), {f"sha256:{referrer}"})
+        self.run_job(task="verify", deep=True)
+        self.assertEqual(self.reghad.offenders, [])
+
+    def test_an_unseen_image_that_another_repository_has_needs_its_digest(self):
+        self.store.tag(self.images[0], "copy", "prod")
+        self.delete_as_client(self.images[0], "t0")
+        self.assertEqual(self.listed(), {})
+        self.undelete("ci/app", reason="no deleted image matches")
+        self.undelete("ci/app", "", f"sha256:{self.images[0]}")
+        self.assertIn(revision(self.images[0], "ci/app"), self.stored())
+
     def test_a_leftover_tag_is_restored_before_and_after_each_run(self):
         before = self.stored()
         for run_count in range(3):

@@ -8,6 +8,7 @@
 #include "base/macro.h"
 #include "supervisord/tools/gc/channel.h"
 #include "supervisord/tools/gc/mark.h"
+#include "supervisord/tools/gc/undelete/unrecorded.h"
 
 struct record_reader {
     struct gc_catalog *catalog;
@@ -16,7 +17,7 @@ struct record_reader {
 
 static int add_image(struct gc_catalog *catalog, const struct gc_catalog_image *model)
 {
-    const struct gc_mark_state *mark = &catalog->gc_run->mark;
+    struct gc_mark_state *mark = &catalog->gc_run->mark;
     struct gc_catalog_image *image = gc_graph_allocate(mark, sizeof(*image));
 
     if (!image || !model->repository || !model->tag || !model->reason || !model->manifest)
@@ -29,7 +30,8 @@ static int add_image(struct gc_catalog *catalog, const struct gc_catalog_image *
     catalog->count++;
     /* A manifest that a client has deleted is plain data, which the scan has not read. */
     image->manifest->is_child_manifest |= image->manifest->has_stored_data;
-    return 0;
+    return gc_unrecorded_add_former_link(mark, image->repository, GC_KEY_REVISIONS_DIR,
+                                         image->manifest);
 }
 
 static int add_recorded_manifest(struct gc_mark_state *mark, struct gc_blob *blob, const char *text)
@@ -61,13 +63,15 @@ static int add_recorded_entry(void *owner, const struct gc_entry *entry)
         named_blob->alias_target = blob;
     if (key.kind == GC_KEY_BLOB_DATA)
         return add_recorded_manifest(mark, blob, entry->text);
-    if (key.kind == GC_KEY_LAYER_LINK)
-        return 0;
     const struct gc_repository *repository =
         gc_graph_add_repository(mark, entry->key, key.repo_prefix_length);
+    if (!repository)
+        return gc_graph_fail_no_memory(mark);
+    if (key.kind == GC_KEY_LAYER_LINK)
+        return gc_unrecorded_add_former_link(mark, repository->name, GC_KEY_LAYERS_DIR, blob);
     memcpy(tag, entry->key + key.tag_offset, key.tag_length);
     return add_image(reader->catalog,
-                     &(struct gc_catalog_image){.repository = repository ? repository->name : NULL,
+                     &(struct gc_catalog_image){.repository = repository->name,
                                                 .tag = arena_strdup(mark->arena, tag),
                                                 .reason = arena_strdup(mark->arena, entry->text),
                                                 .manifest = named_blob,
@@ -110,6 +114,22 @@ static int add_former_tag(struct gc_catalog *catalog, struct gc_tag_entry *entry
         image.deleted_ns = INT64_MAX;
     }
     return entry->ended_ns != 0 || entry->returned_ns != 0 ? add_image(catalog, &image) : 0;
+}
+
+static int add_unrecorded_image(void *owner, const char *repository, struct gc_blob *manifest)
+{
+    struct gc_catalog *catalog = owner;
+    const int64_t recorded_ns = manifest->last_recorded_ns;
+    const struct gc_catalog_image image = {
+        .repository = repository,
+        .tag = "",
+        .reason = manifest->is_manifest ? "" : "deleted by a client",
+        .manifest = manifest,
+        .deleted_ns = recorded_ns > 0 ? recorded_ns : catalog->gc_run->start_ns,
+        .source = manifest->is_manifest ? GC_CATALOG_UNCERTAIN : GC_CATALOG_UNRECORDED,
+    };
+
+    return add_image(catalog, &image);
 }
 
 static int compare_names(const struct gc_catalog_image *a, const struct gc_catalog_image *b)
@@ -180,6 +200,8 @@ int gc_catalog_load(struct gc_catalog *catalog)
         r = read_record(catalog, each);
     if (r == 0)
         r = gc_mark_read_manifests(&gc_run->mark);
+    if (r == 0)
+        r = gc_unrecorded_find_images(&gc_run->mark, add_unrecorded_image, catalog);
     return r < 0 ? r : sort_images(catalog);
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * catalog - the deleted images that the records of removals and the record of tags describe.
+ * catalog - the deleted images that the records describe, or whose manifests are still stored.
  */
 #ifndef SUPERVISORD_GC_UNDELETE_CATALOG_H
 #define SUPERVISORD_GC_UNDELETE_CATALOG_H
@@ -10,10 +10,13 @@
 
 /* If two sources have the same time, the first one describes the tag's last state. */
 enum gc_catalog_source {
-    GC_CATALOG_REMOVAL, /* The record of a removal. The others are from the record of tags. */
+    GC_CATALOG_REMOVAL, /* The record of a removal. */
     GC_CATALOG_EXPIRED,
     GC_CATALOG_DELETED_BY_CLIENT,
+    GC_CATALOG_UNRECORDED, /* Deleted by a client; see unrecorded.h. */
     GC_CATALOG_OVERWRITTEN,
+    /* Like UNRECORDED, but another repository has the manifest, and this one may never have had it. */
+    GC_CATALOG_UNCERTAIN,
     GC_CATALOG_RETURNED, /* The tag was deleted once, and exists again. */
 };
 

@@ -121,6 +121,14 @@ static bool matches_names(const struct gc_restore_target *target,
            string_has_prefix(image->manifest->digest, target->digest);
 }
 
+static bool has_subject(const struct gc_blob *manifest)
+{
+    for (const struct gc_reference *ref = manifest->references; ref; ref = ref->next)
+        if (ref->kind == GC_REFERENCE_OCI_SUBJECT)
+            return true;
+    return false;
+}
+
 static bool is_requested(const struct gc_run *gc_run, const struct gc_catalog_image *image,
                          int64_t run_s)
 {
@@ -132,6 +140,8 @@ static bool is_requested(const struct gc_run *gc_run, const struct gc_catalog_im
         return image->source <= GC_CATALOG_EXPIRED && image->deleted_ns / NS_PER_S == run_s;
     if (target->digest[0] != '\0' || (target->tag[0] != '\0' && !strpbrk(target->tag, "*?[")))
         return true;
+    if (image->source == GC_CATALOG_UNRECORDED && has_subject(image->manifest))
+        return false;
     /* A repository does not get back the tags that were replaced, or deleted long ago. */
     return image->source < GC_CATALOG_OVERWRITTEN &&
            (image->source == GC_CATALOG_REMOVAL ||
@@ -173,10 +183,11 @@ static int select_images(struct restoration *restoration)
         image->is_selected = true;
         restoration->oldest_selected_ns = MIN(restoration->oldest_selected_ns, image->deleted_ns);
     }
-    return previous
-               ? 0
-               : err_set(restoration->gc_run->err, ENOENT,
-                         "no deleted image matches; reghactl undelete lists what can be restored");
+    if (previous)
+        return 0;
+    return err_set(restoration->gc_run->err, ENOENT,
+                   "no deleted image matches; reghactl undelete lists what can be restored%s",
+                   target->tag[0] != '\0' ? ", by its digest if no gc run has seen its tag" : "");
 }
 
 /* Planning the writes. */
@@ -307,6 +318,9 @@ static bool is_attached_to_plan(const struct restoration *restoration, size_t i)
     char signed_digest[GC_KEY_DIGEST_BYTES];
 
     if (image->is_selected || (i > 0 && gc_catalog_have_same_name(images[i - 1], image)))
+        return false;
+    /* Nothing shows whether such a referrer was withdrawn on purpose. */
+    if (image->source == GC_CATALOG_UNRECORDED || image->source == GC_CATALOG_UNCERTAIN)
         return false;
     for (const struct gc_reference *ref = image->manifest->references; ref && image->tag[0] == '\0';
          ref = ref->next)

@@ -1,0 +1,53 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Garbage collection beside the other features of the recommended cluster."""
+
+import concurrent.futures
+import json
+
+import pytest
+
+from machine import wait_for
+from registry_client import make_image
+
+pytestmark = pytest.mark.long
+SECONDS = 300
+
+
+def shown(node):
+    return node.show_json("gc")[0]
+
+
+def test_image_that_no_run_has_seen_is_restored(recommended):
+    client, image = recommended.client, make_image("unseen")
+    client.push("site", "v1", image)
+    client.delete("site", image.digest)
+    recommended.members[0].shell("reghactl undelete site")
+    assert client.pull("site", image.digest) == image.digest
+
+
+def test_run_removes_a_leftover_tag_while_a_user_is_added(recommended):
+    client, (first, second, _) = recommended.client, recommended.members
+    for tag in ("3.1", "3.1.4"):
+        client.push("tool", tag, make_image(tag))
+    client.delete("tool", make_image("3.1").digest)
+    recommended.configure_gc('grace = "1s"; settle = "30s";')
+    second.shell("reghactl verify")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        run = pool.submit(second.shell, "reghactl -t 60s -j gc")
+        wait_for("the deletions", lambda: run.done() or shown(second)["phase"] == "sweeping", SECONDS, 0.5)
+        first.shell("reghactl user add newcomer")
+        assert not run.done(), f"the run has ended before the change: {run.result()}"
+        assert json.loads(run.result())["restored_objects"] == 0
+    assert client.tags("tool") == ["3.1.4"]
+
+
+def test_scheduled_run_waits_for_a_rebooting_node(recommended):
+    recommended.configure_gc('every = "20s"; settle = "1s";')
+    active = recommended.active()
+    away = next(node for node in recommended.members if node is not active)
+    away.shut_down()
+    wait_for("the postponement", lambda: shown(active)["postponed"], SECONDS, 1)
+    assert "gc-failed" not in {issue["code"] for issue in active.show_json("health")}
+    before = {shown(node)["last_success"] for node in recommended.members if node is not away} | {None}
+    away.power_on()
+    wait_for("a run", lambda: shown(recommended.active())["last_success"] not in before, SECONDS, 1)
