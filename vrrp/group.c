@@ -205,24 +205,30 @@ static void update_election_inputs(struct vrrp_group *group, struct monotime now
     mark_status_dirty(group);
 }
 
-/* Whether at least one virtual address of the group is present on this host. */
-
-static bool has_any_address(const struct vrrp_group *group)
+static enum vrrp_address_presence get_address_presence(const struct vrrp_group *group)
 {
-    const struct vrrp_router *router = first_router(group);
+    const struct vrrp_net_cache *cache = &group->context->net_cache;
+    const struct vrrp_fsm *fsm = &group->election.fsm;
+    bool has_error = !group->context->is_regha_net_ready;
 
-    while (router && !vrrp_net_cache_has_any_address(&group->context->net_cache, &router->params))
-        router = next_router(router);
-    return router != NULL;
+    if (fsm->state != VRRP_ACTIVE || fsm->is_handing_over)
+        return VRRP_ADDRESSES_NOT_NEEDED;
+    for (const struct vrrp_router *router = first_router(group); router;
+         router = next_router(router)) {
+        const struct net_status *status =
+            vrrp_net_cache_find_address_status(cache, &router->params);
+
+        if (vrrp_net_cache_has_any_address(cache, &router->params))
+            return VRRP_ADDRESSES_SOME_PRESENT;
+        has_error |= status && status->error != 0;
+    }
+    return has_error ? VRRP_ADDRESSES_ALL_MISSING : VRRP_ADDRESSES_PENDING;
 }
 
 void vrrp_group_check_addresses(struct vrrp_group *group, struct monotime now)
 {
     const struct vrrp_fsm *fsm = &group->election.fsm;
-    const enum vrrp_address_presence presence =
-        fsm->state != VRRP_ACTIVE || fsm->is_handing_over ? VRRP_ADDRESSES_NOT_NEEDED
-        : has_any_address(group)                          ? VRRP_ADDRESSES_SOME_PRESENT
-                                                          : VRRP_ADDRESSES_ALL_MISSING;
+    const enum vrrp_address_presence presence = get_address_presence(group);
 
     vrrp_address_failure_update(&group->address_failure, presence,
                                 group->context->is_regha_net_ready, fsm->active_router_priority,

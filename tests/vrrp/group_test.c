@@ -3,6 +3,7 @@
  * Tests groups of virtual routers without a network: joining, leaving, link loss and loss of the
  * Active router.
  */
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -504,6 +505,7 @@ static void put_status(struct fixture *fixture, bool present)
                                 .family = AF_INET,
                                 .should_own_addresses = true,
                                 .is_converged = present,
+                                .error = present ? 0 : EPERM,
                                 .address_count = 1};
 
     memcpy(status.interface, "lan", sizeof("lan"));
@@ -554,6 +556,17 @@ static void test_resigns_only_on_long_net_outage(void **state)
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     run_seconds(fixture, 1);
     assert_int_equal(state_of(fixture, 1), VRRP_ACTIVE);
+}
+
+static void test_waits_longer_for_a_silent_regha_net(void **state)
+{
+    struct fixture *fixture = *state;
+
+    become_active(fixture);
+    run_seconds(fixture, 29);
+    assert_int_equal(state_of(fixture, 1), VRRP_ACTIVE);
+    run_seconds(fixture, 2);
+    assert_int_equal(state_of(fixture, 1), VRRP_BACKUP);
 }
 
 /* If regha-net runs but cannot add the addresses, the next attempt follows after a minute. */
@@ -847,6 +860,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_link_down_resigns_all_members, setup, teardown),
         cmocka_unit_test_setup_teardown(test_does_not_start_if_unable_to_receive, setup, teardown),
         cmocka_unit_test_setup_teardown(test_resigns_only_on_long_net_outage, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_waits_longer_for_a_silent_regha_net, setup, teardown),
         cmocka_unit_test_setup_teardown(test_retries_after_address_failure, setup, teardown),
         cmocka_unit_test_setup_teardown(test_recovers_quickly_after_stall, setup, teardown),
         cmocka_unit_test_setup_teardown(test_follows_source_address_change, setup, teardown),

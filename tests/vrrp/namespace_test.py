@@ -205,6 +205,17 @@ def without_net(lan):
     assert active.last()[2] == "no-kernel" and backup.last()[2] == "peer-resigned", lan.describe()
     say("without regha-net: taken over after", at, backup.last()[3])
 
+def slow_net(lan):
+    """A node keeps the VIP if its regha-net is busy for seconds at the takeover."""
+    active, backup = start_pair(lan)
+    backup.processes["regha-net"].send_signal(signal.SIGSTOP)
+    active.plug(False)
+    lan.wait("taken over", lambda: backup.state() == "active")
+    lan.pump(5)
+    backup.processes["regha-net"].send_signal(signal.SIGCONT)
+    assert backup.last()[2] != "no-kernel", lan.describe()
+    lan.wait("the address is there", backup.has_vip)
+
 def backup_without_net(lan):
     """A backup without regha-net does not become active; with it again it does."""
     active, backup = start_pair(lan)
@@ -523,7 +534,7 @@ def keepalived_is_a_stranger(lan):
     assert active.state() == "active" and backup.state() == "backup"
 
 CASES = (kill_and_resume, kill_both_and_resume, killed_for_too_long, resign, resign_without_answer, power_off, partition, deaf, without_ears, blocked_port,
-         orphaned, orphaned_alone, not_a_candidate, degraded, without_net, backup_without_net, frozen,
+         orphaned, orphaned_alone, not_a_candidate, degraded, without_net, slow_net, backup_without_net, frozen,
          frozen_backup, unicast, ipv6, ipv6_advert_missing, ipv6_unicast, unicast_beside_the_dead, fast, reload, slower_and_unicast, without_source, without_second_source, peers, peers_of_another_key, peers_of_no_node, peers_replayed, keepalived_wins,
          keepalived_loses, keepalived_is_a_stranger)
 

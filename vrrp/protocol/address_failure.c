@@ -8,9 +8,10 @@
  * The router resigns after this many consecutive checks find none of its addresses. At one check
  * per second this is at least 3 s, longer than a restart of regha-net takes.
  */
-#define FAILED_CHECKS_BEFORE_RESIGNING 4
-#define RETRY_DELAY_MIN_NS             (60 * NS_PER_S)
-#define RETRY_DELAY_MAX_NS             (1800 * NS_PER_S)
+#define FAILED_CHECKS_BEFORE_RESIGNING  4
+#define PENDING_CHECKS_BEFORE_RESIGNING 30
+#define RETRY_DELAY_MIN_NS              (60 * NS_PER_S)
+#define RETRY_DELAY_MAX_NS              (1800 * NS_PER_S)
 
 /*
  * Whether this node may try again to become Active. If no healthy router is Active, an attempt
@@ -44,12 +45,16 @@ void vrrp_address_failure_update(struct vrrp_address_failure_state *state,
                                  enum vrrp_address_presence presence, bool is_regha_net_ready,
                                  uint8_t active_router_priority, struct monotime now)
 {
+    const bool is_pending = presence == VRRP_ADDRESSES_PENDING;
+    const unsigned check_limit =
+        is_pending ? PENDING_CHECKS_BEFORE_RESIGNING : FAILED_CHECKS_BEFORE_RESIGNING;
+
     state->failed_check_count =
-        presence == VRRP_ADDRESSES_ALL_MISSING ? state->failed_check_count + 1 : 0;
+        is_pending || presence == VRRP_ADDRESSES_ALL_MISSING ? state->failed_check_count + 1 : 0;
     if (presence == VRRP_ADDRESSES_SOME_PRESENT)
         state->retry_delay_ns = 0;
     if (state->has_failed_to_add_addresses)
         state->has_failed_to_add_addresses = !is_retry_due(state, active_router_priority, now);
-    else if (state->failed_check_count >= FAILED_CHECKS_BEFORE_RESIGNING)
+    else if (state->failed_check_count >= check_limit)
         record_failure(state, is_regha_net_ready, now);
 }

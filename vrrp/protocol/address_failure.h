@@ -7,6 +7,9 @@
  * is longer than a restart of regha-net takes. If the kernel rejects the addresses, the router
  * retries after a minute. The delay doubles after each further failure, because each attempt takes
  * the addresses away from a working Active node.
+ *
+ * A regha-net that is connected and reports no error gets 30 s. It cannot report while it loads
+ * nftables rules, which takes seconds on a slow machine, and the next node may be just as slow.
  */
 #ifndef VRRP_PROTOCOL_ADDRESS_FAILURE_H
 #define VRRP_PROTOCOL_ADDRESS_FAILURE_H
@@ -31,7 +34,8 @@ struct vrrp_address_failure_state {
 enum vrrp_address_presence {
     /* The addresses are not needed, because the router is not Active or is about to resign. */
     VRRP_ADDRESSES_NOT_NEEDED,
-    VRRP_ADDRESSES_ALL_MISSING,
+    VRRP_ADDRESSES_PENDING,      /* regha-net has reported neither an address nor an error. */
+    VRRP_ADDRESSES_ALL_MISSING,  /* regha-net has reported an error, or is not connected. */
     VRRP_ADDRESSES_SOME_PRESENT, /* At least one address is present. */
 };
 
