@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "registry-launcher/fsm.h"
 
+#include "base/duration.h"
+
 void registry_fsm_init(struct registry_fsm *fsm)
 {
     *fsm = (struct registry_fsm){.state = REGISTRY_STOPPED, .deadline = MONOTIME_NEVER};
@@ -8,11 +10,14 @@ void registry_fsm_init(struct registry_fsm *fsm)
 
 static unsigned begin_start_attempt(struct registry_fsm *fsm, struct monotime now)
 {
+    const int64_t timeout_ns = duration_nth_backoff_ns(
+        fsm->spawn_timeout_count, REGISTRY_FSM_SPAWN_TIMEOUT_NS, REGISTRY_FSM_SPAWN_TIMEOUT_MAX_NS);
+
     fsm->is_spawning = true;
     fsm->sigkill_sent = false;
     fsm->waits_for_port = false;
     fsm->is_restart_deferred = false;
-    fsm->deadline = monotime_add(now, REGISTRY_FSM_SPAWN_TIMEOUT_NS);
+    fsm->deadline = monotime_add(now, timeout_ns);
     return REGISTRY_FSM_ACTION_READ_CONFIG | REGISTRY_FSM_ACTION_SPAWN;
 }
 
@@ -90,8 +95,10 @@ static void enter_stopped(struct registry_fsm *fsm)
     fsm->deadline = MONOTIME_NEVER;
 }
 
-static unsigned kill_with_retry(struct registry_fsm *fsm, struct monotime now)
+static unsigned kill_overdue_spawn(struct registry_fsm *fsm, struct monotime now)
 {
+    if (!fsm->sigkill_sent)
+        fsm->spawn_timeout_count++;
     fsm->sigkill_sent = true;
     fsm->deadline = monotime_add(now, REGISTRY_DRAIN_KILL_RETRY_NS);
     return REGISTRY_FSM_ACTION_SEND_SIGKILL;
@@ -243,7 +250,7 @@ static unsigned handle_timer(struct registry_fsm *fsm, struct monotime now)
     if (fsm->waits_for_port)
         return begin_start_attempt(fsm, now);
     if (fsm->is_spawning)
-        return kill_with_retry(fsm, now);
+        return kill_overdue_spawn(fsm, now);
 
     switch (fsm->state) {
     case REGISTRY_STARTING:
@@ -388,6 +395,8 @@ static void handle_spawned(struct registry_fsm *fsm, struct monotime now)
     if (!fsm->is_spawning)
         return;
     fsm->is_spawning = false;
+    if (!fsm->sigkill_sent)
+        fsm->spawn_timeout_count = 0;
     if (fsm->state == REGISTRY_STOPPING)
         return;
     fsm->state = REGISTRY_STARTING;

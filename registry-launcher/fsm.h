@@ -32,9 +32,11 @@
 #define REGISTRY_FSM_UPTIME_UNTIL_RUNNING_NS (1 * NS_PER_S)
 /*
  * Maximum time from the start attempt until the registry binary is executed. It expires, for
- * example, if the user lookup hangs.
+ * example, if the user lookup hangs. It doubles after each expiry, so that the start eventually
+ * succeeds on an overloaded machine.
  */
-#define REGISTRY_FSM_SPAWN_TIMEOUT_NS (10 * NS_PER_S)
+#define REGISTRY_FSM_SPAWN_TIMEOUT_NS     (10 * NS_PER_S)
+#define REGISTRY_FSM_SPAWN_TIMEOUT_MAX_NS (160 * NS_PER_S)
 /*
  * Shortened drain timeout for a stopping registry that is requested to run again. It is short
  * because no client is served until the old process exits.
@@ -124,6 +126,7 @@ struct registry_fsm {
     bool is_spawning;    /* A start attempt is in progress. */
     bool sigkill_sent;   /* The launcher has sent SIGKILL to the current process. */
     bool waits_for_port; /* The next attempt waits for the draining process to release the port. */
+    unsigned spawn_timeout_count; /* Attempts that have timed out since the last successful one. */
     struct monotime overlap_started_at; /* When the last overlapping restart began. */
     bool is_restart_deferred;           /* A restart waits for a free slot. */
     uint8_t slot;                       /* Slot of the current or next process. */

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
+#include "base/os/process.h"
 #include "base/os/system.h"
 #include "registry-launcher/spawn/child.h"
 
@@ -18,6 +19,8 @@
 
 /* Descriptor number of the child's socket; all higher descriptors are closed. */
 #define CHILD_SOCKET_FD 3
+
+#define DEADLINE_EXTENSIONS_MAX 60
 
 struct message {
     char kind;
@@ -162,10 +165,23 @@ static void handle_child_exit(struct loop_io *io, unsigned events, struct monoti
         helper->on_child_reaped(helper->owner, now);
 }
 
+static bool extend_deadline(struct registry_helper_process *helper, struct monotime now)
+{
+    if (!registry_helper_process_is_busy(helper) ||
+        helper->extension_count == DEADLINE_EXTENSIONS_MAX ||
+        !process_is_making_progress(helper->process.pid, &helper->cpu_time_ns))
+        return false;
+    helper->extension_count++;
+    return loop_timer_set(helper->loop, &helper->timeout_timer,
+                          monotime_add(now, helper->timeout_ns)) == 0;
+}
+
 static void handle_timeout(struct loop_timer *timer, struct monotime now)
 {
     struct registry_helper_process *helper = timer->owner;
 
+    if (extend_deadline(helper, now))
+        return;
     registry_process_signal_group(&helper->process, SIGKILL);
     (void)registry_process_signal(&helper->process, SIGKILL);
     deliver_failure(helper, "the helper process timed out", now);
@@ -209,6 +225,9 @@ int registry_helper_process_start(struct registry_helper_process *helper,
     if (r < 0)
         return r;
     helper->is_result_delivered = false;
+    helper->timeout_ns = timeout_ns;
+    helper->extension_count = 0;
+    helper->cpu_time_ns = 0;
     helper->reply_io.fd = cleanup_take_fd(&parent_socket);
     helper->exit_io.fd = helper->process.pidfd;
     r = loop_io_start(helper->loop, &helper->reply_io, LOOP_READ);

@@ -7,6 +7,9 @@
  * descriptor. At the deadline the child is killed and the caller's on_done() callback receives a
  * failure. A killed child may linger in uninterruptible sleep, and no new one is started until it
  * is gone.
+ *
+ * The deadline is meant for a child that hangs. It is extended, a limited number of times, for one
+ * that is only short of CPU time or reads from a slow disk.
  */
 #ifndef REGISTRY_LAUNCHER_SPAWN_HELPER_PROCESS_H
 #define REGISTRY_LAUNCHER_SPAWN_HELPER_PROCESS_H
@@ -45,6 +48,9 @@ struct registry_helper_process {
     struct loop_io reply_io;
     struct loop_io exit_io;
     struct loop_timer timeout_timer;
+    int64_t timeout_ns;
+    unsigned extension_count;
+    int64_t cpu_time_ns; /* What the child had used at the last extension of its deadline. */
 };
 
 /*

@@ -364,9 +364,31 @@ static void busy_port_does_not_spend_budget(void **state)
     assert_int_equal(fsm.state, REGISTRY_STARTING);
 }
 
+static void spawn_timeout_doubles_until_a_start_succeeds(void **state)
+{
+    static const int timeouts_s[] = {20, 40, 80, 160, 160};
+    const struct registry_fsm_event timer = EVENT(TIMER), killed = ENDED(EXITED, SIGNALLED);
+    struct monotime started_at = now;
+    struct registry_fsm fsm;
+
+    (void)state;
+    init_situation(&fsm, SPAWNING);
+    for (size_t i = 0; i < ARRAY_SIZE(timeouts_s); i++) {
+        send_event(&fsm, timer, fsm.deadline);
+        send_event(&fsm, timer, fsm.deadline); /* SIGKILL is repeated. */
+        send_event(&fsm, killed, fsm.deadline);
+        started_at = fsm.deadline;
+        send_event(&fsm, timer, started_at);
+        assert_int_equal(monotime_since(started_at, fsm.deadline), timeouts_s[i] * SECOND);
+    }
+    crash(&fsm, started_at);
+    assert_int_equal(monotime_since(started_at, fsm.deadline), REGISTRY_FSM_SPAWN_TIMEOUT_NS);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(spawn_timeout_doubles_until_a_start_succeeds),
         cmocka_unit_test(follows_transition_table),
         cmocka_unit_test(ignores_early_timer),
         cmocka_unit_test(start_during_stop_waits_for_exit),

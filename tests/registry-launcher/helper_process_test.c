@@ -100,6 +100,23 @@ static void hang(const void *argument, int socket)
         pause();
 }
 
+static void compute_beyond_limit(const void *argument, int socket)
+{
+    const struct monotime started_at = monotime_now();
+
+    while (monotime_since(started_at, monotime_now()) < 3 * LIMIT_NS)
+        continue;
+    send_uid(argument, socket);
+}
+
+static void compute_forever(const void *argument, int socket)
+{
+    (void)argument;
+    (void)socket;
+    for (;;)
+        (void)monotime_now();
+}
+
 static void crash(const void *argument, int socket)
 {
     (void)argument;
@@ -152,6 +169,17 @@ static void times_out_hanging_helper(void **state)
     assert_true(fixture.elapsed_ns >= LIMIT_NS);
 }
 
+static void extends_deadline_of_busy_helper(void **state)
+{
+    struct fixture fixture;
+
+    (void)state;
+    run_job_with_limit(&fixture, "nobody", compute_beyond_limit, LIMIT_NS);
+    assert_string_equal(fixture.failure, "");
+    run_job_with_limit(&fixture, "nobody", compute_forever, 2 * NS_PER_MS);
+    assert_string_equal(fixture.failure, "the helper process timed out");
+}
+
 static void reports_helper_crash(void **state)
 {
     struct fixture fixture;
@@ -196,6 +224,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(replies_as_requested_user),
         cmocka_unit_test(times_out_hanging_helper),
+        cmocka_unit_test(extends_deadline_of_busy_helper),
         cmocka_unit_test(reports_helper_crash),
         cmocka_unit_test(rejects_root_and_unknown_user),
         cmocka_unit_test(truncates_oversized_reply),

@@ -96,6 +96,18 @@ int64_t process_read_start_time_ticks(pid_t pid)
     return read_proc_stat(pid, &state);
 }
 
+bool process_is_making_progress(pid_t pid, int64_t *cpu_time_ns)
+{
+    const int64_t previous_ns = *cpu_time_ns;
+    clockid_t clock;
+    char state;
+
+    if (read_proc_stat(pid, &state) < 0 || clock_getcpuclockid(pid, &clock) != 0)
+        return false;
+    *cpu_time_ns = read_clock_ns(clock);
+    return state == 'R' || *cpu_time_ns > previous_ns;
+}
+
 /*
  * Returns this process's start time on CLOCK_MONOTONIC. The start time in /proc includes time spent
  * in suspend, which is subtracted in whole ticks so that every call gives the same result.

@@ -81,6 +81,12 @@ extern const struct wire_layout process_stats_layout;
 int64_t process_read_start_time_ticks(pid_t pid);
 
 /*
+ * Whether the unreaped child `pid` waits for a CPU, or has used more CPU time than `*cpu_time_ns`.
+ * Updates that value for the next call.
+ */
+bool process_is_making_progress(pid_t pid, int64_t *cpu_time_ns);
+
+/*
  * Sets the nice value to `nice_value` (-20 to -1), unless the priority is already that high. Call
  * it while still root. Failure is ignored, because a container may forbid the change, and under
  * systemd the unit has already set the nice value.
