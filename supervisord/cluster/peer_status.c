@@ -852,6 +852,11 @@ const struct peer_status_lb_port *peer_status_lb_port(const struct peer_status *
     return NULL;
 }
 
+enum hang_report peer_status_get_hang_report(const struct peer_status_registry *registry)
+{
+    return (enum hang_report)(registry->flags >> PEER_STATUS_HANG_REPORT_SHIFT);
+}
+
 bool peer_status_is_registry_serving(const struct peer_status_registry *registry)
 {
     return (registry->flags & PEER_STATUS_REGISTRY_READY) && registry->state != REGISTRY_STOPPING;

@@ -20,6 +20,7 @@
 #include <stdint.h>
 
 #include "base/net/address.h"
+#include "supervisord/policy/hang.h"
 #include "supervisord/policy/nfs_policy.h"
 
 #define PEER_STATUS_VERSION_TEXT_BYTES 32
@@ -57,6 +58,9 @@ enum peer_status_flag {
      */
     PEER_STATUS_HANDOVER_FORCED = 1 << 1,
 };
+
+/* The two highest bits of a registry's flags are an enum hang_report. */
+#define PEER_STATUS_HANG_REPORT_SHIFT 6
 
 struct peer_status_registry {
     uint32_t name_hash;
@@ -285,6 +289,8 @@ const struct peer_status_registry *peer_status_registry(const struct peer_status
                                                         const char *name);
 const struct peer_status_lb_port *peer_status_lb_port(const struct peer_status *status,
                                                       uint32_t id);
+
+enum hang_report peer_status_get_hang_report(const struct peer_status_registry *registry);
 
 /* A stopping registry keeps PEER_STATUS_REGISTRY_READY, although it has closed its port. */
 bool peer_status_is_registry_serving(const struct peer_status_registry *registry);

@@ -18,6 +18,7 @@
 #include "supervisord/core/exec_probes.h"
 #include "supervisord/core/gc/coordinator.h"
 #include "supervisord/core/host_watch.h"
+#include "supervisord/core/inputs/hang_watch.h"
 #include "supervisord/core/inputs/space_watch.h"
 #include "supervisord/core/inputs/storage_watch.h"
 #include "supervisord/core/issuer_link.h"
@@ -574,6 +575,7 @@ void core_close(struct core *core)
     spare_check_fini(&core->spare_check);
     vip_ping_stop(core);
     port_checks_free(core);
+    hang_watch_stop(core);
     probe_set_free(core->space_probes);
     boot_ruleset_fini(&core->world.boot_ruleset);
     runtime_state_free(core);

@@ -146,6 +146,8 @@ static void add_registries_to_status(const struct core *core, struct peer_status
         if (operator_has_stopped_registry(&world->overrides,
                                           world->registries[i]->settings.params.name))
             registry->flags |= PEER_STATUS_REGISTRY_STOPPED;
+        registry->flags |= (uint8_t)(hang_get_report(&world->registries[i]->hang, now)
+                                     << PEER_STATUS_HANG_REPORT_SHIFT);
     }
 }
 

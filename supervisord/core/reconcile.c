@@ -16,6 +16,7 @@
 #include "supervisord/core/handover/restart_hold.h"
 #include "supervisord/core/handover/syn_hold.h"
 #include "supervisord/core/hooks.h"
+#include "supervisord/core/inputs/hang_watch.h"
 #include "supervisord/core/inputs/policy_inputs.h"
 #include "supervisord/core/inputs/space_watch.h"
 #include "supervisord/core/issuer_link.h"
@@ -383,9 +384,13 @@ apply_failover_decision_to_registries(struct core *core,
                                             registry->settings.params.name, "", "restarted"};
         const uint32_t registry_bit = UINT32_C(1) << i;
 
-        if (verdict->restart_registry_mask & registry_bit)
+        hang_set_awaits_restart(&registry->hang, verdict->awaiting_restart_mask & registry_bit,
+                                now);
+        if (verdict->restart_registry_mask & registry_bit) {
+            hang_record_restart(&registry->hang, registry->settings.start_timeout_ns, now);
             journal_add(&core->world, now, &entry,
                         "the registry is running, but fails its health check");
+        }
         if (verdict->retry_registry_mask & registry_bit)
             journal_add(&core->world, now, &entry,
                         "retrying the registry after its earlier failure");
@@ -592,6 +597,7 @@ static void update_upload_purging(struct core *core, struct world_registry *regi
                       registry->status.state == REGISTRY_RUNNING,
         .is_upload_purge_disabled = registry->status.disable_upload_purging,
         .restarts_gracefully = registry->settings.params.supports_overlapping_restart,
+        .is_slow = hang_get_report(&registry->hang, now) != HANG_REPORT_NONE,
         .has_active_transfers = lb_ports_have_recent_traffic(&core->world, registry, now),
         .is_paused = operator_is_paused(&core->world.overrides, core->world.wall_ns),
         .router_state_since = monotime_max(last_restart_at, router_state_since),
@@ -732,6 +738,7 @@ void reconcile_run(struct core *core, struct monotime now)
     core_schedule_evaluation(core, membership_evaluate(core, now));
     lb_ports_update_drain_state(core, now);
     space_watch_evaluate(core, now);
+    hang_watch_update(core, now);
     for (size_t i = 0; i < core->world.router_count; i++)
         evaluate_router(core, core->world.routers[i], now);
     update_probe_schedules(core, now);

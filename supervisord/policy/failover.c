@@ -315,25 +315,69 @@ static void evaluate_dependency_failure(const struct failover_inputs *inputs,
 }
 
 /*
- * Handles a failing registry probe. The registry is restarted once; if the probe still fails, the
- * failure is recorded and causes a failover.
+ * Whether another node may serve faster than the local registry, whose probe times out. A node that
+ * does not run the registry is worth a try only if the delay is not that of the common storage.
+ */
+static bool may_peer_serve_faster(const struct failover_inputs *inputs,
+                                  const struct required_probe_status *required)
+{
+    const uint32_t registry_bit = UINT32_C(1) << required->registry_index;
+    const bool waits_for_storage = required->failure_origin == PROBE_FAILURE_ORIGIN_STORAGE_TIMEOUT;
+
+    for (size_t i = 0; i < inputs->peer_count; i++) {
+        const struct failover_peer_status *peer = &inputs->peers[i];
+
+        if (!peer->is_reachable || peer->is_out_of_service ||
+            peer->timing_out_registry_mask & registry_bit)
+            continue;
+        if (peer->ready_registry_mask & registry_bit || !waits_for_storage)
+            return true;
+    }
+    return false;
+}
+
+/*
+ * Handles a registry that hangs or fails its probe with an error. It is restarted once; if the
+ * probe still fails, the failure is recorded and causes a failover.
+ */
+static void evaluate_broken_registry(const struct failover_inputs *inputs,
+                                     struct failover_history *history, size_t index,
+                                     struct failover_decision *verdict, struct monotime now)
+{
+    const struct failover_registry_status *registry = &inputs->registries[index];
+    struct monotime *restarted_at = &registry->recovery_attempts->restarted_at;
+    const bool was_restarted = restarted_at->ns != 0 && monotime_since(*restarted_at, now) <
+                                                            inputs->policy.failure_expiry_ns;
+
+    if (registry->is_spawning || (was_restarted && registry->started_at.ns < restarted_at->ns))
+        return; /* The probe result still refers to the previous process. */
+    if (was_restarted) {
+        record_registry_failure(inputs, history, index, verdict, now);
+    } else if (registry->hang_verdict == HANG_VERDICT_HUNG && !registry->has_restart_turn) {
+        verdict->awaiting_restart_mask |= UINT32_C(1) << index;
+    } else {
+        *restarted_at = now;
+        verdict->restart_registry_mask |= UINT32_C(1) << index;
+    }
+}
+
+/*
+ * Handles a failing registry probe. Timeouts may come from a load that would follow the VIPs, so
+ * they get the single failover of a failing dependency.
  */
 static void evaluate_registry_probe(const struct failover_inputs *inputs,
-                                    struct failover_history *history, size_t registry,
+                                    struct failover_history *history,
+                                    const struct required_probe_status *required,
                                     struct failover_decision *verdict, struct monotime now)
 {
-    struct monotime *restarted_at = &inputs->registries[registry].recovery_attempts->restarted_at;
+    const size_t index = (size_t)required->registry_index;
+    const enum hang_verdict hang_verdict = inputs->registries[index].hang_verdict;
+    const bool is_timing_out = hang_verdict != HANG_VERDICT_NO_TIMEOUT;
 
-    if (restarted_at->ns == 0 ||
-        monotime_is_deadline_reached(monotime_add(*restarted_at, inputs->policy.failure_expiry_ns),
-                                     now)) {
-        *restarted_at = now;
-        verdict->restart_registry_mask |= UINT32_C(1) << registry;
-        return;
-    }
-    if (monotime_since(*restarted_at, inputs->registries[registry].started_at) < 0)
-        return; /* The probe result still refers to the process from before the restart. */
-    record_registry_failure(inputs, history, registry, verdict, now);
+    if (is_timing_out && may_peer_serve_faster(inputs, required))
+        evaluate_dependency_failure(inputs, history, required, verdict, now);
+    if (!is_timing_out || hang_verdict == HANG_VERDICT_HUNG)
+        evaluate_broken_registry(inputs, history, index, verdict, now);
 }
 
 static void evaluate_required_probes(const struct failover_inputs *inputs,
@@ -353,8 +397,7 @@ static void evaluate_required_probes(const struct failover_inputs *inputs,
         if (is_registry_probe && is_caused_by_storage_or_upstream(required))
             evaluate_dependency_failure(inputs, history, required, verdict, now);
         else if (is_registry_probe)
-            evaluate_registry_probe(inputs, history, (size_t)required->registry_index, verdict,
-                                    now);
+            evaluate_registry_probe(inputs, history, required, verdict, now);
         else if (required->is_storage_probe)
             degrade_priority(verdict, FAILOVER_REASON_LOCAL_STORAGE_DOWN,
                              compute_degraded_priority(DEGRADED_PRIORITY_NO_STORAGE,
@@ -688,6 +731,7 @@ static struct failover_decision evaluate_while_paused(const struct failover_inpu
     for (size_t i = 0; i < inputs->registry_count; i++)
         *inputs->registries[i].recovery_attempts = saved_attempts[i];
     verdict.restart_registry_mask = verdict.retry_registry_mask = verdict.failed_registry_mask = 0;
+    verdict.awaiting_restart_mask = 0;
     return verdict;
 }
 

@@ -19,7 +19,8 @@
  * - Clients cannot connect to it, and another node can serve.
  * - It is handing over, drained or in maintenance.
  *
- * A failure of the storage that all nodes use causes no failover; see storage_policy.h.
+ * A failure of the storage that all nodes use causes no failover; see storage_policy.h. A
+ * registry that is merely slow is not restarted; see hang.h.
  *
  * The unit test has a case for each rule, and policy_property_test runs three nodes with random
  * inputs.

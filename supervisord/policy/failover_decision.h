@@ -56,6 +56,8 @@ struct failover_decision {
     uint32_t restart_registry_mask; /* Bit per registry: restart it because its probe fails. */
     uint32_t retry_registry_mask;   /* Bit per registry: clear its failure and start it again. */
     uint32_t failed_registry_mask;  /* Bit per registry: it has just failed on this node. */
+    uint32_t
+        awaiting_restart_mask; /* Bit per registry: it hangs, and waits for this node's turn. */
     /* Bit per registry: it works again, so its earlier failures no longer count. */
     uint32_t recovered_registry_mask;
     bool should_run_registries;    /* The registries should run on this node. */

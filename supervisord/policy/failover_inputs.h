@@ -9,6 +9,7 @@
 #include "base/monotime.h"
 #include "probes/message.h"
 #include "registry-launcher/message.h"
+#include "supervisord/policy/hang.h"
 #include "supervisord/policy/outdated.h"
 #include "vrrp/message.h"
 
@@ -77,6 +78,10 @@ struct failover_registry_status {
     bool is_healthy;             /* The registry has worked without failure for some time. */
     /* A pull-through cache, which starts only while its upstream registry answers. */
     bool is_pull_through_cache;
+    bool
+        is_spawning; /* A new process is being started, so `started_at` is that of the previous one. */
+    enum hang_verdict hang_verdict;
+    bool has_restart_turn; /* This node may restart a hung registry now; see hang.h. */
 };
 
 /* The last reported state of another node that could become Active. */
@@ -91,6 +96,7 @@ struct failover_peer_status {
     uint32_t failed_registry_mask, stopped_registry_mask;
     /* Bit per registry: it has become ready on that node since it started. */
     uint32_t ready_registry_mask;
+    uint32_t timing_out_registry_mask; /* Bit per registry: it is slow or hangs on that node. */
 };
 
 enum storage_operation {

@@ -69,7 +69,7 @@ bool run_policy_needs_restart_for_upload_purge(const struct run_policy_upload_pu
         return false;
     if (!monotime_is_deadline_reached(stable_at, now))
         *ret_next_check = stable_at;
-    else if (inputs->has_active_transfers)
+    else if (inputs->has_active_transfers || inputs->is_slow)
         *ret_next_check = monotime_add(now, NS_PER_S);
     return ret_next_check->ns == MONOTIME_NEVER.ns;
 }

@@ -99,6 +99,7 @@ struct run_policy_upload_purge_inputs {
     bool has_active_transfers;
     bool is_paused; /* An operator has paused automatic decisions on this node. */
     struct monotime router_state_since; /* When the router entered its current state. */
+    bool is_slow; /* The registry's probe times out, so a new process would be slow to start. */
 };
 
 /*

@@ -113,6 +113,14 @@ bool world_readiness_has_passed_probe(const struct world *world,
                  : registry->status.state == REGISTRY_RUNNING;
 }
 
+bool world_readiness_is_registry_slow(const struct world *world,
+                                      const struct world_registry *registry)
+{
+    const struct probe_state *probe = world_readiness_find_probe(world, registry);
+
+    return registry->hang.verdict == HANG_VERDICT_SLOW && probe && probe->health != PROBE_HEALTH_UP;
+}
+
 bool world_readiness_is_registry_unstartable(const struct world *world,
                                              const struct world_registry *registry,
                                              struct monotime now)

@@ -17,6 +17,8 @@ enum world_vip_health world_vip_health_evaluate(const struct world *world,
     char names[NODE_NAMES_BYTES] = "";
     struct strbuf list = strbuf_from_buffer(names, sizeof(names));
     size_t reachable_count = 0, unreachable_count = 0, pull_failure_count = 0;
+    /* The probes of the VIP have the timeout that a slow registry exceeds. */
+    const bool are_failures_expected = registry->hang.verdict == HANG_VERDICT_SLOW;
 
     for (size_t i = 0; i < world->node_count && registry->settings.vip_probe_name[0] != '\0'; i++) {
         const struct world_node *node = world->nodes[i];
@@ -25,6 +27,8 @@ enum world_vip_health world_vip_health_evaluate(const struct world *world,
                 ? peer_status_probe(&node->status, registry->settings.vip_probe_name)
                 : NULL;
 
+        if (are_failures_expected && result && result->health == PROBE_HEALTH_DOWN)
+            continue;
         reachable_count += result && result->health == PROBE_HEALTH_UP;
         pull_failure_count += result && result->image_pull_error != PROBE_PULL_ERROR_NONE;
         unreachable_count += result && result->health == PROBE_HEALTH_DOWN;

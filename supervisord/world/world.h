@@ -182,6 +182,7 @@ struct world_registry {
 
     /* When the registry was last retried or restarted after a failure. */
     struct registry_recovery_attempts recovery_attempts;
+    struct hang_state hang;
     uint32_t restart_serial;
     struct world_restart_hold restart_hold;
     /* PID of the registry that is being restarted because of its start options. */

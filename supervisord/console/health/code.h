@@ -171,6 +171,8 @@
          "cause and run reghactl clear failures")                                                  \
     CODE(REGISTRY_UNHEALTHY, "registry-unhealthy",                                                 \
          "journalctl -t regha-registry-{name}, then run reghactl registry {name} restart")         \
+    CODE(REGISTRY_SLOW, "registry-slow",                                                           \
+         "reghactl show probes, then reduce the load on the storage or on this node")              \
     CODE(REGISTRY_READ_ONLY, "registry-read-only",                                                 \
          "reghactl show history, then repair the storage or run reghactl registry {name} "         \
          "readwrite")                                                                              \

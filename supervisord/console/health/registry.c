@@ -62,6 +62,17 @@ static bool is_non_minio_storage(struct health_report *report,
     return false;
 }
 
+/* Whether the storage probe only times out, while a registry still gets responses from its storage. */
+static bool is_storage_only_slow(const struct world *world, const struct probe_state *probe)
+{
+    if (probe->reason != PROBE_REASON_TIMEOUT)
+        return false;
+    for (size_t i = 0; i < world->registry_count; i++)
+        if (world_readiness_is_registry_slow(world, world->registries[i]))
+            return true;
+    return false;
+}
+
 /*
  * Returns true if this failed probe could not read the storage common to all nodes, and no peer can
  * read it either.
@@ -75,7 +86,8 @@ static bool is_storage_unreadable_on_all_nodes(struct health_report *report,
             : probe->params.type == PROBE_TYPE_MINIO &&
                   probe->params.minio_check == PROBE_MINIO_CHECK_CLUSTER_READ;
 
-    return read_failed && probe->params.failure_scope == PROBE_FAILURE_SCOPE_SHARED &&
+    return read_failed && !is_storage_only_slow(report->world, probe) &&
+           probe->params.failure_scope == PROBE_FAILURE_SCOPE_SHARED &&
            does_probe_fail_on_all_nodes(report, probe->params.name);
 }
 
@@ -340,7 +352,12 @@ static void check_registry_that_should_run(struct health_report *report,
     const struct probe_state *readiness_probe = world_readiness_find_probe(report->world, registry);
     const char *name = registry->settings.params.name;
 
-    if (is_registry_running(report->world, registry) && are_storage_reads_failing(readiness_probe))
+    if (world_readiness_is_registry_slow(report->world, registry))
+        health_report_add_issue(
+            report, HEALTH_DEGRADED, HEALTH_CODE_REGISTRY_SLOW,
+            "registry \"%s\" serves requests, but more slowly than the timeout of its probe", name);
+    else if (is_registry_running(report->world, registry) &&
+             are_storage_reads_failing(readiness_probe))
         health_report_add_issue(
             report, HEALTH_DOWN, HEALTH_CODE_REGISTRY_READS_FAILING,
             "reads fail: %s; registry \"%s\" responds, but has been unable to read its storage "

@@ -120,6 +120,28 @@ static int64_t get_registry_start_timeout_ns(const struct world_registry *regist
            (is_config_on_trial ? CONFIG_ROLLBACK_DELAY_NS : 0);
 }
 
+/* Whether it is this node's turn to restart its hung registry. */
+static bool has_restart_turn(const struct world *world, const struct world_registry *registry,
+                             struct monotime now)
+{
+    bool is_peer_earlier = true;
+
+    if (!hang_is_restart_announced(&registry->hang, now))
+        return false;
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct world_node *node = world->nodes[i];
+        const struct peer_status_registry *report =
+            peer_status_registry(&node->status, registry->settings.params.name);
+
+        if (node->is_local)
+            is_peer_earlier = false;
+        else if (report && world_node_has_recent_status(node, now) &&
+                 hang_has_peer_precedence(peer_status_get_hang_report(report), is_peer_earlier))
+            return false;
+    }
+    return true;
+}
+
 static void gather_registry_inputs(const struct core *core, const struct world_router *router,
                                    struct monotime now,
                                    struct collected_failover_inputs *collected_failover_inputs)
@@ -148,6 +170,9 @@ static void gather_registry_inputs(const struct core *core, const struct world_r
                                                                     registry->settings.params.name),
             .is_healthy = is_registry_healthy(&core->world, registry, now),
             .is_pull_through_cache = registry->settings.is_pull_through_cache,
+            .is_spawning = registry->status.state == REGISTRY_STARTING && registry->status.pid == 0,
+            .hang_verdict = registry->hang.verdict,
+            .has_restart_turn = has_restart_turn(&core->world, registry, now),
         };
     }
 }
@@ -290,7 +315,8 @@ static void add_storage_probe(struct collected_failover_inputs *collected_failov
  * even if reads still work. Reads and writes are then added as separate entries.
  *
  * Writes that the storage refuses because it is full are not counted. They would make the
- * registries read-only, which would also block the clients' deletions.
+ * registries read-only, which would also block the clients' deletions. Neither are writes
+ * that only time out, because clients wait longer than the probe.
  */
 static void gather_storage_probe(const struct core *core,
                                  struct collected_failover_inputs *collected_failover_inputs,
@@ -306,8 +332,11 @@ static void gather_storage_probe(const struct core *core,
                           &cluster_probe);
         return;
     }
+    const bool are_writes_only_slow =
+        state->reason == PROBE_REASON_TIMEOUT && state->write_access != PROBE_STORAGE_ACCESS_FAILS;
     add_storage_probe(collected_failover_inputs, state->params.name,
-                      state->is_storage_full ? 0 : STORAGE_OPERATION_WRITE, &cluster_probe);
+                      state->is_storage_full || are_writes_only_slow ? 0 : STORAGE_OPERATION_WRITE,
+                      &cluster_probe);
     cluster_probe.health = PROBE_HEALTH_DOWN;
     cluster_probe.changed_at = cluster_probe.failing_since = state->read_access_changed_at;
     if (state->read_access == PROBE_STORAGE_ACCESS_WORKS) {
@@ -361,6 +390,8 @@ static void gather_peer_registry_states(
             peer->stopped_registry_mask |= UINT32_C(1) << i;
         if (peer_registry && peer_registry->flags & PEER_STATUS_REGISTRY_READY)
             peer->ready_registry_mask |= UINT32_C(1) << i;
+        if (peer_registry && peer_status_get_hang_report(peer_registry) != HANG_REPORT_NONE)
+            peer->timing_out_registry_mask |= UINT32_C(1) << i;
     }
 }
 

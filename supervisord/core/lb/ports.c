@@ -54,9 +54,28 @@ static bool can_accept_connections(const struct world *world, const struct world
     if (!registry)
         return probe &&
                (probe->health == PROBE_HEALTH_UP || probe->health == PROBE_HEALTH_NOT_APPLICABLE);
-    return registry->should_run && world_readiness_is_registry_alive(registry) &&
-           world_readiness_has_passed_probe(world, registry) &&
-           !(probe && probe->health == PROBE_HEALTH_DOWN);
+    if (!registry->should_run || !world_readiness_is_registry_alive(registry))
+        return false;
+    return world_readiness_is_registry_slow(world, registry) ||
+           (world_readiness_has_passed_probe(world, registry) &&
+            !(probe && probe->health == PROBE_HEALTH_DOWN));
+}
+
+/* Whether the local registry is slow, while a node that takes connections has no timeouts. */
+static bool is_slower_than_a_peer(const struct world *world, const struct world_lb_port *lb_port)
+{
+    if (!lb_port->registry || !world_readiness_is_registry_slow(world, lb_port->registry))
+        return false;
+    for (size_t i = 0; i < lb_port->node_count; i++) {
+        const struct world_lb_node *peer = &lb_port->nodes[i];
+        const struct peer_status_registry *report =
+            peer_status_registry(&peer->node->status, lb_port->settings.registry);
+
+        if (report && !peer->node->is_local && peer->state == LB_NODE_TAKING_CONNECTIONS &&
+            peer_status_get_hang_report(report) == HANG_REPORT_NONE)
+            return true;
+    }
+    return false;
 }
 
 /*
@@ -129,7 +148,8 @@ static struct peer_status_lb_port build_local_port_report(const struct world *wo
             world->overrides.mode == OPERATOR_MODE_READY && can_accept_connections(world, lb_port),
         .address = lb_port->status.state <= NET_LB_RULES_INSTALLED ? lb_port->status.address
                                                                    : (struct address){0},
-        .is_fallback_only = should_be_last_resort_lb_node(lb_port, now),
+        .is_fallback_only =
+            should_be_last_resort_lb_node(lb_port, now) || is_slower_than_a_peer(world, lb_port),
         .vips_hash = hash_virtual_addresses(&lb_port->router->settings.params),
         .orphaned_connection_reset_count = lb_port->reset_connection_count,
         .connection_count = lb_port->status.counters.connections,

@@ -347,6 +347,10 @@ static bool inject_registry_fault(int code)
     case HEALTH_CODE_REGISTRY_UNHEALTHY:
         registry_probe->health = PROBE_HEALTH_DOWN;
         return true;
+    case HEALTH_CODE_REGISTRY_SLOW:
+        registry_probe->health = PROBE_HEALTH_DOWN;
+        registry->hang.verdict = HANG_VERDICT_SLOW;
+        return true;
     case HEALTH_CODE_REGISTRY_READ_ONLY:
         registry->status.readonly = true;
         return true;

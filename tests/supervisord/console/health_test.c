@@ -393,6 +393,23 @@ static void test_down_if_no_node_can_read_storage(void **state)
     expect_issue(1, "probe \"minio-read\" (type s3, scope shared) has been down");
 }
 
+static void test_slow_registry_is_not_down(void **state)
+{
+    struct probe_state *storage = &fixture.probes.states[2], *ready = &fixture.probes.states[3];
+
+    (void)state;
+    world_fixture_init_healthy(&fixture);
+    fixture.registries[0].hang.verdict = HANG_VERDICT_SLOW;
+    ready->health = PROBE_HEALTH_DOWN;
+    world_fixture_set_vip_probe(&fixture, 0, PROBE_HEALTH_DOWN);
+    expect_issue(1, "[registry-slow]");
+    fixture.world.node_count = 0;
+    storage->health = PROBE_HEALTH_DOWN;
+    expect_issue(2, "[storage-unreadable]");
+    storage->reason = PROBE_REASON_TIMEOUT;
+    expect_issue(1, "[registry-slow]");
+}
+
 /* Only Backup nodes can check whether the virtual address answers. */
 static void test_reports_vip_that_peers_cannot_reach(void **state)
 {
@@ -859,6 +876,7 @@ int main(void)
         cmocka_unit_test(test_cache_exit_hints_at_upstream),
         cmocka_unit_test(test_reports_ineligible_router),
         cmocka_unit_test(test_down_if_readiness_probe_fails),
+        cmocka_unit_test(test_slow_registry_is_not_down),
         cmocka_unit_test(test_down_if_storage_reads_fail),
         cmocka_unit_test(test_degraded_if_storage_is_full),
         cmocka_unit_test(test_reports_disconnected_launcher),

@@ -117,6 +117,22 @@ static void test_full_storage_is_not_write_inputs(void **unused)
     assert_int_equal(got.inputs.storage_probes[3].operation_mask, STORAGE_OPERATION_READ);
 }
 
+static void test_slow_writes_count_only_after_a_refused_one(void **unused)
+{
+    struct world_fixture fixture;
+    struct collected_failover_inputs got;
+
+    (void)unused;
+    world_fixture_init(&fixture);
+    struct probe_state *bucket = &fixture.probes.states[fixture.probes.count - 1];
+    bucket->reason = PROBE_REASON_TIMEOUT;
+    gather(&rows[1], &fixture, &got);
+    assert_int_equal(got.inputs.storage_probes[2].operation_mask, 0);
+    bucket->write_access = PROBE_STORAGE_ACCESS_FAILS;
+    gather(&rows[1], &fixture, &got);
+    assert_int_equal(got.inputs.storage_probes[2].operation_mask, STORAGE_OPERATION_WRITE);
+}
+
 /* A registry counts as recovered once it has served for some time without a failure. */
 static void test_registry_recovers_after_stable_period(void **unused)
 {
@@ -321,6 +337,7 @@ int main(void)
         cmocka_unit_test(test_bucket_probe_yields_read_and_write_inputs),
         cmocka_unit_test(test_read_state_has_own_change_time),
         cmocka_unit_test(test_full_storage_is_not_write_inputs),
+        cmocka_unit_test(test_slow_writes_count_only_after_a_refused_one),
         cmocka_unit_test(test_group_merges_inputs_of_members),
         cmocka_unit_test(test_stop_override_is_inputs),
         cmocka_unit_test(test_adverts_identify_unreachable_active_peer),

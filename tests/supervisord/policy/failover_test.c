@@ -36,6 +36,8 @@ struct row {
     enum probe_health registry_probe; /* The registry's own probe. */
     bool in_doubt;                    /* The storage probe that it depends on is not UP. */
     enum probe_failure_origin fault;  /* Kind of the registry's failure. */
+    enum hang_verdict hang;
+    bool has_turn, spawning;
     bool launcher_down, lost;
     bool unreadable;
     bool stopped_by_operator; /* Stopped by an operator. */
@@ -58,7 +60,8 @@ struct row {
     /* Peers and operator overrides. */
     /*
      * One letter per peer: w healthy, o drained or in maintenance, s unreachable, a unreachable but
-     * Active, f failed like this node, t stopped by an operator, g stopped and unreachable.
+     * Active, f failed like this node, t stopped by an operator, g stopped and unreachable,
+     * r runs the registry, l runs it with timeouts.
      */
     const char *peers;
     bool alone;
@@ -75,7 +78,7 @@ struct row {
     bool candidate;
     uint8_t priority;
     enum failover_reason cause;
-    uint32_t restart, retry;
+    uint32_t restart, retry, awaits_restart;
     bool run;
     bool readonly, store_stop;
 };
@@ -92,6 +95,10 @@ struct row {
     .registry_state = REGISTRY_RUNNING, .age_ns = 60 * NS_PER_S, .uptime_ns = 60 * NS_PER_S,       \
     .candidate = true, .priority = PRIORITY, .run = true, .write_probe = PROBE_HEALTH_UP,          \
     .read_probe = PROBE_HEALTH_UP, .store_ns = 60 * NS_PER_S, .peers = "www"
+
+#define TIMING_OUT(verdict, origin)                                                                \
+    HEALTHY_ACTIVE, .registry_probe = PROBE_HEALTH_DOWN, .hang = HANG_VERDICT_##verdict,           \
+                    .fault = PROBE_FAILURE_ORIGIN_##origin
 
 /* Rows deliberately override the initializers of these macros. */
 #pragma GCC diagnostic push
@@ -170,9 +177,21 @@ static const struct row rows[] = {
      HEALTHY_ACTIVE, .registry_probe = PROBE_HEALTH_DOWN,
      .fault = PROBE_FAILURE_ORIGIN_STORAGE_ERROR, .priority = PRIORITY_FAILED,
      .cause = FAILOVER_REASON_REGISTRY_FAILED},
-    {"a read hangs though the store is read: restarted", HEALTHY_ACTIVE,
-     .registry_probe = PROBE_HEALTH_DOWN, .fault = PROBE_FAILURE_ORIGIN_STORAGE_TIMEOUT,
-     .restart = 1},
+    {"a read hangs though the store is read: restarted", TIMING_OUT(HUNG, STORAGE_TIMEOUT),
+     .has_turn = true, .restart = 1},
+    {"a hung registry waits for its turn", TIMING_OUT(HUNG, REGISTRY_SERVER), .peers = "ll",
+     .awaits_restart = 1},
+    {"slow storage on all nodes changes nothing", TIMING_OUT(SLOW, STORAGE_TIMEOUT), .peers = "ll"},
+    {"slow storage does not move the VIP to a standby", TIMING_OUT(SLOW, STORAGE_TIMEOUT)},
+    {"overload on all nodes changes nothing", TIMING_OUT(PENDING, REGISTRY_SERVER), .peers = "los"},
+    {"a slow registry yields to a fast one", TIMING_OUT(SLOW, STORAGE_TIMEOUT), .peers = "lr",
+     .priority = PRIORITY_FAILED, .cause = FAILOVER_REASON_REGISTRY_FAILED},
+    {"a standby is tried if /v2/ times out", TIMING_OUT(PENDING, REGISTRY_SERVER),
+     .priority = PRIORITY_FAILED, .cause = FAILOVER_REASON_REGISTRY_FAILED},
+    {"a second standby is not tried", TIMING_OUT(SLOW, REGISTRY_SERVER), .peers = "fw",
+     .cause = FAILOVER_REASON_DEPENDENCY_FAILED},
+    {"a slow start is not interrupted", HEALTHY_ACTIVE, .registry_probe = PROBE_HEALTH_DOWN,
+     .registry_state = REGISTRY_STARTING, .spawning = true},
     {"reads failed on another node, too: the address stays", HEALTHY_ACTIVE,
      .registry_probe = PROBE_HEALTH_DOWN, .fault = PROBE_FAILURE_ORIGIN_STORAGE_ERROR,
      .peers = "wfw", .cause = FAILOVER_REASON_DEPENDENCY_FAILED},
@@ -408,6 +427,8 @@ static void add_peers(struct failover_inputs *inputs, const char *letters)
             .is_active = *letters == 'a',
             .is_out_of_service = *letters == 'o',
             .failed_registry_mask = *letters == 'f',
+            .ready_registry_mask = *letters == 'r' || *letters == 'l',
+            .timing_out_registry_mask = *letters == 'l',
             .stopped_registry_mask = *letters == 't' || *letters == 'g',
         };
 }
@@ -469,6 +490,9 @@ static struct failover_inputs make_inputs(const struct row *row)
                    row->on_isolated},
     };
 
+    inputs.registries[0].hang_verdict = row->hang;
+    inputs.registries[0].has_restart_turn = row->has_turn;
+    inputs.registries[0].is_spawning = row->spawning;
     if (row->reads_ns > 0)
         inputs.storage_probes[1].cluster_wide_state.changed_at.ns = NOW - row->reads_ns;
     if (row->peers)
@@ -500,7 +524,8 @@ static void check_row(const struct row *row)
         failover_evaluate(&inputs, &memory, (struct monotime){NOW});
     if (got.may_become_active != row->candidate || got.priority != row->priority ||
         got.cause != row->cause || got.restart_registry_mask != row->restart ||
-        got.retry_registry_mask != row->retry || got.should_run_registries != row->run ||
+        got.awaiting_restart_mask != row->awaits_restart || got.retry_registry_mask != row->retry ||
+        got.should_run_registries != row->run ||
         got.should_hand_over != (row->cause == FAILOVER_REASON_HANDING_OVER) ||
         got.is_successor != ((row->handover == HANDOVER_TO_THIS_NODE ||
                               row->handover == HANDOVER_BACK_TO_THIS_NODE) &&

@@ -250,10 +250,12 @@ static void purging_move_waits_for_idle_port(void **state)
 {
     const struct run_policy_upload_purge_inputs busy = {PURGING_DEFAULTS,
                                                         .has_active_transfers = true};
+    const struct run_policy_upload_purge_inputs slow = {PURGING_DEFAULTS, .is_slow = true};
     const struct monotime now = {200 * NS_PER_S + UPLOAD_PURGE_TOGGLE_DELAY_NS};
     struct monotime again;
 
     (void)state;
+    assert_false(run_policy_needs_restart_for_upload_purge(&slow, now, &again));
     assert_false(run_policy_needs_restart_for_upload_purge(&busy, now, &again));
     assert_int_equal(again.ns, now.ns + NS_PER_S);
 }
