@@ -5,7 +5,7 @@ regha_pure(supervisord policy/bundle_consensus policy/bundle_install policy/bund
   console/health/cause
   distribution/registry_schema distribution/registry_endpoint settings/model/router_family policy/yield
   distribution/yaml_value policy/breaker policy/handover policy/hang policy/run_policy policy/failover
-  policy/storage_policy policy/warm_up policy/operator policy/lb policy/lb_evidence policy/lb_outlier
+  policy/storage_policy policy/warm_up policy/operator policy/lb/lb policy/lb/evidence policy/lb/outlier
   policy/free_space policy/gc_lease policy/hook_state policy/nfs_policy policy/outdated settings/check/check
   settings/check/environment settings/check/probe keepalived/token tools/setup/answers settings/garage_toml
   tools/admin/shared/history tools/admin/shared/step tools/admin/garage/layout tools/setup/garage/config

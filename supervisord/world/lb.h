@@ -8,8 +8,8 @@
 #ifndef SUPERVISORD_WORLD_LB_H
 #define SUPERVISORD_WORLD_LB_H
 
-#include "supervisord/policy/lb.h"
-#include "supervisord/policy/lb_outlier.h"
+#include "supervisord/policy/lb/lb.h"
+#include "supervisord/policy/lb/outlier.h"
 #include "supervisord/world/node.h"
 #include "supervisord/world/router.h"
 

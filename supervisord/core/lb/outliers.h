@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * lb/outliers - runs outlier detection (policy/lb_outlier.h) for the load-balanced ports.
+ * lb/outliers - runs outlier detection (policy/lb/outlier.h) for the load-balanced ports.
  *
  * The Active node counts each node's handshakes itself and takes the other counters from the
  * heartbeats. Its own heartbeats carry the verdicts.

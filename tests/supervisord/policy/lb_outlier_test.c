@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/policy/lb_outlier.h"
+#include "supervisord/policy/lb/outlier.h"
 
 #define SEEDS 40
 

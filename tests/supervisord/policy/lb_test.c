@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/policy/lb.h"
+#include "supervisord/policy/lb/lb.h"
 
 #define REPORTS_SERVING       .has_forwarding_address = true, .is_reported_ready = true
 #define REACHABLE_AND_SERVING REPORTS_SERVING, .is_reachable = true

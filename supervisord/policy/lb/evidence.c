@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/policy/lb_evidence.h"
+#include "supervisord/policy/lb/evidence.h"
 
 #include "base/macro.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * lb_outlier - decides which nodes serve their clients clearly worse than the other nodes do.
+ * lb/outlier - decides which nodes serve their clients clearly worse than the other nodes do.
  *
  * Pure: no I/O, clock or global state. Once a second every node passes a sample of all nodes to
  * lb_outlier_observe(). Only the Active node, which distributes the connections, then calls
@@ -20,7 +20,7 @@
 #define SUPERVISORD_POLICY_LB_OUTLIER_H
 
 #include "base/monotime.h"
-#include "supervisord/policy/lb_evidence.h"
+#include "supervisord/policy/lb/evidence.h"
 #include "vrrp/net/message.h"
 
 /* The values of both enums are sent in heartbeats and must not change. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/policy/lb_outlier.h"
+#include "supervisord/policy/lb/outlier.h"
 
 #include <string.h>
 

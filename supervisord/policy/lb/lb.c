@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/policy/lb.h"
+#include "supervisord/policy/lb/lb.h"
 
 #include "base/macro.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * lb_evidence - compares the failure rate of one node with that of a reference group.
+ * lb/evidence - compares the failure rate of one node with that of a reference group.
  *
  * Pure: no I/O, clock or global state. Both sides are counted over the same seconds, so a change in
  * the clients affects them alike. The window is a number of connections, not a time, so the test
