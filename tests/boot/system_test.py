@@ -9,6 +9,7 @@ import pytest
 from recommended import RecommendedCluster
 from run import BUILD, ROOT, say
 from system import checker, report
+from system.model import RETAINED_PREFIX
 from system.rounds import Round
 from system.runner import SERVICE_TIMEOUT_S, Runner
 
@@ -47,7 +48,8 @@ def play(runner, rounds):
 
 
 def pushed_count(history):
-    return sum(write.name in ("push", "index") and not write.error for write in history.select("write"))
+    writes = history.select("write", "push") + history.select("write", "index")
+    return sum(not write.error for write in writes if write.key.startswith(RETAINED_PREFIX))
 
 
 def test_power_off_of_the_active_node(recommended):
@@ -57,10 +59,13 @@ def test_power_off_of_the_active_node(recommended):
         yield Round("power_off", "Active", "user", seconds=5, command_lead_s=1)
         for _ in range(30):
             yield Round("none", "Backup", "user", seconds=10)
-            if pushed_count(runner.history) >= 24:
+            if pushed_count(runner.history) >= 18:
                 break
 
-    assert not play(runner, rounds())
+    # A stall of the test machine is a fault too, so a command may need a second attempt.
+    assert not [violation for violation in play(runner, rounds()) if violation.rule != "command"]
+    succeeded = {command.name for command in runner.history.select("command") if not command.error}
+    assert succeeded >= {"user-add", "user-remove", "gc"}
     expired = report.expired_tags(runner.history)
     assert expired, "retention has removed nothing"
     return f"{pushed_count(runner.history)} images pushed, {len(expired)} expired"

@@ -6,8 +6,8 @@
     wrong-value    A tag has an older image, or a blob has the wrong content.
     denied         The administrator's valid login was refused.
     damaged        `verify --deep` fails, or finds damage to a tag that must exist.
-    command        An operator's command failed although no fault was active.
-    not-recovered  Health stayed bad after the end of a fault.
+    command        An operator's command failed without a fault, or again after the recovery.
+    not-recovered  Health stayed bad, or pushes kept failing, after the end of a fault.
     leak           A daemon's descriptors or memory grew.
     outage         No client was served for too long.
     health-silent  All nodes reported good health throughout such an outage.
@@ -111,9 +111,9 @@ def longest_gap(history, start, end):
     return max(itertools.pairwise([start, *sorted(served), end]), key=lambda gap: gap[1] - gap[0])
 
 
-def check_service(history, periods, gap_limit_s):
-    for fault, recovered_at in periods:
-        start, end = longest_gap(history, fault.start, recovered_at)
+def check_service(history, gap_limit_s):
+    for fault, whole_round in zip(history.select("fault"), history.select("round"), strict=False):
+        start, end = longest_gap(history, whole_round.start, whole_round.end)
         if end - start > gap_limit_s and fault.name != ALL_NODES_OFF:
             yield Violation("outage", fault, f"no client was served for {end - start:.1f} s")
             reports = [report.value for report in history.select("health") if start < report.start < end]
@@ -129,5 +129,5 @@ def find_violations(history, gap_limit_s):
         *check_errors(history, periods),
         *check_verification(history, model),
         *check_usage(history),
-        *check_service(history, periods, gap_limit_s),
+        *check_service(history, gap_limit_s),
     ]

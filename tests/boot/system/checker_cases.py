@@ -16,7 +16,9 @@ def read(second, key, value, name="pull", **fields):
 
 
 def fault(start, end):
-    return Event("fault", "stall", start=start, end=end), Event("recovery", start=end, end=end)
+    yield Event("round", start=start, end=end)
+    yield Event("fault", "stall", start=start, end=end)
+    yield Event("recovery", start=end, end=end)
 
 
 def rules(*events, gap_limit_s=1000):

@@ -42,8 +42,10 @@ class Clients:
         return self.pull(key)
 
     def delete(self, key):
-        with self._request("write", "delete", key):
+        with self._request("write", "delete", key) as event:
             self.client.delete(key.partition(":")[0], self.images[key].digest)
+        if event.status == 404:
+            event.kind = "refusal"
 
     def pull(self, key):
         with self._request("read", "pull", key, absent_status=404) as event:

@@ -1,14 +1,16 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The operator of the whole-system test. To add a command, add it to SCRIPTS or to COMMANDS."""
+"""The operator of the whole-system test. Each function in COMMANDS returns false if it must be repeated."""
 
+import contextlib
 import functools
 import json
 
-from machine import wait_for
+from machine import MachineError, wait_for
 from system.clients import PASSWORD
 from system.history import USER_EXISTS
 from system.model import RETAINED_PREFIX
 
+CANNOT_START = 6
 SCRIPTS = {
     "apply": "echo '# edited' >>/etc/docker/registry/config.yml; trap 'reghactl apply --discard' ERR; reghactl apply",
     "certificate-renew": "reghactl certificate renew",
@@ -19,21 +21,21 @@ SCRIPTS = {
 
 
 def execute(event, node, script):
-    status, event.detail = node.try_shell(script)
-    event.error = f"status {status}: {event.detail[-600:]}" if status else ""
-    return status == 0
+    event.status, event.detail = node.try_shell(script)
+    event.error = f"status {event.status}: {event.detail[-600:]}" if event.status else ""
+    return event.status == 0
 
 
 def run_script(clients, node, name, script):
     with clients.history.record("command", name, node.node_name) as event:
-        execute(event, node, script)
-    return event
+        return execute(event, node, script)
 
 
 def change_user(clients, node, user, value, script):
     name = "user-add" if value else "user-remove"
     with clients.history.record("write", name, f"user {user}", value) as write:
-        write.error = run_script(clients, node, name, script).error
+        if not run_script(clients, node, name, script):
+            write.error = "the command has failed"
     clients.log_in(user)
     return not write.error
 
@@ -44,9 +46,12 @@ def replace_user(clients, node):
     user = f"user{len(clients.users)}"
     clients.users.append(user)
     script = f"reghactl user add {user} --role pull --password-stdin <<<{PASSWORD}"
-    if change_user(clients, node, user, USER_EXISTS, script) and added:
-        previous = added[-1].key.split()[1]
-        change_user(clients, node, previous, None, f"reghactl user remove {previous}")
+    if not change_user(clients, node, user, USER_EXISTS, script):
+        return False
+    if not added:
+        return True
+    previous = added[-1].key.split()[1]
+    return change_user(clients, node, previous, None, f"reghactl user remove {previous}")
 
 
 def undelete(clients, node):
@@ -55,14 +60,22 @@ def undelete(clients, node):
     for key in [key for key in absent if key.startswith(RETAINED_PREFIX)][-1:]:
         with clients.history.record("write", "undelete", key, clients.images[key].digest) as event:
             execute(event, node, f"reghactl undelete {key}")
+        if event.status == CANNOT_START:
+            event.kind = "refusal"
         clients.pull(key)
+    return True
 
 
 def collect(clients, node):
-    """Repeats the command while a scheduled run has the lease or the store is still healing."""
-    with clients.history.record("command", "gc", node.node_name) as event:
-        deadline = event.start + 180
-        wait_for("gc", lambda: execute(event, node, "reghactl gc") or clients.history.now() > deadline, 900, 2)
+    """Waits while the command cannot start, as during a scheduled run."""
+
+    def has_started():
+        execute(event, node, "reghactl gc")
+        return event.status != CANNOT_START
+
+    with clients.history.record("command", "gc", node.node_name) as event, contextlib.suppress(MachineError):
+        wait_for("the start of gc", has_started, 180, 2)
+    return not event.error
 
 
 def verify(clients, node):

@@ -5,11 +5,13 @@ A tag ("repository:tag") and a user ("user name") are registers, whose value is 
 
     kind      name                       key          value
     write     push, delete, user-add...  register     the new value
+    refusal   delete, undelete           register     a write that certainly had no effect
     read      pull, probe, login, final  register     the value that the client saw
     list      list                       repository   its tags
     command   gc, apply...               node
     fault     the fault                  node         "Active" or "Backup"
     recovery  the fault                               the wait until all nodes are healthy again
+    round     the fault                               the fault, the command and the recovery
     removal                                           a period in which gc had unfinished deletions
     health                                            whether every node reported good health
     usage     descriptors, KiB           process      the amount
@@ -33,7 +35,7 @@ class Event:
     start: float = 0
     end: float = 0
     error: str = ""  # The outcome is unknown: a write may still have taken effect.
-    status: int = 0  # of a failed request
+    status: int = 0  # of a failed request or command
     detail: str = ""
 
     def overlaps(self, start, end):

@@ -4,15 +4,15 @@
 import collections
 import time
 
-from system.checker import fault_periods, longest_gap
+from system.checker import longest_gap
 from system.model import Model
 
 
 def fault_table(history):
     rows = collections.defaultdict(list)
-    for fault, recovered_at in fault_periods(history):
-        start, end = longest_gap(history, fault.start, recovered_at)
-        rows[fault.name, fault.value].append((end - start, recovered_at - fault.end))
+    for whole_round, fault, recovery in zip(*map(history.select, ("round", "fault", "recovery")), strict=False):
+        start, end = longest_gap(history, whole_round.start, whole_round.end)
+        rows[fault.name, fault.value].append((end - start, recovery.end - fault.end))
     yield f"{'FAULT':24}{'NODE':8}{'COUNT':>5}{'LONGEST GAP':>14}{'LONGEST RECOVERY':>19}"
     for (name, role), figures in sorted(rows.items()):
         gap_s, recovery_s = map(max, zip(*figures, strict=True))

@@ -66,17 +66,22 @@ class Runner:
         with contextlib.suppress(MachineError):
             wait_for("a served client", is_served, SERVICE_TIMEOUT_S, 0.5)
 
+    def _push_new_image(self):
+        key = f"base/recovery:{len(self.clients.images)}"
+        return self.clients.push("push", key, make_image(key)).value
+
     def _recover(self, fault):
         with self.history.record("recovery", fault) as event:
             try:
                 self.cluster.wait_healthy(RECOVERY_TIMEOUT_S)
+                wait_for("a push to the healthy cluster", self._push_new_image, SERVICE_TIMEOUT_S, 1)
             except MachineError as error:
                 event.error = str(error)
         return not event.error
 
     def _operate(self, step, node):
         time.sleep(max(0, -step.command_lead_s))
-        commands.COMMANDS[step.command](self.clients, node)
+        return commands.COMMANDS[step.command](self.clients, node)
 
     def _play(self, step):
         """Returns whether the cluster has recovered."""
@@ -85,7 +90,7 @@ class Runner:
         victim = active if step.role == "Active" else backups[step.backup_index]
         console = backups[1 - step.backup_index]
         say(f"{time.strftime('%T')} {step.fault} on {victim.node_name}, {step.command} on {console.node_name}")
-        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        with self.history.record("round", step.fault), concurrent.futures.ThreadPoolExecutor(1) as pool:
             command = pool.submit(self._operate, step, console)
             time.sleep(max(0, step.command_lead_s))
             role = "Active" if victim.has_vip() else "Backup"  # The command may have moved the VIP.
@@ -94,7 +99,8 @@ class Runner:
                 time.sleep(step.seconds)
                 self._wait_for_service()
             has_recovered = self._recover(step.fault)
-            command.result()
+            if not command.result() and has_recovered:
+                commands.COMMANDS[step.command](self.clients, console)
         for node in self.cluster.members:
             monitors.measure_daemons(node, self.history)
         return has_recovered
@@ -104,7 +110,7 @@ class Runner:
         node = self.cluster.members[0]
         script = f"sed -i 's/{SCHEDULE}//' /etc/regha/regha.conf; reghactl apply"
         commands.run_script(self.clients, node, "end-schedule", script)
-        commands.collect(self.clients, node)
+        wait_for("a complete collection", lambda: commands.collect(self.clients, node), RECOVERY_TIMEOUT_S, 5)
         self.clients.read_everything()
         commands.verify(self.clients, node)
 
