@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/macro.h"
+#include "base/strbuf.h"
 #include "supervisord/tools/gc/retention/guard.h"
 #include "supervisord/tools/gc/retention/keep_file.h"
 #include "supervisord/tools/gc/retention/rules.h"
@@ -160,6 +161,26 @@ static void expire_leftover_tags(const struct gc_retention *retention)
             tag->is_expired = !tag->current_link.is_pinned && !is_in_grace_period(retention, tag);
 }
 
+/* The rest of the run goes on, because clients' ordinary deletions must not make it fail. */
+static void skip_unconfirmed_leftovers(const struct gc_retention *retention)
+{
+    const struct gc_blob_graph *graph = &retention->mark->graph;
+    char *warning = retention->report->retention_warning;
+    char reason[ERR_TEXT_BYTES], earlier_reason[ERR_TEXT_BYTES];
+
+    if (retention->job->is_confirmed ||
+        !gc_guard_check_leftovers(graph, &retention->job->settings, reason))
+        return;
+    memcpy(earlier_reason, warning, sizeof(earlier_reason));
+    strbuf_format_message(warning, ERR_TEXT_BYTES, "%s%s%s", reason,
+                          earlier_reason[0] != '\0' ? "; " : "", earlier_reason);
+    if (retention->job->dry_run)
+        return;
+    for (struct gc_tag *tag = graph->tags; tag; tag = tag->next)
+        if (tag->is_leftover)
+            tag->is_expired = false;
+}
+
 static int apply_rules(struct gc_retention *retention)
 {
     const struct gc_job *job = retention->job;
@@ -230,13 +251,15 @@ int gc_retention_expire_tags(struct gc_retention *retention)
     int r =
         has_rules(job) ? apply_rules(retention) : check_nothing_pinned_is_deleted(retention->mark);
 
-    if (!deletes_on_request(job))
-        expire_leftover_tags(retention);
     if (r == 0 && !job->is_confirmed &&
         gc_guard_check(graph, job, retention->report->retention_warning) && !job->dry_run)
         r = skip_unconfirmed_removals(retention);
     if (r < 0)
         return r;
+    if (!deletes_on_request(job)) {
+        expire_leftover_tags(retention);
+        skip_unconfirmed_leftovers(retention);
+    }
     for (struct gc_tag *tag = graph->tags; tag; tag = tag->next)
         if (gc_plan_is_expired_tag(tag) && (!tag->is_leftover || deletes_on_request(job)))
             gc_plan_release_manifest(tag->target, tag->current_link.repository);

@@ -81,7 +81,8 @@ def collect(clients, node):
 def verify(clients, node):
     with clients.history.record("verify") as event:
         if not execute(event, node, "reghactl -j verify --deep") and event.detail.startswith("{"):
-            offenders = json.loads(event.detail).get("offenders", ())
+            problems = json.loads(event.detail).get("offenders", ())
+            offenders = [problem for problem in problems if "count as deleted" not in problem["problem"]]
             event.value = [f"{offender['repository']}:{offender['tag']}" for offender in offenders]
             if offenders:
                 event.error = ""

@@ -85,11 +85,36 @@ class AnyStore(Fixture):
         self.run_gc()
         self.assertEqual(self.is_stored(*self.images), [True, True, True, False])
 
-    def test_verify_warns_if_most_tags_are_leftovers(self):
-        for key in [key for key in self.store.keys() if "prod/_manifests/revisions/" in key]:
-            self.store.remove(key)
+    def test_verify_reports_a_leftover_tag_but_no_damage(self):
+        self.store.remove(revision(self.images[3], "ci/app"))
         self.changes_nothing(task="verify", repair=True)
-        self.assertIn("5 of 9 tags count as deleted", self.reghad.offenders[0].problem)
+        self.assertIn("1 of 9 tags count as deleted", self.reghad.offenders[0].problem)
+        self.assertIn("undelete", self.reghad.offenders[0].remedy)
+        self.assertEqual(self.reghad.totals.findings, 0)
+
+    def check_lost_links_need_confirmation(self, images, warning, **rule):
+        rules = [Rule("ci/*", 100, **rule)]
+        self.run_gc(rules=rules, confirm=True)
+        for image in images:
+            self.store.remove(revision(image, "ci/app"))
+        for job in ({"scheduled": True}, {}, {"dry_run": True}):
+            self.changes_nothing(rules=rules, **job)
+            self.assertIn(warning, self.reghad.totals.warning)
+        self.assertEqual(len(self.reghad.removals), len(images))
+        tag_count = len(self.tags())
+        self.run_gc(rules=rules, confirm=True)
+        self.assertEqual(len(self.tags()), tag_count - len(images))
+
+    def test_many_leftover_tags_need_confirmation(self):
+        images = [self.push("ci/app", f"more{number}", 5 - number / 10) for number in range(14)]
+        self.check_lost_links_need_confirmation(images[:11], "11 of all 23 tags")
+
+    def test_a_majority_of_leftover_tags_needs_confirmation(self):
+        images = self.images + [self.push("ci/app", f"more{number}", 5 - number) for number in range(2)]
+        self.check_lost_links_need_confirmation(images, "6 of all 11 tags")
+
+    def test_a_leftover_tag_in_keep_tags_needs_confirmation(self):
+        self.check_lost_links_need_confirmation(self.images[:1], "ci/app:t0", keep_tags=["t0"])
 
     def logged(self):
         return [tuple(line.split("\t")[1:]) for line in self.read("regha/gc-removed").splitlines()]

@@ -78,6 +78,10 @@ DAMAGE = {
 }
 
 
+def without_leftovers(offenders):
+    return [each for each in offenders if "count as deleted" not in each.problem]
+
+
 class WithRegistry:
     def setUp(self):
         if not real.is_installed(self.kind) or not real.find_registry(self.version):
@@ -142,14 +146,14 @@ class WithRegistry:
                 stop.set()
         for worker in workers:
             worker.result()
-        self.assertEqual([each for each in offenders if each[:2] not in slowly_deleted], [])
+        self.assertEqual([each for each in without_leftovers(offenders) if each[:2] not in slowly_deleted], [])
 
     def test_a_deleted_tag_whose_name_begins_another_is_no_damage_and_displaces_none(self):
         images = {tag: self.registry.image("app", tag) for tag in ("0.9", "2.0.1", "main-dev", "2.0", "main")}
         for tag in ("2.0", "main"):
             self.registry.request("DELETE", f"/v2/app/manifests/{images.pop(tag)['digest']}", expect=202)
         reghad = self.run_job()
-        self.assertEqual((reghad.offenders, reghad.totals.tags), ([], 3))
+        self.assertEqual((without_leftovers(reghad.offenders), reghad.totals.tags), ([], 3))
         real.Minio.wait_for_next_second()
         self.run_job("gc", rules=[Rule("app", 3)], grace=1e-9)
         self.assertCountEqual(json.loads(self.registry.request("GET", "/v2/app/tags/list").body)["tags"], images)

@@ -11,6 +11,8 @@
 
 /* Up to this many manifests can be out of order because of concurrent pushes. */
 #define CONCURRENT_PUSHES_MAX 3
+/* More leftover tags than this suggest an incomplete copy of the storage. */
+#define UNCONFIRMED_LEFTOVERS_MAX 10
 
 static int compare_oldest_first(const void *a, const void *b)
 {
@@ -207,10 +209,10 @@ bool gc_guard_check(const struct gc_blob_graph *graph, const struct gc_job *job,
         const bool is_counted = tag->target && !tag->signed_blob,
                    is_expired = is_counted && gc_plan_is_expired_tag(tag);
 
+        if (tag->is_leftover && job->repository_to_delete[0] == '\0')
+            continue;
         tag_count += is_counted;
         unconfirmed_count += is_expired && !repository->has_confirmed_rules;
-        if (tag->is_leftover)
-            continue;
         repository->counted_tag_count += is_counted;
         repository->expired_tag_count += is_expired;
         unordered_count += is_expired && repository->has_unknown_order;
@@ -227,4 +229,34 @@ bool gc_guard_check(const struct gc_blob_graph *graph, const struct gc_job *job,
             return true;
     return 2 * unconfirmed_count > tag_count &&
            explain(warning, "%llu of all %llu tags would be removed", unconfirmed_count, tag_count);
+}
+
+bool gc_guard_check_leftovers(const struct gc_blob_graph *graph, const struct settings_gc *settings,
+                              char warning[ERR_TEXT_BYTES])
+{
+    unsigned long long tag_count = 0, leftover_count = 0;
+    const struct gc_tag_entry *kept = NULL;
+    bool has_expired = false;
+
+    /* Those in gc.grace count too, or successive runs would each remove a few. */
+    for (const struct gc_tag *tag = graph->tags; tag; tag = tag->next) {
+        tag_count += tag->target != NULL;
+        leftover_count += tag->is_leftover;
+        if (!tag->is_leftover || !tag->is_expired)
+            continue;
+        has_expired = true;
+        if (tag->entry && gc_rules_is_in_keep_tags(settings, tag->entry))
+            kept = tag->entry;
+    }
+    const bool are_many =
+        leftover_count > UNCONFIRMED_LEFTOVERS_MAX || 2 * leftover_count > tag_count;
+    if (has_expired && are_many)
+        return explain(
+            warning,
+            "%llu of all %llu tags would be removed, because their manifests are not linked",
+            leftover_count, tag_count);
+    return kept &&
+           explain(warning,
+                   "%s:%s would be removed despite keep_tags, because its manifest is not linked",
+                   kept->repository, kept->tag);
 }

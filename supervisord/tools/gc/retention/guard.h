@@ -21,4 +21,11 @@ int gc_guard_find_copied_tags(const struct gc_mark_state *mark, int64_t trusted_
 bool gc_guard_check(const struct gc_blob_graph *graph, const struct gc_job *job,
                     char warning[ERR_TEXT_BYTES]);
 
+/*
+ * Likewise for the expired leftover tags, which may be live images whose links the storage has lost.
+ * An earlier confirmation does not count.
+ */
+bool gc_guard_check_leftovers(const struct gc_blob_graph *graph, const struct settings_gc *settings,
+                              char warning[ERR_TEXT_BYTES]);
+
 #endif

@@ -61,10 +61,8 @@ static bool is_subject_to_rules(const struct gc_mark_state *mark, const struct g
            !gc_key_parse_signature_tag(entry->tag, strlen(entry->tag), signed_digest);
 }
 
-static bool is_protected(const struct settings_gc *settings, const struct candidate *candidate)
+bool gc_rules_is_in_keep_tags(const struct settings_gc *settings, const struct gc_tag_entry *entry)
 {
-    const struct gc_tag_entry *entry = candidate->entry;
-
     for (size_t i = 0; i < settings->retention_rule_count; i++) {
         const struct settings_retention_rule *rule = &settings->retention_rules[i];
 
@@ -72,7 +70,14 @@ static bool is_protected(const struct settings_gc *settings, const struct candid
             gc_rules_applies_to(rule, entry->repository))
             return true;
     }
-    return candidate->image->is_pinned ||
+    return false;
+}
+
+static bool is_protected(const struct settings_gc *settings, const struct candidate *candidate)
+{
+    const struct gc_tag_entry *entry = candidate->entry;
+
+    return gc_rules_is_in_keep_tags(settings, entry) || candidate->image->is_pinned ||
            (entry->stored_tag && entry->stored_tag->current_link.is_pinned);
 }
 

@@ -12,6 +12,8 @@
 
 bool gc_rules_applies_to(const struct settings_retention_rule *rule, const char *repository);
 
+bool gc_rules_is_in_keep_tags(const struct settings_gc *settings, const struct gc_tag_entry *entry);
+
 /* Returns true unless the tag is named like a signature, is dangling, or was not in the last scan. */
 bool gc_rules_is_ordinary_tag(const struct gc_mark_state *mark, const struct gc_tag *tag);
 

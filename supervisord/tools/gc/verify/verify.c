@@ -513,17 +513,17 @@ static int report_untagged_image(struct gc_run *gc_run, const struct gc_link_fil
     return r;
 }
 
-/* An incomplete copy of the storage is then more likely than deletions by clients. */
-static int warn_if_most_tags_are_leftovers(struct gc_run *gc_run)
+/* They are no damage, but only the operator knows whether clients have deleted these images. */
+static int warn_of_leftover_tags(struct gc_run *gc_run)
 {
     unsigned long long count = 0;
 
     for (const struct gc_tag *tag = gc_run->mark.graph.tags; tag; tag = tag->next)
         count += tag->is_leftover;
-    if (count <= gc_run->report->tag_count)
+    if (count == 0)
         return 0;
     return gc_channel_send_warning(
-        gc_run, "unless clients have deleted these images, restore them with reghactl undelete",
+        gc_run, "if clients have deleted these images, run reghactl gc; if not, reghactl undelete",
         "%llu of %llu tags count as deleted, because their manifests are not linked", count,
         count + gc_run->report->tag_count);
 }
@@ -541,7 +541,7 @@ int gc_verify_report(struct gc_run *gc_run)
         report->damaged_tag_count += report->finding_count > findings_before;
     }
     if (r >= 0)
-        r = warn_if_most_tags_are_leftovers(gc_run);
+        r = warn_of_leftover_tags(gc_run);
     /* A repair may have removed tags. */
     gc_plan_find_parents(&gc_run->mark.graph);
     report->untagged_manifests = 0;
