@@ -102,6 +102,7 @@ enum gc_outcome {
     GC_OUTCOME_NONE, /* The job has failed, or was no full collection. */
     GC_OUTCOME_COLLECTED,
     GC_OUTCOME_RETENTION_SKIPPED, /* Collected, except for the tags that need confirmation. */
+    GC_OUTCOME_ABANDONED, /* A scheduled run was stopped or has failed, and is not repeated. */
 };
 
 struct gc_request {

@@ -3,8 +3,8 @@
  * gc_schedule - decides when a node starts a scheduled garbage collection.
  *
  * Pure: no I/O, clock or global state. A run is *pending* from its scheduled time until it starts or
- * any node has collected. All nodes remember a run that one of them has postponed, because a
- * reboot of one node after the other both postpones the run and moves the VIP.
+ * any node has collected or abandoned it. All nodes remember a run that one of them has postponed,
+ * because a reboot of one node after the other both postpones the run and moves the VIP.
  */
 #ifndef SUPERVISORD_POLICY_GC_SCHEDULE_H
 #define SUPERVISORD_POLICY_GC_SCHEDULE_H

@@ -12,6 +12,8 @@ bool world_gc_is_paused(const struct world_gc_pause *gc_pause, const char *regis
 
 void world_gc_record_outcome(struct world_gc *gc, enum gc_outcome outcome)
 {
+    if (outcome == GC_OUTCOME_ABANDONED)
+        gc_schedule_reset(&gc->schedule);
     if (outcome != GC_OUTCOME_COLLECTED && outcome != GC_OUTCOME_RETENTION_SKIPPED)
         return;
     gc->is_failure_handled = true;

@@ -68,22 +68,21 @@ static void postpone_scheduled_gc(struct world *world, struct world_registry *re
     strbuf_format_message(gc->postponement_reason, sizeof(gc->postponement_reason), "%s", reason);
 }
 
-static void handle_failure_of_scheduled_gc(const struct gc_coordinator *coordinator,
-                                           struct world_registry *registry, struct monotime now)
+/* Plans to repeat a scheduled run that a passing cause has ended, and returns whether it did. */
+static bool plan_retry(const struct gc_coordinator *coordinator, struct world_registry *registry,
+                       struct monotime now)
 {
-    struct world *world = &coordinator->core->world;
-    struct world_gc *gc = &registry->gc;
+    const struct world *world = &coordinator->core->world;
+    const struct gc_coordinator_run *run = &coordinator->run;
     struct err unused;
+
+    if (!run->job.is_scheduled || run->result.report.phase == GC_PHASE_DONE ||
+        coordinator->stop_reason)
+        return false;
     /* The loss of a node can also fail a request to the storage before reghad refuses anything. */
     const bool may_pass = coordinator->is_refused_temporarily ||
                           gc_precondition_check_schedule(world, registry, now, &unused) == -EAGAIN;
-
-    if (may_pass && !coordinator->stop_reason && gc_schedule_plan_retry(&gc->schedule, now)) {
-        gc->is_failure_handled = true;
-        postpone_scheduled_gc(world, registry, gc->report.reason, now);
-    } else {
-        gc_schedule_reset(&gc->schedule);
-    }
+    return may_pass && gc_schedule_plan_retry(&registry->gc.schedule, now);
 }
 
 static bool is_full_collection(const struct gc_job *job)
@@ -95,8 +94,10 @@ static enum gc_outcome get_outcome(const struct gc_coordinator_run *run)
 {
     const struct gc_report *report = &run->result.report;
 
-    if (!is_full_collection(&run->job) || report->phase != GC_PHASE_DONE)
+    if (!is_full_collection(&run->job))
         return GC_OUTCOME_NONE;
+    if (report->phase != GC_PHASE_DONE)
+        return run->job.is_scheduled ? GC_OUTCOME_ABANDONED : GC_OUTCOME_NONE;
     return report->retention_warning[0] != '\0' ? GC_OUTCOME_RETENTION_SKIPPED
                                                 : GC_OUTCOME_COLLECTED;
 }
@@ -184,7 +185,8 @@ static void finish_garbage_collection(struct gc_coordinator *coordinator, const 
     struct world_registry *registry = world_find_registry(world, coordinator->run.result.registry);
     const struct gc_job *job = &coordinator->run.job;
     struct gc_report *report = &coordinator->run.result.report;
-    const enum gc_outcome outcome = get_outcome(&coordinator->run);
+    const bool will_retry = registry && plan_retry(coordinator, registry, now);
+    const enum gc_outcome outcome = will_retry ? GC_OUTCOME_NONE : get_outcome(&coordinator->run);
 
     disconnect_collector(coordinator, outcome);
     coordinator->run.is_running = false;
@@ -204,14 +206,16 @@ static void finish_garbage_collection(struct gc_coordinator *coordinator, const 
     const bool has_collected = job->task == GC_TASK_COLLECT && !job->dry_run;
     if (report->phase == GC_PHASE_DONE && (has_collected || job->task == GC_TASK_USAGE))
         record_usage(&registry->gc, &coordinator->run.result);
-    if (outcome != GC_OUTCOME_NONE)
+    if (report->phase == GC_PHASE_DONE && is_full_collection(job))
         registry->gc.is_retention_skipped = outcome == GC_OUTCOME_RETENTION_SKIPPED;
     if (job->task != GC_TASK_COLLECT)
         return;
     registry->gc.report = *report;
     record_collection(world, registry, now);
-    if (job->is_scheduled && report->phase == GC_PHASE_FAILED)
-        handle_failure_of_scheduled_gc(coordinator, registry, now);
+    if (will_retry) {
+        registry->gc.is_failure_handled = true;
+        postpone_scheduled_gc(world, registry, report->reason, now);
+    }
 }
 
 static void handle_collector_report(struct gc_coordinator *coordinator, struct gc_report *report,

@@ -184,16 +184,21 @@ static void retry_ballot(struct loop_timer *timer, struct monotime now)
         start_ballot(holder, &holder->request, now);
 }
 
+static void ensure_job_id(struct gc_request *request)
+{
+    if (request->id != 0)
+        return;
+    randombytes_buf(&request->id, sizeof(request->id));
+    request->id |= 1;
+}
+
 void gc_holder_handle_request(struct gc_holder *holder, const struct gc_request *request,
                               struct monotime now)
 {
     struct gc_request *next = &holder->request;
     const bool is_renewal = request->kind == GC_REQUEST_HOLD_LEASE;
 
-    if (next->id == 0) {
-        randombytes_buf(&next->id, sizeof(next->id));
-        next->id |= 1;
-    }
+    ensure_job_id(next);
     if (next->storage_hash == 0)
         gc_precondition_fill_storage_hash(holder->voter->core, next);
     holder->collector_request = *request;
@@ -240,6 +245,9 @@ void gc_holder_end_job(struct gc_holder *holder, enum gc_outcome outcome, struct
     holder->is_collector_waiting = false;
     holder->request.duration_ns = 0;
     holder->request.outcome = (uint8_t)outcome;
+    /* The nodes need this outcome even if the job has ended before it requested the lease. */
+    if (outcome == GC_OUTCOME_ABANDONED)
+        ensure_job_id(&holder->request);
     if (holder->request.id != 0)
         start_ballot(holder, &holder->request, now);
     holder->request.id = 0;

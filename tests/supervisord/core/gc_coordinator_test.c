@@ -112,6 +112,7 @@ static int set_up(void **state)
 
     (void)state;
     core_fixture_init();
+    core_fixture.result = -ENOTCONN; /* No ballot waits for replies of peers. */
     world_fixture_init_healthy(&core_fixture.world);
     *world = core_fixture.world.world;
     command_register_names_for_metrics(world);
@@ -613,6 +614,19 @@ static void gc_that_loses_a_replica_is_repeated_five_times(void **state)
     assert_false(registry->gc.is_failure_handled);
 }
 
+static void release_of_a_stopped_run_ends_the_pending_run(void **state)
+{
+    (void)state;
+    schedule_hourly();
+    assert_string_equal(tick_at(registry->gc.next_run_wall_ns), "");
+    assert_true(registry->gc.is_running);
+    registry->gc.schedule.is_pending = true; /* As on a peer, which gets the same release. */
+    gc_coordinator_abort_collection(core);
+    while (registry->gc.is_running)
+        run_loop_briefly();
+    assert_false(registry->gc.schedule.is_pending);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -634,6 +648,7 @@ int main(void)
         TEST(due_gc_waits_for_all_nodes_of_a_replicated_garage),
         TEST(new_active_node_takes_over_a_postponed_gc_once),
         TEST(gc_that_loses_a_replica_is_repeated_five_times),
+        TEST(release_of_a_stopped_run_ends_the_pending_run),
         TEST(skipped_retention_warns_until_a_run_applies_it),
     };
 

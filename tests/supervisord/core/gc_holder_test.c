@@ -191,6 +191,19 @@ static void collection_on_another_node_settles_a_failed_or_postponed_run(void **
     assert_false(gc->is_retention_skipped);
 }
 
+static void run_that_another_node_has_abandoned_is_forgotten(void **state)
+{
+    struct world_gc *gc = &registry->gc;
+
+    (void)state;
+    *gc = (struct world_gc){.is_retention_skipped = true, .schedule.is_pending = true};
+    request.duration_ns = 0;
+    request.outcome = GC_OUTCOME_ABANDONED;
+    vote_for(1, GC_REQUEST_HOLD_LEASE);
+    assert_false(gc->schedule.is_pending);
+    assert_true(!gc->is_failure_handled && gc->is_retention_skipped);
+}
+
 static void renewal_outlasts_a_brief_loss_of_the_majority(void **state)
 {
     (void)state;
@@ -285,6 +298,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(first_ballot_names_the_objection),
         TEST(collection_on_another_node_settles_a_failed_or_postponed_run),
+        TEST(run_that_another_node_has_abandoned_is_forgotten),
         TEST(renewal_outlasts_a_brief_loss_of_the_majority),
         TEST(unreachable_node_must_be_known_to_have_no_cache),
         TEST(vote_waits_for_the_last_process_with_a_cache),
