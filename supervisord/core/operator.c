@@ -210,7 +210,7 @@ void core_operator_clear_registry_failures(struct core *core, const char *name, 
         failover_clear_registry_failure(
             &registry->tracked_router->group_leader->eligibility_history,
             &registry->recovery_attempts, now);
-        registry->tracked_router->group_leader->yield = (struct yield_state){0};
+        yield_clear(&registry->tracked_router->group_leader->yield);
         registry->failed_at = (struct monotime){0};
         /* Restart the registry if the launcher has stopped retrying it. */
         registry->restart_serial += registry->status.state == REGISTRY_FAILED;

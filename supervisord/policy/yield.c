@@ -13,6 +13,12 @@
 #define DOUBLINGS_MAX    4u
 #define REPEAT_WINDOW_NS (1200 * NS_PER_S)
 
+/*
+ * Missed heartbeats void the results of port checks. A decision outlasts that for this long, so
+ * that a stall does not give the VIPs back to a blocked node.
+ */
+#define EVIDENCE_LIFETIME_NS (10 * NS_PER_S)
+
 /* Time that a blocked Active node gets to yield by itself. */
 #define OUTRANK_DELAY_NS (2 * NS_PER_S)
 
@@ -131,8 +137,12 @@ static void continue_yielding(const struct yield_inputs *inputs, const struct pe
     if (is_blocked)
         state->last_blocked_at = now;
     state->last_yielding_at = now;
-    state->is_yielding =
-        has_better_peer && monotime_since(state->last_blocked_at, now) < state->return_delay_ns;
+    if (has_better_peer)
+        state->last_resort_at = is_blocked ? monotime_add(now, EVIDENCE_LIFETIME_NS) : now;
+    else if (monotime_is_deadline_reached(state->last_resort_at, now))
+        state->is_yielding = false;
+    if (monotime_since(state->last_blocked_at, now) >= state->return_delay_ns)
+        state->is_yielding = false;
 }
 
 /* The high priority must stay for as long as the blocked node sends adverts. */
@@ -145,9 +155,12 @@ static void update_outranking(const struct yield_inputs *inputs, const struct pe
 
     if (is_overdue && inputs->is_vip_failing && can_serve(&inputs->self) && !is_paused)
         state->outranks_peer = true;
-    else if (!peers->has_blocked_active_peer)
+    if (peers->has_blocked_active_peer)
+        state->outranking_ends_at = monotime_add(now, EVIDENCE_LIFETIME_NS);
+    else if (monotime_is_deadline_reached(state->outranking_ends_at, now))
         state->outranks_peer = false;
-    state->preempts_peer = state->outranks_peer && !peers->has_other_active_peer;
+    state->preempts_peer =
+        state->outranks_peer && peers->has_blocked_active_peer && !peers->has_other_active_peer;
 }
 
 void yield_evaluate(const struct yield_inputs *inputs, struct yield_state *state,
@@ -163,4 +176,10 @@ void yield_evaluate(const struct yield_inputs *inputs, struct yield_state *state
     else if (should_yield(inputs, &peers, state))
         begin_yielding(inputs, state, now);
     update_outranking(inputs, &peers, state, now);
+}
+
+void yield_clear(struct yield_state *state)
+{
+    state->is_yielding = false;
+    state->last_yielding_at = (struct monotime){0};
 }

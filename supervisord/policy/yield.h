@@ -14,7 +14,7 @@
  *   better or whether the fault has ended, so the node returns after a delay.
  *
  * A yielding node leaves the election. A low priority would not do, because a node that receives
- * no adverts is Active with any priority. It returns at once if no other node can serve.
+ * no adverts is Active with any priority. It returns early if no other node can serve.
  *
  * A node that receives nothing, or runs an older release, does not yield. The others outrank it.
  */
@@ -77,6 +77,8 @@ struct yield_state {
         is_missing_adverts; /* A peer has been Active for a while, but this node is no Backup of it. */
     struct monotime adverts_missing_since, active_peer_blocked_since;
     struct monotime last_blocked_at, last_yielding_at;
+    struct monotime last_resort_at; /* From then on, the node returns if no peer can serve. */
+    struct monotime outranking_ends_at;
     int64_t return_delay_ns;
     unsigned repeat_count;
 };
@@ -86,5 +88,8 @@ struct yield_state {
 /* Must be called at least once per second. */
 void yield_evaluate(const struct yield_inputs *inputs, struct yield_state *state,
                     struct monotime now);
+
+/* Ends the delay before this node's return, at an operator's request. */
+void yield_clear(struct yield_state *state);
 
 #endif

@@ -62,6 +62,9 @@ def measure_outage(cluster):
     disturbed = [elapsed for elapsed, request, names in samples if not request.result() or names != final_holders]
     outage_s = disturbed[-1] + REQUEST_INTERVAL_S if disturbed else 0
     print(f"served again after {outage_s:.1f} s, VIP on {', '.join(final_holders)}")
+    if outage_s > RECOVERY_LIMIT_S:
+        print([(round(elapsed, 1), request.result(), names) for elapsed, request, names in samples])
+        cluster.print_journals()
     return outage_s
 
 
@@ -104,8 +107,13 @@ def test_one_closed_port(cluster, name, rule):
 
 def test_node_that_receives_nothing_is_outranked(cluster):
     move_vip(cluster, "n1")
-    with faults.cannot_receive(cluster.nodes["n1"]):
+    node = cluster.nodes["n1"]
+    with contextlib.ExitStack() as stack:
+        node.shell("reghactl disable probe gateway")  # With it, the node would release the VIP by itself.
+        stack.callback(node.shell, "reghactl enable probe gateway")
+        stack.enter_context(faults.cannot_receive(node))
         assert measure_outage(cluster) <= RECOVERY_LIMIT_S, health(cluster.nodes["n2"])
+        assert node.has_vip()
 
 
 def test_ports_that_are_open_only_at_the_vip_move_nothing(cluster):

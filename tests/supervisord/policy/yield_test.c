@@ -176,12 +176,23 @@ static void repeated_faults_delay_the_return(void **unused)
     assert_int_equal(seconds_until(&state.is_yielding, false), delays_s[0]);
 }
 
-static void last_node_returns_at_once(void **unused)
+static void blocked_node_outlasts_missed_heartbeats(void **unused)
 {
     (void)unused;
     yield_to_peer();
     peer->is_eligible = false;
     assert_int_equal(seconds_until(&state.is_yielding, false), FOREVER_S);
+    inputs.peer_count = 0;
+    self->address = YIELD_PORT_UNKNOWN;
+    assert_int_equal(seconds_until(&state.is_yielding, false), 10);
+}
+
+static void repaired_last_node_returns_at_once(void **unused)
+{
+    (void)unused;
+    yield_to_peer();
+    self->address = YIELD_PORT_OPEN;
+    assert_int_equal(seconds_until(&state.is_yielding, true), 1);
     inputs.peer_count = 0;
     assert_int_equal(seconds_until(&state.is_yielding, false), 1);
 }
@@ -209,7 +220,7 @@ static void peer_that_does_not_yield_is_outranked(void **unused)
     assert_int_equal(seconds_until(&state.preempts_peer, false), 1);
     assert_int_equal(seconds_until(&state.outranks_peer, false), FOREVER_S);
     peer->is_active = false;
-    assert_int_equal(seconds_until(&state.outranks_peer, false), 1);
+    assert_int_equal(seconds_until(&state.outranks_peer, false), 10);
 }
 
 /* This node's own outbound packets may be the ones that are lost. */
@@ -233,7 +244,8 @@ int main(void)
         cmocka_unit_test_setup(only_the_blocked_side_of_a_split_brain_yields, set_up),
         cmocka_unit_test_setup(node_returns_only_with_open_ports_and_adverts, set_up),
         cmocka_unit_test_setup(repeated_faults_delay_the_return, set_up),
-        cmocka_unit_test_setup(last_node_returns_at_once, set_up),
+        cmocka_unit_test_setup(blocked_node_outlasts_missed_heartbeats, set_up),
+        cmocka_unit_test_setup(repaired_last_node_returns_at_once, set_up),
         cmocka_unit_test_setup(blocked_vip_is_tried_on_another_node, set_up),
         cmocka_unit_test_setup(peer_that_does_not_yield_is_outranked, set_up),
         cmocka_unit_test_setup(unconfirmed_node_outranks_nobody, set_up),
