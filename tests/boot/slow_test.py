@@ -1,0 +1,149 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A slow cluster serves as well as it does without regha's reactions, and hung registries are still restarted."""
+
+import collections
+import concurrent.futures
+import contextlib
+import dataclasses
+import http.client
+import itertools
+import time
+
+import pytest
+
+from faults import starved_cpu
+from machine import wait_for
+from registry_client import REQUEST_ERRORS, make_image
+from run import say
+from slow_store import store_proxy
+
+pytestmark = pytest.mark.long
+
+REPOSITORY, TAG = "app/slow", "1"
+LOAD_S = 45  # A registry that counted as hung would be restarted within this time.
+REQUESTS_PER_S = 2
+CPU_FRACTION = 0.05
+RECOVERY_S = 30
+ATTEMPTS = 5
+
+
+@dataclasses.dataclass
+class Outcome:
+    results: collections.Counter
+    slowest_s: float
+    recovery_s: float
+
+    def __str__(self):
+        return f"{dict(self.results)}, slowest {self.slowest_s:.1f} s, healthy after {self.recovery_s:.0f} s"
+
+
+@pytest.fixture(scope="module")
+def cluster(recommended):
+    recommended.client.push(REPOSITORY, TAG, make_image("slow"))
+    return recommended
+
+
+@pytest.fixture(scope="module")
+def proxies(cluster):
+    with contextlib.ExitStack() as stack:
+        yield [stack.enter_context(store_proxy(node)) for node in cluster.members]
+
+
+def registry_pid(node):
+    return node.show_json("registries")[0]["pid"]
+
+
+def time_request(client):
+    """Returns the result of each attempt, and their duration.
+
+    Late adverts move the VIP of starved nodes, also during a pause. That cuts logins at random, so only a
+    connection that was cut is retried. A refused one, an error status or a timeout is final.
+    """
+    started, results = time.monotonic(), []
+    for _ in range(ATTEMPTS):
+        try:
+            client.resolve(REPOSITORY, TAG)
+            results.append("served")
+        except (ConnectionResetError, http.client.IncompleteRead):
+            results.append("cut")
+        except REQUEST_ERRORS as error:
+            results.append(type(error).__name__)
+        if results[-1] != "cut":
+            break
+    return results, time.monotonic() - started
+
+
+def send_requests(client):
+    """The rate does not depend on the responses, so that every run offers the same load."""
+    count, futures = LOAD_S * REQUESTS_PER_S, []
+    with concurrent.futures.ThreadPoolExecutor(count) as pool:
+        for _ in range(count):
+            futures.append(pool.submit(time_request, client))
+            time.sleep(1 / REQUESTS_PER_S)
+    return [future.result() for future in futures]
+
+
+def measure(cluster, faults, is_paused, check):
+    cluster.wait_healthy()
+    with contextlib.ExitStack() as stack:
+        if is_paused:
+            stack.callback(cluster.on_all, lambda node: node.shell("reghactl resume"))
+            cluster.on_all(lambda node: node.shell("reghactl pause"))
+        for fault in faults:
+            stack.enter_context(fault)
+        results, durations = zip(*send_requests(cluster.client), strict=True)
+        check()
+    ended = time.monotonic()
+    cluster.wait_healthy()
+    outcome = Outcome(collections.Counter(itertools.chain(*results)), max(durations), time.monotonic() - ended)
+    say(f"{'paused' if is_paused else 'automatic'}: {outcome}")
+    return outcome
+
+
+def compare_with_pause(cluster, make_faults, check=lambda: None):
+    pids = cluster.on_all(registry_pid)
+    automatic = measure(cluster, make_faults(), False, check)
+    assert cluster.on_all(registry_pid) == pids, "a working registry was restarted"
+    assert automatic.recovery_s <= RECOVERY_S
+    paused = measure(cluster, make_faults(), True, check)
+    assert automatic.results["served"] >= 0.95 * paused.results["served"] > 0
+    return f"{automatic}; paused: {paused}"
+
+
+@pytest.mark.parametrize("delay_s", [0.6, 2, 5])
+def test_slow_storage(cluster, proxies, delay_s):
+    def check_health():
+        for node in cluster.members:
+            status, text = node.http_get("/health")
+            assert status == 200, text
+            assert 'regha_health_issues{code="registry-slow"} 0' not in node.http_get("/metrics")[1]
+
+    return compare_with_pause(cluster, lambda: [proxy.delay(delay_s) for proxy in proxies], check_health)
+
+
+def test_starved_processors(cluster):
+    return compare_with_pause(cluster, lambda: [starved_cpu(node, CPU_FRACTION) for node in cluster.members])
+
+
+def test_hung_registries_restart_one_at_a_time(cluster):
+    cluster.wait_healthy()
+    hung_pids = {node: registry_pid(node) for node in cluster.members}
+    stopped_after_s, replaced_after_s = {}, {}
+
+    def are_all_replaced():
+        for node, hung_pid in hung_pids.items():
+            pid, elapsed_s = registry_pid(node), time.monotonic() - started
+            if pid != hung_pid:
+                stopped_after_s.setdefault(node, elapsed_s)
+            if pid and pid != hung_pid:
+                replaced_after_s.setdefault(node, elapsed_s)
+        return len(replaced_after_s) == len(hung_pids)
+
+    cluster.on_all(lambda node: node.shell(f"kill -STOP {hung_pids[node]}"))
+    started = time.monotonic()
+    wait_for("new registry processes", are_all_replaced, 240, 1)
+    for earlier, later in itertools.pairwise(stopped_after_s):
+        assert stopped_after_s[later] > replaced_after_s[earlier] - 3  # The nodes are polled one after the other.
+    cluster.wait_healthy()
+    cluster.client.pull(REPOSITORY, TAG)
+    return "replaced after " + ", ".join(f"{seconds:.0f} s" for seconds in replaced_after_s.values())
