@@ -240,6 +240,7 @@ void bundle_agreement_load_from_disk(struct agreement *agreement,
     agreement->store.on_done = handle_save_result;
     snprintf(agreement->store.job.dir, sizeof(agreement->store.job.dir), "%s/%s",
              replication->store_dir, agreement->registry->settings.params.name);
+    bundle_store_sync(agreement->store.job.dir);
     const int r = bundle_store_read_state(agreement->store.job.dir, saved_state, &err);
     if (r < 0 && r != -ENOENT)
         bundle_agreement_log(agreement, LOG_LEVEL_ERR, now, "%s", err.text);

@@ -92,6 +92,15 @@ static int read_state_file(const char *dir, const char *name, struct bundle_stor
     return is_valid ? 0 : err_set(err, EPROTO, "the state file %s is corrupt", path);
 }
 
+void bundle_store_sync(const char *dir)
+{
+    CLEANUP(cleanup_close) const int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    /* The registry must start even on a failing disk, which the next save reports. */
+    if (fd >= 0)
+        (void)fsync(fd);
+}
+
 int bundle_store_read_state(const char *dir, struct bundle_store_state *ret_state, struct err *err)
 {
     struct err ignored_err;

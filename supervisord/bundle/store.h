@@ -28,6 +28,12 @@ struct bundle_store_state {
 };
 
 /*
+ * Makes the state file durable. Call it before relying on the file, because a killed process may
+ * have replaced it without syncing the directory.
+ */
+void bundle_store_sync(const char *dir);
+
+/*
  * Reads the saved state. Returns 0, or -ENOENT if no state was ever written. Any other negative
  * errno means that the state file is unusable and the last vote is unknown. In that case `err` is
  * set, and `ret_state` is the fallback copy or empty.
