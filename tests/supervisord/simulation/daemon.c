@@ -20,6 +20,7 @@
 #include "tests/supervisord/simulation/registry.h"
 #include "tests/supervisord/simulation/scheduler.h"
 #include "tests/supervisord/simulation/trace.h"
+#include "tests/supervisord/simulation/voting.h"
 
 REPLACE(admin_daemon_command);
 REPLACE(admin_daemon_is_running);
@@ -29,6 +30,8 @@ REPLACE(bundle_store_fini);
 REPLACE(bundle_store_start_write);
 REPLACE(loop_timer_cancel);
 REPLACE(loop_timer_set);
+
+const char *const sim_daemon_agreement_names[SIM_AGREEMENT_COUNT] = {"registry", "@cluster"};
 
 size_t sim_daemon_get_node_index(const struct sim_daemon *daemon, const struct sim_machine *machine)
 {
@@ -75,6 +78,7 @@ void sim_daemon_evaluate(struct sim_daemon *daemon)
 
     daemon->core.world.wall_ns = wall_clock_ns();
     (void)bundle_replication_evaluate(daemon->core.bundles, now);
+    sim_voting_check(daemon);
     sim_registry_reconcile(daemon);
 }
 

@@ -34,7 +34,13 @@ size_t sim_daemon_get_node_index(const struct sim_daemon *daemon,
                                  const struct sim_machine *machine);
 
 /* reghad has one agreement for the registry and one for the shared configuration. */
-#define SIM_AGREEMENT_COUNT 2
+enum sim_agreement {
+    SIM_AGREEMENT_REGISTRY,
+    SIM_AGREEMENT_SHARED,
+    SIM_AGREEMENT_COUNT,
+};
+
+extern const char *const sim_daemon_agreement_names[SIM_AGREEMENT_COUNT];
 
 /* Returns the votes that reghad has saved, or NULL if it is not running or lacks the agreement. */
 const struct bundle_consensus_node_report *sim_daemon_get_votes(const struct sim_machine *machine,

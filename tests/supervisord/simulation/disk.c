@@ -126,6 +126,11 @@ void sim_disk_write(struct sim_disk *disk, const char *path, const char *text, m
 
 /* Durability. */
 
+bool sim_disk_is_synced(const struct sim_inode *inode)
+{
+    return inode && inode->synced_length == inode->length;
+}
+
 static void copy_tree(struct sim_tree *to, const struct sim_tree *from)
 {
     to->root = from->root;

@@ -65,6 +65,7 @@ void sim_disk_link(struct sim_disk *disk, const struct sim_entry *place, struct 
 void sim_disk_unlink(struct sim_disk *disk, const struct sim_entry *place);
 
 void sim_disk_append(struct sim_inode *inode, const void *bytes, size_t length);
+bool sim_disk_is_synced(const struct sim_inode *inode); /* False for NULL. */
 
 const struct sim_inode *sim_disk_find(const struct sim_tree *tree, const char *path);
 const char *sim_disk_read(const struct sim_disk *disk, const char *path); /* "" if it is missing. */

@@ -39,8 +39,11 @@ struct sim_installed sim_installed_read(const struct sim_inode *file)
     installed.witnesses = sim_config_get_witnesses(proven);
     installed.keys_hash = hash_file(admin_snapshot_find(proven, ADMIN_GENERATION_KEYS_ENTRY));
     installed.marks = sim_marks_in_files(proven);
-    for (enum sim_file i = 0; i < SIM_FILE_COUNT; i++)
+    for (enum sim_file i = 0; i < SIM_FILE_COUNT; i++) {
         installed.texts[i] = sim_config_get_text(proven, i);
+        installed.active_texts[i] =
+            sim_config_get_text(admin_generation_get_active(&generation), i);
+    }
     return installed;
 }
 
@@ -62,4 +65,16 @@ bool sim_installed_is_settled(const struct sim_installed *installed)
 {
     return installed->serial > 0 &&
            !(installed->flags & (ADMIN_GENERATION_TRIAL | ADMIN_GENERATION_INSTALLING));
+}
+
+bool sim_installed_is_written(const struct sim_installed *installed, const struct sim_tree *tree)
+{
+    for (enum sim_file i = 0; i < SIM_FILE_COUNT; i++) {
+        const struct sim_inode *file = sim_disk_find(tree, sim_config_paths[i]);
+        const struct sim_marks wanted = sim_marks_in_text(installed->active_texts[i]);
+
+        if (!file || sim_marks_last(sim_marks_difference(wanted, sim_marks_in_text(file->bytes))))
+            return false;
+    }
+    return true;
 }

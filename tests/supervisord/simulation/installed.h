@@ -12,6 +12,7 @@ struct sim_installed {
     unsigned flags;
     const char *failure;
     uint64_t files_hash;
+    const char *active_texts[SIM_FILE_COUNT]; /* What the node is to have on its disk. */
     /* The rest describes the last files that passed their trial. */
     unsigned nodes, witnesses;
     uint64_t keys_hash;
@@ -28,5 +29,8 @@ struct sim_installed sim_installed_read(const struct sim_inode *file);
 const struct sim_installed *sim_installed_get(const struct sim_machine *machine);
 
 bool sim_installed_is_settled(const struct sim_installed *installed);
+
+/* Whether the files in `tree` have every change of the active files. They may also have edits. */
+bool sim_installed_is_written(const struct sim_installed *installed, const struct sim_tree *tree);
 
 #endif

@@ -8,6 +8,7 @@
 #include "tests/supervisord/simulation/counters.h"
 #include "tests/supervisord/simulation/daemon.h"
 #include "tests/supervisord/simulation/installed.h"
+#include "tests/supervisord/simulation/ledger.h"
 #include "tests/supervisord/simulation/scheduler.h"
 #include "tests/supervisord/simulation/trace.h"
 
@@ -135,6 +136,12 @@ static void check_state(const struct sim_machine *machine, struct observation *l
                  machine->name, foreign);
     if (strstr(now->texts[SIM_FILE_CONFIG_YML], SIM_CONFIG_BROKEN_LINE))
         sim_fail("broken change", "it is final on %s", machine->name);
+    if (!sim_disk_is_synced(sim_installed_find_file(&machine->disk->durable)))
+        sim_fail("write order", "root's state on %s is in place before it is synced",
+                 machine->name);
+    if (!(now->flags & ADMIN_GENERATION_INSTALLING) &&
+        !sim_installed_is_written(now, &machine->disk->durable))
+        sim_fail("write order", "%s ends an installation before it has the files", machine->name);
     check_one_content(machine, ROOT_GENERATIONS, now->serial, now->files_hash);
     count_recovery_paths(machine, last, now);
     /* A node that installs its own removal cannot know whether that has become final. */
@@ -158,6 +165,19 @@ static void trace_state(const struct sim_machine *machine)
 
 /* The files. */
 
+static void check_marks_are_recorded(const struct sim_machine *machine, enum sim_file file,
+                                     struct sim_marks added)
+{
+    const struct sim_marks recorded =
+        sim_marks_in_text(sim_installed_get(machine)->active_texts[file]);
+    const unsigned unknown =
+        find_missing(added, sim_marks_union(recorded, all_edits[machine->index]));
+
+    if (unknown)
+        sim_fail("write order", "%s on %s has #%u before root's state", sim_config_paths[file],
+                 machine->name, unknown);
+}
+
 static void check_file(const struct sim_machine *machine, struct observation *last,
                        enum sim_file file)
 {
@@ -171,6 +191,12 @@ static void check_file(const struct sim_machine *machine, struct observation *la
     if (dropped)
         sim_fail("older files", "%s on %s has lost the final change #%u", sim_config_paths[file],
                  machine->name, dropped);
+    if (inode && !sim_disk_is_synced(inode))
+        sim_fail("write order", "%s on %s is in place before it is synced", sim_config_paths[file],
+                 machine->name);
+    if (last->files[file] && sim_installed_get(machine)->serial > 0)
+        check_marks_are_recorded(machine, file,
+                                 sim_marks_difference(marks, last->file_marks[file]));
     last->files[file] = inode;
     last->file_marks[file] = marks;
 }
@@ -184,7 +210,7 @@ static struct sim_marks find_marks_in_copies(const struct sim_tree *tree, const 
     for (const struct sim_entry *entry = tree->entries; entry < tree->entries + tree->count;
          entry++)
         if (entry->dir == place.dir && strncmp(entry->name, place.name, strlen(place.name)) == 0 &&
-            !strstr(entry->name, ".new") && entry->inode->synced_length == entry->inode->length)
+            !strstr(entry->name, ".new") && sim_disk_is_synced(entry->inode))
             marks = sim_marks_union(marks, sim_marks_in_text(entry->inode->bytes));
     return marks;
 }
@@ -259,6 +285,7 @@ void sim_invariants_check(void)
     SIM_FOR_EACH_MACHINE (machine, SIM_ALL_MACHINES) {
         struct observation *last = &observations[machine->index];
 
+        sim_ledger_update(machine);
         if (machine->disk->commit_count != last->commit_count)
             check_disk(machine, last);
         last->commit_count = machine->disk->commit_count;
@@ -324,6 +351,7 @@ void sim_invariants_forget_edits(const struct sim_machine *machine)
 void sim_invariants_forget_state(const struct sim_machine *machine)
 {
     observations[machine->index] = (struct observation){.commit_count = 0};
+    sim_ledger_forget_records(machine);
 }
 
 void sim_invariants_keep_only(unsigned survivors)

@@ -12,6 +12,10 @@
  *     missed node    A change of the keys or the node list becomes final only after every
  *                    remaining node has installed it.
  *     broken change  A change with which the registry fails never becomes final.
+ *     write order    Root records a generation before it writes the files, and records the end of
+ *                    the installation after them. Each file is synced before it is put in place.
+ *
+ * ledger.h, voting.h and root.c check the rules of the protocol from which these promises follow.
  */
 #ifndef TESTS_SIMULATION_INVARIANTS_H
 #define TESTS_SIMULATION_INVARIANTS_H

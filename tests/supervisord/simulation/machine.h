@@ -42,6 +42,11 @@ static inline unsigned sim_machine_count(unsigned set)
     return (unsigned)__builtin_popcount(set);
 }
 
+static inline bool sim_machine_is_majority(unsigned set, unsigned nodes)
+{
+    return 2 * sim_machine_count(set & nodes) > sim_machine_count(nodes);
+}
+
 void sim_machine_init_all(void);
 
 struct sim_machine *sim_machine_pick(unsigned set); /* Returns NULL if the set is empty. */

@@ -16,6 +16,8 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from planting import build_mutant, mutate
 
 SEED_COUNT = 300  # The search ends at the first violation, usually within 20 seeds.
+CHECK_SEED_COUNT = 40  # As in CMakeLists.txt.
+DEFAULT_MIX = None  # The seeds of the check must find the bug, with the faults that they choose themselves.
 CHANGE = "tools/admin/change/change.c"
 SHARED = "tools/admin/shared"
 
@@ -23,7 +25,7 @@ SHARED = "tools/admin/shared"
 @dataclasses.dataclass
 class Mutant:
     name: str
-    faults: str  # The seeds have all of these, and no other.
+    faults: str | None  # The seeds have all of these and no other, or DEFAULT_MIX.
     edits: list[tuple[str, str, str]]  # File, text, replacement.
 
 
@@ -148,25 +150,59 @@ MUTANTS = [
         "broken-change",
         [(f"{SHARED}/step.c", "change->registry_result = outcome->result;", "change->registry_result = 0;")],
     ),
+    Mutant(
+        "a vote is acknowledged before it is saved",
+        DEFAULT_MIX,
+        [
+            (
+                "bundle/server.c",
+                "if (result != BUNDLE_CONSENSUS_VOTE_YES && (result",
+                "if (result == BUNDLE_CONSENSUS_VOTE_YES || (result",
+            )
+        ],
+    ),
+    Mutant(
+        "stability ignores newer votes",
+        DEFAULT_MIX,
+        [("policy/bundle_consensus.c", "report->last_voted_version.generation <= version->generation;", "true;")],
+    ),
+    Mutant(
+        "a wiped node votes at once",
+        DEFAULT_MIX,
+        [("bundle/agreement.c", "saved_report->lacks_vote_record = true;", "")],
+    ),
+    Mutant(
+        "root takes a majority for stability",
+        DEFAULT_MIX,
+        [(f"{SHARED}/step.c", "(inputs->is_stable ||", "(inputs->has_majority ||")],
+    ),
+    Mutant(
+        "the vote record's directory is not synced",
+        DEFAULT_MIX,
+        [("bundle/store.c", "&job->state); if (r == 0 && fsync(dir) < 0) r = -errno;", "&job->state);")],
+    ),
 ]
 
 
 def simulate(simulator, faults, *options):
-    argv = [simulator, "--only", *(f"--with={fault}" for fault in faults.split()), *options]
+    argv = [simulator, *options]
+    if faults is not DEFAULT_MIX:
+        argv += ["--only", *(f"--with={fault}" for fault in faults.split())]
     return subprocess.run(argv, capture_output=True, text=True, errors="replace", check=False)
 
 
 def find_bug(mutant, simulator, original):
     """Returns whether the bug was found, and a report."""
-    output = simulate(simulator, mutant.faults, f"--count={SEED_COUNT}", "--brief").stdout
+    seed_count = CHECK_SEED_COUNT if mutant.faults is DEFAULT_MIX else SEED_COUNT
+    output = simulate(simulator, mutant.faults, f"--count={seed_count}", "--brief").stdout
     found = re.search(r"^violation: (.*)\nseed (\d+) failed", output, re.MULTILINE)
     if not found:
-        return False, f"NOT FOUND in {SEED_COUNT} seeds"
+        return False, f"NOT FOUND in {seed_count} seeds"
     violation, seed = found.groups()
     if violation.startswith(("simulator:", "crash:")):
         return False, f"NO INVARIANT was violated in seed {seed}: {violation}"
     if simulate(original, mutant.faults, f"--seed={seed}").returncode != 0:
-        return False, f"THE PRODUCT also fails in seed {seed} with only {mutant.faults}"
+        return False, f"THE PRODUCT also fails in seed {seed} with {mutant.faults or 'the default faults'}"
     return True, f"seed {seed}: {violation}"
 
 

@@ -6,12 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "supervisord/bundle/server.h"
 #include "supervisord/tools/admin/nodes/ticket.h"
 #include "tests/supervisord/replace.h"
 #include "tests/supervisord/simulation/counters.h"
 #include "tests/supervisord/simulation/daemon.h"
 #include "tests/supervisord/simulation/scheduler.h"
+#include "tests/supervisord/simulation/voting.h"
 
 REPLACE(admin_ticket_revoke_at);
 REPLACE(request_transport_send);
@@ -21,6 +21,7 @@ struct call {
     struct outgoing_request request;
     struct sim_machine *client, *server;
     const struct sim_daemon *caller; /* A restarted reghad does not receive the reply. */
+    struct sim_exchange exchange;
     uint64_t key;
     unsigned reference_count; /* One for the timeout, and one while a message is under way. */
     bool is_finished;
@@ -111,6 +112,7 @@ static void finish(struct call *call, int32_t result)
                                             .body_bytes = result < 0 ? 0 : call->body_bytes};
 
         call->is_finished = true;
+        sim_voting_note_reply(&call->exchange, &reply);
         call->request.on_reply(call->request.owner, &reply, monotime_now());
         sim_daemon_evaluate(daemon);
     }
@@ -135,8 +137,10 @@ void __wrap_request_transport_send_reply(struct request_transport *transport, ui
                                          int32_t result, const uint8_t *body, size_t body_bytes)
 {
     struct call *call = (struct call *)(uintptr_t)call_id;
+    const struct request_reply reply = {.result = result, .body = body, .body_bytes = body_bytes};
 
     (void)transport;
+    sim_voting_check_reply(&call->exchange, &reply);
     call->result = result;
     set_body(call, body, body_bytes);
     transmit(call, call->server, call->client, receive_reply);
@@ -163,7 +167,7 @@ static void receive_request(void *data)
             .body_bytes = call->body_bytes};
 
         call->body = NULL;
-        bundle_server_handle_request(daemon->core.bundles, &request, monotime_now());
+        sim_voting_handle_request(&call->exchange, &request);
         free(body);
         sim_daemon_evaluate(daemon);
     }
@@ -188,6 +192,9 @@ int __wrap_request_transport_send(struct request_transport *transport,
                           .caller = daemon,
                           .key = daemon->keys[0],
                           .reference_count = 2};
+    call->exchange =
+        (struct sim_exchange){.client = client, .server = call->server, .type = request->type};
+    sim_voting_check_request(&call->exchange, request->body, request->body_bytes);
     set_body(call, request->body, request->body_bytes);
     sim_schedule(client, monotime_since(monotime_now(), request->deadline), handle_timeout, call);
     transmit(call, client, call->server, receive_request);

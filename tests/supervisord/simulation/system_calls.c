@@ -87,6 +87,12 @@ struct descriptor {
 };
 
 static struct descriptor descriptors[DESCRIPTORS_MAX];
+static const struct sim_tree *inspected_tree;
+
+void sim_system_calls_inspect(const struct sim_tree *tree)
+{
+    inspected_tree = tree;
+}
 
 static int fail(int code)
 {
@@ -108,7 +114,7 @@ static struct descriptor *get_descriptor(int fd)
 
 static struct sim_entry resolve(int dir_fd, const char *path)
 {
-    return sim_disk_resolve(&get_disk()->live,
+    return sim_disk_resolve(inspected_tree ? inspected_tree : &get_disk()->live,
                             dir_fd == AT_FDCWD ? NULL : get_descriptor(dir_fd)->inode, path);
 }
 

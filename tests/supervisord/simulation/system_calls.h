@@ -15,4 +15,9 @@
 /* Closes the descriptors of a process that has ended, which releases its locks. */
 void sim_system_calls_close_all(const struct sim_process *process);
 
+struct sim_tree;
+
+/* Lets an invariant read `tree` with the product's functions, until a call with NULL. */
+void sim_system_calls_inspect(const struct sim_tree *tree);
+
 #endif
