@@ -19,5 +19,7 @@ add_test(NAME supervisord/simulation/commands COMMAND simulator --only --with no
 set_tests_properties(supervisord/simulation/commands PROPERTIES TIMEOUT 120 LABELS unit)
 # tests/lab/long plants all bugs.
 add_test(NAME supervisord/simulation/mutants COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/mutants.py
-  ${CMAKE_BINARY_DIR} "no base check in a vote" "half is a majority" "a stale survivor wins")
+  ${CMAKE_BINARY_DIR} "no base check in a vote" "half is a majority" "a stale survivor wins"
+  "a vote is acknowledged before it is saved" "stability ignores newer votes" "a wiped node votes at once"
+  "root takes a majority for stability" "the vote record's directory is not synced")
 set_tests_properties(supervisord/simulation/mutants PROPERTIES TIMEOUT 1800 LABELS "slow;plain;computes")

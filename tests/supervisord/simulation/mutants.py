@@ -42,7 +42,7 @@ MUTANTS = [
     ),
     Mutant(
         "half is a majority",
-        "concurrent-commands partition",
+        DEFAULT_MIX,
         [("policy/bundle_consensus.c", "return count / 2 + 1;", "return (count + 1) / 2;")],
     ),
     Mutant(
@@ -136,6 +136,11 @@ MUTANTS = [
         ],
     ),
     Mutant(
+        "a restart trusts an unsynced record",
+        "kill-after-write concurrent-commands",
+        [("bundle/agreement.c", "bundle_store_sync(agreement->store.job.dir);", "")],
+    ),
+    Mutant(
         "a local edit is overwritten",
         "local-edit",
         [(f"{SHARED}/state.c", "r = keep_local_edit(state, file->path, err);", "")],
@@ -180,6 +185,94 @@ MUTANTS = [
         "the vote record's directory is not synced",
         DEFAULT_MIX,
         [("bundle/store.c", "&job->state); if (r == 0 && fsync(dir) < 0) r = -errno;", "&job->state);")],
+    ),
+    Mutant(
+        "a refusal counts as a vote",
+        DEFAULT_MIX,
+        [
+            (
+                "policy/bundle_consensus.c",
+                "if (acknowledged_count >= bundle_consensus_majority_size(ballot->node_count))",
+                "if (acknowledged_count + refused_count >= bundle_consensus_majority_size(ballot->node_count))",
+            )
+        ],
+    ),
+    Mutant(
+        "votes are counted by number",
+        DEFAULT_MIX,
+        [
+            (
+                "policy/bundle_consensus.c",
+                "is_reachable && bundle_consensus_is_same_version(&consensus->reports[i].last_voted_version, version);",
+                "is_reachable && consensus->reports[i].last_voted_version.generation == version->generation;",
+            )
+        ],
+    ),
+    Mutant(
+        "a stale base is accepted",
+        DEFAULT_MIX,
+        [
+            (
+                "policy/bundle_consensus.c",
+                "return base->generation > current->generation;",
+                "return offered->generation > current->generation;",
+            )
+        ],
+    ),
+    Mutant(
+        "a restart forgets the vote",
+        DEFAULT_MIX,
+        [
+            (
+                "bundle/agreement.c",
+                "apply_saved_state(agreement, saved_state);",
+                "saved_report->last_voted_version = saved_report->current_version; "
+                "apply_saved_state(agreement, saved_state);",
+            )
+        ],
+    ),
+    Mutant(
+        "a write error is ignored",
+        DEFAULT_MIX,
+        [("bundle/store.c", "r = write_state_file(dir, &job->state);", "(void)write_state_file(dir, &job->state);")],
+    ),
+    Mutant(
+        "the voted bundle is pruned",
+        DEFAULT_MIX,
+        [("bundle/store.c", "strncmp(name, state->own_report.last_voted_version.digest, length) == 0 ||", "")],
+    ),
+    Mutant(
+        "marks are compared by revision",
+        DEFAULT_MIX,
+        [
+            (
+                f"{SHARED}/history.c",
+                "if (history->marks[i].revision == mark.revision && history->marks[i].id == mark.id)",
+                "if (history->marks[i].revision == mark.revision)",
+            )
+        ],
+    ),
+    Mutant(
+        "success during the trial",
+        DEFAULT_MIX,
+        [
+            (
+                f"{SHARED}/writer.c",
+                "admin_descent_get_history(admin_generation_get_proven(generation), &history);",
+                "admin_descent_get_history(&generation->files, &history);",
+            )
+        ],
+    ),
+    Mutant(
+        "an installation is not recorded as begun",
+        DEFAULT_MIX,
+        [
+            (
+                f"{SHARED}/state.c",
+                "next.flags |= ADMIN_GENERATION_INSTALLING; r = save(state, &next, err);",
+                "r = save(state, &next, err); state->generation.flags |= ADMIN_GENERATION_INSTALLING;",
+            )
+        ],
     ),
 ]
 
