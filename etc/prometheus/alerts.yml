@@ -221,6 +221,24 @@ groups:
           description: "Pulls still work. 'reghactl show health' names the disk; delete images with 'reghactl gc --keep-deleted 0' or enlarge it."
           runbook: "man regha-troubleshoot, entry ReghaStoreFull"
           runbook_url: "man/regha-troubleshoot.7.md#reghastorefull"
+      - alert: ReghaStoreDiskFailed
+        expr: regha_health_issues{code="storage-disk-failed"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A disk of the storage on {{ $labels.instance }} has failed"
+          description: "The storage cannot lose another node. 'reghactl show health' names the disk and the error."
+          runbook: "man regha-troubleshoot, entry ReghaStoreDiskFailed"
+          runbook_url: "man/regha-troubleshoot.7.md#reghastorediskfailed"
+      - alert: ReghaStoreBlocksDamaged
+        expr: regha_health_issues{code=~"storage-blocks-missing|storage-blocks-corrupt"} > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The storage server on {{ $labels.instance }} has corrupt or missing blocks"
+          description: "Its disk may be failing. 'reghactl verify --deep' shows whether an image is damaged."
+          runbook: "man regha-troubleshoot, entry ReghaStoreBlocksDamaged"
+          runbook_url: "man/regha-troubleshoot.7.md#reghastoreblocksdamaged"
       - alert: ReghaLoginLost
         expr: regha_health_issues{code="registry-login-lost"} > 0
         for: 1m

@@ -12,6 +12,7 @@
 #include "probes/message.h"
 #include "registry-launcher/message.h"
 #include "supervisord/policy/free_space.h"
+#include "supervisord/policy/replica.h"
 #include "supervisord/policy/yield.h"
 
 /*
@@ -202,6 +203,7 @@ enum tag {
      * (4 bytes), is_checked (1), is_nfs (1), faults (1), is_sole_server (1).
      */
     TLV_STORAGE_MOUNT = 28,
+    TLV_REPLICA = 30, /* enum replica_disk, enum replica_copies, is_disrupted (1 byte each). */
     /*
      * Level (1 byte), storage (1), spare (1), requests_spare_check (1), number of issues (2), number
      * of consequences among them (2).
@@ -347,6 +349,15 @@ static void encode_space_levels(struct writer *writer, const struct peer_status 
     append_tlv_if(writer, TLV_SPACE_LEVELS, nonzero_bits != 0);
 }
 
+static void encode_replica(struct writer *writer, const struct peer_status_replica *replica)
+{
+    tlv_put_number(writer, replica->disk, 1);
+    tlv_put_number(writer, replica->copies, 1);
+    tlv_put_number(writer, replica->is_disrupted, 1);
+    append_tlv_if(writer, TLV_REPLICA,
+                  replica->disk != 0 || replica->copies != 0 || replica->is_disrupted);
+}
+
 static void encode_gc_pause(struct writer *writer, const struct peer_status_gc_pause *pause)
 {
     tlv_put_number(writer, pause->pause_id, 8);
@@ -488,6 +499,7 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
     for (size_t i = 0; i < status->registry_count; i++)
         encode_registry_status(&writer, &status->registries[i]);
     encode_space_levels(&writer, status);
+    encode_replica(&writer, &status->replica);
     if (status->lb_ports_not_ready)
         append_tlv(&writer, TLV_LB_PORTS_NOT_READY);
     for (size_t i = 0; i < status->lb_port_count; i++)
@@ -581,6 +593,13 @@ static void parse_space_levels(struct tlv *tlv, struct peer_status *status)
 {
     for (size_t i = 0; i < status->registry_count; i++)
         status->registries[i].space_level = parse_enum(tlv, FREE_SPACE_LEVEL_COUNT);
+}
+
+static void parse_replica(struct tlv *tlv, struct peer_status_replica *replica)
+{
+    replica->disk = parse_enum(tlv, REPLICA_DISK_COUNT);
+    replica->copies = parse_enum(tlv, REPLICA_COPIES_COUNT);
+    replica->is_disrupted = tlv_get_number(tlv, 1) != 0;
 }
 
 static void parse_gc_pause(struct tlv *tlv, struct peer_status_gc_pause *pause)
@@ -752,6 +771,8 @@ static void parse_tlv(uint8_t tag, struct tlv *tlv, struct peer_status *status)
         parse_storage_mount(tlv, status);
     else if (tag == TLV_SPACE_LEVELS)
         parse_space_levels(tlv, status);
+    else if (tag == TLV_REPLICA)
+        parse_replica(tlv, &status->replica);
     else if (tag == TLV_UNRECOVERED_GC_PAUSE)
         parse_gc_pause(tlv, &status->unrecovered_pause);
     else if (tag == TLV_GC_REMOVAL)

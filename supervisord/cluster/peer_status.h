@@ -220,6 +220,13 @@ struct peer_status_disk {
     uint64_t used_bytes, free_bytes;
 };
 
+/* The node's Garage server. */
+struct peer_status_replica {
+    uint8_t disk;      /* An enum replica_disk. */
+    uint8_t copies;    /* An enum replica_copies. */
+    bool is_disrupted; /* See struct world_replica. */
+};
+
 struct peer_status {
     /*
      * Sequence number that changes with each update of the status. The *_age_ns fields are relative
@@ -256,6 +263,7 @@ struct peer_status {
     struct peer_status_router routers[PEER_STATUS_VRID_COUNT];
     struct peer_status_gc_pause unrecovered_pause;
     uint32_t gc_removal_name_hash; /* The registry in which gc has begun to delete; 0 if none. */
+    struct peer_status_replica replica;
     struct peer_status_health health;
     struct peer_status_disk disk;
 };

@@ -19,6 +19,7 @@
 #include "supervisord/core/gc/coordinator.h"
 #include "supervisord/core/host_watch.h"
 #include "supervisord/core/inputs/hang_watch.h"
+#include "supervisord/core/inputs/replica_watch.h"
 #include "supervisord/core/inputs/space_watch.h"
 #include "supervisord/core/inputs/storage_watch.h"
 #include "supervisord/core/issuer_link.h"
@@ -117,6 +118,7 @@ static int apply_settings(struct core *core, struct settings *settings, struct e
     breakers_apply_settings(core, monotime_now());
     garage_watch_poll(&core->world.garage, core->world.settings, monotime_now());
     space_watch_find_disks(core, monotime_now());
+    replica_watch_poll(&core->world, monotime_now());
     bundle_replication_apply_settings(core->bundles, core->heartbeat_key_count > 0, monotime_now());
     run_config_replication_step(core, monotime_now());
     reconcile_run(core, monotime_now());
@@ -332,6 +334,7 @@ static void run_periodic_tasks(struct loop_timer *timer, struct monotime now)
     port_checks_run(core, now);
     breakers_check_removed_nodes(core, now);
     space_watch_find_disks(core, now);
+    replica_watch_poll(&core->world, now);
     health_summarize(&core->world, now, &core->health_summary);
     spare_check_run(&core->spare_check, &core->world, now, &core->health_summary);
     /*

@@ -253,6 +253,9 @@ static void build_local_status(const struct core *core, struct peer_status *stat
     add_store_disk_to_status(&core->world, status);
     status->unrecovered_pause = core->world.gc_pause.unrecovered;
     status->gc_removal_name_hash = core->world.gc_removal_name_hash;
+    status->replica.disk = core->world.replica.report.disk;
+    status->replica.copies = (uint8_t)core->world.replica.copies;
+    status->replica.is_disrupted = core->world.replica.is_disrupted;
     status->health = core->health_summary;
 }
 

@@ -26,7 +26,8 @@ enum free_space_level {
     FREE_SPACE_LOW,
     FREE_SPACE_FULL,
     FREE_SPACE_CRITICAL,
-    FREE_SPACE_LOSING_WRITES, /* The write probe cannot read back what the store acknowledged. */
+    /* The write probe cannot read back a write, or a server with a failed disk must keep running. */
+    FREE_SPACE_LOSING_WRITES,
     FREE_SPACE_LEVEL_COUNT,
 };
 

@@ -17,6 +17,8 @@
 #define MANAGED_STORE_PENDING       MANAGED_STORE_DIR "/pending"
 #define MANAGED_STORE_PENDING_BYTES 160
 
+#define MANAGED_STORE_USER       "garage"
+#define MANAGED_STORE_UNIT       "garage.service"
 #define MANAGED_STORE_COPIES     3
 #define MANAGED_STORE_S3_PORT    3900
 #define MANAGED_STORE_RPC_PORT   3901

@@ -49,7 +49,7 @@ bool server_process_find_word(int pid, const char *list, const char *prefix, str
 }
 
 /* Any user can start a setuid program under a server's name, so the effective UID is no evidence. */
-static uid_t read_real_uid(int pid)
+uid_t server_process_read_real_uid(int pid)
 {
     CLEANUP(cleanup_fclose) FILE *file = open_list(pid, "status");
     uid_t uid = (uid_t)-1;
@@ -77,8 +77,9 @@ int server_process_find(const char *name)
         snprintf(path, sizeof(path), "/proc/%d/ns/net", pid);
         if (server_process_find_word(pid, "comm", name, NULL) &&
             server_process_find_word(pid, "cmdline", "server", NULL) && stat(path, &network) == 0 &&
-            network.st_ino == own_network.st_ino && read_real_uid(pid) < lowest_uid) {
-            lowest_uid = read_real_uid(pid);
+            network.st_ino == own_network.st_ino &&
+            server_process_read_real_uid(pid) < lowest_uid) {
+            lowest_uid = server_process_read_real_uid(pid);
             found_pid = pid;
         }
     }

@@ -3,6 +3,8 @@
 #ifndef SUPERVISORD_SETTINGS_SERVER_PROCESS_H
 #define SUPERVISORD_SETTINGS_SERVER_PROCESS_H
 
+#include <sys/types.h>
+
 #include "base/ipc/wire.h"
 #include "base/strbuf.h"
 
@@ -17,6 +19,9 @@ int server_process_find(const char *name);
  * `prefix`. Adds the rest of that word to `value`, or the next word if there is no rest.
  */
 bool server_process_find_word(int pid, const char *list, const char *prefix, struct strbuf *value);
+
+/* Returns (uid_t)-1 if the process has ended. */
+uid_t server_process_read_real_uid(int pid);
 
 /* Adds the command line to `text`, with a space after each word. */
 void server_process_read_arguments(int pid, struct strbuf *text);

@@ -94,6 +94,51 @@ static int check_config_quorum(const struct world *world, struct err *err)
     return 0;
 }
 
+static int check_replica(const char *node, struct peer_status_replica replica,
+                         enum world_replica_need need, struct err *err)
+{
+    if (replica.disk >= REPLICA_DISK_SUSPECT)
+        return err_set(err, EAGAIN, "the storage disk of %s %s", node,
+                       replica.disk == REPLICA_DISK_FAILED ? "has failed" : "may be failing");
+    if (need >= WORLD_REPLICA_NEEDS_METADATA && replica.copies == REPLICA_COPIES_SYNCING_METADATA)
+        return err_set(err, EAGAIN, "the storage server of %s is still healing its metadata", node);
+    if (need == WORLD_REPLICA_NEEDS_BLOCKS && replica.copies == REPLICA_COPIES_FETCHING_BLOCKS)
+        return err_set(err, EAGAIN, "the storage server of %s is still healing its blocks", node);
+    if (need == WORLD_REPLICA_NEEDS_BLOCKS && replica.copies == REPLICA_COPIES_MISSING_BLOCKS)
+        return err_set(err, EAGAIN, "the storage server of %s cannot fetch some blocks", node);
+    return 0;
+}
+
+int world_redundancy_check_peer_replicas(const struct world *world, enum world_replica_need need,
+                                         struct err *err)
+{
+    int r = 0;
+
+    for (size_t i = 0; i < world->node_count && r == 0; i++) {
+        const struct world_node *node = world->nodes[i];
+
+        if (!node->is_local)
+            r = check_replica(node->settings.name, node->status.replica, need, err);
+    }
+    return r;
+}
+
+int world_redundancy_check_replicas(const struct world *world, enum world_replica_need need,
+                                    struct err *err)
+{
+    const struct peer_status_replica local = {.disk = world->replica.report.disk,
+                                              .copies = (uint8_t)world->replica.copies};
+    int r = 0;
+
+    /* A failed disk keeps all servers from catching up, so it is the better reason. */
+    for (enum world_replica_need step = 0; step <= need && r == 0; step++) {
+        r = check_replica("this node", local, step, err);
+        if (r == 0)
+            r = world_redundancy_check_peer_replicas(world, step, err);
+    }
+    return r;
+}
+
 static int check_storage(const struct world *world, struct monotime now, struct err *err)
 {
     static const char *const reasons[PEER_STATUS_SPARE_COUNT] = {
@@ -110,6 +155,8 @@ static int check_storage(const struct world *world, struct monotime now, struct 
         if (peer->verdict.state != BREAKER_CLOSED || world_has_storage_server_stopped(peer, now))
             return err_set(err, EBUSY, "storage server %s is not available", peer->label);
     }
+    if (world_redundancy_check_replicas(world, WORLD_REPLICA_NEEDS_BLOCKS, err) < 0)
+        return -EBUSY;
     for (size_t i = 0; i < world->node_count; i++) {
         const struct peer_status_health *health = &world->nodes[i]->status.health;
 
@@ -126,8 +173,10 @@ static int check_storage(const struct world *world, struct monotime now, struct 
 
 int world_redundancy_check(const struct world *world, struct monotime now, struct err *err)
 {
+    /* A failed disk also stops its node from serving, and is the better reason. */
+    if (world_redundancy_check_replicas(world, WORLD_REPLICA_NEEDS_DISK, err) < 0)
+        return -EBUSY;
     int r = check_nodes(world, now, err);
-
     if (r == 0)
         r = check_config_quorum(world, err);
     return r < 0 ? r : check_storage(world, now, err);

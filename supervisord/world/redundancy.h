@@ -14,4 +14,16 @@
 /* Returns 0 if any node may be lost, or else -EBUSY with the first reason in `err`. */
 int world_redundancy_check(const struct world *world, struct monotime now, struct err *err);
 
+enum world_replica_need {
+    WORLD_REPLICA_NEEDS_DISK,
+    WORLD_REPLICA_NEEDS_METADATA, /* Each need includes the previous ones. */
+    WORLD_REPLICA_NEEDS_BLOCKS,
+};
+
+/* Both return 0, or -EAGAIN and the reason if a Garage server is known to lack what is needed. */
+int world_redundancy_check_replicas(const struct world *world, enum world_replica_need need,
+                                    struct err *err);
+int world_redundancy_check_peer_replicas(const struct world *world, enum world_replica_need need,
+                                         struct err *err);
+
 #endif

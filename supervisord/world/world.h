@@ -25,6 +25,7 @@
 #include "supervisord/world/gc.h"
 #include "supervisord/world/lb.h"
 #include "supervisord/world/node.h"
+#include "supervisord/world/replica.h"
 #include "supervisord/world/router.h"
 #include "supervisord/world/space.h"
 #include "vrrp/message.h"
@@ -302,6 +303,7 @@ struct world {
     /* Detects regha's tables in the nftables ruleset that is loaded at boot. */
     struct boot_ruleset boot_ruleset;
     struct garage_watch garage;
+    struct world_replica replica;
     /* `lacks_cluster_key` is set if other nodes are configured, but there is no cluster key. */
     bool is_stopping, lacks_cluster_key;
     /* See settings/rotation_files.h. The time is that of the last reload, or 0 if no keys wait. */

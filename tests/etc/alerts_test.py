@@ -87,6 +87,8 @@ ROWS = {
     "ReghaStoreUnwritable": (dict(each("regha_store_writable", "0x100", probe="w")), 1),
     "ReghaStoreSpaceLow": (only("regha_store_space", "n2", "1x100", registry="registry", state="low"), 1),
     "ReghaStoreFull": (only("regha_store_space", "n2", "1x100", registry="registry", state="critical"), 1),
+    "ReghaStoreDiskFailed": (only("regha_health_issues", "n1", "1x100", code="storage-disk-failed"), 1),
+    "ReghaStoreBlocksDamaged": (only("regha_health_issues", "n1", "1x100", code="storage-blocks-missing"), 1),
     "ReghaLoginLost": (only("regha_health_issues", "n1", "1x100", code="registry-login-lost"), 1),
     "ReghaGcFailed": (only("regha_health_issues", "n1", "1x100", code="gc-failed"), 1),
     "ReghaGcPostponed": (only("regha_gc_postponed", "n1", "1x100", registry="registry"), 1),

@@ -15,12 +15,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     static struct admin_layout_record record, copy;
     static struct admin_layout_status status;
     static struct admin_layout_step step;
-    struct admin_reader_resync resync;
+    struct admin_workers workers;
     char *text = strndup((const char *)bytes, size);
 
     assert(text);
     struct json_object *answer = json_tokener_parse(text);
-    (void)admin_reader_read_resync(answer, &resync);
+    (void)admin_reader_read_workers(answer, &workers);
+    (void)admin_reader_has_complete_version(answer, "");
+    (void)admin_reader_get_metric(text, "block");
     const bool has_record = admin_reader_read_record(text, &record);
     if (has_record) {
         char *formatted = admin_reader_format_record(&record);

@@ -35,7 +35,9 @@
 /* reghad writes this file when a certificate has expired. */
 #define PROCESS_RENEWAL_TRIGGER "/run/regha/reghad/renew"
 /* reghad writes this file to have root inspect the storage server. */
-#define PROCESS_STORE_TRIGGER      "/run/regha/reghad/store"
+#define PROCESS_STORE_TRIGGER "/run/regha/reghad/store"
+/* reghad writes this file to have root start `regha-admin monitor`. */
+#define PROCESS_MONITOR_TRIGGER    "/run/regha/reghad/monitor"
 #define PROCESS_VRRP_DAEMON_SOCKET "/run/regha/vrrp/goals.sock"
 #define PROCESS_NET_DAEMON_SOCKET  "/run/regha/net/goals.sock"
 #define PROCESS_LAUNCHER_SOCKET    "/run/regha/launcher/goals.sock"

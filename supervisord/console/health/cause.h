@@ -44,6 +44,7 @@ enum health_fault {
     HEALTH_FAULT_ROUTER_LACKS_PROBE,
     HEALTH_FAULT_VIP_MISPLACED, /* No host has the VIP, or several have it. */
     HEALTH_FAULT_VIP_FAILING,
+    HEALTH_FAULT_STORE_DISK_FAILING,
     HEALTH_FAULT_COUNT,
 };
 

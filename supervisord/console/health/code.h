@@ -261,6 +261,20 @@
          "reghactl show breakers and ss -tn, then correct breaker.peers or store.peer_ports")      \
     CODE(BREAKER_UNSUPPORTED, "breaker-unsupported",                                               \
          "journalctl -u regha-net, then boot a kernel with nftables")                              \
+    /* Garage's disks and copies */                                                                \
+    CODE(STORAGE_DISK_FAILED, "storage-disk-failed",                                               \
+         "journalctl -k, then repair the file system, or see \"Replace a disk\" in "               \
+         "regha-operate(7)")                                                                       \
+    CODE(STORAGE_DISK_SUSPECT, "storage-disk-suspect",                                             \
+         "journalctl -k, then repair the disk or reduce its load")                                 \
+    CODE(STORAGE_DISK_UNTESTED, "storage-disk-untested",                                           \
+         "journalctl -u regha-monitor, then fix the named error")                                  \
+    CODE(STORAGE_CATCHING_UP, "storage-catching-up",                                               \
+         "reghactl wait 10m redundant; start any storage server that is down")                     \
+    CODE(STORAGE_BLOCKS_MISSING, "storage-blocks-missing",                                         \
+         "garage block list-errors, then run reghactl verify --deep")                              \
+    CODE(STORAGE_BLOCKS_CORRUPT, "storage-blocks-corrupt",                                         \
+         "journalctl -k, then run garage repair --yes scrub start, or replace the disk")           \
     /* Garage's settings */                                                                        \
     CODE(GARAGE_UNCHECKED, "garage-unchecked", "{detail}")                                         \
     CODE(GARAGE_INCONSISTENT, "garage-inconsistent", "{detail}")                                   \

@@ -9,6 +9,7 @@
 #include "supervisord/console/health/outline.h"
 #include "supervisord/console/health/peer_issues.h"
 #include "supervisord/console/health/registry.h"
+#include "supervisord/console/health/replica.h"
 #include "supervisord/console/health/router.h"
 #include "supervisord/settings/model/router_family.h"
 #include "supervisord/world/readiness.h"
@@ -495,6 +496,7 @@ static void run_all_health_checks(struct health_report *report)
     health_clients_report_issues(report);
     check_local_node_health(report);
     check_regha_processes_health(report);
+    health_replica_report_disk_issues(report);
     for (size_t i = 0; i < world->router_count; i++)
         health_router_report_issues(report, world->routers[i]);
     for (size_t i = 0; i < world->lb_port_count; i++)
@@ -504,6 +506,7 @@ static void run_all_health_checks(struct health_report *report)
     check_all_peers_health(report);
     health_registry_report_breaker_issues(report);
     health_registry_report_garage_issues(report);
+    health_replica_report_copy_issues(report);
 }
 
 /* Runs the checks once per level, for the "down" and then the "degraded" issues. */

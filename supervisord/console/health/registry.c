@@ -220,7 +220,9 @@ static enum peer_status_storage get_storage_state(const struct probe_state *prob
 
 enum peer_status_storage health_registry_summarize_storage(const struct world *world)
 {
-    enum peer_status_storage worst_state = PEER_STATUS_STORAGE_UNKNOWN;
+    enum peer_status_storage worst_state = world->replica.copies > REPLICA_COPIES_COMPLETE
+                                               ? PEER_STATUS_STORAGE_HEALING
+                                               : PEER_STATUS_STORAGE_UNKNOWN;
 
     for (size_t i = 0; world->probes && i < probe_set_count(world->probes); i++) {
         const enum peer_status_storage state =

@@ -101,7 +101,8 @@ void health_space_report_issues(struct health_report *report, const struct world
 
     health_report_set_current_object(report, "registry", name);
     check_local_disks(report, registry);
-    if (space->level == FREE_SPACE_LOSING_WRITES)
+    if (space->level == FREE_SPACE_LOSING_WRITES &&
+        report->world->replica.reaction != REPLICA_REACTION_REFUSE_PUSHES)
         health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_STORAGE_LOSES_WRITES,
                                 "the storage acknowledges writes that cannot be read back, so "
                                 "pushes are refused");

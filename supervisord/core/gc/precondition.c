@@ -7,6 +7,7 @@
 
 #include "base/fnv.h"
 #include "base/strbuf.h"
+#include "supervisord/world/redundancy.h"
 #include "supervisord/world/storage_mount.h"
 
 /* A healthy storage peer is probed twice per second. */
@@ -186,6 +187,29 @@ static bool is_storage_peer(const struct world *world, const struct world_node *
     return false;
 }
 
+/* Garage reports a server as online even if it cannot write or has not caught up. */
+static int check_replicas_take_deletions(const struct world *world,
+                                         const struct world_registry *registry, struct monotime now,
+                                         struct err *err)
+{
+    const struct settings_store *store = &registry->settings.store;
+
+    if (store->kind != STORE_KIND_GARAGE || !store->is_on_nodes)
+        return 0;
+    for (size_t i = 0; i < world->node_count && store->managed_directory[0] != '\0'; i++) {
+        const struct world_node *node = world->nodes[i];
+
+        if (!node->is_local && !node->settings.is_witness &&
+            !garage_monitor_is_recent(node->status_received_at, now))
+            return err_set(err, EAGAIN, "node %s does not report the state of its storage disk",
+                           node->settings.name);
+    }
+    /* A full server may be unable to catch up until gc has freed space. */
+    const bool is_full = registry->space.decision.refuses_pushes;
+    return world_redundancy_check_replicas(
+        world, is_full ? WORLD_REPLICA_NEEDS_DISK : WORLD_REPLICA_NEEDS_METADATA, err);
+}
+
 int gc_precondition_check_replicas(const struct world *world, const struct world_registry *registry,
                                    struct monotime now, struct err *err)
 {
@@ -207,7 +231,8 @@ int gc_precondition_check_replicas(const struct world *world, const struct world
             !is_storage_peer(world, node))
             return err_set(err, EAGAIN, "node %s is unreachable", node->settings.name);
     }
-    return check_storage_peers_answer(world, err);
+    const int r = check_storage_peers_answer(world, err);
+    return r < 0 ? r : check_replicas_take_deletions(world, registry, now, err);
 }
 
 static int check_all_nodes_are_storage_peers(const struct world *world, struct err *err)
@@ -246,6 +271,8 @@ int gc_precondition_check_storage_nodes(const struct world *world,
     int r = check_storage_is_usable(world, err);
     if (r == 0)
         r = check_storage_peers_answer(world, err);
+    if (r == 0)
+        r = check_replicas_take_deletions(world, registry, now, err);
     if (r < 0 || garage || store->is_directory)
         return r;
     if (!store->is_on_nodes)

@@ -44,7 +44,7 @@ int gc_precondition_check_storage_nodes(const struct world *world,
                                         const struct world_registry *registry, bool is_confirmed,
                                         struct monotime now, struct err *err);
 
-/* Fails if anything shows that a storage node is down. Also starts Garage's health probe. */
+/* Fails if a storage node is down, stale or unable to write. Also starts Garage's health probe. */
 int gc_precondition_check_replicas(const struct world *world, const struct world_registry *registry,
                                    struct monotime now, struct err *err);
 

@@ -168,6 +168,9 @@ static enum free_space_level get_local_level(const struct world *world,
     const struct world_space *space = &registry->space;
     enum free_space_level level = FREE_SPACE_UNKNOWN;
 
+    if (world->replica.reaction == REPLICA_REACTION_REFUSE_PUSHES &&
+        registry->settings.store.kind == STORE_KIND_GARAGE)
+        return FREE_SPACE_LOSING_WRITES;
     for (size_t i = 0; i < probe_set_count(world->probes); i++) {
         const struct probe_state *probe = probe_set_get_state(world->probes, i);
         const char *path = probe->params.registry_config_path;

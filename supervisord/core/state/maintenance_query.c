@@ -8,6 +8,7 @@
 #include "base/strbuf.h"
 #include "probes/message.h"
 #include "supervisord/settings/model/probe_retarget.h"
+#include "supervisord/world/redundancy.h"
 #include "supervisord/world/spare_nodes.h"
 
 /*
@@ -182,6 +183,7 @@ void maintenance_query_start(struct maintenance_query *query, const struct world
     const struct probe_params *minio_probe = find_minio_probe(world->settings);
     const struct probe_params *garage_probe = find_garage_probe(world->settings);
     struct probe_params params[2];
+    struct err err;
     size_t count = 0;
 
     if (query->result->kind == STORAGE_MAINTENANCE_PENDING)
@@ -191,6 +193,11 @@ void maintenance_query_start(struct maintenance_query *query, const struct world
     *query->result = world_spare_nodes_check(world, minio_probe != NULL);
     if (query->result->kind == STORAGE_MAINTENANCE_WOULD_LOSE_QUORUM)
         return;
+    if (world->garage.node_count > 0 &&
+        world_redundancy_check_peer_replicas(world, WORLD_REPLICA_NEEDS_BLOCKS, &err) < 0) {
+        set_query_result(query, STORAGE_MAINTENANCE_DRIVES_HEALING, "copies are missing", err.text);
+        return;
+    }
     if (minio_probe) {
         if (!build_local_minio_probe_params(query, world->settings, minio_probe, &params[count])) {
             set_query_result(query, STORAGE_MAINTENANCE_INCONCLUSIVE, minio_probe->url,

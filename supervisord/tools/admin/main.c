@@ -21,6 +21,7 @@
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/session.h"
 #include "supervisord/tools/admin/keys/key.h"
+#include "supervisord/tools/admin/monitor/monitor.h"
 #include "supervisord/tools/admin/nodes/node.h"
 #include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/admin/shared/writer.h"
@@ -75,7 +76,7 @@ static int run_store(struct admin_call *call, int argc, char **argv, struct err 
 }
 
 /* reghactl does not offer the last commands: setup, systemd and regha-init run them. */
-#define INTERNAL_COMMAND_COUNT 4
+#define INTERNAL_COMMAND_COUNT 5
 static const struct command {
     const char *name;
     admin_call_handler *run;
@@ -84,7 +85,7 @@ static const struct command {
     {"user", admin_user_run},   {"node", admin_node_run},
     {"key", admin_key_run},     {"init", run_init},
     {"sync", admin_writer_run}, {"store", run_store},
-    {"prepare", run_prepare},
+    {"prepare", run_prepare},   {"monitor", admin_monitor_run},
 };
 
 static void print_usage(const struct command *only, FILE *out)
@@ -98,7 +99,7 @@ static void print_usage(const struct command *only, FILE *out)
     }
     if (!only || only >= commands + ARRAY_SIZE(commands) - INTERNAL_COMMAND_COUNT)
         fputs(
-            "usage: regha-admin init | sync [--offline] | store | prepare (internal; see reghactl help)\n",
+            "usage: regha-admin init | sync [--offline] | store | prepare | monitor (internal; see reghactl help)\n",
             out);
     fputs(COMMAND_HELP_ADMIN_OPTIONS, out);
 }

@@ -82,6 +82,24 @@ def test_malformed_deletion_is_a_usage_error(cluster, words):
     assert cluster.nodes[0].ctl("gc", *words.split(), check=False).returncode == 2
 
 
+def test_read_only_disk_blocks_gc(cluster):
+    """tests/boot/storage_disk_test.py covers the Garage that regha creates."""
+    first, failed = cluster.nodes[0], cluster.nodes[-1]
+
+    def remount(option):
+        """Fails while a file is open for writing."""
+        return failed.run("mount", "-o", f"remount,bind,{option}", "/srv/data", check=False).returncode == 0
+
+    wait_for("a read-only disk", lambda: remount("ro"), 30, every=0.1)
+    try:
+        wait_code(cluster.nodes, "storage-disk-failed")
+        done = first.ctl("gc", check=False, seconds=120)
+        assert done.returncode != 0 and f"storage disk of {failed.name} has failed" in done.stdout + done.stderr
+    finally:
+        assert remount("rw")
+    wait_for("the disk to recover", lambda: "storage-disk-failed" not in first.health_codes(), 60, every=0.5)
+
+
 @pytest.mark.long
 def test_override_ends_before_pushes_can_be_lost(cluster):
     client, node = push_first_image(cluster), cluster.nodes[0]

@@ -97,6 +97,15 @@ static void test_only_the_claimant_changes_the_layout(void **unused)
     assert_int_equal(decide(), ADMIN_LAYOUT_LATER);
 }
 
+static void test_a_new_layout_has_the_size_of_an_enlarged_disk(void **unused)
+{
+    (void)unused;
+    begin(5, 1);
+    status.servers[0].total_bytes = 300 * GIB;
+    assert_int_equal(decide_removal(n4), ADMIN_LAYOUT_CLAIM);
+    assert_int_equal(step.claim.roles[0].capacity_bytes, 300 * GIB);
+}
+
 static bool is_removal_claimed(char *name)
 {
     struct admin_layout_inputs removal = inputs;
@@ -206,6 +215,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_first_layout_waits_for_all_nodes),
         cmocka_unit_test(test_only_the_claimant_changes_the_layout),
+        cmocka_unit_test(test_a_new_layout_has_the_size_of_an_enlarged_disk),
         cmocka_unit_test(test_a_claim_removes_only_its_own_nodes),
         cmocka_unit_test(test_no_change_leaves_too_few_copies),
         cmocka_unit_test(test_a_replacement_skips_only_the_dead_server),

@@ -84,6 +84,7 @@ static void all_fields_round_trip(void **unused)
     status.registries[2].mount = (struct nfs_policy_report){false, true, 0x41, true};
     status.lb_ports_not_ready = true;
     status.disk = (struct peer_status_disk){UINT64_C(5) << 40, 0};
+    status.replica = (struct peer_status_replica){.disk = 3, .copies = 2, .is_disrupted = true};
     status.unrecovered_pause = (struct peer_status_gc_pause){UINT64_MAX - 1, 0xe0000000, 64000};
     const size_t length = peer_status_encode(&status, bytes, sizeof(bytes));
     assert_true(peer_status_decode(bytes, length, &decoded));

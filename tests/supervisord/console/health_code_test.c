@@ -557,6 +557,35 @@ static bool inject_gc_fault(int code)
     }
 }
 
+static bool inject_replica_fault(int code)
+{
+    struct world_replica *replica = &world->replica;
+
+    SET_TEXT(replica->report.disk_problem.text, "/srv/meta: Input/output error");
+    switch (code) {
+    case HEALTH_CODE_STORAGE_DISK_FAILED:
+        replica->report.disk = REPLICA_DISK_FAILED;
+        return true;
+    case HEALTH_CODE_STORAGE_DISK_SUSPECT:
+        replica->report.disk = REPLICA_DISK_SUSPECT;
+        return true;
+    case HEALTH_CODE_STORAGE_DISK_UNTESTED:
+        replica->untested_s = 60;
+        return true;
+    case HEALTH_CODE_STORAGE_CATCHING_UP:
+        replica->copies = REPLICA_COPIES_FETCHING_BLOCKS;
+        return true;
+    case HEALTH_CODE_STORAGE_BLOCKS_MISSING:
+        replica->copies = REPLICA_COPIES_MISSING_BLOCKS;
+        return true;
+    case HEALTH_CODE_STORAGE_BLOCKS_CORRUPT:
+        replica->report.corruption_found_at = fixture.now;
+        return true;
+    default:
+        return false;
+    }
+}
+
 static bool inject_garage_fault(int code)
 {
     struct garage_toml *toml = &world->garage.server.toml;
@@ -582,7 +611,8 @@ static bool inject_fault(enum health_code code)
            inject_router_fault(code) || inject_address_fault(code) || inject_lb_fault(code) ||
            inject_registry_fault(code) || inject_registry_config_fault(code) ||
            inject_probe_fault(code) || inject_storage_fault(code) ||
-           inject_storage_server_fault(code) || inject_gc_fault(code) || inject_garage_fault(code);
+           inject_storage_server_fault(code) || inject_gc_fault(code) ||
+           inject_replica_fault(code) || inject_garage_fault(code);
 }
 
 static void init_healthy_cluster(void)

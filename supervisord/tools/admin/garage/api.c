@@ -17,7 +17,6 @@
 
 #define TIMEOUT_S        30L
 #define ANSWER_BYTES_MAX (16 * 1024 * 1024)
-#define CALL_BYTES       256
 #define BODY_BYTES       (ADMIN_LAYOUT_SERVERS_MAX * 256)
 
 void admin_api_free_answer(struct json_object **answer)
@@ -35,11 +34,12 @@ static CURLcode perform(const struct admin_api *api, const char *call, const cha
                         FILE *stream, long *ret_status)
 {
     CURL *curl = curl_easy_init();
-    char url[CALL_BYTES + 32];
+    char url[ADMIN_API_CALL_BYTES + 32];
 
     if (!curl)
         return CURLE_OUT_OF_MEMORY;
-    snprintf(url, sizeof(url), "http://127.0.0.1:%d/v2/%s", MANAGED_STORE_ADMIN_PORT, call);
+    snprintf(url, sizeof(url), "http://127.0.0.1:%d%s%s", MANAGED_STORE_ADMIN_PORT,
+             call[0] == '/' ? "" : "/v2/", call);
     curl_easy_setopt(curl, CURLOPT_URL, url);
     curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
     curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
@@ -67,13 +67,13 @@ static int fail(struct err *err, int code, const char *call, const char *message
     return r;
 }
 
-int admin_api_call(const struct admin_api *api, const char *call, const char *body,
-                   struct json_object **ret_answer, struct err *err)
+/* Returns the HTTP status. `call` may also be an absolute path. The caller always frees the text. */
+static int fetch_text(const struct admin_api *api, const char *call, const char *body,
+                      char **ret_text, struct err *err)
 {
-    CLEANUP(cleanup_free_string) char *text = NULL;
     size_t length;
     long status = 0;
-    FILE *stream = open_memstream(&text, &length);
+    FILE *stream = open_memstream(ret_text, &length);
 
     if (!stream)
         return err_set(err, ENOMEM, "out of memory");
@@ -82,6 +82,30 @@ int admin_api_call(const struct admin_api *api, const char *call, const char *bo
         return err_set(err, ECONNREFUSED,
                        "this node's storage server does not answer (%s); see journalctl -u garage",
                        curl_easy_strerror(code));
+    return (int)status;
+}
+
+int admin_api_count_blocks(const struct admin_api *api, struct admin_api_block_counts *ret_counts,
+                           struct err *err)
+{
+    CLEANUP(cleanup_free_string) char *text = NULL;
+    const int status = fetch_text(api, "/metrics", NULL, &text, err);
+
+    if (status < 0)
+        return status;
+    ret_counts->stored_count = admin_reader_get_metric(text, "block_rc_size");
+    ret_counts->corrupt_count = admin_reader_get_metric(text, "block_corruption_count");
+    return 0;
+}
+
+int admin_api_call(const struct admin_api *api, const char *call, const char *body,
+                   struct json_object **ret_answer, struct err *err)
+{
+    CLEANUP(cleanup_free_string) char *text = NULL;
+    const int status = fetch_text(api, call, body, &text, err);
+
+    if (status < 0)
+        return status;
     CLEANUP(admin_api_free_answer) struct json_object *answer = json_tokener_parse(text);
     if (status / 100 != 2)
         return fail(err, status == 404 ? ENOENT : EIO, call,
@@ -97,7 +121,7 @@ int admin_api_call_server(const struct admin_api *api, struct admin_api_server_c
     CLEANUP(admin_api_free_answer) struct json_object *answer = NULL;
     const char *call = request.call, *id = request.id;
     struct json_object *part;
-    char line[CALL_BYTES];
+    char line[ADMIN_API_CALL_BYTES];
 
     snprintf(line, sizeof(line), "%s?node=%s", call, id);
     const int r = admin_api_call(api, line, request.body, &answer, err);
@@ -128,7 +152,7 @@ static int get_own_id(const struct admin_api *api, char id[ADMIN_LAYOUT_ID_BYTES
 static int get_bucket(const struct admin_api *api, const char *name,
                       struct json_object **ret_answer, struct err *err)
 {
-    char call[CALL_BYTES];
+    char call[ADMIN_API_CALL_BYTES];
 
     snprintf(call, sizeof(call), "GetBucketInfo?globalAlias=%.63s", name);
     return admin_api_call(api, call, NULL, ret_answer, err);
@@ -202,7 +226,7 @@ int admin_api_create_bucket(const struct admin_api *api, const struct admin_api_
                             struct err *err)
 {
     CLEANUP(admin_api_free_answer) struct json_object *info = NULL;
-    char text[2 * CALL_BYTES];
+    char text[ADMIN_API_CALL_BYTES];
 
     if (!is_plain_word(bucket->name) || !is_plain_word(bucket->access_key) ||
         !is_plain_word(bucket->secret_key))

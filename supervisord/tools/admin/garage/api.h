@@ -11,6 +11,7 @@
 #include "supervisord/tools/admin/garage/layout.h"
 
 #define ADMIN_API_SECRET_BYTES 65
+#define ADMIN_API_CALL_BYTES   512
 
 struct json_object;
 
@@ -35,6 +36,15 @@ int admin_api_call_server(const struct admin_api *api, struct admin_api_server_c
 /* `bucket` may be NULL if `stored_bytes` is not needed. */
 int admin_api_get_status(const struct admin_api *api, const char *bucket,
                          struct admin_layout_status *ret_status, struct err *err);
+
+struct admin_api_block_counts {
+    uint32_t stored_count;
+    uint32_t corrupt_count; /* Since the server started. */
+};
+
+/* Both counts are 0 if Garage was built without metrics. */
+int admin_api_count_blocks(const struct admin_api *api, struct admin_api_block_counts *ret_counts,
+                           struct err *err);
 
 /* Replaces all roles, and whatever is staged, with those of `record`. */
 int admin_api_apply_layout(const struct admin_api *api, const struct admin_layout_record *record,

@@ -81,7 +81,8 @@ static void add_role(struct admin_layout_record *claim, const char *node,
     struct admin_layout_role *role = &claim->roles[claim->role_count++];
     *role = server->role;
     snprintf(role->node, sizeof(role->node), "%s", node);
-    if (!has_role(server))
+    /* The disk may have been enlarged. A server that is down reports no size. */
+    if (server->total_bytes > 0)
         role->capacity_bytes = server->total_bytes;
 }
 
@@ -152,8 +153,8 @@ static bool lacks_space(const struct admin_layout_status *status, struct admin_l
     struct admin_layout_record current = {.role_count = 0};
 
     FOR_EACH_SERVER (server, status)
-        if (has_role(server))
-            add_role(&current, server->role.node, server);
+        if (has_role(server) && current.role_count < ADMIN_LAYOUT_ROLES_MAX)
+            current.roles[current.role_count++] = server->role;
     FOR_EACH_SERVER (server, status) {
         const struct admin_layout_role *role =
             admin_layout_find_role(&step->claim, server->role.id);
@@ -161,8 +162,9 @@ static bool lacks_space(const struct admin_layout_status *status, struct admin_l
         if (!role)
             continue;
         const uint64_t before =
-            has_role(server) ? estimate_share(status->stored_bytes, role->capacity_bytes, &current)
-                             : 0;
+            has_role(server)
+                ? estimate_share(status->stored_bytes, server->role.capacity_bytes, &current)
+                : 0;
         const uint64_t after =
             estimate_share(status->stored_bytes, role->capacity_bytes, &step->claim);
         if (after > before && after - before > server->available_bytes)

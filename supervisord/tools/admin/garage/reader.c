@@ -8,6 +8,7 @@
 #include <json.h>
 
 #include "base/digest.h"
+#include "base/macro.h"
 #include "base/strbuf.h"
 #include "base/text/ascii.h"
 
@@ -149,24 +150,71 @@ bool admin_reader_read_status(struct json_object *answer, struct admin_layout_st
     return status->server_count > 0;
 }
 
-bool admin_reader_read_resync(struct json_object *workers, struct admin_reader_resync *ret_resync)
+/* Only the tables "object", "version" and "block_ref" describe images. */
+static bool is_table_worker(const char *name, const char *job)
 {
-    bool has_resync_worker = false;
+    return (string_has_prefix(name, "object ") || string_has_prefix(name, "version ") ||
+            string_has_prefix(name, "block_ref ")) &&
+           strcmp(name + strcspn(name, " ") + 1, job) == 0;
+}
 
-    *ret_resync = (struct admin_reader_resync){.is_busy = false};
-    for (size_t i = 0; i < admin_reader_count(workers); i++) {
-        struct json_object *worker = json_object_array_get_idx(workers, i);
+bool admin_reader_read_workers(struct json_object *list, struct admin_workers *ret_workers)
+{
+    bool has_sync_worker = false, has_resync_worker = false;
+
+    *ret_workers = (struct admin_workers){.is_fetching = false};
+    for (size_t i = 0; i < admin_reader_count(list); i++) {
+        struct json_object *worker = json_object_array_get_idx(list, i);
         const char *name = admin_reader_get_text(worker, "name");
         const char *state = admin_reader_get_text(worker, "state");
+        const uint64_t id = admin_reader_get_number(worker, "id");
+        const uint64_t queue_length = admin_reader_get_number(worker, "queueLength");
 
-        if (strcmp(name, "Block repair worker") == 0)
-            ret_resync->is_scanning |= strcmp(state, "done") != 0;
-        if (!string_has_prefix(name, "Block resync worker"))
-            continue;
-        has_resync_worker = true;
-        ret_resync->is_busy |= strcmp(state, "idle") != 0;
-        if (admin_reader_get(worker, "queueLength"))
-            ret_resync->queue_length = admin_reader_get_number(worker, "queueLength");
+        if (is_table_worker(name, "Merkle")) {
+            ret_workers->is_hashing |= queue_length > 0;
+        } else if (is_table_worker(name, "sync")) {
+            has_sync_worker = true;
+            ret_workers->is_syncing |= strcmp(state, "idle") != 0;
+        } else if (strcmp(name, "Block repair worker") == 0) {
+            ret_workers->is_scanning |= strcmp(state, "done") != 0;
+            ret_workers->last_scan_id = MAX(ret_workers->last_scan_id, id);
+        } else if (string_has_prefix(name, "Block resync worker")) {
+            has_resync_worker = true;
+            ret_workers->is_fetching |= strcmp(state, "idle") != 0;
+            ret_workers->queue_length = MAX(ret_workers->queue_length, queue_length);
+        } else if (string_has_prefix(name, "Block resync queue")) {
+            ret_workers->keeps_delays = true;
+        }
     }
-    return has_resync_worker;
+    return has_sync_worker && has_resync_worker;
+}
+
+bool admin_reader_has_complete_version(struct json_object *answer, const char *version_id)
+{
+    struct json_object *versions = admin_reader_get(answer, "versions");
+
+    for (size_t i = 0; i < admin_reader_count(versions); i++) {
+        struct json_object *version = json_object_array_get_idx(versions, i);
+
+        if (strcmp(admin_reader_get_text(version, "uuid"), version_id) == 0)
+            return !json_object_get_boolean(admin_reader_get(version, "uploading")) &&
+                   !json_object_get_boolean(admin_reader_get(version, "aborted"));
+    }
+    return false;
+}
+
+uint32_t admin_reader_get_metric(const char *text, const char *name)
+{
+    for (; text && *text != '\0'; text += strcspn(text, "\n"), text += *text == '\n') {
+        /* Depending on its version, the exporter adds a prefix, "_total" or labels. */
+        const char *line = string_has_prefix(text, "garage_") ? text + strlen("garage_") : text;
+        const char *value = memrchr(line, ' ', strcspn(line, "\n"));
+
+        if (value && string_has_prefix(line, name)) {
+            const unsigned long long number = strtoull(value, NULL, 10);
+
+            return (uint32_t)MIN(number, UINT32_MAX);
+        }
+    }
+    return 0;
 }

@@ -8,6 +8,7 @@
 #define SUPERVISORD_ADMIN_GARAGE_READER_H
 
 #include "supervisord/tools/admin/garage/layout.h"
+#include "supervisord/tools/admin/garage/workers.h"
 
 struct json_object;
 
@@ -24,13 +25,13 @@ char *admin_reader_format_record(const struct admin_layout_record *record);
 /* Fills the version and the servers from the answer to GetClusterStatus. */
 bool admin_reader_read_status(struct json_object *answer, struct admin_layout_status *status);
 
-struct admin_reader_resync {
-    bool is_scanning; /* The repair has not yet queued all blocks. */
-    bool is_busy;     /* A queued block is due. Blocks are also queued for later checks. */
-    uint64_t queue_length;
-};
-
 /* Reads one server's list in the answer to ListWorkers. */
-bool admin_reader_read_resync(struct json_object *workers, struct admin_reader_resync *ret_resync);
+bool admin_reader_read_workers(struct json_object *list, struct admin_workers *ret_workers);
+
+/* Whether the answer to InspectObject has this version, and its upload was completed. */
+bool admin_reader_has_complete_version(struct json_object *answer, const char *version_id);
+
+/* Returns the value of a metric in Prometheus's text format. Garage omits a counter that is 0. */
+uint32_t admin_reader_get_metric(const char *text, const char *name);
 
 #endif

@@ -2,88 +2,179 @@
 #include "supervisord/tools/admin/garage/resync.h"
 
 #include <errno.h>
-
-#include <json.h>
+#include <inttypes.h>
 
 #include "base/cleanup.h"
-#include "base/monotime.h"
 #include "supervisord/tools/admin/config/daemon.h"
+#include "supervisord/tools/admin/garage/block_errors.h"
 #include "supervisord/tools/admin/garage/reader.h"
 
 #define PROGRESS_INTERVAL_NS (10 * NS_PER_S)
-/* The worker's state lags behind its queue by one iteration. */
-#define IDLE_POLL_COUNT 3
 
-static int wait_until_idle(const struct admin_api *api, const struct admin_layout_role *role,
-                           FILE *out, struct err *err)
+struct selection {
+    size_t count;
+    const struct admin_layout_role *roles[ADMIN_LAYOUT_SERVERS_MAX];
+};
+
+static struct selection select_roles(const struct admin_layout_status *status,
+                                     const struct admin_layout_role *only)
+{
+    struct selection selection = {.count = 0};
+
+    for (size_t i = 0; i < status->server_count; i++) {
+        const struct admin_layout_role *role = &status->servers[i].role;
+
+        if (role->node[0] != '\0' && (!only || role == only))
+            selection.roles[selection.count++] = role;
+    }
+    return selection;
+}
+
+static int call_server(const struct admin_resync *resync, const struct admin_layout_role *role,
+                       const char *call, const char *body, struct err *err)
+{
+    return admin_api_call_server(resync->api, (struct admin_api_server_call){call, role->id, body},
+                                 NULL, err);
+}
+
+static int retry_failed_blocks(const struct admin_resync *resync,
+                               const struct admin_layout_role *role, struct err *err)
+{
+    return call_server(resync, role, "RetryBlockResync", "{\"all\":true}", err);
+}
+
+static int list_workers(const struct admin_resync *resync, const struct admin_layout_role *role,
+                        struct admin_workers *ret_workers, struct err *err)
+{
+    CLEANUP(admin_api_free_answer) struct json_object *answer = NULL;
+    const int r = admin_api_call_server(
+        resync->api, (struct admin_api_server_call){"ListWorkers", role->id, "{}"}, &answer, err);
+
+    if (r == 0 && !admin_reader_read_workers(answer, ret_workers))
+        return err_set(err, EPROTO, "Garage on %s does not list its sync and resync workers",
+                       role->node);
+    return r;
+}
+
+static int wait_for_workers(const struct admin_resync *resync, const struct admin_layout_role *role,
+                            struct admin_workers_wait wait, struct err *err)
 {
     struct monotime printed_at = monotime_now();
 
-    for (int idle_count = 0; idle_count < IDLE_POLL_COUNT;) {
-        CLEANUP(admin_api_free_answer) struct json_object *workers = NULL;
-        struct admin_reader_resync resync;
+    for (;; admin_daemon_pause()) {
+        struct admin_workers workers = {.queue_length = 0};
+        const int r = list_workers(resync, role, &workers, err);
 
-        admin_daemon_pause();
-        const int r = admin_api_call_server(
-            api, (struct admin_api_server_call){"ListWorkers", role->id, "{}"}, &workers, err);
         if (r < 0)
             return r;
-        if (!admin_reader_read_resync(workers, &resync))
-            return err_set(err, EPROTO, "Garage on %s lists no resync worker", role->node);
-        idle_count = resync.is_scanning ? 0 : idle_count + !resync.is_busy;
-        if (monotime_since(printed_at, monotime_now()) < PROGRESS_INTERVAL_NS)
+        const struct monotime now = monotime_now();
+        const enum admin_workers_verdict verdict = admin_workers_evaluate(&wait, &workers, now);
+        if (verdict == ADMIN_WORKERS_DONE)
+            return 0;
+        if (verdict == ADMIN_WORKERS_SCAN_LOST)
+            return err_set(err, EAGAIN, "Garage on %s does not scan its blocks", role->node);
+        if (!resync->out || monotime_since(printed_at, now) < PROGRESS_INTERVAL_NS)
             continue;
-        fprintf(out, "  %s: at most %llu blocks left\n", role->node,
-                (unsigned long long)resync.queue_length);
-        (void)fflush(out);
-        printed_at = monotime_now();
+        fprintf(resync->out, "  %s: at most %" PRIu64 " blocks left\n", role->node,
+                workers.queue_length);
+        (void)fflush(resync->out);
+        printed_at = now;
     }
+}
+
+static struct admin_workers_wait begin_wait(enum admin_workers_goal goal)
+{
+    return (struct admin_workers_wait){.goal = goal, .started_at = monotime_now()};
+}
+
+/* A server skips a peer that it cannot reach, and still finishes its sync. */
+static int check_servers_are_up(const struct admin_layout_status *status, struct err *err)
+{
+    for (size_t i = 0; i < status->server_count; i++)
+        if (status->servers[i].role.node[0] != '\0' && !status->servers[i].is_up)
+            return err_set(err, EAGAIN, "the storage server of %s is down",
+                           status->servers[i].role.node);
     return 0;
 }
 
-/* A block that nothing references needs no copy. */
-static int check_errors(const struct admin_api *api, const struct admin_layout_role *role,
-                        struct err *err)
+int admin_resync_sync_metadata(const struct admin_resync *resync, struct err *err)
 {
-    CLEANUP(admin_api_free_answer) struct json_object *errors = NULL;
-    const int r = admin_api_call_server(
-        api, (struct admin_api_server_call){"ListBlockErrors", role->id, NULL}, &errors, err);
-    size_t count = 0;
+    const struct selection all = select_roles(resync->status, NULL);
+    const struct admin_workers_wait hashing = begin_wait(ADMIN_WORKERS_HASHED_TABLES);
+    int r = check_servers_are_up(resync->status, err);
 
-    for (size_t i = 0; i < admin_reader_count(errors); i++)
-        count += admin_reader_get_number(json_object_array_get_idx(errors, i), "refcount") > 0;
-    return count == 0 ? r
-                      : err_set(err, ENODATA,
-                                "%s could not fetch %zu blocks; run `reghactl verify --deep`",
-                                role->node, count);
+    for (size_t i = 0; r == 0 && i < all.count; i++)
+        r = wait_for_workers(resync, all.roles[i], hashing, err);
+    for (size_t i = 0; r == 0 && i < all.count; i++)
+        r = call_server(resync, all.roles[i], "LaunchRepairOperation",
+                        "{\"repairType\":\"tables\"}", err);
+    for (size_t i = 0; r == 0 && i < all.count; i++)
+        r = wait_for_workers(resync, all.roles[i], begin_wait(ADMIN_WORKERS_SYNCED_TABLES), err);
+    return r;
+}
+
+static int start_scan(const struct admin_resync *resync, const struct admin_layout_role *role,
+                      struct admin_workers_wait *wait, struct err *err)
+{
+    struct admin_workers workers = {.last_scan_id = 0};
+    const int r = list_workers(resync, role, &workers, err);
+
+    if (r < 0)
+        return r;
+    wait->previous_scan_id = workers.last_scan_id;
+    return call_server(resync, role, "LaunchRepairOperation", "{\"repairType\":\"blocks\"}", err);
+}
+
+int admin_resync_fetch_blocks(const struct admin_resync *resync,
+                              const struct admin_layout_role *role, bool scans, struct err *err)
+{
+    const struct selection selection = select_roles(resync->status, role);
+    struct admin_workers_wait waits[ADMIN_LAYOUT_SERVERS_MAX];
+    int r = 0;
+
+    for (size_t i = 0; r == 0 && i < selection.count; i++) {
+        waits[i] = begin_wait(scans ? ADMIN_WORKERS_SCANNED_BLOCKS : ADMIN_WORKERS_DELAYED_BLOCKS);
+        r = retry_failed_blocks(resync, selection.roles[i], err);
+        if (r == 0 && scans)
+            r = start_scan(resync, selection.roles[i], &waits[i], err);
+    }
+    for (size_t i = 0; r == 0 && i < selection.count; i++)
+        r = wait_for_workers(resync, selection.roles[i], waits[i], err);
+    return r;
+}
+
+int admin_resync_count_missing(const struct admin_resync *resync,
+                               const struct admin_layout_role *role, uint32_t known_count,
+                               uint32_t *ret_count, struct err *err)
+{
+    int r = admin_block_errors_count(resync->api, role->id, ret_count, err);
+
+    if (r < 0 || *ret_count <= known_count)
+        return r;
+    /* The attempt may have overtaken the upload of the block. */
+    r = retry_failed_blocks(resync, role, err);
+    if (r == 0)
+        r = wait_for_workers(resync, role, begin_wait(ADMIN_WORKERS_DUE_BLOCKS), err);
+    return r < 0 ? r : admin_block_errors_count(resync->api, role->id, ret_count, err);
 }
 
 int admin_resync_run(const struct admin_api *api, const struct admin_layout_status *status,
                      FILE *out, struct err *err)
 {
-    const struct admin_layout_server *end = status->servers + status->server_count, *server;
-    int r = 0;
+    const struct admin_resync resync = {.api = api, .status = status, .out = out};
+    const struct selection all = select_roles(status, NULL);
+    int r = admin_resync_sync_metadata(&resync, err);
 
-    /* Garage otherwise looks for a new block only after ten minutes, and retries after one. */
-    for (server = status->servers; r == 0 && server < end; server++) {
-        if (server->role.node[0] == '\0')
-            continue;
-        r = admin_api_call_server(
-            api,
-            (struct admin_api_server_call){"RetryBlockResync", server->role.id, "{\"all\":true}"},
-            NULL, err);
-        if (r == 0)
-            r = admin_api_call_server(api,
-                                      (struct admin_api_server_call){"LaunchRepairOperation",
-                                                                     server->role.id,
-                                                                     "{\"repairType\":\"blocks\"}"},
-                                      NULL, err);
+    if (r == 0)
+        r = admin_resync_fetch_blocks(&resync, NULL, true, err);
+    for (size_t i = 0; r == 0 && i < all.count; i++) {
+        uint32_t count = 0;
+
+        r = admin_resync_count_missing(&resync, all.roles[i], 0, &count, err);
+        if (r == 0 && count > 0)
+            r = err_set(err, ENODATA,
+                        "%s could not fetch %" PRIu32 " blocks; run `reghactl verify --deep`",
+                        all.roles[i]->node, count);
     }
-    for (server = status->servers; r == 0 && server < end; server++)
-        if (server->role.node[0] != '\0')
-            r = wait_until_idle(api, &server->role, out, err);
-    for (server = status->servers; r == 0 && server < end; server++)
-        if (server->role.node[0] != '\0')
-            r = check_errors(api, &server->role, err);
     return r;
 }

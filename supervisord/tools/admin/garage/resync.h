@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * resync - has each storage server fetch the blocks that it lacks, and waits for that.
+ * resync - has storage servers copy the metadata and the blocks that they lack, and waits for that.
  *
- * Garage calls a layout stable once the metadata is copied. The blocks follow in the background, and
- * until then an image can have fewer copies than the layout promises.
+ * Garage acknowledges a write with two copies. By itself it compares the metadata every ten minutes,
+ * and looks for a block ten minutes after it has learned of it. A server has its copies after the
+ * three steps below, which the node commands and the monitor share.
+ *
+ * The functions block, and return 0 or a negative errno.
  */
 #ifndef SUPERVISORD_ADMIN_GARAGE_RESYNC_H
 #define SUPERVISORD_ADMIN_GARAGE_RESYNC_H
@@ -12,7 +15,28 @@
 
 #include "supervisord/tools/admin/garage/api.h"
 
-/* Prints the progress. Returns -ENODATA if a server could not fetch every block that it needs. */
+struct admin_resync {
+    const struct admin_api *api;
+    const struct admin_layout_status *status;
+    FILE *out; /* For the progress; may be NULL. */
+};
+
+/* Involves all servers, because a server only sends metadata and never requests any. */
+int admin_resync_sync_metadata(const struct admin_resync *resync, struct err *err);
+
+/*
+ * A `role` of NULL selects all servers. With `scans`, a server checks all its blocks at once.
+ * Otherwise, and always with Garage 2.5, this waits until Garage's own checks are due and done.
+ */
+int admin_resync_fetch_blocks(const struct admin_resync *resync,
+                              const struct admin_layout_role *role, bool scans, struct err *err);
+
+/* Counts as in block_errors.h. A count above `known_count` is confirmed with another attempt. */
+int admin_resync_count_missing(const struct admin_resync *resync,
+                               const struct admin_layout_role *role, uint32_t known_count,
+                               uint32_t *ret_count, struct err *err);
+
+/* Runs the steps for all servers. Returns -ENODATA if one could not fetch a block of an image. */
 int admin_resync_run(const struct admin_api *api, const struct admin_layout_status *status,
                      FILE *out, struct err *err);
 

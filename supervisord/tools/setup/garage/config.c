@@ -68,7 +68,7 @@ void setup_garage_config_format_unit(const struct setup_garage_config *config, s
                   "StartLimitIntervalSec=0\n"
                   "\n"
                   "[Service]\n"
-                  "User=" SETUP_GARAGE_USER "\n"
+                  "User=" MANAGED_STORE_USER "\n"
                   "Environment=RUST_LOG=garage=warn\n"
                   "ExecStart=%s --config " GARAGE_TOML_PATH " server\n"
                   "Restart=always\n"

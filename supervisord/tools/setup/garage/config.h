@@ -12,7 +12,6 @@
 /* The first line of both files. Setup replaces no file that lacks it. */
 #define SETUP_GARAGE_MARKER     "# Written by reghactl setup.\n"
 #define SETUP_GARAGE_PEERS_KEY  "bootstrap_peers = "
-#define SETUP_GARAGE_USER       "garage"
 #define SETUP_GARAGE_REGION     "garage"
 #define SETUP_GARAGE_TEXT_BYTES 8192
 

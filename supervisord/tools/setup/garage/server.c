@@ -18,8 +18,7 @@
 #include "supervisord/tools/setup/garage/config.h"
 #include "supervisord/tools/setup/machine.h"
 
-#define UNIT             "garage.service"
-#define UNIT_PATH        "/etc/systemd/system/" UNIT
+#define UNIT_PATH        "/etc/systemd/system/" MANAGED_STORE_UNIT
 #define ID_FILE_NAME     "regha-store-id"
 #define START_TIMEOUT_NS (60 * NS_PER_S)
 #define NOT_OURS         "regha changes only a Garage that it has created; "
@@ -138,8 +137,8 @@ static int check_no_other_garage(const char *toml, const char *unit, struct err 
         return err_set(err, EEXIST, NOT_OURS GARAGE_TOML_PATH " is not from setup");
     if (setup_garage_config_has_lines(unit, SETUP_GARAGE_MARKER))
         return 0;
-    if (setup_command_query(ignored, sizeof(ignored), "systemctl cat " UNIT))
-        return err_set(err, EEXIST, NOT_OURS "the unit " UNIT " is not from setup");
+    if (setup_command_query(ignored, sizeof(ignored), "systemctl cat " MANAGED_STORE_UNIT))
+        return err_set(err, EEXIST, NOT_OURS "the unit " MANAGED_STORE_UNIT " is not from setup");
     for (size_t i = 0; i < ARRAY_SIZE(ports); i++)
         if (setup_machine_is_listening(ports[i]))
             return err_set(err, EEXIST, NOT_OURS "another program listens on port %u", ports[i]);
@@ -207,7 +206,7 @@ int setup_garage_server_inspect(struct setup_garage_server *server,
     struct admin_layout_status status;
     struct err ignored_err;
     server->starts = server->creates_directories || server->writes_config || server->writes_unit ||
-                     !setup_command_check_unit_state("is-enabled", UNIT) ||
+                     !setup_command_check_unit_state("is-enabled", MANAGED_STORE_UNIT) ||
                      admin_api_get_status(&server->files.api, NULL, &status, &ignored_err) < 0;
     return 0;
 }
@@ -216,14 +215,15 @@ void setup_garage_server_print_plan(const struct setup_garage_server *server, FI
 {
     if (server->creates_directories)
         fprintf(out,
-                "  store this node's copy of the images in %s, as the user " SETUP_GARAGE_USER "\n",
+                "  store this node's copy of the images in %s, as the user " MANAGED_STORE_USER
+                "\n",
                 admin_garage_files_get_directory(server->settings));
     if (server->writes_config)
         fputs("  write " GARAGE_TOML_PATH "\n", out);
     if (server->writes_unit)
         fprintf(out, "  write " UNIT_PATH ", which runs %s\n", server->program);
     if (server->starts)
-        fputs("  enable and (re)start " UNIT "\n", out);
+        fputs("  enable and (re)start " MANAGED_STORE_UNIT "\n", out);
 }
 
 /* Installation. */
@@ -236,7 +236,7 @@ static int write_file(const char *path, const char *text, mode_t mode, struct er
         .flags = FILE_REPLACE_FSYNC_FILE | FILE_REPLACE_FSYNC_DIRECTORY | FILE_REPLACE_SET_OWNER |
                  FILE_REPLACE_IGNORE_UMASK};
     uid_t ignored_uid;
-    int r = privileges_lookup_user(SETUP_GARAGE_USER, &ignored_uid, &params.group, err);
+    int r = privileges_lookup_user(MANAGED_STORE_USER, &ignored_uid, &params.group, err);
 
     if (r < 0)
         return r;
@@ -253,7 +253,7 @@ static int prepare_directories(const struct setup_garage_server *server, struct 
     uid_t uid;
     gid_t gid;
     struct stat status;
-    int r = privileges_lookup_user(SETUP_GARAGE_USER, &uid, &gid, err);
+    int r = privileges_lookup_user(MANAGED_STORE_USER, &uid, &gid, err);
 
     if (r == 0 && server->creates_directories)
         r = write_file(format_path(server, ID_FILE_NAME, path), server->files.id, 0644, err);
@@ -261,7 +261,7 @@ static int prepare_directories(const struct setup_garage_server *server, struct 
         if (mkdir(format_path(server, subdirectories[i], path), 0700) < 0 && errno != EEXIST)
             return err_set_from_errno(err, "cannot create %s", path);
         if (stat(path, &status) < 0 || status.st_uid != uid)
-            r = setup_command_run(err, "chown -R " SETUP_GARAGE_USER ": %s", path);
+            r = setup_command_run(err, "chown -R " MANAGED_STORE_USER ": %s", path);
     }
     return r;
 }
@@ -284,11 +284,11 @@ static int write_files(const struct setup_garage_server *server, struct err *err
 
 static int start(const struct setup_garage_server *server, struct err *err)
 {
-    int r = getpwnam(SETUP_GARAGE_USER)
+    int r = getpwnam(MANAGED_STORE_USER)
                 ? 0
                 : setup_command_run(err,
                                     "useradd --system --user-group --home-dir /nonexistent --shell "
-                                    "/usr/sbin/nologin " SETUP_GARAGE_USER);
+                                    "/usr/sbin/nologin " MANAGED_STORE_USER);
 
     if (r == 0)
         r = prepare_directories(server, err);
@@ -296,8 +296,8 @@ static int start(const struct setup_garage_server *server, struct err *err)
         r = write_files(server, err);
     /* This also makes systemd read the unit. */
     if (r == 0)
-        r = setup_command_run(err, "systemctl --quiet enable " UNIT);
-    return r < 0 ? r : setup_command_run(err, "systemctl --quiet restart " UNIT);
+        r = setup_command_run(err, "systemctl --quiet enable " MANAGED_STORE_UNIT);
+    return r < 0 ? r : setup_command_run(err, "systemctl --quiet restart " MANAGED_STORE_UNIT);
 }
 
 int setup_garage_server_install(const struct setup_garage_server *server,

@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/console/health/replica.h"
+
+#include <inttypes.h>
+
+#define UNTESTED_GRACE_S 30
+/* Garage replaces a corrupt block by itself, but the disk deserves attention. */
+#define CORRUPTION_REPORT_NS (60 * NS_PER_MINUTE)
+
+static const char *describe_reaction(const struct world_replica *replica)
+{
+    if (replica->reaction == REPLICA_REACTION_REFUSE_PUSHES)
+        return "pushes are refused, because Garage cannot be stopped now";
+    return replica->report.is_server_stopped ? "Garage is stopped" : "gc deletes nothing";
+}
+
+static void check_disk(const struct health_report *report, const struct world_replica *replica)
+{
+    const char *problem = replica->report.disk_problem.text;
+
+    if (replica->report.disk == REPLICA_DISK_FAILED)
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_STORAGE_DISK_FAILED,
+                                "the storage disk has failed (%s); %s", problem,
+                                describe_reaction(replica));
+    else if (replica->report.disk == REPLICA_DISK_SUSPECT)
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_STORAGE_DISK_SUSPECT,
+                                "the storage disk may be failing (%s)", problem);
+    else if (replica->untested_s > UNTESTED_GRACE_S)
+        health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_STORAGE_DISK_UNTESTED,
+                                "a failure of the storage disk would go unnoticed (%s)", problem);
+}
+
+static void check_copies(const struct health_report *report, const struct world_replica *replica)
+{
+    const char *problem = replica->report.catch_up_problem.text;
+
+    if (replica->copies == REPLICA_COPIES_MISSING_BLOCKS)
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_STORAGE_BLOCKS_MISSING,
+                                "the storage server cannot fetch %" PRIu32 " of the images' blocks",
+                                replica->report.progress.missing_block_count);
+    else if (replica->is_disrupted)
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_STORAGE_CATCHING_UP,
+                                "the storage server must catch up once all servers work");
+    else if (problem[0] != '\0')
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_STORAGE_CATCHING_UP,
+                                "the storage server cannot catch up yet: %s", problem);
+    else
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_STORAGE_CATCHING_UP,
+                                "the storage server is catching up on %s that it may have missed",
+                                replica->copies == REPLICA_COPIES_SYNCING_METADATA ? "metadata"
+                                                                                   : "blocks");
+}
+
+void health_replica_report_disk_issues(struct health_report *report)
+{
+    const struct world_replica *replica = &report->world->replica;
+    const struct monotime found_at = replica->report.corruption_found_at;
+
+    health_report_set_current_object(report, "garage", "disk");
+    check_disk(report, replica);
+    if (found_at.ns != 0 && monotime_since(found_at, report->now) < CORRUPTION_REPORT_NS)
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_STORAGE_BLOCKS_CORRUPT,
+                                "the storage server has found corrupt blocks on its disk (%" PRIu32
+                                " since it started)",
+                                replica->report.corrupt_block_count);
+}
+
+void health_replica_report_copy_issues(struct health_report *report)
+{
+    const struct world_replica *replica = &report->world->replica;
+
+    if (replica->copies <= REPLICA_COPIES_COMPLETE)
+        return;
+    /* The unavailable server raises its own alert. */
+    if (replica->is_disrupted)
+        health_report_set_peer_object(report, "garage", "copies");
+    else
+        health_report_set_current_object(report, "garage", "copies");
+    check_copies(report, replica);
+}

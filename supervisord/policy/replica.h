@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * replica - decides whether the disk of a node's Garage server has failed, and whether that server
+ * has its copies.
+ *
+ * Pure: no I/O, clock or global state. Garage counts every connected server as healthy. A server
+ * that has missed a deletion still lists the layer, so a registry discards a new upload of it.
+ */
+#ifndef SUPERVISORD_POLICY_REPLICA_H
+#define SUPERVISORD_POLICY_REPLICA_H
+
+#include "base/monotime.h"
+
+/* The values of the next two enums are sent between nodes. */
+enum replica_disk {
+    REPLICA_DISK_UNTESTED,
+    REPLICA_DISK_WORKS,
+    REPLICA_DISK_SUSPECT, /* Garbage collection deletes nothing. */
+    REPLICA_DISK_FAILED,  /* In addition, the server must not serve beside pushes. */
+    REPLICA_DISK_COUNT,
+};
+
+enum replica_copies {
+    REPLICA_COPIES_UNKNOWN, /* regha does not manage the server, or the node's release is older. */
+    REPLICA_COPIES_COMPLETE,
+    REPLICA_COPIES_SYNCING_METADATA, /* The server's listings may be stale. */
+    REPLICA_COPIES_FETCHING_BLOCKS,
+    REPLICA_COPIES_MISSING_BLOCKS, /* The server has tried to fetch them, and failed. */
+    REPLICA_COPIES_COUNT,
+};
+
+#define REPLICA_ERRORS_TO_FAIL    3U
+#define REPLICA_PASSES_TO_RECOVER 10U
+/* A flush on a saturated disk can take many seconds. */
+#define REPLICA_STALL_SUSPECT_S 15U
+#define REPLICA_STALL_FAILED_S  60U
+
+enum replica_test {
+    REPLICA_TEST_PASSED,
+    REPLICA_TEST_FAILED,
+    REPLICA_TEST_IMPOSSIBLE, /* For example, the directory does not exist. */
+    REPLICA_TEST_RUNNING,    /* Recorded once per second, so that a stalled machine adds no time. */
+};
+
+/* Initially all zero. */
+struct replica_disk_history {
+    enum replica_disk state;
+    unsigned error_count; /* Since the disk last counted as working. */
+    unsigned pass_count;  /* Consecutive. */
+    unsigned running_s;
+    bool is_failing; /* The latest test has failed or stalls. */
+};
+
+/* `error` is the errno of a test, or 0. A full disk passes. */
+enum replica_test replica_classify_test(int error);
+void replica_record_test(struct replica_disk_history *history, enum replica_test test);
+
+/* A catch-up covers what was acknowledged before its start, so these are start times; 0 is never. */
+struct replica_progress {
+    struct monotime has_metadata_of, has_blocks_of;
+    uint32_t missing_block_count;
+};
+
+/* The definition of "has its copies". `disrupted_at` is when the server could last miss a write. */
+enum replica_copies replica_evaluate_copies(const struct replica_progress *progress,
+                                            struct monotime disrupted_at);
+
+enum replica_reaction {
+    REPLICA_REACTION_NONE,
+    REPLICA_REACTION_STOP_SERVER,
+    REPLICA_REACTION_REFUSE_PUSHES,
+};
+
+/* `can_spare_server` is false if pulls may depend on the server. */
+enum replica_reaction replica_choose_reaction(enum replica_disk disk, bool is_server_stopped,
+                                              bool can_spare_server);
+
+#endif

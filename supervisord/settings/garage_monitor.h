@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * garage_monitor - the two files through which reghad and `regha-admin monitor` communicate.
+ *
+ * reghad has access neither to Garage's directories nor to its admin API. Each side rewrites its file
+ * every second, and continues from that file after a restart. The files are on tmpfs, so the
+ * functions do not block. They return 0 or a negative errno.
+ */
+#ifndef SUPERVISORD_SETTINGS_GARAGE_MONITOR_H
+#define SUPERVISORD_SETTINGS_GARAGE_MONITOR_H
+
+#include "base/err.h"
+#include "supervisord/policy/replica.h"
+
+/* The writer of an older file counts as stopped. */
+#define GARAGE_MONITOR_LIFETIME_NS (15 * NS_PER_S)
+
+struct garage_monitor_request {
+    struct monotime written_at;
+    bool is_managed; /* Otherwise the monitor only tests the disks. */
+    bool is_gc_deleting;
+    bool may_stop_server;
+    struct monotime disrupted_at; /* See replica_evaluate_copies(). */
+};
+
+struct garage_monitor_report {
+    struct monotime written_at;
+    uint8_t disk;            /* An enum replica_disk. */
+    struct err disk_problem; /* Why `disk` is not REPLICA_DISK_WORKS. */
+    bool is_server_stopped;  /* Known only while the disk has failed. */
+    bool must_start_server;  /* The monitor, not an operator, has stopped the server. */
+    struct replica_progress progress;
+    struct err catch_up_problem;  /* Why the last attempt failed, or "". */
+    uint32_t corrupt_block_count; /* Since the server started. */
+    struct monotime corruption_found_at;
+};
+
+int garage_monitor_save_request(const struct garage_monitor_request *request);
+int garage_monitor_save_report(const struct garage_monitor_report *report);
+
+/* After an error the result is all zero. */
+int garage_monitor_load_request(struct garage_monitor_request *ret_request);
+int garage_monitor_load_report(struct garage_monitor_report *ret_report);
+
+bool garage_monitor_is_recent(struct monotime written_at, struct monotime now);
+
+#endif

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/admin/garage/workers.h"
+
+/* A worker's state lags behind its queue by one iteration. */
+#define IDLE_POLL_COUNT 3U
+/* Garage 2.5 holds a batch of blocks for 2 s. */
+#define BATCHED_IDLE_POLL_COUNT 15U
+/* Under constant pushes the hashing never ends, but the older entries are done by then. */
+#define HASHING_WAIT_MAX_NS   (15 * NS_PER_S)
+#define SCAN_START_TIMEOUT_NS (5 * NS_PER_MINUTE)
+
+static bool has_work_ahead(const struct admin_workers_wait *wait,
+                           const struct admin_workers *workers, int64_t elapsed_ns)
+{
+    const bool has_delayed_checks =
+        workers->queue_length > 0 && elapsed_ns < ADMIN_WORKERS_BLOCK_DELAY_NS;
+
+    switch (wait->goal) {
+    case ADMIN_WORKERS_HASHED_TABLES:
+        return workers->is_hashing && elapsed_ns < HASHING_WAIT_MAX_NS;
+    case ADMIN_WORKERS_SYNCED_TABLES:
+        return workers->is_syncing;
+    case ADMIN_WORKERS_DELAYED_BLOCKS:
+        return has_delayed_checks;
+    case ADMIN_WORKERS_SCANNED_BLOCKS:
+        return workers->is_scanning || (workers->keeps_delays && has_delayed_checks);
+    case ADMIN_WORKERS_DUE_BLOCKS:
+        break;
+    }
+    return false;
+}
+
+enum admin_workers_verdict admin_workers_evaluate(struct admin_workers_wait *wait,
+                                                  const struct admin_workers *workers,
+                                                  struct monotime now)
+{
+    const int64_t elapsed_ns = monotime_since(wait->started_at, now);
+    const bool is_about_blocks = wait->goal >= ADMIN_WORKERS_DUE_BLOCKS;
+
+    if (wait->goal == ADMIN_WORKERS_SCANNED_BLOCKS &&
+        workers->last_scan_id <= wait->previous_scan_id)
+        return elapsed_ns < SCAN_START_TIMEOUT_NS ? ADMIN_WORKERS_BUSY : ADMIN_WORKERS_SCAN_LOST;
+    if (has_work_ahead(wait, workers, elapsed_ns)) {
+        wait->idle_count = 0;
+        return ADMIN_WORKERS_BUSY;
+    }
+    if (wait->goal == ADMIN_WORKERS_HASHED_TABLES)
+        return ADMIN_WORKERS_DONE;
+    /* The idle polls need not be consecutive, because newer pushes keep adding blocks. */
+    if (is_about_blocks && workers->is_fetching)
+        return ADMIN_WORKERS_BUSY;
+    const unsigned needed_count =
+        is_about_blocks && workers->keeps_delays ? BATCHED_IDLE_POLL_COUNT : IDLE_POLL_COUNT;
+    return ++wait->idle_count >= needed_count ? ADMIN_WORKERS_DONE : ADMIN_WORKERS_BUSY;
+}

@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * workers - decides from the states of a Garage server's workers whether a step of resync.h is done.
+ *
+ * Pure: no I/O, clock or global state. Sources: table/sync.rs, block/manager.rs and
+ * block/resync_queue.rs of Garage.
+ */
+#ifndef SUPERVISORD_ADMIN_GARAGE_WORKERS_H
+#define SUPERVISORD_ADMIN_GARAGE_WORKERS_H
+
+#include "base/monotime.h"
+
+/* Garage checks a new block after twice its default rpc_timeout. The rest is a margin. */
+#define ADMIN_WORKERS_BLOCK_DELAY_NS (615 * NS_PER_S)
+
+struct admin_workers {
+    bool is_hashing; /* A sync would overlook entries that are not in a Merkle tree yet. */
+    bool is_syncing;
+    bool is_scanning;      /* A block repair has not yet queued all blocks. */
+    uint64_t last_scan_id; /* 0 if there was none. A repair is listed only after its first step. */
+    bool is_fetching;      /* A queued block is due. Blocks are also queued for later checks. */
+    uint64_t queue_length;
+    /* Since Garage 2.5, blocks are queued in batches, and a scan does not advance a queued check. */
+    bool keeps_delays;
+};
+
+enum admin_workers_goal {
+    ADMIN_WORKERS_HASHED_TABLES,
+    ADMIN_WORKERS_SYNCED_TABLES,
+    ADMIN_WORKERS_DUE_BLOCKS,
+    ADMIN_WORKERS_DELAYED_BLOCKS, /* All checks that were queued at the start. */
+    ADMIN_WORKERS_SCANNED_BLOCKS,
+};
+
+struct admin_workers_wait {
+    enum admin_workers_goal goal;
+    struct monotime started_at;
+    uint64_t previous_scan_id;
+    unsigned idle_count; /* Initially 0. */
+};
+
+enum admin_workers_verdict {
+    ADMIN_WORKERS_BUSY,
+    ADMIN_WORKERS_DONE,
+    ADMIN_WORKERS_SCAN_LOST, /* The server has probably restarted. */
+};
+
+/* Call about five times per second. */
+enum admin_workers_verdict admin_workers_evaluate(struct admin_workers_wait *wait,
+                                                  const struct admin_workers *workers,
+                                                  struct monotime now);
+
+#endif

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/admin/monitor/copies.h"
+
+#include <errno.h>
+#include <grp.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "base/os/privileges.h"
+#include "supervisord/settings/managed_store.h"
+#include "supervisord/tools/admin/garage/resync.h"
+
+/* A scan costs several flushed transactions per block, so in a larger store waiting is cheaper. */
+#define SCANNED_BLOCKS_MAX 20000
+
+static int read_token(struct admin_api *api, struct err *err)
+{
+    const ssize_t length =
+        file_read_start(MANAGED_STORE_ADMIN_TOKEN, api->token, sizeof(api->token));
+
+    if (length < 0)
+        return err_set(err, (int)-length, "cannot read " MANAGED_STORE_ADMIN_TOKEN ": %s",
+                       strerror((int)-length));
+    api->token[strcspn(api->token, "\n")] = '\0';
+    return 0;
+}
+
+/* Not privileges_drop(), which would need CAP_SETPCAP. setuid() clears the capabilities. */
+static int become_server_user(struct err *err)
+{
+    uid_t uid;
+    gid_t gid;
+    const int r = privileges_lookup_user(MANAGED_STORE_USER, &uid, &gid, err);
+
+    if (r == 0 && (setgroups(0, NULL) < 0 || setgid(gid) < 0 || setuid(uid) < 0))
+        return err_set_from_errno(err, "cannot change to Garage's user");
+    return r;
+}
+
+static const struct admin_layout_role *find_own_role(const struct admin_layout_status *status)
+{
+    for (size_t i = 0; i < status->server_count; i++) {
+        const struct admin_layout_role *role = &status->servers[i].role;
+
+        if (role->node[0] != '\0' && strcmp(role->id, status->own_id) == 0)
+            return role;
+    }
+    return NULL;
+}
+
+static int check_blocks(const struct admin_resync *resync, const struct admin_layout_role *role,
+                        bool must_fetch, struct admin_monitor_copies *counts, struct err *err)
+{
+    const uint32_t known_count = counts->missing_block_count;
+    struct admin_api_block_counts blocks;
+    int r = admin_api_count_blocks(resync->api, &blocks, err);
+
+    if (r < 0)
+        return r;
+    counts->corrupt_block_count = blocks.corrupt_count;
+    if (must_fetch)
+        r = admin_resync_fetch_blocks(resync, role, blocks.stored_count <= SCANNED_BLOCKS_MAX, err);
+    return r < 0 ? r
+                 : admin_resync_count_missing(resync, role, must_fetch ? 0 : known_count,
+                                              &counts->missing_block_count, err);
+}
+
+int admin_monitor_copies_advance(enum replica_copies state, struct admin_monitor_copies *counts,
+                                 struct err *err)
+{
+    struct admin_api api;
+    struct admin_layout_status status;
+    const struct admin_resync resync = {.api = &api, .status = &status};
+    int r = read_token(&api, err);
+
+    if (r == 0)
+        r = become_server_user(err);
+    if (r == 0)
+        r = admin_api_get_status(&api, NULL, &status, err);
+    if (r < 0)
+        return r;
+    const struct admin_layout_role *role = find_own_role(&status);
+    if (!role)
+        return err_set(err, EAGAIN, "it has no role in Garage's layout");
+    if (status.is_moving)
+        return err_set(err, EAGAIN, "Garage is changing its layout");
+    if (state == REPLICA_COPIES_SYNCING_METADATA)
+        return admin_resync_sync_metadata(&resync, err);
+    return check_blocks(&resync, role, state == REPLICA_COPIES_FETCHING_BLOCKS, counts, err);
+}

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* copies - the monitor's work on the admin API of regha's own Garage. */
+#ifndef SUPERVISORD_ADMIN_MONITOR_COPIES_H
+#define SUPERVISORD_ADMIN_MONITOR_COPIES_H
+
+#include "base/err.h"
+#include "supervisord/policy/replica.h"
+
+struct admin_monitor_copies {
+    uint32_t missing_block_count, corrupt_block_count;
+};
+
+/*
+ * Does the next step for a server in `state`: syncs its metadata, fetches its blocks, or only counts
+ * the block errors. `counts` has the previous figures, and is updated. Drops root's privileges and
+ * can take hours, so call it in a child process. Returns 0 or a negative errno.
+ */
+int admin_monitor_copies_advance(enum replica_copies state, struct admin_monitor_copies *counts,
+                                 struct err *err);
+
+#endif

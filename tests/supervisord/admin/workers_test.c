@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+#include <json.h>
+
+#include "supervisord/tools/admin/garage/reader.h"
+
+#define IDLE_WORKERS                                                                               \
+    "{'name': 'object sync', 'state': 'idle'},"                                                    \
+    "{'name': 'Block resync worker #1', 'state': 'idle', 'queueLength': 3},"                       \
+    "{'name': 'Block repair worker', 'id': 50, 'state': 'done'}"
+#define NEW_SCAN ", {'name': 'Block repair worker', 'id': 51, 'state': 'done'}"
+#define NEVER_S  3600
+
+/* Returns after how many seconds a wait ends if the workers stay as they are. */
+static int64_t time_wait(enum admin_workers_goal goal, const char *text)
+{
+    struct admin_workers_wait wait = {.goal = goal, .previous_scan_id = 50};
+    struct json_object *list = json_tokener_parse(text);
+    struct admin_workers workers;
+    struct monotime now = {0};
+
+    assert_true(admin_reader_read_workers(list, &workers));
+    json_object_put(list);
+    while (now.ns < NEVER_S * NS_PER_S &&
+           admin_workers_evaluate(&wait, &workers, now) != ADMIN_WORKERS_DONE)
+        now = monotime_add(now, 200 * NS_PER_MS);
+    return now.ns / NS_PER_S;
+}
+
+static void test_an_earlier_scan_does_not_count(void **unused)
+{
+    (void)unused;
+    assert_int_equal(time_wait(ADMIN_WORKERS_SCANNED_BLOCKS, "[" IDLE_WORKERS "]"), NEVER_S);
+    assert_int_equal(time_wait(ADMIN_WORKERS_SCANNED_BLOCKS, "[" IDLE_WORKERS NEW_SCAN "]"), 0);
+}
+
+static void test_idle_workers_prove_nothing_while_checks_are_delayed(void **unused)
+{
+    const char *garage_2_5 =
+        "[" IDLE_WORKERS NEW_SCAN ", {'name': 'Block resync queue deferred worker'}]";
+
+    (void)unused;
+    assert_in_range(time_wait(ADMIN_WORKERS_SCANNED_BLOCKS, garage_2_5), 603, 630);
+    assert_in_range(time_wait(ADMIN_WORKERS_DELAYED_BLOCKS, "[" IDLE_WORKERS "]"), 601, 630);
+}
+
+static void test_a_throttled_worker_is_busy(void **unused)
+{
+    const char *text = "[" IDLE_WORKERS ", {'name': 'block_ref sync', 'state': {'throttled': {}}},"
+                       "{'name': 'Block resync worker #2', 'state': {'throttled': {}}}]";
+
+    (void)unused;
+    assert_int_equal(time_wait(ADMIN_WORKERS_SYNCED_TABLES, text), NEVER_S);
+    assert_int_equal(time_wait(ADMIN_WORKERS_DUE_BLOCKS, text), NEVER_S);
+}
+
+static void test_an_interrupted_upload_is_no_image(void **unused)
+{
+    struct json_object *answer =
+        json_tokener_parse("{'versions': [{'uuid': 'a'}, {'uuid': 'b', 'uploading': true}]}");
+
+    (void)unused;
+    assert_true(admin_reader_has_complete_version(answer, "a"));
+    assert_false(admin_reader_has_complete_version(answer, "b"));
+    assert_false(admin_reader_has_complete_version(answer, "c"));
+    json_object_put(answer);
+}
+
+static void test_metrics_are_read_in_each_form(void **unused)
+{
+    const char *text = "# HELP a 9\na 1\ngarage_b_total{scope=\"x y\"} 2\nc";
+
+    (void)unused;
+    assert_int_equal(admin_reader_get_metric(text, "a"), 1);
+    assert_int_equal(admin_reader_get_metric(text, "b"), 2);
+    assert_int_equal(admin_reader_get_metric(text, "c"), 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_an_earlier_scan_does_not_count),
+        cmocka_unit_test(test_idle_workers_prove_nothing_while_checks_are_delayed),
+        cmocka_unit_test(test_a_throttled_worker_is_busy),
+        cmocka_unit_test(test_an_interrupted_upload_is_no_image),
+        cmocka_unit_test(test_metrics_are_read_in_each_form),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

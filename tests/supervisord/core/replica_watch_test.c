@@ -1,0 +1,155 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <errno.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "supervisord/core/gc/precondition.h"
+#include "supervisord/core/inputs/replica_watch.h"
+#include "supervisord/world/redundancy.h"
+#include "tests/supervisord/replace.h"
+#include "tests/supervisord/world_fixture.h"
+
+static struct world_fixture fixture;
+static struct world *const world = &fixture.world;
+static struct garage_monitor_request request;
+static struct garage_monitor_report report;
+static struct err err;
+
+REPLACE(garage_monitor_save_request);
+int __wrap_garage_monitor_save_request(const struct garage_monitor_request *new_request)
+{
+    request = *new_request;
+    return 0;
+}
+
+REPLACE(garage_monitor_load_request);
+int __wrap_garage_monitor_load_request(struct garage_monitor_request *ret_request)
+{
+    *ret_request = request;
+    return 0;
+}
+
+REPLACE(garage_monitor_load_report);
+int __wrap_garage_monitor_load_report(struct garage_monitor_report *ret_report)
+{
+    *ret_report = report;
+    ret_report->written_at = fixture.now;
+    return 0;
+}
+
+static void poll_after(int64_t seconds)
+{
+    fixture.now = monotime_add(fixture.now, seconds * NS_PER_S);
+    for (size_t i = 0; i < world->node_count; i++)
+        world->nodes[i]->status_received_at = fixture.now;
+    replica_watch_poll(world, fixture.now);
+}
+
+static int check_gc(void)
+{
+    return gc_precondition_check_replicas(world, &fixture.registries[0], fixture.now, &err);
+}
+
+/* A managed server that has caught up. */
+static void begin(void)
+{
+    world_fixture_init_healthy(&fixture);
+    world_fixture_report_healthy_nodes(&fixture);
+    fixture.registries[0].settings.store = (struct settings_store){.kind = STORE_KIND_GARAGE,
+                                                                   .is_on_nodes = true,
+                                                                   .spare_node_count = 1,
+                                                                   .managed_directory = "/srv"};
+    fixture.settings.registries = &fixture.registries[0].settings;
+    fixture.settings.registry_count = 1;
+    world->breakers = (struct breaker_view){.peer_count = 0};
+    fixture.registries[0].bundle.node_count = fixture.registries[0].bundle.reachable_count = 4;
+    world->garage.node_count = world->node_count;
+    request = (struct garage_monitor_request){.written_at = fixture.now};
+    report = (struct garage_monitor_report){
+        .disk = REPLICA_DISK_WORKS,
+        .progress = {.has_metadata_of = fixture.now, .has_blocks_of = fixture.now}};
+    poll_after(1);
+    assert_int_equal(check_gc(), 0);
+}
+
+static void test_a_failed_server_stops_only_if_the_others_work(void **unused)
+{
+    (void)unused;
+    begin();
+    report.disk = REPLICA_DISK_SUSPECT;
+    poll_after(1);
+    assert_int_equal(world->replica.reaction, REPLICA_REACTION_NONE);
+    assert_int_equal(check_gc(), -EAGAIN);
+    report.disk = REPLICA_DISK_FAILED;
+    poll_after(1);
+    assert_true(request.may_stop_server);
+    fixture.peers[0].status.replica.disk = REPLICA_DISK_SUSPECT;
+    poll_after(1);
+    assert_false(request.may_stop_server);
+    assert_int_equal(world->replica.reaction, REPLICA_REACTION_REFUSE_PUSHES);
+    report.is_server_stopped = true;
+    poll_after(1);
+    assert_int_equal(world->replica.reaction, REPLICA_REACTION_STOP_SERVER);
+}
+
+static void test_an_existing_garage_only_blocks_gc(void **unused)
+{
+    (void)unused;
+    begin();
+    fixture.registries[0].settings.store.managed_directory[0] = '\0';
+    report.disk = REPLICA_DISK_FAILED;
+    poll_after(1);
+    assert_int_equal(world->replica.reaction, REPLICA_REACTION_NONE);
+    assert_int_equal(check_gc(), -EAGAIN);
+    assert_string_equal(err.text, "the storage disk of this node has failed");
+}
+
+static void test_gc_needs_the_metadata_and_redundancy_also_the_blocks(void **unused)
+{
+    (void)unused;
+    begin();
+    fixture.peers[0].status.replica.copies = REPLICA_COPIES_SYNCING_METADATA;
+    assert_int_equal(check_gc(), -EAGAIN);
+    fixture.peers[0].status.replica.copies = REPLICA_COPIES_FETCHING_BLOCKS;
+    assert_int_equal(check_gc(), 0);
+    assert_int_equal(world_redundancy_check(world, fixture.now, &err), -EBUSY);
+    assert_non_null(strstr(err.text, "n1 is still healing"));
+}
+
+static void test_a_restart_of_reghad_needs_no_catch_up_but_a_long_stop_does(void **unused)
+{
+    (void)unused;
+    begin();
+    world->replica = (struct world_replica){.is_disrupted = false};
+    poll_after(3);
+    assert_int_equal(world->replica.copies, REPLICA_COPIES_COMPLETE);
+    poll_after(60);
+    assert_int_equal(world->replica.copies, REPLICA_COPIES_SYNCING_METADATA);
+}
+
+static void test_a_disruption_that_only_a_peer_finds_counts_but_is_not_echoed(void **unused)
+{
+    (void)unused;
+    begin();
+    fixture.peers[0].status.replica.is_disrupted = true;
+    poll_after(1);
+    assert_int_equal(world->replica.copies, REPLICA_COPIES_SYNCING_METADATA);
+    assert_false(world->replica.is_disrupted);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_disruption_that_only_a_peer_finds_counts_but_is_not_echoed),
+        cmocka_unit_test(test_a_failed_server_stops_only_if_the_others_work),
+        cmocka_unit_test(test_an_existing_garage_only_blocks_gc),
+        cmocka_unit_test(test_gc_needs_the_metadata_and_redundancy_also_the_blocks),
+        cmocka_unit_test(test_a_restart_of_reghad_needs_no_catch_up_but_a_long_stop_does),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

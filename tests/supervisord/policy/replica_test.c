@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <errno.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "supervisord/policy/replica.h"
+
+static enum replica_disk record(struct replica_disk_history *disk, enum replica_test test,
+                                unsigned count)
+{
+    for (unsigned i = 0; i < count; i++)
+        replica_record_test(disk, test);
+    return disk->state;
+}
+
+static void test_only_errors_of_the_disk_fail_a_test(void **unused)
+{
+    (void)unused;
+    assert_int_equal(replica_classify_test(EROFS), REPLICA_TEST_FAILED);
+    assert_int_equal(replica_classify_test(EIO), REPLICA_TEST_FAILED);
+    assert_int_equal(replica_classify_test(ENOSPC), REPLICA_TEST_PASSED);
+    assert_int_equal(replica_classify_test(EDQUOT), REPLICA_TEST_PASSED);
+    assert_int_equal(replica_classify_test(ENOMEM), REPLICA_TEST_IMPOSSIBLE);
+    assert_int_equal(replica_classify_test(EACCES), REPLICA_TEST_IMPOSSIBLE);
+}
+
+static void test_intermittent_errors_add_up_until_the_disk_has_recovered(void **unused)
+{
+    struct replica_disk_history disk = {.state = REPLICA_DISK_WORKS};
+
+    (void)unused;
+    assert_int_equal(record(&disk, REPLICA_TEST_FAILED, 2), REPLICA_DISK_SUSPECT);
+    assert_int_equal(record(&disk, REPLICA_TEST_PASSED, 9), REPLICA_DISK_SUSPECT);
+    assert_int_equal(record(&disk, REPLICA_TEST_FAILED, 1), REPLICA_DISK_FAILED);
+    assert_int_equal(record(&disk, REPLICA_TEST_IMPOSSIBLE, 20), REPLICA_DISK_FAILED);
+    assert_int_equal(record(&disk, REPLICA_TEST_PASSED, 9), REPLICA_DISK_FAILED);
+    assert_false(disk.is_failing);
+    assert_int_equal(record(&disk, REPLICA_TEST_PASSED, 1), REPLICA_DISK_WORKS);
+    assert_int_equal(record(&disk, REPLICA_TEST_FAILED, 1), REPLICA_DISK_SUSPECT);
+}
+
+static void test_a_slow_disk_never_fails_but_a_hung_one_does(void **unused)
+{
+    struct replica_disk_history disk = {.state = REPLICA_DISK_WORKS};
+
+    (void)unused;
+    assert_int_equal(record(&disk, REPLICA_TEST_RUNNING, 14), REPLICA_DISK_WORKS);
+    for (int i = 0; i < 20; i++) {
+        replica_record_test(&disk, REPLICA_TEST_PASSED);
+        assert_int_equal(record(&disk, REPLICA_TEST_RUNNING, 59), REPLICA_DISK_SUSPECT);
+    }
+    assert_int_equal(record(&disk, REPLICA_TEST_RUNNING, 1), REPLICA_DISK_FAILED);
+}
+
+static void test_only_a_catch_up_after_the_disruption_counts(void **unused)
+{
+    struct replica_progress progress = {.has_metadata_of = {20}, .has_blocks_of = {10}};
+
+    (void)unused;
+    assert_int_equal(replica_evaluate_copies(&progress, (struct monotime){20}),
+                     REPLICA_COPIES_SYNCING_METADATA);
+    assert_int_equal(replica_evaluate_copies(&progress, (struct monotime){10}),
+                     REPLICA_COPIES_FETCHING_BLOCKS);
+    assert_int_equal(replica_evaluate_copies(&progress, (struct monotime){9}),
+                     REPLICA_COPIES_COMPLETE);
+    progress.missing_block_count = 1;
+    assert_int_equal(replica_evaluate_copies(&progress, (struct monotime){9}),
+                     REPLICA_COPIES_MISSING_BLOCKS);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_only_errors_of_the_disk_fail_a_test),
+        cmocka_unit_test(test_intermittent_errors_add_up_until_the_disk_has_recovered),
+        cmocka_unit_test(test_a_slow_disk_never_fails_but_a_hung_one_does),
+        cmocka_unit_test(test_only_a_catch_up_after_the_disruption_counts),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
