@@ -262,6 +262,7 @@ struct probe_registry_identity {
         *certificate;   /* PEM; NULL if it is not replicated. Valid until the loop continues. */
     struct address vip; /* Its family is 0 if there is none. */
     bool is_changing;   /* Some nodes may still serve the previous certificate. */
+    struct monotime started_at; /* When this node's registry process started; 0 if none has. */
 };
 
 struct probe_identity_source {
@@ -299,6 +300,12 @@ int probe_set_reconfigure(struct probe_set *set, const struct probe_params *para
  */
 void probe_set_update_applicability(struct probe_set *set, size_t probe_index, bool is_applicable,
                                     struct monotime now);
+
+/*
+ * While the set is idle, a probe with `rests_when_idle` runs only every 15 minutes, as long as it
+ * succeeds. When the idle time ends, such a probe runs at once.
+ */
+void probe_set_update_idleness(struct probe_set *set, bool is_idle, struct monotime now);
 
 /*
  * Sets a grace period for a probed service that has just been started. While the probe's health is

@@ -50,6 +50,7 @@ static const struct {
     SCALAR_MEMBER(also_trust_system_cas),
     SCALAR_MEMBER(interval_ns),
     SCALAR_MEMBER(timeout_ns),
+    SCALAR_MEMBER(rests_when_idle),
     SCALAR_MEMBER(rise),
     SCALAR_MEMBER(fall),
     SCALAR_MEMBER(file.max_age_ns),

@@ -154,6 +154,7 @@ struct probe_params {
     char storage_probe_name[PROBE_NAME_BYTES];
     int64_t interval_ns;
     int64_t timeout_ns;
+    bool rests_when_idle; /* See probe_set_update_idleness(). */
     uint16_t rise, fall;
     struct probe_file_params file;
     /* Exec probes: bytes used in `arguments`. The program itself is in the URL. */

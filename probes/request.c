@@ -329,6 +329,15 @@ void probe_request_build_digest_url(const struct probe_params *params, unsigned 
     strbuf_format(&out, "/%s/%s", step == PROBE_STEP_PULL_BLOB ? "blobs" : "manifests", digest);
 }
 
+void probe_request_build_api_redirect_url(const struct probe_params *params,
+                                          char url[PROBE_REQUEST_URL_BYTES])
+{
+    struct strbuf out = strbuf_from_buffer(url, PROBE_REQUEST_URL_BYTES);
+
+    append_url(&out, params);
+    append_path(&out, "/v2");
+}
+
 /* Uses an http(s) URL so that libcurl makes the connection. No HTTP request is sent over it. */
 static void append_connect_only_url(struct strbuf *out, const struct probe_params *params)
 {

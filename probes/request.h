@@ -51,6 +51,10 @@ const char *probe_request_get_image_reference(const struct probe_params *params)
 /* Gets server_name if it is set, otherwise the host of the URL without brackets. */
 void probe_request_get_host(const struct probe_params *params, char host[PROBE_HOST_BYTES]);
 
+/* Builds the URL of /v2, which Distribution redirects to /v2/ without checking for a login. */
+void probe_request_build_api_redirect_url(const struct probe_params *params,
+                                          char url[PROBE_REQUEST_URL_BYTES]);
+
 /*
  * Builds the URL of the manifest or blob, depending on `step`, with this digest in the probed
  * repository.

@@ -41,6 +41,7 @@ struct probe_set {
     uint64_t base_jitter_seed; /* Random seed from which each probe's jitter seed is computed. */
     struct probe **probes;
     size_t count;
+    bool is_idle;
 };
 
 static void set_timer(struct probe *probe, struct monotime deadline)
@@ -50,6 +51,15 @@ static void set_timer(struct probe *probe, struct monotime deadline)
     (void)loop_timer_set(probe->set->loop, &probe->timer, deadline);
 }
 
+static bool may_rest(const struct probe *probe)
+{
+    const struct probe_state *const state = &probe->state;
+
+    return probe->set->is_idle && state->params.rests_when_idle &&
+           state->health == PROBE_HEALTH_UP && state->outcome == PROBE_OUTCOME_SUCCESS &&
+           state->lost_write_count == 0;
+}
+
 static struct monotime next_start_time(const struct probe *probe, struct monotime now)
 {
     const struct probe_schedule_last_attempt last_attempt = {
@@ -57,6 +67,7 @@ static struct monotime next_start_time(const struct probe *probe, struct monotim
         .started_at = probe->started_at,
         .ended_at = now,
         .health_change_pending = probe_health_change_is_pending(&probe->state),
+        .may_rest = may_rest(probe),
     };
     const struct monotime planned_start =
         probe_schedule_next_start_time(&probe->state.params, probe->jitter_seed, &last_attempt);
@@ -380,6 +391,14 @@ void probe_set_run_probe_now(struct probe_set *set, const char *name, struct mon
                   monotime_min(probe->timer.deadline,
                                probe_schedule_earliest_start_time(
                                    &probe->state.params, probe->state.attempt_ended_at, now)));
+}
+
+void probe_set_update_idleness(struct probe_set *set, bool is_idle, struct monotime now)
+{
+    for (size_t i = 0; i < set->count && !is_idle; i++)
+        if (may_rest(set->probes[i]))
+            probe_set_run_probe_now(set, set->probes[i]->state.params.name, now);
+    set->is_idle = is_idle;
 }
 
 size_t probe_set_count(const struct probe_set *set)

@@ -25,6 +25,10 @@
 /* A bearer token is renewed when one fifth of its lifetime is left. */
 #define TOKEN_RENEWAL_MARGIN_DIVISOR 5
 
+#define CHALLENGE_MAX_AGE_NS (30 * NS_PER_MINUTE)
+/* For this long after a restart of the registry, its previous process may still respond. */
+#define RESTART_OVERLAP_NS (2 * NS_PER_S)
+
 /* No key has this digest. */
 #define UNMATCHABLE_PIN "sha256//AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="
 
@@ -57,7 +61,10 @@ struct http_prober {
     char setup_error[PROBE_RESULT_TEXT_BYTES]; /* Why the probe cannot run, or "". */
     char url[PROBE_REQUEST_URL_BYTES];
     char pin[CERTIFICATE_PIN_BYTES];
+    char responder_pin[CERTIFICATE_PIN_BYTES];  /* The key on the first request's connection. */
     char challenger_pin[CERTIFICATE_PIN_BYTES]; /* The key of the server that answered /v2/. */
+    struct monotime challenged_at;              /* Start of the last attempt that requested /v2/. */
+    bool was_login_accepted; /* The registry has accepted the login of the latest attempt. */
 };
 
 static void wipe_token(struct token *token)
@@ -78,8 +85,11 @@ static enum probe_http_token_state get_token_state(const struct token *token, st
 /* A cached token would hide a change that breaks the logins at regha's own issuer from its trial. */
 static void parse_challenge(struct http_prober *http, const struct probe_reply *reply)
 {
-    probe_challenge_parse_www_authenticate(reply->www_authenticate,
-                                           &http->observation.auth_challenge);
+    if (!http->observation.reuses_challenge) {
+        probe_challenge_parse_www_authenticate(reply->www_authenticate,
+                                               &http->observation.auth_challenge);
+        memcpy(http->challenger_pin, http->responder_pin, sizeof(http->challenger_pin));
+    }
     if (probe_request_is_own_issuer(&http->observation.auth_challenge))
         http->observation.token_state = PROBE_HTTP_TOKEN_NONE;
 }
@@ -205,8 +215,8 @@ static void inspect_server(struct http_prober *http, const struct probe_reply *r
     if (params->test_image_pull)
         check_certificate_name(http, chain);
     if (params->pins_registry_key && http->step == PROBE_STEP_FIRST_REQUEST &&
-        !certificate_format_pin(chain, http->challenger_pin))
-        http->challenger_pin[0] = '\0';
+        !certificate_format_pin(chain, http->responder_pin))
+        http->responder_pin[0] = '\0';
     if (is_registry)
         verify_as_client(http, chain);
 }
@@ -261,6 +271,10 @@ static void inspect_response(struct http_prober *http, struct monotime now)
         http->observation.body_check = check_http_body(http, reply);
     if (params->type == PROBE_TYPE_REGISTRY && http->step == PROBE_STEP_FIRST_REQUEST)
         parse_challenge(http, reply);
+    if (http->step == PROBE_STEP_REGISTRY_READ)
+        http->was_login_accepted =
+            http->observation.auth_challenge.scheme != PROBE_AUTH_SCHEME_NONE &&
+            reply->status != 401 && reply->status != 403;
     if (http->step == PROBE_STEP_GET_TOKEN) {
         parse_token(http, reply);
         probe_http_wipe_body(http->current_client);
@@ -396,6 +410,45 @@ static void http_prober_reload_credentials(struct probe_prober *prober)
         strbuf_format_message(http->setup_error, sizeof(http->setup_error), "%s", err.text);
 }
 
+/*
+ * Distribution logs a warning for each anonymous request of /v2/. Its challenge changes only with
+ * its configuration, so the probe of a supervised registry keeps one that works until a restart.
+ */
+static bool can_reuse_challenge(const struct http_prober *http, struct monotime now)
+{
+    if (!http->was_login_accepted || http->prober.params->registry_name[0] == '\0')
+        return false;
+    const struct probe_registry_identity identity = get_identity(http);
+    return !identity.is_changing &&
+           monotime_since(identity.started_at, http->challenged_at) >= RESTART_OVERLAP_NS &&
+           monotime_since(http->challenged_at, now) < CHALLENGE_MAX_AGE_NS;
+}
+
+static void begin_attempt(struct http_prober *http, struct monotime now)
+{
+    /*
+     * Fetch the registry's S3 credentials at each attempt, because a new registry configuration can
+     * change them without the probe being reconfigured.
+     */
+    if (http->prober.params->registry_config_path[0] != '\0')
+        http_prober_reload_credentials(&http->prober);
+    struct probe_http_observation next = {
+        .credential_state = http->observation.credential_state,
+        .reuses_challenge = can_reuse_challenge(http, now),
+        .token_state = get_token_state(http->token, now),
+        .cert_name_mismatch = http->observation.cert_name_mismatch,
+        .client_view = http->observation.client_view,
+        .certificate_expiry_s = http->observation.certificate_expiry_s};
+
+    if (next.reuses_challenge)
+        next.auth_challenge = http->observation.auth_challenge;
+    else
+        http->challenged_at = now;
+    http->observation = next;
+    http->was_login_accepted = false;
+    http->attempt_started_at = now;
+}
+
 static int http_prober_start(struct probe_prober *prober, unsigned step, struct monotime now)
 {
     struct http_prober *const http = (struct http_prober *)prober;
@@ -409,21 +462,8 @@ static int http_prober_start(struct probe_prober *prober, unsigned step, struct 
     http->current_client = step == PROBE_STEP_GET_TOKEN || step == PROBE_STEP_FOLLOW_BLOB_REDIRECT
                                ? http->external_client
                                : http->main_client;
-    /*
-     * Fetch the registry's S3 credentials at each attempt, because a new registry configuration can
-     * change them without the probe being reconfigured.
-     */
-    if (step == PROBE_STEP_FIRST_REQUEST && prober->params->registry_config_path[0] != '\0')
-        http_prober_reload_credentials(prober);
-    if (step == PROBE_STEP_FIRST_REQUEST) {
-        http->observation = (struct probe_http_observation){
-            .credential_state = http->observation.credential_state,
-            .token_state = get_token_state(http->token, now),
-            .cert_name_mismatch = http->observation.cert_name_mismatch,
-            .client_view = http->observation.client_view,
-            .certificate_expiry_s = http->observation.certificate_expiry_s};
-        http->attempt_started_at = now;
-    }
+    if (step == PROBE_STEP_FIRST_REQUEST)
+        begin_attempt(http, now);
     if (http->setup_error[0] != '\0')
         return -EACCES;
     if (step == PROBE_STEP_GET_TOKEN) {
@@ -446,6 +486,8 @@ static int http_prober_start(struct probe_prober *prober, unsigned step, struct 
         request.s3_config = &http->bucket_state->s3_config;
         request.s3_request = probe_bucket_build_request(http->bucket_state, prober->params, step);
         http->observation.is_dry_run_write |= request.s3_request.is_dry_run_write;
+    } else if (step == PROBE_STEP_FIRST_REQUEST && http->observation.reuses_challenge) {
+        probe_request_build_api_redirect_url(prober->params, http->url);
     } else {
         probe_request_build_url(prober->params, step, http->url);
     }

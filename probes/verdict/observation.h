@@ -71,6 +71,8 @@ struct probe_http_observation {
     enum probe_http_credential_state credential_state;
     /* Parsed WWW-Authenticate header of the first response in this attempt. */
     struct probe_auth_challenge auth_challenge;
+    /* The challenge is from an earlier attempt, and the first request is for /v2 instead of /v2/. */
+    bool reuses_challenge;
     enum probe_http_token_state token_state;
     bool token_requested; /* A token was requested in this attempt. */
     /* Result of the read step of an s3 probe. */

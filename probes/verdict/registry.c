@@ -270,6 +270,11 @@ static bool evaluate_api_version_check(const struct probe_observation *observati
 {
     const struct probe_reply *const reply = observation->reply;
 
+    /* Any response but Distribution's redirect to /v2/ starts the attempt again, at /v2/. */
+    if (get_http_observation(observation)->reuses_challenge && reply->status < 500)
+        return reply->status == 301 && reply->has_registry_api_header
+                   ? evaluate_auth_challenge(observation, verdict)
+                   : set_next_step(verdict, PROBE_STEP_FIRST_REQUEST);
     if ((reply->status < 500 && !reply->has_registry_api_header) || reply->status == 404)
         return probe_outcome_fail_as_wrong_server(verdict, reply, "a registry's /v2/ endpoint");
     if (reply->status == 200)

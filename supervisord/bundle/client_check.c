@@ -31,6 +31,7 @@ static struct probe_registry_identity get_identity(void *world, const char *name
     const struct agreement *agreement = registry->bundle_consensus;
     identity.certificate = find_certificate(agreement);
     identity.vip = registry->settings.vip;
+    identity.started_at = (struct monotime){registry->status.started_ns};
     for (size_t i = 0; i < agreement->state.consensus.node_count; i++)
         identity.is_changing |= agreement->state.consensus.reports[i].is_reachable &&
                                 !bundle_agreement_has_node_restarted(agreement, i);

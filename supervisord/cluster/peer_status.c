@@ -215,7 +215,8 @@ enum tag {
      * end the item after the text or the code, and stop reading at the NUL there.
      */
     TLV_HEALTH_ISSUE = 33,
-    TLV_STORE_DISK = 34, /* Used and free bytes (8 each). */
+    TLV_STORE_DISK = 34,  /* Used and free bytes (8 each). */
+    TLV_PUSH_TOKENS = 44, /* No value. Present while a token of the node permits pushes. */
 };
 
 #define DIGEST_BINARY_BYTES (PEER_STATUS_DIGEST_PREFIX_BYTES / 2)
@@ -508,6 +509,7 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
         encode_probe_result(&writer, &status->probes[i]);
     for (size_t i = 0; i < status->registry_count; i++)
         encode_storage_mount(&writer, &status->registries[i]);
+    append_tlv_if(&writer, TLV_PUSH_TOKENS, status->has_push_tokens);
     tlv_put_number(&writer, status->settings_hash, 4);
     append_tlv(&writer, TLV_SETTINGS_HASH);
     encode_advert_sources(&writer, status);
@@ -785,6 +787,8 @@ static void parse_tlv(uint8_t tag, struct tlv *tlv, struct peer_status *status)
         parse_advert_sources(tlv, status);
     else if (tag == TLV_LB_PORTS_NOT_READY)
         status->lb_ports_not_ready = true;
+    else if (tag == TLV_PUSH_TOKENS)
+        status->has_push_tokens = true;
     else if (tag == TLV_LB_PORT_STATUS)
         parse_lb_port(tlv, status);
     else if (tag == TLV_LB_PORT_QUALITY)

@@ -38,12 +38,10 @@ static void close_sockets(struct issuer_link *link)
         close(link->sockets[--link->socket_count].fd);
 }
 
-static void handle_socket(void *owner, struct channel_message *message, struct monotime now)
+static void handle_socket(struct issuer_link *link, struct channel_message *message)
 {
-    struct issuer_link *link = owner;
     const struct issuer_socket *socket = message->value;
 
-    (void)now;
     for (size_t i = 0; i < link->socket_count; i++)
         if (link->sockets[i].message.port == socket->port)
             return;
@@ -55,12 +53,32 @@ static void handle_socket(void *owner, struct channel_message *message, struct m
     }
 }
 
+/* Tokens stay valid when the issuer restarts and forgets them. */
+static void handle_push_report(struct core *core, const struct issuer_push_report *report)
+{
+    core->has_push_report = true;
+    core->push_tokens_expire_at.ns = MAX(core->push_tokens_expire_at.ns, report->valid_until_ns);
+    core->needs_reconcile = true;
+}
+
+static void handle_message(void *owner, struct channel_message *message, struct monotime now)
+{
+    struct issuer_link *link = owner;
+
+    (void)now;
+    if (message->layout == &issuer_message_push_report_layout)
+        handle_push_report(link->core, message->value);
+    else
+        handle_socket(link, message);
+}
+
 static void handle_connection_change(void *owner, struct monotime now)
 {
     struct issuer_link *link = owner;
 
     link->sent_inputs_hash = 0;
     link->disconnected_at = now;
+    link->core->has_push_report = false;
     link->core->needs_reconcile = true;
 }
 
@@ -142,6 +160,7 @@ static int send_service(struct issuer_link *link, const struct world_registry *r
 {
     const struct bundle_buffer *buffer = find_active_bundle(registry);
     struct issuer_desired_state state = {
+        .wants_push_report = true,
         .is_unconfirmed = is_unconfirmed(registry),
         .allows_anonymous_pull = registry->settings.allows_anonymous_pull,
         .token_lifetime_s = (uint32_t)(registry->settings.token_lifetime_ns / NS_PER_S)};
@@ -215,10 +234,11 @@ bool issuer_link_is_connected(const struct core *core)
 
 int issuer_link_new(struct core *core, struct err *err)
 {
-    static const struct wire_layout *const layouts[] = {&issuer_message_socket_layout, NULL};
+    static const struct wire_layout *const layouts[] = {&issuer_message_socket_layout,
+                                                        &issuer_message_push_report_layout, NULL};
     struct channel_client_params params = {.path = ISSUER_SOCKET,
                                            .actual_state_layouts = layouts,
-                                           .on_actual_state_received = handle_socket,
+                                           .on_actual_state_received = handle_message,
                                            .on_ready = handle_connection_change,
                                            .on_disconnected = handle_connection_change};
     gid_t gid;

@@ -256,6 +256,7 @@ static void build_local_status(const struct core *core, struct peer_status *stat
     status->replica.disk = core->world.replica.report.disk;
     status->replica.copies = (uint8_t)core->world.replica.copies;
     status->replica.is_disrupted = core->world.replica.is_disrupted;
+    status->has_push_tokens = !monotime_is_deadline_reached(core->push_tokens_expire_at, now);
     status->health = core->health_summary;
 }
 

@@ -19,6 +19,7 @@
 #include "supervisord/core/inputs/hang_watch.h"
 #include "supervisord/core/inputs/policy_inputs.h"
 #include "supervisord/core/inputs/space_watch.h"
+#include "supervisord/core/inputs/storage_watch.h"
 #include "supervisord/core/issuer_link.h"
 #include "supervisord/core/lb/outliers.h"
 #include "supervisord/core/lb/ports.h"
@@ -664,6 +665,7 @@ static void update_probe_schedules(struct core *core, struct monotime now)
 {
     struct probe_set *probes = core->world.probes;
 
+    probe_set_update_idleness(probes, storage_watch_evaluate_idleness(core, now), now);
     for (size_t i = 0; i < probe_set_count(probes); i++) {
         const struct probe_params *params = &probe_set_get_state(probes, i)->params;
 

@@ -24,12 +24,13 @@ struct issuer {
     struct issuer_service services[ISSUER_SERVICES_MAX];
     struct systemd_notifier systemd_notifier;
     struct log_limit error_log_limit;
+    struct channel_server *server;
+    struct issuer_push_report push_report;
+    bool is_push_report_wanted;
 };
 
-static void send_sockets(void *owner, struct channel_peer *peer)
+static void send_sockets(const struct issuer *issuer, struct channel_peer *peer)
 {
-    const struct issuer *issuer = owner;
-
     for (size_t i = 0; i < ISSUER_SERVICES_MAX; i++) {
         const struct issuer_service *service = &issuer->services[i];
         const struct issuer_socket message = {service->context.settings.port};
@@ -37,6 +38,33 @@ static void send_sockets(void *owner, struct channel_peer *peer)
         if (service->listener)
             (void)channel_send(peer, &issuer_message_socket_layout, &message, service->socket_fd);
     }
+}
+
+static void handle_connection(void *owner, struct channel_peer *peer)
+{
+    struct issuer *issuer = owner;
+
+    issuer->is_push_report_wanted = false;
+    send_sockets(issuer, peer);
+}
+
+static void send_push_report(const struct issuer *issuer)
+{
+    if (issuer->is_push_report_wanted)
+        channel_broadcast(issuer->server, &issuer_message_push_report_layout, &issuer->push_report);
+}
+
+static void handle_push_grant(void *owner, uint32_t token_lifetime_s)
+{
+    struct issuer *issuer = owner;
+    const int64_t validity_ns = ((int64_t)token_lifetime_s + ISSUER_TOKEN_LEEWAY_S) * NS_PER_S;
+    const struct monotime valid_until = monotime_add(monotime_now(), validity_ns);
+
+    if (valid_until.ns <= issuer->push_report.valid_until_ns)
+        return;
+    /* The additional second limits the reports to one per second. */
+    issuer->push_report.valid_until_ns = valid_until.ns + NS_PER_S;
+    send_push_report(issuer);
 }
 
 /* The name of a closed service is "". */
@@ -73,6 +101,7 @@ static void apply_message(struct issuer *issuer, const struct channel_desired_st
     struct issuer_service *service = find_service(issuer, desired->name);
     struct err err;
 
+    issuer->is_push_report_wanted = desired->wants_push_report;
     if (service) { /* These come from regha.conf, whatever happens to the files. */
         service->context.settings.allows_anonymous_pull = desired->allows_anonymous_pull;
         service->context.settings.token_lifetime_s = desired->token_lifetime_s;
@@ -100,6 +129,7 @@ static void handle_desired_state(void *owner, struct channel_peer *peer,
             apply_message(issuer, set, &set->messages[i], now);
     (void)channel_send(peer, &issuer_message_socket_layout, &(struct issuer_socket){0}, -1);
     send_sockets(issuer, peer);
+    send_push_report(issuer);
 }
 
 static void handle_signal(void *loop, int signal_number, struct monotime now)
@@ -120,27 +150,29 @@ static int serve(struct issuer *issuer, struct loop *loop, struct err *err)
                                            .group = (gid_t)-1,
                                            .desired_state_layouts = layouts,
                                            .owner = issuer,
-                                           .on_connected = send_sockets,
+                                           .on_connected = handle_connection,
                                            .on_desired_state_received = handle_desired_state};
-    struct channel_server *server;
     gid_t gid;
 
     if (loop_watch_signals(loop, signals, handle_signal, loop) < 0)
         return err_set(err, ENOMEM, "cannot set up signal handling");
     int r = privileges_lookup_user(PROCESS_REGHAD_USER, &params.allowed_uids[0], &gid, err);
     if (r == 0)
-        r = channel_server_open(loop, &params, &server, err);
+        r = channel_server_open(loop, &params, &issuer->server, err);
     if (r < 0)
         return r;
     issuer_login_init(&issuer->logins, loop);
-    for (size_t i = 0; i < ISSUER_SERVICES_MAX; i++)
+    for (size_t i = 0; i < ISSUER_SERVICES_MAX; i++) {
         issuer->services[i].context.logins = &issuer->logins;
+        issuer->services[i].context.observer =
+            (struct issuer_push_observer){handle_push_grant, issuer};
+    }
     systemd_notify_init(&issuer->systemd_notifier, loop);
     systemd_notify_ready(&issuer->systemd_notifier);
     (void)loop_run(loop);
-    channel_server_close(server);
     for (size_t i = 0; i < ISSUER_SERVICES_MAX; i++)
         issuer_service_close(&issuer->services[i]);
+    channel_server_close(issuer->server);
     issuer_login_fini(&issuer->logins);
     return 0;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/issuer/message.h"
 
-enum { MESSAGE_DESIRED_STATE = 32, MESSAGE_SOCKET };
+enum { MESSAGE_DESIRED_STATE = 32, MESSAGE_SOCKET, MESSAGE_PUSH_REPORT };
 
 static const struct wire_field desired_state_fields[] = {
     WIRE_TEXT_FIELD(issuer_desired_state, name),
@@ -11,6 +11,7 @@ static const struct wire_field desired_state_fields[] = {
     WIRE_BOOL_FIELD(issuer_desired_state, allows_anonymous_pull),
     WIRE_INT_FIELD(issuer_desired_state, token_lifetime_s),
     WIRE_TEXT_FIELD(issuer_desired_state, probe_repositories),
+    WIRE_BOOL_FIELD(issuer_desired_state, wants_push_report),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
@@ -19,8 +20,16 @@ static const struct wire_field socket_fields[] = {
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
+static const struct wire_field push_report_fields[] = {
+    WIRE_INT_FIELD(issuer_push_report, valid_until_ns),
+    WIRE_END_OF_EXTENSIBLE_FIELDS,
+};
+
 const struct wire_layout issuer_message_desired_state_layout = {
     MESSAGE_DESIRED_STATE, 1, sizeof(struct issuer_desired_state), desired_state_fields,
     "issuer goal"};
 const struct wire_layout issuer_message_socket_layout = {
     MESSAGE_SOCKET, 1, sizeof(struct issuer_socket), socket_fields, "issuer socket"};
+const struct wire_layout issuer_message_push_report_layout = {
+    MESSAGE_PUSH_REPORT, 1, sizeof(struct issuer_push_report), push_report_fields,
+    "issuer push report"};

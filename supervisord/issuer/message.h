@@ -33,6 +33,7 @@ struct issuer_desired_state {
     bool allows_anonymous_pull;
     uint32_t token_lifetime_s;
     char probe_repositories[2048]; /* What the probes may pull, separated by commas. */
+    bool wants_push_report;        /* An older reghad would reject an issuer_push_report. */
 };
 
 /* Carries a listening socket. The issuer's port 0 has none, and starts a new list of sockets. */
@@ -40,6 +41,12 @@ struct issuer_socket {
     uint16_t port;
 };
 
-extern const struct wire_layout issuer_message_desired_state_layout, issuer_message_socket_layout;
+/* Sent after each desired state, and when the value changes. It covers all registries. */
+struct issuer_push_report {
+    int64_t valid_until_ns; /* Monotonic time until which a token permits pushes; 0 if none has. */
+};
+
+extern const struct wire_layout issuer_message_desired_state_layout, issuer_message_socket_layout,
+    issuer_message_push_report_layout;
 
 #endif

@@ -91,6 +91,8 @@ static enum MHD_Result issue(const struct issuer_request_context *context,
     for (struct issuer_scope *scope = scopes.items; scope < scopes.items + scopes.count; scope++) {
         scope->actions = issuer_grant_decide(&context->settings, has_user ? &user : NULL, scope);
         log_write_access(context, login, scope);
+        if (scope->actions & ISSUER_ACTION_PUSH)
+            context->observer.on_push_granted(context->observer.owner, lifetime_s);
     }
     CLEANUP(cleanup_free_string)
     char *token = issuer_token_sign(&context->signer, login->name, &scopes, lifetime_s);

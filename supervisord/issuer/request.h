@@ -11,12 +11,18 @@
 #include "supervisord/issuer/message.h"
 #include "supervisord/issuer/token.h"
 
+struct issuer_push_observer {
+    void (*on_push_granted)(void *owner, uint32_t token_lifetime_s);
+    void *owner;
+};
+
 /* What the requests for one registry are answered from. It may change between any two callbacks. */
 struct issuer_request_context {
     struct issuer_desired_state settings;
     const char *users;
     struct issuer_signer signer;
     struct issuer_logins *logins;
+    struct issuer_push_observer observer;
     bool is_outdated; /* Newer files were unusable, so the users may be former ones. */
 };
 

@@ -87,8 +87,9 @@ int issuer_service_apply(struct issuer_service *service, const struct issuer_des
     const bool has_port = service->listener && service->context.settings.port == desired->port;
     struct issuer_service next = *service;
 
-    next.context =
-        (struct issuer_request_context){.settings = *desired, .logins = service->context.logins};
+    next.context = (struct issuer_request_context){.settings = *desired,
+                                                   .logins = service->context.logins,
+                                                   .observer = service->context.observer};
     int r = load_files(&next, files_fd, err);
     if (r == 0 && (!has_port || strcmp(next.tls_certificate, service->tls_certificate) != 0 ||
                    strcmp(next.tls_key, service->tls_key) != 0))
@@ -109,5 +110,6 @@ void issuer_service_close(struct issuer_service *service)
     http_listener_free(service->listener);
     close(service->socket_fd);
     free_files(service);
-    *service = (struct issuer_service){.context.logins = service->context.logins};
+    *service = (struct issuer_service){.context.logins = service->context.logins,
+                                       .context.observer = service->context.observer};
 }

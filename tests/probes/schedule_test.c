@@ -142,7 +142,8 @@ static void test_worst_case_bound_holds(void **unused)
             /*
              * Worst case: the server fails just after the start of a slow but successful attempt.
              */
-            struct probe_schedule_last_attempt last = {7, {NOW}, {NOW + params.timeout_ns}, false};
+            struct probe_schedule_last_attempt last = {
+                .attempt_number = 7, .started_at = {NOW}, .ended_at = {NOW + params.timeout_ns}};
             for (unsigned attempt = 0; attempt < cases[i].attempts; attempt++) {
                 last.started_at = probe_schedule_next_start_time(&params, seed, &last);
                 last.ended_at = monotime_add(last.started_at, params.timeout_ns);

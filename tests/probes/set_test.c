@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -654,6 +655,115 @@ static void test_probe_now_during_attempt_runs_again(void **unused)
     fixture_close(&fixture);
 }
 
+static bool is_attempt_over(struct fixture *fixture)
+{
+    (void)fixture;
+    return true;
+}
+
+static bool has_failing_probe_run_five_times(struct fixture *fixture)
+{
+    return have_all_run(fixture) && probe_set_get_state(fixture->set, 1)->attempt_count >= 5;
+}
+
+static bool has_working_probe_run_three_times(struct fixture *fixture)
+{
+    return probe_set_get_state(fixture->set, 0)->attempt_count >= 3;
+}
+
+static void test_only_a_successful_probe_rests_while_idle(void **unused)
+{
+    struct fixture fixture;
+    struct server server;
+    struct probe_params params[2];
+
+    (void)unused;
+    fixture_open(&fixture);
+    server_open(&server, fixture.loop, BEHAVIOR_RESPOND, registry_pages);
+    params[0] = make_params("working", PROBE_TYPE_HTTP, "http://127.0.0.1:%d/v2/", server.port);
+    params[1] = make_params("failing", PROBE_TYPE_HTTP, "http://127.0.0.1:%d/", server.port);
+    params[0].interval_ns = params[1].interval_ns = 20 * NS_PER_MS;
+    params[0].rests_when_idle = params[1].rests_when_idle = true;
+    apply_params(&fixture, params, 2);
+    probe_set_update_idleness(fixture.set, true, monotime_now());
+    fixture_run(&fixture, has_failing_probe_run_five_times);
+    assert_int_equal(probe_set_get_state(fixture.set, 0)->attempt_count, 1);
+    probe_set_update_idleness(fixture.set, false, monotime_now());
+    fixture_run(&fixture, has_working_probe_run_three_times);
+    server_close(&server);
+    fixture_close(&fixture);
+}
+
+#define REGISTRY_RESPONSE(status)                                                                  \
+    "HTTP/1.1 " status                                                                             \
+    "\r\nDocker-Distribution-Api-Version: registry/2.0\r\nContent-Length: 0\r\n\r\n"
+#define LOGIN_REQUIRED REGISTRY_RESPONSE("401 Unauthorized\r\nWWW-Authenticate: Basic realm=\"r\"")
+
+static struct probe_registry_identity get_identity(void *identity, const char *name)
+{
+    (void)name;
+    return *(const struct probe_registry_identity *)identity;
+}
+
+static void apply_probe_with_login(struct fixture *fixture, int port)
+{
+    struct probe_params params =
+        make_params("read", PROBE_TYPE_REGISTRY, "http://127.0.0.1:%d", port);
+    char path[] = "/tmp/regha-login-XXXXXX";
+    const int fd = mkstemp(path);
+
+    assert_true(fd >= 0 && dprintf(fd, "user:password\n") > 0);
+    close(fd);
+    setenv("CREDENTIALS_DIRECTORY", "/tmp", 1);
+    snprintf(params.credential_name, sizeof(params.credential_name), "%s", path + strlen("/tmp/"));
+    snprintf(params.registry_name, sizeof(params.registry_name), "registry");
+    params.interval_ns = 20 * NS_PER_MS;
+    apply_params(fixture, &params, 1);
+    unlink(path);
+}
+
+/* /v2/ stops requiring a login, so `is_open` shows whether an attempt has requested it. */
+static void test_challenge_is_kept_until_it_may_have_changed(void **unused)
+{
+    enum { RESTART, ROLLOUT, REJECTED_LOGIN, NO_REDIRECT, EVENT_COUNT };
+
+    (void)unused;
+    for (int event = 0; event < EVENT_COUNT; event++) {
+        struct page pages[] = {{"/v2/ ", LOGIN_REQUIRED},
+                               {"/v2 ", REGISTRY_RESPONSE("301 Moved Permanently")},
+                               {"", REGISTRY_RESPONSE("200 OK")}};
+        struct probe_registry_identity identity = {.certificate = NULL};
+        struct fixture fixture;
+        struct server server;
+
+        fixture_open(&fixture);
+        server_open(&server, fixture.loop, BEHAVIOR_RESPOND, pages);
+        probe_set_use_identity_source(fixture.set,
+                                      (struct probe_identity_source){&identity, get_identity});
+        apply_probe_with_login(&fixture, server.port);
+        const struct probe_state *state = probe_set_get_state(fixture.set, 0);
+        fixture_run(&fixture, is_attempt_over);
+        pages[0].response = REGISTRY_RESPONSE("200 OK");
+        if (event == REJECTED_LOGIN)
+            pages[2].response = LOGIN_REQUIRED;
+        fixture_run(&fixture, is_attempt_over);
+        assert_int_equal(state->outcome, PROBE_OUTCOME_SUCCESS);
+        assert_int_equal(state->storage_test_skipped, event == REJECTED_LOGIN);
+        assert_false(state->client_view.is_open);
+
+        identity.is_changing = event == ROLLOUT;
+        if (event == RESTART)
+            identity.started_at = monotime_now();
+        if (event == NO_REDIRECT)
+            pages[1].response = REGISTRY_RESPONSE("404 Not Found");
+        fixture_run(&fixture, is_attempt_over);
+        assert_int_equal(state->outcome, PROBE_OUTCOME_SUCCESS);
+        assert_true(state->client_view.is_open);
+        server_close(&server);
+        fixture_close(&fixture);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -669,6 +779,8 @@ int main(void)
         cmocka_unit_test(test_inapplicable_probe_does_not_run),
         cmocka_unit_test(test_probe_now_shortens_interval),
         cmocka_unit_test(test_probe_now_during_attempt_runs_again),
+        cmocka_unit_test(test_only_a_successful_probe_rests_while_idle),
+        cmocka_unit_test(test_challenge_is_kept_until_it_may_have_changed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -11,6 +11,8 @@
 #define ISSUER_HEALTH_PATH   "/health"
 #define ISSUER_HEALTH_STATUS 204
 
+#define ISSUER_TOKEN_LEEWAY_S 60 /* The registry accepts a token this long after its expiry. */
+
 /* What a probe reads by default. The probes may always pull it. */
 #define ISSUER_PROBE_REPOSITORY "regha/probe"
 

@@ -144,6 +144,52 @@ void storage_watch_rerun_due_probes(struct core *core, struct monotime now)
     }
 }
 
+/* A node of an older release reports no tokens, but its own write probe never rests. */
+static bool has_writer(const struct core *core, struct monotime now)
+{
+    const struct world *world = &core->world;
+
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct world_node *node = world->nodes[i];
+
+        if (!node->is_local && world_node_has_recent_status(node, now) &&
+            (node->status.has_push_tokens || node->status.gc_removal_name_hash != 0))
+            return true;
+    }
+    return world->gc_removal_name_hash != 0 ||
+           !monotime_is_deadline_reached(core->push_tokens_expire_at, now);
+}
+
+static bool has_failing_storage_probe(const struct probe_set *probes)
+{
+    for (size_t i = 0; i < probe_set_count(probes); i++) {
+        const struct probe_state *state = probe_set_get_state(probes, i);
+
+        if (state->outcome == PROBE_OUTCOME_FAILURE &&
+            (probe_params_is_storage_probe(&state->params) ||
+             state->params.type == PROBE_TYPE_GARAGE))
+            return true;
+    }
+    return false;
+}
+
+bool storage_watch_evaluate_idleness(struct core *core, struct monotime now)
+{
+    const struct world *world = &core->world;
+    const bool may_be_pushing = push_activity_update(&core->push_activity, has_writer(core, now),
+                                                     core->sent_status.disk.used_bytes, now);
+
+    if (may_be_pushing || !core->has_push_report)
+        return false;
+    for (size_t i = 0; i < world->registry_count; i++) {
+        const struct world_registry *registry = world->registries[i];
+
+        if (registry->settings.issuer_port == 0 || registry->space.worst_level >= FREE_SPACE_LOW)
+            return false;
+    }
+    return !has_failing_storage_probe(world->probes);
+}
+
 void storage_watch_read_pending_work(struct world *world)
 {
     const struct settings *settings = world->settings;

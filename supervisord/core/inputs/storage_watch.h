@@ -56,6 +56,12 @@ bool storage_watch_should_reprobe_for_peer(const struct world *world,
 /* Reruns the probes that must not wait for their normal interval. Call every second. */
 void storage_watch_rerun_due_probes(struct core *core, struct monotime now);
 
+/*
+ * Whether the write probe may rest: the storage shows no fault, and nobody can be writing to it.
+ * That is known only if all registries have roles. Call at each evaluation.
+ */
+bool storage_watch_evaluate_idleness(struct core *core, struct monotime now);
+
 /* Sets `pending_store_work` from the file of the managed store. Call after each settings change. */
 void storage_watch_read_pending_work(struct world *world);
 

@@ -19,6 +19,7 @@
 #include "supervisord/core/spare_check.h"
 #include "supervisord/core/state/maintenance_query.h"
 #include "supervisord/core/state/override_file.h"
+#include "supervisord/core/state/push_activity.h"
 #include "supervisord/policy/failover.h"
 #include "supervisord/settings/registry_cache.h"
 #include "supervisord/world/world.h"
@@ -91,6 +92,9 @@ struct core {
     struct channel_client *ipc_clients[WORLD_PROCESS_COUNT];
     struct override_file override_file;
     struct monotime storage_probe_failed_at; /* When a storage probe last failed; 0 means never. */
+    bool has_push_report; /* The running regha-issuer reports the push tokens that it issues. */
+    struct monotime push_tokens_expire_at;
+    struct push_activity push_activity;
     struct maintenance_query maintenance_query;
     struct spare_check spare_check;
     struct probe_set *vip_ping_probes; /* See vip_ping.h; NULL until one is needed. */

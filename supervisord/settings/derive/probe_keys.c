@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "base/strbuf.h"
 #include "supervisord/settings/derive/defaults.h"
 
 #include <errno.h>
@@ -133,6 +134,9 @@ void settings_probe_keys_fill_defaults(struct defaults_context *defaults,
     if (probe->registry_config_path[0] != '\0' && settings->self_index != SETTINGS_NO_NODE)
         memcpy(probe->bucket.writer_name, settings->nodes[settings->self_index].name,
                sizeof(probe->bucket.writer_name));
+    /* The name decides, so that the output of `reghad -t --dump` defines the same probe. */
+    probe->rests_when_idle = probe->registry_config_path[0] != '\0' &&
+                             string_has_prefix(probe->name, BUCKET_WRITE_PROBE_NAME);
     check_credentials(defaults, probe);
     check_tls_files(defaults, probe);
     if (!defaults_is_field_set(defaults, &probe->failure_scope)) {

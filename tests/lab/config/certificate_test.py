@@ -132,7 +132,7 @@ def test_foreign_server_gets_no_login(cluster, challenge):
         active.run("nft", "delete table ip foreign")
         server.stop()
     requests = [line for line in log.read_text().splitlines() if line.startswith("request")]
-    assert set(requests) == {"request /v2/ None"}
+    assert set(requests) - {"request /v2 None"} == {"request /v2/ None"}
     wait_healthy(cluster)
     return f"{len(requests)} requests, none with a login; no failover"
 

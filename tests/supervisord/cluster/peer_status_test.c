@@ -83,6 +83,7 @@ static void all_fields_round_trip(void **unused)
     status.registries[1].mount = (struct nfs_policy_report){true, false, 0, false};
     status.registries[2].mount = (struct nfs_policy_report){false, true, 0x41, true};
     status.lb_ports_not_ready = true;
+    status.has_push_tokens = true;
     status.disk = (struct peer_status_disk){UINT64_C(5) << 40, 0};
     status.replica = (struct peer_status_replica){.disk = 3, .copies = 2, .is_disrupted = true};
     status.unrecovered_pause = (struct peer_status_gc_pause){UINT64_MAX - 1, 0xe0000000, 64000};
@@ -263,14 +264,15 @@ static size_t find_issue_text(const uint8_t *bytes, size_t length)
 
 static void health_round_trips_and_long_text_is_cut(void **unused)
 {
-    struct peer_status status = {.health = {PEER_STATUS_HEALTH_DOWN,
-                                            PEER_STATUS_STORAGE_HEALING,
-                                            PEER_STATUS_SPARE_NO_QUORUM,
-                                            true,
-                                            300,
-                                            2,
-                                            1,
-                                            {{7, "text", "a-1", 3, 4, 5, true, "name", "detail"}}}};
+    static struct peer_status status = {
+        .health = {PEER_STATUS_HEALTH_DOWN,
+                   PEER_STATUS_STORAGE_HEALING,
+                   PEER_STATUS_SPARE_NO_QUORUM,
+                   true,
+                   300,
+                   2,
+                   1,
+                   {{7, "text", "a-1", 3, 4, 5, true, "name", "detail"}}}};
     struct peer_status decoded;
     uint8_t bytes[FRAME_BYTES];
     const size_t length = peer_status_encode(&status, bytes, sizeof(bytes));
@@ -289,7 +291,7 @@ static void health_round_trips_and_long_text_is_cut(void **unused)
 static void missing_or_malformed_health_code_is_empty(void **unused)
 {
     static const char *const codes[] = {"a b", "a|b", "a\"", "a\033[2J", "a\xff", "A"};
-    struct peer_status status = {
+    static struct peer_status status = {
         .health = {.issue_count = 1, .issues = {{.id = 7, .text = "text"}}}};
     struct peer_status decoded;
     uint8_t bytes[FRAME_BYTES];

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Tests when a peer that cannot reach the storage needs a fresh successful probe from this node as
- * proof.
+ * proof, and when the write probe may rest.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -14,6 +14,7 @@
 
 #include "base/macro.h"
 #include "supervisord/core/inputs/storage_watch.h"
+#include "tests/supervisord/world_fixture.h"
 
 #define S (NS_PER_S)
 
@@ -61,9 +62,39 @@ static void test_failing_peer_needs_newer_success(void **unused)
     }
 }
 
+static void test_write_probe_rests_only_without_writers_and_faults(void **unused)
+{
+    enum { IDLE, OWN_TOKEN, PEER_TOKEN, GC, NO_REPORT, NO_ROLES, LOW_SPACE, FAILED_READ, COUNT };
+    static struct world_fixture fixture;
+    static struct core core;
+
+    (void)unused;
+    for (int situation = IDLE; situation < COUNT; situation++) {
+        world_fixture_init_healthy(&fixture);
+        world_fixture_report_healthy_nodes(&fixture);
+        core.world = fixture.world;
+        core.push_activity = (struct push_activity){0};
+        core.push_tokens_expire_at = monotime_add(fixture.now, situation == OWN_TOKEN ? S : -S);
+        core.has_push_report = situation != NO_REPORT;
+        fixture.peers[0].status.has_push_tokens = situation == PEER_TOKEN;
+        fixture.peers[0].status.gc_removal_name_hash = situation == GC;
+        fixture.registries[0].settings.issuer_port = situation == NO_ROLES ? 0 : 5002;
+        fixture.registries[0].space.worst_level =
+            situation == LOW_SPACE ? FREE_SPACE_LOW : FREE_SPACE_OK;
+        for (size_t i = 0; i < fixture.probes.count; i++)
+            fixture.probes.states[i].outcome =
+                situation == FAILED_READ ? PROBE_OUTCOME_FAILURE : PROBE_OUTCOME_SUCCESS;
+        if (storage_watch_evaluate_idleness(&core, fixture.now) != (situation == IDLE))
+            fail_msg("wrong result in situation %d", situation);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_failing_peer_needs_newer_success)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_failing_peer_needs_newer_success),
+        cmocka_unit_test(test_write_probe_rests_only_without_writers_and_faults),
+    };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

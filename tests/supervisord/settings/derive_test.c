@@ -386,6 +386,7 @@ static void test_derives_probe_for_each_storage_type(void **state)
         assert_string_equal(probe->url, rows[i].url);
         assert_string_equal(probe->bucket.read_key, rows[i].read_key);
         assert_string_equal(probe->bucket.write_key, rows[i].write_key);
+        assert_int_equal(probe->rests_when_idle, rows[i].write_key[0] != '\0');
         assert_int_equal(probe->failure_scope, PROBE_FAILURE_SCOPE_SHARED);
         assert_non_null(find_probe(settings, registry->storage_probe_name));
         settings_free(settings);

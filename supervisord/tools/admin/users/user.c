@@ -9,13 +9,12 @@
 #include <json.h>
 
 #include "base/cleanup.h"
+#include "base/net/issuer_names.h"
 #include "base/net/url.h"
 #include "base/strbuf.h"
 #include "supervisord/tools/admin/keys/signing_key.h"
 #include "supervisord/tools/admin/users/login.h"
 #include "supervisord/tools/admin/users/roles.h"
-
-#define TOKEN_LEEWAY_S 60 /* The registry accepts a token this long after its expiry. */
 
 struct user_arguments {
     const char *name;
@@ -127,9 +126,10 @@ static void print_rights(const struct htpasswd_rights *rights, FILE *out)
 static void print_remaining_access(const struct admin_target *target, const char *name)
 {
     const struct admin_call *call = target->change->call;
-    const int seconds = target->info.has_roles
-                            ? (int)(target->registry->token_lifetime_ns / NS_PER_S) + TOKEN_LEEWAY_S
-                            : 0;
+    const int seconds =
+        target->info.has_roles
+            ? (int)(target->registry->token_lifetime_ns / NS_PER_S) + ISSUER_TOKEN_LEEWAY_S
+            : 0;
 
     if (call->json)
         json_object_object_add(call->json, "remaining_access_seconds",
