@@ -45,6 +45,10 @@ enum health_fault {
     HEALTH_FAULT_VIP_MISPLACED, /* No host has the VIP, or several have it. */
     HEALTH_FAULT_VIP_FAILING,
     HEALTH_FAULT_STORE_DISK_FAILING,
+    HEALTH_FAULT_VIP_NOT_SERVED, /* Has no cause, so that it stays the first line. */
+    HEALTH_FAULT_PORT_BLOCKED,
+    HEALTH_FAULT_NODE_EJECTED,
+    HEALTH_FAULT_REGISTRY_SLOW,
     HEALTH_FAULT_COUNT,
 };
 

@@ -431,6 +431,7 @@ static void check_lb_forwarding_to_peer(struct health_report *report,
         monotime_since(peer->reachability_changed_at, report->now) < LB_PEER_STARTUP_GRACE_NS)
         return;
     health_report_set_hint_detail(report, "%s", peer->settings.name);
+    report->host_name = peer->settings.name;
     if (node->state == LB_NODE_FORWARDING_PATH_DOWN && router->status.state != VRRP_ACTIVE &&
         world_node_has_source_address(peer, &router->status.active_address))
         health_report_add_issue(
@@ -476,6 +477,7 @@ static void check_lb_outlier(struct health_report *report, const struct world_lb
         hint ? hint
              : "repair that node's link or switch port; ip -s link, ethtool "
                "and tc qdisc there help to find the fault");
+    report->host_name = lb_port->nodes[node_index].node->settings.name;
     if (verdict.cause != LB_OUTLIER_NONE)
         health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_LB_NODE_EJECTED,
                                 "node %s gets %s for %s: %s (ejected as an outlier)",

@@ -174,6 +174,25 @@ static void test_one_lost_server_does_not_explain_a_storage_outage(void **state)
                    "peer-unreachable >breaker-open");
 }
 
+static void test_outage_at_the_vip_comes_before_its_cause(void **state)
+{
+    (void)state;
+    world_fixture_set_vip_probe(&fixture, N4, PROBE_HEALTH_DOWN);
+    expect_outline("vip-not-served >registry-vip-unreachable");
+    fail_storage(&fixture);
+    expect_outline("vip-not-served storage-unreadable >registry-unhealthy "
+                   ">registry-vip-unreachable >probe-down");
+}
+
+static void test_slow_registry_explains_timeouts(void **state)
+{
+    (void)state;
+    fail_storage(&fixture);
+    fixture.probes.states[2].reason = PROBE_REASON_TIMEOUT;
+    fixture.registries[0].hang.verdict = HANG_VERDICT_SLOW;
+    expect_outline("registry-slow >probe-down >probe-down");
+}
+
 static void test_other_reason_or_registry_is_no_consequence(void **state)
 {
     (void)state;
@@ -249,6 +268,8 @@ int main(void)
         cmocka_unit_test_setup(test_heartbeat_prefers_causes, set_up),
         cmocka_unit_test_setup(test_missing_join_explains_everything, set_up),
         cmocka_unit_test_setup(test_one_lost_server_does_not_explain_a_storage_outage, set_up),
+        cmocka_unit_test_setup(test_outage_at_the_vip_comes_before_its_cause, set_up),
+        cmocka_unit_test_setup(test_slow_registry_explains_timeouts, set_up),
         cmocka_unit_test_setup(test_other_reason_or_registry_is_no_consequence, set_up),
         cmocka_unit_test_setup(test_unknown_and_unprintable_values_of_a_peer, set_up),
         cmocka_unit_test_setup(test_only_measurements_may_differ_within_a_line, set_up),
