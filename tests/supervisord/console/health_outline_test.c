@@ -193,6 +193,15 @@ static void test_slow_registry_explains_timeouts(void **state)
     expect_outline("registry-slow >probe-down >probe-down");
 }
 
+static void test_failed_disk_explains_its_server_and_refused_pushes(void **state)
+{
+    (void)state;
+    fixture.world.replica.report.disk = REPLICA_DISK_FAILED;
+    fixture.registries[0].status.readonly = true;
+    fixture.probes.states[0].health = PROBE_HEALTH_DOWN;
+    expect_outline("storage-disk-failed >registry-read-only >probe-down");
+}
+
 static void test_other_reason_or_registry_is_no_consequence(void **state)
 {
     (void)state;
@@ -270,6 +279,7 @@ int main(void)
         cmocka_unit_test_setup(test_one_lost_server_does_not_explain_a_storage_outage, set_up),
         cmocka_unit_test_setup(test_outage_at_the_vip_comes_before_its_cause, set_up),
         cmocka_unit_test_setup(test_slow_registry_explains_timeouts, set_up),
+        cmocka_unit_test_setup(test_failed_disk_explains_its_server_and_refused_pushes, set_up),
         cmocka_unit_test_setup(test_other_reason_or_registry_is_no_consequence, set_up),
         cmocka_unit_test_setup(test_unknown_and_unprintable_values_of_a_peer, set_up),
         cmocka_unit_test_setup(test_only_measurements_may_differ_within_a_line, set_up),
