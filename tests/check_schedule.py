@@ -16,7 +16,7 @@ HEAVY_S = {
     "lab/failover/kill": 130,
     "boot/own_garage": 130,
     "boot/units": 120,
-    "boot/operate": 90,
+    "boot/operate": 60,
     "lab/transfers/operations": 90,
     "lab/config/membership": 90,
     "lab/failover/switchover": 90,

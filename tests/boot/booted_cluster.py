@@ -1,24 +1,21 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Booted machines with MinIO and regha, on which a test runs commands as an operator does."""
+"""Booted machines with an existing MinIO, for what the cluster of recommended.py cannot show."""
 import concurrent.futures
 import contextlib
 import io
 import json
 import os
-import re
 import shutil
 import subprocess
 import zipfile
 
 from first_pull import minio
 from machine import Lan, Machine, MachineError, in_root, make_root, run, wait_for
+from recommended import ADDRESSES, CLIENT_ADDRESS, COMMAND_TIMEOUT_S, VIP, find_join_line
 from run import BUILD, expect, say
-from traffic import Client
+from traffic import Client, in_namespace
 
-VIP, CLIENT_ADDRESS = "10.0.0.100", "10.0.0.200"
-ADDRESSES = {f"n{i}": f"10.0.0.{10 + i}" for i in range(1, 5)}
 ACCESS_KEY, SECRET_KEY = "registry", "a-long-secret-key"
-COMMAND_TIMEOUT_S = 600
 JOURNAL_LINES = int(os.environ.get("REGHA_LAB_LINES", "15"))
 MINIO_UNIT = """[Unit]
 After=network.target
@@ -33,8 +30,6 @@ MINIO_SETTINGS = f"""MINIO_VOLUMES="http://10.0.0.{{11...14}}:9000/srv/minio"
 MINIO_ROOT_USER={ACCESS_KEY}
 MINIO_ROOT_PASSWORD={SECRET_KEY}
 """
-CONFIG_DIRECTORIES = ("/etc/regha", "/etc/docker/registry")
-LOCAL_FILE = re.compile(r"^etc/regha/shared/|\.(unpublished|before-setup)")  # root's own state, and saved copies
 
 
 class Node(Machine):
@@ -95,7 +90,7 @@ class BootedCluster:
 
     def __init__(self, package=None):
         self.package, self.undo = package, contextlib.ExitStack()
-        self.nodes, self.members, self.notes, self.s3_users = {}, [], [], {}
+        self.nodes, self.members, self.notes = {}, [], []
 
     def open(self):
         root, program = make_root(lambda text: say("   " + text)), minio()
@@ -127,7 +122,6 @@ class BootedCluster:
                           "-u", f"{ACCESS_KEY}:{SECRET_KEY}", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD",
                           f"http://{ADDRESSES['n1']}:9000/minio/admin/v3/import-iam", data=archive.getvalue())
         expect(done.returncode == 0, f"MinIO does not add {access_key}: {done.stdout + done.stderr}")
-        self.s3_users[access_key] = secret_key
 
     def set_up(self, options):
         """Runs setup on n1 for the nodes n1 to n3, and returns its output."""
@@ -140,12 +134,16 @@ class BootedCluster:
 
     def paste_join_line(self, output, *names):
         """Runs the line that a command has printed on each of these nodes."""
-        line = re.search(r"^ *(?:sudo )?(reghactl setup .*--join -.*)$", output, re.M)
-        expect(line, f"no line to paste in: {output[-900:]}")
         for node in (self.nodes[name] for name in names):
-            node.shell(line[1])
+            node.shell(find_join_line(output))
             if node not in self.members:
                 self.members.append(node)
+
+    def push(self, repository, tag):
+        in_namespace(self.lan.name, self.client.push, repository, tag)
+
+    def pull(self, repository, tag):
+        in_namespace(self.lan.name, self.client.pull, repository, tag)
 
     def wait_healthy(self, seconds=180):
         for node in self.members:
@@ -160,13 +158,3 @@ class BootedCluster:
                 lines = node.output("journalctl", "--output=short-precise", "--no-hostname", "--unit=regha*")[1].splitlines()
                 lines = [line[:300] for line in lines if "http.request" not in line]
                 say("\n".join(f"    {node.node_name}: {line}" for line in lines[-JOURNAL_LINES:]))
-
-    def config_files(self, node):
-        """{path: content} of the configuration files that all members must share."""
-        files = (file for directory in CONFIG_DIRECTORIES for file in (node.root / directory[1:]).rglob("*"))
-        paths = (str(file.relative_to(node.root)) for file in files if file.is_file())
-        return {path: (node.root / path).read_bytes() for path in paths if not LOCAL_FILE.search(path)}
-
-    def differing_files(self):
-        first, *others = (self.config_files(node) for node in self.members)
-        return sorted({path for other in others for path in first.keys() | other.keys() if first.get(path) != other.get(path)})

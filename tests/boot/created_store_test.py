@@ -1,55 +1,38 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The Garage that setup creates: the example playbook, faults, and the manual's procedures as printed.
+"""The recommended cluster's Garage: faults, and the manual's procedures for the storage as printed.
 
-The tests share one cluster, which the playbook builds. The last one ends regha's control of Garage.
+The tests share one cluster. test_take_over ends regha's control of its Garage.
 """
 
 import contextlib
-import http.client
 import itertools
-import json
-import os
 import random
 import re
-import shlex
 import shutil
-import subprocess
 import threading
 import time
 
 import pytest
 
 from asker import newer
-from created_store import DIRECTORY, StoreCluster, make_garage_package
 from machine import run, wait_for
-from operate import blocks, guide
-from run import ROOT, from_lab
-from traffic import Traffic, UnexpectedResponse
+from operate import blocks, follow, inline, install_rclone, under_load
+from recommended import DIRECTORY, FIRST_NODES, garage_package
+from registry_client import REQUEST_ERRORS
+from run import from_lab
 
 pytestmark = pytest.mark.long
-FAILURES = (OSError, http.client.HTTPException, UnexpectedResponse)
-PASSWORD = "a long password"
 MIB = 1 << 20
 
 
 @pytest.fixture(scope="module")
-def garage_package(work):
-    if not from_lab("garage.find()"):
-        pytest.skip("needs Garage in PATH, or micromamba")
-    return make_garage_package(work)
-
-
-@pytest.fixture(scope="module")
-def cluster(garage_package):
-    with contextlib.closing(StoreCluster()) as cluster:
-        cluster.open()
-        assert all(run_playbook(cluster, garage_package))
-        cluster.log_in(PASSWORD)
-        yield cluster
+def cluster(open_cluster):
+    with open_cluster(disk_mib=1024) as cluster:
+        yield cluster.create()
 
 
 def succeeds(action, *arguments):
-    with contextlib.suppress(*FAILURES):
+    with contextlib.suppress(*REQUEST_ERRORS):
         action(*arguments)
         return True
     return False
@@ -67,59 +50,6 @@ def check_images(cluster, images):
     for image in images:
         cluster.pull(*image)
     cluster.nodes["n1"].shell("reghactl verify --deep")
-
-
-def follow(heading, node):
-    return "".join(node.shell(line) for line in guide(heading))
-
-
-def inline(heading, start):
-    return from_lab(f"recipe.inline({heading!r}, {start!r}, recipe.OPERATE)")
-
-
-@contextlib.contextmanager
-def no_failed_transfer(cluster):
-    traffic = Traffic(cluster.client)
-    try:
-        yield
-        assert traffic.take_failures() == []
-    finally:
-        traffic.stop()
-
-
-def run_playbook(cluster, garage_package):
-    """Returns the number of changed tasks for each host. The variables are those of the example inventory."""
-    directory = garage_package.parent
-    inventory = re.sub(r" +regha_package:.*\n", "", (ROOT / "etc/ansible/inventory.yml").read_text())
-    (directory / "inventory.yml").write_text(inventory.replace("garage.deb", str(garage_package)))
-    hosts = {}
-    for name, node in cluster.nodes.items():
-        (directory / name).write_text(
-            f'#!/bin/sh\nfor last; do :; done\nexec {shlex.join(node.enter("HOME=/root", "sh", "-c"))} "$last"\n'
-        )
-        (directory / name).chmod(0o755)
-        hosts[name] = {"ansible_ssh_executable": str(directory / name), "ansible_become": False}
-    variables = {"vault_regha_password": PASSWORD, "ansible_python_interpreter": "/usr/bin/python3"}
-    (directory / "lab.json").write_text(json.dumps({"regha": {"hosts": hosts, "vars": variables}}))
-    environment = {"PATH": os.environ["PATH"], "HOME": str(directory), "LC_ALL": "C.UTF-8"}
-    environment |= {"ANSIBLE_PIPELINING": "1", "ANSIBLE_SSH_TRANSFER_METHOD": "piped"}
-    words = ["ip", "netns", "exec", cluster.lan.name, "ansible-playbook", "-i", "inventory.yml", "-i", "lab.json"]
-    words.append(ROOT / "etc/ansible/regha.yml")
-    done = subprocess.run(
-        words, cwd=directory, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False
-    )
-    assert done.returncode == 0, done.stdout + done.stderr
-    return [int(count) for count in re.findall(r"^n\d +: ok=\d+ +changed=(\d+)", done.stdout, re.M)]
-
-
-def test_playbook_has_built_the_cluster(cluster):
-    check_images(cluster, push_images(cluster, "first"))
-
-
-def test_second_run_changes_nothing(cluster, garage_package):
-    servers = cluster.on_all(lambda node: node.pid("garage"))
-    assert run_playbook(cluster, garage_package) == [0, 0, 0]
-    assert cluster.on_all(lambda node: node.pid("garage")) == servers
 
 
 def test_settings_are_those_for_an_existing_garage(cluster):
@@ -147,7 +77,7 @@ def push_until_the_power_fails(cluster, repository):
         time.sleep(random.uniform(0, 3))
     finally:
         is_cut.set()
-    cluster.on_all(lambda node: node.cut_disk())
+    cluster.on_all(lambda node: node.disk.cut())
     cluster.on_all(lambda node: node.cut_power())
     for pusher in pushers:
         pusher.join()
@@ -173,8 +103,8 @@ def test_power_failures_lose_no_acknowledged_push(cluster, repeat):
 def test_full_disk_loses_no_acknowledged_push(cluster):
     first, full = cluster.nodes["n1"], cluster.nodes["n3"]
     reserve = sum(first.show_json("cluster")[2][key] for key in ("used_bytes", "free_bytes")) // 4
-    images, filler = [], full.disk / "filler"
-    run("fallocate", "--length", shutil.disk_usage(full.disk).free - reserve - 4 * MIB, filler)
+    images, filler = [], full.disk.path / "filler"
+    run("fallocate", "--length", shutil.disk_usage(full.disk.path).free - reserve - 4 * MIB, filler)
     for number in itertools.count():
         assert number < 1000, "pushes are never refused"
         if succeeds(cluster.push, "full", f"v{number}"):
@@ -193,10 +123,10 @@ def test_full_disk_loses_no_acknowledged_push(cluster):
     return f"{len(images)} images acknowledged before pushes were refused, 0 lost"
 
 
-def test_upgrade_garage(cluster, garage_package, tmp_path):
+def test_upgrade_garage(cluster, tmp_path):
     """Only one release of Garage is at hand, so the newer package has the same program."""
-    package, images = newer(garage_package, tmp_path), push_images(cluster, "upgrade")
-    with no_failed_transfer(cluster):
+    package, images = newer(garage_package(), tmp_path), push_images(cluster, "upgrade")
+    with under_load(cluster):
         for node in cluster.members:
             server = node.pid("garage")
             shutil.copy(package, node.root / "root/garage_NEW.deb")
@@ -208,7 +138,7 @@ def test_upgrade_garage(cluster, garage_package, tmp_path):
 
 def check_copy(cluster, node, images):
     """The images can be pulled when `node` has the only copy of their blocks."""
-    hidden = [path for other in cluster.members if other is not node for path in other.disk.glob("data/??")]
+    hidden = [path for other in cluster.members if other is not node for path in other.disk.path.glob("data/??")]
     for path in hidden:
         path.rename(path.with_suffix(".hidden"))
     try:
@@ -241,7 +171,7 @@ def test_recover_the_metadata(cluster):
     node.shell(f"systemctl kill --signal=STOP garage; shred -n 1 {DIRECTORY}/meta/db.lmdb/data.mdb")
     node.shell("systemctl kill --signal=KILL garage")
     wait_for("Garage to fail at its start", lambda: int(node.show("garage", "NRestarts")) >= 2)
-    node.shell("".join(blocks("Recover Garage's metadata", "sh")))
+    follow("Recover Garage's metadata", node)
     wait_for("the newer objects", lambda: count_objects(node) == count_objects(cluster.nodes["n1"]), 120, 1)
     check_images(cluster, images)
 
@@ -259,29 +189,40 @@ def test_change_the_secrets(cluster):
     check_images(cluster, images + push_images(cluster, "new-secrets"))
 
 
-def test_restore_a_lost_cluster(cluster, garage_package, tmp_path):
-    """Only /srv/backup and the client's CA and login survive."""
-    images, client = push_images(cluster, "saved"), cluster.client
-    cluster.install_rclone(cluster.nodes["n1"])
-    follow("Back up", cluster.nodes["n1"])
-    run("cp", "-a", cluster.nodes["n1"].root / "srv/backup", tmp_path)
-    cluster.close()
-    cluster.open()
-    cluster.on_all(lambda node: node.install_garage(garage_package))
-    node, client.namespace = cluster.nodes["n2"], cluster.lan.name
-    cluster.client, cluster.members = client, [node]
-    run("cp", "-a", tmp_path / "backup", node.root / "srv")
-    unpack, _, set_up, check = blocks("Restore a lost cluster", "sh")
-    cluster.paste_join_line(node.shell(unpack + set_up), "n1", "n3")
-    cluster.install_rclone(node)
-    node.shell(blocks("Restore the images", "sh")[0] + check)
-    check_images(cluster, images + push_images(cluster, "restored"))
+def back_up(node):
+    install_rclone(node)
+    follow("Back up", node)
+
+
+def test_restore_the_images(cluster):
+    images, node = push_images(cluster, "deleted"), cluster.nodes["n2"]
+    back_up(node)
+    node.shell("rclone delete --include '**/deleted/**' --include '/blobs/**' store:registry/docker/registry/v2")
+    assert not any(succeeds(cluster.pull, *image) for image in images)
+    follow("Restore the images", node)
+    check_images(cluster, images)
+
+
+def test_restore_a_lost_cluster(cluster, open_cluster):
+    """The new machines are in another network, and get only /srv/backup. The client keeps its CA and login."""
+    images = push_images(cluster, "saved")
+    back_up(cluster.nodes["n1"])
+    with open_cluster() as restored:
+        restored.boot(*FIRST_NODES)
+        node = restored.nodes["n2"]
+        restored.client, restored.members = cluster.client.using(namespace=restored.lan.name), [node]
+        run("cp", "-a", cluster.nodes["n1"].path("/srv/backup"), node.path("/srv"))
+        unpack, _, set_up, check = blocks("Restore a lost cluster", "sh")
+        restored.paste_join_line(node.shell(unpack + set_up), "n1", "n3")
+        install_rclone(node)
+        node.shell(blocks("Restore the images", "sh")[0] + check)
+        check_images(restored, images + push_images(restored, "restored"))
 
 
 def test_take_over(cluster):
     first = cluster.nodes["n1"]
     images, servers = push_images(cluster, "kept"), cluster.on_all(lambda node: node.pid("garage"))
-    with no_failed_transfer(cluster):
+    with under_load(cluster):
         follow("Take over Garage", first)
     first.shell("sed -i s/10MiB/5MiB/ /etc/garage.toml; reghactl setup --yes; grep 5MiB /etc/garage.toml")
     layout = first.shell("garage layout show")

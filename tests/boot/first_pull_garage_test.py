@@ -9,9 +9,9 @@ import unittest.mock
 import pytest
 
 import first_pull
-from created_store import DIRECTORY, make_garage_package
 from first_pull import ADDRESSES, PASSWORD, USER
 from machine import Lan, Machine, codename, fresh_root, in_root, run, wait_for
+from recommended import DIRECTORY, garage_package
 from run import expect, from_lab, say
 
 ANSWERS = {"Addresses of all nodes": " ".join(ADDRESSES), "Directory for the images": ""}
@@ -32,7 +32,7 @@ class Cluster(first_pull.Cluster):
     has_storage = False
 
     def open(self):
-        packages = self.package, make_garage_package(self.folder)
+        packages = self.package, garage_package()
         root = fresh_root(lambda text: say("   " + text), self.release)
         first_pull.fetch_dependencies(root, self.package)
         self.lan = Lan(self.undo, first_pull.CLIENT)

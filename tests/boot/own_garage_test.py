@@ -1,26 +1,78 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The Garage that regha creates: setup and the node commands, each killed at its steps and repeated."""
+"""The recommended cluster and its Garage: setup and the node commands, each killed at its steps and repeated."""
 
+import collections
+import contextlib
 import json
+import subprocess
 
 import pytest
 
-from booted_cluster import ADDRESSES
 from machine import wait_for
-from own_garage import DIRECTORY, FIRST_NODES, OwnGarageCluster, find_join_line
-from run import expect, from_lab
-from traffic import Traffic
+from operate import printed_password, under_load
+from recommended import ADDRESSES, DIRECTORY, FIRST_NODES, find_join_line
+from run import expect
+from traffic import LAYER_BYTES
+
+REPOSITORY, IMAGE_COUNT = "kept/image", 20
+
+pytestmark = pytest.mark.steps
 
 
 @pytest.fixture(scope="module")
-def cluster(request):
-    if not from_lab("garage.find()"):
-        pytest.skip("needs Garage in PATH, or micromamba")
-    has_long_cases = any(
-        item.get_closest_marker("long") for item in request.session.items if item.module is request.module
-    )
-    with OwnGarageCluster() as cluster:
-        yield cluster.open(tuple(ADDRESSES) if has_long_cases else FIRST_NODES)
+def cluster(open_cluster):
+    with open_cluster() as cluster:
+        cluster.boot(*FIRST_NODES)
+        yield cluster
+
+
+def path_of(node, path):
+    return node.disk.path / path.removeprefix(f"{DIRECTORY}/") if path.startswith(DIRECTORY) else node.path(path)
+
+
+def layout_record(node):
+    with contextlib.suppress(OSError):
+        return json.loads(node.read("/etc/regha/garage/layout.json"))
+    return {"version": 0, "pending": False}
+
+
+def call_garage(node, call):
+    status, output = node.output("env", "RUST_LOG=off", "garage", "json-api", call)
+    return json.loads(output) if status == 0 else {}
+
+
+def zones(cluster):
+    return sorted(role["zone"] for role in call_garage(cluster.members[0], "GetClusterLayout")["roles"])
+
+
+def count_copies(cluster):
+    """{block of a layer: number of members that have it}. The write probe leaves smaller, unused blocks."""
+    counts = collections.Counter()
+    for node in cluster.members:
+        for file in node.disk.path.glob("data/??/??/*"):
+            with contextlib.suppress(FileNotFoundError):
+                if file.stat().st_size >= LAYER_BYTES and ".tmp" not in file.name:
+                    counts[file.name[:64]] += 1
+    return counts
+
+
+def pull_all(cluster):
+    for number in range(IMAGE_COUNT):
+        cluster.pull(REPOSITORY, f"v{number}")
+
+
+def kill_when(node, command, condition):
+    """Starts `command`, and kills it as soon as `condition()` holds. Returns whether it was still running."""
+    node.write("/root/script", f"echo $$ >/root/pid; exec {command}", 0o600)
+    with subprocess.Popen(
+        node.enter("bash", "/root/script"), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
+    ) as process:
+        wait_for(f"the step of {command[:30]}", lambda: process.poll() is not None or condition(), 300, 0.002)
+        was_running = process.poll() is None
+        node.status("sh", "-c", "kill -KILL $(cat /root/pid)")
+        output = process.communicate()[0]
+    expect(was_running or process.returncode == 0, f"{command[:60]}: {output[-1200:]}")
+    return was_running
 
 
 def refuses(node, command, reason):
@@ -30,54 +82,58 @@ def refuses(node, command, reason):
 
 def kill_at_each_step(node, command, conditions):
     """Returns the output of the run that is left to finish, and how many runs were killed."""
-    killed_count = sum(node.kill_when(command, condition) for condition in conditions)
+    killed_count = sum(kill_when(node, command, condition) for condition in conditions)
     return node.shell(command), killed_count
 
 
 def installation_steps(node):
     paths = ("/etc/regha/regha.conf", f"{DIRECTORY}/meta", "/etc/garage.toml", f"{DIRECTORY}/meta/node_key")
-    return [lambda path=path: node.has(path) for path in (*paths, "/etc/regha/shared")]
+    return [path_of(node, path).exists for path in (*paths, "/etc/regha/shared")]
 
 
 def layout_steps(node, version):
     """The claim, the layout, and the commit that ends the change."""
     return [
-        lambda: node.record()["version"] == version,
-        lambda: node.garage("GetClusterLayout").get("version") == version,
-        lambda: node.record()["version"] == version and not node.record()["pending"],
+        lambda: layout_record(node)["version"] == version,
+        lambda: call_garage(node, "GetClusterLayout").get("version") == version,
+        lambda: layout_record(node)["version"] == version and not layout_record(node)["pending"],
     ]
 
 
-def foreign_garage_is_left_alone(cluster):
+def test_foreign_garage_is_left_alone(cluster):
     n1 = cluster.nodes["n1"]
     refuses(n1, cluster.setup_command().replace(",n3=" + ADDRESSES["n3"], ""), "three or more machines")
-    refuses(n1, cluster.setup_command("--garage /usr/bin/true"), "must be named garage")
+    refuses(n1, cluster.setup_command() + " --garage /usr/bin/true", "must be named garage")
     for path, reason in (
         ("/etc/garage.toml", "is not from setup"),
         ("/etc/systemd/system/garage.service", "is not from setup"),
         (f"{DIRECTORY}/data", "is not this cluster's"),
     ):
-        n1.write(path, "# the operator's\n")
+        path_of(n1, path).write_text("# the operator's\n")
         refuses(n1, cluster.setup_command(), reason)
-        expect(n1.read(path) == "# the operator's\n" and not n1.has("/etc/regha/garage"), f"{path} was changed")
+        assert path_of(n1, path).read_text() == "# the operator's\n" and not n1.path("/etc/regha/garage").exists()
         n1.run("rm", path)
     n1.write("/etc/garage.toml", '# Written by reghactl setup.\nmetadata_dir = "/srv/former/meta"\n')
     refuses(n1, cluster.setup_command(), "names another directory")
     n1.run("rm", "/etc/garage.toml")
 
 
-def setup_creates_the_store(cluster):
+def test_setup_creates_the_store(cluster):
     n1, n2, n3 = (cluster.nodes[name] for name in FIRST_NODES)
     output, killed_count = kill_at_each_step(n1, cluster.setup_command(), installation_steps(n1))
     join = find_join_line(output)
     expect("when all nodes have joined" in n2.shell(join), "the second node does not name what is missing")
     expect("store-unfinished" in n1.output("reghactl", "show", "health")[1], "health does not name the wait")
     killed_count += kill_at_each_step(n3, join, installation_steps(n3) + layout_steps(n3, 1))[1]
-    cluster.wait_healthy(*FIRST_NODES)
-    cluster.push(20)
-    cluster.pull_all()
-    expect(cluster.zones() == list(FIRST_NODES), cluster.zones())
-    expect(len(n1.garage("ListBuckets")) == 1, "the repeated joins have created another bucket")
+    cluster.members = [n1, n2, n3]
+    cluster.wait_healthy()
+    # A killed run has generated the first password.
+    cluster.log_in(printed_password(n1.shell("reghactl user add admin --force")))
+    for number in range(IMAGE_COUNT):
+        cluster.push(REPOSITORY, f"v{number}")
+    pull_all(cluster)
+    expect(zones(cluster) == list(FIRST_NODES), zones(cluster))
+    expect(len(call_garage(n1, "ListBuckets")) == 1, "the repeated joins have created another bucket")
     for node in cluster.members:
         expect("Nothing to change" in node.shell("reghactl setup --yes"), f"{node.node_name} is unfinished")
     refuses(n1, "reghactl node remove n3", "cannot hold 3 copies")
@@ -86,33 +142,29 @@ def setup_creates_the_store(cluster):
 
 def change_under_load(cluster, change, members):
     """Every block that was there before must have three copies as soon as the command has ended."""
-    traffic = Traffic(cluster.client)
-    try:
+    with under_load(cluster) as traffic:
         killed_count = change()
         cluster.members = [cluster.nodes[name] for name in members]
-        copies = cluster.count_copies()
-        failures = traffic.take_failures()
-    finally:
-        traffic.stop()
-    expect(all(copies.get(block, 0) >= 3 for block in cluster.blocks), [copies.get(block) for block in cluster.blocks])
-    expect(not failures, failures)
-    cluster.wait_healthy(*members)
-    expect(cluster.zones() == list(members), cluster.zones())
+        copies = count_copies(cluster)
+    expect(all(copies[block] >= 3 for block in cluster.blocks), [copies[block] for block in cluster.blocks])
+    expect(zones(cluster) == list(members), zones(cluster))
     cluster.members[0].shell("reghactl verify --deep")
     for index, node in enumerate(cluster.members):
         node.cut_power()
         other = cluster.members[index - 1]
         wait_for("a verification", lambda other=other: other.try_shell("reghactl verify --deep")[0] == 0, 120, 1)
-        cluster.pull_all()
+        pull_all(cluster)
         node.power_on()
         cluster.wait_healthy()
     return f"{killed_count} runs killed, {traffic.count} images pushed and pulled without a failure"
 
 
-def add_a_node(cluster):
+@pytest.mark.long
+def test_add_a_node(cluster):
+    cluster.boot("n4")
     n1, n4 = cluster.nodes["n1"], cluster.nodes["n4"]
-    cluster.blocks = set(cluster.count_copies())
-    expect(len(cluster.blocks) == len(cluster.tags), f"{len(cluster.blocks)} blocks")
+    cluster.blocks = set(count_copies(cluster))
+    expect(len(cluster.blocks) == IMAGE_COUNT, f"{len(cluster.blocks)} blocks")
 
     def change():
         join = find_join_line(n1.shell(f"reghactl node add n4 {n4.address}"))
@@ -121,7 +173,8 @@ def add_a_node(cluster):
     return change_under_load(cluster, change, ("n1", "n2", "n3", "n4"))
 
 
-def remove_a_node(cluster):
+@pytest.mark.long
+def test_remove_a_node(cluster):
     n1, n2, n3 = (cluster.nodes[name] for name in FIRST_NODES)
 
     def mode_of_n2():
@@ -132,7 +185,7 @@ def remove_a_node(cluster):
     wait_for("the drain", lambda: mode_of_n2() != "ready", 60, 0.01)
     n1.shell("systemctl kill -s STOP removal")
     n3.run("systemctl", "stop", "garage")
-    wait_for("Garage to notice", lambda: n1.garage("GetClusterHealth").get("storageNodesUp") == 3, 120, 0.5)
+    wait_for("Garage to notice", lambda: call_garage(n1, "GetClusterHealth").get("storageNodesUp") == 3, 120, 0.5)
     n1.shell("systemctl kill -s CONT removal")
     wait_for("the removal to fail", lambda: n1.show("removal.service", "ActiveState") == "failed", 120, 0.5)
     wait_for("n2 to serve again", lambda: mode_of_n2() == "ready", 30, 0.5)
@@ -144,7 +197,7 @@ def remove_a_node(cluster):
 
     def change():
         claim, *later_steps = layout_steps(n1, 3)
-        killed_count = n1.kill_when("reghactl node remove n2", claim)
+        killed_count = kill_when(n1, "reghactl node remove n2", claim)
         expect(mode_of_n2() != "ready", "n2 has clients while its server loses the bucket and its key")
         killed_count += kill_at_each_step(n1, "reghactl node remove n2", later_steps)[1]
         n2.shell("systemctl disable --now reghad garage")
@@ -153,12 +206,14 @@ def remove_a_node(cluster):
     return change_under_load(cluster, change, ("n1", "n3", "n4"))
 
 
-def replace_a_dead_node(cluster):
+@pytest.mark.long
+def test_replace_a_dead_node(cluster):
     n1, n3 = cluster.nodes["n1"], cluster.nodes["n3"]
     n3.cut_power()
     n3.reinstall()
     wait_for("a verification", lambda: n1.try_shell("reghactl verify")[0] == 0, 120, 1)
-    cluster.push(5)
+    for number in range(5):
+        cluster.push(REPOSITORY, f"v{number}")
     n3.power_on()
 
     def change():
@@ -168,26 +223,11 @@ def replace_a_dead_node(cluster):
     return change_under_load(cluster, change, ("n1", "n3", "n4"))
 
 
-def missing_disk_is_not_replaced(cluster):
+@pytest.mark.long
+def test_missing_disk_is_not_replaced(cluster):
     n4 = cluster.nodes["n4"]
-    n4.shell(f"systemctl stop garage; mv {DIRECTORY} /srv/unmounted")
+    n4.shell(f"systemctl stop garage; mkdir /srv/disk; mount --bind {DIRECTORY} /srv/disk; umount {DIRECTORY}")
     refuses(n4, "reghactl setup --yes", "mount its disk")
-    expect(n4.status("systemctl", "start", "garage") != 0 and not n4.has(DIRECTORY), "Garage started empty")
-    n4.shell(f"mv /srv/unmounted {DIRECTORY}; reghactl setup --yes")
+    expect(n4.status("systemctl", "start", "garage") != 0 and not n4.run("ls", DIRECTORY), "Garage started empty")
+    n4.shell(f"mount --bind /srv/disk {DIRECTORY}; reghactl setup --yes")
     cluster.wait_healthy()
-
-
-LONG_CASES = (add_a_node, remove_a_node, replace_a_dead_node, missing_disk_is_not_replaced)
-
-
-@pytest.mark.steps
-@pytest.mark.parametrize(
-    "case",
-    [
-        foreign_garage_is_left_alone,
-        setup_creates_the_store,
-        *(pytest.param(case, marks=pytest.mark.long) for case in LONG_CASES),
-    ],
-)
-def test_own_garage(cluster, case):
-    return case(cluster)

@@ -21,7 +21,7 @@ import pytest
 
 from booted_cluster import ACCESS_KEY, ADDRESSES, SECRET_KEY, BootedCluster
 from machine import MachineError, wait_for
-from operate import CONFIG_YML, REGHA_CONF, Operator, issue_certificate
+from operate import CONFIG_YML, REGHA_CONF, differing_files, issue_certificate
 from run import expect, say
 
 CHANGES_PER_ROUND = 10
@@ -69,7 +69,7 @@ def first_group(pattern, text):
 
 class Sequence:
     def __init__(self, cluster, seed):
-        self.cluster, self.operator, self.random = cluster, Operator(cluster), random.Random(seed)
+        self.cluster, self.random = cluster, random.Random(seed)
         self.model, self.passwords, self.outcomes = Model(), [], collections.Counter()
         self.replaced = {CERTIFICATE: set(), CLUSTER_KEY: set()}  # contents that must never come back
         self.down, self.number, self.pool = None, 0, concurrent.futures.ThreadPoolExecutor(1)
@@ -114,7 +114,7 @@ class Sequence:
         return status, output
 
     def change_certificate(self, node):
-        issue_certificate(self.operator, node)
+        issue_certificate(self.cluster, node)
         return self.replace_file(node, self.random.choice(("reghactl certificate install fullchain.pem privkey.pem",
                                                            "reghactl certificate install --own-ca; reghactl certificate renew")),
                                  CERTIFICATE)
@@ -182,7 +182,7 @@ class Sequence:
         self.restore_down_node()
         self.follow_node_list()
         self.cluster.wait_healthy(300)
-        wait_for("identical files", lambda: not self.cluster.differing_files(), 120, 0.5)
+        wait_for("identical files", lambda: not differing_files(self.cluster), 120, 0.5)
         for node in self.cluster.members:
             self.model.check(self.observe(node))
             for path, contents in self.replaced.items():

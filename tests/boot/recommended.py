@@ -15,9 +15,9 @@ import ssl
 
 from disk import Disk
 from machine import Lan, Machine, MachineError, cached, make_root, run, wait_for
-from registry_client import REQUEST_ERRORS, RegistryClient
+from registry_client import REQUEST_ERRORS, RegistryClient, make_image
 from run import BUILD, ROOT, expect, from_lab, say
-from traffic import in_namespace
+from traffic import LAYER_BYTES, in_namespace
 
 VIP, CLIENT_ADDRESS = "10.0.0.100", "10.0.0.200"
 ADDRESSES = {f"n{number}": f"10.0.0.{10 + number}" for number in range(1, 5)}
@@ -59,6 +59,7 @@ class Node(Machine):
             program = from_lab("str(golang.build('registry', registry.DISTRIBUTION))")
             self.options.append(f"--bind-ro={program}:/usr/bin/docker-registry")
         self.write("/etc/hosts", f"127.0.0.1 localhost\n127.0.1.1 {self.name}\n")
+        self.write("/etc/apt/apt.conf.d/90yes", 'APT::Get::Assume-Yes "true";\n')
         self._connect()
         self.boot()
         self.install_package(garage_package())
@@ -202,6 +203,20 @@ class RecommendedCluster(contextlib.ExitStack):
     def log_in(self, password):
         tls = ssl.create_default_context(cadata=self.members[0].read("/etc/regha/ca.crt"))
         self.client = RegistryClient(self.lan.name, f"{VIP}:5000", tls, ("admin", password))
+
+    def paste_join_line(self, output, *names):
+        """Runs the line that a command has printed on each of these nodes."""
+        for node in (self.nodes[name] for name in names):
+            node.shell(find_join_line(output))
+            if node not in self.members:
+                self.members.append(node)
+
+    def push(self, repository, tag):
+        """Pushes a new image. Each request has its own connection, because a stopping registry closes idle ones."""
+        self.client.using(reuses_connection=False).push(repository, tag, make_image(os.urandom(8).hex(), LAYER_BYTES))
+
+    def pull(self, repository, tag):
+        self.client.using(reuses_connection=False).pull(repository, tag)
 
     def wait_healthy(self, seconds=180):
         for node in self.members:

@@ -82,6 +82,7 @@ class RegistryClient:
     login: tuple
     timeout_s: float = 60
     source: str = ""
+    reuses_connection: bool = True
 
     def using(self, **changes):
         return dataclasses.replace(self, **changes)
@@ -123,6 +124,8 @@ class Command:
     def __init__(self, client, repository):
         self._client, self._base = client, f"/v2/{repository}/"
         self._headers = {"Accept": f"{MANIFEST_TYPE}, {INDEX_TYPE}"}
+        if not client.reuses_connection:
+            self._headers["Connection"] = "close"
         self._connection = client.connect(client.host)
 
     def close(self):

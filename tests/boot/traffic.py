@@ -59,11 +59,8 @@ class Client:
             return http.client.HTTPSConnection(address, self.port, timeout=timeout, context=self.tls)
         return http.client.HTTPConnection(address, self.port, timeout=timeout)
 
-    def _authorization(self, path):
-        return authorization(self.login)
-
     def _request(self, method, path, expected, body=None, content_type="application/octet-stream"):
-        headers = {"Accept": MANIFEST_TYPE, "Content-Type": content_type, **self._authorization(path)}
+        headers = {"Accept": MANIFEST_TYPE, "Content-Type": content_type, **authorization(self.login)}
         connection = self._connect(self.address, TIMEOUT_S)
         try:
             connection.request(method, path, body, headers)
@@ -128,22 +125,21 @@ def authorization(login):
 
 
 class Traffic:
-    """Pushes and pulls images in two threads until stop() is called."""
+    """Pushes and pulls images in two threads until close() is called."""
 
-    def __init__(self, client):
-        self._client, self._is_stopped, self._failures = client, threading.Event(), []
+    def __init__(self, cluster):
+        self._cluster, self._is_stopped, self._failures = cluster, threading.Event(), []
         self._counts = [0, 0]
         self._threads = [threading.Thread(target=self._work, args=(i,), daemon=True) for i in range(len(self._counts))]
         for thread in self._threads:
             thread.start()
 
     def _work(self, index):
-        enter_namespace(self._client.namespace)
         while not self._is_stopped.wait(PAUSE_S):
             try:
-                self._client.push(f"traffic/{index}", "latest")
-                self._client.pull(f"traffic/{index}", "latest")
-            except (OSError, http.client.HTTPException, UnexpectedResponse, ValueError) as error:
+                self._cluster.push(f"traffic/{index}", "latest")
+                self._cluster.pull(f"traffic/{index}", "latest")
+            except Exception as error:
                 self._failures.append(f"{time.strftime('%T')} {type(error).__name__}: {error}")
             self._counts[index] += 1
 
@@ -158,7 +154,7 @@ class Traffic:
         failures, self._failures = self._failures, []
         return failures
 
-    def stop(self):
+    def close(self):
         self._is_stopped.set()
         for thread in self._threads:
             thread.join()

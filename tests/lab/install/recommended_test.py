@@ -81,19 +81,6 @@ def test_existing_cluster(cluster):
 
 @pytest.mark.long
 @pytest.mark.cluster(make=RecommendedCluster, fresh=True)
-def test_removal_rotates_the_secrets_under_load(cluster):
-    node, image = cluster.nodes[0], cluster.push_image("kept")
-    paths = ("/etc/regha/cluster.key", "/etc/regha/credentials/registry-probe", "/etc/docker/registry/token.key")
-    with clients(cluster, image) as rounds:
-        output = node.ctl("node", "remove", cluster.nodes[2].name, seconds=600).stdout
-    assert "`reghactl key rotate --resume`" in output
-    for path in paths:
-        assert path_of(node, path).read_text() != path_of(cluster.nodes[2], path).read_text()
-    return f"{sum(rounds)} pulls and uploads, without a failure"
-
-
-@pytest.mark.long
-@pytest.mark.cluster(make=RecommendedCluster, fresh=True)
 def test_later_changes_keep_the_roles_working(cluster):
     node, vip = cluster.nodes[0], "192.0.2.102"
     assert "a port that nothing else uses" in run(node, "setup", "--yes", "--port", "5002", status=1)

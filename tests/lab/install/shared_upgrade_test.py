@@ -79,11 +79,6 @@ def upgrade_under_load(cluster, nodes):
     return f"6 changes and 3 key rotations; {load.pulls} pulls and {load.pushes} pushes without a failure"
 
 
-@pytest.mark.cluster(make=lambda: former_cluster("n1", "n2", "n3"), fresh=True)
-def test_upgrade(cluster):
-    return upgrade_under_load(cluster, cluster.nodes)
-
-
 @pytest.mark.cluster(make=lambda: former_cluster("n1", "n2", "n3", "n4"), fresh=True)
 def test_upgrade_after_a_forced_recovery(cluster):
     n1, n2, n3, n4 = cluster.nodes

@@ -1,0 +1,67 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The procedures of regha-operate(7) that the recommended cluster does not need, on an existing MinIO."""
+
+import contextlib
+
+import pytest
+
+from booted_cluster import BootedCluster
+from machine import run
+from operate import blocks, follow, install_rclone, printed_password, under_load
+
+pytestmark = [pytest.mark.long, pytest.mark.steps]
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    with contextlib.closing(BootedCluster()) as cluster:
+        cluster.open()
+        cluster.set_up("--tls")
+        first, *others = cluster.members = [cluster.nodes[name] for name in ("n1", "n2", "n3")]
+        for node in others:
+            node.write("/root/join", first.run("cat", "/run/regha/join"), 0o600)
+            node.shell("reghactl setup --yes --join join")
+        cluster.client.trust(first.read("/etc/regha/ca.crt"))
+        cluster.wait_healthy()
+        yield cluster
+
+
+def statuses(cluster, login):
+    return {cluster.client.status(login, node.address) for node in cluster.members}
+
+
+def test_turn_on_the_shared_configuration(cluster):
+    with under_load(cluster):
+        cluster.paste_join_line(follow("Turn on the shared configuration", cluster.nodes["n1"]), "n2", "n3")
+
+
+def test_require_a_login(cluster):
+    assert statuses(cluster, None) == {200}
+    with under_load(cluster) as traffic:
+        cluster.client.login = ("alice", printed_password(follow("Require a login", cluster.nodes["n2"])))
+        assert not [failure for failure in traffic.take_failures() if "status 401" not in failure]
+    assert statuses(cluster, None) == {401}
+    assert statuses(cluster, cluster.client.login) == {200}
+
+
+def test_restore_a_lost_cluster(cluster, tmp_path):
+    """Only /srv/backup and the client's CA and login survive."""
+    node, client = cluster.nodes["n3"], cluster.client
+    cluster.push("saved", "v1")
+    install_rclone(node)
+    follow("Back up", node)
+    run("cp", "-a", node.root / "srv/backup", tmp_path)
+    cluster.close()
+    cluster.open()
+    node, client.namespace = cluster.nodes["n2"], cluster.lan.name
+    cluster.client, cluster.members = client, [node]
+    run("cp", "-a", tmp_path / "backup", node.root / "srv")
+    unpack, copy, set_up, check = blocks("Restore a lost cluster", "sh")
+    node.shell(unpack)
+    install_rclone(node)
+    cluster.paste_join_line(node.shell(copy + set_up), "n1", "n3")
+    node.shell(check)
+    cluster.pull("saved", "v1")
+    assert statuses(cluster, None) == {401}
+    with under_load(cluster):
+        follow("Rotate the cluster key", node)
