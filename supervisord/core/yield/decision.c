@@ -76,6 +76,7 @@ static struct yield_inputs collect_inputs(const struct world *world,
             inputs.is_vip_blocked_here = results[i].vip == YIELD_PORT_BLOCKED;
         } else if (world->nodes[i]->is_reachable) {
             inputs.peers[inputs.peer_count++] = node;
+            inputs.is_vip_blocked_at_peer |= node.is_active && results[i].vip == YIELD_PORT_BLOCKED;
         }
     }
     return inputs;

@@ -48,14 +48,15 @@ static void record_result(void *owner, enum yield_handshake result)
 static void clear_target(struct target *target)
 {
     handshake_cancel(&target->handshake);
-    *target = (struct target){0};
+    yield_restart_port_check(&target->check);
+    *target = (struct target){.check = target->check};
 }
 
 static void clear_port(struct checked_port *port)
 {
-    port->id = 0;
     for (size_t i = 0; i < PEER_STATUS_PORT_TARGET_COUNT; i++)
-        clear_target(&port->targets[i]);
+        handshake_cancel(&port->targets[i].handshake);
+    *port = (struct checked_port){0};
 }
 
 static const struct peer_status_router *get_router_status(const struct round *round,
@@ -96,6 +97,9 @@ static void check_target(const struct round *round, struct target *target,
     if (target->handshake.is_pending)
         record_result(target, YIELD_HANDSHAKE_FILTERED);
     target->check.expects_listener = expects_listener(round, node);
+    /* Nodes need the registry's port for the probe of the VIP, but they need no tokens. */
+    target->check.may_be_closed_to_nodes =
+        round->port->number == round->registry->settings.issuer_port;
     handshake_start(&target->handshake, address, round->port->number);
 }
 

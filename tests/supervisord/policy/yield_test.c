@@ -23,7 +23,7 @@ static void make_active(struct yield_node *node)
     self->is_active = node == self;
     peer->is_active = node == peer;
     inputs.receives_adverts = node != self;
-    inputs.is_vip_failing = inputs.is_vip_blocked_here = false;
+    inputs.is_vip_failing = inputs.is_vip_blocked_here = inputs.is_vip_blocked_at_peer = false;
 }
 
 static int set_up(void **unused)
@@ -50,7 +50,10 @@ static int seconds_until(const bool *flag, bool value)
 
 static void block(struct yield_node *node)
 {
+    now = monotime_add(now, NS_PER_S);
+    yield_evaluate(&inputs, &state, now);
     node->address = YIELD_PORT_BLOCKED;
+    inputs.is_vip_blocked_at_peer = node == peer;
     inputs.is_vip_failing = true;
 }
 
@@ -61,9 +64,17 @@ static void yield_to_peer(void)
     make_active(peer);
 }
 
-static void handshakes_determine_port_state(void **unused)
+static enum yield_port_state record(struct yield_port_check *check, const char *handshakes)
 {
     static const char letters[] = "narf"; /* In the order of enum yield_handshake. */
+
+    for (const char *letter = handshakes; *letter != '\0'; letter++)
+        yield_record_handshake(check, (enum yield_handshake)(strchr(letters, *letter) - letters));
+    return check->state;
+}
+
+static void handshakes_determine_port_state(void **unused)
+{
     static const struct {
         const char *handshakes;
         enum yield_port_state expected;
@@ -81,10 +92,7 @@ static void handshakes_determine_port_state(void **unused)
         struct yield_port_check check = {.expects_listener = rows[i].expects_listener,
                                          .is_load_balanced = rows[i].is_load_balanced};
 
-        for (const char *letter = rows[i].handshakes; *letter != '\0'; letter++)
-            yield_record_handshake(&check,
-                                   (enum yield_handshake)(strchr(letters, *letter) - letters));
-        assert_int_equal(check.state, rows[i].expected);
+        assert_int_equal(record(&check, rows[i].handshakes), rows[i].expected);
     }
 }
 
@@ -180,7 +188,7 @@ static void blocked_node_outlasts_missed_heartbeats(void **unused)
 {
     (void)unused;
     yield_to_peer();
-    peer->is_eligible = false;
+    peer->is_eligible = inputs.receives_adverts = false;
     assert_int_equal(seconds_until(&state.is_yielding, false), FOREVER_S);
     inputs.peer_count = 0;
     self->address = YIELD_PORT_UNKNOWN;
@@ -233,6 +241,77 @@ static void unconfirmed_node_outranks_nobody(void **unused)
     assert_int_equal(seconds_until(&state.outranks_peer, true), FOREVER_S);
 }
 
+static void port_that_never_admitted_nodes_is_no_evidence(void **unused)
+{
+    struct yield_port_check check = {.may_be_closed_to_nodes = true};
+
+    (void)unused;
+    assert_int_equal(record(&check, "ffff"), YIELD_PORT_UNKNOWN);
+    assert_int_equal(record(&check, "afafafff"), YIELD_PORT_UNKNOWN);
+    assert_int_equal(record(&check, "aaafff"), YIELD_PORT_BLOCKED);
+    yield_restart_port_check(&check);
+    assert_int_equal(check.state, YIELD_PORT_UNKNOWN);
+    check.may_be_closed_to_nodes = true;
+    assert_int_equal(record(&check, "fff"), YIELD_PORT_BLOCKED);
+}
+
+static void expect_no_reaction_to_one_failure_per_minute(void)
+{
+    for (int seconds = 0; seconds < FOREVER_S; seconds++) {
+        inputs.is_vip_failing = seconds % 60 >= 57;
+        now = monotime_add(now, NS_PER_S);
+        yield_evaluate(&inputs, &state, now);
+        assert_false(state.is_yielding || state.outranks_peer);
+    }
+}
+
+static void single_failures_at_the_vip_move_nothing(void **unused)
+{
+    (void)unused;
+    self->address = YIELD_PORT_BLOCKED;
+    expect_no_reaction_to_one_failure_per_minute();
+    make_active(peer);
+    expect_no_reaction_to_one_failure_per_minute();
+    self->address = YIELD_PORT_OPEN;
+    peer->address = YIELD_PORT_BLOCKED;
+    expect_no_reaction_to_one_failure_per_minute();
+    inputs.is_vip_failing = true;
+    assert_in_range(seconds_until(&state.outranks_peer, true), 2, 7);
+}
+
+static void node_whose_address_stays_blocked_returns_on_trial(void **unused)
+{
+    (void)unused;
+    self->address = YIELD_PORT_BLOCKED;
+    for (int delay_s = 60; delay_s <= 240; delay_s *= 2) {
+        inputs.is_vip_failing = true;
+        assert_int_equal(seconds_until(&state.is_yielding, true), 7);
+        make_active(peer);
+        assert_int_equal(seconds_until(&state.is_yielding, false), delay_s);
+    }
+    assert_int_equal(seconds_until(&state.is_yielding, true), FOREVER_S);
+}
+
+static int seconds_until_blocked_vip_is_released(void)
+{
+    make_active(self);
+    inputs.is_vip_failing = inputs.is_vip_blocked_here = true;
+    return seconds_until(&state.is_yielding, true);
+}
+
+static void vip_that_is_blocked_on_all_nodes_is_released_once(void **unused)
+{
+    (void)unused;
+    assert_int_equal(seconds_until_blocked_vip_is_released(), 1);
+    make_active(peer);
+    inputs.is_vip_failing = inputs.is_vip_blocked_at_peer = true;
+    assert_int_equal(seconds_until(&state.is_yielding, false), 60);
+    assert_int_equal(seconds_until_blocked_vip_is_released(), FOREVER_S);
+    make_active(self);
+    assert_int_equal(seconds_until(&state.is_yielding, true), FOREVER_S);
+    assert_int_equal(seconds_until_blocked_vip_is_released(), 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -249,6 +328,10 @@ int main(void)
         cmocka_unit_test_setup(blocked_vip_is_tried_on_another_node, set_up),
         cmocka_unit_test_setup(peer_that_does_not_yield_is_outranked, set_up),
         cmocka_unit_test_setup(unconfirmed_node_outranks_nobody, set_up),
+        cmocka_unit_test_setup(port_that_never_admitted_nodes_is_no_evidence, set_up),
+        cmocka_unit_test_setup(single_failures_at_the_vip_move_nothing, set_up),
+        cmocka_unit_test_setup(node_whose_address_stays_blocked_returns_on_trial, set_up),
+        cmocka_unit_test_setup(vip_that_is_blocked_on_all_nodes_is_released_once, set_up),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
