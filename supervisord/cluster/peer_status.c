@@ -190,6 +190,8 @@ enum tag {
     /* An enum free_space_level (1 byte) for each TLV_REGISTRY_STATUS that comes earlier. */
     TLV_SPACE_LEVELS = 15,
     TLV_GC_REMOVAL = 16, /* Hash of the name of the registry in which gc is deleting (4 bytes). */
+    /* A boolean (1 byte) for each TLV_REGISTRY_STATUS that comes earlier. */
+    TLV_GC_POSTPONEMENTS = 17,
     /*
      * Outlier detection for a port whose TLV_LB_PORT_STATUS comes earlier: port ID (4 bytes), all,
      * slow, retransmitting and refused transfers (4 each), MTU (2), handover block (2), test loss (1),
@@ -350,6 +352,17 @@ static void encode_space_levels(struct writer *writer, const struct peer_status 
     append_tlv_if(writer, TLV_SPACE_LEVELS, nonzero_bits != 0);
 }
 
+static void encode_gc_postponements(struct writer *writer, const struct peer_status *status)
+{
+    bool is_any_postponed = false;
+
+    for (size_t i = 0; i < status->registry_count; i++) {
+        tlv_put_number(writer, status->registries[i].is_gc_postponed, 1);
+        is_any_postponed |= status->registries[i].is_gc_postponed;
+    }
+    append_tlv_if(writer, TLV_GC_POSTPONEMENTS, is_any_postponed);
+}
+
 static void encode_replica(struct writer *writer, const struct peer_status_replica *replica)
 {
     tlv_put_number(writer, replica->disk, 1);
@@ -500,6 +513,7 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
     for (size_t i = 0; i < status->registry_count; i++)
         encode_registry_status(&writer, &status->registries[i]);
     encode_space_levels(&writer, status);
+    encode_gc_postponements(&writer, status);
     encode_replica(&writer, &status->replica);
     if (status->lb_ports_not_ready)
         append_tlv(&writer, TLV_LB_PORTS_NOT_READY);
@@ -595,6 +609,12 @@ static void parse_space_levels(struct tlv *tlv, struct peer_status *status)
 {
     for (size_t i = 0; i < status->registry_count; i++)
         status->registries[i].space_level = parse_enum(tlv, FREE_SPACE_LEVEL_COUNT);
+}
+
+static void parse_gc_postponements(struct tlv *tlv, struct peer_status *status)
+{
+    for (size_t i = 0; i < status->registry_count; i++)
+        status->registries[i].is_gc_postponed = tlv_get_number(tlv, 1) != 0;
 }
 
 static void parse_replica(struct tlv *tlv, struct peer_status_replica *replica)
@@ -773,6 +793,8 @@ static void parse_tlv(uint8_t tag, struct tlv *tlv, struct peer_status *status)
         parse_storage_mount(tlv, status);
     else if (tag == TLV_SPACE_LEVELS)
         parse_space_levels(tlv, status);
+    else if (tag == TLV_GC_POSTPONEMENTS)
+        parse_gc_postponements(tlv, status);
     else if (tag == TLV_REPLICA)
         parse_replica(tlv, &status->replica);
     else if (tag == TLV_UNRECOVERED_GC_PAUSE)

@@ -48,8 +48,8 @@ enum peer_status_flag {
                                            << 3, /* The last read of the probe's image found it. */
     /* No process of the registry has an in-memory cache, and none will start with one. */
     PEER_STATUS_REGISTRY_HAS_NO_CACHE = 1 << 4,
-    PEER_STATUS_REGISTRY_HAS_ISSUER = 1 << 5,   /* regha-issuer runs. An older release has none. */
-    PEER_STATUS_REGISTRY_GC_POSTPONED = 1 << 7, /* A scheduled gc is due but cannot start. */
+    PEER_STATUS_REGISTRY_HAS_ISSUER = 1 << 5, /* regha-issuer runs. An older release has none. */
+    /* Bits 6 and 7 are taken; see PEER_STATUS_HANG_REPORT_SHIFT. */
     /* The node is eligible to become Active for this virtual router. */
     PEER_STATUS_MAY_BECOME_ACTIVE = 1 << 0,
     /*
@@ -68,7 +68,8 @@ struct peer_status_registry {
     char digest[PEER_STATUS_DIGEST_PREFIX_BYTES];
     uint8_t state; /* An enum registry_state. */
     uint8_t flags;
-    uint8_t space_level; /* An enum free_space_level. */
+    uint8_t space_level;  /* An enum free_space_level. */
+    bool is_gc_postponed; /* A scheduled gc is due but cannot start. */
     /* Time since the registry last failed on the reporting node, or PEER_STATUS_AGE_NEVER. */
     int64_t last_failure_age_ns;
     struct nfs_policy_report mount;

@@ -137,8 +137,7 @@ static void add_registries_to_status(const struct core *core, struct peer_status
             registry->flags |= PEER_STATUS_REGISTRY_HAS_PROBE_IMAGE;
         if (world->registries[i]->is_cache_use_known && !world->registries[i]->may_use_cache)
             registry->flags |= PEER_STATUS_REGISTRY_HAS_NO_CACHE;
-        if (world->registries[i]->gc.postponement_reason[0] != '\0')
-            registry->flags |= PEER_STATUS_REGISTRY_GC_POSTPONED;
+        registry->is_gc_postponed = world->registries[i]->gc.postponement_reason[0] != '\0';
         if (issuer_link_is_connected(core))
             registry->flags |= PEER_STATUS_REGISTRY_HAS_ISSUER;
         if (local_status->readonly)

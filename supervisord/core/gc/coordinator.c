@@ -471,7 +471,7 @@ static bool is_postponed_by_peer(const struct world *world, const struct world_r
             continue;
         const struct peer_status_registry *status =
             peer_status_registry(&node->status, registry->settings.params.name);
-        if (status && (status->flags & PEER_STATUS_REGISTRY_GC_POSTPONED))
+        if (status && status->is_gc_postponed)
             return true;
     }
     return false;

@@ -80,6 +80,7 @@ static void all_fields_round_trip(void **unused)
         900, 80, 7, 6, 9000, 599, 30, 1, 2, {{0x11223344, 3, 0}, {5, 1, 1}}};
     status.probes[1].image_pull_error = 2;
     status.registries[3].space_level = FREE_SPACE_CRITICAL;
+    status.registries[2].is_gc_postponed = true;
     status.registries[1].mount = (struct nfs_policy_report){true, false, 0, false};
     status.registries[2].mount = (struct nfs_policy_report){false, true, 0x41, true};
     status.lb_ports_not_ready = true;

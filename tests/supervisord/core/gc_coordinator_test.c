@@ -572,9 +572,8 @@ static void new_active_node_takes_over_a_postponed_gc_once(void **state)
     schedule_hourly();
     peer->status_received_at = now;
     peer->status.registry_count = 1;
-    peer->status.registries[0] =
-        (struct peer_status_registry){.name_hash = peer_status_hash_name(order.registry),
-                                      .flags = PEER_STATUS_REGISTRY_GC_POSTPONED};
+    peer->status.registries[0] = (struct peer_status_registry){
+        .name_hash = peer_status_hash_name(order.registry), .is_gc_postponed = true};
     registry->tracked_router->group_leader->status.state = VRRP_BACKUP;
     tick_at(world->wall_ns);
     assert_int_equal(collectors, 0);
