@@ -71,7 +71,7 @@ def collect(clients, node):
 
     def has_started():
         execute(event, node, "reghactl gc")
-        return event.status != CANNOT_START
+        return event.status != CANNOT_START and "already running" not in event.error
 
     with clients.history.record("command", "gc", node.node_name) as event, contextlib.suppress(MachineError):
         wait_for("the start of gc", has_started, 180, 2)
