@@ -139,6 +139,26 @@ int world_redundancy_check_replicas(const struct world *world, enum world_replic
     return r;
 }
 
+static bool is_local_server_stopped(const struct world *world)
+{
+    for (size_t i = 0; i < probe_set_count(world->probes); i++) {
+        const struct probe_state *probe = probe_set_get_state(world->probes, i);
+
+        if (probe->params.type == PROBE_TYPE_GARAGE && probe->outcome == PROBE_OUTCOME_FAILURE &&
+            probe->reason == PROBE_REASON_CONNECTION_REFUSED)
+            return true;
+    }
+    return world->replica.report.is_server_stopped;
+}
+
+int world_redundancy_check_maintenance(const struct world *world, struct err *err)
+{
+    /* A stopped server supplies no copies, and the others cannot catch up before its repair. */
+    if (world->garage.node_count == 0 || is_local_server_stopped(world))
+        return 0;
+    return world_redundancy_check_peer_replicas(world, WORLD_REPLICA_NEEDS_BLOCKS, err);
+}
+
 static int check_storage(const struct world *world, struct monotime now, struct err *err)
 {
     static const char *const reasons[PEER_STATUS_SPARE_COUNT] = {

@@ -26,4 +26,7 @@ int world_redundancy_check_replicas(const struct world *world, enum world_replic
 int world_redundancy_check_peer_replicas(const struct world *world, enum world_replica_need need,
                                          struct err *err);
 
+/* Returns -EAGAIN if another Garage server may still need the copies of this node's server. */
+int world_redundancy_check_maintenance(const struct world *world, struct err *err);
+
 #endif

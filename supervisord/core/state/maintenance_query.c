@@ -193,8 +193,7 @@ void maintenance_query_start(struct maintenance_query *query, const struct world
     *query->result = world_spare_nodes_check(world, minio_probe != NULL);
     if (query->result->kind == STORAGE_MAINTENANCE_WOULD_LOSE_QUORUM)
         return;
-    if (world->garage.node_count > 0 &&
-        world_redundancy_check_peer_replicas(world, WORLD_REPLICA_NEEDS_BLOCKS, &err) < 0) {
+    if (world_redundancy_check_maintenance(world, &err) < 0) {
         set_query_result(query, STORAGE_MAINTENANCE_DRIVES_HEALING, "copies are missing", err.text);
         return;
     }

@@ -141,9 +141,21 @@ static void test_a_disruption_that_only_a_peer_finds_counts_but_is_not_echoed(vo
     assert_false(world->replica.is_disrupted);
 }
 
+static void test_a_node_whose_server_is_stopped_may_be_repaired(void **unused)
+{
+    (void)unused;
+    begin();
+    fixture.peers[0].status.replica.copies = REPLICA_COPIES_SYNCING_METADATA;
+    assert_int_equal(world_redundancy_check_maintenance(world, &err), -EAGAIN);
+    report.is_server_stopped = true;
+    poll_after(1);
+    assert_int_equal(world_redundancy_check_maintenance(world, &err), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_node_whose_server_is_stopped_may_be_repaired),
         cmocka_unit_test(test_a_disruption_that_only_a_peer_finds_counts_but_is_not_echoed),
         cmocka_unit_test(test_a_failed_server_stops_only_if_the_others_work),
         cmocka_unit_test(test_an_existing_garage_only_blocks_gc),
