@@ -80,7 +80,7 @@ static void add_role(struct admin_layout_record *claim, const char *node,
         return;
     struct admin_layout_role *role = &claim->roles[claim->role_count++];
     *role = server->role;
-    snprintf(role->node, sizeof(role->node), "%s", node);
+    snprintf(role->node, sizeof(role->node), "%.*s", (int)sizeof(role->node) - 1, node);
     /* The disk may have been enlarged. A server that is down reports no size. */
     if (server->total_bytes > 0)
         role->capacity_bytes = server->total_bytes;
