@@ -63,6 +63,7 @@ target_compile_options(strict INTERFACE -Wall -Wextra -Wpedantic $<$<BOOL:${REGH
 target_link_options(strict INTERFACE -pie -Wl,-z,relro,-z,now)
 if(REGHA_SANITIZE)
   target_compile_options(strict INTERFACE -fno-omit-frame-pointer
+    $<$<CONFIG:Release>:-g1> # compiles faster, and a sanitizer's report needs only line numbers
     $<$<NOT:$<BOOL:$<TARGET_PROPERTY:REGHA_PLAIN>>>:-fsanitize=address,undefined>
     $<$<NOT:$<BOOL:$<TARGET_PROPERTY:REGHA_PLAIN>>>:-fno-sanitize-recover=undefined>)
   target_link_options(strict INTERFACE -fsanitize=address,undefined)
