@@ -957,8 +957,22 @@ static void test_take_over_when_it_becomes_possible(void **state)
         assert_int_equal(fsm.deadline.ns, MONOTIME_NEVER.ns);
         vrrp_fsm_handle_event(&fsm, &changes[i], time_after(i * SECOND));
     }
-    assert_int_equal(fsm.deadline.ns, now.ns + 2 * SECOND + SKEW_NS);
+    assert_int_equal(fsm.deadline.ns, now.ns + 3 * SECOND + SKEW_NS);
     assert_true(fire_timer(&fsm, fsm.deadline) & VRRP_ADD_ADDRESSES);
+}
+
+static void test_returning_node_hears_the_active_router(void **state)
+{
+    struct vrrp_event eligible = CHANGE(100, true, true, SECOND);
+    struct vrrp_fsm fsm = make_fsm(VRRP_BACKUP, NOT_CANDIDATE);
+
+    (void)state;
+    eligible.conditions.preempt_mode = false;
+    assert_int_equal(fire_timer(&fsm, now), 0);
+    vrrp_fsm_handle_event(&fsm, &eligible, now);
+    assert_true(fsm.deadline.ns > time_after(SECOND).ns);
+    receive_advert(&fsm, peer, 90, time_after(SECOND));
+    assert_int_equal(fsm.deadline.ns, time_after(SECOND).ns + DOWN_NS);
 }
 
 /* A running timer is recomputed as if it had been started with the new priority. */
@@ -1030,6 +1044,7 @@ int main(void)
         cmocka_unit_test(test_recovered_owner_waits_for_link_delay),
         cmocka_unit_test(test_final_advert_is_not_a_conflict),
         cmocka_unit_test(test_take_over_when_it_becomes_possible),
+        cmocka_unit_test(test_returning_node_hears_the_active_router),
         cmocka_unit_test(test_priority_change_adjusts_down_timer),
         cmocka_unit_test(test_takeover_records_resignation_as_reason),
         cmocka_unit_test(test_ignored_resignations_are_counted),

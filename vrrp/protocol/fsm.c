@@ -436,11 +436,25 @@ static unsigned handle_timer_in_backup(struct vrrp_fsm *fsm, struct monotime now
     return 0;
 }
 
+/*
+ * A node that was cut off becomes eligible with the first heartbeat, which can arrive before the
+ * Active router's next advert. The silence until then proves nothing, so the node listens first.
+ */
+static enum vrrp_backup_timeout choose_late_takeover_timeout(const struct vrrp_fsm *fsm,
+                                                             bool was_eligible)
+{
+    if (was_eligible || fsm->takeover_reason != VRRP_REASON_ACTIVE_TIMED_OUT ||
+        vrrp_conditions_is_address_owner(&fsm->conditions))
+        return VRRP_WAIT_SKEW_TIME;
+    return VRRP_WAIT_ONE_INTERVAL_PLUS_SKEW;
+}
+
 static void handle_new_conditions_in_backup(struct vrrp_fsm *fsm,
                                             const struct vrrp_election_conditions *conditions,
                                             struct monotime now)
 {
     const bool was_address_owner = vrrp_conditions_is_address_owner(&fsm->conditions);
+    const bool was_eligible = fsm->conditions.is_allowed_to_be_active;
 
     fsm->conditions = *conditions;
     if (fsm->active_router_address.family == 0)
@@ -449,7 +463,8 @@ static void handle_new_conditions_in_backup(struct vrrp_fsm *fsm,
         set_backup_timeout(fsm, fsm->backup_timeout_kind, fsm->takeover_reason,
                            fsm->backup_timeout_started_at);
     else if (vrrp_conditions_may_take_over(&fsm->conditions))
-        set_backup_timeout(fsm, VRRP_WAIT_SKEW_TIME, VRRP_REASON_ACTIVE_TIMED_OUT, now);
+        set_backup_timeout(fsm, choose_late_takeover_timeout(fsm, was_eligible),
+                           VRRP_REASON_ACTIVE_TIMED_OUT, now);
     if (vrrp_conditions_is_address_owner(&fsm->conditions) && !was_address_owner &&
         fsm->backup_timeout_kind != VRRP_WAIT_ONE_INTERVAL_PLUS_SKEW &&
         !is_link_up_delay_running(fsm, now)) {
