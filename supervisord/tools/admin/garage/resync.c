@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <string.h>
 
 #include "base/cleanup.h"
 #include "supervisord/tools/admin/config/daemon.h"
@@ -10,6 +11,8 @@
 #include "supervisord/tools/admin/garage/reader.h"
 
 #define PROGRESS_INTERVAL_NS (10 * NS_PER_S)
+#define TRANQUILITY          "resync-tranquility"
+#define DEFAULT_TRANQUILITY  "2"
 
 struct selection {
     size_t count;
@@ -41,6 +44,24 @@ static int retry_failed_blocks(const struct admin_resync *resync,
                                const struct admin_layout_role *role, struct err *err)
 {
     return call_server(resync, role, "RetryBlockResync", "{\"all\":true}", err);
+}
+
+/*
+ * By default the worker sleeps twice as long as each block took, so a busy server hardly catches
+ * up. Garage stores the new value. An operator's other choice stays.
+ */
+static int remove_default_pauses(const struct admin_resync *resync,
+                                 const struct admin_layout_role *role, struct err *err)
+{
+    const struct admin_api_server_call query = {"GetWorkerVariable", role->id,
+                                                "{\"variable\":\"" TRANQUILITY "\"}"};
+    CLEANUP(admin_api_free_answer) struct json_object *answer = NULL;
+    const int r = admin_api_call_server(resync->api, query, &answer, err);
+
+    if (r < 0 || strcmp(admin_reader_get_text(answer, TRANQUILITY), DEFAULT_TRANQUILITY) != 0)
+        return r;
+    return call_server(resync, role, "SetWorkerVariable",
+                       "{\"variable\":\"" TRANQUILITY "\",\"value\":\"0\"}", err);
 }
 
 static int list_workers(const struct admin_resync *resync, const struct admin_layout_role *role,
@@ -134,7 +155,9 @@ int admin_resync_fetch_blocks(const struct admin_resync *resync,
 
     for (size_t i = 0; r == 0 && i < selection.count; i++) {
         waits[i] = begin_wait(scans ? ADMIN_WORKERS_SCANNED_BLOCKS : ADMIN_WORKERS_DELAYED_BLOCKS);
-        r = retry_failed_blocks(resync, selection.roles[i], err);
+        r = remove_default_pauses(resync, selection.roles[i], err);
+        if (r == 0)
+            r = retry_failed_blocks(resync, selection.roles[i], err);
         if (r == 0 && scans)
             r = start_scan(resync, selection.roles[i], &waits[i], err);
     }
