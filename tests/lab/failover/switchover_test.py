@@ -81,8 +81,7 @@ def switch_once(cluster, at, load):
     api.stop()
     wait_for("the registry to end where it was", lambda: not primary.registry_pid(), 60)
     window = begun, kernel.now_ns()
-    was_read = "verified by a request through the VIP" in done.stdout
-    return outage.gap_ms, outage.failed, seconds, drain_was_cut(primary), window, was_read
+    return outage.gap_ms, outage.failed, seconds, drain_was_cut(primary), window
 
 
 def by_a_move(start, end, windows):
@@ -111,7 +110,7 @@ def test_switchover(cluster, repeat):
     runs = [switch_once(cluster, at, load) for at in range(repeat)]
     load.wait_flowing()
     load.stop()
-    gaps, unanswered, seconds, were_cut, windows, were_read = zip(*runs)
+    gaps, unanswered, seconds, were_cut, windows = zip(*runs)
     cutting = [window for window, was_cut in zip(windows, were_cut) if was_cut]
     during = reads_cut(load, cutting)
     every = {result: count for result, count in load.results().items() if result.startswith("cut")}
@@ -126,10 +125,21 @@ def test_switchover(cluster, repeat):
                f"readers {dict(load.results())}: {len(during)} cut in {sum(were_cut)} drains that did not end in time, "
                f"{after} cut after; command {spread([1000 * each for each in seconds])}; images compared by sha256")
     require(max(gaps) < GAP_LIMIT_MS, f"the address was gone for {spread(gaps)}; {figures}")
-    # On a busy machine a read may not be answered in time, and the taker's own word counts; but not each time.
-    require(any(were_read) or repeat == 1, f"no move was verified by a read through the address; {figures}")
     require(after == 0 and not lost and len(load.failed) == len(excused), f"{every}; {lost}; {load.failed[:3]}; {figures}")
     return figures
+
+
+def test_verified_through_the_vip(cluster):
+    """A handover does not wait for its first read through the VIP, and without that read it verifies nothing."""
+    def is_verified():
+        wait_eligible(cluster)
+        former = cluster.wait_primary()
+        done = ask(former, "switchover", "registry")
+        require(done.returncode == 0, said(done))
+        wait_for("the registry to end where it was", lambda: not former.registry_pid(), 60)
+        return "verified by a request through the VIP" in done.stdout
+
+    wait_for("a handover that is verified", is_verified, 180)
 
 
 def test_dry_run(cluster):
