@@ -15,7 +15,7 @@ import time
 from recommended import RecommendedCluster
 from system import checker, report, rounds
 from system.history import History
-from system.runner import Runner
+from system.runner import WRITER_PAUSE_S, Runner
 
 
 def parse_options():
@@ -26,6 +26,7 @@ def parse_options():
     parser.add_argument("--faults", nargs="+", choices=names, default=names, metavar="FAULT", help=" ".join(names))
     parser.add_argument("--roles", nargs="+", choices=rounds.ROLES, default=rounds.ROLES)
     parser.add_argument("--gap", type=float, default=15, metavar="SECONDS", help="the longest allowed outage")
+    parser.add_argument("--pause", type=float, default=WRITER_PAUSE_S, metavar="SECONDS", help="between two pushes")
     parser.add_argument("--out", type=pathlib.Path, metavar="DIRECTORY", help="save the history and the journals")
     parser.add_argument("--check", type=pathlib.Path, metavar="FILE", help="only check a saved history")
     return parser.parse_args()
@@ -41,7 +42,7 @@ def select_rounds(options):
 
 def record(options):
     with RecommendedCluster() as cluster:
-        runner = Runner(cluster.create(), options.seed)
+        runner = Runner(cluster.create(), options.seed, options.pause)
         try:
             runner.run(select_rounds(options))
         finally:

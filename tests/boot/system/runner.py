@@ -20,10 +20,12 @@ SCHEDULE = 'every = "60s";'
 GC_SETTINGS = f"""{SCHEDULE} grace = "{GRACE_S}s"; settle = "10s"; untagged = "40s"; keep_deleted = "50s";
     retention = ( {{ repositories = "{RETAINED_PREFIX}*"; keep_last = {KEEP_LAST}; }} );"""
 SERVICE_TIMEOUT_S, RECOVERY_TIMEOUT_S = 90, 240
+WRITER_PAUSE_S = 2
 
 
 class Runner:
-    def __init__(self, cluster, seed):
+    def __init__(self, cluster, seed, pause_s=WRITER_PAUSE_S):
+        self.pause_s = pause_s
         self.cluster, self.seed, self.history = cluster, seed, History()
         self.clients = Clients(cluster.client.using(timeout_s=20), self.history)
 
@@ -48,9 +50,9 @@ class Runner:
 
     def _load(self):
         return self._in_background(
-            (self.clients.writer(random.Random(f"{self.seed} web"), "web"), 2),
-            (self.clients.writer(random.Random(f"{self.seed} api"), "api"), 2),
-            (self.clients.reader(random.Random(self.seed)), 1),
+            (self.clients.writer(random.Random(f"{self.seed} web"), "web"), self.pause_s),
+            (self.clients.writer(random.Random(f"{self.seed} api"), "api"), self.pause_s),
+            (self.clients.reader(random.Random(self.seed)), self.pause_s / 2),
             (self.clients.prober(), 0.7),
             (self.clients.prober(), 1),
             (monitors.watch_health(self.cluster, self.history), 3),
