@@ -63,9 +63,9 @@ target_compile_options(strict INTERFACE -Wall -Wextra -Wpedantic $<$<BOOL:${REGH
 target_link_options(strict INTERFACE -pie -Wl,-z,relro,-z,now)
 if(REGHA_SANITIZE)
   target_compile_options(strict INTERFACE -fno-omit-frame-pointer
-    $<$<CONFIG:Release>:-g1> # compiles faster, and a sanitizer's report needs only line numbers
-    $<$<NOT:$<BOOL:$<TARGET_PROPERTY:REGHA_PLAIN>>>:-fsanitize=address,undefined>
-    $<$<NOT:$<BOOL:$<TARGET_PROPERTY:REGHA_PLAIN>>>:-fno-sanitize-recover=undefined>)
+    # These compile in a third of the time, and a sanitizer's report needs only line numbers.
+    $<$<CONFIG:Release>:-Og> $<$<CONFIG:Release>:-g1>
+    -fsanitize=address,undefined -fno-sanitize-recover=undefined)
   target_link_options(strict INTERFACE -fsanitize=address,undefined)
 elseif(NOT CMAKE_C_FLAGS MATCHES "_FORTIFY_SOURCE") # a distribution's own flags say how much
   target_compile_options(strict INTERFACE # the C library needs optimization for it
@@ -77,20 +77,13 @@ if(REGHA_FUZZ)
 endif()
 
 # regha_pure() in each folder's CMakeLists.txt is the one list of pure files; the style linter reads
-# it there. lint/purity judges every object, built once more without sanitizers, for those keep
-# variables of their own.
-add_library(pure OBJECT)
-target_link_libraries(pure PRIVATE strict)
-set_target_properties(pure PROPERTIES REGHA_PLAIN ON)
-if(NOT BUILD_TESTING)
-  set_target_properties(pure PROPERTIES EXCLUDE_FROM_ALL ON)
-endif()
+# it there. lint/purity judges the objects of these libraries.
 function(regha_pure folder)
   list(TRANSFORM ARGN REPLACE "(.+)" "${CMAKE_SOURCE_DIR}/${folder}/\\1.c" OUTPUT_VARIABLE sources)
   string(MAKE_C_IDENTIFIER ${folder}_pure name)
   add_library(${name} STATIC ${sources})
   target_link_libraries(${name} PUBLIC strict)
-  target_sources(pure PRIVATE ${sources})
+  set_property(GLOBAL APPEND PROPERTY REGHA_PURE_OBJECTS $<TARGET_OBJECTS:${name}>)
 endfunction()
 
 # Installed programs link this copy of version.c, so the linker skips the one in base (see version.h).

@@ -20,8 +20,9 @@ function(regha_lint name script)
 endfunction()
 regha_lint(style style_lint.py ${CMAKE_SOURCE_DIR})
 regha_lint(style_fails style_lint_test.py)
-if(NOT REGHA_FUZZ) # whose counters are variables in every object
-  regha_lint(purity purity.py $<TARGET_OBJECTS:pure>)
+if(NOT REGHA_SANITIZE) # Sanitizers add variables to every object.
+  get_property(pure_objects GLOBAL PROPERTY REGHA_PURE_OBJECTS)
+  regha_lint(purity purity.py ${pure_objects})
   regha_level(slow lint/purity)
 endif()
 regha_lint(man man.py ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR}/man)

@@ -84,8 +84,11 @@ def try_one(mutant, root, compiler, library, folder):
         return f"its text is there {text.count(before)} times"
     (folder / file).write_text(text.replace(before, after))
     test = "bundle_property_test.c" if file.startswith("bundle_") else "policy_property_test.c"
-    built = subprocess.run([compiler, "-std=c17", "-D_GNU_SOURCE", "-O1", f"-I{root}", f"-I{root}/supervisord", "-o", folder / "test",
-                            root / "tests/supervisord/policy" / test, folder / file, library], capture_output=True, text=True)
+    command = [compiler, "-std=c17", "-D_GNU_SOURCE", "-O1", f"-I{root}", f"-I{root}/supervisord"]
+    test_object = folder / f"{test}.o"
+    if not test_object.exists():
+        subprocess.run([*command, "-c", "-o", test_object, root / "tests/supervisord/policy" / test], check=True)
+    built = subprocess.run([*command, "-s", "-o", folder / "test", test_object, folder / file, library], capture_output=True, text=True)
     if built.returncode:
         return f"it does not build: {built.stderr}"
     done = subprocess.run([folder / "test", STREAMS], capture_output=True, text=True, timeout=600)
