@@ -7,8 +7,9 @@ from check_run import Aside, run
 # The statements of a list run one after the other. tests/lab/kit and tests/boot both have a module `machine`.
 GO_BUILDS = (("tests/lab/kit", "import minio; minio.find()"),
              ("tests/lab/kit", "import golang, registry; golang.build('registry', registry.DISTRIBUTION)"))
-DOWNLOADS = (("tests/lab/kit", "import garage; garage.find()"),
-             ("tests/boot", "import machine; machine.make_root(print)"),
+MAIN_DOWNLOADS = (("tests/lab/kit", "import garage; garage.find()"),
+                  ("tests/boot", "import machine; machine.make_root(print)"))
+DOWNLOADS = (*MAIN_DOWNLOADS,
              ("tests/boot", "import emulator; emulator.find_kernel('bookworm')"),
              ("tests/lab/kit", "import ceph; ceph.find()"))
 
@@ -22,6 +23,8 @@ def run_all(summary, statements):
         summary.say(f"  {name}: status {status}: {output[-400:]}" if status else f"  {name}")
 
 
-def start():
+def start(is_full):
+    if not is_full:
+        return [Aside("downloads", lambda summary: run_all(summary, MAIN_DOWNLOADS))]
     return [Aside("Go builds", lambda summary: run_all(summary, GO_BUILDS)),
             Aside("downloads", lambda summary: run_all(summary, DOWNLOADS))]

@@ -149,6 +149,7 @@ class Aside:
 
     def __init__(self, name: str, steps: Steps, niceness: int = 0) -> None:
         self._name, self._steps, self._niceness = name, steps, niceness
+        self._duration_s = 0.0
         self._lines: list[str] = []
         self._summary = Summary(self._lines.append)
         self._thread = threading.Thread(target=self._work, daemon=True)
@@ -161,11 +162,12 @@ class Aside:
             self._steps(self._summary)
         except Exception as error:  # noqa: BLE001 # pylint: disable=broad-exception-caught # it would go unseen
             self._summary.fail(self._name, f"{type(error).__name__}: {error}")
+        self._duration_s = time.monotonic() - self._summary.begun
 
     def has_ended(self) -> bool:
         return not self._thread.is_alive()
 
     def join(self, summary: Summary) -> None:
         self._thread.join()
-        summary.say("\n".join([f"-- {self._name}", *self._lines]))
+        summary.say("\n".join([f"-- {self._name}, {self._duration_s:.0f} s", *self._lines]))
         summary.add(self._summary)

@@ -1,22 +1,27 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The order of the scenarios in tests/check, and how many run at a time.
 
-Two scenarios of any kind run at a time. A third one runs beside them if it is light: it mostly waits, and uses less
-than about a fifth of a processor. The longest start first, so that all lanes end together.
+Three scenarios run at a time, because most of them mainly wait. At most two of them are heavy: they boot machines or
+keep clients busy. The longest start first, so that all lanes end together.
 """
 import time
 
 from check_run import Aside
 
-# Approximate seconds. A scenario that is not listed counts as heavy, with DEFAULT_S.
-DEFAULT_S = 45
+LANES, HEAVY_LANES = 3, 2
+
+# Approximate seconds. A scenario that is not listed counts as light, with DEFAULT_S.
+DEFAULT_S = 25
 HEAVY_S = {
-    "boot/system": 260,
-    "boot/package": 260,
-    "lab/failover/kill": 130,
-    "boot/own_garage": 130,
+    "boot/system": 230,
+    "boot/own_garage": 170,
+    "lab/gc/gc": 150,
+    "boot/package": 120,
     "boot/units": 120,
-    "boot/operate": 60,
+    "sanitized lab/failover/kill": 110,
+    "boot/operate": 100,
+    "boot/first_pull": 90,
+    "boot/first_pull_garage": 90,
     "lab/transfers/operations": 90,
     "lab/config/membership": 90,
     "lab/failover/switchover": 90,
@@ -24,14 +29,16 @@ HEAVY_S = {
     "lab/breaker/breaker": 80,
     "lab/failover/failover": 70,
     "boot/kept_store": 60,
-    "lab/gc/gc": 60,
     "lab/share/registry": 60,
     "lab/storage/store": 55,
     "lab/config/trial": 50,
+    "lab/gc/online": 45,
+    "lab/transfers/roles": 45,
+    "lab/config/shared_config": 45,
 }
 LIGHT_S = {
     "lab/config/shared_faults": 165,
-    "lab/robustness/wrong_input": 115,
+    "sanitized lab/robustness/wrong_input": 140,
     "lab/config/bundle": 90,
     "lab/share/share": 80,
     "lab/gc/failure": 50,
@@ -40,16 +47,6 @@ LIGHT_S = {
     "lab/storage/storage": 45,
     "lab/storage/s3": 35,
     "lab/network/networks": 30,
-    "lab/config/lagging_node": 25,
-    "lab/health/hosts": 20,
-    "lab/network/families": 15,
-    "lab/storage/storage_settings": 15,
-    "lab/storage/missing_mount": 10,
-    "lab/selftest/lab": 10,
-    "lab/config/restore": 10,
-    "lab/failover/groups": 5,
-    "lab/network/hosts": 5,
-    "lab/robustness/edges": 5,
 }
 
 
@@ -59,11 +56,11 @@ def longest_first(jobs):
 
 def next_job(waiting, running):
     """The first of the waiting names that may start beside the running ones, or None."""
-    heavy = [name for name in waiting if name not in LIGHT_S]
-    light = [name for name in waiting if name in LIGHT_S]
-    if len(running) >= 3:
+    heavy = [name for name in waiting if name in HEAVY_S]
+    light = [name for name in waiting if name not in HEAVY_S]
+    if len(running) >= LANES:
         return None
-    if heavy and sum(name not in LIGHT_S for name in running) < 2:
+    if heavy and sum(name in HEAVY_S for name in running) < HEAVY_LANES:
         return heavy[0]
     return light[0] if light else None
 

@@ -12,6 +12,7 @@ import re
 import shutil
 import signal
 import sys
+import tempfile
 import time
 
 import check_prepare
@@ -88,10 +89,10 @@ def complaints(said):
     return last("\n".join(found[:4] or lines[-4:]))
 
 
-def unit_tests(summary, folder, label, *selection, jobs=JOBS):
+def unit_tests(summary, folder, label, *selection, jobs=JOBS, **environment):
     with summary.timed(f"ctest {label}"):
         status, output = run(["ctest", "--test-dir", folder, "-j", jobs, "--output-on-failure", *selection],
-                             GIVES_WAY_S, UBSAN_OPTIONS="print_stacktrace=1")
+                             GIVES_WAY_S, UBSAN_OPTIONS="print_stacktrace=1", **environment)
     found = CTEST_LINE.findall(output)
     failed_before = len(summary.failures)
     summary.spans += [(float(seconds), f"{label} {name}") for name, _, seconds in found]
@@ -143,16 +144,26 @@ def deep_lint(summary):
 
 
 KERNEL = "tests/boot/debian_kernel_test.py"
+PACKAGED = ("tests/boot/package_test.py", "tests/boot/first_pull_test.py", "tests/boot/first_pull_garage_test.py")
+MAIN_SCENARIOS = ("boot/system", "boot/own_garage", "boot/operate")
+SANITIZED = ("tests/lab/failover/kill_test.py", "tests/lab/robustness/wrong_input_test.py")
+
+
+def build_package(summary, package):
+    statement = f"import package; package.make_package({str(package.parent)!r}).rename({str(package)!r})"
+    return command(summary, "build the package", [PYTHON, "-c", statement], GIVES_WAY_S, PYTHONPATH="tests/boot")
+
+
+def packaged(**environment):
+    """Without REGHA_PACKAGE, each of these builds the package."""
+    return [check_pytest.job(path, 1800, "-m", "not long", **environment) for path in PACKAGED]
 
 
 def boot():
     """Machines with a real systemd."""
-    # One process builds the package once.
-    packaged = ("tests/boot/package_test.py", "tests/boot/first_pull_test.py", "tests/boot/first_pull_garage_test.py")
-    return [check_pytest.job(packaged[0], 1800, *packaged[1:], "-m", "not long"),
-            ("boot/launcher", lambda summary: unit_tests(summary, "build", "unit", "-R", "^boot/")),
+    return [("boot/launcher", lambda summary: unit_tests(summary, "build", "unit", "-R", "^boot/")),
             *(check_pytest.job(path, 900, "-m", "not long")
-              for path in check_pytest.files_with_short_tests("tests/boot") if path not in (KERNEL, *packaged))]
+              for path in check_pytest.files_with_short_tests("tests/boot") if path not in (KERNEL, *PACKAGED))]
 
 
 def debian_kernel():
@@ -162,7 +173,7 @@ def debian_kernel():
 
 def lab():
     return [check_pytest.job(path, 600, "-m", "not long", REGHA_LAB_SECONDS="30")
-            for path in check_pytest.files_with_short_tests("tests/lab")]
+            for path in check_pytest.files_with_short_tests("tests/lab") if path not in SANITIZED]
 
 
 def distribution_lab():
@@ -173,10 +184,10 @@ def distribution_lab():
 
 
 def sanitized_lab():
-    """Wrong input and process kills once more, with the daemons built under ASan and UBSan."""
-    return [check_pytest.job(f"tests/lab/{path}", 900, "-m", "not long", label="sanitized ",
+    """Wrong input and process kills, with the daemons built under ASan and UBSan."""
+    return [check_pytest.job(path, 900, "-m", "not long", label="sanitized ",
                              REGHA_BUILD=str(ROOT / "build-asan"), REGHA_LAB_SECONDS="15")
-            for path in ("robustness/wrong_input_test.py", "failover/kill_test.py")]
+            for path in SANITIZED]
 
 
 def after_build(is_built, job):
@@ -233,34 +244,37 @@ def nothing_left(summary, before):
         summary.ok("nothing is left over")
 
 
-def judged_by_no_clock(summary, with_sanitizers):
-    """tests/README.md says which label means what, and why. with_sanitizers: is told whether build-asan is built."""
-    is_built = False
+def judged_by_no_clock(summary, package, with_package, with_sanitizers):
+    """tests/README.md says which label means what, and why. The futures are told whether each build has succeeded."""
     try:
-        is_built = build(summary, "sanitize")
+        with_package.set_result(build_package(summary, package))
+        with_sanitizers.set_result(build(summary, "sanitize"))
     finally:
-        with_sanitizers.set_result(is_built)
+        for future in (with_package, with_sanitizers):
+            if not future.done():
+                future.set_result(False)
     unit_tests(summary, "build", "computing", "-L", "^computes$", "-LE", "^sanitized$")
-    if is_built:
+    if with_sanitizers.result():
         unit_tests(summary, "build-asan", "sanitized computing", "-L", "^computes$", "-LE", "^plain$")
     if build(summary, "fuzz"):
-        unit_tests(summary, "build-clang", "fuzz", "-R", "^fuzz/")
+        unit_tests(summary, "build-clang", "fuzz", "-R", "^fuzz/", REGHA_FUZZ_PERCENT="40")
     deep_lint(summary)
 
 
-def whole(summary):
-    """Nothing is beside the unit tests, some of which judge milliseconds. The lab mostly waits, for packets, timers
-    and MinIO: several of its scenarios run at a time, and what only computes takes what they leave of the processors.
-    That may be nothing for seconds, so no test with a deadline or a timer is among it."""
+def whole(summary, package):
+    """The tests mostly wait, for packets, timers and MinIO: several run at a time, and what only computes takes what
+    they leave of the processors. That may be nothing for seconds, so no test with a deadline or a timer is among it."""
+    with_package, with_sanitizers = concurrent.futures.Future(), concurrent.futures.Future()
+    beside = [Aside("builds, mutants, fuzzing",
+                    lambda aside: judged_by_no_clock(aside, package, with_package, with_sanitizers), niceness=19)]
     print("== unit tests", flush=True)
     unit_tests(summary, "build", "unit", "-E", "^boot/", "-LE", "^(sanitized|computes)$")
-    with_sanitizers = concurrent.futures.Future()
-    beside = [Aside("builds, mutants, fuzzing", lambda aside: judged_by_no_clock(aside, with_sanitizers), niceness=19)]
     print("== lab", flush=True)
     if os.geteuid() == 0:
         beside.append(Aside("Debian's kernel", debian_kernel(), niceness=19))
-        run_in_lanes(summary, [*longest_first([*boot(), *lab(), *distribution_lab()]),
-                               *(after_build(with_sanitizers, job) for job in sanitized_lab())])
+        installed = (after_build(with_package, job) for job in packaged(REGHA_PACKAGE=str(package)))
+        sanitized = (after_build(with_sanitizers, job) for job in sanitized_lab())
+        run_in_lanes(summary, longest_first([*boot(), *installed, *lab(), *distribution_lab(), *sanitized]))
     else:
         summary.skip("lab and boot", "needs root")
     with summary.timed("wait for build-asan"):
@@ -273,9 +287,16 @@ def whole(summary):
             steps_aside.join(summary)
 
 
+def main_scenarios(summary):
+    print("== unit tests", flush=True)
+    unit_tests(summary, "build", "unit", "-L", "^unit$")
+    print("== the recommended cluster", flush=True)
+    run_in_lanes(summary, longest_first(job for job in boot() if job[0] in MAIN_SCENARIOS))
+
+
 def some(summary, word):
     """The scenarios with this word in their name, one after the other: somebody is looking for something."""
-    plain = [job for job in [*boot(), *lab(), *distribution_lab()] if word in job[0]]
+    plain = [job for job in [*boot(), *packaged(), *lab(), *distribution_lab()] if word in job[0]]
     sanitized = [job for job in sanitized_lab() if word in job[0]]
     if not plain and not sanitized:
         summary.fail("--only", f"no scenario has {word} in its name")
@@ -284,8 +305,8 @@ def some(summary, word):
 
 
 def steps(summary, options):
-    is_whole = not options.quick and not options.only
-    preparations = check_prepare.start() if is_whole and os.geteuid() == 0 else []
+    needs_cache = not options.quick and not options.only
+    preparations = check_prepare.start(options.full) if needs_cache and os.geteuid() == 0 else []
     print("== build", flush=True)
     built = build(summary, "gcc")
     if built and options.quick:
@@ -297,14 +318,19 @@ def steps(summary, options):
         preparation.join(summary)
     if options.only and built:
         some(summary, options.only)
-    elif built and is_whole:
-        whole(summary)
+    elif built and options.full:
+        with tempfile.TemporaryDirectory(prefix="regha-package-") as directory:
+            whole(summary, pathlib.Path(directory, "regha_HEAD.deb"))
+    elif built and not options.quick:
+        main_scenarios(summary)
 
 
 def main():
-    parser = argparse.ArgumentParser(description="All tests of regha.")
-    parser.add_argument("--quick", action="store_true", help="build, unit tests and lint only")
-    parser.add_argument("--only", help="only lab and boot scenarios whose name contains this")
+    parser = argparse.ArgumentParser(description="Builds, lints, and runs the unit tests and the main scenarios.")
+    size = parser.add_mutually_exclusive_group()
+    size.add_argument("--full", action="store_true", help="all tests except the long ones, as in CI")
+    size.add_argument("--quick", action="store_true", help="build, unit tests and lint only")
+    size.add_argument("--only", help="only lab and boot scenarios whose name contains this")
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     summary, before, stalls = Summary(), snapshot(), Stalls()

@@ -111,7 +111,7 @@ def test_a_signal_ends_the_run_after_the_cleanup(tree):
 
 LANES = """
 import check_run, check_schedule, threading
-check_schedule.LIGHT_S = {"light 1": 1, "light 2": 1}
+check_schedule.HEAVY_S = {"heavy 1": 1, "heavy 2": 1, "heavy 3": 1}
 first_three, summary = threading.Barrier(3), check_run.Summary()
 def job(name, is_first):
     return name, lambda steps: (is_first and first_three.wait(30), steps.ok(name))
