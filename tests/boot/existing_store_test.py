@@ -1,12 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The procedures of regha-operate(7) that the recommended cluster does not need, on an existing MinIO."""
 
-import contextlib
-
 import pytest
 
-from booted_cluster import BootedCluster
 from machine import run
+from minio_cluster import MinioCluster
 from operate import blocks, follow, install_rclone, printed_password, under_load
 
 pytestmark = [pytest.mark.long, pytest.mark.steps]
@@ -14,7 +12,7 @@ pytestmark = [pytest.mark.long, pytest.mark.steps]
 
 @pytest.fixture(scope="module")
 def cluster():
-    with contextlib.closing(BootedCluster()) as cluster:
+    with MinioCluster() as cluster:
         cluster.open()
         cluster.set_up("--tls")
         first, *others = cluster.members = [cluster.nodes[name] for name in ("n1", "n2", "n3")]

@@ -10,7 +10,6 @@ Three things must hold:
 """
 import collections
 import concurrent.futures
-import contextlib
 import os
 import random
 import re
@@ -19,8 +18,8 @@ import time
 
 import pytest
 
-from booted_cluster import ACCESS_KEY, ADDRESSES, SECRET_KEY, BootedCluster
 from machine import MachineError, wait_for
+from minio_cluster import ACCESS_KEY, ADDRESSES, SECRET_KEY, MinioCluster
 from operate import CONFIG_YML, REGHA_CONF, differing_files, issue_certificate
 from run import expect, say
 
@@ -229,9 +228,9 @@ def run_sequence(cluster, seed, count):
     cluster.paste_join_line(cluster.set_up("--shared-config --tls --login alice"), "n2", "n3")
     cluster.client.trust(cluster.nodes["n1"].read("/etc/regha/ca.crt"))
     sequence, anonymous = Sequence(cluster, seed), AnonymousClient(cluster.client)
-    cluster.undo.callback(sequence.pool.shutdown)
+    cluster.callback(sequence.pool.shutdown)
     anonymous.start()
-    cluster.undo.callback(anonymous.stop)
+    cluster.callback(anonymous.stop)
     sequence.settle()
     for _ in range(count):
         sequence.step()
@@ -245,7 +244,7 @@ def run_sequence(cluster, seed, count):
 @pytest.mark.long
 @pytest.mark.default_repeat(100)
 def test_random_changes(repeat):
-    with contextlib.closing(BootedCluster()) as cluster:
+    with MinioCluster() as cluster:
         try:
             return run_sequence(cluster, int(os.environ.get("REGHA_SEED", "1")), repeat)
         except MachineError:

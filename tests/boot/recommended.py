@@ -2,6 +2,7 @@
 """The cluster that README recommends: `reghactl setup --recommended` on three booted machines.
 
 It has the created Garage, TLS, roles and a private VIP. The fixture `recommended` in conftest.py provides it.
+minio_cluster.py shares the base classes.
 """
 
 import concurrent.futures
@@ -43,27 +44,13 @@ def find_join_line(output):
     return match[1]
 
 
-class Node(Machine):
+class BootedNode(Machine):
+    """A machine on which a test runs commands as an operator does, with any store."""
+
     def __init__(self, node_name, root, lan):
         super().__init__(say, root, lan, ADDRESSES[node_name])
         self.node_name = node_name
         self.switch_port = f"to-{self.name[-10:]}"
-
-    def prepare(self, regha, disk_mib):
-        """Boots the machine, and installs Garage and `regha`, which is a package or a build directory."""
-        self.open()
-        self.disk = Disk(self.folder, disk_mib)
-        self.undo.callback(self.disk.unmount)
-        self.options.append(f"--bind={self.disk.path}:{DIRECTORY}")
-        if os.environ.get("REGHA_LAB_REGISTRY") == "3":
-            program = from_lab("str(golang.build('registry', registry.DISTRIBUTION))")
-            self.options.append(f"--bind-ro={program}:/usr/bin/docker-registry")
-        self.write("/etc/hosts", f"127.0.0.1 localhost\n127.0.1.1 {self.name}\n")
-        self.write("/etc/apt/apt.conf.d/90yes", 'APT::Get::Assume-Yes "true";\n')
-        self._connect()
-        self.boot()
-        self.install_package(garage_package())
-        self.install_regha(regha)
 
     def install_package(self, package):
         shutil.copy(package, self.root / "root/package.deb")
@@ -94,6 +81,26 @@ class Node(Machine):
 
     def show_json(self, *words):
         return json.loads(self.run("reghactl", "-j", "show", *words))
+
+
+class Node(BootedNode):
+    """Has Garage on a disk of its own. The disk and the power can fail."""
+
+    def prepare(self, regha, disk_mib):
+        """Boots the machine, and installs Garage and `regha`, which is a package or a build directory."""
+        self.open()
+        self.disk = Disk(self.folder, disk_mib)
+        self.undo.callback(self.disk.unmount)
+        self.options.append(f"--bind={self.disk.path}:{DIRECTORY}")
+        if os.environ.get("REGHA_LAB_REGISTRY") == "3":
+            program = from_lab("str(golang.build('registry', registry.DISTRIBUTION))")
+            self.options.append(f"--bind-ro={program}:/usr/bin/docker-registry")
+        self.write("/etc/hosts", f"127.0.0.1 localhost\n127.0.1.1 {self.name}\n")
+        self.write("/etc/apt/apt.conf.d/90yes", 'APT::Get::Assume-Yes "true";\n')
+        self._connect()
+        self.boot()
+        self.install_package(garage_package())
+        self.install_regha(regha)
 
     def http_get(self, path, timeout_s=5):
         """The status and body from reghad's HTTP port, as a monitor gets them. The status is None without a reply."""
@@ -164,14 +171,47 @@ class Node(Machine):
         super().close()
 
 
-class RecommendedCluster(contextlib.ExitStack):
-    """`nodes` has the machines by name, and `members` those that have joined."""
+class BootedCluster(contextlib.ExitStack):
+    """A cluster with any store. `nodes` has the machines by name, and `members` those that have joined."""
 
+    def __init__(self):
+        super().__init__()
+        self.nodes, self.members, self.client = {}, [], None
+
+    def on_all(self, work, nodes=None):
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            return list(pool.map(work, nodes or self.members))
+
+    def paste_join_line(self, output, *names):
+        """Runs the line that a command has printed on each of these nodes."""
+        for node in (self.nodes[name] for name in names):
+            node.shell(find_join_line(output))
+            if node not in self.members:
+                self.members.append(node)
+
+    def wait_healthy(self, seconds=180):
+        for node in self.members:
+            try:
+                wait_for(f"a healthy {node.node_name}", lambda: node.status("reghactl", "nagios") == 0, seconds, 0.5)
+            except MachineError as error:
+                raise MachineError(f"{error}: {node.output('reghactl', 'show', 'health')[1]}") from None
+
+    def journal_text(self, node):
+        """The journal of all boots, without the registry's access log."""
+        output = run("journalctl", f"--root={node.root}", "--output=short-precise", "--no-hostname", seconds=300)
+        return "\n".join(line for line in output.splitlines() if not re.search(r"level=(info|warning)|HTTP/\d", line))
+
+    def print_journals(self):
+        for node in self.nodes.values():
+            lines = self.journal_text(node).splitlines()[-int(os.environ.get("REGHA_LAB_LINES", "15")) :]
+            say("\n".join(f"    {node.node_name}: {line[:300]}" for line in lines))
+
+
+class RecommendedCluster(BootedCluster):
     def __init__(self, regha=BUILD, disk_mib=16384, root=None):
         super().__init__()
         self.regha, self.disk_mib, self.root = regha, disk_mib, root or make_root(say)
         self.lan = Lan(self, CLIENT_ADDRESS)
-        self.nodes, self.members, self.client = {}, [], None
 
     def boot(self, *names):
         machines = [Node(name, self.root, self.lan) for name in names]
@@ -179,10 +219,6 @@ class RecommendedCluster(contextlib.ExitStack):
             self.nodes[node.node_name] = node
             self.callback(node.close)
         self.on_all(lambda node: node.prepare(self.regha, self.disk_mib), machines)
-
-    def on_all(self, work, nodes=None):
-        with concurrent.futures.ThreadPoolExecutor() as pool:
-            return list(pool.map(work, nodes or self.members))
 
     @staticmethod
     def setup_command():
@@ -204,26 +240,12 @@ class RecommendedCluster(contextlib.ExitStack):
         tls = ssl.create_default_context(cadata=self.members[0].read("/etc/regha/ca.crt"))
         self.client = RegistryClient(self.lan.name, f"{VIP}:5000", tls, ("admin", password))
 
-    def paste_join_line(self, output, *names):
-        """Runs the line that a command has printed on each of these nodes."""
-        for node in (self.nodes[name] for name in names):
-            node.shell(find_join_line(output))
-            if node not in self.members:
-                self.members.append(node)
-
     def push(self, repository, tag):
         """Pushes a new image. Each request has its own connection, because a stopping registry closes idle ones."""
         self.client.using(reuses_connection=False).push(repository, tag, make_image(os.urandom(8).hex(), LAYER_BYTES))
 
     def pull(self, repository, tag):
         self.client.using(reuses_connection=False).pull(repository, tag)
-
-    def wait_healthy(self, seconds=180):
-        for node in self.members:
-            try:
-                wait_for(f"a healthy {node.node_name}", lambda: node.status("reghactl", "nagios") == 0, seconds, 0.5)
-            except MachineError as error:
-                raise MachineError(f"{error}: {node.output('reghactl', 'show', 'health')[1]}") from None
 
     def active(self):
         def only_holder():
@@ -239,13 +261,3 @@ class RecommendedCluster(contextlib.ExitStack):
         expect(count == 1, f"no plain group gc in: {text}")
         node.path("/etc/regha/regha.conf").write_text(text)
         node.shell("reghactl apply")
-
-    def journal_text(self, node):
-        """The journal of all boots, without the registry's access log."""
-        output = run("journalctl", f"--root={node.root}", "--output=short-precise", "--no-hostname", seconds=300)
-        return "\n".join(line for line in output.splitlines() if not re.search(r"level=(info|warning)|HTTP/\d", line))
-
-    def print_journals(self):
-        for node in self.nodes.values():
-            lines = self.journal_text(node).splitlines()[-int(os.environ.get("REGHA_LAB_LINES", "15")) :]
-            say("\n".join(f"    {node.node_name}: {line[:300]}" for line in lines))

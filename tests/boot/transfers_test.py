@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Under systemd, transfers of five minutes outlast a package upgrade, several restarts and a reboot."""
-import contextlib
 import http.client
 import os
 import re
@@ -9,15 +8,15 @@ import socket
 
 import pytest
 
-from booted_cluster import CLIENT_ADDRESS, MINIO_SETTINGS, VIP, BootedCluster
 from machine import wait_for
+from minio_cluster import CLIENT_ADDRESS, MINIO_SETTINGS, VIP, MinioCluster
 from slow_clients import LongTransfers, push_layer, short_requests
 from traffic import authorization, in_namespace
 
 LONG_S = 300
 
 
-class Cluster(BootedCluster):
+class Cluster(MinioCluster):
     def connect(self):
         plain = in_namespace(self.lan.name, socket.socket)
         plain.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 32768)
@@ -44,8 +43,8 @@ def set_up(cluster):
 @pytest.mark.long
 def test_upgrade_restarts_and_reboot(package, monkeypatch):
     # By default MinIO itself closes the connection of a pull that is this slow; see regha-install(7).
-    monkeypatch.setattr("booted_cluster.MINIO_SETTINGS", MINIO_SETTINGS + "MINIO_IDLE_TIMEOUT=10m\n")
-    with contextlib.closing(Cluster(package)) as cluster:
+    monkeypatch.setattr("minio_cluster.MINIO_SETTINGS", MINIO_SETTINGS + "MINIO_IDLE_TIMEOUT=10m\n")
+    with Cluster(package) as cluster:
         set_up(cluster)
         digest, first, running = push_layer(cluster), cluster.members[0], []
         requests = short_requests(cluster)

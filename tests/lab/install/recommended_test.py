@@ -13,7 +13,7 @@ import pytest
 
 import guide
 import registry
-from default_cluster import USER, DefaultCluster, RecommendedCluster
+from default_cluster import USER, DefaultCluster, RolesCluster
 from machine import wait_for
 from pulling_client import PullingClient
 from real_clients import REFUSAL, RealClient
@@ -80,7 +80,7 @@ def test_existing_cluster(cluster):
 
 
 @pytest.mark.long
-@pytest.mark.cluster(make=RecommendedCluster, fresh=True)
+@pytest.mark.cluster(make=RolesCluster, fresh=True)
 def test_later_changes_keep_the_roles_working(cluster):
     node, vip = cluster.nodes[0], "192.0.2.102"
     assert "a port that nothing else uses" in run(node, "setup", "--yes", "--port", "5002", status=1)

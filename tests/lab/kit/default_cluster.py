@@ -85,8 +85,11 @@ class DefaultCluster(Cluster):
                     node.run("ss", "-Htn", "state", "established", "dst", f"{CLIENT}:{port}").stdout)
 
 
-class RecommendedCluster(DefaultCluster):
-    """Also has roles, so `login` is valid only at the token issuer."""
+class RolesCluster(DefaultCluster):
+    """Also has roles, so `login` is valid only at the token issuer.
+
+    It serves the lab's real clients. Unlike the cluster of tests/boot/recommended.py, it has no Garage and no systemd.
+    """
 
     features = ("--recommended",)
 

@@ -12,7 +12,7 @@ import pytest
 import client_programs
 import guide
 from cluster import REGISTRY
-from default_cluster import RecommendedCluster
+from default_cluster import RolesCluster
 from machine import PATH, LabError, wait_for
 from real_clients import ClientMachine
 
@@ -41,7 +41,7 @@ KUBELET_CONFIG = {
     "evictionHard": {"memory.available": "1Mi"},
 }
 
-pytestmark = [pytest.mark.long, pytest.mark.steps, pytest.mark.cluster(make=RecommendedCluster)]
+pytestmark = [pytest.mark.long, pytest.mark.steps, pytest.mark.cluster(make=RolesCluster)]
 
 
 class Worker(ClientMachine):

@@ -6,7 +6,7 @@ import re
 import pytest
 
 from cluster import REGISTRY
-from default_cluster import USER, RecommendedCluster
+from default_cluster import USER, RolesCluster
 from machine import wait_for
 from real_clients import AUTH_FILE, CLIENTS, PODMAN, REFUSAL, RealClient
 from shared_config import REGHA_CONF, edit, run
@@ -16,7 +16,7 @@ LAYER_BYTES = 100_000
 LOGIN_PROGRAMS = {"docker": "docker", "podman": PODMAN, "crane": "crane auth"}
 NAMES = [name if name == "skopeo" else pytest.param(name, marks=pytest.mark.long) for name in CLIENTS]
 
-pytestmark = pytest.mark.cluster(make=RecommendedCluster)
+pytestmark = pytest.mark.cluster(make=RolesCluster)
 
 
 class Person:

@@ -1,0 +1,107 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Booted machines with an existing MinIO, for the clusters that `reghactl setup` makes without --recommended.
+
+Their store is independent of the node list, and they can start without a login or a shared configuration.
+"""
+import io
+import json
+import subprocess
+import zipfile
+
+from first_pull import minio
+from machine import Lan, in_root, make_root, run, wait_for
+from recommended import ADDRESSES, CLIENT_ADDRESS, VIP, BootedCluster, BootedNode
+from run import BUILD, expect, say
+from traffic import Client, in_namespace
+
+ACCESS_KEY, SECRET_KEY = "registry", "a-long-secret-key"
+MINIO_UNIT = """[Unit]
+After=network.target
+[Service]
+EnvironmentFile=/etc/default/minio
+ExecStart=/usr/local/bin/minio server --quiet $MINIO_VOLUMES
+Restart=always
+[Install]
+WantedBy=multi-user.target
+"""
+MINIO_SETTINGS = f"""MINIO_VOLUMES="http://10.0.0.{{11...14}}:9000/srv/minio"
+MINIO_ROOT_USER={ACCESS_KEY}
+MINIO_ROOT_PASSWORD={SECRET_KEY}
+"""
+
+
+class MinioNode(BootedNode):
+    def prepare(self, minio_program, regha):
+        """Boots a machine that runs MinIO, and installs `regha`, which is a package or a build directory."""
+        self.open()
+        (self.folder / "minio").mkdir()
+        self.options += [f"--bind-ro={minio_program}:/usr/local/bin/minio", f"--bind={self.folder}/minio:/srv/minio"]
+        self.write("/etc/hosts", f"127.0.0.1 localhost\n127.0.1.1 {self.name}\n")
+        self.write("/etc/default/minio", MINIO_SETTINGS, 0o600)
+        self.write("/etc/systemd/system/minio.service", MINIO_UNIT)
+        in_root(self.root, "systemctl", "enable", "minio")
+        self.boot()
+        self.install_regha(regha)
+
+    def wipe(self):
+        """Leaves the machine as if regha had just been installed. Its storage server keeps running."""
+        self.shell("systemctl stop regha-drain; systemctl disable --now reghad regha-drain; "
+                   "find /etc/regha /etc/docker/registry /var/lib/regha /run/regha -mindepth 1 -delete; "
+                   "systemd-tmpfiles --create")
+
+    def set_link(self, state):
+        """Changes the switch's port, so that the node keeps its carrier as in a network partition."""
+        membership = ("master", "lan") if state == "up" else ("nomaster",)
+        run("ip", "-n", self.lan.name, "link", "set", self.switch_port, *membership)
+
+
+class MinioCluster(BootedCluster):
+    """Four machines with a distributed MinIO. regha is installed on all, and `members` have joined."""
+
+    def __init__(self, regha=BUILD):
+        super().__init__()
+        self.regha = regha
+
+    def open(self):
+        root, program = make_root(lambda text: say("   " + text)), minio()
+        self.lan = Lan(self, CLIENT_ADDRESS)
+        for name in ADDRESSES:
+            self.nodes[name] = MinioNode(name, root, self.lan)
+            self.callback(self.nodes[name].close)
+        self.on_all(lambda node: node.prepare(program, self.regha), self.nodes.values())
+        for address in ADDRESSES.values():
+            url = f"http://{address}:9000/minio/health/cluster"
+            wait_for(f"MinIO at {address}", lambda: self._curl(url).returncode == 0, 120, 0.2)
+        self.client = Client(self.lan.name, VIP)
+
+    def _curl(self, *words, data=None):
+        argv = ["ip", "netns", "exec", self.lan.name, "curl", "-sS", "--fail-with-body", "-m", "30", *words]
+        return subprocess.run(argv, input=data, capture_output=True, check=False)
+
+    def add_s3_user(self, access_key, secret_key):
+        """Uses MinIO's import of accounts, the only way to add one that needs no encrypted request."""
+        archive = io.BytesIO()
+        with zipfile.ZipFile(archive, "w") as files:
+            files.writestr("iam-assets/users.json",
+                           json.dumps({access_key: {"secretKey": secret_key, "status": "enabled"}}))
+            files.writestr("iam-assets/user_mappings.json",
+                           json.dumps({access_key: {"version": 1, "policy": "readwrite"}}))
+        done = self._curl("-X", "PUT", "--data-binary", "@-", "--aws-sigv4", "aws:amz:us-east-1:s3",
+                          "-u", f"{ACCESS_KEY}:{SECRET_KEY}", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD",
+                          f"http://{ADDRESSES['n1']}:9000/minio/admin/v3/import-iam", data=archive.getvalue())
+        expect(done.returncode == 0, f"MinIO does not add {access_key}: {done.stdout + done.stderr}")
+
+    def set_up(self, options):
+        """Runs setup on n1 for the nodes n1 to n3, and returns its output."""
+        first = self.nodes["n1"]
+        first.write("/root/secret", SECRET_KEY + "\n", 0o600)
+        nodes = " ".join(f"{name}={ADDRESSES[name]}" for name in ("n1", "n2", "n3"))
+        self.members = [first]
+        return first.shell(f"reghactl setup --yes --address {VIP} --nodes '{nodes}' --access-key {ACCESS_KEY} "
+                           f"--secret-file /root/secret {options}")
+
+    def push(self, repository, tag):
+        in_namespace(self.lan.name, self.client.push, repository, tag)
+
+    def pull(self, repository, tag):
+        in_namespace(self.lan.name, self.client.pull, repository, tag)
