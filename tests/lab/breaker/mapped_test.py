@@ -85,7 +85,7 @@ def test_effective(cluster):
 
 
 def test_power_off(cluster, repeat):
-    return breaker_faults.power_off(cluster, repeat).replace("wanted: 600 ms", "wanted: 1500 ms")
+    return breaker_faults.power_off(cluster, repeat, target_ms=1500)
 
 
 def test_other_node(cluster, repeat):

@@ -6,16 +6,21 @@ import time
 import kernel
 from images import pull_words, push_words, repeat, verify
 from machine import wait_for
-from scenario import median, require, spread
+from scenario import is_benchmark, median, require, spread
 
 PRIORITY = {"n1": 150, "n2": 140, "n3": 130, "n4": 120}
 INTERVAL_MS = 100
 FAILED_PER_STOP_MAX = 150  # of 100 requests a second; about 7 fail on an idle machine
+BUSY_MACHINE_FACTOR = 3
 
 
 def theory_ms(successor):
     """Active_Down_Interval of the node that took over: 3 intervals and its skew; RFC 9568 section 6.1."""
     return 3 * INTERVAL_MS + (256 - PRIORITY[successor.name]) * INTERVAL_MS / 256
+
+
+def limit_for(runs, benchmark_limit):
+    return benchmark_limit if is_benchmark(runs) else BUSY_MACHINE_FACTOR * benchmark_limit
 
 
 def images_of(cluster):
@@ -49,7 +54,7 @@ def test_power_off(cluster, repeat):
     # One pull tells whether the storage was waited for; breaker_test.py measures it.
     runs = [power_off_once(cluster, at == 0) for at in range(repeat)]
     api, address, theory, reads = zip(*runs)
-    require(median(api) < 2000, f"/v2/ came back after {spread(api)}")
+    require(median(api) < limit_for(runs, 2000), f"/v2/ came back after {spread(api)}")
     over = median([seen - bound for seen, bound in zip(address, theory)])
     return (f"address {spread(address)}, bound {theory[0]:.0f} + 20 ms, median {over:+.0f} ms from the bound; "
             f"/v2/ {spread(api)}, {median([a - b for a, b in zip(api, address)]):.0f} ms after the address; "
@@ -109,7 +114,7 @@ def test_graceful(cluster, repeat):
     for image in images_of(cluster):
         cluster.pull(image)
     failed = [run[0].failed for run in runs]
-    require(max(failed) <= FAILED_PER_STOP_MAX, f"requests that failed in each stop: {failed}")
+    require(max(failed) <= limit_for(runs, FAILED_PER_STOP_MAX), f"requests that failed in each stop: {failed}")
     return (f"/v2/ gap {spread([run[0].gap_ms for run in runs])}, {sum(run[0].failed for run in runs)} requests failed; "
             f"address gap {spread([run[1].gap_ms for run in runs])}; no process, no address left; sha256 equal")
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """
-Storage peers fall silent, and reads go on. Figures are printed; judged with a wide margin only, for this host is busy.
+Storage peers fall silent, and reads go on. Every run must stay below WIDE_MS, and the median of a benchmark near its target.
 
 What fails when: manifest reads and whole pulls by digest through the address, concurrent and patient, each on a
 connection of its own. Faults that are none of the store's (breaker_harmless) must open nothing, anywhere.
@@ -16,10 +16,11 @@ import meter
 from breaker_harmless import wait_armed
 from lab import VIP
 from machine import send_signal, wait_for
-from scenario import require, spread
+from scenario import is_benchmark, median, require, spread
 
-# Promised are 600, 1000, 3000 ms; a stall without the breaker takes 18 s.
+# Shows on a busy machine that the breaker works: without it, reads stall for 18 s.
 WIDE_MS = 6000
+TARGET_TOLERANCE = 1.25
 PATIENCE_MS = 40_000
 # Between two manifest reads. Whoever waits is answered as soon as reads are back, however many wait; but all four nodes
 # share this host's processors, and those who wait by then are answered together: what is wanted is the first answer.
@@ -105,10 +106,22 @@ def thaw(node):
     send_signal(node.processes(), signal.SIGCONT)
 
 
-def told(name, runs, promised):
+def check_limits(name, manifest, pull, target_ms):
+    """Returns a description of the limit that was enforced."""
+    figures = f"{name}: manifest {spread(manifest)}, pull {spread(pull)}"
+    require(max(manifest + pull) < WIDE_MS, f"{figures}; the limit is {WIDE_MS} ms")
+    if not is_benchmark(manifest):
+        return f"limit: {WIDE_MS} ms"
+    limit_ms = TARGET_TOLERANCE * target_ms
+    limits = f"target: {target_ms} ms, limit of the median: {limit_ms:.0f} ms"
+    require(max(median(manifest), median(pull)) < limit_ms, f"{figures}; {limits}")
+    return limits
+
+
+def told(name, runs, target_ms):
     manifest, pull, done, slowest = ([run[at] for run in runs] for at in range(4))
-    require(max(manifest + pull) < WIDE_MS, f"{name}: manifest {spread(manifest)}, pull {spread(pull)}")
-    return (f"first manifest {spread(manifest)}, first pull by digest answered {spread(pull)} (wanted: {promised} ms) and "
+    limits = check_limits(name, manifest, pull, target_ms)
+    return (f"first manifest {spread(manifest)}, first pull by digest answered {spread(pull)} ({limits}) and "
             f"done {spread(done)}; slowest read or pull begun 1 s after it {max(slowest):.0f} ms; {runs[-1][4]}")
 
 
@@ -161,9 +174,9 @@ def itself(primary):
     return primary
 
 
-def power_off(cluster, repeat, every_ms=READ_EVERY_MS):
+def power_off(cluster, repeat, every_ms=READ_EVERY_MS, target_ms=600):
     runs = [fault_once(cluster, lambda node: node.power_off(), cluster.revive, itself, every_ms) for _ in range(repeat)]
-    return told("power-off of the primary", runs, 600)
+    return told("power-off of the primary", runs, target_ms)
 
 
 def crowded(cluster, repeat):
@@ -213,6 +226,6 @@ def frozen_minio(cluster, repeat):
         print(f"    frozen MinIO: gaps {gap[0]:.0f}, {gap[1]:.0f} ms; {line}", file=sys.stderr, flush=True)
         runs.append((gap[0], gap[1], slowest, line))
     manifest, pull = ([run[at] for run in runs] for at in range(2))
-    require(max(manifest + pull) < WIDE_MS, f"gaps: manifests {spread(manifest)}, pulls {spread(pull)}")
-    return (f"longest gap between manifests {spread(manifest)}, between pulls {spread(pull)} (wanted: 3000 ms); slowest "
+    limits = check_limits("gaps with a frozen MinIO", manifest, pull, 3000)
+    return (f"longest gap between manifests {spread(manifest)}, between pulls {spread(pull)} ({limits}); slowest "
             f"begun 1 s after it {max(run[2] for run in runs):.0f} ms; {runs[-1][3]}")
