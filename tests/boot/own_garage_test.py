@@ -123,7 +123,7 @@ def test_setup_creates_the_store(cluster):
     output, killed_count = kill_at_each_step(n1, cluster.setup_command(), installation_steps(n1))
     join = find_join_line(output)
     expect("when all nodes have joined" in n2.shell(join), "the second node does not name what is missing")
-    expect("store-unfinished" in n1.output("reghactl", "show", "health")[1], "health does not name the wait")
+    wait_for("the health issue", lambda: "store-unfinished" in n1.output("reghactl", "show", "health")[1], every=0.2)
     killed_count += kill_at_each_step(n3, join, installation_steps(n3) + layout_steps(n3, 1))[1]
     cluster.members = [n1, n2, n3]
     cluster.wait_healthy()

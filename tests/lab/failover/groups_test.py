@@ -90,6 +90,7 @@ def test_switchover(cluster):
         cluster.wait_eligible()
         holder = cluster.wait_holder()
         target = next(node for node in cluster.nodes if node is not holder)
+        holder.wait_can_hand_over(name, target)
         begun = kernel.now_ns()
         done = holder.ctl("-t", "60s", "switchover", name, "to", target.name, check=False, seconds=70)
         require(done.returncode == 0 and "with its group edge" in done.stdout, f"{done.returncode}: {done.stdout}{done.stderr}")

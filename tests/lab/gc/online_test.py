@@ -46,10 +46,10 @@ def prepare(cluster, settings):
     edit(cluster.nodes[0], REGHA_CONF, "registries = ( {", f"registries = ( {{ gc = {{ {settings} {RULE} }};")
     run(cluster.nodes[0], "apply")
     cluster.wait_all_serve()
-    garbage = [push_blob(cluster, "ci", os.urandom(2000)) for _ in range(GARBAGE_IMAGES)]
-    for i, digest in enumerate(garbage):
+    # One blob gets no manifest. It is older than the last tag, for whose grace period collect() waits.
+    garbage = [push_blob(cluster, "ci", os.urandom(2000)) for _ in range(GARBAGE_IMAGES + 1)]
+    for i, digest in enumerate(garbage[:GARBAGE_IMAGES]):
         push_manifest(cluster, "ci", f"build-{i}", digest, 2000)
-    garbage.append(push_blob(cluster, "ci", os.urandom(2000)))
     layer = push_layer(cluster)
     manifest = push_manifest(cluster, "app", "latest", layer, LAYER_BYTES)
     push_manifest(cluster, "ci", "newest", push_blob(cluster, "ci", b"{}"), 2)

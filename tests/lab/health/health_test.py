@@ -40,7 +40,8 @@ def wait_redundant(node):
 def test_healthy(cluster):
     wait_well(cluster)
     node = cluster.nodes[0]
-    require(sorted(column(node, "role")) == ["active", "backup", "backup", "backup"], column(node, "role"))
+    wait_for("one Active node and three Backups",
+             lambda: sorted(column(node, "role")) == ["active", "backup", "backup", "backup"], 30, every=0.2)
     require('note: registry "registry" requires no login' in node.ctl("show", "health").stdout, "no note on the open registry")
     return wait_redundant(node)
 

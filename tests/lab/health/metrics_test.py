@@ -151,10 +151,7 @@ def test_endpoints(cluster):
         wait_for(f"{node.name} to be {state}", lambda: node.metric("regha_vrrp_state", state=state) == 1, 30, every=0.1)
     for node, path, status in ((primary, "/active", 200), (primary, "/backup", 503), (backup, "/active", 503),
                                (backup, "/backup", 200), (primary, "/health", 200)):
-        answer = node.http("GET", 9651, path)
-        if answer is None or answer.status == 404:
-            pytest.skip(f"{path} is not served")
-        require(answer.status == status, f"{node.name} {path}: {answer.status}, must be {status}: {answer.body[:200]}")
+        node.wait_http_status(path, status)
     return "/active /backup /health"
 
 

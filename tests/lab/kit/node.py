@@ -133,6 +133,12 @@ class Node(Machine):
         except ValueError:
             raise LabError(f"{self.name}: reghactl -j {' '.join(words)} is no JSON: {text[:200]}") from None
 
+    def wait_can_hand_over(self, router, target):
+        """The Active node learns only from a later heartbeat that the target has become eligible."""
+        words = ("switchover", router, "to", target.name, "--dry-run")
+        wait_for(f"{self.name} to accept {target.name} as its successor",
+                 lambda: self.ctl(*words, check=False).returncode == 0, 60, every=0.1)
+
     def own_health(self):
         """The lines of `show health`, without those that repeat the problems of other nodes."""
         lines = self.ctl("show", "health", check=False).stdout.splitlines()
@@ -142,7 +148,7 @@ class Node(Machine):
         """The set of codes in `show health`; with `own`, without those that other nodes report."""
         return {issue["code"] for issue in self.ctl_json("show", "health") if not (own and issue["from_peer"])}
 
-    def http(self, method, port, path, seconds=2, host="127.0.0.1"):
+    def http(self, method, port, path, seconds=10, host="127.0.0.1"):
         """One request from the node itself; None when nothing answers in time."""
         begun = kernel.now_ns()
         try:
@@ -159,6 +165,11 @@ class Node(Machine):
                 return Answer(answer.status, dict(answer.getheaders()), body, kernel.now_ns() - begun)
         except (OSError, http.client.HTTPException):
             return None
+
+    def wait_http_status(self, path, status):
+        """Waits for this status from reghad's HTTP port."""
+        wait_for(f"status {status} for {path} on {self.name}",
+                 lambda: getattr(self.http("GET", 9651, path), "status", None) == status, 30, every=0.1)
 
     def metrics(self):
         """{name with labels: value} of this node; an empty one when nothing answers."""

@@ -172,6 +172,7 @@ def test_switchover(cluster):
         wait_for(f"{node.name} to hear all and be eligible", lambda node=node: hears_all(node) and eligible(node), 30, every=0.1)
     holder = cluster.wait_holder()
     target = next(node for node in cluster.nodes if node is not holder)
+    holder.wait_can_hand_over("both", target)
     begun = kernel.now_ns()
     done = holder.ctl("-t", "60s", "switchover", "both", "to", target.name, check=False, seconds=70)
     require(done.returncode == 0, f"{done.returncode}: {done.stdout}{done.stderr}")

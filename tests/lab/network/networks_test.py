@@ -152,6 +152,7 @@ def test_switchover(cluster):
     holder = cluster.wait_primary(address=WAN_VIP)
     asked, target = [node for node in cluster.nodes if node is not holder]
     wait_all(cluster, cluster.nodes)
+    asked.wait_can_hand_over("wan", target)
     done = asked.ctl("-t", "60s", "switchover", "wan", "to", target.name, check=False, seconds=70)
     require(done.returncode == 0, f"{done.returncode}: {done.stdout}{done.stderr}")
     require(keep_one_holder(cluster)[WAN_VIP] is target, f"not at {target.name}: {done.stdout}")

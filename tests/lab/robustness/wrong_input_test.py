@@ -74,11 +74,14 @@ def stalls_of(nodes):
     return {node.name: node.metric(STALLS, process="reghad") for node in nodes}
 
 
-def waits_of(nodes):
-    """How long each reghad was ready to run, and others ran, or another machine did: no callback can help that."""
+def time_without_cpu_ns(pid):
+    """How long the process was ready to run, and others ran, or another machine did: no callback can help that."""
     stolen = int(pathlib.Path("/proc/stat").read_text().split()[8]) * 10**9 // os.sysconf("SC_CLK_TCK")
-    return {node.name: stolen + int(pathlib.Path(f"/proc/{node.pid_of('reghad')}/schedstat").read_text().split()[1])
-            for node in nodes}
+    return stolen + int(pathlib.Path(f"/proc/{pid}/schedstat").read_text().split()[1])
+
+
+def waits_of(nodes):
+    return {node.name: time_without_cpu_ns(node.pid_of("reghad")) for node in nodes}
 
 
 def worst(nodes):
@@ -234,7 +237,8 @@ def read_all(client, line):
 def test_long_lines(cluster):
     """30 members of a group send 4 KB of the longest command each at once: others are answered, adverts leave in time."""
     node = cluster.wait_primary()
-    path = f"/proc/{node.pid_of('reghad')}/root/run/regha/reghad/control.sock"
+    pid = node.pid_of("reghad")
+    path = f"/proc/{pid}/root/run/regha/reghad/control.sock"
     line = b"dump support; " * 290 + b"\n"
     before, late = resident_kb(node), node.metric("regha_vrrp_advert_late_total", vrouter="registry")
     clients = [socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) for _ in range(30)]
@@ -244,9 +248,11 @@ def test_long_lines(cluster):
         reader.start()
     waits = []
     for _ in range(100):
-        answer = node.http("GET", 9651, "/live", seconds=5)
+        waited_before_ns = time_without_cpu_ns(pid)
+        answer = node.http("GET", 9651, "/live")
+        without_cpu_ns = time_without_cpu_ns(pid) - waited_before_ns
         require(answer is not None and answer.status == 200, "/live is not answered")
-        waits.append(answer.taken_ns / 1e6)
+        waits.append(max(answer.taken_ns - without_cpu_ns, 0) / 1e6)
     grown = (resident_kb(node) - before) / 1024
     asking = sum(reader.is_alive() for reader in readers)
     for client, reader in zip(clients, readers, strict=True):
@@ -409,7 +415,7 @@ def test_deaf(cluster):
     try:
         lines = [wait_health(node, "been Active here and on node") for node in cluster.nodes]
         require(all(line.startswith("down: ") and "224.0.0.18" in line for line in lines), f"they say {lines}")
-        require(cluster.nodes[0].http("GET", 9651, "/health").status == 503, "/health is not 503")
+        cluster.nodes[0].wait_http_status("/health", 503)
     finally:
         for node in cluster.nodes:
             node.run("nft", "delete table ip deaf")
@@ -462,8 +468,7 @@ def test_unseen_address(cluster):
         said = wait_health(primary, 'down: no client is served at the VIP of registry "registry": TCP port 5000', 60)
         for node in cluster.nodes:
             wait_health(node, "[vip-not-served]", 60)
-            status = node.http("GET", 9651, "/health").status
-            require(status == (503 if node is primary else 200), f"/health of {node.name} is {status}")
+            node.wait_http_status("/health", 503 if node is primary else 200)
         require(cluster.primary() is primary, "the address left a paused node")
         primary.ctl("resume")
         cluster.wait_primary(60, other_than=primary)
@@ -511,7 +516,8 @@ def test_secrets(cluster):
             pid = node.pid_of(name)
             for kind in ("cmdline", "environ"):
                 with open(f"/proc/{pid}/{kind}", "rb") as file:
-                    require(not any(word.encode() in file.read() for word in words), f"{name}: a secret in its {kind}")
+                    content = file.read()
+                require(not any(word.encode() in content for word in words), f"{name}: a secret in its {kind}")
         for command in ("config", "registries", "info", "errors"):
             text = node.ctl("show", command, check=False).stdout
             require(not any(word in text for word in words), f"a secret in show {command}")

@@ -90,11 +90,16 @@ def test_read_only_disk_blocks_gc(cluster):
         """Fails while a file is open for writing."""
         return failed.run("mount", "-o", f"remount,bind,{option}", "/srv/data", check=False).returncode == 0
 
+    def gc_names_the_disk():
+        """On a busy machine, gc may first name a probe that has timed out."""
+        done = first.ctl("gc", check=False, seconds=120)
+        assert done.returncode != 0, done.stdout
+        return f"storage disk of {failed.name} has failed" in done.stdout + done.stderr
+
     wait_for("a read-only disk", lambda: remount("ro"), 30, every=0.1)
     try:
         wait_code(cluster.nodes, "storage-disk-failed")
-        done = first.ctl("gc", check=False, seconds=120)
-        assert done.returncode != 0 and f"storage disk of {failed.name} has failed" in done.stdout + done.stderr
+        wait_for("gc to name the failed disk", gc_names_the_disk, 60, every=0.5)
     finally:
         assert remount("rw")
     wait_for("the disk to recover", lambda: "storage-disk-failed" not in first.health_codes(), 60, every=0.5)

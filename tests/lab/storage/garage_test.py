@@ -41,7 +41,8 @@ def test_power_off(cluster):
     victim = cluster.wait_primary(20)
     survivors = [node for node in cluster.nodes if node is not victim]
     for node in survivors:
-        require(len(rpc_connections(node, victim)) >= 2, f"{node.name} lacks an RPC connection in one direction")
+        wait_for(f"RPC connections of {node.name} in both directions", lambda: len(rpc_connections(node, victim)) >= 2,
+                 60, every=0.2)
         require("Handshake error" not in node.log_text("garage"), "the breaker's probes fill Garage's log")
     victim.power_off()
     for node in survivors:

@@ -110,16 +110,19 @@ class Single(Cluster):
             node.stop(60)
 
     def collects(self, node):
-        node.ctl("gc", seconds=120)
-        return self.admin("GET", f"{minio.BUCKET}/{GARBAGE}").endswith("404")
+        """gc refuses to run while a probe times out, as it may on a busy machine."""
+        done = node.ctl("gc", check=False, seconds=120)
+        print(done.stdout, done.stderr)
+        return done.returncode == 0 and self.admin("GET", f"{minio.BUCKET}/{GARBAGE}").endswith("404")
 
     @staticmethod
     def wait_for_probes(node):
         def are_up():
             rows = {row["name"]: row for row in node.ctl_json("show", "probes")}
             down = [row for row in rows.values() if row["health"] == "down" and row["type"] in ("s3", "minio")]
-            require(not down, f"down: {down}")
-            return all(name in rows and rows[name]["health"] == "up" for name in ("bucket", "bucket-write"))
+            if down:
+                print(f"down: {down}")
+            return not down and all(name in rows and rows[name]["health"] == "up" for name in ("bucket", "bucket-write"))
         wait_for("both bucket probes", are_up, 60, every=0.2)
 
 

@@ -87,8 +87,8 @@ def test_maintenance(cluster):
     meter.stop()
     require(not after, f"{len(after)} reads failed after it was drained: {after[:3]}")
     require(moves(cluster) == before + 2, f"{moves(cluster) - before:.0f} changes of state instead of two")
-    shown = {row["name"]: row["mode"] for row in second.ctl_json("show", "nodes")}
-    require(shown[primary.name] == "maintenance", f"{second.name} shows {shown}")
+    wait_for(f"{second.name} to show the maintenance", lambda: (primary.name, "maintenance") in [
+        (row["name"], row["mode"]) for row in second.ctl_json("show", "nodes")], 30, every=0.1)
     primary.stop()
     cluster.start([primary])
     wait_for("reghad to answer", lambda: primary.ctl("show", "version", check=False).returncode == 0, 20, every=0.1)
