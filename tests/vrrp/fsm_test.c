@@ -938,8 +938,8 @@ static void test_final_advert_is_not_a_conflict(void **state)
 }
 
 /*
- * No advert arrived while this node could not take over. Once it can, it waits only Skew_Time, so
- * that the best node goes first.
+ * No advert arrived while this node could not take over. Once it can, it listens for one interval
+ * and waits Skew_Time, so that the best node goes first.
  */
 static void test_take_over_when_it_becomes_possible(void **state)
 {
@@ -961,7 +961,7 @@ static void test_take_over_when_it_becomes_possible(void **state)
     assert_true(fire_timer(&fsm, fsm.deadline) & VRRP_ADD_ADDRESSES);
 }
 
-static void test_returning_node_hears_the_active_router(void **state)
+static void test_returning_node_follows_the_active_router(void **state)
 {
     struct vrrp_event eligible = CHANGE(100, true, true, SECOND);
     struct vrrp_fsm fsm = make_fsm(VRRP_BACKUP, NOT_CANDIDATE);
@@ -1044,7 +1044,7 @@ int main(void)
         cmocka_unit_test(test_recovered_owner_waits_for_link_delay),
         cmocka_unit_test(test_final_advert_is_not_a_conflict),
         cmocka_unit_test(test_take_over_when_it_becomes_possible),
-        cmocka_unit_test(test_returning_node_hears_the_active_router),
+        cmocka_unit_test(test_returning_node_follows_the_active_router),
         cmocka_unit_test(test_priority_change_adjusts_down_timer),
         cmocka_unit_test(test_takeover_records_resignation_as_reason),
         cmocka_unit_test(test_ignored_resignations_are_counted),
