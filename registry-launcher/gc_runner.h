@@ -10,25 +10,32 @@
 #ifndef REGISTRY_LAUNCHER_GC_RUNNER_H
 #define REGISTRY_LAUNCHER_GC_RUNNER_H
 
-#include "registry-launcher/instance_state.h"
 #include "registry-launcher/spawn/program_runner.h"
+#include "registry-launcher/supervisor.h"
 
 struct registry_gc_runner {
+    struct loop *loop;
+    const struct registry_supervisor *supervisor;
     /*
      * Two slots, because the previous regha-gc process may not be reaped yet when the next starts.
      */
     struct registry_program_runner runners[2];
     char name[REGISTRY_NAME_BYTES]; /* Name of the registry. */
+    /* A request waits while the registry's configuration bundle is being read or written. */
+    int waiting_socket; /* -1 if no request waits. */
+    struct monotime requested_at;
+    struct loop_timer retry_timer;
 };
 
-void registry_gc_runner_init(struct registry_gc_runner *gc_runner, struct loop *loop);
+void registry_gc_runner_init(struct registry_gc_runner *gc_runner, struct loop *loop,
+                             const struct registry_supervisor *supervisor);
 void registry_gc_runner_fini(struct registry_gc_runner *gc_runner);
 
 /*
- * Starts regha-gc for the registry `instance`, with `socket` as its connection to reghad. The
- * caller keeps ownership of `socket`.
+ * Starts regha-gc for the registry `name`, with `socket` as its connection to reghad. Takes
+ * ownership of `socket`.
  */
-void registry_gc_runner_start(struct registry_gc_runner *gc_runner,
-                              struct registry_instance *instance, int socket, struct monotime now);
+void registry_gc_runner_start(struct registry_gc_runner *gc_runner, const char *name, int socket,
+                              struct monotime now);
 
 #endif

@@ -77,14 +77,13 @@ static size_t collect_messages_of_type(const struct channel_desired_state *recei
 }
 
 static void handle_gc_request(struct registry_ipc_server *ipc_server,
-                              const struct channel_message *message, struct monotime now)
+                              struct channel_message *message, struct monotime now)
 {
     const struct registry_run_gc_request *request = message->value;
-    struct registry_instance *instance =
-        registry_supervisor_find_instance(ipc_server->supervisor, request->name);
 
-    if (instance != NULL && instance->is_configured && message->fd >= 0)
-        registry_gc_runner_start(&ipc_server->gc_runner, instance, message->fd, now);
+    if (message->fd >= 0)
+        registry_gc_runner_start(&ipc_server->gc_runner, request->name, channel_take_fd(message),
+                                 now);
 }
 
 /* Handles the one-shot messages, which are not part of the desired state. */
@@ -186,7 +185,7 @@ int registry_ipc_server_open(struct loop *loop, const struct registry_ipc_server
     if (ipc_server == NULL)
         return err_set(err, ENOMEM, "out of memory for the connection to reghad");
     ipc_server->loop = loop;
-    registry_gc_runner_init(&ipc_server->gc_runner, loop);
+    registry_gc_runner_init(&ipc_server->gc_runner, loop, params->supervisor);
     ipc_server->supervisor = params->supervisor;
     ipc_server->hooks = params->hooks;
     ipc_server->exec_probes = params->exec_probes;

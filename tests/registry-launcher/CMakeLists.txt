@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # regha_test(PATH LIBRARY...) for each file of registry-launcher
 regha_test(registry-launcher/message registry_message)
-foreach(name bundle_dir bundle_paths bundle_users fsm fsm_handover validation helper_process hook_queue listen allowlist_parse port process report restart program_runner state_file)
+foreach(name bundle_dir bundle_paths bundle_users fsm fsm_handover gc_runner validation helper_process hook_queue listen allowlist_parse port process report restart program_runner state_file)
   regha_test(registry-launcher/${name} registry_launcher)
 endforeach()
+target_link_options(registry_launcher_gc_runner_test PRIVATE LINKER:--wrap=registry_supervisor_find_instance
+  LINKER:--wrap=registry_bundle_selector_select LINKER:--wrap=registry_allowlist_lookup)
 regha_level(root registry-launcher/bundle_dir registry-launcher/helper_process)
 
 add_executable(registry_want want.c)
