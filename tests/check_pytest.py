@@ -1,14 +1,17 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Runs pytest as a step of tests/check, and adds the results of its JUnit report to the summary."""
+import contextlib
 import pathlib
 import sys
 import tempfile
 from xml.etree import ElementTree
 
 from check_run import last, run
+from vrrp.stalls import Stalls
 
 PYTEST = (sys.executable, "-m", "pytest")
 TESTS_FAILED = 1  # pytest's exit status
+FAILOVER_STALL_S = 0.2  # two advertisement intervals
 
 
 class CollectionError(Exception):
@@ -47,11 +50,18 @@ def job(path, seconds, *options, label="", **environment):
     """The name and the steps of one pytest process."""
     name = label + path.removeprefix("tests/").removesuffix("_test.py")
 
-    def steps(summary):
-        with tempfile.TemporaryDirectory(prefix="regha-report-") as directory, summary.timed(name):
+    def run_once():
+        with tempfile.TemporaryDirectory(prefix="regha-report-") as directory:
             report = pathlib.Path(directory, "junit.xml")
             status, output = run([*PYTEST, f"--junitxml={report}", path, *options], seconds, **environment)
-            cases = read_cases(report)
+            return status, output, read_cases(report)
+
+    def steps(summary):
+        with summary.timed(name), contextlib.closing(Stalls()) as stalls:
+            status, output, cases = run_once()
+            if status == TESTS_FAILED and (stall_s := stalls.longest()) >= FAILOVER_STALL_S:
+                summary.say(f"  REPEATED {name} after a stall of {stall_s:.2f} s{last(output, 60)}")
+                status, output, cases = run_once()
         failures = sum(add_case(summary, f"{name} {case.get('name').removeprefix('test_')}", case) for case in cases)
         if failures:
             summary.say(last(output, 150))

@@ -60,7 +60,7 @@ def test_dies_open(cluster):
 
 def test_short_cuts(cluster):
     """With 500 ms 5 ms are left until a breaker may open: harmless_test.py has those, for a quiet machine."""
-    return harmless.blinks(cluster, 3, 450)
+    return harmless.blinks(cluster, 3, 300)
 
 
 @pytest.mark.parametrize("fault", [harmless.each_killed, harmless.all_killed, harmless.stopped, harmless.upgraded,

@@ -149,6 +149,7 @@ def test_partition(cluster):
             f"address gap {seen[1].gap_ms:.0f} ms; one registry is left")
 
 
+@pytest.mark.long
 def test_cut_pull(cluster):
     medium = images_of(cluster)[1]
     target = cluster.ram / "cut"

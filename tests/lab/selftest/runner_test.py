@@ -11,7 +11,8 @@ import pytest
 
 from lab import ROOT
 
-RUNNER = ("pytest.ini", "tests/conftest.py", "tests/check_run.py", "tests/check_pytest.py", "tests/lab/long")
+RUNNER = ("pytest.ini", "tests/conftest.py", "tests/check_run.py", "tests/check_pytest.py", "tests/lab/long",
+          "tests/vrrp/stalls.py")
 TOY = """
 import os, signal, time
 import pytest
@@ -49,7 +50,8 @@ def test_after_terminated():
     pass
 """
 CHECK = """
-import sys, check_pytest, check_run
+import os, sys, check_pytest, check_run
+check_pytest.Stalls.longest = lambda _: float(os.environ.get("STALL_S", 0))
 summary = check_run.Summary()
 check_pytest.job("tests/lab/toy/toy_test.py", 60, *sys.argv[1:])[1](summary)
 sys.exit(summary.finish(0))
@@ -63,6 +65,7 @@ def tree():
         for name in ("tests/lab/toy", "tests/boot"):
             (tree / name).mkdir(parents=True)
             (tree / name / "toy_test.py").write_text(TOY)
+        (tree / "tests/vrrp").mkdir()
         for name in RUNNER:
             shutil.copy(ROOT / name, tree / name)
         yield tree
@@ -96,6 +99,13 @@ def test_check_counts_each_result(tree):
     status, output = check(tree, "figure or returns_false or Steps", BROKEN="1")
     assert "ok lab/toy/toy figure: 1 runs" in output and "second: needs test_first" in output, output
     assert status == 1 and output.endswith("1 passed, 2 failed, 1 skipped\n"), output
+
+
+@pytest.mark.parametrize(("stall_s", "repeats"), [("0.1", 0), ("0.5", 1)])
+def test_check_repeats_a_failure_only_after_a_stall(tree, stall_s, repeats):
+    status, output = check(tree, "returns_false", STALL_S=stall_s)
+    assert output.count("REPEATED") == repeats, output
+    assert status == 1 and output.endswith("0 passed, 1 failed, 0 skipped\n"), output
 
 
 def test_check_fails_without_a_match(tree):
