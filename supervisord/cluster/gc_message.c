@@ -16,6 +16,7 @@ enum {
     MESSAGE_TYPE_RETENTION_RULE,
     MESSAGE_TYPE_REMOVAL,
     MESSAGE_TYPE_USAGE,
+    MESSAGE_TYPE_IMAGE,
 };
 
 static const struct wire_field job_fields[] = {
@@ -32,7 +33,7 @@ static const struct wire_field job_fields[] = {
     WIRE_TEXT_FIELD(gc_job, node_list_digest),
     WIRE_BOOL_FIELD(gc_job, settings.has_consistent_listing),
     WIRE_BOOL_FIELD(gc_job, remove_dangling_tags),
-    WIRE_BOUNDED_INT_FIELD(gc_job, task, GC_TASK_UNDELETE),
+    WIRE_BOUNDED_INT_FIELD(gc_job, task, GC_TASK_IMAGES),
     WIRE_BOOL_FIELD(gc_job, is_deep),
     WIRE_BOOL_FIELD(gc_job, should_repair),
     WIRE_BOOL_FIELD(gc_job, is_confirmed),
@@ -147,6 +148,17 @@ static const struct wire_field usage_fields[] = {
     WIRE_END_OF_FIELDS,
 };
 
+static const struct wire_field image_fields[] = {
+    WIRE_TEXT_FIELD(gc_image, repository),
+    WIRE_TEXT_FIELD(gc_image, tag),
+    WIRE_TEXT_FIELD(gc_image, digest),
+    WIRE_INT_FIELD(gc_image, bytes),
+    WIRE_BOUNDED_INT_FIELD(gc_image, pushed_ns, INT64_MAX),
+    WIRE_END_OF_FIELDS,
+};
+
+const struct wire_layout gc_message_image_layout = {MESSAGE_TYPE_IMAGE, 1, sizeof(struct gc_image),
+                                                    image_fields, "gc image"};
 const struct wire_layout gc_message_retention_rule_layout = {
     MESSAGE_TYPE_RETENTION_RULE, 1, sizeof(struct settings_retention_rule), retention_rule_fields,
     "gc retention rule"};

@@ -3,9 +3,9 @@
  * gc_message - the messages between regha-gc, reghad and the other nodes.
  *
  * reghad sends one gc_job to regha-gc, followed by one message for each retention rule. regha-gc may
- * send gc_report, gc_storage_problem, gc_removal and gc_repository_usage at any time. reghad answers
- * each gc_request with one gc_reply. Requests are also sent between nodes and stored in files, so
- * their layout must stay compatible across versions.
+ * send gc_report, gc_storage_problem, gc_removal, gc_repository_usage and gc_image at any time.
+ * reghad answers each gc_request with one gc_reply. Requests are also sent between nodes and stored
+ * in files, so their layout must stay compatible across versions.
  */
 #ifndef SUPERVISORD_CLUSTER_GC_MESSAGE_H
 #define SUPERVISORD_CLUSTER_GC_MESSAGE_H
@@ -35,6 +35,7 @@ enum gc_task {
     GC_TASK_RECOVER, /* Completes the deletions of a pause that an older release left unfinished. */
     GC_TASK_RESUME,  /* Finishes an interrupted removal, if the storage has its journal. */
     GC_TASK_UNDELETE,
+    GC_TASK_IMAGES,
 };
 
 /* The deleted images to restore. An empty or zero member does not limit them. */
@@ -60,9 +61,10 @@ struct gc_job {
     bool should_repair;
     bool is_confirmed; /* The operator has confirmed a removal that needs confirmation. */
     bool is_scheduled;
-    /* These two shape reghad's reply, and are not sent to regha-gc. An empty pattern matches all. */
+    /* These three shape reghad's reply, and are not sent to regha-gc. An empty pattern matches all. */
     bool wants_details;
     char report_pattern[GC_MESSAGE_REPOSITORY_BYTES];
+    char report_tag_pattern[GC_MESSAGE_TAG_BYTES];
     /*
      * Empty, REPOSITORY or REPOSITORY:PATTERN. The tag pattern has no field of its own, because an
      * older collector would ignore that and delete the whole repository.
@@ -205,8 +207,16 @@ struct gc_repository_usage {
     int64_t last_push_ns;     /* By the storage's clock; 0 if the repository has no manifest. */
 };
 
+struct gc_image {
+    char repository[GC_MESSAGE_REPOSITORY_BYTES];
+    char tag[GC_MESSAGE_TAG_BYTES];
+    char digest[DIGEST_WITH_ALGORITHM_BYTES];
+    uint64_t bytes;    /* Size of the manifest and all that it references, each counted once. */
+    int64_t pushed_ns; /* When the tag was last written, by the storage's clock. */
+};
+
 extern const struct wire_layout gc_message_retention_rule_layout, gc_message_removal_layout,
-    gc_message_usage_layout;
+    gc_message_usage_layout, gc_message_image_layout;
 extern const struct wire_layout gc_message_job_layout, gc_message_request_layout,
     gc_message_reply_layout, gc_message_report_layout, gc_message_storage_problem_layout;
 
@@ -214,6 +224,12 @@ extern const struct wire_layout gc_message_job_layout, gc_message_request_layout
 static inline bool gc_message_only_lists(const struct gc_job *job)
 {
     return job->restore.repository[0] == '\0' && job->restore.run_s == 0;
+}
+
+/* Returns true if the task only describes what is stored, whatever its options. */
+static inline bool gc_message_is_inventory(const struct gc_job *job)
+{
+    return job->task == GC_TASK_USAGE || job->task == GC_TASK_IMAGES;
 }
 
 /* Encodes `value` and sends it without blocking. Returns 0 or a negative errno. */

@@ -210,10 +210,10 @@ static int validate_and_dispatch_command(struct command_call *call)
         return command_call_report_usage(call);
     if (call->wants_json && definition->handler && definition->handler != command_gc_run &&
         definition->handler != command_gc_usage && definition->handler != command_gc_verify &&
-        definition->handler != command_gc_undelete)
+        definition->handler != command_gc_undelete && definition->handler != command_gc_images)
         return command_call_finish(
             call, WORLD_COMMAND_USAGE_ERROR,
-            "-j works only with the commands show, gc, usage, verify and undelete");
+            "-j works only with the commands show, gc, images, usage, verify and undelete");
     return definition->handler ? definition->handler(call) : command_table_run_show_command(call);
 }
 

@@ -15,7 +15,7 @@ struct gc_options {
     /* Name of the registry; NULL if omitted, which is allowed if there is only one. */
     const char *registry_name;
     struct gc_job job;
-    const char *image; /* The second positional argument of undelete, or NULL. */
+    const char *image; /* The second positional argument of undelete or images, or NULL. */
     bool should_stop;
     bool is_preview; /* A dry run with the settings in regha.conf, which may not be loaded yet. */
     /* Minimum age of untagged manifests to delete (--untagged); 0 selects the configured value. */
@@ -29,7 +29,7 @@ static bool *find_flag(struct gc_options *options, const char *argument)
 {
     struct gc_job *job = &options->job;
     const bool is_gc = job->task == GC_TASK_COLLECT, is_verify = job->task == GC_TASK_VERIFY,
-               may_write = job->task != GC_TASK_USAGE;
+               may_write = !gc_message_is_inventory(job);
     const struct {
         const char *name;
         bool is_allowed, *flag;
@@ -107,15 +107,35 @@ static bool parse_image(const char *rest, struct gc_restore_target *target)
 }
 
 /* A single positional argument is the image, unless a registry has that name. */
-static bool complete_undelete_options(const struct command_call *call, struct gc_options *options)
+static void find_image_argument(const struct command_call *call, struct gc_options *options)
 {
-    struct gc_job *job = &options->job;
-
     if (!options->image && options->registry_name &&
         !world_find_registry(&call->context->core->world, options->registry_name)) {
         options->image = options->registry_name;
         options->registry_name = NULL;
     }
+}
+
+static bool complete_images_options(const struct command_call *call, struct gc_options *options)
+{
+    struct gc_job *job = &options->job;
+    struct gc_restore_target filter = {.repository = ""};
+
+    find_image_argument(call, options);
+    if (!options->image)
+        return true;
+    if (!parse_image(options->image, &filter) || filter.digest[0] != '\0')
+        return false;
+    memcpy(job->report_pattern, filter.repository, sizeof(job->report_pattern));
+    memcpy(job->report_tag_pattern, filter.tag, sizeof(job->report_tag_pattern));
+    return true;
+}
+
+static bool complete_undelete_options(const struct command_call *call, struct gc_options *options)
+{
+    struct gc_job *job = &options->job;
+
+    find_image_argument(call, options);
     if (options->image && !parse_image(options->image, &job->restore))
         return false;
     job->dry_run |= gc_message_only_lists(job);
@@ -148,6 +168,9 @@ static bool parse_option_with_value(struct gc_options *options, const char *name
 
 static bool parse_options(const struct command_call *call, struct gc_options *options)
 {
+    const bool takes_image =
+        options->job.task == GC_TASK_UNDELETE || options->job.task == GC_TASK_IMAGES;
+
     for (size_t i = 0; i < call->argument_count; i++) {
         const char *argument = call->arguments[i];
         bool *flag = find_flag(options, argument);
@@ -156,7 +179,7 @@ static bool parse_options(const struct command_call *call, struct gc_options *op
             *flag = true;
         else if (argument[0] != '-' && !options->registry_name)
             options->registry_name = argument;
-        else if (argument[0] != '-' && !options->image && options->job.task == GC_TASK_UNDELETE)
+        else if (argument[0] != '-' && !options->image && takes_image)
             options->image = argument;
         else if (++i == call->argument_count ||
                  !parse_option_with_value(options, argument, call->arguments[i]))
@@ -164,6 +187,8 @@ static bool parse_options(const struct command_call *call, struct gc_options *op
     }
     if (options->job.task == GC_TASK_UNDELETE)
         return complete_undelete_options(call, options);
+    if (options->job.task == GC_TASK_IMAGES)
+        return complete_images_options(call, options);
     if (options->job.should_remove_unreadable && !options->job.should_repair)
         return false;
     return !options->should_stop || call->argument_count == (options->registry_name ? 2U : 1U);
@@ -241,7 +266,7 @@ static int start_job(struct command_call *call, struct world_registry *registry,
     job->settings = *settings;
     job->is_deep |= job->should_remove_unreadable;
     job->dry_run |=
-        job->task == GC_TASK_USAGE || (job->task == GC_TASK_VERIFY && !job->should_repair);
+        gc_message_is_inventory(job) || (job->task == GC_TASK_VERIFY && !job->should_repair);
     if (options->untagged_min_age_ns > 0)
         job->settings.untagged_retention_ns = options->untagged_min_age_ns;
     if (options->keep_deleted_ns >= 0)
@@ -326,6 +351,11 @@ int command_gc_run(struct command_call *call)
 int command_gc_usage(struct command_call *call)
 {
     return run_task(call, GC_TASK_USAGE);
+}
+
+int command_gc_images(struct command_call *call)
+{
+    return run_task(call, GC_TASK_IMAGES);
 }
 
 int command_gc_undelete(struct command_call *call)

@@ -13,6 +13,8 @@
 #define GC_PROBLEMS_SHOWN_MAX 50
 /* Without --details, gc shows totals per repository instead of more removals than this. */
 #define GC_REMOVALS_SHOWN_MAX 100
+/* Fits a commit hash. The longer tag of a signature shifts only its own row. */
+#define TAG_COLUMN_WIDTH_MAX 40
 
 #define NOT_CHECKED_WITHOUT_DEEP                                                                   \
     "whether layers, configs and their links can be read and are intact; that needs reghactl verify --deep"
@@ -83,6 +85,8 @@ void gc_output_format_summary(const struct gc_coordinator_run *run,
                  gc_message_phase_name(report->phase));
     else if (report->phase == GC_PHASE_DONE && run->job.task == GC_TASK_USAGE)
         format_usage_summary(report, text);
+    else if (report->phase == GC_PHASE_DONE && run->job.task == GC_TASK_IMAGES)
+        snprintf(text, WORLD_GC_SUMMARY_BYTES, "tags: %" PRIu64, run->result.images.count);
     else if (report->phase >= GC_PHASE_SWEEPING && run->job.task == GC_TASK_UNDELETE)
         format_undelete_summary(run, text);
     else if (report->phase == GC_PHASE_DONE)
@@ -205,6 +209,31 @@ static void write_usage_table(const struct gc_coordinator_run *run, FILE *out)
     if (result->repository_count > result->stored_repository_count)
         fprintf(out, "and %" PRIu64 " more\n",
                 result->repository_count - result->stored_repository_count);
+}
+
+static void write_images_table(const struct gc_result_list *list, FILE *out)
+{
+    int name_width = (int)strlen("REPOSITORY"), tag_width = (int)strlen("TAG");
+
+    for (size_t i = 0; i < list->stored_count; i++) {
+        name_width = MAX(name_width, (int)strlen(list->entries[i].repository));
+        tag_width = MAX(tag_width, (int)strlen(list->entries[i].tag));
+    }
+    tag_width = MIN(tag_width, TAG_COLUMN_WIDTH_MAX);
+    fprintf(out, "%-*s  %-*s  %-*s  %10s  PUSHED\n", name_width, "REPOSITORY", tag_width, "TAG",
+            GC_OUTPUT_SHORT_DIGEST_LENGTH, "DIGEST", "SIZE");
+    for (size_t i = 0; i < list->stored_count; i++) {
+        const struct gc_result_entry *entry = &list->entries[i];
+        char size[WORLD_GC_SIZE_BYTES], time[DISPLAY_TIME_TEXT_BYTES];
+
+        fprintf(out, "%-*s  %-*s  %.*s  %10s  %.16s\n", name_width, entry->repository, tag_width,
+                entry->tag, GC_OUTPUT_SHORT_DIGEST_LENGTH, entry->subject,
+                world_gc_format_size(entry->bytes, size),
+                display_format_local_time(entry->pushed_ns, time));
+    }
+    if (list->count > list->stored_count)
+        fprintf(out, "and %" PRIu64 " more; to see them, give a narrower pattern\n",
+                list->count - list->stored_count);
 }
 
 static const char *format_run(const struct gc_result_entry *entry,
@@ -344,6 +373,23 @@ static void write_usage_json(const struct gc_coordinator_run *run, FILE *out)
     fputc(']', out);
 }
 
+static void write_images_json(const struct gc_result_list *list, FILE *out)
+{
+    write_json_number("image_count", list->count, out);
+    fputs(",\"images\":[", out);
+    for (size_t i = 0; i < list->stored_count; i++) {
+        const struct gc_result_entry *entry = &list->entries[i];
+
+        write_json_string(i == 0 ? "{" : ",{", "repository", entry->repository, out);
+        write_json_string(",", "tag", entry->tag, out);
+        write_json_string(",", "digest", entry->subject, out);
+        write_json_number("bytes", entry->bytes, out);
+        write_json_time("pushed", entry->pushed_ns, out);
+        fputc('}', out);
+    }
+    fputc(']', out);
+}
+
 static void write_json(const struct gc_coordinator_run *run, FILE *out)
 {
     static const char *const problem_names[] = {"offender", "problem", "remedy"};
@@ -361,6 +407,11 @@ static void write_json(const struct gc_coordinator_run *run, FILE *out)
     if (run->job.task == GC_TASK_USAGE) {
         if (report->phase == GC_PHASE_DONE)
             write_usage_json(run, out);
+        return;
+    }
+    if (run->job.task == GC_TASK_IMAGES) {
+        if (report->phase == GC_PHASE_DONE)
+            write_images_json(&result->images, out);
         return;
     }
     if (run->job.task == GC_TASK_UNDELETE) {
@@ -406,6 +457,8 @@ int gc_output_write(struct command_call *call, int status, const char *summary,
     }
     if (run->job.task == GC_TASK_USAGE && run->result.report.phase == GC_PHASE_DONE)
         write_usage_table(run, call->out);
+    if (run->job.task == GC_TASK_IMAGES && run->result.report.phase == GC_PHASE_DONE)
+        write_images_table(&run->result.images, call->out);
     const bool is_undelete = run->job.task == GC_TASK_UNDELETE;
     if (is_undelete && gc_message_only_lists(&run->job))
         write_deleted_images_table(&run->result.removals, call->out);

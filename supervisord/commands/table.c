@@ -202,6 +202,7 @@ const struct command_definition command_table_entries[] = {
     {"configcheck", READ_ONLY_COMMAND(0, 0, COMMAND_PERMISSION_OPERATOR, run_config_check)},
     {"registry", MUTATING_COMMAND(1, 2, COMMAND_PERMISSION_OPERATOR, command_registry_run_action)},
     {"gc", MUTATING_COMMAND(0, 15, COMMAND_PERMISSION_ADMIN, command_gc_run)},
+    {"images", READ_ONLY_COMMAND(0, 2, COMMAND_PERMISSION_OPERATOR, command_gc_images)},
     {"usage", READ_ONLY_COMMAND(0, 3, COMMAND_PERMISSION_OPERATOR, command_gc_usage)},
     {"verify", MUTATING_COMMAND(0, 7, COMMAND_PERMISSION_OPERATOR, command_gc_verify)},
     {"undelete", MUTATING_COMMAND(0, 6, COMMAND_PERMISSION_OPERATOR, command_gc_undelete)},

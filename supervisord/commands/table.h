@@ -28,7 +28,8 @@ command_handler command_switch_run_switchover, command_switch_force_failover;
 command_handler command_bundle_diff, command_bundle_publish, command_bundle_rollback,
     command_bundle_resume_voting;
 command_handler command_shared_run;
-command_handler command_gc_run, command_gc_usage, command_gc_verify, command_gc_undelete;
+command_handler command_gc_run, command_gc_images, command_gc_usage, command_gc_verify,
+    command_gc_undelete;
 command_handler command_condition_wait;
 command_handler command_support_dump;
 

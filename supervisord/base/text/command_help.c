@@ -32,6 +32,8 @@ const struct command_help command_help_entries[] = {
     {"help", "[COMMAND | --all]", "list the commands, or describe one", "help drain"},
 
     {.summary = "Storage and registries"},
+    {"images", "[NAME] [PATTERN]", "list the tags with their digest, size and time of push",
+     "images 'team/*'"},
     {"verify",
      "[NAME] [--deep] [--repair [--remove-unreadable] [--dry-run] [--readonly] [--confirm]]",
      "list the images that have missing or corrupt data", "verify --deep"},

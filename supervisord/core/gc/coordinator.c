@@ -237,12 +237,13 @@ static void handle_collector_report(struct gc_coordinator *coordinator, struct g
         log_gc_progress(world, registry, now);
 }
 
-/* Stores a problem, a removal or a repository's usage. Returns false for any other message. */
+/* Stores an entry of one of the result's lists. Returns false for any other message. */
 static bool record_list_entry(struct gc_coordinator_run *run, const uint8_t *bytes, size_t length)
 {
     struct gc_storage_problem problem;
     struct gc_removal removal;
     struct gc_repository_usage usage;
+    struct gc_image image;
 
     if (wire_decode(&gc_message_storage_problem_layout, bytes, length, &problem, sizeof(problem)) ==
         0)
@@ -251,6 +252,8 @@ static bool record_list_entry(struct gc_coordinator_run *run, const uint8_t *byt
         gc_result_add_removal(&run->result, &removal, &run->job);
     else if (wire_decode(&gc_message_usage_layout, bytes, length, &usage, sizeof(usage)) == 0)
         gc_result_add_usage(&run->result, &usage);
+    else if (wire_decode(&gc_message_image_layout, bytes, length, &image, sizeof(image)) == 0)
+        gc_result_add_image(&run->result, &image, &run->job);
     else
         return false;
     return true;
@@ -396,12 +399,12 @@ int gc_coordinator_start_collection(struct core *core, struct world_registry *re
     if (coordinator->io.fd >= 0)
         return err_set(
             err, EBUSY,
-            coordinator->run.job.task != GC_TASK_USAGE &&
+            !gc_message_is_inventory(&coordinator->run.job) &&
                     coordinator->run.job.task != GC_TASK_VERIFY &&
                     coordinator->run.job.task != GC_TASK_UNDELETE
                 ? "garbage collection for \"%s\" is already running on this node; see reghactl "
                   "show gc"
-                : "reghactl usage, verify or undelete is running for \"%s\" on this node; stop it with "
+                : "reghactl images, usage, verify or undelete is running for \"%s\" on this node; stop it with "
                   "reghactl gc --stop",
             coordinator->run.result.registry);
     gc_holder_begin_job(&coordinator->holder, &request, job.task == GC_TASK_RESUME);

@@ -35,13 +35,11 @@ static void append_entry(struct gc_result *result, struct gc_result_list *list,
     if (!entries)
         return;
     list->entries = entries;
-    const struct gc_result_entry copy = {copy_string(result, values->repository),
-                                         copy_string(result, values->tag),
-                                         copy_string(result, values->subject),
-                                         copy_string(result, values->explanation),
-                                         values->deleted_ns,
-                                         values->kept_until_ns,
-                                         values->is_by_gc};
+    struct gc_result_entry copy = *values;
+    copy.repository = copy_string(result, values->repository);
+    copy.tag = copy_string(result, values->tag);
+    copy.subject = copy_string(result, values->subject);
+    copy.explanation = copy_string(result, values->explanation);
     if (copy.repository && copy.tag && copy.subject && copy.explanation)
         entries[list->stored_count++] = copy;
 }
@@ -70,9 +68,14 @@ static void add_to_totals(struct gc_result *result, const struct gc_removal *rem
         (*slot)->is_repository_removed = true;
 }
 
+static bool matches_filter(const char *pattern, const char *name)
+{
+    return pattern[0] == '\0' || fnmatch(pattern, name, 0) == 0;
+}
+
 bool gc_result_is_reported(const struct gc_job *job, const char *repository)
 {
-    return job->report_pattern[0] == '\0' || fnmatch(job->report_pattern, repository, 0) == 0;
+    return matches_filter(job->report_pattern, repository);
 }
 
 void gc_result_add_problem(struct gc_result *result, struct gc_storage_problem *problem)
@@ -102,9 +105,9 @@ void gc_result_add_removal(struct gc_result *result, struct gc_removal *removal,
                                           display_sanitize_text(removal->tag),
                                           display_sanitize_text(removal->digest),
                                           display_sanitize_text(removal->reason),
-                                          removal->deleted_ns,
-                                          removal->kept_until_ns,
-                                          removal->is_by_gc};
+                                          .deleted_ns = removal->deleted_ns,
+                                          .kept_until_ns = removal->kept_until_ns,
+                                          .is_by_gc = removal->is_by_gc};
 
     if (!job->dry_run && job->task == GC_TASK_UNDELETE)
         log_info("undelete has restored an image",
@@ -143,6 +146,20 @@ void gc_result_add_usage(struct gc_result *result, struct gc_repository_usage *u
     result->repositories[result->stored_repository_count++] = *usage;
 }
 
+void gc_result_add_image(struct gc_result *result, struct gc_image *image, const struct gc_job *job)
+{
+    const struct gc_result_entry entry = {.repository = display_sanitize_text(image->repository),
+                                          .tag = display_sanitize_text(image->tag),
+                                          .subject = display_sanitize_text(image->digest),
+                                          .explanation = "",
+                                          .bytes = image->bytes,
+                                          .pushed_ns = image->pushed_ns};
+
+    if (gc_result_is_reported(job, entry.repository) &&
+        matches_filter(job->report_tag_pattern, entry.tag))
+        append_entry(result, &result->images, &entry);
+}
+
 static int compare_largest_first(const void *a, const void *b)
 {
     const struct gc_repository_usage *left = a, *right = b;
@@ -172,6 +189,7 @@ static void sort_list(const struct gc_result_list *list)
 
 void gc_result_sort(struct gc_result *result)
 {
+    sort_list(&result->images);
     sort_list(&result->removals);
     sort_list(&result->manifest_removals);
     if (result->repositories)
@@ -185,6 +203,7 @@ void gc_result_clear(struct gc_result *result)
     free(result->problems.entries);
     free(result->removals.entries);
     free(result->manifest_removals.entries);
+    free(result->images.entries);
     free(result->repositories);
     memset(result, 0, sizeof(*result));
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc/result - logs and stores the lists that one run of regha-gc reports: problems, removals and usage.
+ * gc/result - logs and stores the lists that one run of regha-gc reports, such as its removals.
  */
 #ifndef SUPERVISORD_CORE_GC_RESULT_H
 #define SUPERVISORD_CORE_GC_RESULT_H
@@ -13,10 +13,12 @@
 
 struct gc_result_entry {
     const char *repository, *tag;
-    const char *subject;     /* A problem's description, or the digest of what was removed. */
+    const char *subject;     /* A problem's description, or the digest of an image or blob. */
     const char *explanation; /* A problem's remedy, or the reason for a removal. */
     int64_t deleted_ns, kept_until_ns; /* See struct gc_removal. */
     bool is_by_gc;
+    uint64_t bytes; /* See struct gc_image. */
+    int64_t pushed_ns;
 };
 
 struct gc_result_list {
@@ -37,7 +39,7 @@ struct gc_result_totals {
 struct gc_result {
     char registry[REGISTRY_NAME_BYTES];
     struct gc_report report;
-    struct gc_result_list problems, removals;
+    struct gc_result_list problems, removals, images;
     struct gc_result_list manifest_removals; /* The untagged manifests that a collection removes. */
     struct gc_result_totals *totals;         /* Sorted by repository. */
     struct gc_repository_usage *repositories;
@@ -51,11 +53,13 @@ void gc_result_add_problem(struct gc_result *result, struct gc_storage_problem *
 void gc_result_add_removal(struct gc_result *result, struct gc_removal *removal,
                            const struct gc_job *job);
 void gc_result_add_usage(struct gc_result *result, struct gc_repository_usage *usage);
+void gc_result_add_image(struct gc_result *result, struct gc_image *image,
+                         const struct gc_job *job);
 
 /* Returns true unless the job's `report_pattern` excludes the repository. */
 bool gc_result_is_reported(const struct gc_job *job, const char *repository);
 
-/* Sorts the removals by name, and the repositories by size, with the largest first. */
+/* Sorts the removals and images by name, and the repositories by size, with the largest first. */
 void gc_result_sort(struct gc_result *result);
 void gc_result_clear(struct gc_result *result);
 

@@ -39,7 +39,7 @@ static int check_storage_is_supported(const struct registry_storage *storage,
 {
     const bool needs_cache = job->task == GC_TASK_COLLECT || !job->dry_run;
 
-    if (storage->is_pull_through_cache && job->task != GC_TASK_USAGE)
+    if (storage->is_pull_through_cache && !gc_message_is_inventory(job))
         return err_set(err, ENOTSUP,
                        "the registry is a pull-through cache, which removes its blobs itself");
     if (storage->inaccessible_reason[0] != '\0')
@@ -146,6 +146,8 @@ static bool is_directory_unused(const struct registry_storage *config)
 /* Returns true if the job fails unless the storage has certain content. */
 static bool needs_content(const struct gc_job *job)
 {
+    if (gc_message_is_inventory(job))
+        return false;
     return job->task > GC_TASK_VERIFY || job->repository_to_delete[0] != '\0';
 }
 

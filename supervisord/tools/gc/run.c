@@ -123,20 +123,33 @@ static int collect_garbage(struct gc_run *gc_run)
                         : remove_and_reclaim(gc_run, &retention);
 }
 
+/* An object that hides a directory makes an inventory wrong; other damage does not. */
+static int check_listing_is_complete(struct gc_run *gc_run)
+{
+    const int r = gc_problem_report_hidden_content(&gc_run->mark, gc_channel_send_problem, gc_run);
+
+    return r > 0 ? err_set(gc_run->err, EPROTO, "part of the storage cannot be listed") : r;
+}
+
 static int measure_usage(struct gc_run *gc_run)
 {
     int r = gc_retention_load(&(struct gc_retention){
         .mark = &gc_run->mark, .job = gc_run->job, .now_ns = gc_run->start_ns});
 
-    /* An object that hides a directory makes the figures wrong; other damage does not. */
     if (r == 0)
-        r = gc_problem_report_hidden_content(&gc_run->mark, gc_channel_send_problem, gc_run);
-    if (r > 0)
-        return err_set(gc_run->err, EPROTO, "part of the storage cannot be listed");
+        r = check_listing_is_complete(gc_run);
+    if (r < 0)
+        return r;
     gc_reclaim_find_garbage(gc_run);
-    if (r == 0)
-        r = gc_uploads_remove_abandoned(gc_run);
+    r = gc_uploads_remove_abandoned(gc_run);
     return r < 0 ? r : gc_usage_report(gc_run);
+}
+
+static int list_images(struct gc_run *gc_run)
+{
+    const int r = check_listing_is_complete(gc_run);
+
+    return r < 0 ? r : gc_usage_report_images(gc_run);
 }
 
 static int verify_and_repair(struct gc_run *gc_run)
@@ -278,6 +291,8 @@ static int run_task(struct gc_run *gc_run)
         return collect_garbage(gc_run);
     if (job->task == GC_TASK_UNDELETE)
         return gc_undelete_run(gc_run);
+    if (job->task == GC_TASK_IMAGES)
+        return list_images(gc_run);
     return job->task == GC_TASK_USAGE ? measure_usage(gc_run) : verify_and_repair(gc_run);
 }
 

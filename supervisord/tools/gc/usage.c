@@ -67,3 +67,30 @@ int gc_usage_report(struct gc_run *gc_run)
         r = send_usage(gc_run, repository);
     return r;
 }
+
+static int send_image(struct gc_run *gc_run, const struct gc_tag *tag)
+{
+    const struct gc_link_file *link = &tag->current_link;
+    const struct gc_parsed_key parsed = gc_key_parse(link->key);
+    struct gc_image image = {.pushed_ns = MAX(link->written_ns, 0)};
+
+    for (const struct gc_blob *blob = gc_plan_list_reachable_blobs(tag->target, false); blob;
+         blob = blob->next_reachable)
+        if (blob->has_stored_data)
+            image.bytes += blob->size_bytes;
+    strbuf_format_message(image.repository, sizeof(image.repository), "%s", link->repository->name);
+    strbuf_format_message(image.tag, sizeof(image.tag), "%.*s", (int)parsed.tag_length,
+                          link->key + parsed.tag_offset);
+    strbuf_format_message(image.digest, sizeof(image.digest), "%s", tag->target->digest);
+    return gc_channel_send(gc_run->socket, &gc_message_image_layout, &image, gc_run->err);
+}
+
+int gc_usage_report_images(struct gc_run *gc_run)
+{
+    int r = 0;
+
+    for (const struct gc_tag *tag = gc_run->mark.graph.tags; tag && r == 0; tag = tag->next)
+        if (get_manifest(&tag->current_link) && !gc_plan_is_leftover_link(&tag->current_link))
+            r = send_image(gc_run, tag);
+    return r;
+}

@@ -124,7 +124,7 @@ static void test_resolves_abbreviations_and_typos(void **state)
     assert_int_equal(run_command("usage --grace 1h"), WORLD_COMMAND_USAGE_ERROR);
     assert_int_equal(run_command("verify --repository a"), WORLD_COMMAND_USAGE_ERROR);
     expect("-j reload", WORLD_COMMAND_USAGE_ERROR,
-           "-j works only with the commands show, gc, usage, verify and undelete\n");
+           "-j works only with the commands show, gc, images, usage, verify and undelete\n");
     assert_int_equal(core_fixture.reloads, 0);
     expect("show probes minio-reed", WORLD_COMMAND_USAGE_ERROR,
            "there is no probe \"minio-reed\"; the closest match is minio-read\n");
@@ -200,7 +200,7 @@ static void test_every_command_enforces_its_level(void **state)
             "show info show health show nodes show routers show vips show shares show guard show timers "
             "show probes show breakers show bundle bundle show bundle history show registries show processes show history "
             "show events show errors show config show version nagios "
-            "wait show gc usage verify undelete show cluster "
+            "wait show gc images usage verify undelete show cluster "
             "show env dump support configcheck registry switchover failover drain maint ready pause resume "
             "disable probe enable probe "
             "bundle admin clear counters clear failures reload bundle diff bundle publish bundle retry bundle rollback bundle forget",
@@ -299,8 +299,9 @@ static void test_wrong_arguments_and_help_change_nothing(void **state)
             if (strcmp(name, "bundle admin") == 0)
                 continue;
             expect_no_change(starts[j], "--no-such-option", WORLD_COMMAND_USAGE_ERROR);
-            /* Any word can be the name of a repository to restore. */
-            if (!strstr(starts[j], "--force") && strcmp(starts[j], "undelete") != 0)
+            /* Any word can be the name of a repository to restore or list. */
+            if (!strstr(starts[j], "--force") && strcmp(starts[j], "undelete") != 0 &&
+                strcmp(starts[j], "images") != 0)
                 expect_no_change(starts[j], "surplus", WORLD_COMMAND_USAGE_ERROR);
         }
     }

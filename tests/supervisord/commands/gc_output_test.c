@@ -128,6 +128,27 @@ static void test_filter_of_usage(void **state)
     assert_null(strstr(output, "other"));
 }
 
+static void test_images_are_filtered_and_sorted(void **state)
+{
+    struct gc_image images[] = {{"team/a", "v10", "sha256:111111111111ff", 1, NS_PER_S},
+                                {"team/a", "v9", "sha256:222222222222ff", 2, 86400 * NS_PER_S},
+                                {"team/a", "latest", "sha256:3", 3, NS_PER_S},
+                                {"other", "v1", "sha256:4", 4, NS_PER_S}};
+
+    (void)state;
+    run.job.task = GC_TASK_IMAGES;
+    strcpy(run.job.report_pattern, "team/*");
+    strcpy(run.job.report_tag_pattern, "v*");
+    for (size_t i = 0; i < ARRAY_SIZE(images); i++)
+        gc_result_add_image(&run.result, &images[i], &run.job);
+    expect_part(true, "\"image_count\":2,\"images\":[{\"repository\":\"team/a\",\"tag\":\"v9\","
+                      "\"digest\":\"sha256:222222222222ff\",\"bytes\":2,\"pushed\":\"1970-01-02T");
+    expect_part(false, "PUSHED\nteam/a      v9   sha256:222222222222  ");
+    for (size_t i = 0; i < GC_RESULT_ENTRIES_MAX; i++)
+        gc_result_add_image(&run.result, &images[0], &run.job);
+    expect_part(false, "\nand 2 more;");
+}
+
 static void test_json_has_freed_bytes_and_the_need_for_confirmation(void **state)
 {
     (void)state;
@@ -188,6 +209,7 @@ int main(void)
         TEST(test_totals_count_more_removals_than_are_stored),
         TEST(test_filter_reaches_removals_beyond_the_limit),
         TEST(test_filter_of_usage),
+        TEST(test_images_are_filtered_and_sorted),
         TEST(test_json_has_freed_bytes_and_the_need_for_confirmation),
         TEST(test_summary_mentions_restored_objects),
         TEST(test_undelete_lists_the_newest_image_of_a_tag_first),

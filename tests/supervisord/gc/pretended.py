@@ -19,8 +19,8 @@ TREE = "docker/registry/v2/"
 IMAGE, INDEX = "application/vnd.oci.image.manifest.v1+json", "application/vnd.oci.image.index.v1+json"
 SECRET = "very-secret"
 DAY = 86400
-JOB, ORDER, ANSWER, REPORT, OFFENDER, RULE, REMOVAL, USAGE = range(64, 72)
-TASKS = ("gc", "usage", "verify", "recover", "resume", "undelete")
+JOB, ORDER, ANSWER, REPORT, OFFENDER, RULE, REMOVAL, USAGE, TAGGED_IMAGE = range(64, 73)
+TASKS = ("gc", "usage", "verify", "recover", "resume", "undelete", "images")
 LAST_RUN = 2**63 - 1
 SIZES = {}  # of the blobs that any Store has written
 Rule = collections.namedtuple("Rule", "repositories keep_last keep_younger_than keep_tags keep_images untagged tags excluded separator",
@@ -282,13 +282,14 @@ class Reghad:
         self.orders, self.offenders, self.report = [], [], None
         self.removals, self.usage, self.totals = [], {}, None
         self.pause_id, self.removal_times = 0, []
+        self.images = {}
 
     def run(self, on=None, untagged=0, closed=30, rate=0, dry_run=False, readonly=False, peers=False, grace=3600,
             consistent=False, remove_dangling=False, task="gc", deep=False, repair=False, confirm=False, scheduled=False,
             verify_rate=0, rules=(), delete="", cluster="c", single_copy=False, interrupted=0, restart=30,
             tags="", grace_for_uploads=False, remove_unreadable=False, keep_deleted=0, settle=0.1, keep_file="",
             restore=None):
-        dry_run = dry_run or (task in ("usage", "verify") and not repair)
+        dry_run = dry_run or (task in ("images", "usage", "verify") and not repair)
         spans = [int(seconds * 1e9) for seconds in (untagged, grace, closed, settle)]
         job = struct.pack("<4qI3?q", *spans, rate, dry_run, readonly, peers, restart * 10**9) + text("n1") + text(cluster)
         more = struct.pack("<2?B4?IQ", consistent, remove_dangling, TASKS.index(task), deep, repair, confirm, scheduled,
@@ -315,6 +316,10 @@ class Reghad:
                     continue
                 if got[0] == USAGE:
                     self.usage[next(texts(got[4:], 1))] = Usage(*struct.unpack("<4Q", got[-32:]))
+                    continue
+                if got[0] == TAGGED_IMAGE:
+                    repository, tag, digest = texts(got[4:], 3)
+                    self.images[f"{repository}:{tag}"] = (digest, *struct.unpack("<2Q", got[-16:]))
                     continue
                 if got[0] == REPORT:
                     self.report = Report(*struct.unpack_from("<B14Q2?", got, 4), *texts(got[4 + 115:], 1))

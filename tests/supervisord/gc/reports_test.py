@@ -9,10 +9,11 @@ import re
 import shutil
 import sys
 import tempfile
+import time
 import unittest
 
 import real
-from pretended import IMAGE, Bucket, Reghad, data, error, revision
+from pretended import IMAGE, SIZES, Bucket, Reghad, data, error, revision
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
 FLAGS = {"--deep": "deep", "--repair": "repair", "--remove-dangling-tags": "remove_dangling"}
@@ -234,6 +235,21 @@ class InBucket(Case):
         self.assertEqual(self.run_job("gc", keep_deleted=3600).report.reason, "")
         self.assertEqual(*(self.store.asked.count(each) for each in (("GET", data(lost)), ("LIST", "repositories/"))))
 
+    def test_images_have_their_digest_size_and_time_of_push(self):
+        other = self.store.image(self.layer, name="another platform")
+        index = self.store.index(self.image, other)
+        self.store.tag(self.image, "deleted", "leftover")
+        self.store.remove(revision(self.image, "leftover"))
+        self.store.age = 3600
+        self.store.tag(index, "both")
+        size = sum(SIZES[key.split("/")[3]] for key in self.store.keys() if key.startswith("blobs/"))  # noqa: SIM118
+        self.store.layer("garbage")
+        before = dict(self.store.objects)
+        images = self.run_job("images").images
+        self.assertEqual({name: row[:2] for name, row in images.items()}, {"a/b:both": (f"sha256:{index}", size)})
+        self.assertAlmostEqual(images["a/b:both"][2] / 1e9, time.time() - 3600, delta=600)
+        self.assertEqual(self.store.objects, before)
+
     def test_jobs_that_only_read_need_no_access_to_redis(self):
         redis = "  cache:\n    blobdescriptor: redis\nredis:\n  addrs: [127.0.0.1:1, 127.0.0.1:2]\n"
         self.config.write_text(self.store.yaml + "    forcepathstyle: true\n" + redis)
@@ -244,7 +260,7 @@ class InBucket(Case):
 class Usage(Case):
     def test_a_directory_before_the_first_push(self):
         self.start_registry()
-        for task, dry_run in (("usage", True), ("verify", True), ("gc", True), ("gc", False)):
+        for task, dry_run in (("images", True), ("usage", True), ("verify", True), ("gc", True), ("gc", False)):
             reghad = self.run_job(task, dry_run=dry_run)
             self.assertEqual((reghad.report.reason, reghad.report.stored, reghad.usage), ("", 0, {}))
         self.assertNotEqual(self.run_job("gc", delete="a").report.reason, "")
@@ -261,6 +277,7 @@ class Usage(Case):
         self.store.layer("a layer whose manifest has expired")
         reghad = self.run_job("usage", grace=1e-9)
         self.assertEqual((reghad.usage["team/app"][:3], reghad.report.garbage), ((1, size, size), 0))
+        self.assertEqual(self.run_job("images").images["team/app:t"][1], size)
         self.assertIn("pull-through", self.run_job("gc").report.reason)
 
 
