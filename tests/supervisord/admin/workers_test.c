@@ -81,6 +81,19 @@ static void test_metrics_are_read_in_each_form(void **unused)
     assert_int_equal(admin_reader_get_metric(text, "c"), 0);
 }
 
+static void test_a_busy_server_is_polled_rarely(void **unused)
+{
+    const struct admin_workers_wait wait = {.goal = ADMIN_WORKERS_SYNCED_TABLES};
+    struct monotime now = wait.started_at;
+    unsigned poll_count = 0;
+
+    (void)unused;
+    for (; now.ns < NS_PER_MINUTE; poll_count++)
+        now = monotime_add(now, admin_workers_choose_pause_ns(&wait, false, now));
+    assert_in_range(poll_count, 20, 30);
+    assert_int_equal(admin_workers_choose_pause_ns(&wait, true, now), 200 * NS_PER_MS);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -89,6 +102,7 @@ int main(void)
         cmocka_unit_test(test_a_throttled_worker_is_busy),
         cmocka_unit_test(test_an_interrupted_upload_is_no_image),
         cmocka_unit_test(test_metrics_are_read_in_each_form),
+        cmocka_unit_test(test_a_busy_server_is_polled_rarely),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

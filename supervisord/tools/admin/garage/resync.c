@@ -3,10 +3,10 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <poll.h>
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/garage/block_errors.h"
 #include "supervisord/tools/admin/garage/reader.h"
 
@@ -82,7 +82,8 @@ static int wait_for_workers(const struct admin_resync *resync, const struct admi
 {
     struct monotime printed_at = monotime_now();
 
-    for (;; admin_daemon_pause()) {
+    for (;;) {
+        const unsigned idle_count = wait.idle_count;
         struct admin_workers workers = {.queue_length = 0};
         const int r = list_workers(resync, role, &workers, err);
 
@@ -94,6 +95,9 @@ static int wait_for_workers(const struct admin_resync *resync, const struct admi
             return 0;
         if (verdict == ADMIN_WORKERS_SCAN_LOST)
             return err_set(err, EAGAIN, "Garage on %s does not scan its blocks", role->node);
+        const int64_t pause_ns =
+            admin_workers_choose_pause_ns(&wait, wait.idle_count > idle_count, now);
+        (void)poll(NULL, 0, (int)(pause_ns / NS_PER_MS));
         if (!resync->out || monotime_since(printed_at, now) < PROGRESS_INTERVAL_NS)
             continue;
         fprintf(resync->out, "  %s: at most %" PRIu64 " blocks left\n", role->node,

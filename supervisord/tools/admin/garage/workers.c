@@ -1,6 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/tools/admin/garage/workers.h"
 
+#include "base/macro.h"
+
+/* Garage checks the token of each call with Argon2, which blocks one of its threads for 70 ms. */
+#define BUSY_PAUSE_MIN_NS NS_PER_S
+#define BUSY_PAUSE_MAX_NS (3 * NS_PER_S)
+#define IDLE_PAUSE_NS     (200 * NS_PER_MS)
+
 /* A worker's state lags behind its queue by one iteration. */
 #define IDLE_POLL_COUNT 3U
 /* Garage 2.5 holds a batch of blocks for 2 s. */
@@ -52,4 +59,12 @@ enum admin_workers_verdict admin_workers_evaluate(struct admin_workers_wait *wai
     const unsigned needed_count =
         is_about_blocks && workers->keeps_delays ? BATCHED_IDLE_POLL_COUNT : IDLE_POLL_COUNT;
     return ++wait->idle_count >= needed_count ? ADMIN_WORKERS_DONE : ADMIN_WORKERS_BUSY;
+}
+
+int64_t admin_workers_choose_pause_ns(const struct admin_workers_wait *wait, bool was_idle,
+                                      struct monotime now)
+{
+    const int64_t growing_ns = monotime_since(wait->started_at, now) / 4;
+
+    return was_idle ? IDLE_PAUSE_NS : MIN(MAX(growing_ns, BUSY_PAUSE_MIN_NS), BUSY_PAUSE_MAX_NS);
 }

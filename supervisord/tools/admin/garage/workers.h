@@ -45,9 +45,12 @@ enum admin_workers_verdict {
     ADMIN_WORKERS_SCAN_LOST, /* The server has probably restarted. */
 };
 
-/* Call about five times per second. */
 enum admin_workers_verdict admin_workers_evaluate(struct admin_workers_wait *wait,
                                                   const struct admin_workers *workers,
                                                   struct monotime now);
+
+/* The pause before the next poll. `was_idle` is true if the last one has raised `idle_count`. */
+int64_t admin_workers_choose_pause_ns(const struct admin_workers_wait *wait, bool was_idle,
+                                      struct monotime now);
 
 #endif
