@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
@@ -17,7 +18,9 @@
 
 #define LOCK_PATH PROCESS_RUNTIME_DIR "/store.lock"
 /* Covers a server that has just started, and the join of a node that cannot vote yet. */
-#define WAIT_TIMEOUT_NS      (45 * NS_PER_S)
+#define WAIT_TIMEOUT_NS (45 * NS_PER_S)
+/* Each step makes several calls of the admin API, which are expensive for Garage. */
+#define STEP_INTERVAL_MS     1000
 #define PROGRESS_INTERVAL_NS (10 * NS_PER_S)
 
 _Static_assert(SETTINGS_NODES_MAX <= ADMIN_LAYOUT_ROLES_MAX, "each node can have a role");
@@ -186,7 +189,7 @@ static int act(struct update *update, struct err *err)
                                       err);
     if (action == ADMIN_LAYOUT_FINISH)
         return finish(update, err);
-    admin_daemon_pause();
+    (void)poll(NULL, 0, STEP_INTERVAL_MS);
     return action == ADMIN_LAYOUT_SKIP_DEAD ? skip_dead_servers(update, err) : 0;
 }
 
@@ -234,7 +237,7 @@ static int run_steps(struct update *update, struct admin_garage_removal *removal
                  monotime_since(progress_at, monotime_now()) > WAIT_TIMEOUT_NS)
             return r == -EAGAIN ? -EPERM : r;
         else
-            admin_daemon_pause();
+            (void)poll(NULL, 0, STEP_INTERVAL_MS);
     }
 }
 
