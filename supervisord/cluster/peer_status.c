@@ -205,7 +205,11 @@ enum tag {
      * (4 bytes), is_checked (1), is_nfs (1), faults (1), is_sole_server (1).
      */
     TLV_STORAGE_MOUNT = 28,
-    TLV_REPLICA = 30, /* enum replica_disk, enum replica_copies, is_disrupted (1 byte each). */
+    /*
+     * enum replica_disk, enum replica_copies, is_disrupted, is_test_overdue (1 byte each),
+     * catch_up_age_ms, wait_age_ms (4 each).
+     */
+    TLV_REPLICA = 30,
     /*
      * Level (1 byte), storage (1), spare (1), requests_spare_check (1), number of issues (2), number
      * of consequences among them (2).
@@ -365,11 +369,15 @@ static void encode_gc_postponements(struct writer *writer, const struct peer_sta
 
 static void encode_replica(struct writer *writer, const struct peer_status_replica *replica)
 {
+    static const struct peer_status_replica none;
+
     tlv_put_number(writer, replica->disk, 1);
     tlv_put_number(writer, replica->copies, 1);
     tlv_put_number(writer, replica->is_disrupted, 1);
-    append_tlv_if(writer, TLV_REPLICA,
-                  replica->disk != 0 || replica->copies != 0 || replica->is_disrupted);
+    tlv_put_number(writer, replica->is_test_overdue, 1);
+    tlv_put_number(writer, replica->catch_up_age_ms, 4);
+    tlv_put_number(writer, replica->wait_age_ms, 4);
+    append_tlv_if(writer, TLV_REPLICA, memcmp(replica, &none, sizeof(none)) != 0);
 }
 
 static void encode_gc_pause(struct writer *writer, const struct peer_status_gc_pause *pause)
@@ -622,6 +630,9 @@ static void parse_replica(struct tlv *tlv, struct peer_status_replica *replica)
     replica->disk = parse_enum(tlv, REPLICA_DISK_COUNT);
     replica->copies = parse_enum(tlv, REPLICA_COPIES_COUNT);
     replica->is_disrupted = tlv_get_number(tlv, 1) != 0;
+    replica->is_test_overdue = tlv_get_number(tlv, 1) != 0;
+    replica->catch_up_age_ms = tlv_get_number(tlv, 4);
+    replica->wait_age_ms = tlv_get_number(tlv, 4);
 }
 
 static void parse_gc_pause(struct tlv *tlv, struct peer_status_gc_pause *pause)

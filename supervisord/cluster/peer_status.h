@@ -221,11 +221,13 @@ struct peer_status_disk {
     uint64_t used_bytes, free_bytes;
 };
 
-/* The node's Garage server. */
+/* The node's Garage server. Has no padding. */
 struct peer_status_replica {
-    uint8_t disk;      /* An enum replica_disk. */
-    uint8_t copies;    /* An enum replica_copies. */
-    bool is_disrupted; /* See struct world_replica. */
+    uint8_t disk;                       /* An enum replica_disk. */
+    uint8_t copies;                     /* An enum replica_copies. */
+    bool is_disrupted, is_test_overdue; /* See struct world_replica. */
+    /* Since the start of the last finished catch-up, and of the last `wait redundant`; 0 if none. */
+    uint32_t catch_up_age_ms, wait_age_ms;
 };
 
 struct peer_status {

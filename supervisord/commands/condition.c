@@ -12,7 +12,8 @@
  * Longest timeout that the "wait" command accepts. It also limits how long the connection of a
  * vanished client stays open.
  */
-#define WAIT_COMMAND_MAX_TIMEOUT_NS (600 * NS_PER_S)
+#define WAIT_MINUTES_MAX            10
+#define REDUNDANCY_WAIT_MINUTES_MAX 60 /* Garage alone can take more than ten minutes. */
 
 /*
  * Tests a condition on the named virtual router, registry, probe or node. Returns the name of its
@@ -160,9 +161,13 @@ static int poll_redundancy(struct command_call *call)
     struct core *core = call->context->core;
     char duration[DISPLAY_DURATION_TEXT_BYTES];
     struct err err;
+    /* `wait 0s` leaves no time for a new check of the copies. */
+    const bool needs_catch_ups = call->pending_state.deadline.ns > call->started_at.ns;
 
     spare_check_request(&core->spare_check, call->now);
-    if (world_redundancy_check(&core->world, call->now, &err) < 0) {
+    if (world_redundancy_check(&core->world, call->now, &err) < 0 ||
+        (needs_catch_ups &&
+         world_redundancy_check_catch_ups(&core->world, call->started_at, &err) < 0)) {
         record_wait_reason(call, err.text);
         return COMMAND_RESULT_PENDING;
     }
@@ -187,6 +192,7 @@ int command_condition_wait(struct command_call *call)
     const char *const timeout_text = call->arguments[0];
     const bool is_redundancy = strcmp(call->arguments[1], "redundant") == 0;
     command_handler *const poll = is_redundancy ? poll_redundancy : poll_wait_condition;
+    const int minutes_max = is_redundancy ? REDUNDANCY_WAIT_MINUTES_MAX : WAIT_MINUTES_MAX;
     int64_t timeout_ns = 0;
 
     if (call->argument_count == 2 && !imply_name(call))
@@ -194,11 +200,13 @@ int command_condition_wait(struct command_call *call)
     if (call->argument_count != (is_redundancy ? 2 : 3))
         return command_call_report_usage(call);
     if (duration_parse(timeout_text, &timeout_ns) < 0 || timeout_ns < 0 ||
-        timeout_ns > WAIT_COMMAND_MAX_TIMEOUT_NS)
+        timeout_ns > minutes_max * NS_PER_MINUTE)
         return command_call_finish(
             call, WORLD_COMMAND_USAGE_ERROR,
-            "invalid timeout \"%.40s\"; expected a duration such as 30s, at most 10m",
-            timeout_text);
+            "invalid timeout \"%.40s\"; expected a duration such as 30s, at most %dm", timeout_text,
+            minutes_max);
+    if (is_redundancy && timeout_ns > 0)
+        call->context->core->world.replica.wait_started_at = call->started_at;
     (void)command_call_set_pending(call, poll, timeout_ns, "%s", "");
     return poll(call);
 }

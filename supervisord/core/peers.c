@@ -12,6 +12,7 @@
 #include "base/strbuf.h"
 #include "supervisord/core/advert_sources.h"
 #include "supervisord/core/breaker/breakers.h"
+#include "supervisord/core/inputs/replica_watch.h"
 #include "supervisord/core/inputs/storage_watch.h"
 #include "supervisord/core/issuer_link.h"
 #include "supervisord/core/yield/port_checks.h"
@@ -252,10 +253,8 @@ static void build_local_status(const struct core *core, struct peer_status *stat
     add_store_disk_to_status(&core->world, status);
     status->unrecovered_pause = core->world.gc_pause.unrecovered;
     status->gc_removal_name_hash = core->world.gc_removal_name_hash;
-    status->replica.disk = core->world.replica.report.disk;
-    status->replica.copies = (uint8_t)core->world.replica.copies;
-    status->replica.is_disrupted = core->world.replica.is_disrupted;
-    status->has_push_tokens = !monotime_is_deadline_reached(core->push_tokens_expire_at, now);
+    status->replica = replica_watch_get_status(&core->world.replica, now);
+    status->has_push_tokens = storage_watch_has_push_tokens(core, now);
     status->health = core->health_summary;
 }
 
@@ -357,6 +356,8 @@ static bool is_status_resend_needed(const struct peer_status *status,
         previous_without_ages.probes[i].failure_streak_age_ns =
             previous_without_ages.probes[i].failure_streak_age_ns < 0 ? -1 : 0;
     }
+    current_without_ages.replica.catch_up_age_ms = previous_without_ages.replica.catch_up_age_ms;
+    current_without_ages.replica.wait_age_ms = previous_without_ages.replica.wait_age_ms;
     current_without_ages.sequence_number = previous_without_ages.sequence_number;
     current_without_ages.wall_clock_s = previous_without_ages.wall_clock_s;
     current_without_ages.disk = previous_without_ages.disk; /* Changes with every write. */

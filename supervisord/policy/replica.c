@@ -3,6 +3,10 @@
 
 #include <errno.h>
 
+#include "base/macro.h"
+
+#define RETRY_DOUBLINGS_MAX 7U
+
 enum replica_test replica_classify_test(int error)
 {
     switch (error) {
@@ -69,12 +73,34 @@ enum replica_copies replica_evaluate_copies(const struct replica_progress *progr
                                              : REPLICA_COPIES_COMPLETE;
 }
 
+enum replica_step replica_choose_step(const struct replica_progress *progress,
+                                      struct monotime disrupted_at, struct monotime check_after,
+                                      struct monotime now)
+{
+    if (progress->has_metadata_of.ns <= disrupted_at.ns)
+        return REPLICA_STEP_SYNC_METADATA;
+    /* A catch-up is finished first, or frequent requests would keep it from ever ending. */
+    if (progress->has_blocks_of.ns < progress->has_metadata_of.ns)
+        return REPLICA_STEP_FETCH_BLOCKS;
+    if (progress->has_metadata_of.ns <= check_after.ns && check_after.ns < now.ns)
+        return REPLICA_STEP_SYNC_METADATA;
+    return REPLICA_STEP_COUNT_ERRORS;
+}
+
+int64_t replica_get_retry_delay_ns(uint32_t failure_count)
+{
+    return NS_PER_S << MIN(failure_count, RETRY_DOUBLINGS_MAX);
+}
+
 enum replica_reaction replica_choose_reaction(enum replica_disk disk, bool is_server_stopped,
-                                              bool can_spare_server)
+                                              bool can_spare_server, unsigned unstopped_s)
 {
     if (disk != REPLICA_DISK_FAILED)
         return REPLICA_REACTION_NONE;
     /* Garage cannot start without writing, so a stopped server is of no use to pulls. */
-    return is_server_stopped || can_spare_server ? REPLICA_REACTION_STOP_SERVER
-                                                 : REPLICA_REACTION_REFUSE_PUSHES;
+    if (is_server_stopped)
+        return REPLICA_REACTION_STOP_SERVER;
+    if (can_spare_server && unstopped_s <= REPLICA_STOP_TIMEOUT_S)
+        return REPLICA_REACTION_STOP_SERVER;
+    return REPLICA_REACTION_REFUSE_PUSHES;
 }

@@ -65,14 +65,33 @@ struct replica_progress {
 enum replica_copies replica_evaluate_copies(const struct replica_progress *progress,
                                             struct monotime disrupted_at);
 
+enum replica_step {
+    REPLICA_STEP_SYNC_METADATA,
+    REPLICA_STEP_FETCH_BLOCKS,
+    REPLICA_STEP_COUNT_ERRORS, /* Repeated while there is nothing else to do. */
+};
+
+/* `check_after` requests a catch-up that begins after that time, even without a disruption. */
+enum replica_step replica_choose_step(const struct replica_progress *progress,
+                                      struct monotime disrupted_at, struct monotime check_after,
+                                      struct monotime now);
+
+/* The pause after this many consecutive failed steps. Each attempt makes work for all servers. */
+int64_t replica_get_retry_delay_ns(uint32_t failure_count);
+
+#define REPLICA_STOP_TIMEOUT_S 15U
+
 enum replica_reaction {
     REPLICA_REACTION_NONE,
     REPLICA_REACTION_STOP_SERVER,
     REPLICA_REACTION_REFUSE_PUSHES,
 };
 
-/* `can_spare_server` is false if pulls may depend on the server. */
+/*
+ * `can_spare_server` is false if pulls may depend on the server. `unstopped_s` is the time for which
+ * it has been running on the failed disk.
+ */
 enum replica_reaction replica_choose_reaction(enum replica_disk disk, bool is_server_stopped,
-                                              bool can_spare_server);
+                                              bool can_spare_server, unsigned unstopped_s);
 
 #endif

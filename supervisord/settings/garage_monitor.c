@@ -13,6 +13,7 @@ static const struct wire_field request_fields[] = {
     WIRE_BOOL_FIELD(garage_monitor_request, is_gc_deleting),
     WIRE_BOOL_FIELD(garage_monitor_request, may_stop_server),
     WIRE_INT_FIELD(garage_monitor_request, disrupted_at.ns),
+    WIRE_INT_FIELD(garage_monitor_request, check_after.ns),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
@@ -28,6 +29,7 @@ static const struct wire_field report_fields[] = {
     WIRE_TEXT_FIELD(garage_monitor_report, catch_up_problem.text),
     WIRE_INT_FIELD(garage_monitor_report, corrupt_block_count),
     WIRE_INT_FIELD(garage_monitor_report, corruption_found_at.ns),
+    WIRE_INT_FIELD(garage_monitor_report, failed_step_count),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 

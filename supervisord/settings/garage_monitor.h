@@ -21,6 +21,7 @@ struct garage_monitor_request {
     bool is_gc_deleting;
     bool may_stop_server;
     struct monotime disrupted_at; /* See replica_evaluate_copies(). */
+    struct monotime check_after;  /* See replica_choose_step(). */
 };
 
 struct garage_monitor_report {
@@ -33,6 +34,7 @@ struct garage_monitor_report {
     struct err catch_up_problem;  /* Why the last attempt failed, or "". */
     uint32_t corrupt_block_count; /* Since the server started. */
     struct monotime corruption_found_at;
+    uint32_t failed_step_count; /* Consecutive, since the last disruption. */
 };
 
 int garage_monitor_save_request(const struct garage_monitor_request *request);

@@ -41,6 +41,7 @@ static const struct wire_field fields[] = {
     WIRE_BOOL_FIELD(garage_server, toml.has_peer_discovery),
     WIRE_TEXT_FIELD(garage_server, toml.metadata_dir),
     WIRE_ARRAY_FIELD(garage_server, toml.data_dirs, toml.data_dir_count, data_dir_fields),
+    WIRE_INT_FIELD(garage_server, toml.rpc_timeout_ms),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 

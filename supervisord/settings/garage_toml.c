@@ -18,24 +18,29 @@ static bool reject(struct reader *reader, const struct toml_value *value, const 
     return false;
 }
 
-/* Returns the value of a TOML integer from 1 to 255, or 0. */
-static uint8_t parse_count(const char *text)
+/* Returns the value of a TOML integer from 1 to `max`, or 0. */
+static uint32_t parse_integer(const char *text, uint32_t max)
 {
     static const char digits[] = "0123456789abcdef", base_letters[] = "box";
     static const unsigned bases[] = {2, 8, 16};
     const char *letter = text[0] == '0' ? memchr(base_letters, text[1], ARRAY_SIZE(bases)) : NULL;
     const unsigned base = letter ? bases[letter - base_letters] : 10;
-    unsigned count = 0;
+    uint64_t count = 0;
 
     for (text += letter ? 2 : text[0] == '+'; *text != '\0'; text++) {
         const char *digit = memchr(digits, *text | 0x20, base);
 
         if (digit)
             count = count * base + (unsigned)(digit - digits);
-        if ((!digit && *text != '_') || count > UINT8_MAX)
+        if ((!digit && *text != '_') || count > max)
             return 0;
     }
-    return (uint8_t)count;
+    return (uint32_t)count;
+}
+
+static uint8_t parse_count(const char *text)
+{
+    return (uint8_t)parse_integer(text, UINT8_MAX);
 }
 
 static bool read_flag(struct reader *reader, const struct toml_value *value, bool *ret_flag)
@@ -107,6 +112,8 @@ static bool read_value(void *owner, const struct toml_value *value)
     }
     if (strcmp(key, "consistency_mode") == 0)
         garage->is_consistent &= strcmp(text, "consistent") == 0;
+    if (strcmp(key, "rpc_timeout_msec") == 0)
+        garage->rpc_timeout_ms = parse_integer(text, UINT32_MAX);
     if (strcmp(key, "db_engine") == 0)
         garage->is_lmdb = strcmp(text, "lmdb") == 0 || strcmp(text, "heed") == 0;
     garage->has_snapshots |= strcmp(key, "metadata_auto_snapshot_interval") == 0;

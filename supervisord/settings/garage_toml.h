@@ -25,6 +25,7 @@ struct garage_toml {
     bool is_lmdb;
     bool has_snapshots;
     bool has_peer_discovery; /* Through bootstrap_peers, Consul or Kubernetes. */
+    uint32_t rpc_timeout_ms; /* 0 if the file omits it. */
     /* "address:port", or the path of a Unix socket. */
     char s3_address[TOML_VALUE_BYTES], admin_address[TOML_VALUE_BYTES];
     char rpc_address[TOML_VALUE_BYTES], rpc_public_address[TOML_VALUE_BYTES];

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "supervisord/policy/run_policy.h"
+#include "supervisord/policy/storage_policy.h"
 #include "supervisord/world/sync_group.h"
 
 static int check_node_is_in_service(const struct world_node *node, struct monotime now,
@@ -200,4 +201,22 @@ int world_redundancy_check(const struct world *world, struct monotime now, struc
     if (r == 0)
         r = check_config_quorum(world, err);
     return r < 0 ? r : check_storage(world, now, err);
+}
+
+int world_redundancy_check_catch_ups(const struct world *world, struct monotime since,
+                                     struct err *err)
+{
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct world_node *node = world->nodes[i];
+        const int64_t age_ns = node->status.replica.catch_up_age_ms * NS_PER_MS;
+        const struct monotime earliest_start =
+            monotime_add(node->status_received_at, -PEER_STATUS_DELAY_MAX_NS - age_ns);
+
+        if (node->status.replica.copies == REPLICA_COPIES_UNKNOWN || age_ns == 0)
+            continue;
+        if (earliest_start.ns < since.ns)
+            return err_set(err, EBUSY, "the storage server of %s has not checked its copies yet",
+                           node->settings.name);
+    }
+    return 0;
 }

@@ -14,6 +14,13 @@
 /* Returns 0 if any node may be lost, or else -EBUSY with the first reason in `err`. */
 int world_redundancy_check(const struct world *world, struct monotime now, struct err *err);
 
+/*
+ * A server can also miss a write without a visible fault. Returns -EBUSY until each managed server
+ * has finished a catch-up that began after `since`.
+ */
+int world_redundancy_check_catch_ups(const struct world *world, struct monotime since,
+                                     struct err *err);
+
 enum world_replica_need {
     WORLD_REPLICA_NEEDS_DISK,
     WORLD_REPLICA_NEEDS_METADATA, /* Each need includes the previous ones. */

@@ -88,6 +88,17 @@ def test_returning_node_has_its_copies_once_the_cluster_is_redundant(cluster, fa
     return f"redundant {seconds:.0f} s after the return"
 
 
+def test_wait_restores_a_copy_that_was_lost_without_a_visible_fault(cluster):
+    first, _, third = cluster.members
+    before = layer_blocks(third)
+    push_images(cluster, "unnoticed", 1)
+    (block,) = wait_for("the block", lambda: layer_blocks(third) - before)
+    (third.disk.path / block).unlink()
+    output = first.shell("reghactl wait 4m redundant")
+    assert block in layer_blocks(third)
+    return output.splitlines()[-1]
+
+
 def test_server_with_a_read_only_disk_stops(cluster):
     first, _, failed = cluster.members
     push_images(cluster, "read-only", 1)

@@ -69,6 +69,7 @@ regha_test(supervisord/admin/descent admin)
 regha_test(supervisord/admin/step admin)
 regha_test(supervisord/admin/layout admin)
 regha_test(supervisord/admin/workers admin)
+regha_test(supervisord/admin/monitor_disk admin)
 regha_test(supervisord/setup/setup settings supervisord_pure)
 target_compile_definitions(supervisord_setup_setup_test PRIVATE
   EXAMPLE="${CMAKE_SOURCE_DIR}/etc/registry-minio.yml")

@@ -273,6 +273,8 @@
          "reghactl wait 10m redundant; start any storage server that is down")                     \
     CODE(STORAGE_BLOCKS_MISSING, "storage-blocks-missing",                                         \
          "garage block list-errors, then run reghactl verify --deep")                              \
+    CODE(STORAGE_BLOCKS_UNCHECKED, "storage-blocks-unchecked",                                     \
+         "journalctl -u garage, then fix the named error")                                         \
     CODE(STORAGE_BLOCKS_CORRUPT, "storage-blocks-corrupt",                                         \
          "journalctl -k, then run garage repair --yes scrub start, or replace the disk")           \
     /* Garage's settings */                                                                        \

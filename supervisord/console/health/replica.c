@@ -3,7 +3,8 @@
 
 #include <inttypes.h>
 
-#define UNTESTED_GRACE_S 30
+#define UNTESTED_GRACE_S       30
+#define FAILED_STEPS_TO_REPORT 3
 /* Garage replaces a corrupt block by itself, but the disk deserves attention. */
 #define CORRUPTION_REPORT_NS (60 * NS_PER_MINUTE)
 
@@ -25,6 +26,9 @@ static void check_disk(const struct health_report *report, const struct world_re
     else if (replica->report.disk == REPLICA_DISK_SUSPECT)
         health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_STORAGE_DISK_SUSPECT,
                                 "the storage disk may be failing (%s)", problem);
+    else if (replica->untested_s > UNTESTED_GRACE_S && replica->is_test_overdue)
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_STORAGE_DISK_UNTESTED,
+                                "the storage disk is untested (%s); gc deletes nothing", problem);
     else if (replica->untested_s > UNTESTED_GRACE_S)
         health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_STORAGE_DISK_UNTESTED,
                                 "a failure of the storage disk would go unnoticed (%s)", problem);
@@ -69,6 +73,13 @@ void health_replica_report_copy_issues(struct health_report *report)
 {
     const struct world_replica *replica = &report->world->replica;
 
+    if (replica->copies == REPLICA_COPIES_COMPLETE &&
+        replica->report.failed_step_count >= FAILED_STEPS_TO_REPORT) {
+        health_report_set_current_object(report, "garage", "copies");
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_STORAGE_BLOCKS_UNCHECKED,
+                                "missing or corrupt blocks would go unnoticed: %s",
+                                replica->report.catch_up_problem.text);
+    }
     if (replica->copies <= REPLICA_COPIES_COMPLETE)
         return;
     /* The unavailable server raises its own alert. */

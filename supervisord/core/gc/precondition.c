@@ -196,10 +196,12 @@ static int check_replicas_take_deletions(const struct world *world,
 
     if (store->kind != STORE_KIND_GARAGE || !store->is_on_nodes)
         return 0;
-    for (size_t i = 0; i < world->node_count && store->managed_directory[0] != '\0'; i++) {
+    for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
 
-        if (!node->is_local && !node->settings.is_witness &&
+        if (node->is_local ? world->replica.is_test_overdue : node->status.replica.is_test_overdue)
+            return err_set(err, EAGAIN, "the storage disk of %s is untested", node->settings.name);
+        if (store->managed_directory[0] != '\0' && !node->is_local && !node->settings.is_witness &&
             !garage_monitor_is_recent(node->status_received_at, now))
             return err_set(err, EAGAIN, "node %s does not report the state of its storage disk",
                            node->settings.name);

@@ -5,11 +5,15 @@
 #include <fcntl.h>
 
 #include "base/cleanup.h"
+#include "base/macro.h"
 #include "base/os/process.h"
+#include "supervisord/policy/storage_policy.h"
 #include "supervisord/world/redundancy.h"
 #include "supervisord/world/spare_nodes.h"
 
 #define TRIGGER_INTERVAL_NS (3 * NS_PER_S)
+/* Each heartbeat gives a slightly different time for the same wait. */
+#define WAIT_JITTER_NS NS_PER_S
 
 static void read_report(struct world_replica *replica, struct monotime now)
 {
@@ -18,6 +22,7 @@ static void read_report(struct world_replica *replica, struct monotime now)
     (void)garage_monitor_load_report(report);
     if (!garage_monitor_is_recent(report->written_at, now)) {
         (void)err_set(&report->catch_up_problem, ESRCH, "regha-monitor is not running");
+        report->is_server_stopped = false;
         if (report->disk < REPLICA_DISK_SUSPECT) {
             report->disk = REPLICA_DISK_UNTESTED;
             report->disk_problem = report->catch_up_problem;
@@ -87,6 +92,37 @@ static bool can_spare_server(const struct world *world)
            world_redundancy_check_peer_replicas(world, WORLD_REPLICA_NEEDS_DISK, &ignored_err) == 0;
 }
 
+static void react_to_failed_disk(struct world *world, struct monotime now)
+{
+    struct world_replica *replica = &world->replica;
+    const struct garage_monitor_report *report = &replica->report;
+    const bool has_failed = report->disk == REPLICA_DISK_FAILED;
+    const bool can_stop =
+        garage_monitor_is_recent(report->written_at, now) && can_spare_server(world);
+
+    replica->unstopped_s = has_failed && !report->is_server_stopped ? replica->unstopped_s + 1 : 0;
+    replica->reaction = replica_choose_reaction(report->disk, report->is_server_stopped, can_stop,
+                                                replica->unstopped_s);
+    /* The attempts continue while pushes are refused. */
+    replica->request.may_stop_server = has_failed && (can_stop || report->is_server_stopped);
+}
+
+/* Requests the catch-up that world_redundancy_check_catch_ups() needs on a waiting node. */
+static void request_catch_up_for_waits(struct world *world)
+{
+    struct monotime *check_after = &world->replica.request.check_after;
+
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct world_node *node = world->nodes[i];
+        const int64_t age_ns = node->status.replica.wait_age_ms * NS_PER_MS;
+        const struct monotime needed =
+            monotime_add(node->status_received_at, PEER_STATUS_DELAY_MAX_NS - age_ns);
+
+        if (age_ns > 0 && needed.ns > check_after->ns)
+            *check_after = monotime_add(needed, WAIT_JITTER_NS);
+    }
+}
+
 static void evaluate_managed_server(struct world *world, struct monotime now)
 {
     struct world_replica *replica = &world->replica;
@@ -98,9 +134,20 @@ static void evaluate_managed_server(struct world *world, struct monotime now)
         !garage_monitor_is_recent(replica->request.written_at, now))
         replica->request.disrupted_at = now;
     replica->copies = replica_evaluate_copies(&report->progress, replica->request.disrupted_at);
-    replica->reaction = replica_choose_reaction(report->disk, report->is_server_stopped,
-                                                garage_monitor_is_recent(report->written_at, now) &&
-                                                    can_spare_server(world));
+    react_to_failed_disk(world, now);
+    request_catch_up_for_waits(world);
+}
+
+/* The disks of an operator's own server may be out of reach for good, as in a container. */
+static void evaluate_untested_disk(struct world_replica *replica, int32_t server_pid)
+{
+    const bool is_untested = replica->report.disk == REPLICA_DISK_UNTESTED;
+    const bool was_tested = server_pid > 0 && server_pid == replica->tested_pid;
+
+    replica->untested_s = is_untested && server_pid > 0 ? replica->untested_s + 1 : 0;
+    replica->is_test_overdue = is_untested && (replica->request.is_managed || was_tested);
+    if (replica->report.disk == REPLICA_DISK_WORKS)
+        replica->tested_pid = server_pid;
 }
 
 void replica_watch_poll(struct world *world, struct monotime now)
@@ -109,25 +156,42 @@ void replica_watch_poll(struct world *world, struct monotime now)
     struct garage_monitor_request *request = &replica->request;
 
     if (world->garage.node_count == 0) {
-        *replica = (struct world_replica){.copies = REPLICA_COPIES_UNKNOWN};
+        /* A witness can wait too. */
+        *replica = (struct world_replica){.wait_started_at = replica->wait_started_at};
         return;
     }
     if (request->written_at.ns == 0)
         (void)garage_monitor_load_request(request);
     read_report(replica, now);
-    const bool is_untested =
-        replica->report.disk == REPLICA_DISK_UNTESTED && world->garage.server.pid > 0;
-    replica->untested_s = is_untested ? replica->untested_s + 1 : 0;
-
     request->is_managed = world->settings->registries[0].store.managed_directory[0] != '\0';
+    request->may_stop_server = false;
+    evaluate_untested_disk(replica, world->garage.server.pid);
     replica->copies = REPLICA_COPIES_UNKNOWN;
     replica->is_disrupted = false;
     replica->reaction = REPLICA_REACTION_NONE;
     if (request->is_managed)
         evaluate_managed_server(world, now);
-    request->may_stop_server = replica->reaction == REPLICA_REACTION_STOP_SERVER;
     request->is_gc_deleting = world->gc_removal_name_hash != 0;
     request->written_at = now;
     if (garage_monitor_save_request(request) == 0)
         start_monitor_if_silent(replica, now);
+}
+
+static uint32_t get_age_ms(struct monotime at, struct monotime now)
+{
+    const int64_t age_ms = monotime_since(at, now) / NS_PER_MS;
+
+    return at.ns == 0 || age_ms < 0 ? 0 : (uint32_t)MIN(age_ms, (int64_t)UINT32_MAX);
+}
+
+struct peer_status_replica replica_watch_get_status(const struct world_replica *replica,
+                                                    struct monotime now)
+{
+    return (struct peer_status_replica){.disk = replica->report.disk,
+                                        .copies = (uint8_t)replica->copies,
+                                        .is_disrupted = replica->is_disrupted,
+                                        .is_test_overdue = replica->is_test_overdue,
+                                        .catch_up_age_ms =
+                                            get_age_ms(replica->report.progress.has_blocks_of, now),
+                                        .wait_age_ms = get_age_ms(replica->wait_started_at, now)};
 }

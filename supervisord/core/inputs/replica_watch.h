@@ -11,4 +11,7 @@
 /* Updates `world->replica`. Call after each garage_watch_poll(). */
 void replica_watch_poll(struct world *world, struct monotime now);
 
+struct peer_status_replica replica_watch_get_status(const struct world_replica *replica,
+                                                    struct monotime now);
+
 #endif

@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "base/file.h"
+#include "base/macro.h"
+#include "base/net/issuer_names.h"
 #include "supervisord/policy/storage_policy.h"
 #include "supervisord/world/readiness.h"
 
@@ -144,20 +146,41 @@ void storage_watch_rerun_due_probes(struct core *core, struct monotime now)
     }
 }
 
+static bool may_token_be_valid(const struct world *world, struct monotime issued_at,
+                               struct monotime now)
+{
+    int64_t lifetime_ns = 0;
+
+    for (size_t i = 0; i < world->registry_count; i++)
+        lifetime_ns = MAX(lifetime_ns, world->registries[i]->settings.token_lifetime_ns);
+    return monotime_since(issued_at, now) < lifetime_ns + ISSUER_TOKEN_LEEWAY_S * NS_PER_S;
+}
+
 /* A node of an older release reports no tokens, but its own write probe never rests. */
+static bool has_writer_at_peer(const struct world *world, const struct world_node *node,
+                               struct monotime now)
+{
+    if (!world_node_has_recent_status(node, now))
+        return may_token_be_valid(world, node->status_received_at, now);
+    return node->status.has_push_tokens || node->status.gc_removal_name_hash != 0;
+}
+
+bool storage_watch_has_push_tokens(const struct core *core, struct monotime now)
+{
+    /* A reboot erases the record of the tokens, but they stay valid. */
+    if (core->has_push_report && may_token_be_valid(&core->world, core->world.started_at, now))
+        return true;
+    return !monotime_is_deadline_reached(core->push_tokens_expire_at, now);
+}
+
 static bool has_writer(const struct core *core, struct monotime now)
 {
     const struct world *world = &core->world;
 
-    for (size_t i = 0; i < world->node_count; i++) {
-        const struct world_node *node = world->nodes[i];
-
-        if (!node->is_local && world_node_has_recent_status(node, now) &&
-            (node->status.has_push_tokens || node->status.gc_removal_name_hash != 0))
+    for (size_t i = 0; i < world->node_count; i++)
+        if (!world->nodes[i]->is_local && has_writer_at_peer(world, world->nodes[i], now))
             return true;
-    }
-    return world->gc_removal_name_hash != 0 ||
-           !monotime_is_deadline_reached(core->push_tokens_expire_at, now);
+    return world->gc_removal_name_hash != 0 || storage_watch_has_push_tokens(core, now);
 }
 
 static bool has_failing_storage_probe(const struct probe_set *probes)

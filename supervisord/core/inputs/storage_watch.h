@@ -65,4 +65,7 @@ bool storage_watch_evaluate_idleness(struct core *core, struct monotime now);
 /* Sets `pending_store_work` from the file of the managed store. Call after each settings change. */
 void storage_watch_read_pending_work(struct world *world);
 
+/* Whether a token that this node has issued may still permit pushes. */
+bool storage_watch_has_push_tokens(const struct core *core, struct monotime now);
+
 #endif

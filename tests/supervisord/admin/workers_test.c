@@ -94,9 +94,25 @@ static void test_a_busy_server_is_polled_rarely(void **unused)
     assert_int_equal(admin_workers_choose_pause_ns(&wait, true, now), 200 * NS_PER_MS);
 }
 
+static void test_a_large_store_waits_for_two_rpc_timeouts(void **unused)
+{
+    struct admin_workers_wait wait = {.goal = ADMIN_WORKERS_DELAYED_BLOCKS,
+                                      .rpc_timeout_ms = 60000};
+    const struct admin_workers workers = {.queue_length = 1};
+    struct monotime now = {0};
+
+    (void)unused;
+    assert_true(admin_workers_is_scan_faster(10000, 0));
+    assert_false(admin_workers_is_scan_faster(10000, wait.rpc_timeout_ms));
+    while (admin_workers_evaluate(&wait, &workers, now) != ADMIN_WORKERS_DONE)
+        now = monotime_add(now, NS_PER_S);
+    assert_in_range(now.ns / NS_PER_S, 121, 140);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_large_store_waits_for_two_rpc_timeouts),
         cmocka_unit_test(test_an_earlier_scan_does_not_count),
         cmocka_unit_test(test_idle_workers_prove_nothing_while_checks_are_delayed),
         cmocka_unit_test(test_a_throttled_worker_is_busy),

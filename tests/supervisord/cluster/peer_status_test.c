@@ -86,7 +86,12 @@ static void all_fields_round_trip(void **unused)
     status.lb_ports_not_ready = true;
     status.has_push_tokens = true;
     status.disk = (struct peer_status_disk){UINT64_C(5) << 40, 0};
-    status.replica = (struct peer_status_replica){.disk = 3, .copies = 2, .is_disrupted = true};
+    status.replica = (struct peer_status_replica){.disk = 3,
+                                                  .copies = 2,
+                                                  .is_disrupted = true,
+                                                  .is_test_overdue = true,
+                                                  .catch_up_age_ms = UINT32_MAX,
+                                                  .wait_age_ms = 70000};
     status.unrecovered_pause = (struct peer_status_gc_pause){UINT64_MAX - 1, 0xe0000000, 64000};
     const size_t length = peer_status_encode(&status, bytes, sizeof(bytes));
     assert_true(peer_status_decode(bytes, length, &decoded));

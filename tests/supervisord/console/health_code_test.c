@@ -578,6 +578,11 @@ static bool inject_replica_fault(int code)
     case HEALTH_CODE_STORAGE_BLOCKS_MISSING:
         replica->copies = REPLICA_COPIES_MISSING_BLOCKS;
         return true;
+    case HEALTH_CODE_STORAGE_BLOCKS_UNCHECKED:
+        replica->copies = REPLICA_COPIES_COMPLETE;
+        replica->report.failed_step_count = 3;
+        SET_TEXT(replica->report.catch_up_problem.text, "Garage refused ListBlockErrors");
+        return true;
     case HEALTH_CODE_STORAGE_BLOCKS_CORRUPT:
         replica->report.corruption_found_at = fixture.now;
         return true;

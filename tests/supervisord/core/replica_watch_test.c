@@ -152,9 +152,83 @@ static void test_a_node_whose_server_is_stopped_may_be_repaired(void **unused)
     assert_int_equal(world_redundancy_check_maintenance(world, &err), 0);
 }
 
+static void test_pushes_are_refused_while_the_stop_fails(void **unused)
+{
+    (void)unused;
+    begin();
+    report.disk = REPLICA_DISK_FAILED;
+    for (unsigned i = 0; i < REPLICA_STOP_TIMEOUT_S; i++)
+        poll_after(1);
+    assert_int_equal(world->replica.reaction, REPLICA_REACTION_STOP_SERVER);
+    poll_after(1);
+    assert_int_equal(world->replica.reaction, REPLICA_REACTION_REFUSE_PUSHES);
+    assert_true(request.may_stop_server);
+    report.is_server_stopped = true;
+    poll_after(1);
+    assert_int_equal(world->replica.reaction, REPLICA_REACTION_STOP_SERVER);
+}
+
+static void test_an_untested_disk_of_any_node_blocks_gc(void **unused)
+{
+    (void)unused;
+    begin(); /* The peers report nothing, like those of an older release. */
+    report.disk = REPLICA_DISK_UNTESTED;
+    poll_after(1);
+    assert_int_equal(check_gc(), -EAGAIN);
+    fixture.peers[0].status.replica = replica_watch_get_status(&world->replica, fixture.now);
+    report.disk = REPLICA_DISK_WORKS;
+    poll_after(1);
+    assert_int_equal(check_gc(), -EAGAIN);
+    assert_string_equal(err.text, "the storage disk of n1 is untested");
+}
+
+static void test_an_existing_garage_needs_tests_only_after_one_has_passed(void **unused)
+{
+    (void)unused;
+    begin();
+    fixture.registries[0].settings.store.managed_directory[0] = '\0';
+    world->garage.server.pid = 77;
+    report.disk = REPLICA_DISK_UNTESTED;
+    poll_after(1);
+    assert_int_equal(check_gc(), 0);
+    report.disk = REPLICA_DISK_WORKS;
+    poll_after(1);
+    report.disk = REPLICA_DISK_UNTESTED;
+    poll_after(1);
+    assert_int_equal(check_gc(), -EAGAIN);
+}
+
+static int check_catch_up_at_waiting_peer(struct monotime wait_started_at)
+{
+    fixture.peers[0].status.replica = replica_watch_get_status(&world->replica, fixture.now);
+    return world_redundancy_check_catch_ups(world, wait_started_at, &err);
+}
+
+static void test_a_wait_on_any_node_gets_one_new_catch_up(void **unused)
+{
+    (void)unused;
+    begin();
+    const struct monotime started_at = fixture.now;
+    fixture.peers[0].status.replica.wait_age_ms = 1000;
+    poll_after(1);
+    const struct monotime check_after = request.check_after;
+    fixture.peers[0].status.replica.wait_age_ms = 1500; /* A delayed heartbeat. */
+    poll_after(1);
+    assert_int_equal(request.check_after.ns, check_after.ns);
+    assert_int_equal(world->replica.copies, REPLICA_COPIES_COMPLETE);
+    assert_int_equal(check_catch_up_at_waiting_peer(started_at), -EBUSY);
+    report.progress.has_metadata_of = report.progress.has_blocks_of = check_after;
+    poll_after(5);
+    assert_int_equal(check_catch_up_at_waiting_peer(started_at), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_pushes_are_refused_while_the_stop_fails),
+        cmocka_unit_test(test_an_untested_disk_of_any_node_blocks_gc),
+        cmocka_unit_test(test_an_existing_garage_needs_tests_only_after_one_has_passed),
+        cmocka_unit_test(test_a_wait_on_any_node_gets_one_new_catch_up),
         cmocka_unit_test(test_a_node_whose_server_is_stopped_may_be_repaired),
         cmocka_unit_test(test_a_disruption_that_only_a_peer_finds_counts_but_is_not_echoed),
         cmocka_unit_test(test_a_failed_server_stops_only_if_the_others_work),

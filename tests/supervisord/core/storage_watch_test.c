@@ -64,7 +64,19 @@ static void test_failing_peer_needs_newer_success(void **unused)
 
 static void test_write_probe_rests_only_without_writers_and_faults(void **unused)
 {
-    enum { IDLE, OWN_TOKEN, PEER_TOKEN, GC, NO_REPORT, NO_ROLES, LOW_SPACE, FAILED_READ, COUNT };
+    enum {
+        IDLE,
+        OWN_TOKEN,
+        PEER_TOKEN,
+        REBOOTED,
+        PEER_DOWN,
+        GC,
+        NO_REPORT,
+        NO_ROLES,
+        LOW_SPACE,
+        FAILED_READ,
+        COUNT
+    };
     static struct world_fixture fixture;
     static struct core core;
 
@@ -75,6 +87,11 @@ static void test_write_probe_rests_only_without_writers_and_faults(void **unused
         core.world = fixture.world;
         core.push_activity = (struct push_activity){0};
         core.push_tokens_expire_at = monotime_add(fixture.now, situation == OWN_TOKEN ? S : -S);
+        core.world.started_at =
+            monotime_add(fixture.now, situation == REBOOTED ? -650 * S : -670 * S);
+        fixture.registries[0].settings.token_lifetime_ns = 600 * S;
+        fixture.peers[2].status_received_at =
+            monotime_add(fixture.now, situation == PEER_DOWN ? -650 * S : -670 * S);
         core.has_push_report = situation != NO_REPORT;
         fixture.peers[0].status.has_push_tokens = situation == PEER_TOKEN;
         fixture.peers[0].status.gc_removal_name_hash = situation == GC;

@@ -72,9 +72,39 @@ static void test_only_a_catch_up_after_the_disruption_counts(void **unused)
                      REPLICA_COPIES_MISSING_BLOCKS);
 }
 
+static void test_a_requested_check_waits_for_its_time_and_the_running_one(void **unused)
+{
+    struct replica_progress progress = {.has_metadata_of = {20}, .has_blocks_of = {10}};
+    const struct monotime never = {0}, requested = {30}, later = {31};
+
+    (void)unused;
+    assert_int_equal(replica_choose_step(&progress, requested, never, later),
+                     REPLICA_STEP_SYNC_METADATA);
+    assert_int_equal(replica_choose_step(&progress, never, requested, later),
+                     REPLICA_STEP_FETCH_BLOCKS);
+    progress.has_blocks_of = progress.has_metadata_of;
+    assert_int_equal(replica_choose_step(&progress, never, requested, requested),
+                     REPLICA_STEP_COUNT_ERRORS);
+    assert_int_equal(replica_choose_step(&progress, never, requested, later),
+                     REPLICA_STEP_SYNC_METADATA);
+    progress.has_blocks_of = progress.has_metadata_of = later;
+    assert_int_equal(replica_choose_step(&progress, never, requested, later),
+                     REPLICA_STEP_COUNT_ERRORS);
+}
+
+static void test_retries_slow_down_to_a_limit(void **unused)
+{
+    (void)unused;
+    assert_int_equal(replica_get_retry_delay_ns(1), 2 * NS_PER_S);
+    assert_int_equal(replica_get_retry_delay_ns(3), 8 * NS_PER_S);
+    assert_int_equal(replica_get_retry_delay_ns(UINT32_MAX), 128 * NS_PER_S);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_requested_check_waits_for_its_time_and_the_running_one),
+        cmocka_unit_test(test_retries_slow_down_to_a_limit),
         cmocka_unit_test(test_only_errors_of_the_disk_fail_a_test),
         cmocka_unit_test(test_intermittent_errors_add_up_until_the_disk_has_recovered),
         cmocka_unit_test(test_a_slow_disk_never_fails_but_a_hung_one_does),

@@ -94,7 +94,7 @@ static int wait_for_workers(const struct admin_resync *resync, const struct admi
         if (verdict == ADMIN_WORKERS_DONE)
             return 0;
         if (verdict == ADMIN_WORKERS_SCAN_LOST)
-            return err_set(err, EAGAIN, "Garage on %s does not scan its blocks", role->node);
+            return err_set(err, EIO, "Garage on %s does not scan its blocks", role->node);
         const int64_t pause_ns =
             admin_workers_choose_pause_ns(&wait, wait.idle_count > idle_count, now);
         (void)poll(NULL, 0, (int)(pause_ns / NS_PER_MS));
@@ -159,6 +159,7 @@ int admin_resync_fetch_blocks(const struct admin_resync *resync,
 
     for (size_t i = 0; r == 0 && i < selection.count; i++) {
         waits[i] = begin_wait(scans ? ADMIN_WORKERS_SCANNED_BLOCKS : ADMIN_WORKERS_DELAYED_BLOCKS);
+        waits[i].rpc_timeout_ms = resync->rpc_timeout_ms;
         r = remove_default_pauses(resync, selection.roles[i], err);
         if (r == 0)
             r = retry_failed_blocks(resync, selection.roles[i], err);

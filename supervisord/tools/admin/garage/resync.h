@@ -3,8 +3,8 @@
  * resync - has storage servers copy the metadata and the blocks that they lack, and waits for that.
  *
  * Garage acknowledges a write with two copies. By itself it compares the metadata every ten minutes,
- * and looks for a block ten minutes after it has learned of it. A server has its copies after the
- * three steps below, which the node commands and the monitor share.
+ * and looks for a block two RPC timeouts after it has learned of it. A server has its copies after
+ * the three steps below, which the node commands and the monitor share.
  *
  * The functions block, and return 0 or a negative errno.
  */
@@ -18,7 +18,8 @@
 struct admin_resync {
     const struct admin_api *api;
     const struct admin_layout_status *status;
-    FILE *out; /* For the progress; may be NULL. */
+    FILE *out;               /* For the progress; may be NULL. */
+    uint32_t rpc_timeout_ms; /* Of the servers that fetch blocks; 0 is Garage's default. */
 };
 
 /* Involves all servers, because a server only sends metadata and never requests any. */

@@ -13,14 +13,31 @@
 /* Garage 2.5 holds a batch of blocks for 2 s. */
 #define BATCHED_IDLE_POLL_COUNT 15U
 /* Under constant pushes the hashing never ends, but the older entries are done by then. */
-#define HASHING_WAIT_MAX_NS   (15 * NS_PER_S)
-#define SCAN_START_TIMEOUT_NS (5 * NS_PER_MINUTE)
+#define HASHING_WAIT_MAX_NS    (15 * NS_PER_S)
+#define SCAN_START_TIMEOUT_NS  (5 * NS_PER_MINUTE)
+#define DEFAULT_RPC_TIMEOUT_MS 300000U
+#define BLOCK_DELAY_MARGIN_NS  (15 * NS_PER_S)
+/* A scan costs four flushed transactions per block. */
+#define SCAN_NS_PER_BLOCK (30 * NS_PER_MS)
+
+/* Garage checks a new block after twice its RPC timeout. */
+static int64_t get_block_delay_ns(uint32_t rpc_timeout_ms)
+{
+    const int64_t timeout_ms = rpc_timeout_ms > 0 ? rpc_timeout_ms : DEFAULT_RPC_TIMEOUT_MS;
+
+    return 2 * timeout_ms * NS_PER_MS + BLOCK_DELAY_MARGIN_NS;
+}
+
+bool admin_workers_is_scan_faster(uint32_t block_count, uint32_t rpc_timeout_ms)
+{
+    return block_count * SCAN_NS_PER_BLOCK < get_block_delay_ns(rpc_timeout_ms);
+}
 
 static bool has_work_ahead(const struct admin_workers_wait *wait,
                            const struct admin_workers *workers, int64_t elapsed_ns)
 {
     const bool has_delayed_checks =
-        workers->queue_length > 0 && elapsed_ns < ADMIN_WORKERS_BLOCK_DELAY_NS;
+        workers->queue_length > 0 && elapsed_ns < get_block_delay_ns(wait->rpc_timeout_ms);
 
     switch (wait->goal) {
     case ADMIN_WORKERS_HASHED_TABLES:

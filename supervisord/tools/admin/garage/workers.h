@@ -10,9 +10,6 @@
 
 #include "base/monotime.h"
 
-/* Garage checks a new block after twice its default rpc_timeout. The rest is a margin. */
-#define ADMIN_WORKERS_BLOCK_DELAY_NS (615 * NS_PER_S)
-
 struct admin_workers {
     bool is_hashing; /* A sync would overlook entries that are not in a Merkle tree yet. */
     bool is_syncing;
@@ -36,7 +33,8 @@ struct admin_workers_wait {
     enum admin_workers_goal goal;
     struct monotime started_at;
     uint64_t previous_scan_id;
-    unsigned idle_count; /* Initially 0. */
+    uint32_t rpc_timeout_ms; /* The server's setting; 0 is Garage's default. */
+    unsigned idle_count;     /* Initially 0. */
 };
 
 enum admin_workers_verdict {
@@ -44,6 +42,9 @@ enum admin_workers_verdict {
     ADMIN_WORKERS_DONE,
     ADMIN_WORKERS_SCAN_LOST, /* The server has probably restarted. */
 };
+
+/* Whether a scan of all blocks probably ends before Garage's own checks of the new ones. */
+bool admin_workers_is_scan_faster(uint32_t block_count, uint32_t rpc_timeout_ms);
 
 enum admin_workers_verdict admin_workers_evaluate(struct admin_workers_wait *wait,
                                                   const struct admin_workers *workers,

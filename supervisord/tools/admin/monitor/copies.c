@@ -8,11 +8,20 @@
 
 #include "base/file.h"
 #include "base/os/privileges.h"
+#include "supervisord/settings/garage_server.h"
 #include "supervisord/settings/managed_store.h"
 #include "supervisord/tools/admin/garage/resync.h"
+#include "supervisord/tools/admin/garage/workers.h"
 
-/* A scan costs several flushed transactions per block, so in a larger store waiting is cheaper. */
-#define SCANNED_BLOCKS_MAX 20000
+/* Returns 0 if the running server's setting is unknown. */
+static uint32_t read_rpc_timeout_ms(void)
+{
+    struct garage_server server;
+
+    if (garage_server_inspect(NULL, &server) < 0 || server.pid == 0 || server.needs_restart)
+        return 0;
+    return server.toml.rpc_timeout_ms;
+}
 
 static int read_token(struct admin_api *api, struct err *err)
 {
@@ -60,18 +69,23 @@ static int check_blocks(const struct admin_resync *resync, const struct admin_la
         return r;
     counts->corrupt_block_count = blocks.corrupt_count;
     if (must_fetch)
-        r = admin_resync_fetch_blocks(resync, role, blocks.stored_count <= SCANNED_BLOCKS_MAX, err);
+        r = admin_resync_fetch_blocks(
+            resync, role, admin_workers_is_scan_faster(blocks.stored_count, resync->rpc_timeout_ms),
+            err);
     return r < 0 ? r
                  : admin_resync_count_missing(resync, role, must_fetch ? 0 : known_count,
                                               &counts->missing_block_count, err);
 }
 
-int admin_monitor_copies_advance(enum replica_copies state, struct admin_monitor_copies *counts,
+int admin_monitor_copies_advance(enum replica_step step, struct admin_monitor_copies *counts,
                                  struct err *err)
 {
     struct admin_api api;
     struct admin_layout_status status;
-    const struct admin_resync resync = {.api = &api, .status = &status};
+    const struct admin_resync resync = {
+        .api = &api,
+        .status = &status,
+        .rpc_timeout_ms = step == REPLICA_STEP_FETCH_BLOCKS ? read_rpc_timeout_ms() : 0};
     int r = read_token(&api, err);
 
     if (r == 0)
@@ -85,7 +99,7 @@ int admin_monitor_copies_advance(enum replica_copies state, struct admin_monitor
         return err_set(err, EAGAIN, "it has no role in Garage's layout");
     if (status.is_moving)
         return err_set(err, EAGAIN, "Garage is changing its layout");
-    if (state == REPLICA_COPIES_SYNCING_METADATA)
+    if (step == REPLICA_STEP_SYNC_METADATA)
         return admin_resync_sync_metadata(&resync, err);
-    return check_blocks(&resync, role, state == REPLICA_COPIES_FETCHING_BLOCKS, counts, err);
+    return check_blocks(&resync, role, step == REPLICA_STEP_FETCH_BLOCKS, counts, err);
 }

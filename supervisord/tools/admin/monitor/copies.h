@@ -11,11 +11,11 @@ struct admin_monitor_copies {
 };
 
 /*
- * Does the next step for a server in `state`: syncs its metadata, fetches its blocks, or only counts
- * the block errors. `counts` has the previous figures, and is updated. Drops root's privileges and
- * can take hours, so call it in a child process. Returns 0 or a negative errno.
+ * Runs a step. `counts` has the previous figures, and is updated. Drops root's privileges and can take
+ * hours, so call it in a child process. Returns 0, -EAGAIN if the step cannot begin yet, or another
+ * negative errno.
  */
-int admin_monitor_copies_advance(enum replica_copies state, struct admin_monitor_copies *counts,
+int admin_monitor_copies_advance(enum replica_step step, struct admin_monitor_copies *counts,
                                  struct err *err);
 
 #endif

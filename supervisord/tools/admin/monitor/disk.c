@@ -23,7 +23,8 @@
 
 struct target {
     struct garage_server server;
-    int root_fd, working_directory_fd; /* The server may have its own mounts. */
+    uid_t uid;
+    gid_t gid;
     dev_t last_written_device;
 };
 
@@ -42,18 +43,17 @@ static int write_and_read_back(int fd)
 
 static int test_file(struct target *target, const char *directory)
 {
-    const int base_fd = directory[0] == '/' ? target->root_fd : target->working_directory_fd;
     char path[PATH_MAX];
     struct stat status;
-    const int r = strbuf_format_exact(path, sizeof(path), "./%s/" FILE_NAME, directory);
+    const int r = strbuf_format_exact(path, sizeof(path), "%s/" FILE_NAME, directory);
 
     if (r < 0)
         return r;
     CLEANUP(cleanup_close)
-    const int fd = openat(base_fd, path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+    const int fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd < 0 || fstat(fd, &status) < 0)
         return -errno;
-    if (!S_ISREG(status.st_mode))
+    if (!S_ISREG(status.st_mode) || status.st_nlink > 1)
         return -EEXIST;
     if (status.st_dev == target->last_written_device)
         return 0;
@@ -71,58 +71,79 @@ static enum replica_test test_directory(struct target *target, const char *direc
     return replica_classify_test(-r);
 }
 
-static int open_process_link(int pid, const char *name)
+static int read_config(const char *path, struct garage_server *server, struct err *err)
 {
-    char path[64];
+    const int r = garage_server_inspect(path, server);
 
-    snprintf(path, sizeof(path), "/proc/%d/%s", pid, name);
-    return open(path, O_PATH | O_CLOEXEC);
+    return r < 0 ? err_set(err, -r, "%s %s", server->config_path, server->error.text) : 0;
+}
+
+/* The disks of a managed server are also tested while it is stopped. */
+static int find_managed_server(struct target *target, struct err *err)
+{
+    const int r = read_config(GARAGE_TOML_PATH, &target->server, err);
+
+    return r < 0 ? r : privileges_lookup_user(MANAGED_STORE_USER, &target->uid, &target->gid, err);
+}
+
+/* The server may have its own mounts, and symbolic links must lead where they do for the server. */
+static int enter_directories(int process_fd, struct err *err)
+{
+    CLEANUP(cleanup_close) const int root_fd = openat(process_fd, "root", O_PATH | O_CLOEXEC);
+    CLEANUP(cleanup_close) const int cwd_fd = openat(process_fd, "cwd", O_PATH | O_CLOEXEC);
+
+    if (root_fd < 0 || cwd_fd < 0 || fchdir(root_fd) < 0 || chroot(".") < 0 || fchdir(cwd_fd) < 0)
+        return err_set_from_errno(err, "cannot enter the root directory of Garage's process");
+    return 0;
 }
 
 /*
- * Any user can start a process that looks like Garage, so the test has only that user's rights. The
- * disks of a managed server are also tested while it is stopped.
+ * Any user can start a process that looks like Garage, so the paths and the user must be those of one
+ * process. A descriptor of /proc/PID stops working when its process ends, even if the PID is reused.
  */
-static int enter_server_context(bool is_managed, struct target *target, struct err *err)
+static int enter_running_server(struct target *target, struct err *err)
 {
-    const struct garage_server *server = &target->server;
-    int r = garage_server_inspect(is_managed ? GARAGE_TOML_PATH : NULL, &target->server);
-    uid_t uid = (uid_t)-1;
-    gid_t gid = NO_GROUP;
+    const int pid = server_process_find("garage");
+    struct stat program;
+    char path[32];
 
-    if (r < 0)
-        return err_set(err, -r, "%s %s", server->config_path, server->error.text);
-    if (is_managed)
-        r = privileges_lookup_user(MANAGED_STORE_USER, &uid, &gid, err);
-    else if (server->pid > 0)
-        uid = server_process_read_real_uid(server->pid);
+    snprintf(path, sizeof(path), "/proc/%d", pid);
+    CLEANUP(cleanup_close) const int process_fd = open(path, O_PATH | O_CLOEXEC);
+    if (process_fd < 0)
+        return err_set(err, ESRCH, "no Garage server is running");
+    target->uid = server_process_read_real_uid(pid);
+    target->gid = NO_GROUP;
+    const int r = read_config(NULL, &target->server, err);
     if (r < 0)
         return r;
-    if (uid == (uid_t)-1)
-        return err_set(err, ESRCH, "no Garage server is running");
-    const int pid = is_managed ? getpid() : server->pid;
-    target->root_fd = open_process_link(pid, "root");
-    target->working_directory_fd = open_process_link(pid, "cwd");
-    if (target->root_fd < 0 || target->working_directory_fd < 0)
-        return err_set_from_errno(err, "cannot open the root directory of Garage's process");
-    if (setgroups(0, NULL) < 0 || setgid(gid) < 0 || setuid(uid) < 0)
+    if (target->server.pid != pid || server_process_read_real_uid(pid) != target->uid ||
+        fstatat(process_fd, "exe", &program, 0) < 0)
+        return err_set(err, ESRCH, "Garage's process has changed");
+    if (program.st_mode & S_ISUID)
+        return err_set(err, EPERM, "process %d is named garage, but runs a setuid program", pid);
+    return enter_directories(process_fd, err);
+}
+
+static int enter_server_context(bool is_managed, struct target *target, struct err *err)
+{
+    const int r = is_managed ? find_managed_server(target, err) : enter_running_server(target, err);
+
+    if (r == 0 && (setgroups(0, NULL) < 0 || setgid(target->gid) < 0 || setuid(target->uid) < 0))
         return err_set_from_errno(err, "cannot change to Garage's user");
-    return 0;
+    return r;
 }
 
 enum replica_test admin_monitor_disk_test(bool is_managed, struct err *err)
 {
-    struct target target = {.root_fd = -1, .working_directory_fd = -1};
+    struct target target = {.last_written_device = 0};
     const struct garage_toml *toml = &target.server.toml;
-    enum replica_test result = REPLICA_TEST_IMPOSSIBLE;
 
     (void)err_set(err, ETIME, "reading Garage's configuration does not finish");
-    if (enter_server_context(is_managed, &target, err) == 0)
-        result = test_directory(&target, toml->metadata_dir, err);
+    if (enter_server_context(is_managed, &target, err) < 0)
+        return REPLICA_TEST_IMPOSSIBLE;
+    enum replica_test result = test_directory(&target, toml->metadata_dir, err);
     for (size_t i = 0; i < toml->data_dir_count && result == REPLICA_TEST_PASSED; i++)
         if (!toml->data_dirs[i].is_read_only)
             result = test_directory(&target, toml->data_dirs[i].path, err);
-    cleanup_close(&target.root_fd);
-    cleanup_close(&target.working_directory_fd);
     return result;
 }

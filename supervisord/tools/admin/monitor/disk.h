@@ -12,8 +12,8 @@
 #include "supervisord/policy/replica.h"
 
 /*
- * Changes to the server's user and can block forever, so call it in a child process. While it
- * blocks, `err` names the directory.
+ * Changes to the server's user and root directory and can block forever, so call it in a child
+ * process. While it blocks, `err` names the directory.
  */
 enum replica_test admin_monitor_disk_test(bool is_managed, struct err *err);
 

@@ -29,7 +29,7 @@ struct job_output {
     struct admin_monitor_copies counts;
 };
 
-enum unit_result { UNIT_UNCHANGED, UNIT_WAS_STOPPED, UNIT_STOPPED, UNIT_STARTED };
+enum unit_result { UNIT_UNCHANGED, UNIT_WAS_STOPPED, UNIT_STOPPING, UNIT_STOPPED, UNIT_STARTED };
 
 struct monitor {
     struct loop *loop;
@@ -41,8 +41,8 @@ struct monitor {
     struct child_job disk_job, unit_job, copies_job;
     struct replica_disk_history disk;
     struct monotime next_disk_test_at;
-    enum replica_copies copies_at_start; /* Of the running or the last `copies_job`. */
-    struct monotime copies_started_at;
+    enum replica_step step; /* Of the running or the last `copies_job`. */
+    struct monotime copies_started_at, retry_at;
 };
 
 static struct err read_child_message(const struct err *shared)
@@ -122,12 +122,19 @@ static int run_unit_job(void *argument)
     loop_reset_signals();
     if (monitor->disk.state == REPLICA_DISK_WORKS)
         return admin_monitor_unit_start() ? UNIT_STARTED : UNIT_UNCHANGED;
-    if (admin_monitor_unit_is_stopped())
+    const enum admin_monitor_unit_state state = admin_monitor_unit_get_state();
+    if (state == ADMIN_MONITOR_UNIT_STOPPED)
         return UNIT_WAS_STOPPED;
+    /* In an orderly shutdown Garage would keep answering while it waits for the disk. */
+    if (state == ADMIN_MONITOR_UNIT_STOPPING)
+        return monitor->report.is_server_stopped || admin_monitor_unit_kill() ? UNIT_WAS_STOPPED
+                                                                              : UNIT_UNCHANGED;
     /* If the tests pass, an operator may have started the server on a new disk. */
     if (!monitor->request.may_stop_server || !monitor->disk.is_failing)
         return UNIT_UNCHANGED;
-    return admin_monitor_unit_stop() ? UNIT_STOPPED : UNIT_UNCHANGED;
+    if (!admin_monitor_unit_stop())
+        return UNIT_UNCHANGED;
+    return admin_monitor_unit_kill() ? UNIT_STOPPED : UNIT_STOPPING;
 }
 
 static void finish_unit_job(void *argument, int status, struct monotime now)
@@ -135,8 +142,8 @@ static void finish_unit_job(void *argument, int status, struct monotime now)
     struct monitor *monitor = argument;
 
     monitor->report.is_server_stopped = status == UNIT_WAS_STOPPED || status == UNIT_STOPPED;
-    if (status == UNIT_STOPPED || status == UNIT_STARTED)
-        monitor->report.must_start_server = status == UNIT_STOPPED;
+    if (status == UNIT_STOPPING || status == UNIT_STOPPED || status == UNIT_STARTED)
+        monitor->report.must_start_server = status != UNIT_STARTED;
     publish_report(monitor, now);
 }
 
@@ -157,17 +164,15 @@ static int run_copies_job(void *argument)
     struct monitor *monitor = argument;
     struct job_output *output = monitor->output;
 
-    return -admin_monitor_copies_advance(monitor->copies_at_start, &output->counts,
-                                         &output->copies_problem);
+    return -admin_monitor_copies_advance(monitor->step, &output->counts, &output->copies_problem);
 }
 
 static void poll_copies(struct monitor *monitor, struct monotime now)
 {
-    const struct garage_monitor_report *report = &monitor->report;
+    struct garage_monitor_report *report = &monitor->report;
     const struct monotime disrupted_at = monitor->request.disrupted_at;
-    const enum replica_copies copies = replica_evaluate_copies(&report->progress, disrupted_at);
-    const bool is_behind =
-        copies == REPLICA_COPIES_SYNCING_METADATA || copies == REPLICA_COPIES_FETCHING_BLOCKS;
+    const enum replica_step step =
+        replica_choose_step(&report->progress, disrupted_at, monitor->request.check_after, now);
     const bool is_disrupted = disrupted_at.ns == monitor->request.written_at.ns;
 
     if (child_job_is_busy(&monitor->copies_job)) {
@@ -175,10 +180,18 @@ static void poll_copies(struct monitor *monitor, struct monotime now)
             (void)kill(monitor->copies_job.pid, SIGKILL);
         return;
     }
-    if (is_disrupted ||
-        (!is_behind && monotime_since(monitor->copies_started_at, now) < BLOCK_CHECK_INTERVAL_NS))
+    /* The disruption explains the failures, and a returning server must catch up at once. */
+    if (disrupted_at.ns >= monitor->copies_started_at.ns) {
+        report->failed_step_count = 0;
+        report->catch_up_problem = (struct err){""};
+        monitor->retry_at = now;
+    }
+    if (is_disrupted || !monotime_is_deadline_reached(monitor->retry_at, now))
         return;
-    monitor->copies_at_start = copies;
+    if (step == REPLICA_STEP_COUNT_ERRORS &&
+        monotime_since(monitor->copies_started_at, now) < BLOCK_CHECK_INTERVAL_NS)
+        return;
+    monitor->step = step;
     monitor->copies_started_at = now;
     monitor->output->counts.missing_block_count = report->progress.missing_block_count;
     (void)child_job_start(&monitor->copies_job, now);
@@ -195,16 +208,30 @@ static void record_block_counts(struct garage_monitor_report *report,
     report->progress.missing_block_count = counts.missing_block_count;
 }
 
+static void record_failed_step(struct monitor *monitor, int status, struct monotime now)
+{
+    struct garage_monitor_report *report = &monitor->report;
+
+    report->catch_up_problem = status > 0 ? read_child_message(&monitor->output->copies_problem)
+                                          : (struct err){"the check was interrupted"};
+    if (status == EAGAIN)
+        return;
+    report->failed_step_count++;
+    monitor->retry_at = monotime_add(now, replica_get_retry_delay_ns(report->failed_step_count));
+}
+
 static void finish_copies_job(void *argument, int status, struct monotime now)
 {
     struct monitor *monitor = argument;
     struct garage_monitor_report *report = &monitor->report;
 
-    report->catch_up_problem =
-        status > 0 ? read_child_message(&monitor->output->copies_problem) : (struct err){""};
-    if (status != 0)
+    if (status != 0) {
+        record_failed_step(monitor, status, now);
         return;
-    if (monitor->copies_at_start == REPLICA_COPIES_SYNCING_METADATA) {
+    }
+    report->catch_up_problem = (struct err){""};
+    report->failed_step_count = 0;
+    if (monitor->step == REPLICA_STEP_SYNC_METADATA) {
         report->progress.has_metadata_of = monitor->copies_started_at;
         poll_copies(monitor, now);
     } else {

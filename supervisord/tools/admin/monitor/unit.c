@@ -16,25 +16,31 @@ static int run_systemctl(const char *option, const char *verb, int stdout_fd)
     return process_run(arguments, stdout_fd, STDERR_FILENO);
 }
 
-bool admin_monitor_unit_is_stopped(void)
+enum admin_monitor_unit_state admin_monitor_unit_get_state(void)
 {
     CLEANUP(cleanup_close) const int fd = memfd_create("state", MFD_CLOEXEC);
     char state[64] = "";
 
     if (fd < 0 || run_systemctl("--property=ActiveState", "show", fd) != 0 ||
         pread(fd, state, sizeof(state) - 1, 0) < 0)
-        return false;
-    /* A killed process stays "deactivating" for as long as its disk hangs. */
-    return strstr(state, "=inactive") || strstr(state, "=failed") || strstr(state, "=deactivating");
+        return ADMIN_MONITOR_UNIT_RUNNING;
+    if (strstr(state, "=inactive") || strstr(state, "=failed"))
+        return ADMIN_MONITOR_UNIT_STOPPED;
+    return strstr(state, "=deactivating") ? ADMIN_MONITOR_UNIT_STOPPING
+                                          : ADMIN_MONITOR_UNIT_RUNNING;
 }
 
 bool admin_monitor_unit_stop(void)
 {
-    if (run_systemctl("--no-block", "stop", STDOUT_FILENO) != 0)
-        return false;
-    /* In an orderly shutdown Garage would keep answering while it waits for the disk. */
-    (void)run_systemctl("--signal=KILL", "kill", STDOUT_FILENO);
-    return true;
+    return run_systemctl("--no-block", "stop", STDOUT_FILENO) == 0;
+}
+
+bool admin_monitor_unit_kill(void)
+{
+    const char *const arguments[] = {"systemctl", "--kill-who=main",  "--signal=KILL",
+                                     "kill",      MANAGED_STORE_UNIT, NULL};
+
+    return process_run(arguments, STDOUT_FILENO, STDERR_FILENO) == 0;
 }
 
 bool admin_monitor_unit_start(void)

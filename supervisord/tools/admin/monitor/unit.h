@@ -5,11 +5,17 @@
 
 #include <stdbool.h>
 
-/* Returns false if the server runs or is about to restart, or if systemd does not reply. */
-bool admin_monitor_unit_is_stopped(void);
+enum admin_monitor_unit_state {
+    ADMIN_MONITOR_UNIT_RUNNING,  /* Also if it is about to restart, or if systemd does not reply. */
+    ADMIN_MONITOR_UNIT_STOPPING, /* Even a killed server stays so for as long as its disk hangs. */
+    ADMIN_MONITOR_UNIT_STOPPED,
+};
 
-/* Both return whether systemd has accepted the job. */
+enum admin_monitor_unit_state admin_monitor_unit_get_state(void);
+
+/* These return whether systemd has accepted the request. */
 bool admin_monitor_unit_stop(void);
+bool admin_monitor_unit_kill(void);
 bool admin_monitor_unit_start(void);
 
 #endif

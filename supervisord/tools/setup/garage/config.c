@@ -35,6 +35,7 @@ void setup_garage_config_format_toml(const struct setup_garage_config *config, s
                                       "metadata_fsync = true\n"
                                       "metadata_auto_snapshot_interval = \"6h\"\n"
                                       "block_size = \"10MiB\"\n"
+                                      "rpc_timeout_msec = 60000\n"
                                       "replication_factor = %d\n"
                                       "consistency_mode = \"consistent\"\n"
                                       "rpc_bind_addr = \"%s:%d\"\n"

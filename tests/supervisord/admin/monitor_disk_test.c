@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the disk test beside a process that is named like Garage and has its own root directory. */
+#include <fcntl.h>
+#include <sched.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "base/macro.h"
+#include "supervisord/tools/admin/monitor/disk.h"
+
+#define SERVER_UID 65534
+#define TEST_FILE  "regha-disk/.regha-disk-test"
+
+/* Reports on its standard input that it is ready, and runs until that socket is closed. */
+static int act_as_server(void)
+{
+    char byte = 0;
+
+    if (prctl(PR_SET_NAME, "garage") < 0 || chroot(".") < 0 || setuid(SERVER_UID) < 0 ||
+        write(STDIN_FILENO, &byte, 1) < 0)
+        return EXIT_FAILURE;
+    return read(STDIN_FILENO, &byte, 1) < 0 ? EXIT_FAILURE : EXIT_SUCCESS;
+}
+
+static int run_disk_test_beside_server(void)
+{
+    int sockets[2], status;
+    struct err err;
+    char byte;
+
+    assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sockets), 0);
+    const pid_t server = fork();
+    if (server == 0) {
+        dup2(sockets[1], STDIN_FILENO);
+        _exit(execl("/proc/self/exe", "garage", "-c", "/garage.toml", "server", NULL));
+    }
+    close(sockets[1]);
+    assert_int_equal(read(sockets[0], &byte, 1), 1);
+    const pid_t tester = fork();
+    if (tester == 0)
+        _exit((int)admin_monitor_disk_test(false, &err));
+    assert_int_equal(waitpid(tester, &status, 0), tester);
+    close(sockets[0]);
+    assert_int_equal(waitpid(server, NULL, 0), server);
+    assert_true(WIFEXITED(status));
+    return WEXITSTATUS(status);
+}
+
+static void test_links_stay_within_the_servers_root_and_files(void **unused)
+{
+    char root[] = "/tmp/regha-disk-XXXXXX";
+    const char *const paths[] = {TEST_FILE, "other", "regha-disk", "meta", "garage.toml", root};
+    struct stat status;
+
+    (void)unused;
+    /* Servers of other network namespaces are not found. */
+    if (geteuid() != 0 || unshare(CLONE_NEWNET) < 0)
+        skip();
+    assert_non_null(mkdtemp(root));
+    assert_int_equal(chdir(root), 0);
+    assert_int_equal(chmod(".", 0755), 0);
+    assert_int_equal(mkdir("regha-disk", 0700), 0);
+    assert_int_equal(chown("regha-disk", SERVER_UID, 0), 0);
+    assert_int_equal(symlink("/regha-disk", "meta"), 0);
+    const int fd = creat("garage.toml", 0600);
+    assert_true(dprintf(fd, "replication_factor = 3\nmetadata_dir = '/meta'\n") > 0);
+    close(fd);
+
+    assert_int_equal(run_disk_test_beside_server(), REPLICA_TEST_PASSED);
+    assert_int_equal(stat(TEST_FILE, &status), 0);
+    assert_int_equal(status.st_uid, SERVER_UID);
+    assert_int_equal(link(TEST_FILE, "other"), 0);
+    assert_int_equal(run_disk_test_beside_server(), REPLICA_TEST_IMPOSSIBLE);
+    for (size_t i = 0; i < ARRAY_SIZE(paths); i++)
+        assert_int_equal(remove(paths[i]), 0);
+}
+
+int main(int argc, char **argv)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_links_stay_within_the_servers_root_and_files),
+    };
+
+    (void)argv;
+    if (argc > 1)
+        _exit(act_as_server());
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
