@@ -147,7 +147,8 @@ static struct address tlv_get_address(struct tlv *tlv, uint8_t family)
  * see peer_status.h.
  */
 enum tag {
-    TLV_NODE_STATUS = 1,   /* Sequence number (4 bytes), operator mode (1), paused flag (1). */
+    /* Sequence number (4 bytes), operator mode (1), paused flag (1), supports_extended_grants (1). */
+    TLV_NODE_STATUS = 1,
     TLV_REGHA_VERSION = 2, /* The node's regha version, as a string. */
     /* Bitmap with one bit per VRID: the node may become Active for that virtual router. */
     TLV_VRIDS_ELIGIBLE_FOR_ACTIVE = 3,
@@ -402,6 +403,8 @@ static void encode_node_status(struct writer *writer, const struct peer_status *
     tlv_put_number(writer, status->sequence_number, 4);
     tlv_put_number(writer, status->operator_mode, 1);
     tlv_put_number(writer, status->is_paused, 1);
+    if (status->supports_extended_grants)
+        tlv_put_number(writer, true, 1);
     append_tlv(writer, TLV_NODE_STATUS);
     tlv_put_text(writer, status->version);
     append_tlv(writer, TLV_REGHA_VERSION);
@@ -568,6 +571,7 @@ static void parse_node_status(struct tlv *tlv, struct peer_status *status)
     status->sequence_number = tlv_get_number(tlv, 4);
     status->operator_mode = (uint8_t)tlv_get_number(tlv, 1);
     status->is_paused = tlv_get_number(tlv, 1) != 0;
+    status->supports_extended_grants = tlv_get_number(tlv, 1) != 0;
 }
 
 static void parse_router_flag_bitmap(struct tlv *tlv, struct peer_status *status, uint8_t flag)

@@ -191,6 +191,15 @@ static const char *find_node_without_issuer(const struct core *core)
     return "-";
 }
 
+/* Returns the name of a node that has not reported its support for extended grants, or "-". */
+static const char *find_node_without_extended_grants(const struct world *world)
+{
+    for (size_t i = 0; i < world->node_count; i++)
+        if (!world->nodes[i]->is_local && !world->nodes[i]->status.supports_extended_grants)
+            return world->nodes[i]->settings.name;
+    return "-";
+}
+
 /* `seconds` is the caller's time since 1970. */
 static bool is_outvoted(const struct world *world, const char *seconds)
 {
@@ -230,6 +239,9 @@ int command_shared_run(struct command_call *call)
     if (strcmp(action, "shared") == 0)
         return command_call_finish(call, WORLD_COMMAND_DONE, "%s",
                                    describe_peer(replication, argument));
+    if (strcmp(action, "no-grants") == 0)
+        return command_call_finish(call, WORLD_COMMAND_DONE, "%s",
+                                   find_node_without_extended_grants(replication->world));
     if (strcmp(action, "outvoted") == 0)
         return answer(call, is_outvoted(replication->world, argument));
     if (!replication->shared.agreement)

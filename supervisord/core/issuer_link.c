@@ -11,6 +11,7 @@
 #include "base/ipc/sealed_memfd.h"
 #include "base/os/privileges.h"
 #include "base/strbuf.h"
+#include "base/string_list.h"
 #include "supervisord/bundle/agreement.h"
 #include "supervisord/issuer/message.h"
 
@@ -151,6 +152,20 @@ static void list_probe_repositories(const struct settings *settings,
     }
 }
 
+static void list_anonymous_repositories(const struct settings_registry *registry,
+                                        struct issuer_desired_state *state)
+{
+    _Static_assert(sizeof(state->anonymous_repositories) >=
+                       sizeof(registry->anonymous_repositories),
+                   "a truncated pattern could match other repositories");
+    struct strbuf list =
+        strbuf_from_buffer(state->anonymous_repositories, sizeof(state->anonymous_repositories));
+
+    STRING_LIST_FOR_EACH (pattern, registry->anonymous_repositories,
+                          registry->anonymous_repositories_bytes)
+        strbuf_add_item(&list, ",", "%s", pattern);
+}
+
 /*
  * The settings follow a bundle only after this node's restart, but another node's registry may
  * already need tokens, so the bundle is parsed here. For the same reason a service stays open until
@@ -180,6 +195,7 @@ static int send_service(struct issuer_link *link, const struct world_registry *r
     }
     snprintf(state.name, sizeof(state.name), "%s", registry->settings.params.name);
     list_probe_repositories(link->core->world.settings, &state);
+    list_anonymous_repositories(&registry->settings, &state);
     return channel_client_send_desired_state_with_fd(
         link->client, &issuer_message_desired_state_layout, &state, MAX(fd, -1));
 }

@@ -27,45 +27,48 @@ static bool matches_pattern(const char *pattern, const char *end, const char *na
     return pattern == end;
 }
 
-static bool matches_any_pattern(const char *patterns, size_t length, const char *name)
-{
-    for (size_t start = 0, end; start < length; start = end + 1) {
-        const char *comma = memchr(patterns + start, ',', length - start);
-
-        end = comma ? (size_t)(comma - patterns) : length;
-        if (matches_pattern(patterns + start, patterns + end, name))
-            return true;
-    }
-    return false;
-}
-
-static unsigned get_user_actions(const struct issuer_desired_state *settings,
-                                 const struct htpasswd_entry *user, const char *name)
+static unsigned get_actions(const struct htpasswd_rights *rights, const char *name)
 {
     static const unsigned role_actions[HTPASSWD_ROLE_COUNT] = {
         [HTPASSWD_ROLE_PULL] = ISSUER_ACTION_PULL,
         [HTPASSWD_ROLE_PUSH] = ISSUER_ACTION_PULL | ISSUER_ACTION_PUSH,
         [HTPASSWD_ROLE_ADMIN] = ISSUER_ACTION_PULL | ISSUER_ACTION_PUSH | ISSUER_ACTION_DELETE};
-    const struct htpasswd_rights *rights = &user->rights;
-    const char *probed = settings->probe_repositories;
+    unsigned actions = htpasswd_may_list_catalog(rights) ? ISSUER_ACTION_CATALOG : 0;
+    struct htpasswd_grant grant;
 
-    /* The probes' line has no role, because it must also work until the roles are in effect. */
-    if (htpasswd_has_name(user, HTPASSWD_PROBE_USER))
-        return matches_any_pattern(probed, strlen(probed), name) ? ISSUER_ACTION_PULL : 0;
-    /* The catalog lists all repositories, so it is not for a user with patterns. */
-    if (htpasswd_is_unlimited(rights))
-        return role_actions[rights->role] | ISSUER_ACTION_CATALOG;
-    return rights->patterns_length == 0 ||
-                   matches_any_pattern(rights->patterns, rights->patterns_length, name)
-               ? role_actions[rights->role]
-               : 0;
+    for (size_t offset = 0; htpasswd_next_grant(rights, &offset, &grant);)
+        if (matches_pattern(grant.pattern, grant.pattern + grant.pattern_length, name))
+            actions |= role_actions[grant.role];
+    return actions;
+}
+
+/* Unlike in a user's line, an empty list matches nothing. */
+static unsigned get_pull_if_listed(const char *patterns, const char *name)
+{
+    const struct htpasswd_rights rights = {HTPASSWD_ROLE_PULL, patterns, strlen(patterns)};
+
+    return rights.patterns_length > 0 ? get_actions(&rights, name) & ISSUER_ACTION_PULL : 0;
+}
+
+static const char *get_anonymous_patterns(const struct issuer_desired_state *settings)
+{
+    return settings->allows_anonymous_pull ? "*" : settings->anonymous_repositories;
+}
+
+bool issuer_grant_serves_anonymous_clients(const struct issuer_desired_state *settings)
+{
+    return get_anonymous_patterns(settings)[0] != '\0';
 }
 
 unsigned issuer_grant_decide(const struct issuer_desired_state *settings,
                              const struct htpasswd_entry *user, const struct issuer_scope *scope)
 {
-    const unsigned public_actions = settings->allows_anonymous_pull ? ISSUER_ACTION_PULL : 0;
+    unsigned allowed = get_pull_if_listed(get_anonymous_patterns(settings), scope->name);
 
-    return scope->actions &
-           (public_actions | (user ? get_user_actions(settings, user, scope->name) : 0));
+    /* The probes' line has no role, because it must also work until the roles are in effect. */
+    if (user && htpasswd_has_name(user, HTPASSWD_PROBE_USER))
+        allowed |= get_pull_if_listed(settings->probe_repositories, scope->name);
+    else if (user)
+        allowed |= get_actions(&user->rights, scope->name);
+    return scope->actions & allowed;
 }

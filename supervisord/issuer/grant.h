@@ -11,6 +11,8 @@
 #include "supervisord/issuer/message.h"
 #include "supervisord/issuer/scope.h"
 
+bool issuer_grant_serves_anonymous_clients(const struct issuer_desired_state *settings);
+
 /* Returns a subset of `scope->actions`. `user` has logged in, or is NULL for an anonymous client. */
 unsigned issuer_grant_decide(const struct issuer_desired_state *settings,
                              const struct htpasswd_entry *user, const struct issuer_scope *scope);

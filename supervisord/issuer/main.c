@@ -67,13 +67,17 @@ static void handle_push_grant(void *owner, uint32_t token_lifetime_s)
     send_push_report(issuer);
 }
 
-/* The name of a closed service is "". */
 static struct issuer_service *find_service(struct issuer *issuer, const char *name)
 {
     for (size_t i = 0; i < ISSUER_SERVICES_MAX; i++)
         if (strcmp(issuer->services[i].context.settings.name, name) == 0)
             return &issuer->services[i];
     return NULL;
+}
+
+static struct issuer_service *find_closed_service(struct issuer *issuer)
+{
+    return find_service(issuer, "");
 }
 
 static bool is_desired(const struct channel_desired_state *set, const char *name)
@@ -94,6 +98,16 @@ static int find_socket(const struct channel_desired_state *set, uint16_t port)
     return -1;
 }
 
+/* These apply whatever happens to the registry's files. */
+static void take_regha_conf_settings(struct issuer_desired_state *settings,
+                                     const struct issuer_desired_state *desired)
+{
+    settings->allows_anonymous_pull = desired->allows_anonymous_pull;
+    memcpy(settings->anonymous_repositories, desired->anonymous_repositories,
+           sizeof(settings->anonymous_repositories));
+    settings->token_lifetime_s = desired->token_lifetime_s;
+}
+
 static void apply_message(struct issuer *issuer, const struct channel_desired_state *set,
                           const struct channel_message *message, struct monotime now)
 {
@@ -102,15 +116,18 @@ static void apply_message(struct issuer *issuer, const struct channel_desired_st
     struct err err;
 
     issuer->is_push_report_wanted = desired->wants_push_report;
-    if (service) { /* These come from regha.conf, whatever happens to the files. */
-        service->context.settings.allows_anonymous_pull = desired->allows_anonymous_pull;
-        service->context.settings.token_lifetime_s = desired->token_lifetime_s;
-    }
-    if (desired->files_bytes == 0 || (service && desired->is_unconfirmed))
+    if (service)
+        take_regha_conf_settings(&service->context.settings, desired);
+    const bool keeps_its_files = desired->files_bytes == 0 || (service && desired->is_unconfirmed);
+    if (keeps_its_files)
         return;
-    service = service ? service : find_service(issuer, "");
-    if (service && issuer_service_apply(service, desired, message->fd,
-                                        find_socket(set, desired->port), &err) < 0)
+    if (!service)
+        service = find_closed_service(issuer);
+    const int r =
+        service ? issuer_service_apply(service, desired, message->fd,
+                                       find_socket(set, desired->port), &err)
+                : err_set(&err, E2BIG, "more than %d registries have roles", ISSUER_SERVICES_MAX);
+    if (r < 0)
         log_limited(LOG_LEVEL_ERR, &issuer->error_log_limit, NS_PER_MINUTE, now,
                     "cannot issue tokens with this configuration", "registry=%s reason=\"%s\"",
                     desired->name, err.text);

@@ -12,6 +12,7 @@ static const struct wire_field desired_state_fields[] = {
     WIRE_INT_FIELD(issuer_desired_state, token_lifetime_s),
     WIRE_TEXT_FIELD(issuer_desired_state, probe_repositories),
     WIRE_BOOL_FIELD(issuer_desired_state, wants_push_report),
+    WIRE_TEXT_FIELD(issuer_desired_state, anonymous_repositories),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 

@@ -32,8 +32,9 @@ struct issuer_desired_state {
     bool is_unconfirmed;
     bool allows_anonymous_pull;
     uint32_t token_lifetime_s;
-    char probe_repositories[2048]; /* What the probes may pull, separated by commas. */
-    bool wants_push_report;        /* An older reghad would reject an issuer_push_report. */
+    char probe_repositories[2048];     /* What the probes may pull, separated by commas. */
+    bool wants_push_report;            /* An older reghad would reject an issuer_push_report. */
+    char anonymous_repositories[1024]; /* Patterns that anyone may pull, separated by commas. */
 };
 
 /* Carries a listening socket. The issuer's port 0 has none, and starts a new list of sockets. */

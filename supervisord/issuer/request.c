@@ -162,7 +162,7 @@ static enum MHD_Result handle_token_request(const struct issuer_request_context 
 {
     if (login->name[0] != '\0')
         issuer_login_check(context->logins, login, context->users, monotime_now());
-    else if (context->settings.allows_anonymous_pull)
+    else if (issuer_grant_serves_anonymous_clients(&context->settings))
         return issue(context, connection, login);
     switch (login->result) {
     case ISSUER_LOGIN_PENDING:

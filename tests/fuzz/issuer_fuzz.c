@@ -18,10 +18,20 @@ static void check_patterns(const struct htpasswd_rights *rights, const char *nam
 
     assert(patterns);
     const bool is_comparable = !strpbrk(patterns, "?[\\");
-    for (const char *pattern; is_comparable && (pattern = strsep(&rest, ","));)
-        is_matched |= fnmatch(pattern, name, 0) == 0;
+    for (const char *pattern; is_comparable && (pattern = strsep(&rest, ","));) {
+        const char *sign = strchr(pattern, '=');
+        const bool has_role =
+            sign && htpasswd_parse_role(pattern, (size_t)(sign - pattern)) != HTPASSWD_ROLE_COUNT;
+
+        is_matched |= fnmatch(has_role ? sign + 1 : pattern, name, 0) == 0;
+    }
     assert(!is_comparable || is_matched == is_granted);
     free(patterns);
+}
+
+static bool contains(const struct htpasswd_rights *rights, const char *text)
+{
+    return memmem(rights->patterns, rights->patterns_length, text, strlen(text));
 }
 
 static void check_scope(const struct issuer_scope *scope, const char *users)
@@ -30,17 +40,22 @@ static void check_scope(const struct issuer_scope *scope, const char *users)
     const char *name = scope->name;
     struct htpasswd_entry user;
 
-    assert(name[0] != '\0' && !strpbrk(name, " *,\"\\%\n") && !strstr(name, "/.") &&
+    assert(name[0] != '\0' && !strpbrk(name, " =+*,\"\\%\n") && !strstr(name, "/.") &&
            !strstr(name, "//"));
     assert(!(scope->actions & ISSUER_ACTION_CATALOG) || scope->actions == ISSUER_ACTION_CATALOG);
     assert(issuer_grant_decide(&settings, NULL, scope) == 0);
     while (htpasswd_next(&users, &user)) {
         const unsigned actions = issuer_grant_decide(&settings, &user, scope);
+        const bool is_admin =
+            user.rights.role == HTPASSWD_ROLE_ADMIN || contains(&user.rights, "admin=");
+        const bool is_pusher =
+            user.rights.role == HTPASSWD_ROLE_PUSH || contains(&user.rights, "push=");
 
         assert((actions & ~scope->actions) == 0);
-        assert(!(actions & ISSUER_ACTION_PUSH) || user.rights.role != HTPASSWD_ROLE_PULL);
-        assert(!(actions & ISSUER_ACTION_DELETE) || user.rights.role == HTPASSWD_ROLE_ADMIN);
-        assert(!(actions & ISSUER_ACTION_CATALOG) || htpasswd_is_unlimited(&user.rights));
+        assert(!(actions & ISSUER_ACTION_PUSH) || is_pusher || is_admin);
+        assert(!(actions & ISSUER_ACTION_DELETE) || is_admin);
+        assert(!(actions & ISSUER_ACTION_CATALOG) || htpasswd_is_unlimited(&user.rights) ||
+               contains(&user.rights, HTPASSWD_CATALOG_ITEM));
         if (htpasswd_has_name(&user, HTPASSWD_PROBE_USER))
             assert(actions == 0 ||
                    (actions == ISSUER_ACTION_PULL && strcmp(name, "regha/probe") == 0));

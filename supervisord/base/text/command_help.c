@@ -54,7 +54,7 @@ const struct command_help command_help_entries[] = {
 
     {.summary = "Users, TLS and keys"},
     {"user add",
-     "NAME [--role pull|push|admin [--repository PATTERN]...] [--password-stdin | --force]",
+     "NAME [--role pull|push|admin [--repository PATTERN]...]... [--catalog] [--password-stdin | --force]",
      "add a user of the registry, or change its role or password", "user add alice"},
     {"user remove", "NAME", "remove a user of the registry", "user remove alice"},
     {"user list", "", "list the users of the registry", NULL},

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "base/text/ascii.h"
+
 #define WHITE_SPACE " \t\r\v\f"
 
 const char *htpasswd_get_role_name(enum htpasswd_role role)
@@ -90,4 +92,88 @@ bool htpasswd_is_bcrypt(const struct htpasswd_entry *entry)
 bool htpasswd_is_unlimited(const struct htpasswd_rights *rights)
 {
     return rights->role == HTPASSWD_ROLE_ADMIN && rights->patterns_length == 0;
+}
+
+/* Reads the text up to the next comma, as a pattern of the line's role. */
+static bool next_item(const struct htpasswd_rights *rights, size_t *offset,
+                      struct htpasswd_grant *ret_item)
+{
+    if (*offset >= rights->patterns_length)
+        return false;
+    const char *start = rights->patterns + *offset;
+    const size_t rest_length = rights->patterns_length - *offset;
+    const char *comma = memchr(start, ',', rest_length);
+
+    *ret_item =
+        (struct htpasswd_grant){rights->role, start, comma ? (size_t)(comma - start) : rest_length};
+    *offset += ret_item->pattern_length + 1;
+    return true;
+}
+
+static bool is_catalog_item(const struct htpasswd_grant *item)
+{
+    return item->pattern_length == strlen(HTPASSWD_CATALOG_ITEM) &&
+           memcmp(item->pattern, HTPASSWD_CATALOG_ITEM, item->pattern_length) == 0;
+}
+
+/* Moves "ROLE=" out of the pattern. An unknown role stays there, so that nothing matches. */
+static void split_role(struct htpasswd_grant *item)
+{
+    const char *sign = memchr(item->pattern, '=', item->pattern_length);
+
+    if (!sign)
+        return;
+    const size_t role_length = (size_t)(sign - item->pattern);
+    const enum htpasswd_role role = htpasswd_parse_role(item->pattern, role_length);
+    if (role != HTPASSWD_ROLE_COUNT)
+        *item = (struct htpasswd_grant){role, sign + 1, item->pattern_length - role_length - 1};
+}
+
+bool htpasswd_next_grant(const struct htpasswd_rights *rights, size_t *offset,
+                         struct htpasswd_grant *ret_grant)
+{
+    const struct htpasswd_rights everywhere = {rights->role, "*", 1};
+
+    while (next_item(rights->patterns_length > 0 ? rights : &everywhere, offset, ret_grant)) {
+        if (!is_catalog_item(ret_grant)) {
+            split_role(ret_grant);
+            return true;
+        }
+    }
+    return false;
+}
+
+bool htpasswd_may_list_catalog(const struct htpasswd_rights *rights)
+{
+    struct htpasswd_grant item;
+
+    for (size_t offset = 0; next_item(rights, &offset, &item);)
+        if (is_catalog_item(&item))
+            return true;
+    return htpasswd_is_unlimited(rights);
+}
+
+bool htpasswd_has_extended_grants(const struct htpasswd_rights *rights)
+{
+    struct htpasswd_grant item;
+
+    for (size_t offset = 0; next_item(rights, &offset, &item);)
+        if (is_catalog_item(&item) || memchr(item.pattern, '=', item.pattern_length))
+            return true;
+    return false;
+}
+
+bool htpasswd_is_valid_pattern(const char *pattern)
+{
+    const size_t length = strlen(pattern);
+
+    if (length == 0 || strstr(pattern, "//"))
+        return false;
+    for (size_t i = 0; i < length; i++) {
+        const bool is_at_edge = i == 0 || i == length - 1;
+
+        if (!ascii_is_alnum_or(pattern[i], is_at_edge ? "*" : "*._-/"))
+            return false;
+    }
+    return true;
 }

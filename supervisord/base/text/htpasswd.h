@@ -7,6 +7,9 @@
  *
  * "NAME:HASH" is an admin. A limited user is "NAME:ROLE:PATTERN,PATTERN:HASH". A registry that
  * checks the file itself finds no valid hash there, so it cannot give that user full access.
+ *
+ * Among the patterns, "ROLE=PATTERN" grants another role, and "+catalog" the list of repositories.
+ * Version 0.2.0 reads both as patterns that no valid name matches, so it can only grant less.
  */
 #ifndef SUPERVISORD_BASE_TEXT_HTPASSWD_H
 #define SUPERVISORD_BASE_TEXT_HTPASSWD_H
@@ -16,6 +19,8 @@
 
 /* The user as which regha's probes log in. */
 #define HTPASSWD_PROBE_USER "regha-probe"
+
+#define HTPASSWD_CATALOG_ITEM "+catalog"
 
 #define HTPASSWD_NAME_LENGTH_MAX 255
 #define HTPASSWD_HASH_LENGTH     60
@@ -33,6 +38,13 @@ struct htpasswd_rights {
     enum htpasswd_role role;
     const char *patterns; /* Of repositories, separated by commas. None means all repositories. */
     size_t patterns_length;
+};
+
+/* A role on the repositories that match one pattern, which is not NUL-terminated. */
+struct htpasswd_grant {
+    enum htpasswd_role role;
+    const char *pattern;
+    size_t pattern_length;
 };
 
 /* One user's line. The strings point into the file and are not NUL-terminated. */
@@ -54,6 +66,18 @@ bool htpasswd_is_bcrypt(const struct htpasswd_entry *entry);
 
 /* Whether the rights are those of a line without a role. */
 bool htpasswd_is_unlimited(const struct htpasswd_rights *rights);
+
+/* Reads the next grant and advances `*offset`, which starts at 0. Returns false at the end. */
+bool htpasswd_next_grant(const struct htpasswd_rights *rights, size_t *offset,
+                         struct htpasswd_grant *ret_grant);
+
+bool htpasswd_may_list_catalog(const struct htpasswd_rights *rights);
+
+/* Whether the rights have a second role or the catalog item, which version 0.2.0 ignores. */
+bool htpasswd_has_extended_grants(const struct htpasswd_rights *rights);
+
+/* Whether `pattern` is a repository's name, in which '*' may stand for any text. */
+bool htpasswd_is_valid_pattern(const char *pattern);
 
 const char *htpasswd_get_role_name(enum htpasswd_role role);
 

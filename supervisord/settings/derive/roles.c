@@ -4,6 +4,12 @@
 #include "base/net/issuer_names.h"
 #include "base/net/url.h"
 #include "base/string_list.h"
+#include "base/text/htpasswd.h"
+
+/* Source: "expires_in" in Distribution's "Token Authentication Specification". */
+#define TOKEN_LIFETIME_SPECIFIED_MIN_NS (60 * NS_PER_S)
+
+#define NEEDS_ROLES_TEXT "has no effect without roles: run reghactl user enable-roles"
 
 static const char *find_problem(const struct settings *settings,
                                 const struct settings_registry *registry,
@@ -30,6 +36,29 @@ static const char *find_problem(const struct settings *settings,
     return NULL;
 }
 
+static void check_anonymous_access(struct defaults_context *defaults,
+                                   const struct settings_registry *registry, bool has_roles)
+{
+    const char *patterns = registry->anonymous_repositories;
+
+    if (registry->allows_anonymous_pull && !has_roles)
+        report_config_warning(defaults, &registry->allows_anonymous_pull, NEEDS_ROLES_TEXT);
+    if (registry->anonymous_repositories_bytes == 0)
+        return;
+    if (registry->allows_anonymous_pull)
+        report_config_error(
+            defaults, patterns,
+            "conflicts with anonymous_pull, which opens all repositories: remove one of them");
+    else if (!has_roles)
+        report_config_warning(defaults, patterns, NEEDS_ROLES_TEXT);
+    STRING_LIST_FOR_EACH (pattern, patterns, registry->anonymous_repositories_bytes)
+        if (!htpasswd_is_valid_pattern(pattern))
+            report_config_error(
+                defaults, patterns,
+                "\"%s\" is not one repository or pattern such as \"public/*\", without host and tag",
+                pattern);
+}
+
 void settings_roles_derive(struct defaults_context *defaults, struct settings_registry *registry,
                            const struct registry_config_info *info)
 {
@@ -37,12 +66,12 @@ void settings_roles_derive(struct defaults_context *defaults, struct settings_re
     struct address address;
     struct url realm;
 
-    if (!info->has_roles) {
-        if (registry->allows_anonymous_pull)
-            report_config_warning(defaults, &registry->allows_anonymous_pull,
-                                  "has no effect without roles: run reghactl user enable-roles");
+    check_anonymous_access(defaults, registry, info->has_roles);
+    if (!info->has_roles)
         return;
-    }
+    if (registry->token_lifetime_ns < TOKEN_LIFETIME_SPECIFIED_MIN_NS)
+        report_config_warning(defaults, &registry->token_lifetime_ns,
+                              "is shorter than the 60s for which clients may keep any token");
     const char *problem = find_problem(defaults->settings, registry, info);
     if (problem) {
         report_config_error(defaults, path, "%s uses " ISSUER_NAME ", so %s", path, problem);

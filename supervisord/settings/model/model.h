@@ -210,6 +210,8 @@ struct settings_registry {
     /* Secret file with the credentials for the default readiness probe, or "". */
     char credential_name[PROBE_NAME_BYTES];
     bool allows_anonymous_pull;
+    uint16_t anonymous_repositories_bytes;
+    char anonymous_repositories[1024];
     int64_t token_lifetime_ns;
     uint16_t issuer_port; /* 0 if the registry has no roles. */
     int64_t start_timeout_ns;

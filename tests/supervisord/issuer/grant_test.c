@@ -160,6 +160,35 @@ static void test_anonymous_pull_applies_to_all_clients(void **state)
     settings.allows_anonymous_pull = false;
 }
 
+static void test_anonymous_patterns_open_only_their_repositories(void **state)
+{
+    (void)state;
+    strcpy(settings.anonymous_repositories, "public/*,catalog");
+    assert_string_equal(grant(NULL, ALL " repository:public/a:*"), "public/a:pull");
+    assert_string_equal(grant("u:pull:team/*:" HASH, ALL " repository:public/a:*"),
+                        "team/app:pull public/a:pull");
+    settings.anonymous_repositories[0] = '\0';
+}
+
+static void test_each_role_of_a_user_has_its_own_patterns(void **state)
+{
+    const char *line = "u:push:team/*,pull=base/*,admin=team/tmp,root=x,admin=,=y:" HASH;
+
+    (void)state;
+    assert_string_equal(grant(line, ALL), "team/app:pull team/app:push");
+    assert_string_equal(grant(line, "repository:base/os:*"), "base/os:pull");
+    assert_string_equal(grant(line, "repository:team/tmp:delete"), "team/tmp:delete");
+    assert_string_equal(grant(line, "repository:x:* repository:y:*"), "");
+}
+
+static void test_catalog_grant_opens_no_repository(void **state)
+{
+    (void)state;
+    assert_string_equal(grant("u:admin:+catalog:" HASH, ALL " repository:catalog:*"), "catalog:*");
+    assert_string_equal(grant("u:pull:*,+catalog:" HASH, ALL), "team/app:pull catalog:*");
+    assert_string_equal(grant("u:pull:+catalogs,+*,pull=+catalog:" HASH, ALL), "");
+}
+
 static void test_number_of_scopes_is_limited(void **state)
 {
     struct issuer_scopes scopes = {.count = 0};
@@ -180,6 +209,9 @@ int main(void)
         cmocka_unit_test(test_damaged_lines_grant_nothing),
         cmocka_unit_test(test_probes_only_pull_what_they_read),
         cmocka_unit_test(test_anonymous_pull_applies_to_all_clients),
+        cmocka_unit_test(test_anonymous_patterns_open_only_their_repositories),
+        cmocka_unit_test(test_each_role_of_a_user_has_its_own_patterns),
+        cmocka_unit_test(test_catalog_grant_opens_no_repository),
         cmocka_unit_test(test_number_of_scopes_is_limited),
     };
 

@@ -18,6 +18,7 @@
 #include "supervisord/tools/admin/shared/descent.h"
 #include "supervisord/tools/admin/shared/edits.h"
 #include "supervisord/tools/admin/tls/certificate_check.h"
+#include "supervisord/tools/admin/users/grant_check.h"
 
 static int load_base(struct admin_change *change, struct err *err)
 {
@@ -200,6 +201,15 @@ static int check_paths(const struct admin_change *change, const struct settings 
     return 0;
 }
 
+static int check_grants(const struct admin_change *change, const struct settings *settings,
+                        struct err *err)
+{
+    const bool is_first_use = admin_grant_check_is_extended(&change->files, settings) &&
+                              !admin_grant_check_is_extended(&change->base, change->settings);
+
+    return is_first_use ? admin_grant_check_nodes(settings, err) : 0;
+}
+
 /* The record is one of the changed files, so a rollback also restores it. */
 static int record_retired(struct admin_change *change, const struct settings *settings,
                           struct err *err)
@@ -322,6 +332,8 @@ int admin_change_commit(struct admin_change *change, struct err *err)
         r = admin_certificate_check_run(&check, settings, err);
     if (r == 0)
         r = check_paths(change, settings, err);
+    if (r == 0)
+        r = check_grants(change, settings, err);
     if (r < 0)
         return r;
     if (change->is_shared)

@@ -173,10 +173,7 @@ int admin_htpasswd_set_rights(char **text, const char *name, const struct htpass
 
 int admin_htpasswd_validate_pattern(const char *pattern, struct err *err)
 {
-    const size_t length = strlen(pattern);
-
-    if (length > 0 && strspn(pattern, ALPHANUMERIC "._-/*") == length && !strstr(pattern, "//") &&
-        ascii_is_alnum_or(pattern[0], "*") && ascii_is_alnum_or(pattern[length - 1], "*"))
+    if (htpasswd_is_valid_pattern(pattern))
         return 0;
     return err_set(err, EINVAL,
                    "\"%s\" is not a repository such as team/app or a pattern such as 'team/*'; "

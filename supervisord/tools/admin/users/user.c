@@ -14,14 +14,13 @@
 #include "base/strbuf.h"
 #include "supervisord/tools/admin/keys/signing_key.h"
 #include "supervisord/tools/admin/users/login.h"
+#include "supervisord/tools/admin/users/rights.h"
 #include "supervisord/tools/admin/users/roles.h"
 
 struct user_arguments {
     const char *name;
     struct admin_htpasswd_password password; /* From standard input, or "". */
-    bool has_rights;
-    struct htpasswd_rights rights;
-    char patterns[4096];
+    struct admin_rights rights;
     struct admin_roles_realm realm;
 };
 
@@ -54,19 +53,25 @@ static int add_user(struct admin_target *target, struct user_arguments *user, bo
         r = admin_login_load(&login, err);
     if (r < 0)
         return r;
-    if (user->has_rights && !target->info.has_roles && !htpasswd_is_unlimited(&user->rights))
+    if (user->rights.is_given && !target->info.has_roles &&
+        !htpasswd_is_unlimited(&user->rights.value))
         return err_set(err, EPERM,
                        "this registry has no roles, so every user is an admin; "
                        "`reghactl user enable-roles` turns them on");
-    if (password->text[0] == '\0' &&
-        (should_reset || !admin_htpasswd_has_user(login.htpasswd, user->name)))
+    const bool is_new = !admin_htpasswd_has_user(login.htpasswd, user->name);
+    if (is_new && should_reset && !user->rights.is_given)
+        fprintf(
+            target->change->call->out,
+            "Warning: there is no user %s whose password could be changed, so this adds an admin.\n",
+            user->name);
+    if (password->text[0] == '\0' && (should_reset || is_new))
         admin_htpasswd_generate_password(password);
-    if (password->text[0] != '\0' || !user->has_rights)
+    if (password->text[0] != '\0' || !user->rights.is_given)
         r = refuse_probe_user(&login, user->name, err);
     if (r == 0 && password->text[0] != '\0')
         r = admin_htpasswd_set_user(&login.htpasswd, user->name, password, err);
-    if (r >= 0 && user->has_rights)
-        r = admin_htpasswd_set_rights(&login.htpasswd, user->name, &user->rights, err);
+    if (r >= 0 && user->rights.is_given)
+        r = admin_htpasswd_set_rights(&login.htpasswd, user->name, &user->rights.value, err);
     return r < 0 ? r : admin_login_store(&login, err);
 }
 
@@ -116,13 +121,6 @@ static bool find_user(const struct admin_target *target, const char *name,
     return file && htpasswd_find(file->data, name, ret_entry);
 }
 
-static void print_rights(const struct htpasswd_rights *rights, FILE *out)
-{
-    fprintf(out, "%s%s%.*s", htpasswd_get_role_name(rights->role),
-            rights->patterns_length > 0 ? " on " : "", (int)rights->patterns_length,
-            rights->patterns);
-}
-
 static void print_remaining_access(const struct admin_target *target, const char *name)
 {
     const struct admin_call *call = target->change->call;
@@ -155,8 +153,10 @@ static int run_add(struct admin_target *target, const void *argument, struct err
     const bool was_open = target->info.auth_backend[0] == '\0';
     struct htpasswd_entry entry;
     const bool had_tokens = find_user(target, user.name, &entry);
-    int r = add_user(target, &user, call->is_forced, err);
+    int r = admin_rights_check_hosts(&user.rights.value, target->info.token_realm, call->out, err);
 
+    if (r == 0)
+        r = add_user(target, &user, call->is_forced, err);
     if (r < 0)
         return r;
     r = admin_change_commit(target->change, err);
@@ -165,7 +165,7 @@ static int run_add(struct admin_target *target, const void *argument, struct err
         print_password(call, user.name, user.password.text);
     if (r < 0)
         return r;
-    if (user.password.text[0] == '\0' && !user.has_rights)
+    if (user.password.text[0] == '\0' && !user.rights.is_given)
         fprintf(call->out,
                 "The user %s exists. To change its password, add --force or --password-stdin.\n",
                 user.name);
@@ -176,7 +176,7 @@ static int run_add(struct admin_target *target, const void *argument, struct err
             user.name);
     if (!call->is_dry_run && find_user(target, user.name, &entry)) {
         fprintf(call->out, "Role of %s: ", user.name);
-        print_rights(&entry.rights, call->out);
+        admin_rights_print(&entry.rights, call->out);
         fputc('\n', call->out);
     }
     if (had_tokens && call->is_changed && !call->is_dry_run)
@@ -231,18 +231,6 @@ static int run_remove(struct admin_target *target, const void *argument, struct 
     return r;
 }
 
-static struct json_object *list_patterns(const struct htpasswd_rights *rights)
-{
-    struct json_object *list = json_object_new_array();
-
-    for (size_t start = 0, length; start < rights->patterns_length; start += length + 1) {
-        length = strcspn(rights->patterns + start, ",:");
-        json_object_array_add(list,
-                              json_object_new_string_len(rights->patterns + start, (int)length));
-    }
-    return list;
-}
-
 static void print_user(const struct admin_login *login, struct htpasswd_entry *entry,
                        struct json_object *users)
 {
@@ -256,7 +244,7 @@ static void print_user(const struct admin_login *login, struct htpasswd_entry *e
     if (!users) {
         fprintf(out, "%.*s%s", (int)entry->name_length, entry->name, has_roles ? "  " : "");
         if (has_roles)
-            print_rights(&entry->rights, out);
+            admin_rights_print(&entry->rights, out);
         fprintf(out, "%s%s%s\n", is_probe ? "  (regha's probes)" : "",
                 is_bcrypt ? "" : "  (cannot log in: the hash is not bcrypt)",
                 has_roles || htpasswd_is_unlimited(&entry->rights)
@@ -269,10 +257,19 @@ static void print_user(const struct admin_login *login, struct htpasswd_entry *e
                            json_object_new_string_len(entry->name, (int)entry->name_length));
     json_object_object_add(user, "probe", json_object_new_boolean(is_probe));
     json_object_object_add(user, "bcrypt", json_object_new_boolean(is_bcrypt));
-    json_object_object_add(user, "role",
-                           json_object_new_string(htpasswd_get_role_name(entry->rights.role)));
-    json_object_object_add(user, "repositories", list_patterns(&entry->rights));
+    admin_rights_add_to_json(&entry->rights, user);
     json_object_array_add(users, user);
+}
+
+static bool has_line_of_user(const char *text, const struct htpasswd_entry *user)
+{
+    struct htpasswd_entry entry;
+
+    while (htpasswd_next(&text, &entry))
+        if (entry.name_length == user->name_length &&
+            memcmp(entry.name, user->name, user->name_length) == 0)
+            return true;
+    return false;
 }
 
 static int run_list(struct admin_target *target, const void *unused, struct err *err)
@@ -297,8 +294,14 @@ static int run_list(struct admin_target *target, const void *unused, struct err 
         fputs("The registry requires no login. `reghactl user add NAME` turns it on.\n", stderr);
         return 0;
     }
-    for (const char *cursor = login.htpasswd; htpasswd_next(&cursor, &entry);)
-        print_user(&login, &entry, users);
+    for (const char *cursor = login.htpasswd; htpasswd_next(&cursor, &entry);) {
+        if (has_line_of_user(cursor, &entry))
+            fprintf(stderr,
+                    "Warning: %s has several lines for %.*s, and only the last one counts.\n",
+                    target->info.htpasswd_path, (int)entry.name_length, entry.name);
+        else
+            print_user(&login, &entry, users);
+    }
     return 0;
 }
 
@@ -329,29 +332,6 @@ static int run_rotate_key(struct admin_call *call, struct err *err)
     return r;
 }
 
-static int take_rights(int *argc, char **argv, struct user_arguments *user, struct err *err)
-{
-    const char *role = admin_target_take_value(argc, argv, "--role"), *pattern;
-    struct strbuf patterns = strbuf_from_buffer(user->patterns, sizeof(user->patterns));
-
-    while ((pattern = admin_target_take_value(argc, argv, "--repository"))) {
-        if (admin_htpasswd_validate_pattern(pattern, err) < 0)
-            return -EINVAL;
-        strbuf_add_item(&patterns, ",", "%s", pattern);
-    }
-    if (patterns.is_truncated)
-        return err_set(err, E2BIG, "a user's patterns must be shorter than %zu bytes together",
-                       patterns.size);
-    if (!role)
-        return patterns.length > 0 ? err_set(err, EINVAL, "--repository needs --role") : 0;
-    user->has_rights = true;
-    user->rights = (struct htpasswd_rights){htpasswd_parse_role(role, strlen(role)), user->patterns,
-                                            patterns.length};
-    return user->rights.role < HTPASSWD_ROLE_COUNT
-               ? 0
-               : err_set(err, EINVAL, "the role \"%s\" is not pull, push or admin", role);
-}
-
 static int take_realm(int *argc, char **argv, struct admin_roles_realm *realm, struct err *err)
 {
     const char *port = admin_target_take_value(argc, argv, "--port");
@@ -373,7 +353,7 @@ int admin_user_run(struct admin_call *call, int argc, char **argv, struct err *e
     int r = 0;
 
     if (strcmp(action, "add") == 0)
-        r = take_rights(&argc, argv, &arguments, err);
+        r = admin_rights_take_options(&argc, argv, &arguments.rights, err);
     else if (strcmp(action, "enable-roles") == 0)
         r = take_realm(&argc, argv, &arguments.realm, err);
     if (r < 0)

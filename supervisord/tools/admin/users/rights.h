@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* rights - reads a user's rights from the command line, and prints them. */
+#ifndef SUPERVISORD_ADMIN_USERS_RIGHTS_H
+#define SUPERVISORD_ADMIN_USERS_RIGHTS_H
+
+#include <stdio.h>
+
+#include <json.h>
+
+#include "base/err.h"
+#include "base/text/htpasswd.h"
+
+struct admin_rights {
+    bool is_given;
+    struct htpasswd_rights value; /* Points into `patterns`. */
+    char patterns[4096];
+};
+
+/* Removes --role, --repository and --catalog from the arguments. Returns 0 or a negative errno. */
+int admin_rights_take_options(int *argc, char **argv, struct admin_rights *ret_rights,
+                              struct err *err);
+
+/*
+ * Returns -EINVAL if a pattern begins with the host of the URL `realm`. Any other host gets only a
+ * warning, because copies of images are often stored under names such as docker.io/library/debian.
+ */
+int admin_rights_check_hosts(const struct htpasswd_rights *rights, const char *realm, FILE *out,
+                             struct err *err);
+
+/* Prints text such as "push on app,tools; pull on base; catalog". */
+void admin_rights_print(const struct htpasswd_rights *rights, FILE *out);
+void admin_rights_add_to_json(const struct htpasswd_rights *rights, struct json_object *user);
+
+#endif
